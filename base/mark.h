@@ -15,7 +15,7 @@
 // them, and a run is the same with and without. It is what tools for coverage do.
 //
 // The name says the room first ("raft: ..."), and stands once in the sources
-// (tests/marks_test.cc). A mark is known before anybody comes by: the linker collects them all in a
+// (tests/house/marks_test.cc). A mark is known before anybody comes by: the linker collects them all in a
 // section of their own. For that they stand in functions of .cc files that are no
 // templates and not inline (what is written inside of a class is, outside of a nameless namespace).
 // It costs one load and one branch, and a store the first time; any thread may come by.

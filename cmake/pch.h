@@ -1,5 +1,9 @@
 // What nearly every file includes, compiled once for all targets.
 #pragma once
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
+#include <absl/container/inlined_vector.h>
+#include <absl/functional/any_invocable.h>
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -11,10 +11,6 @@ namespace {
 constexpr uint32_t kStartupBytesMax = 10'000;
 constexpr uint32_t kSslRequest = 80877103, kGssRequest = 80877104, kCancelRequest = 80877102;
 
-Status violation(std::string message) {
-  return Status(StatusCode::kInvalidArgument, sqlstate::kProtocolViolation, std::move(message));
-}
-
 uint32_t load32(const char* p) {
   const auto* u = reinterpret_cast<const unsigned char*>(p);
   return uint32_t{u[0]} << 24 | uint32_t{u[1]} << 16 | uint32_t{u[2]} << 8 | u[3];

@@ -108,4 +108,9 @@ void put_copy_data(Bytes& out, BytesView data);
 // 'E' or 'N'. Severity is the English word (ERROR, FATAL, WARNING, NOTICE ...).
 void put_error(Bytes& out, char type, std::string_view severity, const Status& error);
 
+// 08P01: the client broke the protocol.
+inline Status violation(std::string message) {
+  return Status(StatusCode::kInvalidArgument, sqlstate::kProtocolViolation, std::move(message));
+}
+
 }  // namespace quorate::pgwire

@@ -34,10 +34,6 @@ Status client_gone() {
 
 bool is_gone(const Status& s) { return s.sqlstate() == sqlstate::kConnectionFailure; }
 
-Status violation(std::string message) {
-  return Status(StatusCode::kInvalidArgument, sqlstate::kProtocolViolation, std::move(message));
-}
-
 }  // namespace
 
 Connection::Connection(runtime::Env& env, std::unique_ptr<runtime::Stream> stream,

@@ -3,8 +3,8 @@
 #include <charconv>
 
 #include "pgwire/codec.h"
-#include "sql/types/binary_io.h"
-#include "sql/types/text_io.h"
+#include "values/types/binary_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::pgwire {
 namespace {

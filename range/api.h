@@ -608,4 +608,17 @@ struct BatchResponse {
   }
 };
 
+// A row of quorate.locks and an edge of the deadlock detector.
+struct LockInfo {
+  Bytes key;
+  LockMode mode = LockMode::kNone;
+  TxnHeader holder;
+  std::vector<TxnHeader> waiters;  // in the order in which they will be served
+  std::vector<LockMode> waiter_modes;
+  template <class A>
+  void serialize(A& a) {
+    a(key, mode, holder, waiters, waiter_modes);
+  }
+};
+
 }  // namespace quorate::range

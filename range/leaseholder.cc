@@ -36,16 +36,16 @@ struct HandOver {
 };
 
 // One batch on its way. Lives in serve()'s frame.
-struct Run {
-  Run(ReplicaContext& context, RangeState& state, PlantedBugs planted,
-      std::shared_ptr<const BatchRequest> r)
+struct ServedBatch {
+  ServedBatch(ReplicaContext& context, RangeState& state, PlantedBugs planted,
+              std::shared_ptr<const BatchRequest> r)
       : shared(std::move(r)),
         request(*shared),
         writes(may_write(request)),
         eval{.context = context, .state = state, .planted = planted, .txn = request.txn} {
     eval.may_yield = !writes;
   }
-  Run(const Run&) = delete;
+  ServedBatch(const ServedBatch&) = delete;
 
   const std::shared_ptr<const BatchRequest> shared;
   const BatchRequest& request;
@@ -123,21 +123,21 @@ class LeaseholderImpl final : public Leaseholder {
 
   bool open_in_place(Evaluation& e);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
-  bool admit(Run& run);
-  bool may_serve(Run& run);
-  bool latch(Run& run);
-  Task<Status> wait_for_room(Run& run, CancelToken token);
-  Verdict evaluate(Run& run);
-  Verdict evaluate_one(Run& run);
-  Task<Status> wait_out(Run& run, CancelToken token);
-  Task<void> propose(Run& run);
-  Command command_of(Run& run);
-  void take_effect(Run& run);
-  void take_runs_effect(Run& run);
+  bool admit(ServedBatch& run);
+  bool may_serve(ServedBatch& run);
+  bool latch(ServedBatch& run);
+  Task<Status> wait_for_room(ServedBatch& run, CancelToken token);
+  Verdict evaluate(ServedBatch& run);
+  Verdict evaluate_one(ServedBatch& run);
+  Task<Status> wait_out(ServedBatch& run, CancelToken token);
+  Task<void> propose(ServedBatch& run);
+  Command command_of(ServedBatch& run);
+  void take_effect(ServedBatch& run);
+  void take_runs_effect(ServedBatch& run);
   Bytes split_point(const Bytes& wanted);
-  Task<void> administer(Run& run, CancelToken token);
-  void answer_error(Run& run, Status error);
-  void answer_not_leaseholder(Run& run, NodeId hint);
+  Task<void> administer(ServedBatch& run, CancelToken token);
+  void answer_error(ServedBatch& run, Status error);
+  void answer_not_leaseholder(ServedBatch& run, NodeId hint);
 
   void count_intents();
   void start_resolution(const TxnId& txn, const Bytes& anchor, const Bytes& key);
@@ -148,7 +148,7 @@ class LeaseholderImpl final : public Leaseholder {
   void end_resolution(const TxnId& txn, bool resolved);
 
   void count_request(NodeId gateway);
-  void count_rows(const Run& run);
+  void count_rows(const ServedBatch& run);
 
   ReplicaContext& context_;
   ConflictResolver& resolver_;
@@ -168,7 +168,7 @@ class LeaseholderImpl final : public Leaseholder {
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
   count_request(request->gateway);
-  Run run(context_, state_, planted_, std::move(request));
+  ServedBatch run(context_, state_, planted_, std::move(request));
   if (!admit(run)) co_return std::move(run.out);
   if (std::holds_alternative<SplitRequest>(run.request.requests[0]) ||
       std::holds_alternative<TransferLeaseRequest>(run.request.requests[0])) {
@@ -231,7 +231,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
 }
 
 // What does not change while the batch is served.
-bool LeaseholderImpl::admit(Run& run) {
+bool LeaseholderImpl::admit(ServedBatch& run) {
   const BatchRequest& request = run.request;
   run.out.store = context_.store();
   run.out.now = context_.clock().peek();
@@ -309,7 +309,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
 }
 
 // What may have changed over any wait.
-bool LeaseholderImpl::may_serve(Run& run) {
+bool LeaseholderImpl::may_serve(ServedBatch& run) {
   run.lease = context_.lease(run.eval.read_ts);
   if (closed_ || !run.lease.held) {
     answer_not_leaseholder(run, closed_ ? successor_ : run.lease.leaseholder_hint);
@@ -334,7 +334,7 @@ bool LeaseholderImpl::may_serve(Run& run) {
 }
 
 // False: the guard must be waited for.
-bool LeaseholderImpl::latch(Run& run) {
+bool LeaseholderImpl::latch(ServedBatch& run) {
   if (!run.writes &&
       (planted_.read_past_latches || free_to_evaluate(latches_, run.request, run.eval.read_ts)))
     return true;
@@ -343,12 +343,12 @@ bool LeaseholderImpl::latch(Run& run) {
   return run.guard.granted() || (run.writes && planted_.write_past_latches);
 }
 
-Task<Status> LeaseholderImpl::wait_for_room(Run& run, CancelToken token) {
+Task<Status> LeaseholderImpl::wait_for_room(ServedBatch& run, CancelToken token) {
   Status s = co_await context_.engine().wait_for_room(token, run.deadline);
   co_return s;
 }
 
-Verdict LeaseholderImpl::evaluate(Run& run) {
+Verdict LeaseholderImpl::evaluate(ServedBatch& run) {
   Evaluation& e = run.eval;
   std::unique_ptr<storage::ReadView> view = context_.engine().view();
   e.view = view.get();
@@ -372,7 +372,7 @@ Verdict LeaseholderImpl::evaluate(Run& run) {
   return Verdict::kDone;
 }
 
-Verdict LeaseholderImpl::evaluate_one(Run& run) {
+Verdict LeaseholderImpl::evaluate_one(ServedBatch& run) {
   Evaluation& e = run.eval;
   const Request& request = run.request.requests[run.next];
   Response& out = run.out.responses[run.next];
@@ -412,15 +412,14 @@ Verdict LeaseholderImpl::evaluate_one(Run& run) {
 
 // Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
 // whose outcome is found out.
-Task<Status> LeaseholderImpl::wait_out(Run& run, CancelToken token) {
+Task<Status> LeaseholderImpl::wait_out(ServedBatch& run, CancelToken token) {
   const Blocked blocked = run.eval.blocked;
   if (!blocked.by_intent) {
     for (const TxnHeader& holder : state_.locks.staged_holders(blocked.key, run.request.txn.id))
       start_resolution(holder.id, holder.anchor, blocked.key);
-    Status s =
-        co_await state_.locks.wait(blocked.key, run.request.txn, blocked.mode, token, run.deadline,
-                                   std::chrono::milliseconds(run.request.lock_timeout_ms),
-                                   blocked.passes);
+    Status s = co_await state_.locks.wait(
+        blocked.key, run.request.txn, blocked.mode, token, run.deadline,
+        std::chrono::milliseconds(run.request.lock_timeout_ms), blocked.passes);
     co_return s;
   }
   start_resolution(blocked.txn, blocked.anchor, blocked.key);
@@ -429,7 +428,7 @@ Task<Status> LeaseholderImpl::wait_out(Run& run, CancelToken token) {
   co_return s;
 }
 
-Command LeaseholderImpl::command_of(Run& run) {
+Command LeaseholderImpl::command_of(ServedBatch& run) {
   Command command;
   command.id_high = context_.env().random->next();
   command.id_low = context_.env().random->next();
@@ -441,7 +440,7 @@ Command LeaseholderImpl::command_of(Run& run) {
   return command;
 }
 
-Task<void> LeaseholderImpl::propose(Run& run) {
+Task<void> LeaseholderImpl::propose(ServedBatch& run) {
   const bool changes = !run.eval.writes.empty() || run.eval.trigger.index() != 0;
   if (!changes) {
     take_effect(run);
@@ -482,7 +481,7 @@ Task<void> LeaseholderImpl::propose(Run& run) {
     answer_error(run, std::move(applied));
 }
 
-void LeaseholderImpl::take_effect(Run& run) {
+void LeaseholderImpl::take_effect(ServedBatch& run) {
   Effects& effects = run.eval.effects;
   const TxnHeader& txn = run.request.txn;
   CHECK(effects.intents >= 0 || state_.intents_uncertain ||
@@ -503,7 +502,7 @@ void LeaseholderImpl::take_effect(Run& run) {
   }
 }
 
-void LeaseholderImpl::take_runs_effect(Run& run) {
+void LeaseholderImpl::take_runs_effect(ServedBatch& run) {
   Effects& effects = run.eval.effects;
   for (auto& [key, record] : effects.runs) state_.runs.put(key, std::move(record));
   for (const Bytes& key : effects.runs_gone) state_.runs.remove(key);
@@ -534,7 +533,7 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
 }
 
 // A split waits until nothing is in flight; both are the replica's own work.
-Task<void> LeaseholderImpl::administer(Run& run, CancelToken token) {
+Task<void> LeaseholderImpl::administer(ServedBatch& run, CancelToken token) {
   if (run.request.requests.size() != 1) {
     answer_error(run, internal_error("splits and lease transfers stand alone in their batch"));
     co_return;
@@ -577,7 +576,7 @@ Task<void> LeaseholderImpl::administer(Run& run, CancelToken token) {
     run.out.responses.emplace_back(EmptyResponse());
 }
 
-void LeaseholderImpl::answer_error(Run& run, Status error) {
+void LeaseholderImpl::answer_error(ServedBatch& run, Status error) {
   if (closed_ && error.code() != StatusCode::kAmbiguous) {
     MARK("range: an error of who has lost its lease");
     answer_not_leaseholder(run, successor_);
@@ -587,7 +586,7 @@ void LeaseholderImpl::answer_error(Run& run, Status error) {
   run.out.error = std::move(error);
 }
 
-void LeaseholderImpl::answer_not_leaseholder(Run& run, NodeId hint) {
+void LeaseholderImpl::answer_not_leaseholder(ServedBatch& run, NodeId hint) {
   run.out.outcome = Outcome::kNotLeaseholder;
   run.out.leaseholder = hint;
 }
@@ -797,7 +796,7 @@ void LeaseholderImpl::count_request(NodeId gateway) {
   ++it->second;
 }
 
-void LeaseholderImpl::count_rows(const Run& run) {
+void LeaseholderImpl::count_rows(const ServedBatch& run) {
   if (run.out.outcome != Outcome::kOk) return;
   for (const Response& r : run.out.responses) {
     if (auto* get = std::get_if<GetResponse>(&r)) load_.rows_read += get->rows.size();

@@ -19,19 +19,6 @@
 
 namespace quorate::range {
 
-// A row of quorate.locks and an edge of the deadlock detector.
-struct LockInfo {
-  Bytes key;
-  LockMode mode = LockMode::kNone;
-  TxnHeader holder;
-  std::vector<TxnHeader> waiters;  // in the order in which they will be served
-  std::vector<LockMode> waiter_modes;
-  template <class A>
-  void serialize(A& a) {
-    a(key, mode, holder, waiters, waiter_modes);
-  }
-};
-
 struct RangeLoad {
   uint64_t requests = 0, rows_read = 0, rows_written = 0;
   std::vector<std::pair<NodeId, uint64_t>> by_gateway;  // sorted by node

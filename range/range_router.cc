@@ -23,7 +23,7 @@ constexpr runtime::Duration kAnswerTime = std::chrono::milliseconds(500);
 // Room for most requests at once.
 constexpr size_t kRequestBytesUsual = 512;
 
-bool may_write(const BatchRequest& request) {
+bool has_effects(const BatchRequest& request) {
   for (const Request& r : request.requests) {
     if (std::holds_alternative<CommitRequest>(r) || std::holds_alternative<EndTxnRequest>(r) ||
         std::holds_alternative<SplitRequest>(r)) {
@@ -230,7 +230,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
       env_.executor->now() + std::chrono::milliseconds(request->patience_ms);
   const runtime::Duration patience = std::chrono::milliseconds(request->patience_ms);
   const runtime::Duration way_back = std::min(kAnswerTime, patience / 8);
-  const bool writes = may_write(*request);
+  const bool writes = has_effects(*request);
   const RangeId range = request->range;
   bool sent_away = false;
   runtime::Instant looked_up = env_.executor->now();

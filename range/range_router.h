@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
-#include "range/cluster.h"
+#include "range/cluster/cluster.h"
 #include "range/router.h"
-#include "range/store.h"
+#include "range/store/store.h"
 #include "range/system_kv.h"
 #include "runtime/rpc.h"
 

@@ -1,5 +1,5 @@
 // What serving a range (latches, locks, evaluation: range/leaseholder.h) needs of the replica
-// beneath it (Raft group, lease, life cycle: range/replica.h), and the other way round. The seam
+// beneath it (Raft group, lease, life cycle: range/store/replica.h), and the other way round. The seam
 // between the two halves of this room; tests of the upper half stand on a context that applies at
 // once.
 #pragma once
@@ -42,7 +42,7 @@ class ReplicaContext {
   // applied. kAmbiguous: unknown. Proposals of one range are applied in the order of these calls,
   // or not at all.
   virtual runtime::Task<Status> propose(Command command) = 0;
-  // What a quorum of its stores has, as far as is known (range/full_stores.h).
+  // What a quorum of its stores has, as far as is known (range/store/full_stores.h).
   virtual storage::Space space() const = 0;
   // What the range's applied commands say (safety: gc-threshold, record-mark): reads from below the
   // first fail, and no transaction record is created for an attempt at or below the second.

@@ -19,18 +19,18 @@ enum class FaultPoint : uint8_t {
   kForgetLease,     // range/range_router: who led last is forgotten
   kForgetCommits,   // range/eval: recent commits are forgotten, a proof reads the rows
   kRaiseCommit,     // range/eval: a commit is asked for a later timestamp
-  kRefuseProposal,  // range/replica: too much waits already
-  kLateApplied,     // range/replica: who proposed hears of it late
-  kCutSnapshot,     // range/store: the stream of a snapshot breaks off
+  kRefuseProposal,  // range/store/replica: too much waits already
+  kLateApplied,     // range/store/replica: who proposed hears of it late
+  kCutSnapshot,     // range/store/store: the stream of a snapshot breaks off
   kRefuseRefresh,   // txn/refresher: what was read counts as changed
   kLoseResolution,  // txn/resolve_queue: the answer to a batch is lost
   kManyEnds,        // txn/transaction: an end is not left to the background
   kForgetPlan,      // sql/session: a plan is not in the cache
-  kLateSnapshot,    // range/store: a snapshot waits long for another checkpoint's end
+  kLateSnapshot,    // range/store/store: a snapshot waits long for another checkpoint's end
   kLoseAnswer,      // range/range_router: a commit's answer is lost, and it is sent again
   kRepeatCommit,    // range/range_router: a copy of a commit comes when it has ended
   kForgetLock,      // range/eval: a lock that is in the way was lost
-  kHoldSnapshot,    // range/store: a snapshot is not made for seconds
+  kHoldSnapshot,    // range/store/store: a snapshot is not made for seconds
   kFailCheck,       // sql/session: a check of a statement fails
   kCount,
 };

@@ -8,7 +8,7 @@
 // Given a steady clock, physical time is that one, set by the wall clock at each look(). A wall
 // clock that jumps is not followed before trust() (docs/decisions/0016): the time in use stays what
 // it was, so a lease ends when it should, and nobody hears of an hour that never was. Whoever finds
-// out which clock is right (range/clock_watch.h) is told by on_doubt.
+// out which clock is right (range/cluster/clock_watch.h) is told by on_doubt.
 //
 // After a restart the owner calls forward() with the durable upper bound that its store kept
 // (safety: restart-clock), so that no timestamp is given twice over a crash.

@@ -221,7 +221,7 @@ Task<std::vector<T>> when_all(Executor& executor, std::vector<Task<T>> tasks) {
   std::vector<std::optional<T>> results(tasks.size());
   size_t left = tasks.size();
   Event done(executor);
-  struct Run {
+  struct Collect {
     static Task<void> one(Task<T> task, std::optional<T>* result, size_t* left, Event* done) {
       result->emplace(co_await task);
       if (--*left == 0) done->set();
@@ -229,7 +229,7 @@ Task<std::vector<T>> when_all(Executor& executor, std::vector<Task<T>> tasks) {
   };
   TaskScope scope(executor);
   for (size_t i = 0; i < tasks.size(); ++i) {
-    scope.spawn_now(Run::one(std::move(tasks[i]), &results[i], &left, &done));
+    scope.spawn_now(Collect::one(std::move(tasks[i]), &results[i], &left, &done));
   }
   if (left > 0) (void)co_await done.wait();
   std::vector<T> out;

@@ -76,7 +76,7 @@ int start(const StartFlags& flags) {
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
   options.node.space.memory = flags.sql_memory;
-  KvNodeOptions& kv = options.node.kv;
+  node::KvNodeOptions& kv = options.node.kv;
   kv.address = flags.rpc;
   kv.sql_address = flags.sql;
   kv.http_address = flags.http;
@@ -139,7 +139,7 @@ struct ClientCall {
                                    Status* out, runtime::RealEnv* real) {
     const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(60);
     auto answer =
-        co_await rpc.call(env.network->peer(address), Node::kDrainMethod, Bytes(), deadline);
+        co_await rpc.call(env.network->peer(address), node::Node::kDrainMethod, Bytes(), deadline);
     *out = answer.status();
     if (answer.status().code() == StatusCode::kDeadlineExceeded)
       *out = unavailable("no node answers at " + address);

@@ -126,7 +126,7 @@ class Demo {
     options.first = i == 0;
     options.node.sql_listen = fmt::format("127.0.0.1:{}", flags_.port + static_cast<int>(i));
     options.node.space.memory = runtime::machine_memory() / 4 / nodes_.size();
-    KvNodeOptions& kv = options.node.kv;
+    node::KvNodeOptions& kv = options.node.kv;
     kv.address = rpc_address(i);
     kv.sql_address = options.node.sql_listen;
     kv.version = kVersion;
@@ -145,17 +145,17 @@ class Demo {
 
   // Runs `ask` on node i's reactor and waits for what it gives.
   template <class T>
-  std::optional<T> ask(size_t i, std::function<T(Node&)> question) {
+  std::optional<T> ask(size_t i, std::function<T(node::Node&)> question) {
     if (nodes_[i] == nullptr) return std::nullopt;
     auto promise = std::make_shared<std::promise<T>>();
     auto future = promise->get_future();
-    nodes_[i]->post([promise, question](Node& node) { promise->set_value(question(node)); });
+    nodes_[i]->post([promise, question](node::Node& node) { promise->set_value(question(node)); });
     if (future.wait_for(std::chrono::seconds(2)) != std::future_status::ready) return std::nullopt;
     return future.get();
   }
 
   std::vector<range::RangeStatus> led_by(size_t i) {
-    auto all = ask<std::vector<range::RangeStatus>>(i, [](Node& node) {
+    auto all = ask<std::vector<range::RangeStatus>>(i, [](node::Node& node) {
       return node.serving() ? node.kv().store().status() : std::vector<range::RangeStatus>();
     });
     std::vector<range::RangeStatus> led;

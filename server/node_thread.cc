@@ -34,7 +34,7 @@ void NodeThread::run() {
   env_->adopt();
   adopted_.release();
   {
-    Node node(env_->env(), options_.node);
+    node::Node node(env_->env(), options_.node);
     runtime::TaskScope scope(*env_->env().executor);
     node_ = &node;
     scope_ = &scope;
@@ -53,7 +53,7 @@ void NodeThread::run() {
   }
 }
 
-runtime::Task<void> NodeThread::start_node(Node* node, runtime::TaskScope*) {
+runtime::Task<void> NodeThread::start_node(node::Node* node, runtime::TaskScope*) {
   Status status = co_await node->start(cancel_.token());
   sql_address_ = node->sql_address();
   if (!status.ok()) {
@@ -64,7 +64,7 @@ runtime::Task<void> NodeThread::start_node(Node* node, runtime::TaskScope*) {
   started_.set_value(status);
 }
 
-runtime::Task<void> NodeThread::stop_node(Node* node, bool drain) {
+runtime::Task<void> NodeThread::stop_node(node::Node* node, bool drain) {
   if (drain && node->serving()) {
     Status drained = co_await node->drain(options_.drain);
     if (!drained.ok()) env_->env().log.warning("drain: {}", drained.message());
@@ -72,7 +72,7 @@ runtime::Task<void> NodeThread::stop_node(Node* node, bool drain) {
   env_->stop();
 }
 
-void NodeThread::post(std::function<void(Node&)> work) {
+void NodeThread::post(std::function<void(node::Node&)> work) {
   env_->env().executor->post([this, work = std::move(work)] {
     if (node_ != nullptr) work(*node_);
   });

@@ -8,8 +8,8 @@
 #include <semaphore>
 #include <thread>
 
+#include "node/node.h"
 #include "runtime/real/real_env.h"
-#include "server/node.h"
 
 namespace quorate::server {
 
@@ -17,7 +17,7 @@ class NodeThread {
  public:
   struct Options {
     runtime::RealEnvOptions env;
-    NodeOptions node;
+    node::NodeOptions node;
     bool first = false;  // makes the cluster, as `quorate init` would tell it to
     runtime::Duration drain = std::chrono::seconds(8);
   };
@@ -32,7 +32,7 @@ class NodeThread {
   // Ready when the node serves clients, has failed to, or ended before it did. May be asked once.
   std::future<Status> started() { return started_.get_future(); }
   // Runs `work` on the node's reactor, where it may touch the node; nothing when it has stopped.
-  void post(std::function<void(Node&)> work);
+  void post(std::function<void(node::Node&)> work);
   // Begins to end the node: with a drain, or at once as a crash would. From any thread, also
   // before or while open() runs, which then fails as cancelled. join() tells when it has ended.
   void request_stop(bool drain);
@@ -44,8 +44,8 @@ class NodeThread {
 
  private:
   void run();
-  runtime::Task<void> start_node(Node* node, runtime::TaskScope* scope);
-  runtime::Task<void> stop_node(Node* node, bool drain);
+  runtime::Task<void> start_node(node::Node* node, runtime::TaskScope* scope);
+  runtime::Task<void> stop_node(node::Node* node, bool drain);
 
   Options options_;
   std::mutex opening_;  // guards the next two until open() has returned
@@ -56,7 +56,7 @@ class NodeThread {
   std::promise<Status> started_;
   runtime::CancelSource cancel_;
   // Of the node's thread:
-  Node* node_ = nullptr;
+  node::Node* node_ = nullptr;
   runtime::TaskScope* scope_ = nullptr;
   bool stopping_ = false;
   bool told_ = false;  // started_ has its value

@@ -1,4 +1,4 @@
-// Nodes whose clocks go beyond the bound (range/clock_watch.h), one at a time: what whoever asks
+// Nodes whose clocks go beyond the bound (range/cluster/clock_watch.h), one at a time: what whoever asks
 // them is told, and how soon they serve again.
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// One full disk among three: ranges grow on without it, and it catches up (range/full_stores.h).
+// One full disk among three: ranges grow on without it, and it catches up (range/store/full_stores.h).
 #include <gtest/gtest.h>
 
 #include "sim/checkers/watch.h"

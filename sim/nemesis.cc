@@ -8,8 +8,8 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
-using server::KvNode;
 
 Nemesis::Profile Nemesis::draw_profile(Random& random) {
   Profile p;

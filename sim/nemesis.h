@@ -18,7 +18,7 @@
 #include "sim/fault_filter.h"
 #include "sim/sim_cluster.h"
 #include "sim/timeline/event_log.h"
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 
@@ -156,8 +156,8 @@ class Nemesis {
   void meet_who_left(size_t absent, const range::RangeDescriptor& now);
   runtime::Random own_draw(std::string_view purpose) const;
   void drain_and_restart();
-  static runtime::Task<void> run_split(Nemesis* nemesis, server::KvNode* node, Bytes at);
-  static runtime::Task<void> run_transfer(server::KvNode* node, Bytes at, NodeId to);
+  static runtime::Task<void> run_split(Nemesis* nemesis, node::KvNode* node, Bytes at);
+  static runtime::Task<void> run_transfer(node::KvNode* node, Bytes at, NodeId to);
   static runtime::Task<void> run_move(Nemesis* nemesis, size_t host, Bytes at,
                                       std::vector<NodeId> to);
   static runtime::Task<void> run_drain(SimCluster* cluster, size_t i, runtime::Duration patience);

@@ -5,9 +5,9 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
 using runtime::SimCrash;
-using server::KvNode;
 
 namespace {
 // Longer than any promise that a store has given lasts.

@@ -8,8 +8,8 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::SimCrash;
-using server::KvNode;
 
 // --- network
 

@@ -5,16 +5,16 @@
 
 #include "base/archive.h"
 #include "range/keys.h"
-#include "range/retirement.h"
+#include "range/store/retirement.h"
 #include "runtime/sync.h"
 #include "sim/nemesis.h"
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
 using runtime::SimCrash;
 using runtime::Task;
-using server::KvNode;
 
 namespace {
 // Of a member that hears nothing of a change of members.

@@ -4,16 +4,16 @@
 #include <algorithm>
 
 #include "base/archive.h"
-#include "range/membership.h"
+#include "range/cluster/membership.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
 
 namespace quorate::sim {
 namespace {
 
+using node::KvNode;
 using runtime::SimCrash;
 using runtime::Task;
-using server::KvNode;
 
 // What a second copy of the node's request to join does.
 Task<Status> join_again(KvNode* node, std::string at) {

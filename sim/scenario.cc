@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include "check/sql_workload.h"
 #include "runtime/sim/sim_fault_points.h"
 #include "sim/checkers/watch.h"
 #include "sim/nemesis.h"
 #include "sim/sim_cluster.h"
+#include "sim/sql_node.h"
 #include "sim/timeline/replica_sampler.h"
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 
@@ -34,7 +36,7 @@ runtime::Duration ms(uint64_t n) { return std::chrono::milliseconds(n); }
 
 // Limits that a run would hardly ever meet, each in some seeds only, since what waits at one does
 // not come to the next.
-void draw_limits(Random random, server::KvNodeOptions& n) {
+void draw_limits(Random random, node::KvNodeOptions& n) {
   range::RangeLimits& l = n.limits;
   if (random.chance(0.3)) l.uncommitted_bytes = size_t{256} << random.below(8);
   if (random.chance(0.3)) l.lock_waiters = 1 + random.below(4);
@@ -52,11 +54,11 @@ void draw_limits(Random random, server::KvNodeOptions& n) {
 SimCluster::Options draw_cluster(Random& random, const Workload& workload,
                                  const ScenarioOptions& options) {
   SimCluster::Options o;
-  o.make_node = workload.node_maker();
+  if (dynamic_cast<const check::SqlWorkload*>(&workload) != nullptr) o.make_node = make_sql_node;
   o.nodes = random.chance(0.75) ? 3 : 5;
   o.restart_after = ms(50 + random.below(2'000));
   o.clients = random.below(3);
-  server::KvNodeOptions& n = o.node;
+  node::KvNodeOptions& n = o.node;
   n.planted = options.planted;
   n.max_clock_offset_micros = static_cast<int64_t>(50'000 + random.below(400'000));
   n.raft_tick = ms(30 + random.below(150));
@@ -134,12 +136,12 @@ class Scenario {
     if (options.plan != nullptr) nemesis_.follow(options.plan, options.filter);
     nemesis_.record(options.record);
     nemesis_.favor(options.often);
-    if (!workload_->outside()) return;
+    if (sql_ == nullptr) return;
     outside_ = std::make_unique<runtime::SimNodeEnv>(world_, "clients");
     clients_ = std::make_unique<runtime::TaskScope>(outside_->executor());
     std::vector<std::string> addresses;
     for (const std::string& host : cluster_.hosts()) addresses.push_back(host + ":5432");
-    workload_->attach(&outside_->env(), std::move(addresses));
+    sql_->attach(&outside_->env(), std::move(addresses));
   }
   ~Scenario() {
     *alive_ = false;
@@ -180,14 +182,9 @@ class Scenario {
   bool run_until(const std::function<bool()>& done, runtime::Duration limit) {
     return world_.run_until([&] { return !watch_.violation().empty() || done(); }, limit);
   }
-  static Task<void> run_setup(Workload* workload, server::KvNode* node,
-                              std::optional<Status>* out) {
-    Status done = co_await workload->setup(node);
-    out->emplace(std::move(done));
-  }
-  static Task<void> run_check(Workload* workload, server::KvNode* node,
-                              std::optional<Result<std::string>>* out) {
-    Result<std::string> done = co_await workload->check(node);
+  template <class T>
+  static Task<void> keep_result(Task<T> task, std::optional<T>* out) {
+    T done = co_await task;
     out->emplace(std::move(done));
   }
 
@@ -196,6 +193,9 @@ class Scenario {
   runtime::SimFaultPoints points_;
   Random random_;
   std::unique_ptr<Workload> workload_;
+  // It is one of these two.
+  KvWorkload* const kv_ = dynamic_cast<KvWorkload*>(workload_.get());
+  check::SqlWorkload* const sql_ = dynamic_cast<check::SqlWorkload*>(workload_.get());
   SimCluster cluster_;
   std::unique_ptr<runtime::SimNodeEnv> outside_;  // of clients that are no part of a node
   std::unique_ptr<runtime::TaskScope> clients_;
@@ -240,7 +240,7 @@ void Scenario::serve() {
     const size_t sessions = 3 + random_.below(6);
     for (size_t s = 0; s < sessions; ++s) {
       const uint64_t seed = random_.next();
-      if (s < options_.sessions_max) clients_->spawn(workload_->session(nullptr, seed));
+      if (s < options_.sessions_max) clients_->spawn(sql_->session(seed));
     }
     return;
   }
@@ -250,7 +250,7 @@ void Scenario::serve() {
     const size_t sessions = 1 + random_.below(3);
     for (size_t s = 0; s < sessions; ++s) {
       const uint64_t seed = random_.next();
-      if (s < options_.sessions_max) cluster_.spawn(i, workload_->session(cluster_.node(i), seed));
+      if (s < options_.sessions_max) cluster_.spawn(i, kv_->session(cluster_.node(i), seed));
     }
   }
   world_.after(ms(50), [this, alive = alive_] {
@@ -264,16 +264,16 @@ std::string Scenario::judge() {
   if (!wrong.empty()) return "the cluster does not form: " + wrong;
   std::optional<Status> prepared;
   if (clients_ != nullptr)
-    clients_->spawn(run_setup(workload_.get(), nullptr, &prepared));
+    clients_->spawn(keep_result(sql_->setup(), &prepared));
   else
-    cluster_.spawn(0, run_setup(workload_.get(), cluster_.node(0), &prepared));
+    cluster_.spawn(0, keep_result(kv_->setup(cluster_.node(0)), &prepared));
   if (!run_until([&] { return prepared.has_value(); }, kFormLimit)) return "the set-up hangs";
   if (prepared && !prepared->ok()) return "the set-up fails: " + prepared->to_string();
   Timestamp prepared_by;
   for (size_t i = 0; i < cluster_.size(); ++i) {
     if (cluster_.node(i) != nullptr) prepared_by.forward(cluster_.node(i)->clock().peek());
   }
-  workload_->begin_history(prepared_by);
+  if (kv_ != nullptr) kv_->begin_history(prepared_by);
   phase("the cluster has formed");
   nemesis_.spread();
   run_until([] { return false; }, ms(2'000));
@@ -310,7 +310,7 @@ std::string Scenario::break_and_heal() {
   if (const std::optional<size_t> rotten = nemesis_.rotten_checkpoint()) {
     const bool sound = run_until(
         [&] {
-          server::KvNode* node = cluster_.node(*rotten);
+          node::KvNode* node = cluster_.node(*rotten);
           if (node == nullptr || node->store().scrubs() == 0) return false;
           missing = cluster_.unhealthy();
           return missing.empty() || missing.starts_with("replicas of");
@@ -329,16 +329,16 @@ std::string Scenario::break_and_heal() {
 }
 
 std::string Scenario::final_check() {
-  server::KvNode* node = cluster_.any();
+  node::KvNode* node = cluster_.any();
   if (node == nullptr) return "no node serves in the end";
   std::optional<Result<std::string>> judged;
   phase("the final state is read and judged");
   size_t host = 0;
   while (cluster_.node(host) != node) ++host;
   if (clients_ != nullptr)
-    clients_->spawn(run_check(workload_.get(), nullptr, &judged));
+    clients_->spawn(keep_result(sql_->check(), &judged));
   else
-    cluster_.spawn(host, run_check(workload_.get(), node, &judged));
+    cluster_.spawn(host, keep_result(kv_->check(node), &judged));
   if (!run_until([&] { return judged.has_value(); }, kCheckLimit)) return "the check hangs";
   if (!judged) return {};
   if (!judged->ok()) return "the check can't read: " + judged->status().to_string();

@@ -10,7 +10,7 @@
 #include "runtime/executor.h"
 #include "sim/fault_filter.h"
 #include "sim/timeline/event_log.h"
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sim/checkers/swap_register.h"
+#include "check/history/swap_register.h"
 
 namespace quorate::sim {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 ScenarioOutcome run(uint64_t seed, const std::string& workload) {
   ScenarioOptions options;
   options.seed = seed;
-  for (const WorkloadKind& kind : workload_kinds()) {
+  for (const WorkloadKind& kind : kv_workload_kinds()) {
     if (kind.name == workload) options.workload = kind;
   }
   return run_scenario(options);
@@ -60,9 +60,9 @@ TEST(Determinism, one_seed_is_one_run_in_two_processes) {
 
 // --- the checker of registers, checked
 
-RegisterOp op(bool swap, uint64_t written, uint64_t read, int began, int ended) {
-  RegisterOp o;
-  o.fate = RegisterOp::Fate::kDone;
+check::RegisterOp op(bool swap, uint64_t written, uint64_t read, int began, int ended) {
+  check::RegisterOp o;
+  o.fate = check::RegisterOp::Fate::kDone;
   o.swap = swap;
   o.written = written;
   o.read = read;
@@ -72,25 +72,25 @@ RegisterOp op(bool swap, uint64_t written, uint64_t read, int began, int ended) 
 }
 
 TEST(SwapRegister, accepts_overlapping_operations_in_any_order) {
-  EXPECT_EQ(judge_register({op(true, 1, 0, 1, 5), op(false, 0, 1, 2, 3), op(false, 0, 0, 2, 4),
-                            op(true, 2, 1, 4, 6)},
-                           2, true),
+  EXPECT_EQ(check::judge_register({op(true, 1, 0, 1, 5), op(false, 0, 1, 2, 3),
+                                   op(false, 0, 0, 2, 4), op(true, 2, 1, 4, 6)},
+                                  2, true),
             "");
 }
 TEST(SwapRegister, refuses_a_stale_read) {
-  std::vector<RegisterOp> ops{op(true, 1, 0, 1, 2), op(false, 0, 0, 3, 4)};
-  EXPECT_NE(judge_register(ops, 1, true), "");
-  EXPECT_EQ(judge_register(ops, 1, false), "");
+  std::vector<check::RegisterOp> ops{op(true, 1, 0, 1, 2), op(false, 0, 0, 3, 4)};
+  EXPECT_NE(check::judge_register(ops, 1, true), "");
+  EXPECT_EQ(check::judge_register(ops, 1, false), "");
 }
 TEST(SwapRegister, refuses_a_lost_swap) {
-  EXPECT_NE(judge_register({op(true, 1, 0, 1, 2), op(true, 2, 0, 3, 4)}, 2, false), "");
+  EXPECT_NE(check::judge_register({op(true, 1, 0, 1, 2), op(true, 2, 0, 3, 4)}, 2, false), "");
 }
 TEST(SwapRegister, an_unknown_swap_counts_where_it_was_seen) {
-  RegisterOp unknown = op(true, 1, 0, 1, 2);
-  unknown.fate = RegisterOp::Fate::kOpen;
+  check::RegisterOp unknown = op(true, 1, 0, 1, 2);
+  unknown.fate = check::RegisterOp::Fate::kOpen;
   unknown.ended = runtime::Instant::never();
-  EXPECT_EQ(judge_register({unknown}, 0, true), "");
-  EXPECT_EQ(judge_register({unknown, op(true, 2, 1, 3, 4)}, 2, true), "");
+  EXPECT_EQ(check::judge_register({unknown}, 0, true), "");
+  EXPECT_EQ(check::judge_register({unknown, op(true, 2, 1, 3, 4)}, 2, true), "");
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace {
 
 Job job_of(uint64_t seed, std::string_view workload) {
   Job job{seed, {}};
-  for (const WorkloadKind& kind : workload_kinds()) {
+  for (const WorkloadKind& kind : kv_workload_kinds()) {
     if (kind.name == workload) job.workload = kind;
   }
   return job;

@@ -29,9 +29,9 @@ bool parse_seeds(const Flags& flags, uint64_t& from, uint64_t& to) {
 }
 
 // True when it was asked for one.
-bool print_lists(const Flags& flags, std::span<const WorkloadKind> workloads) {
+bool print_lists(const Flags& flags) {
   if (flags.list_workloads) {
-    for (const WorkloadKind& kind : workloads) fmt::print("{}\n", kind.name);
+    for (const WorkloadKind& kind : all_workload_kinds()) fmt::print("{}\n", kind.name);
   }
   if (flags.list_faults) {
     for (const FaultKind& kind : fault_kinds()) fmt::print("{:22} {}\n", kind.name, kind.what);
@@ -44,7 +44,7 @@ bool print_lists(const Flags& flags, std::span<const WorkloadKind> workloads) {
 
 }  // namespace
 
-int sim_main(int argc, char** argv, std::span<const WorkloadKind> kinds) {
+int sim_main(int argc, char** argv) {
   CLI::App app{"Runs clusters in simulation, with faults, and checks what came of it."};
   Flags flags;
   app.add_option("--seed", flags.seed, "one seed, in this process");
@@ -79,9 +79,9 @@ int sim_main(int argc, char** argv, std::span<const WorkloadKind> kinds) {
                "print the marks in the code, those that no run reached first");
   app.add_flag("--list-plants", flags.list_plants, "print the bugs that this build has planted");
   CLI11_PARSE(app, argc, argv);
-  if (print_lists(flags, kinds)) return 0;
+  if (print_lists(flags)) return 0;
   std::vector<WorkloadKind> workloads;
-  for (const WorkloadKind& kind : kinds) {
+  for (const WorkloadKind& kind : all_workload_kinds()) {
     if (flags.scenario == "all" || flags.scenario == kind.name) workloads.push_back(kind);
   }
   uint64_t from = 0, to = 0;

@@ -4,10 +4,10 @@
 
 #include <span>
 
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 
-int sim_main(int argc, char** argv, std::span<const WorkloadKind> workloads);
+int sim_main(int argc, char** argv);
 
 }  // namespace quorate::sim

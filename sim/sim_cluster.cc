@@ -22,12 +22,12 @@ Task<Result<std::unique_ptr<storage::CheckpointStore>>> open_map(
 
 class KvSimNode : public SimNode {
  public:
-  KvSimNode(runtime::Env& env, server::KvNodeOptions options) : node_(env, std::move(options)) {}
-  server::KvNode& kv() override { return node_; }
+  KvSimNode(runtime::Env& env, node::KvNodeOptions options) : node_(env, std::move(options)) {}
+  node::KvNode& kv() override { return node_; }
   Task<Status> start() override { return node_.start({}); }
 
  private:
-  server::KvNode node_;
+  node::KvNode node_;
 };
 
 }  // namespace
@@ -53,12 +53,12 @@ std::vector<std::string> SimCluster::hosts() const {
   return out;
 }
 
-server::KvNode* SimCluster::node(size_t i) {
+node::KvNode* SimCluster::node(size_t i) {
   SimNode* node = slots_[i]->node.get();
   return node != nullptr && node->kv().started() ? &node->kv() : nullptr;
 }
 
-server::KvNode* SimCluster::any() {
+node::KvNode* SimCluster::any() {
   for (size_t i = 0; i < size(); ++i) {
     if (node(i) != nullptr) return node(i);
   }
@@ -71,7 +71,7 @@ void SimCluster::start(size_t i) {
   Slot& slot = *slots_[i];
   if (slot.env != nullptr) return;
   slot.env = std::make_unique<SimNodeEnv>(world_, slot.host);
-  server::KvNodeOptions options = options_.node;
+  node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
   options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb](runtime::Env& env) {
@@ -165,7 +165,7 @@ std::string SimCluster::unhealthy() {
   };
   std::map<RangeId, Seen> ranges;
   for (size_t i = 0; i < size(); ++i) {
-    server::KvNode* n = node(i);
+    node::KvNode* n = node(i);
     if (n == nullptr) return host(i) + " is not up";
     for (const auto& [id, replica] : n->store().replicas()) {
       Seen& seen = ranges[id];
@@ -199,7 +199,7 @@ std::string SimCluster::unhealthy() {
 std::vector<std::string> SimCluster::describe() {
   std::vector<std::string> out;
   for (size_t i = 0; i < size(); ++i) {
-    server::KvNode* n = node(i);
+    node::KvNode* n = node(i);
     if (n == nullptr) {
       out.push_back(host(i) + (up(i) ? " is starting" : " is down"));
       continue;

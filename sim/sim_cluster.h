@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "node/kv_node.h"
 #include "runtime/sim/sim_env.h"
-#include "server/kv_node.h"
-#include "storage/testing/lmdb_checkpoint_disk.h"
-#include "storage/testing/map_checkpoint_store.h"
+#include "storage/sim/lmdb_checkpoint_disk.h"
+#include "storage/sim/map_checkpoint_store.h"
 
 namespace quorate::sim {
 
@@ -24,17 +24,17 @@ namespace quorate::sim {
 class SimNode {
  public:
   virtual ~SimNode() = default;
-  virtual server::KvNode& kv() = 0;
+  virtual node::KvNode& kv() = 0;
   virtual runtime::Task<Status> start() = 0;
 };
 
 class SimCluster {
  public:
-  using MakeNode = std::unique_ptr<SimNode> (*)(runtime::Env& env, server::KvNodeOptions options);
+  using MakeNode = std::unique_ptr<SimNode> (*)(runtime::Env& env, node::KvNodeOptions options);
   struct Options {
     size_t nodes = 3;
     MakeNode make_node = nullptr;  // null: the key-value half alone
-    server::KvNodeOptions node;    // address, join and open_checkpoint are filled in
+    node::KvNodeOptions node;      // address, join and open_checkpoint are filled in
     runtime::Duration restart_after = std::chrono::milliseconds(500);  // of failed nodes
     bool lmdb = false;   // checkpoints are real ones, not the model
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
@@ -69,7 +69,7 @@ class SimCluster {
   void put_back(size_t i, const Copy& copy);
   bool up(size_t i) const { return slots_[i]->env != nullptr; }
   // Null while it is down or has not found its place yet.
-  server::KvNode* node(size_t i);
+  node::KvNode* node(size_t i);
   runtime::SimNodeEnv& env(size_t i) { return *slots_[i]->env; }
   runtime::SimMachine& machine(size_t i) { return world_.machine(host(i)); }
   // A task of the node's present life.
@@ -77,7 +77,7 @@ class SimCluster {
   uint64_t lives(size_t i) { return machine(i).incarnations(); }
 
   // Any node that serves, or null.
-  server::KvNode* any();
+  node::KvNode* any();
 
   // Makes the first node the cluster and waits until all have joined and every range has its
   // replicas. Empty, or what is missing after `limit`.

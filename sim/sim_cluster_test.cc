@@ -10,9 +10,9 @@
 namespace quorate::sim {
 namespace {
 
+using node::KvNode;
 using runtime::SimCrash;
 using runtime::Task;
-using server::KvNode;
 
 Task<Status> split_at(KvNode* node, uint64_t n) {
   const Bytes at = row(n);

@@ -4,7 +4,7 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
-#include "storage/store_format.h"
+#include "storage/engine_format.h"
 
 namespace quorate::storage {
 namespace {

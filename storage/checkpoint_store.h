@@ -1,6 +1,6 @@
 // What storage asks of LMDB. One implementation is LMDB (storage/lmdb_env.cc, the only file that
 // knows it), one an ordered map with crash semantics for the simulator
-// (storage/testing/map_checkpoint_store): LMDB maps and writes its own file, so no simulated disk
+// (storage/sim/map_checkpoint_store): LMDB maps and writes its own file, so no simulated disk
 // can stand under it.
 //
 // Keys and values are byte strings; the first key byte is the keyspace ('h' is history). A write is

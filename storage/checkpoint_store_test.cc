@@ -11,8 +11,8 @@
 
 #include "runtime/sim/sim_env.h"
 #include "storage/lmdb_env.h"
+#include "storage/sim/map_checkpoint_store.h"
 #include "storage/testing/host_disk.h"
-#include "storage/testing/map_checkpoint_store.h"
 
 namespace quorate::storage {
 namespace {

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "storage/engine.h"
+#include "storage/engine_format.h"
 #include "storage/memtable.h"
-#include "storage/store_format.h"
 
 namespace quorate::storage {
 

@@ -1,7 +1,7 @@
 #include "storage/span_statistics.h"
 
 #include "base/archive.h"
-#include "storage/store_format.h"
+#include "storage/engine_format.h"
 
 namespace quorate::storage {
 

@@ -49,7 +49,7 @@ TEST_F(NodeThreadTest, runs_what_is_posted_right_after_it_was_opened) {
   auto node = made();
   ASSERT_TRUE(node->open().ok());
   std::promise<void> ran;
-  node->post([&](Node&) { ran.set_value(); });
+  node->post([&](node::Node&) { ran.set_value(); });
   EXPECT_EQ(ran.get_future().wait_for(10s), std::future_status::ready);
   node->stop(false);
 }

@@ -130,7 +130,7 @@ class StatementCost : public testing::Test {
   }
   std::map<std::string, uint64_t> counters() {
     std::promise<std::map<std::string, uint64_t>> got;
-    node_->post([&got](Node& node) {
+    node_->post([&got](node::Node& node) {
       std::map<std::string, uint64_t> all;
       for (const auto& s : node.kv().env().metrics->samples()) all[s.name] = s.value;
       got.set_value(std::move(all));

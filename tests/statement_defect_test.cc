@@ -81,7 +81,7 @@ class StatementDefect : public testing::Test {
     node_ = std::make_unique<NodeThread>(std::move(options));
     CHECK(node_->open().ok());
     CHECK(node_->started().get().ok());
-    on_node([this](Node& node) {
+    on_node([this](node::Node& node) {
       node.kv().env().faults = &faults_;
       return 0;
     });
@@ -93,11 +93,11 @@ class StatementDefect : public testing::Test {
   template <class F>
   uint64_t on_node(F work) {
     std::promise<uint64_t> done;
-    node_->post([&](Node& node) { done.set_value(work(node)); });
+    node_->post([&](node::Node& node) { done.set_value(work(node)); });
     return done.get_future().get();
   }
   uint64_t defects() {
-    return on_node([](Node& node) {
+    return on_node([](node::Node& node) {
       return node.kv().env().metrics->counter("quorate_defects_total").value();
     });
   }

@@ -12,7 +12,7 @@
 
 #include <vector>
 
-#include "range/leaseholder.h"
+#include "range/api.h"
 
 namespace quorate::range {
 

@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "range/leaseholder.h"
+#include "range/api.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {

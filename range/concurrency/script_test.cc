@@ -22,14 +22,14 @@ uint64_t number(std::string_view text) {
   return std::strtoull(std::string(text).c_str(), nullptr, 10);
 }
 
-TxnHeader txn(uint64_t n) {
+TxnHeader script_txn(uint64_t n) {
   TxnHeader h;
   h.id = {n, n};
   h.coordinator = NodeId(n);
   return h;
 }
 
-struct World {
+struct ScriptWorld {
   runtime::SimWorld world{1};
   runtime::SimNodeEnv env{world, "n1"};
   std::multiset<std::string> done;  // who stopped waiting since the last command; in any order
@@ -48,7 +48,7 @@ struct World {
 // enqueue NAME latches=(a:w@5,b..d:r@9,!a:w@1)   ! stands before a record's key
 // wait NAME    raise NAME ts=9    release NAME    keep NAME (in flight, then its batch goes)
 // close        free latch=a:r@7
-struct LatchScript : World {
+struct LatchScript : ScriptWorld {
   Latches latches{env.executor()};
   std::map<std::string, Latches::Guard> guards;
   runtime::TaskScope scope{env.executor()};
@@ -101,7 +101,7 @@ struct LatchScript : World {
 // lock 1 key=a mode=x      wait 2 key=a mode=s [timeout=MS]    staged 1 key=a
 // release 1 key=a          release_all 1 [staged]              wake    victim 2    dead 1
 // split at=m               hand_over (to the right table)      cancel 2    advance ms=300
-struct LockScript : World {
+struct LockScript : ScriptWorld {
   std::set<uint64_t> dead;
   LockTable left{env.executor(), [this](const TxnHeader& t) { return alive(t); }};
   LockTable right{env.executor(), [this](const TxnHeader& t) { return alive(t); }};
@@ -112,7 +112,7 @@ struct LockScript : World {
 
   static Task<void> wait(LockScript* self, std::string name, Bytes key, LockMode mode,
                          runtime::CancelToken token, runtime::Duration timeout) {
-    TxnHeader header = txn(number(name));
+    TxnHeader header = script_txn(number(name));
     Status s =
         co_await self->left.wait(key, header, mode, token, runtime::Instant::never(), timeout);
     self->tell("T" + name, s);
@@ -120,7 +120,7 @@ struct LockScript : World {
 
   std::string handle(const Command& c) {
     const std::string name = c.args.empty() ? "" : c.args[0].first;
-    const TxnHeader who = txn(number(name));
+    const TxnHeader who = script_txn(number(name));
     const std::string letter = c.get("mode", "x");
     const LockMode mode = letter == "k"   ? LockMode::kKeyShared
                           : letter == "s" ? LockMode::kShared

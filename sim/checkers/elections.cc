@@ -45,7 +45,7 @@ uint64_t mix(uint64_t hash, uint64_t value) { return (hash ^ value) * 0x10000000
 std::string Elections::look() {
   for (auto& [range, members] : ranges_) members.clear();
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     for (const auto& [range, replica] : node->store().replicas()) {
       if (replica->started()) ranges_[range][replica->id()] = {i, replica.get()};
@@ -132,7 +132,7 @@ std::string Elections::judge_lease(RangeId range, const Members& members,
   const auto free = [&](ReplicaId voter) {
     auto it = members.find(voter);
     if (voter == core.config().self || it == members.end()) return false;
-    server::KvNode& node = *cluster_.node(it->second.node);
+    node::KvNode& node = *cluster_.node(it->second.node);
     if (node.clock().peek() >= until) return false;  // what it votes for begins above the lease
     const raft::Raft& other = it->second.replica->group().core();
     const raft::LeaderBinding& binding = other.hard_state().binding;

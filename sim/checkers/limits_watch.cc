@@ -59,7 +59,7 @@ std::string above(const std::vector<Measure>& measures) {
 std::string LimitsWatch::look() {
   if (looks_++ % kLooksBetween != 0) return {};
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     const storage::Engine::MemtableUse memtables = node->store().engine().memtable_use();
     std::vector<Measure> of_node{

@@ -7,7 +7,7 @@ namespace quorate::sim {
 std::string Membership::look() {
   seen_.clear();
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     for (const auto& [range, replica] : node->store().replicas()) {
       if (!replica->started()) continue;

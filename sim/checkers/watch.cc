@@ -20,7 +20,7 @@ void Watch::report(std::string what) {
 void Watch::look() {
   follow_clocks();
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     look_at_clock(*node, i);
     for (const auto& [id, replica] : node->store().replicas()) {
@@ -36,7 +36,7 @@ void Watch::look() {
 void Watch::look_for_damage(bool rotten) {
   const runtime::Instant now = cluster_.world().now();
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     for (const auto& damaged : node->store().engine().log().damaged()) {
       if (!rotten)
@@ -56,7 +56,7 @@ void Watch::follow_clocks() {
   for (auto& [range, seen] : ranges_) {
     for (auto& [term, lease] : seen.terms) {
       if (!lease.served || cluster_.lives(lease.node) != lease.life) continue;
-      server::KvNode* node = cluster_.node(lease.node);
+      node::KvNode* node = cluster_.node(lease.node);
       if (node == nullptr || lease.served <= node->clock().peek()) continue;
       // Set back. It may have counted on in this microsecond after the lease was handed over.
       lease.served = Timestamp::from_micros(node->clock().peek().micros());
@@ -64,7 +64,7 @@ void Watch::follow_clocks() {
   }
 }
 
-void Watch::look_at_clock(server::KvNode& node, size_t host) {
+void Watch::look_at_clock(node::KvNode& node, size_t host) {
   ClockSeen& seen = clocks_[node.id()];
   const Timestamp now = node.clock().peek();
   if (seen.life != cluster_.lives(host)) {
@@ -86,7 +86,7 @@ void Watch::look_at_clock(server::KvNode& node, size_t host) {
 void Watch::look_at_owners() {
   std::vector<std::pair<KeySpan, RangeId>> owned;
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     for (const auto& [id, replica] : node->store().replicas()) {
       if (replica->started() && replica->look_at_lease(Timestamp()).held)
@@ -230,7 +230,7 @@ std::string compare(RangeId range, const Content& a, const Content& b) {
 
 std::string left_behind(SimCluster& cluster) {
   for (size_t i = 0; i < cluster.size(); ++i) {
-    server::KvNode* node = cluster.node(i);
+    node::KvNode* node = cluster.node(i);
     if (node == nullptr) continue;
     for (const auto& [id, replica] : node->store().replicas()) {
       const KeySpan span = replica->descriptor().span;
@@ -256,7 +256,7 @@ std::string left_behind(SimCluster& cluster) {
 std::string judge_agreement(SimCluster& cluster) {
   std::map<RangeId, Content> first;
   for (size_t i = 0; i < cluster.size(); ++i) {
-    server::KvNode* node = cluster.node(i);
+    node::KvNode* node = cluster.node(i);
     if (node == nullptr) continue;
     for (const auto& [range, replica] : node->store().replicas()) {
       Content content = content_of(*replica, cluster.host(i));

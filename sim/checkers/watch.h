@@ -56,7 +56,7 @@ class Watch {
   void look_at(range::Replica& replica, size_t node);
   void look_at_lease(RangeSeen& seen, range::Replica& replica, size_t node);
   void look_at_owners();
-  void look_at_clock(server::KvNode& node, size_t host);
+  void look_at_clock(node::KvNode& node, size_t host);
   // What a node could have given out, but has not, before its clock was set back does not count.
   void follow_clocks();
   void look_at_log(RangeSeen& seen, range::Replica& replica, size_t node);

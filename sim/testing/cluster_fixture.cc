@@ -6,8 +6,8 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Task;
-using server::KvNode;
 
 namespace {
 

@@ -235,13 +235,11 @@ void EventLog::on_failed_check() {
   if (on_check) on_check();
 }
 
-void Trail::end(const Status& outcome) const {
-  if (log_ == nullptr) return;
-  using Fate = EventLog::Fate;
+void EventLog::end_transaction(uint64_t transaction, const Status& outcome) {
   const Fate fate = outcome.ok()                               ? Fate::kCommitted
                     : outcome.code() == StatusCode::kAmbiguous ? Fate::kUnknown
                                                                : Fate::kFailed;
-  log_->end_transaction(number_, fate, outcome.ok() ? std::string() : outcome.to_string());
+  end_transaction(transaction, fate, outcome.ok() ? std::string() : outcome.to_string());
 }
 
 }  // namespace quorate::sim

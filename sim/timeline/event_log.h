@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "check/recorder.h"
 #include "runtime/sim/sim_observer.h"
 #include "runtime/sim/sim_world.h"
 #include "sim/timeline/frame_summary.h"
@@ -49,7 +50,7 @@ class Kept {
   uint64_t left_out_ = 0;
 };
 
-class EventLog : public runtime::SimObserver {
+class EventLog : public runtime::SimObserver, public check::Recorder {
  public:
   static constexpr int64_t kOpen = -1;
 
@@ -93,7 +94,7 @@ class EventLog : public runtime::SimObserver {
     uint64_t range = 0, term = 0;
     std::string text;
   };
-  // kDied: the client went with its node. kUnknown: its outcome can't be known (40003).
+  // kDied: the client went with its node. kUnknown: its outcome can't be known (08007).
   enum class Fate : uint8_t { kOpen, kCommitted, kFailed, kUnknown, kDied };
   struct Step {
     int64_t begin = 0, end = kOpen;
@@ -109,12 +110,6 @@ class EventLog : public runtime::SimObserver {
     std::vector<Step> steps;
     uint64_t steps_left_out = 0;
   };
-  // What is wrong, as edges between transactions' labels: a cycle where they form one.
-  struct Edge {
-    std::string from, to;
-    std::string kind;  // wr, ww, rw, or rt: real time
-    std::string why;
-  };
 
   EventLog() : EventLog(Limits()) {}
   explicit EventLog(Limits limits);
@@ -124,7 +119,7 @@ class EventLog : public runtime::SimObserver {
   // Ends what is open, and takes itself away from the world.
   void close();
   int64_t now() const;
-  int host(const std::string& name);
+  int host(const std::string& name) override;
   const std::vector<std::string>& hosts() const { return hosts_; }
   size_t nodes() const { return nodes_; }
 
@@ -133,12 +128,13 @@ class EventLog : public runtime::SimObserver {
   void end_span(uint64_t number);
   void end_faults();  // the spans of kFault that are open
 
-  uint64_t begin_transaction(int host, std::string label);
-  void begin_step(uint64_t transaction, std::string text);
-  void end_step(uint64_t transaction, std::string outcome);
+  uint64_t begin_transaction(int host, std::string label) override;
+  void begin_step(uint64_t transaction, std::string text) override;
+  void end_step(uint64_t transaction, std::string outcome) override;
   void end_transaction(uint64_t transaction, Fate fate, std::string outcome);
-  void mark_wrong(uint64_t transaction);
-  void set_anomaly(std::vector<Edge> edges) { anomaly_ = std::move(edges); }
+  void end_transaction(uint64_t transaction, const Status& outcome) override;
+  void mark_wrong(uint64_t transaction) override;
+  void set_anomaly(std::vector<Edge> edges) override { anomaly_ = std::move(edges); }
 
   const Kept<MessageSeen>& messages() const { return messages_; }
   const Kept<Mark>& marks() const { return marks_; }
@@ -184,31 +180,6 @@ class EventLog : public runtime::SimObserver {
   std::map<int, int64_t> clocks_;
   std::vector<uint64_t> open_transactions_;
   std::vector<Edge> anomaly_;
-};
-
-// One transaction's place in a log; does nothing where there is none. Texts are made by functions
-// so that they cost nothing then.
-class Trail {
- public:
-  Trail() = default;
-  Trail(EventLog* log, uint64_t number) : log_(log), number_(number) {}
-  explicit operator bool() const { return log_ != nullptr; }
-  template <class F>
-  void step(F&& text) const {
-    if (log_ != nullptr) log_->begin_step(number_, text());
-  }
-  template <class F>
-  void done(F&& outcome) const {
-    if (log_ != nullptr) log_->end_step(number_, outcome());
-  }
-  void end(const Status& outcome) const;
-  void wrong() const {
-    if (log_ != nullptr) log_->mark_wrong(number_);
-  }
-
- private:
-  EventLog* log_ = nullptr;
-  uint64_t number_ = 0;
 };
 
 }  // namespace quorate::sim

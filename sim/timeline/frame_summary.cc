@@ -4,13 +4,13 @@
 
 #include <algorithm>
 
+#include "node/kv_node.h"
 #include "raft/driver/raft_frame.h"
 #include "range/api.h"
-#include "range/membership.h"
-#include "range/retirement.h"
-#include "range/store.h"
+#include "range/cluster/membership.h"
+#include "range/store/retirement.h"
+#include "range/store/store.h"
 #include "runtime/rpc_frames.h"
-#include "server/kv_node.h"
 
 namespace quorate::sim {
 
@@ -101,8 +101,8 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Membership::kJoinMethod) return "join";
   if (method == range::Membership::kInitMethod) return "init";
   if (method == range::Membership::kClusterMethod) return "cluster?";
-  if (method == server::KvNode::kLocksMethod) return "who waits for whom?";
-  if (method == server::KvNode::kOpenMethod) return "open transactions?";
+  if (method == node::KvNode::kLocksMethod) return "who waits for whom?";
+  if (method == node::KvNode::kOpenMethod) return "open transactions?";
   if (method == range::Retirement::kDescribeMethod) return "describe range";
   if (method == range::Retirement::kDescriptorMethod) return "descriptor?";
   if (method == range::Retirement::kDamagedMethod) return "damaged?";

@@ -16,7 +16,7 @@ void ReplicaSampler::end(Seen& seen) {
 void ReplicaSampler::look() {
   ++looks_;
   for (size_t i = 0; i < cluster_.size(); ++i) {
-    server::KvNode* node = cluster_.node(i);
+    node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
     for (const auto& [id, replica] : node->store().replicas()) {
       if (replica->started()) look_at(i, *replica);

@@ -82,7 +82,7 @@ class JsonReader {
 ScenarioOptions options_of(uint64_t seed, std::string_view workload) {
   ScenarioOptions options;
   options.seed = seed;
-  for (const WorkloadKind& kind : workload_kinds()) {
+  for (const WorkloadKind& kind : kv_workload_kinds()) {
     if (kind.name == workload) options.workload = kind;
   }
   return options;

@@ -4,17 +4,17 @@
 
 #include <algorithm>
 
-#include "sim/workloads/list_story.h"
+#include "check/history/list_story.h"
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
 using runtime::Task;
-using server::KvNode;
-using Fate = txn::HistoryTxn::Fate;
+using Fate = check::HistoryTxn::Fate;
 
 Append::Append(Random random)
-    : Workload(random),
+    : KvWorkload(random),
       keys_(random.chance(0.7) ? 3 + random.below(8) : 20 + random.below(60)),
       lock_chance_(random.chance(0.5) ? 0.7 : 0.1) {}
 
@@ -40,7 +40,8 @@ Task<void> Append::operate(KvNode* node, Random* random) {
   std::vector<Op> ops = draw(*random);
   const uint32_t number = history_.begin(node->env().executor->now()).number;
   std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
-  const Trail trail = this->trail(node, [&] { return transaction_name(number); });
+  const Trail trail =
+      this->trail(node->options().address, [&] { return check::transaction_name(number); });
   const runtime::CancelToken none;
   Status done = co_await txn->admit(none);
   for (;;) {
@@ -51,7 +52,7 @@ Task<void> Append::operate(KvNode* node, Random* random) {
   }
   trail.end(done);
   count(node->env(), done, "transaction", number);
-  txn::HistoryTxn& h = history_.at(number);
+  check::HistoryTxn& h = history_.at(number);
   h.ended = node->env().executor->now();
   h.fate = done.ok()                               ? Fate::kCommitted
            : done.code() == StatusCode::kAmbiguous ? Fate::kUnknown
@@ -79,7 +80,7 @@ Task<Status> Append::attempt(KvNode* node, Random* random, txn::Transaction* txn
     }
     if (!done.ok()) trail.done([&] { return done.to_string(); });
     if (!done.ok()) co_return done;
-    co_await think(node, random);
+    co_await think(node->env(), random);
   }
   trail.step([] { return std::string("commit"); });
   const Status committed = co_await txn->commit();
@@ -106,13 +107,14 @@ Task<Status> Append::run_scan(txn::Transaction* txn, Op op, uint32_t number,
   trail.done([&] {
     std::string out;
     for (const auto& [key, value] : rows)
-      out += fmt::format("{}{} = {}", out.empty() ? "" : ", ", list_name(key),
-                         tell_list(txn::decode_list(value)));
+      out += fmt::format("{}{} = {}", out.empty() ? "" : ", ", check::list_name(key),
+                         check::tell_list(check::decode_list(value)));
     return out.empty() ? std::string("no rows") : out;
   });
   for (uint64_t k = op.first; k <= op.last; ++k) {
     const Bytes key = sim_row(kTable, k);
-    if (!written.contains(key)) history_.at(number).reads.emplace(key, txn::decode_list(rows[key]));
+    if (!written.contains(key))
+      history_.at(number).reads.emplace(key, check::decode_list(rows[key]));
   }
   co_return Status();
 }
@@ -125,26 +127,26 @@ Task<Status> Append::run_point(txn::Transaction* txn, Op op, uint32_t number,
   if (op.append && op.lock) options.lock = txn::LockMode::kExclusive;
   Result<range::RowSet> got = co_await read_rows(txn, keys, options);
   if (!got.ok()) co_return got.status();
-  txn::List list = txn::decode_list(got->present(0) ? got->value(0) : BytesView());
-  trail.done([&] { return (op.append ? "it was " : "") + tell_list(list); });
+  check::List list = check::decode_list(got->present(0) ? got->value(0) : BytesView());
+  trail.done([&] { return (op.append ? "it was " : "") + check::tell_list(list); });
   if (!written->contains(key)) history_.at(number).reads.emplace(key, list);
   if (!op.append || (!list.empty() && list.back() == number)) co_return Status();
   list.push_back(number);
-  CO_RETURN_IF_ERROR(txn->put(key, txn::encode_list(list), range::kAllColumns, got->ts(0)));
+  CO_RETURN_IF_ERROR(txn->put(key, check::encode_list(list), range::kAllColumns, got->ts(0)));
   if (written->insert(key).second) history_.at(number).appends.push_back(key);
   co_return Status();
 }
 
 Task<Result<std::string>> Append::check(KvNode* node) {
   CO_ASSIGN_OR_RETURN(auto rows, co_await read_all(node, sim_table(kTable)));
-  std::map<Bytes, txn::List> last;
-  for (const auto& [key, value] : rows) last[key] = txn::decode_list(value);
-  std::string wrong = history_.judge(last, txn::Level::kSerializable, real_time());
+  std::map<Bytes, check::List> last;
+  for (const auto& [key, value] : rows) last[key] = check::decode_list(value);
+  std::string wrong = history_.judge(last, check::Level::kSerializable, real_time());
   if (!wrong.empty() && log() != nullptr) {
-    std::vector<EventLog::Edge> edges;
-    for (const txn::Dependency& d :
-         txn::find_cycle(history_, last, txn::Level::kSerializable, real_time()))
-      edges.push_back(tell_dependency(d));
+    std::vector<check::Recorder::Edge> edges;
+    for (const check::Dependency& d :
+         check::find_cycle(history_, last, check::Level::kSerializable, real_time()))
+      edges.push_back(check::tell_dependency(d));
     log()->set_anomaly(std::move(edges));
   }
   co_return wrong;

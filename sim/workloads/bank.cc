@@ -6,9 +6,9 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
 using runtime::Task;
-using server::KvNode;
 
 namespace {
 int64_t balance_of(BytesView value) { return std::atoll(std::string(value).c_str()); }
@@ -25,7 +25,7 @@ std::string tell(const std::map<Bytes, Bytes>& accounts) {
 }  // namespace
 
 Bank::Bank(Random random)
-    : Workload(random),
+    : KvWorkload(random),
       accounts_(4 + random.below(20)),
       padding_(random.below(200)),
       lock_chance_(random.chance(0.5) ? 0.8 : 0.2) {}
@@ -61,7 +61,8 @@ Task<void> Bank::run_transfer(KvNode* node, Random* random) {
   t.amount = static_cast<int64_t>(1 + random->below(50));
   transfers_.push_back(t);
   const bool lock = random->chance(lock_chance_);
-  const Trail trail = this->trail(node, [&] { return fmt::format("transfer {}", number); });
+  const Trail trail =
+      this->trail(node->options().address, [&] { return fmt::format("transfer {}", number); });
   std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
   const runtime::CancelToken none;
   Status done = co_await txn->admit(none);
@@ -101,7 +102,7 @@ Task<Status> Bank::transfer(KvNode* node, Random* random, txn::Transaction* txn,
   const int64_t from = balance_of(read->value(0)), to = balance_of(read->value(1));
   trail.done([&] { return fmt::format("{} and {}", from, to); });
   if (from < t.amount) co_return invalid_argument("not enough money");
-  co_await think(node, random);
+  co_await think(node->env(), random);
   txn->begin_statement();
   std::vector<Bytes> receipt{sim_row(kReceipts, number)};
   Result<range::RowSet> absent = co_await read_rows(txn, receipt, {});
@@ -117,7 +118,7 @@ Task<Status> Bank::transfer(KvNode* node, Random* random, txn::Transaction* txn,
       txn->put(keys[1], encode_balance(to + t.amount), range::kAllColumns, read->ts(1)));
   CO_RETURN_IF_ERROR(txn->put(receipt[0], std::to_string(t.amount) + Bytes(padding_, ' '),
                               range::kAllColumns, absent->ts(0)));
-  co_await think(node, random);
+  co_await think(node->env(), random);
   trail.step([&] {
     return fmt::format("write {} and {}, and the receipt; commit", from - t.amount, to + t.amount);
   });
@@ -127,7 +128,7 @@ Task<Status> Bank::transfer(KvNode* node, Random* random, txn::Transaction* txn,
 }
 
 Task<void> Bank::run_snapshot(KvNode* node, Random* random) {
-  const Trail trail = this->trail(node, [] { return std::string("snapshot"); });
+  const Trail trail = this->trail(node->options().address, [] { return std::string("snapshot"); });
   const txn::TxnOptions options = perhaps_past(node, random);
   if (options.as_of && random->chance(0.5))
     co_return co_await run_past_of_one(node, random, options);
@@ -142,7 +143,8 @@ Task<void> Bank::run_snapshot(KvNode* node, Random* random) {
 // which hides what another one tells that should have refused too.
 Task<void> Bank::run_past_of_one(KvNode* node, Random* random, txn::TxnOptions options) {
   const uint64_t account = random->below(accounts_);
-  const Trail trail = this->trail(node, [&] { return fmt::format("past of {}", account); });
+  const Trail trail =
+      this->trail(node->options().address, [&] { return fmt::format("past of {}", account); });
   std::unique_ptr<txn::Transaction> txn = node->txn().begin(options);
   txn->begin_statement();
   std::vector<Bytes> keys{sim_row(kAccounts, account)};

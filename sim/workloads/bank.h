@@ -6,20 +6,20 @@
 
 #include <map>
 
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 
-class Bank : public Workload {
+class Bank : public KvWorkload {
  public:
   explicit Bank(runtime::Random random);
   std::string_view name() const override { return "bank"; }
-  runtime::Task<Status> setup(server::KvNode* node) override;
-  runtime::Task<Result<std::string>> check(server::KvNode* node) override;
+  runtime::Task<Status> setup(node::KvNode* node) override;
+  runtime::Task<Result<std::string>> check(node::KvNode* node) override;
   Bytes split_key(runtime::Random& random) const override;
 
  protected:
-  runtime::Task<void> operate(server::KvNode* node, runtime::Random* random) override;
+  runtime::Task<void> operate(node::KvNode* node, runtime::Random* random) override;
 
  private:
   struct Transfer {
@@ -30,11 +30,11 @@ class Bank : public Workload {
   static constexpr uint64_t kAccounts = 100, kReceipts = 101;
   static constexpr int64_t kEach = 1000;
   Bytes encode_balance(int64_t balance) const;
-  runtime::Task<Status> transfer(server::KvNode* node, runtime::Random* random,
-                                 txn::Transaction* txn, uint64_t number, bool lock, Trail trail);
-  runtime::Task<void> run_transfer(server::KvNode* node, runtime::Random* random);
-  runtime::Task<void> run_snapshot(server::KvNode* node, runtime::Random* random);
-  runtime::Task<void> run_past_of_one(server::KvNode* node, runtime::Random* random,
+  runtime::Task<Status> transfer(node::KvNode* node, runtime::Random* random, txn::Transaction* txn,
+                                 uint64_t number, bool lock, Trail trail);
+  runtime::Task<void> run_transfer(node::KvNode* node, runtime::Random* random);
+  runtime::Task<void> run_snapshot(node::KvNode* node, runtime::Random* random);
+  runtime::Task<void> run_past_of_one(node::KvNode* node, runtime::Random* random,
                                       txn::TxnOptions options);
   std::string judge_total(const std::map<Bytes, Bytes>& accounts) const;
   std::string judge_receipts(const std::map<Bytes, Bytes>& accounts,

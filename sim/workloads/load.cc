@@ -4,12 +4,12 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Random;
 using runtime::Task;
-using server::KvNode;
 
 Load::Load(Random random)
-    : Workload(random), rows_(10 + random.below(40)), padding_(random.below(100)) {}
+    : KvWorkload(random), rows_(10 + random.below(40)), padding_(random.below(100)) {}
 
 Task<Status> Load::setup(KvNode*) { co_return Status(); }
 
@@ -30,8 +30,9 @@ Task<void> Load::operate(KvNode* node, Random* random) {
   const uint64_t undone = random->chance(0.3) ? 1 + random->below(2 * rows_) : 0;
   const uint64_t number = loads ? loads_.size() : ++overwrites_;
   if (loads) loads_.push_back(Fate::kOpen);
-  const Trail trail =
-      this->trail(node, [&] { return fmt::format("{} {}", loads ? "load" : "overwrite", number); });
+  const Trail trail = this->trail(node->options().address, [&] {
+    return fmt::format("{} {}", loads ? "load" : "overwrite", number);
+  });
   std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
   Status done;
   for (;;) {
@@ -100,7 +101,7 @@ Task<Status> Load::load(txn::Transaction* txn, uint64_t number, bool backwards) 
 }
 
 Task<void> Load::run_snapshot(KvNode* node, Random* random) {
-  const Trail trail = this->trail(node, [] { return std::string("snapshot"); });
+  const Trail trail = this->trail(node->options().address, [] { return std::string("snapshot"); });
   Look wanted{"a snapshot", "scan everything", perhaps_past(node, random), {}, {}, {}};
   wanted.read = [](txn::Transaction* txn) {
     return scan_rows(txn, {sim_table(kEqual).start, sim_table(kLoads).end});

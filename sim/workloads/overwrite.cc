@@ -6,13 +6,13 @@
 
 namespace quorate::sim {
 
+using node::KvNode;
 using runtime::Instant;
 using runtime::Random;
 using runtime::Task;
-using server::KvNode;
 
 Overwrite::Overwrite(Random random)
-    : Workload(random),
+    : KvWorkload(random),
       rows_(2 + random.below(kRowsMax - 2)),
       delete_chance_(0.1 * static_cast<double>(1 + random.below(5))),
       look_chance_(random.chance(0.5) ? 0.3 : 0.05),
@@ -55,7 +55,7 @@ Task<void> Overwrite::write(KvNode* node, Random* random) {
   const bool locks = random->chance(lock_chance_);
   w.began = node->env().executor->now();
   groups_[group].push_back(w);
-  const Trail trail = this->trail(node, [&] {
+  const Trail trail = this->trail(node->options().address, [&] {
     return fmt::format("{} {} of group {}", w.deletes ? "delete" : "write", number, group);
   });
   std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
@@ -104,7 +104,8 @@ Task<Status> Overwrite::write_all(txn::Transaction* txn, uint64_t group, uint64_
 
 Task<void> Overwrite::look_at_one(KvNode* node, Random* random) {
   const uint64_t group = random->below(groups_.size());
-  const Trail trail = this->trail(node, [&] { return fmt::format("look at group {}", group); });
+  const Trail trail =
+      this->trail(node->options().address, [&] { return fmt::format("look at group {}", group); });
   const txn::TxnOptions options = perhaps_past(node, random);
   std::optional<Instant> since;
   Look wanted{"a look", "scan its rows", options, {}, {}, {}};

@@ -8,20 +8,20 @@
 // who had ended before another began that had ended before the look.
 #pragma once
 
-#include "sim/workload.h"
+#include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
 
-class Overwrite : public Workload {
+class Overwrite : public KvWorkload {
  public:
   explicit Overwrite(runtime::Random random);
   std::string_view name() const override { return "overwrite"; }
-  runtime::Task<Status> setup(server::KvNode* node) override;
-  runtime::Task<Result<std::string>> check(server::KvNode* node) override;
+  runtime::Task<Status> setup(node::KvNode* node) override;
+  runtime::Task<Result<std::string>> check(node::KvNode* node) override;
   Bytes split_key(runtime::Random& random) const override;
 
  protected:
-  runtime::Task<void> operate(server::KvNode* node, runtime::Random* random) override;
+  runtime::Task<void> operate(node::KvNode* node, runtime::Random* random) override;
 
  private:
   enum class Fate : uint8_t { kOpen, kDone, kFailed };
@@ -32,8 +32,8 @@ class Overwrite : public Workload {
   };
   using Group = std::vector<Write>;
   static constexpr uint64_t kTable = 130, kGates = 131, kRowsMax = 8;
-  runtime::Task<void> write(server::KvNode* node, runtime::Random* random);
-  runtime::Task<void> look_at_one(server::KvNode* node, runtime::Random* random);
+  runtime::Task<void> write(node::KvNode* node, runtime::Random* random);
+  runtime::Task<void> look_at_one(node::KvNode* node, runtime::Random* random);
   runtime::Task<Status> write_all(txn::Transaction* txn, uint64_t group, uint64_t number,
                                   bool locks);
   KeySpan span_of(uint64_t group) const;

@@ -10,12 +10,14 @@ uint64_t value_of(const range::RowSet& rows) {
 }
 }  // namespace
 
+using node::KvNode;
 using runtime::Random;
 using runtime::Task;
-using server::KvNode;
 
 Register::Register(Random random)
-    : Workload(random), keys_(2 + random.below(6)), swap_chance_(random.chance(0.5) ? 0.5 : 0.2) {}
+    : KvWorkload(random),
+      keys_(2 + random.below(6)),
+      swap_chance_(random.chance(0.5) ? 0.5 : 0.2) {}
 
 Task<Status> Register::setup(KvNode* node) {
   std::map<Bytes, Bytes> rows;
@@ -27,7 +29,7 @@ Bytes Register::split_key(Random& random) const { return sim_row(kTable, 1 + ran
 
 Task<void> Register::operate(KvNode* node, Random* random) {
   const size_t number = ops_.size();
-  RegisterOp op;
+  check::RegisterOp op;
   op.key = random->below(keys_);
   op.swap = random->chance(swap_chance_);
   if (op.swap) op.written = next_value_++;
@@ -35,7 +37,7 @@ Task<void> Register::operate(KvNode* node, Random* random) {
   ops_.push_back(op);
   const bool lock = op.swap && random->chance(0.5);
   if (!op.swap && random->chance(0.5) && read_alone(node, number)) co_return;
-  const Trail trail = this->trail(node, [&] {
+  const Trail trail = this->trail(node->options().address, [&] {
     return op.swap ? fmt::format("swap of {} for {}", op.key, op.written)
                    : fmt::format("read of {}", op.key);
   });
@@ -51,10 +53,10 @@ Task<void> Register::operate(KvNode* node, Random* random) {
   trail.end(done);
   count(node->env(), done, op.swap ? "swap for" : "read", op.swap ? op.written : op.key);
   if (done.ok()) {
-    ops_[number].fate = RegisterOp::Fate::kDone;
+    ops_[number].fate = check::RegisterOp::Fate::kDone;
     ops_[number].ended = node->env().executor->now();
   } else if (done.code() != StatusCode::kAmbiguous) {
-    ops_[number].fate = RegisterOp::Fate::kFailed;
+    ops_[number].fate = check::RegisterOp::Fate::kFailed;
     co_await txn->rollback();
   }
 }
@@ -65,11 +67,11 @@ bool Register::read_alone(KvNode* node, size_t number) {
   range::RowSet rows;
   if (!node->txn().try_get(keys, range::kAllColumns, &rows)) return false;
   ops_[number].read = value_of(rows);
-  ops_[number].fate = RegisterOp::Fate::kDone;
+  ops_[number].fate = check::RegisterOp::Fate::kDone;
   ops_[number].ended = node->env().executor->now();
   count(node->env(), Status(), "read alone", ops_[number].key);
-  const Trail trail =
-      this->trail(node, [&] { return fmt::format("read of {}", ops_[number].key); });
+  const Trail trail = this->trail(node->options().address,
+                                  [&] { return fmt::format("read of {}", ops_[number].key); });
   trail.step([] { return std::string("read in place"); });
   trail.done([&] { return fmt::format("{}", *ops_[number].read); });
   trail.end(Status());
@@ -78,7 +80,7 @@ bool Register::read_alone(KvNode* node, size_t number) {
 
 Task<Status> Register::attempt(KvNode* node, Random* random, txn::Transaction* txn, size_t number,
                                bool lock, Trail trail) {
-  const RegisterOp op = ops_[number];
+  const check::RegisterOp op = ops_[number];
   trail.step([&] { return fmt::format("{} register {}", lock ? "lock" : "read", op.key); });
   txn->begin_statement();
   txn::ReadOptions options;
@@ -88,7 +90,7 @@ Task<Status> Register::attempt(KvNode* node, Random* random, txn::Transaction* t
   if (!read.ok()) co_return read.status();
   ops_[number].read = value_of(*read);
   trail.done([&] { return fmt::format("{}", *ops_[number].read); });
-  co_await think(node, random);
+  co_await think(node->env(), random);
   if (op.swap) {
     CO_RETURN_IF_ERROR(
         txn->put(keys[0], std::to_string(op.written), range::kAllColumns, read->ts(0)));
@@ -106,12 +108,12 @@ Task<Result<std::string>> Register::check(KvNode* node) {
   for (uint64_t key = 0; key < keys_; ++key) {
     auto row = rows.find(sim_row(kTable, key));
     if (row == rows.end()) co_return fmt::format("register {} is gone", key);
-    std::vector<RegisterOp> ops;
-    for (const RegisterOp& op : ops_) {
+    std::vector<check::RegisterOp> ops;
+    for (const check::RegisterOp& op : ops_) {
       if (op.key == key) ops.push_back(op);
     }
     std::string wrong =
-        judge_register(ops, std::strtoull(row->second.c_str(), nullptr, 10), real_time());
+        check::judge_register(ops, std::strtoull(row->second.c_str(), nullptr, 10), real_time());
     if (!wrong.empty()) co_return fmt::format("register {}: {}", key, wrong);
   }
   co_return std::string();

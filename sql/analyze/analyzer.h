@@ -287,7 +287,7 @@ class Analyzer {
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
   Scope* scope_ = nullptr;
   bool row_argument_ = false;  // what is read is a function's argument: it may be a whole row
-  size_t relations_ = 0;  // of the statement so far, the copies of WITH queries included
+  size_t relations_ = 0;       // of the statement so far, the copies of WITH queries included
 };
 
 class ScopeGuard {
@@ -311,5 +311,8 @@ std::string figure_column_name(const Node* n);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 std::string string_of(const Node* n);  // a String node's text
+
+// A string of the parse tree, which may be null.
+inline std::string text_of(const char* s) { return s != nullptr ? s : ""; }
 
 }  // namespace quorate::sql

@@ -11,8 +11,6 @@ namespace {
 // Tables and sub-queries of one statement, counted anew at each reference to a WITH query.
 constexpr size_t kRelationsMax = 200'000;
 
-std::string text_of(const char* s) { return s != nullptr ? s : ""; }
-
 std::unique_ptr<FromNode> join_nodes(std::unique_ptr<FromNode> left,
                                      std::unique_ptr<FromNode> right, JoinKind kind) {
   auto n = std::make_unique<FromNode>();

@@ -5,7 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
-#include "sql/types/array.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 

@@ -17,7 +17,7 @@ ExprPtr with_query(ExprKind kind, Type type, std::unique_ptr<Query> q, int32_t l
   return e;
 }
 
-std::vector<const Target*> visible(const Query& q) {
+std::vector<const Target*> shown_targets(const Query& q) {
   std::vector<const Target*> out;
   for (const auto& t : q.targets)
     if (!t.hidden) out.push_back(&t);
@@ -54,7 +54,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     }
   }
   ASSIGN_OR_RETURN(auto q, subquery(s.subselect));
-  auto columns = visible(*q);
+  auto columns = shown_targets(*q);
   switch (s.sub_link_type) {
     case PG_QUERY__SUB_LINK_TYPE__EXISTS_SUBLINK:
       return with_query(ExprKind::kExists, Type{oid::kBool, -1}, std::move(q), s.location);
@@ -99,7 +99,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
 // Both sides get the type in which they are compared, so that one hash table can answer.
 Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q,
                                       int32_t location) {
-  auto columns = visible(*q);
+  auto columns = shown_targets(*q);
   std::vector<Type> types;
   const OperatorInfo* op = nullptr;
   for (size_t i = 0; i < left.size(); ++i) {

@@ -5,8 +5,8 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
-#include "sql/types/collation.h"
-#include "sql/types/text_io.h"
+#include "values/types/collation.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

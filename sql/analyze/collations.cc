@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sql/types/collation.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,9 +2,9 @@
 // in parentheses, constants with their type where reading them again would not give it.
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
-#include "sql/functions/quote.h"
-#include "sql/types/collation.h"
-#include "sql/types/text_io.h"
+#include "values/functions/quote.h"
+#include "values/types/collation.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

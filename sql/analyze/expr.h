@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "sql/functions/registry.h"
-#include "sql/types/cast.h"
+#include "values/functions/registry.h"
+#include "values/types/cast.h"
 
 namespace quorate::sql {
 

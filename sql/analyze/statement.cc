@@ -7,14 +7,12 @@ extern "C" {
 #include <charconv>
 
 #include "sql/analyze/analyzer.h"
-#include "sql/analyze/ddl_analyze.h"
+#include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/parse/command_tag.h"
-#include "sql/types/interval.h"
+#include "values/types/interval.h"
 
 namespace quorate::sql {
 namespace {
-
-std::string text_of(const char* s) { return s != nullptr ? s : ""; }
 
 bool is_const_string(const Node* n, std::string* out) {
   if (n == nullptr) return false;

@@ -11,7 +11,7 @@
 #include "sql/analyze/ddl.h"
 #include "sql/analyze/query.h"
 #include "sql/parse/parse.h"
-#include "sql/types/text_encoding.h"
+#include "values/types/text_encoding.h"
 
 namespace quorate::sql {
 

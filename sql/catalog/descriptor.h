@@ -12,7 +12,7 @@
 #include "base/archive.h"
 #include "base/ids.h"
 #include "base/timestamp.h"
-#include "sql/types/type.h"
+#include "values/types/type.h"
 
 namespace quorate::sql {
 

@@ -7,7 +7,7 @@
 //            key does not give back exactly; dropped columns keep their slot, new ones come last
 //   n bits   null bitmap in whole bytes, lowest bit first; 1 is null
 //   n × w    where each slot's bytes end, little-endian, counted from the end of this list
-//   ...      the values (sql/types/value_encoding.h)
+//   ...      the values (values/types/value_encoding.h)
 //
 // A slot at or beyond n belongs to a column that was added after the row was written: its value is
 // ColumnDescriptor::missing_sql.
@@ -28,9 +28,9 @@
 #include "base/limits.h"
 #include "range/keys.h"
 #include "range/row_view.h"
-#include "sql/types/key_encoding.h"
-#include "sql/types/text_io.h"
-#include "sql/types/value_encoding.h"
+#include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {

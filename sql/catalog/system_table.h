@@ -10,7 +10,7 @@
 
 #include "runtime/task.h"
 #include "sql/catalog/catalog.h"
-#include "sql/functions/eval_context.h"
+#include "values/functions/eval_context.h"
 
 namespace quorate::sql {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "sql/functions/quote.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,9 +1,9 @@
 #include "sql/exec/expr_eval.h"
 
-#include "sql/types/array.h"
-#include "sql/types/collation.h"
-#include "sql/types/compare.h"
-#include "sql/types/record.h"
+#include "values/types/array.h"
+#include "values/types/collation.h"
+#include "values/types/compare.h"
+#include "values/types/record.h"
 
 namespace quorate::sql {
 
@@ -29,7 +29,7 @@ struct CompiledExpr::Node {
   std::vector<std::unique_ptr<Node>> args;
   std::vector<Type> arg_types;
   std::vector<std::string> names;  // kRow: of its fields, where it is a table's row
-  std::vector<Datum> set;  // kInList of constants: sorted
+  std::vector<Datum> set;          // kInList of constants: sorted
   CompareFn set_compare = nullptr;
   bool set_has_null = false;
 };

@@ -4,7 +4,7 @@
 #include <span>
 #include <vector>
 
-#include "sql/functions/eval_context.h"
+#include "values/functions/eval_context.h"
 
 namespace quorate::sql {
 

@@ -5,7 +5,7 @@
 namespace quorate::sql {
 namespace {
 
-// The tags that sql/types/key_encoding.h puts before a column's value.
+// The tags that values/types/key_encoding.h puts before a column's value.
 constexpr char kValueTag = '\x01';
 constexpr char kAfterValuesTag = '\x02';
 

@@ -1,6 +1,6 @@
 #include "sql/exec/join_parts.h"
 
-#include "sql/types/hash.h"
+#include "values/types/hash.h"
 
 namespace quorate::sql {
 

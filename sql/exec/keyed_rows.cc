@@ -1,6 +1,6 @@
 #include "sql/exec/keyed_rows.h"
 
-#include "sql/types/hash.h"
+#include "values/types/hash.h"
 
 namespace quorate::sql {
 

@@ -1,7 +1,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "sql/exec/operator.h"
-#include "sql/types/array.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 

@@ -1,5 +1,5 @@
 #include "sql/exec/operator.h"
-#include "sql/types/array.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,5 +1,5 @@
 #include "sql/exec/operator.h"
-#include "sql/types/record.h"
+#include "values/types/record.h"
 
 namespace quorate::sql {
 namespace {

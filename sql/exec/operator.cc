@@ -1,7 +1,7 @@
 #include "sql/exec/operator.h"
 
 #include "runtime/sync.h"
-#include "sql/types/key_encoding.h"
+#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 

@@ -85,7 +85,7 @@ class RowStore {
   std::vector<Datum> values_;
 };
 
-// A row's values as one string that is equal exactly for equal values (sql/types/key_encoding.h).
+// A row's values as one string that is equal exactly for equal values (values/types/key_encoding.h).
 // *null: one of them is null.
 void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes* out, bool* null);
 int compare_rows(const std::vector<SortKey>& keys, std::span<const Datum> a,

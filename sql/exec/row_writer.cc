@@ -4,8 +4,8 @@
 
 #include "range/keys.h"
 #include "sql/exec/index_span.h"
-#include "sql/types/text_io.h"
-#include "sql/types/value_encoding.h"
+#include "values/types/text_io.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "sql/exec/memory_budget.h"
-#include "sql/types/value_encoding.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 

@@ -5,8 +5,8 @@
 //                     file, which goes with the last of them
 //   TemporaryReader   gives them back, any number of times
 //
-// A value knows its representation (sql/types/datum.h) and is encoded by it as in a stored row
-// (sql/types/value_encoding.h), behind a varint: 0 for null, else its length and representation.
+// A value knows its representation (values/types/datum.h) and is encoded by it as in a stored row
+// (values/types/value_encoding.h), behind a varint: 0 for null, else its length and representation.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@
 
 #include "base/metrics.h"
 #include "runtime/temporary_file.h"
-#include "sql/types/datum.h"
+#include "values/types/datum.h"
 
 namespace quorate::sql {
 

@@ -27,9 +27,9 @@ PgQuery__Node* new_node(PgQuery__Node__NodeCase kind) {
   return out;
 }
 
-class Lifter {
+class TreeLifter {
  public:
-  Lifter(std::string_view sql, const NormalizedText& text) : sql_(sql), text_(text) {}
+  TreeLifter(std::string_view sql, const NormalizedText& text) : sql_(sql), text_(text) {}
 
   // The literals that became parameters, in their order.
   std::vector<uint32_t> run(PgQuery__Node* statement) {
@@ -159,7 +159,7 @@ class Lifter {
 Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text) {
   LiftedStatement out;
   ASSIGN_OR_RETURN(out.statement, parse_one(sql, [&](PgQuery__Node* n) {
-                     out.literals = Lifter(sql, text).run(n);
+                     out.literals = TreeLifter(sql, text).run(n);
                    }));
   return out;
 }

@@ -10,7 +10,7 @@ extern "C" {
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
 #include "sql/parse/nesting.h"
-#include "sql/types/text_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 

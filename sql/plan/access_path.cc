@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "sql/types/collation.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -17,7 +17,7 @@
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
 #include "sql/exec/expr_eval.h"
-#include "sql/types/compare.h"
+#include "values/types/compare.h"
 
 namespace quorate::sql {
 

@@ -4,7 +4,7 @@
 namespace quorate::sql {
 namespace {
 
-uint32_t position(const TableDescriptor& table, ColumnId id) {
+uint32_t constraint_column(const TableDescriptor& table, ColumnId id) {
   for (uint32_t i = 0; i < table.columns.size(); ++i) {
     if (table.columns[i].id == id) return i;
   }
@@ -42,8 +42,8 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
   for (const IndexColumn& c : parent->indexes[*index].columns) {
     for (size_t i = 0; i < fk.referenced_columns.size(); ++i) {
       if (fk.referenced_columns[i] != c.column) continue;
-      step.columns.push_back(position(child, fk.columns[i]));
-      step.parent_columns.push_back(position(*parent, c.column));
+      step.columns.push_back(constraint_column(child, fk.columns[i]));
+      step.parent_columns.push_back(constraint_column(*parent, c.column));
     }
   }
   step.parent = std::move(parent);
@@ -71,8 +71,8 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   for (ColumnId id : order) {
     size_t i = static_cast<size_t>(std::find(fk.columns.begin(), fk.columns.end(), id) -
                                    fk.columns.begin());
-    step.columns.push_back(position(*child, id));
-    step.parent_columns.push_back(position(parent, fk.referenced_columns[i]));
+    step.columns.push_back(constraint_column(*child, id));
+    step.parent_columns.push_back(constraint_column(parent, fk.referenced_columns[i]));
   }
   const SchemaDescriptor* schema = context.catalog->schema(child->schema);
   if (schema != nullptr) step.schema = schema->name;

@@ -1,9 +1,9 @@
 #include "sql/plan/planner.h"
 
-#include "sql/functions/quote.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/rewrite.h"
-#include "sql/types/collation.h"
+#include "values/functions/quote.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,6 +1,6 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/schema/changes.h"
-#include "sql/types/text_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

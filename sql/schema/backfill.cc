@@ -5,7 +5,7 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
-#include "sql/types/text_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 

@@ -1,7 +1,7 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
 #include "sql/schema/changes.h"
-#include "sql/types/key_encoding.h"
+#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 namespace {

@@ -1,7 +1,7 @@
 // DROP, TRUNCATE, RENAME.
 #include "sql/analyze/analyze.h"
-#include "sql/functions/quote.h"
 #include "sql/schema/changes.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "base/limits.h"
-#include "sql/types/text_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

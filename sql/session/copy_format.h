@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/status.h"
 #include "sql/analyze/statement.h"
-#include "sql/types/text_encoding.h"
+#include "values/types/text_encoding.h"
 
 namespace quorate::sql {
 

@@ -1,8 +1,8 @@
 #include "sql/session/literals.h"
 
 #include "sql/parse/parse.h"
-#include "sql/types/cast.h"
-#include "sql/types/text_io.h"
+#include "values/types/cast.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 

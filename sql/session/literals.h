@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sql/parse/normalize.h"
-#include "sql/types/type.h"
+#include "values/types/type.h"
 
 namespace quorate::sql {
 

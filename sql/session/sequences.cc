@@ -9,7 +9,7 @@ namespace {
 
 using runtime::Task;
 
-constexpr int kAttemptsMax = 50;
+constexpr int kSequenceAttemptsMax = 50;
 
 struct Row {
   SequenceState state;
@@ -128,7 +128,7 @@ Task<Status> SequenceCache::take_block(SequencePtr sequence) {
       now = fresh;
       co_return s;
     }
-    if (s.code() != StatusCode::kAborted || attempt >= kAttemptsMax) co_return s;
+    if (s.code() != StatusCode::kAborted || attempt >= kSequenceAttemptsMax) co_return s;
     MARK("sql: a block of a sequence is taken again");
     CO_RETURN_IF_ERROR(
         co_await runtime::sleep_for(executor, std::chrono::microseconds(200 << (attempt % 6))));
@@ -148,7 +148,7 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
       co_await txn->rollback();
     blocks_.erase(sequence->oid);
     ++forgotten_;
-    if (s.code() != StatusCode::kAborted || attempt >= kAttemptsMax) co_return s;
+    if (s.code() != StatusCode::kAborted || attempt >= kSequenceAttemptsMax) co_return s;
   }
 }
 

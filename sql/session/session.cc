@@ -2,8 +2,8 @@
 
 #include "runtime/sync.h"
 #include "sql/session/session_running.h"
-#include "sql/types/date_time.h"
-#include "sql/types/text_io.h"
+#include "values/types/date_time.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 
@@ -134,7 +134,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
     CO_RETURN_IF_ERROR(co_await need_catalog());
     StatementRef known = find_simple(text);
     if (known != nullptr && literal_params(text, *known).ok()) {
-      Run r{.statement = known, .params = params_, .sink = sink, .describe = true};
+      Invocation r{.statement = known, .params = params_, .sink = sink, .describe = true};
       r.commits = !in_block();
       co_return co_await run(r);
     }
@@ -163,7 +163,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
     if (!statement.ok()) co_return statement.status();
     CO_RETURN_IF_ERROR(literal_params(text, **statement));
   }
-  Run r{.statement = *statement, .params = params_, .sink = sink, .describe = true};
+  Invocation r{.statement = *statement, .params = params_, .sink = sink, .describe = true};
   r.commits = !in_block();
   co_return co_await run(r);
 }
@@ -178,7 +178,7 @@ Task<Status> SessionImpl::run_many(std::vector<ParsedStatement> list, ResultSink
     Result<StatementRef> statement =
         co_await make_statement(std::move(list[i]), std::vector<Type>(), false);
     if (!statement.ok()) co_return statement.status();
-    Run r{.statement = *statement, .sink = sink, .describe = true};
+    Invocation r{.statement = *statement, .sink = sink, .describe = true};
     r.commits = i + 1 == list.size() && block_ == Block::kImplicit;
     CO_RETURN_IF_ERROR(co_await run(r));
     if (i + 1 < list.size()) CO_RETURN_IF_ERROR(cancel_.token().status());

@@ -6,8 +6,8 @@
 #include "sql/exec/row_writer.h"
 #include "sql/session/copy_format.h"
 #include "sql/session/session_impl.h"
-#include "sql/types/binary_io.h"
-#include "sql/types/text_io.h"
+#include "values/types/binary_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 
@@ -122,14 +122,14 @@ std::optional<Status> kept_mark(const CopyTarget& target,
 
 }  // namespace
 
-Task<Status> SessionImpl::copy(CopyStatement* s, Run r) {
+Task<Status> SessionImpl::copy(CopyStatement* s, Invocation r) {
   if (s->from) return copy_from(s, r);
   return copy_to(s, r);
 }
 
 // --- to the client ---
 
-Task<Status> SessionImpl::copy_to(CopyStatement* s, Run r) {
+Task<Status> SessionImpl::copy_to(CopyStatement* s, Invocation r) {
   PlanContext context = plan_context();
   Result<PlanRef> made = plan(*s->query, context);
   if (!made.ok()) co_return made.status();
@@ -214,7 +214,7 @@ Task<Status> SessionImpl::copy_to(CopyStatement* s, Run r) {
 
 // --- from the client ---
 
-Task<Status> SessionImpl::copy_from(CopyStatement* s, Run r) {
+Task<Status> SessionImpl::copy_from(CopyStatement* s, Invocation r) {
   PlanContext context = plan_context();
   Result<PlanRef> made = plan(*s->query, context);
   if (!made.ok()) co_return made.status();
@@ -241,7 +241,8 @@ Task<Status> SessionImpl::copy_from(CopyStatement* s, Run r) {
   co_return co_await finish(r, "COPY " + std::to_string(rows));
 }
 
-Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Run* r, uint64_t* rows) {
+Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocation* r,
+                                    uint64_t* rows) {
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CopyTarget target;
   target.node = plan->root.get();

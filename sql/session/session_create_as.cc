@@ -5,7 +5,7 @@ namespace quorate::sql {
 
 using runtime::Task;
 
-Task<Status> SessionImpl::create_table_as(const CreateTableAsStatement* s, Run r) {
+Task<Status> SessionImpl::create_table_as(const CreateTableAsStatement* s, Invocation r) {
   if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                      "cannot execute CREATE TABLE AS in a read-only transaction");

@@ -15,7 +15,7 @@ Status no_cursor(const std::string& name) {
 
 }  // namespace
 
-Task<Status> SessionImpl::declare(DeclareStatement* s, Run r) {
+Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
   if (!in_block() && !s->hold) {
     if (block_ == Block::kNone || r.commits) {
       co_return Status(StatusCode::kFailedPrecondition, sqlstate::kNoActiveSqlTransaction,
@@ -99,7 +99,7 @@ Task<Status> SessionImpl::hold_cursors() {
   co_return Status();
 }
 
-Task<Status> SessionImpl::fetch(const FetchStatement* s, Run r) {
+Task<Status> SessionImpl::fetch(const FetchStatement* s, Invocation r) {
   auto found = portals_.find(s->name);
   if (found == portals_.end() || !found->second->is_cursor) co_return no_cursor(s->name);
   Portal* p = found->second.get();
@@ -117,7 +117,7 @@ Task<Status> SessionImpl::fetch(const FetchStatement* s, Run r) {
 }
 
 // Positions count from 1; 0 is before the first row, rows + 1 behind the last.
-Task<Status> SessionImpl::fetch_from(Portal* p, const FetchStatement* s, Run r) {
+Task<Status> SessionImpl::fetch_from(Portal* p, const FetchStatement* s, Invocation r) {
   using D = FetchStatement::Direction;
   D direction = s->direction;
   int64_t count = s->count;
@@ -205,7 +205,7 @@ Task<Status> SessionImpl::fetch_from(Portal* p, const FetchStatement* s, Run r) 
   co_return Status();
 }
 
-Task<Status> SessionImpl::close_cursor(const CloseStatement* s, Run r) {
+Task<Status> SessionImpl::close_cursor(const CloseStatement* s, Invocation r) {
   if (s->name.empty()) {
     for (auto it = portals_.begin(); it != portals_.end();)
       it = it->second->is_cursor ? portals_.erase(it) : std::next(it);

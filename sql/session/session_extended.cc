@@ -1,8 +1,8 @@
 // The extended protocol.
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
-#include "sql/types/binary_io.h"
-#include "sql/types/text_io.h"
+#include "values/types/binary_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 
@@ -252,7 +252,7 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     // It runs once, out of the session's list: what it does may end the transaction.
     std::unique_ptr<Portal> own = std::move(found->second);
     portals_.erase(found);
-    Run r{
+    Invocation r{
         .statement = own->statement, .params = own->params, .formats = own->formats, .sink = sink};
     r.commits = implicit && commits;
     r.extended = true;

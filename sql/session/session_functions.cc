@@ -8,7 +8,7 @@
 #include "runtime/sync.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
-#include "sql/types/date_time.h"
+#include "values/types/date_time.h"
 
 namespace quorate::sql {
 namespace {

@@ -76,10 +76,10 @@ struct Portal {
   std::unique_ptr<KeptRows> rows;
   bool all_fetched = false;
   int64_t position = 0;
-  uint64_t given = 0;  // rows of the last FETCH or MOVE
+  uint64_t given = 0;          // rows of the last FETCH or MOVE
   std::vector<Datum> current;  // the row at `position`; empty: it stands on none
-  uint64_t made_at_mark = 0;  // savepoints since are older than it
-  bool failed = false;        // a FETCH of it did: it can only be closed
+  uint64_t made_at_mark = 0;   // savepoints since are older than it
+  bool failed = false;         // a FETCH of it did: it can only be closed
 };
 
 class SessionImpl final : public Session {
@@ -119,7 +119,7 @@ class SessionImpl final : public Session {
  private:
   enum class Block : uint8_t { kNone, kImplicit, kExplicit, kFailed };
   // One statement to be run.
-  struct Run {
+  struct Invocation {
     StatementRef statement;
     std::span<const Datum> params;
     std::span<const int16_t> formats;
@@ -174,13 +174,13 @@ class SessionImpl final : public Session {
 
   // --- session_run.cc ---
   // Runs the statement whatever it is, and tells its completion.
-  runtime::Task<Status> run(Run r);
-  runtime::Task<Status> run_plan(Run r);
-  runtime::Task<Status> run_plan_once(const Run* r, uint64_t* rows);
+  runtime::Task<Status> run(Invocation r);
+  runtime::Task<Status> run_plan(Invocation r);
+  runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
   Status check_writes(const CachedStatement& statement) const;
   void fill_exec(ExecContext* exec, std::span<const Datum> params);
   bool may_retry(const Status& failure, int attempt) const;
-  runtime::Task<Status> start_over(Status failure, int attempt, Run* r);
+  runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   std::string complete_tag(const CachedStatement& statement, std::string_view tag,
                            uint64_t rows) const;
   runtime::Task<Status> fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* sink,
@@ -219,11 +219,11 @@ class SessionImpl final : public Session {
   void forget_transaction(bool committed);
   // After an error of a statement.
   runtime::Task<void> failed();
-  runtime::Task<Status> transaction_control(const TransactionStatement* t, Run r);
-  runtime::Task<Status> begin_block(const TransactionStatement* t, Run r);
-  runtime::Task<Status> commit_block(bool chain, Run r);
-  runtime::Task<Status> rollback_block(bool chain, Run r);
-  runtime::Task<Status> savepoint_statement(const TransactionStatement* t, Run r);
+  runtime::Task<Status> transaction_control(const TransactionStatement* t, Invocation r);
+  runtime::Task<Status> begin_block(const TransactionStatement* t, Invocation r);
+  runtime::Task<Status> commit_block(bool chain, Invocation r);
+  runtime::Task<Status> rollback_block(bool chain, Invocation r);
+  runtime::Task<Status> savepoint_statement(const TransactionStatement* t, Invocation r);
   Status set_modes(const TransactionModes& modes);
   void show_modes();
   void drop_portals(bool committed);
@@ -236,52 +236,55 @@ class SessionImpl final : public Session {
   Status past_error(Status failure) const;
 
   // --- session_utility.cc ---
-  runtime::Task<Status> run_utility(Run r);
-  runtime::Task<Status> run_body(Statement* statement, Run r);
-  runtime::Task<Status> finish(Run r, std::string tag);
-  runtime::Task<Status> finish(Run r, std::string_view tag);
-  runtime::Task<Status> finish(Run r, const char* tag) { return finish(r, std::string(tag)); }
-  runtime::Task<Status> set_variable(const SetStatement* s, Run r);
+  runtime::Task<Status> run_utility(Invocation r);
+  runtime::Task<Status> run_body(Statement* statement, Invocation r);
+  runtime::Task<Status> finish(Invocation r, std::string tag);
+  runtime::Task<Status> finish(Invocation r, std::string_view tag);
+  runtime::Task<Status> finish(Invocation r, const char* tag) {
+    return finish(r, std::string(tag));
+  }
+  runtime::Task<Status> set_variable(const SetStatement* s, Invocation r);
   Status set_value(const SetStatement& s);
   Status set_characteristics(const TransactionModes& modes);
   std::vector<PlanColumn> show_columns(const ShowStatement& s) const;
-  runtime::Task<Status> show_variable(const ShowStatement* s, Run r);
+  runtime::Task<Status> show_variable(const ShowStatement* s, Invocation r);
   // Rows that a utility statement gives.
   Status tell_rows(const std::vector<PlanColumn>& columns,
-                   const std::vector<std::vector<Datum>>& rows, const Run& r);
-  runtime::Task<Status> discard(const DiscardStatement* s, Run r);
-  runtime::Task<Status> sql_prepare(PrepareStatement* s, Run r);
+                   const std::vector<std::vector<Datum>>& rows, const Invocation& r);
+  runtime::Task<Status> discard(const DiscardStatement* s, Invocation r);
+  runtime::Task<Status> sql_prepare(PrepareStatement* s, Invocation r);
   runtime::Task<Result<StatementRef>> execute_target(const ExecuteStatement* s,
                                                      std::vector<Datum>* params);
-  runtime::Task<Status> sql_execute(const ExecuteStatement* s, Run r);
-  runtime::Task<Status> sql_deallocate(const DeallocateStatement* s, Run r);
-  runtime::Task<Status> explain(const ExplainStatement* s, Run r);
-  runtime::Task<Status> vacuum(const VacuumStatement* s, Run r);
-  runtime::Task<Status> lock_tables(const LockTableStatement* s, Run r);
+  runtime::Task<Status> sql_execute(const ExecuteStatement* s, Invocation r);
+  runtime::Task<Status> sql_deallocate(const DeallocateStatement* s, Invocation r);
+  runtime::Task<Status> explain(const ExplainStatement* s, Invocation r);
+  runtime::Task<Status> vacuum(const VacuumStatement* s, Invocation r);
+  runtime::Task<Status> lock_tables(const LockTableStatement* s, Invocation r);
   void fill_ddl_context();
-  runtime::Task<Status> ddl(const Ddl* d, Run r);
+  runtime::Task<Status> ddl(const Ddl* d, Invocation r);
   runtime::Task<Status> ddl_in_block(const Ddl* d);
-  runtime::Task<Status> split_ranges(const SplitAt* s, Run r);
+  runtime::Task<Status> split_ranges(const SplitAt* s, Invocation r);
   runtime::Task<Result<Description>> describe_utility(const CachedStatement* s);
 
   // --- session_create_as.cc ---
-  runtime::Task<Status> create_table_as(const CreateTableAsStatement* s, Run r);
+  runtime::Task<Status> create_table_as(const CreateTableAsStatement* s, Invocation r);
 
   // --- session_cursor.cc ---
-  runtime::Task<Status> declare(DeclareStatement* s, Run r);
+  runtime::Task<Status> declare(DeclareStatement* s, Invocation r);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
   runtime::Task<Status> hold_cursors();
-  runtime::Task<Status> fetch(const FetchStatement* s, Run r);
-  runtime::Task<Status> fetch_from(Portal* p, const FetchStatement* s, Run r);
+  runtime::Task<Status> fetch(const FetchStatement* s, Invocation r);
+  runtime::Task<Status> fetch_from(Portal* p, const FetchStatement* s, Invocation r);
   Result<std::optional<std::vector<Datum>>> current_row(const std::string& cursor,
                                                         const TableDescriptor& table) const;
-  runtime::Task<Status> close_cursor(const CloseStatement* s, Run r);
+  runtime::Task<Status> close_cursor(const CloseStatement* s, Invocation r);
 
   // --- session_copy.cc ---
-  runtime::Task<Status> copy(CopyStatement* s, Run r);
-  runtime::Task<Status> copy_to(CopyStatement* s, Run r);
-  runtime::Task<Status> copy_from(CopyStatement* s, Run r);
-  runtime::Task<Status> copy_rows(CopyStatement* s, const Plan* plan, Run* r, uint64_t* rows);
+  runtime::Task<Status> copy(CopyStatement* s, Invocation r);
+  runtime::Task<Status> copy_to(CopyStatement* s, Invocation r);
+  runtime::Task<Status> copy_from(CopyStatement* s, Invocation r);
+  runtime::Task<Status> copy_rows(CopyStatement* s, const Plan* plan, Invocation* r,
+                                  uint64_t* rows);
   runtime::Task<Status> copy_batch(CopyBatch* batch, RowWriter* writer, uint64_t* rows);
   // Evaluates again while a function has to wait (for a sequence).
   runtime::Task<Status> copy_evaluate(const CompiledExpr* expr, std::span<const Datum> row,
@@ -339,7 +342,7 @@ class SessionImpl final : public Session {
   bool query_logged_ = false;
   std::function<void(const ClientWatch&)> watch_client_;
   std::optional<ClientWatch> client_watch_;  // as it was told last
-  std::vector<Status> notices_;  // of the analysis being made
+  std::vector<Status> notices_;              // of the analysis being made
 };
 
 }  // namespace quorate::sql

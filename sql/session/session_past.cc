@@ -3,8 +3,8 @@
 #include "base/mark.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/session/session_impl.h"
-#include "sql/types/date_time.h"
-#include "sql/types/interval.h"
+#include "values/types/date_time.h"
+#include "values/types/interval.h"
 
 namespace quorate::sql {
 

@@ -48,7 +48,7 @@ std::string SessionImpl::complete_tag(const CachedStatement& statement, std::str
   return out;
 }
 
-Task<Status> SessionImpl::run(Run r) {
+Task<Status> SessionImpl::run(Invocation r) {
   if (!notices_.empty()) {
     for (const Status& s : notices_) notice(r.sink, "NOTICE", s);
     notices_.clear();
@@ -58,7 +58,7 @@ Task<Status> SessionImpl::run(Run r) {
   return run_plan(std::move(r));
 }
 
-Task<Status> SessionImpl::run_plan(Run r) {
+Task<Status> SessionImpl::run_plan(Invocation r) {
   const uint64_t mark = r.sink->mark();
   for (int attempt = 0;; ++attempt) {
     world_.warnings.clear();
@@ -103,7 +103,7 @@ Status SessionImpl::check_writes(const CachedStatement& statement) const {
                 "cannot execute " + what + " in a read-only transaction");
 }
 
-Task<Status> SessionImpl::run_plan_once(const Run* r, uint64_t* rows) {
+Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   CO_RETURN_IF_ERROR(co_await need_txn());
   CO_RETURN_IF_ERROR(check_writes(*r->statement));
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await settle_portals(*r->statement));
@@ -142,7 +142,7 @@ bool SessionImpl::may_retry(const Status& failure, int attempt) const {
          writer_ == nullptr && attempt < kAttemptsMax && !cancel_.cancelled();
 }
 
-Task<Status> SessionImpl::start_over(Status failure, int attempt, Run* r) {
+Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r) {
   runtime::Env& env = node_.client.env();
   portals_.erase(std::string());
   if (attempt >= 2) {

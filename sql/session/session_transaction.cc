@@ -172,7 +172,7 @@ Task<void> SessionImpl::failed() {
 
 // --- statements ---
 
-Task<Status> SessionImpl::transaction_control(const TransactionStatement* t, Run r) {
+Task<Status> SessionImpl::transaction_control(const TransactionStatement* t, Invocation r) {
   using Kind = TransactionStatement::Kind;
   switch (t->kind) {
     case Kind::kBegin:
@@ -189,7 +189,7 @@ Task<Status> SessionImpl::transaction_control(const TransactionStatement* t, Run
   UNREACHABLE("transaction statement");
 }
 
-Task<Status> SessionImpl::begin_block(const TransactionStatement* t, Run r) {
+Task<Status> SessionImpl::begin_block(const TransactionStatement* t, Invocation r) {
   if (block_ == Block::kFailed) {
     co_return failed_precondition(
         "current transaction is aborted, commands ignored until end of transaction block",
@@ -249,7 +249,7 @@ void SessionImpl::show_modes() {
                   modes_.deferrable.value_or(t.default_deferrable) ? "on" : "off");
 }
 
-Task<Status> SessionImpl::commit_block(bool chain, Run r) {
+Task<Status> SessionImpl::commit_block(bool chain, Invocation r) {
   const TransactionModes modes = modes_;
   if (chain && !in_block()) co_return no_block("COMMIT AND CHAIN");
   std::string_view tag = "COMMIT";
@@ -270,7 +270,7 @@ Task<Status> SessionImpl::commit_block(bool chain, Run r) {
   co_return Status();
 }
 
-Task<Status> SessionImpl::rollback_block(bool chain, Run r) {
+Task<Status> SessionImpl::rollback_block(bool chain, Invocation r) {
   const TransactionModes modes = modes_;
   if (chain && !in_block()) co_return no_block("ROLLBACK AND CHAIN");
   if (!in_block())
@@ -285,7 +285,7 @@ Task<Status> SessionImpl::rollback_block(bool chain, Run r) {
   co_return Status();
 }
 
-Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Run r) {
+Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Invocation r) {
   using Kind = TransactionStatement::Kind;
   if (!in_block()) {
     co_return no_block(t->kind == Kind::kSavepoint ? "SAVEPOINT"

@@ -21,7 +21,7 @@ PlanColumn text_column(std::string name) {
 
 }  // namespace
 
-Task<Status> SessionImpl::run_utility(Run r) {
+Task<Status> SessionImpl::run_utility(Invocation r) {
   const CachedStatement& statement = *r.statement;
   if (statement.utility != nullptr) {
     co_return co_await transaction_control(&std::get<TransactionStatement>(statement.utility->body),
@@ -48,7 +48,7 @@ Task<Status> SessionImpl::run_utility(Run r) {
   co_return co_await run_body(&body, r);
 }
 
-Task<Status> SessionImpl::run_body(Statement* statement, Run r) {
+Task<Status> SessionImpl::run_body(Statement* statement, Invocation r) {
   StatementBody& b = statement->body;
   if (auto* s = std::get_if<Ddl>(&b)) return ddl(s, r);
   if (auto* s = std::get_if<TransactionStatement>(&b)) return transaction_control(s, r);
@@ -70,18 +70,18 @@ Task<Status> SessionImpl::run_body(Statement* statement, Run r) {
 }
 
 // Ends the statement: an implicit transaction commits before its tag is told.
-Task<Status> SessionImpl::finish(Run r, std::string tag) {
+Task<Status> SessionImpl::finish(Invocation r, std::string tag) {
   if (r.commits && !in_block()) CO_RETURN_IF_ERROR(co_await commit_all());
   r.sink->complete(tag);
   co_return Status();
 }
-Task<Status> SessionImpl::finish(Run r, std::string_view tag) {
+Task<Status> SessionImpl::finish(Invocation r, std::string_view tag) {
   return finish(r, std::string(tag));
 }
 
 // --- settings ---
 
-Task<Status> SessionImpl::set_variable(const SetStatement* s, Run r) {
+Task<Status> SessionImpl::set_variable(const SetStatement* s, Invocation r) {
   using Kind = SetStatement::Kind;
   const bool alone = block_ == Block::kNone;
   switch (s->kind) {
@@ -165,7 +165,7 @@ std::vector<PlanColumn> SessionImpl::show_columns(const ShowStatement& s) const 
   return {text_column(std::string(shown.ok() ? shown->name : s.name))};
 }
 
-Task<Status> SessionImpl::show_variable(const ShowStatement* s, Run r) {
+Task<Status> SessionImpl::show_variable(const ShowStatement* s, Invocation r) {
   std::vector<std::vector<Datum>> rows;
   if (s->name == "all") {
     for (const SettingInfo& info : all_settings()) {
@@ -182,7 +182,7 @@ Task<Status> SessionImpl::show_variable(const ShowStatement* s, Run r) {
 }
 
 Status SessionImpl::tell_rows(const std::vector<PlanColumn>& columns,
-                              const std::vector<std::vector<Datum>>& rows, const Run& r) {
+                              const std::vector<std::vector<Datum>>& rows, const Invocation& r) {
   ResultShape shape{.columns = columns, .formats = r.formats};
   if (r.describe) r.sink->describe(shape);
   RowBatch batch;
@@ -191,7 +191,7 @@ Status SessionImpl::tell_rows(const std::vector<PlanColumn>& columns,
   return r.sink->add_rows(shape, batch, 0, batch.rows(), eval_.io);
 }
 
-Task<Status> SessionImpl::discard(const DiscardStatement* s, Run r) {
+Task<Status> SessionImpl::discard(const DiscardStatement* s, Invocation r) {
   using What = DiscardStatement::What;
   if (s->what == What::kAll) {
     if (in_block()) {
@@ -209,7 +209,7 @@ Task<Status> SessionImpl::discard(const DiscardStatement* s, Run r) {
 
 // --- PREPARE ---
 
-Task<Status> SessionImpl::sql_prepare(PrepareStatement* s, Run r) {
+Task<Status> SessionImpl::sql_prepare(PrepareStatement* s, Invocation r) {
   if (prepared_.contains(s->name)) {
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
                      "prepared statement \"" + s->name + "\" already exists");
@@ -253,17 +253,17 @@ Task<Result<StatementRef>> SessionImpl::execute_target(const ExecuteStatement* s
   co_return target;
 }
 
-Task<Status> SessionImpl::sql_execute(const ExecuteStatement* s, Run r) {
+Task<Status> SessionImpl::sql_execute(const ExecuteStatement* s, Invocation r) {
   std::vector<Datum> params;
   Result<StatementRef> target = co_await execute_target(s, &params);
   if (!target.ok()) co_return target.status();
-  Run inner = r;
+  Invocation inner = r;
   inner.statement = *target;
   inner.params = params;
   co_return co_await run(inner);
 }
 
-Task<Status> SessionImpl::sql_deallocate(const DeallocateStatement* s, Run r) {
+Task<Status> SessionImpl::sql_deallocate(const DeallocateStatement* s, Invocation r) {
   if (s->name.empty()) {
     prepared_.clear();
     co_return co_await finish(r, "DEALLOCATE ALL");
@@ -276,7 +276,7 @@ Task<Status> SessionImpl::sql_deallocate(const DeallocateStatement* s, Run r) {
 
 // --- EXPLAIN ---
 
-Task<Status> SessionImpl::explain(const ExplainStatement* s, Run r) {
+Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
   if (s->format != ExplainStatement::Format::kText)
     co_return unimplemented("EXPLAIN in another format than text");
   std::vector<Datum> params;
@@ -343,7 +343,7 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Run r) {
 // --- maintenance ---
 
 // Garbage is collected and rows are counted by the ranges themselves.
-Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Run r) {
+Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Invocation r) {
   if (s->vacuum && in_block()) {
     co_return failed_precondition("VACUUM cannot run inside a transaction block",
                                   sqlstate::kActiveSqlTransaction);
@@ -354,7 +354,7 @@ Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Run r) {
 // Those who lock a table wait for each other as their modes say. Statements of others take no lock
 // on the table: what they change is found at COMMIT (40001), which only SERIALIZABLE promises. The
 // modes that ordinary statements take are therefore nobody's hindrance.
-Task<Status> SessionImpl::lock_tables(const LockTableStatement* s, Run r) {
+Task<Status> SessionImpl::lock_tables(const LockTableStatement* s, Invocation r) {
   enum Mode { kRowExclusive = 3, kShareUpdateExclusive = 4, kShare = 5 };  // PostgreSQL's
   if (!in_block()) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kNoActiveSqlTransaction,
@@ -399,7 +399,7 @@ void SessionImpl::fill_ddl_context() {
   ddl_context_.cancel = cancel_.token();
 }
 
-Task<Status> SessionImpl::ddl(const Ddl* d, Run r) {
+Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
   fill_ddl_context();
   const bool alone = r.commits && !in_block() && txn_ == nullptr && writer_ == nullptr;
@@ -464,7 +464,7 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
   co_return co_await need_catalog();
 }
 
-Task<Status> SessionImpl::split_ranges(const SplitAt* s, Run r) {
+Task<Status> SessionImpl::split_ranges(const SplitAt* s, Invocation r) {
   if (!node_.split_at) co_return unimplemented("SPLIT AT on this server");
   Result<std::vector<Bytes>> keys = split_keys(*s);
   if (!keys.ok()) co_return keys.status();

@@ -4,11 +4,11 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "sql/functions/quote.h"
 #include "sql/session/settings.h"
-#include "sql/types/interval.h"
-#include "sql/types/text_encoding.h"
-#include "sql/types/zone_text.h"
+#include "values/functions/quote.h"
+#include "values/types/interval.h"
+#include "values/types/text_encoding.h"
+#include "values/types/zone_text.h"
 
 namespace quorate::sql {
 namespace {

@@ -16,8 +16,8 @@
 
 #include "range/api.h"
 #include "runtime/keep_alive.h"
-#include "sql/types/io_context.h"
-#include "sql/types/time_zone.h"
+#include "values/types/io_context.h"
+#include "values/types/time_zone.h"
 
 namespace quorate::sql {
 

@@ -8,7 +8,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr int kAttemptsMax = 50;
+constexpr int kStatusAttemptsMax = 50;
 constexpr uint64_t kRemovedAtOnce = 500;
 
 Bytes value_of(TxnOutcome outcome) { return Bytes(1, static_cast<char>(outcome)); }
@@ -76,7 +76,7 @@ Task<Result<std::string>> txn_status(txn::Client* client, uint64_t xid) {
     Result<std::string> status = co_await status_once(client, xid);
     const bool again = !status.ok() && (status.status().code() == StatusCode::kAborted ||
                                         status.status().code() == StatusCode::kAmbiguous);
-    if (!again || attempt == kAttemptsMax) co_return status;
+    if (!again || attempt == kStatusAttemptsMax) co_return status;
     CO_RETURN_IF_ERROR(
         co_await runtime::sleep_for(*client->env().executor, std::chrono::milliseconds(10)));
   }

@@ -1,11 +1,11 @@
 #include "sql/system/catalog_functions.h"
 
-#include "sql/functions/quote.h"
-#include "sql/functions/registry.h"
-#include "sql/system/btree_classes.h"
 #include "sql/system/names.h"
 #include "sql/system/rows.h"
-#include "sql/types/collation.h"
+#include "values/functions/quote.h"
+#include "values/functions/registry.h"
+#include "values/types/btree_classes.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql {
 namespace system {

@@ -4,8 +4,8 @@
 // uses; SessionFunctions::catalog_function() and IoContext::catalog lead here. Nothing waits.
 #pragma once
 
-#include "sql/functions/eval_context.h"
 #include "sql/system/catalog_view.h"
+#include "values/functions/eval_context.h"
 
 namespace quorate::sql {
 

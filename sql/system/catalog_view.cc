@@ -1,7 +1,7 @@
 #include "sql/system/catalog_view.h"
 
-#include "sql/functions/quote.h"
 #include "sql/system/rows.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -1,8 +1,8 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
-#include "sql/system/btree_classes.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
+#include "values/types/btree_classes.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -217,7 +217,7 @@ void fill_depend(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kFillers[] = {
+constexpr Filler kConstraintsFillers[] = {
     {"pg_index", fill_index},
     {"pg_constraint", fill_constraint},
     {"pg_attrdef", fill_attrdef},
@@ -226,6 +226,6 @@ constexpr Filler kFillers[] = {
 
 }  // namespace
 
-std::span<const Filler> constraint_fillers() { return kFillers; }
+std::span<const Filler> constraint_fillers() { return kConstraintsFillers; }
 
 }  // namespace quorate::sql::system

@@ -357,7 +357,7 @@ void fill_table_privileges(const Source& s, Rows* out) {
                 text(t->name), text(privilege), yes_no(true), yes_no(privilege == "SELECT")});
 }
 
-constexpr Filler kFillers[] = {
+constexpr Filler kInformationSchemaFillers[] = {
     {"information_schema_catalog_name", fill_catalog_name},
     {"enabled_roles", fill_enabled_roles},
     {"schemata", fill_schemata},
@@ -376,6 +376,6 @@ constexpr Filler kFillers[] = {
 
 }  // namespace
 
-std::span<const Filler> information_schema_fillers() { return kFillers; }
+std::span<const Filler> information_schema_fillers() { return kInformationSchemaFillers; }
 
 }  // namespace quorate::sql::system

@@ -1,7 +1,7 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
-#include "sql/functions/quote.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -185,7 +185,7 @@ void fill_attribute(const Source& s, Rows* out) {
 
 // --- views over them ---
 
-void fill_tables(const Source& s, Rows* out) {
+void fill_pg_tables(const Source& s, Rows* out) {
   const CatalogView view = view_of(s);
   for (const Relation& r : view.relations()) {
     if (r.kind != 'r') continue;
@@ -195,7 +195,7 @@ void fill_tables(const Source& s, Rows* out) {
   }
 }
 
-void fill_views(const Source& s, Rows* out) {
+void fill_pg_views(const Source& s, Rows* out) {
   const CatalogView view = view_of(s);
   for (const Relation& r : view.relations())
     if (r.kind == 'v')
@@ -219,7 +219,7 @@ void fill_sequence(const Source& s, Rows* out) {
               num(q->cache), flag(q->cycle)});
 }
 
-void fill_sequences(const Source& s, Rows* out) {
+void fill_pg_sequences(const Source& s, Rows* out) {
   const CatalogView view = view_of(s);
   for (const SequencePtr& q : s.catalog.sequences(s.database))
     out->add({text(view.schema_name(q->schema)), text(q->name), text("postgres"), num(q->type),
@@ -227,16 +227,20 @@ void fill_sequences(const Source& s, Rows* out) {
               num(q->cache), null()});
 }
 
-constexpr Filler kFillers[] = {
-    {"pg_namespace", fill_namespace}, {"pg_database", fill_database},
-    {"pg_class", fill_class},         {"pg_attribute", fill_attribute},
-    {"pg_tables", fill_tables},       {"pg_views", fill_views},
-    {"pg_indexes", fill_indexes},     {"pg_sequence", fill_sequence},
-    {"pg_sequences", fill_sequences},
+constexpr Filler kRelationsFillers[] = {
+    {"pg_namespace", fill_namespace},
+    {"pg_database", fill_database},
+    {"pg_class", fill_class},
+    {"pg_attribute", fill_attribute},
+    {"pg_tables", fill_pg_tables},
+    {"pg_views", fill_pg_views},
+    {"pg_indexes", fill_indexes},
+    {"pg_sequence", fill_sequence},
+    {"pg_sequences", fill_pg_sequences},
 };
 
 }  // namespace
 
-std::span<const Filler> relation_fillers() { return kFillers; }
+std::span<const Filler> relation_fillers() { return kRelationsFillers; }
 
 }  // namespace quorate::sql::system

@@ -1,11 +1,11 @@
 // Roles, tablespaces, settings: what belongs to the server rather than to a database.
-#include "runtime/zone_files.h"
+#include "base/zone_files.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
-#include "sql/types/date_time_fields.h"
-#include "sql/types/interval.h"
-#include "sql/types/zone_abbreviations.h"
-#include "sql/types/zone_text.h"
+#include "values/types/date_time_fields.h"
+#include "values/types/interval.h"
+#include "values/types/zone_abbreviations.h"
+#include "values/types/zone_text.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -70,7 +70,7 @@ Datum offset(int64_t seconds_east) {
 int64_t now(const Source& s) { return s.eval != nullptr ? s.eval->io.transaction_micros : 0; }
 
 void fill_timezone_names(const Source& s, Rows* out) {
-  for (const std::string& name : runtime::zone_file_names()) {
+  for (const std::string& name : zone_file_names()) {
     const auto zone = find_time_zone(name);
     if (zone == nullptr) continue;
     const ZoneOffset z = zone->at_utc(now(s));
@@ -86,7 +86,7 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kFillers[] = {
+constexpr Filler kServerFillers[] = {
     {"pg_authid", fill_authid},
     {"pg_roles", fill_roles},
     {"pg_user", fill_user},
@@ -101,6 +101,6 @@ constexpr Filler kFillers[] = {
 
 }  // namespace
 
-std::span<const Filler> server_fillers() { return kFillers; }
+std::span<const Filler> server_fillers() { return kServerFillers; }
 
 }  // namespace quorate::sql::system

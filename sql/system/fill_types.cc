@@ -1,11 +1,11 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
-#include "sql/functions/registry.h"
-#include "sql/system/btree_classes.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
 #include "sql/system/system_tables.h"
-#include "sql/types/character_set.h"
+#include "values/functions/registry.h"
+#include "values/types/btree_classes.h"
+#include "values/types/character_set.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -228,7 +228,7 @@ void fill_language(const Source&, Rows* out) {
   add(14, "sql", true);
 }
 
-constexpr Filler kFillers[] = {
+constexpr Filler kTypesFillers[] = {
     {"pg_type", fill_type},           {"pg_proc", fill_proc},
     {"pg_aggregate", fill_aggregate}, {"pg_operator", fill_operator},
     {"pg_cast", fill_cast},           {"pg_am", fill_am},
@@ -238,6 +238,6 @@ constexpr Filler kFillers[] = {
 
 }  // namespace
 
-std::span<const Filler> type_fillers() { return kFillers; }
+std::span<const Filler> type_fillers() { return kTypesFillers; }
 
 }  // namespace quorate::sql::system

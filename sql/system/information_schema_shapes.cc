@@ -4,7 +4,7 @@
 namespace quorate::sql::system {
 namespace {
 
-constexpr Shape kShapes[] = {
+constexpr Shape kInformationSchemaShapes[] = {
     {13200, "information_schema_catalog_name", 'v', "catalog_name name"},
     {13201, "applicable_roles", 'v', "grantee name, role_name name, is_grantable yesno"},
     {13202, "character_sets", 'v',
@@ -193,6 +193,6 @@ constexpr Shape kShapes[] = {
 
 }  // namespace
 
-std::span<const Shape> information_schema_shapes() { return kShapes; }
+std::span<const Shape> information_schema_shapes() { return kInformationSchemaShapes; }
 
 }  // namespace quorate::sql::system

@@ -1,11 +1,11 @@
 // The functions that read and write the types' values. They are rows of pg_proc (clients tell array
-// types by typinput = 'array_in'); the work is done by sql/types, and none can be called by name.
+// types by typinput = 'array_in'); the work is done by values/types, and none can be called by name.
 #pragma once
 
 #include <span>
 #include <string_view>
 
-#include "sql/functions/registry.h"
+#include "values/functions/registry.h"
 
 namespace quorate::sql::system {
 

@@ -1,8 +1,8 @@
 #include "sql/system/key_text.h"
 
 #include "range/keys.h"
-#include "sql/types/key_encoding.h"
-#include "sql/types/text_io.h"
+#include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql::system {
 namespace {

@@ -1,9 +1,9 @@
 #include "sql/system/names.h"
 
-#include "sql/functions/quote.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace system {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sql/functions/registry.h"
+#include "values/functions/registry.h"
 
 namespace quorate::sql::system {
 

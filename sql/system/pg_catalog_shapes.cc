@@ -4,7 +4,7 @@
 namespace quorate::sql::system {
 namespace {
 
-constexpr Shape kShapes[] = {
+constexpr Shape kPgCatalogShapes[] = {
     {826, "pg_default_acl", 'r',
      "oid oid!, defaclrole oid!, defaclnamespace oid!, defaclobjtype char!, "
      "defaclacl _aclitem!"},
@@ -378,6 +378,6 @@ constexpr Shape kShapes[] = {
 
 }  // namespace
 
-std::span<const Shape> pg_catalog_shapes() { return kShapes; }
+std::span<const Shape> pg_catalog_shapes() { return kPgCatalogShapes; }
 
 }  // namespace quorate::sql::system

@@ -4,7 +4,7 @@
 namespace quorate::sql::system {
 namespace {
 
-constexpr Shape kShapes[] = {
+constexpr Shape kQuorateShapes[] = {
     {13900, "ranges", 'v',
      "range_id int8, table_name text, start_key text, end_key text, replicas _int8, "
      "leaseholder int8, term int8, applied_index int8, size_bytes int8, row_count int8"},
@@ -21,6 +21,6 @@ constexpr Shape kShapes[] = {
 
 }  // namespace
 
-std::span<const Shape> quorate_shapes() { return kShapes; }
+std::span<const Shape> quorate_shapes() { return kQuorateShapes; }
 
 }  // namespace quorate::sql::system

@@ -5,8 +5,8 @@
 #include <initializer_list>
 
 #include "sql/catalog/system_table.h"
-#include "sql/types/array.h"
-#include "sql/types/collation.h"
+#include "values/types/array.h"
+#include "values/types/collation.h"
 
 namespace quorate::sql::system {
 

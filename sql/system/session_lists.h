@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sql/types/type.h"
+#include "values/types/type.h"
 
 namespace quorate::sql {
 

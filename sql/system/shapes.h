@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "sql/types/type.h"
+#include "values/types/type.h"
 
 namespace quorate::sql::system {
 

@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "sql/functions/quote.h"
 #include "sql/system/catalog_view.h"
 #include "sql/testing/mini_session.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {

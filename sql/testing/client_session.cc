@@ -1,6 +1,6 @@
 #include "sql/testing/client_session.h"
 
-#include "sql/types/text_io.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 

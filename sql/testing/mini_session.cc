@@ -1,8 +1,8 @@
 #include "sql/testing/mini_session.h"
 
 #include "sql/catalog/catalog_store.h"
-#include "sql/types/date_time.h"
-#include "sql/types/text_io.h"
+#include "values/types/date_time.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

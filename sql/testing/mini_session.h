@@ -20,13 +20,13 @@
 #include "sql/catalog/system_table.h"
 #include "sql/exec/execution.h"
 #include "sql/exec/temporary_rows.h"
-#include "sql/functions/eval_context.h"
 #include "sql/plan/planner.h"
 #include "sql/schema/schema_change.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/system_tables.h"
 #include "sql/testing/temporary_disk.h"
 #include "txn/testing/map_client.h"
+#include "values/functions/eval_context.h"
 
 namespace quorate::sql {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "runtime/random.h"
-#include "sql/functions/registry.h"
+#include "values/functions/registry.h"
 
 namespace quorate::sql {
 

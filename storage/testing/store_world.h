@@ -6,7 +6,7 @@
 
 #include "runtime/sim/sim_env.h"
 #include "storage/engine.h"
-#include "storage/testing/map_checkpoint_store.h"
+#include "storage/sim/map_checkpoint_store.h"
 
 namespace quorate::storage::testing {
 

@@ -1,10 +1,10 @@
 // Keys of SQL values. What could go wrong: keys sort otherwise than values, one column's bytes run
 // into the next one's, a damaged key is read past its end or decodes to what never encodes to it.
-#include "sql/types/key_encoding.h"
+#include "values/types/key_encoding.h"
 
-#include "sql/types/compare.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
+#include "values/types/compare.h"
 
 namespace quorate::sql {
 namespace {

@@ -6,8 +6,8 @@
 #include "sql/session/literals.h"
 #include "sql/system/system_tables.h"
 #include "sql/testing/mini_session.h"
-#include "sql/types/text_io.h"
 #include "tests/fuzz/fuzz_target.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

@@ -2,10 +2,10 @@
 // is read past its end, a proof by columns takes rows for equal that differ.
 #include "range/row_view.h"
 #include "sql/catalog/row_codec.h"
-#include "sql/types/key_encoding.h"
-#include "sql/types/value_encoding.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
+#include "values/types/key_encoding.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {

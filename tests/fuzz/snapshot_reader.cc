@@ -1,8 +1,8 @@
 // A range's copy on its way from another store. What could go wrong: a damaged or forged chunk
 // crashes the receiver, changes something of what was there, or is installed in part; what was
 // installed is not what was sent.
+#include "storage/engine_format.h"
 #include "storage/snapshot_format.h"
-#include "storage/store_format.h"
 #include "storage/testing/store_world.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input_reader.h"

@@ -2,9 +2,9 @@
 
 #include <bit>
 
-#include "sql/types/array.h"
-#include "sql/types/date_time.h"
-#include "sql/types/text_io.h"
+#include "values/types/array.h"
+#include "values/types/date_time.h"
+#include "values/types/text_io.h"
 
 namespace quorate::fuzz {
 

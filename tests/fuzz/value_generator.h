@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "sql/types/type.h"
 #include "tests/fuzz/input_reader.h"
+#include "values/types/type.h"
 
 namespace quorate::fuzz {
 

@@ -1,12 +1,12 @@
 // Values as clients send them: texts of literals, parameters and COPY, and their binary forms. What
 // could go wrong: some input crashes the node, or gives a value that it can't print, read again,
 // compare or keep in a key.
-#include "sql/types/binary_io.h"
-#include "sql/types/compare.h"
-#include "sql/types/key_encoding.h"
-#include "sql/types/text_io.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/value_generator.h"
+#include "values/types/binary_io.h"
+#include "values/types/compare.h"
+#include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

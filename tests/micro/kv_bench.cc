@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "base/ordered_encoding.h"
+#include "node/kv_node.h"
 #include "range/keys.h"
 #include "runtime/real/real_env.h"
-#include "server/kv_node.h"
 #include "storage/lmdb_env.h"
 
 namespace quorate {
@@ -35,7 +35,7 @@ Bytes key_of(uint64_t row) {
 
 struct Bench {
   runtime::RealEnv& real;
-  server::KvNode& node;
+  node::KvNode& node;
   double seconds;
   int clients;
   bool stop = false;
@@ -135,13 +135,13 @@ int run(int argc, char** argv) {
   auto real = runtime::RealEnv::open({.data_directory = directory.string()});
   CHECK_MSG(real.ok(), real.status().to_string());
   {
-    server::KvNodeOptions options;
+    node::KvNodeOptions options;
     options.address = "127.0.0.1:0";
     options.single = true;
     options.open_checkpoint = [](runtime::Env& env) {
       return storage::open_lmdb(env, "store/lmdb");
     };
-    server::KvNode node((*real)->env(), options);
+    node::KvNode node((*real)->env(), options);
     Bench bench{**real, node, argc > 1 ? std::atof(argv[1]) : 3.0,
                 argc > 2 ? std::atoi(argv[2]) : 8};
     runtime::TaskScope scope(*(*real)->env().executor);

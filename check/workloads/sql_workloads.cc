@@ -1,0 +1,27 @@
+#include "check/workloads/sql_workloads.h"
+
+#include "check/workloads/sql_append.h"
+#include "check/workloads/sql_bank.h"
+#include "check/workloads/sql_copy.h"
+#include "check/workloads/sql_counter.h"
+#include "check/workloads/sql_keys.h"
+#include "check/workloads/sql_queue.h"
+#include "check/workloads/sql_random.h"
+#include "check/workloads/sql_schema.h"
+#include "check/workloads/sql_skew.h"
+#include "check/workloads/sql_tpcc.h"
+
+namespace quorate::check {
+
+std::span<const WorkloadKind> sql_workload_kinds() {
+  static constexpr WorkloadKind kKinds[] = {
+      {"sql-append", make_workload<SqlAppend>}, {"sql-bank", make_workload<SqlBank>},
+      {"sql-copy", make_workload<SqlCopy>},     {"sql-counter", make_workload<SqlCounter>},
+      {"sql-keys", make_workload<SqlKeys>},     {"sql-queue", make_workload<SqlQueue>},
+      {"sql-random", make_workload<SqlRandom>}, {"sql-schema", make_workload<SqlSchema>},
+      {"sql-skew", make_workload<SqlSkew>},     {"sql-tpcc", make_workload<SqlTpcc>},
+  };
+  return kKinds;
+}
+
+}  // namespace quorate::check

@@ -1,0 +1,83 @@
+# Libraries, compiler flags, sanitizers and the precompiled header that all targets share.
+
+find_package(Threads REQUIRED)
+find_package(absl REQUIRED)
+find_package(fmt REQUIRED)
+find_package(spdlog REQUIRED)
+find_package(Boost 1.81 REQUIRED)
+find_package(OpenSSL REQUIRED)
+find_package(ICU REQUIRED COMPONENTS uc i18n)
+find_package(CLI11 REQUIRED)
+find_package(GTest REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
+add_library(re2::re2 ALIAS PkgConfig::re2)
+pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
+
+find_program(CCACHE ccache)
+if(CCACHE)
+  # Without this sloppiness ccache refuses every file that uses a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
+                                  CCACHE_PCH_EXTSUM=1 ${CCACHE})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    add_compile_options(-fpch-preprocess)
+  endif()
+endif()
+find_program(MOLD mold)
+if(MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+
+add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # GCC 12 warns inside its own coroutine frames and inlined std::string code; both are known false alarms.
+  add_compile_options(-Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow
+                      -Wno-stringop-overread -Wno-array-bounds -Wno-dangling-pointer -Wno-free-nonheap-object
+                      -Wno-mismatched-new-delete)
+  # It takes the sources of a joint unit (rooms.cmake) for headers.
+  add_compile_options(-Wno-subobject-linkage)
+  # A large unit inlines as freely as its files would alone. The compiler collects its garbage late.
+  add_compile_options(--param=inline-unit-growth=100 --param=ggc-min-heapsize=786432)
+else()
+  # libstdc++ 12's own stable_sort uses what C++17 deprecated.
+  add_compile_options(-Wno-deprecated-declarations "SHELL:-Xclang -fno-pch-timestamp")
+endif()
+add_compile_definitions($<$<BOOL:${QUORATE_PLANTED_BUGS}>:QUORATE_PLANTED_BUGS>
+                        $<$<CONFIG:Debug>:QUORATE_DCHECK>)
+# A sanitizer's first report ends its process. Tests read QUORATE_SLOWER where they have limits of time.
+set(QUORATE_SLOWER 1)
+set(QUORATE_TEST_ENVIRONMENT)
+if(QUORATE_SANITIZE STREQUAL "address")
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  add_link_options(-fsanitize=address,undefined)
+  set(QUORATE_SLOWER 5)
+  set(QUORATE_TEST_ENVIRONMENT "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1"
+                               "UBSAN_OPTIONS=print_stacktrace=1")
+elseif(QUORATE_SANITIZE STREQUAL "thread")
+  add_compile_options(-fsanitize=thread)
+  add_link_options(-fsanitize=thread)
+  set(QUORATE_SLOWER 10)
+  set(QUORATE_TEST_ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
+elseif(QUORATE_SANITIZE STREQUAL "fuzzer")
+  # libFuzzer's main comes with tests/fuzz alone; everything else is watched for which branches it takes.
+  # Clang 19 does not define what GCC does where AddressSanitizer is on.
+  add_compile_options(-fsanitize=address,undefined,fuzzer-no-link -fno-sanitize-recover=all -fno-omit-frame-pointer
+                      -D__SANITIZE_ADDRESS__=1)
+  add_link_options(-fsanitize=address,undefined)
+elseif(NOT QUORATE_SANITIZE STREQUAL "")
+  message(FATAL_ERROR "QUORATE_SANITIZE is address, thread or fuzzer, not ${QUORATE_SANITIZE}")
+endif()
+list(APPEND QUORATE_TEST_ENVIRONMENT "QUORATE_SLOWER=${QUORATE_SLOWER}")
+
+# All code ends up in executables: -fPIE lets the compiler see through its own functions, which -fPIC forbids.
+# The same flags everywhere, so that all targets share one precompiled header.
+set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
+add_compile_options(-fPIE -pthread)
+add_link_options(-pie)
+add_library(pch OBJECT ${CMAKE_SOURCE_DIR}/cmake/pch.cc)
+target_precompile_headers(pch PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch.h)
+target_link_libraries(pch PRIVATE fmt::fmt spdlog::spdlog)
+if(CCACHE)
+  set_target_properties(pch PROPERTIES CXX_COMPILER_LAUNCHER
+                        "${CMAKE_SOURCE_DIR}/cmake/pch_launcher.sh;${CMAKE_CXX_COMPILER_LAUNCHER}")
+endif()

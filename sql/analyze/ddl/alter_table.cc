@@ -1,0 +1,187 @@
+// ALTER TABLE.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+#include "values/types/collation.h"
+
+namespace quorate::sql {
+
+Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index,
+                                      ColumnDefinition* out, const Parts& parts) {
+  switch (c.contype) {
+    case PG_QUERY__CONSTR_TYPE__CONSTR_NULL:
+      return {};
+    case PG_QUERY__CONSTR_TYPE__CONSTR_NOTNULL:
+      out->not_null = true;
+      return {};
+    case PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT:
+      if (out->serial)
+        return a_.fail(sqlstate::kSyntaxError,
+                       "multiple default values specified for column \"" + out->name + "\"",
+                       c.location);
+      parts.defaults->emplace_back(c.raw_expr, index);
+      return {};
+    case PG_QUERY__CONSTR_TYPE__CONSTR_IDENTITY:
+      out->identity = text_of(c.generated_when) == "a" ? Identity::kAlways : Identity::kByDefault;
+      out->not_null = true;
+      if (out->type.oid != oid::kInt2 && out->type.oid != oid::kInt4 && out->type.oid != oid::kInt8)
+        return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidParameterValue,
+                      "identity column type must be smallint, integer, or bigint");
+      return sequence_options(c.options, c.n_options, &out->sequence);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED:
+      return a_.unsupported("GENERATED ALWAYS AS (expression)", c.location);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
+      return constraint(c, out->name, parts);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_NOT_DEFERRABLE:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_IMMEDIATE:
+      return {};
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRABLE:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED:
+      return a_.unsupported("a deferrable constraint", c.location);
+    default:
+      return a_.unsupported("this constraint", c.location);
+  }
+}
+
+Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
+  AlterTable out;
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return unimplemented(parsed_.tag());
+  out.name = name_of(*s.relation);
+  out.if_exists = s.missing_ok != 0;
+  TablePtr table =
+      find_table(a_.context(), text_of(s.relation->schemaname), text_of(s.relation->relname));
+  if (!table) {
+    // Without position, as PostgreSQL; what is no table at all is refused by its name.
+    if (!out.if_exists)
+      return Status(
+          StatusCode::kNotFound, sqlstate::kUndefinedTable,
+          "relation \"" +
+              (out.name.schema.empty() ? out.name.name : out.name.schema + "." + out.name.name) +
+              "\" does not exist");
+    return out;
+  }
+  for (size_t i = 0; i < s.n_cmds; ++i) {
+    ASSIGN_OR_RETURN(auto action, alter(*s.cmds[i]->alter_table_cmd, table));
+    // What comes behind it may name the column.
+    if (const auto* added = std::get_if<AddColumn>(&action))
+      table = with_column(*table, added->column);
+    out.actions.push_back(std::move(action));
+  }
+  return out;
+}
+
+TablePtr DdlAnalyzer::with_column(const TableDescriptor& table, const ColumnDefinition& column) {
+  auto out = std::make_shared<TableDescriptor>(table);
+  if (table.column(std::string_view(column.name)) != nullptr) return out;
+  ColumnDescriptor d;
+  d.name = column.name;
+  d.type = column.type;
+  d.collation = column.collation;
+  d.id = out->next_column;
+  out->next_column = static_cast<ColumnId>(d.id + 1);
+  out->columns.push_back(std::move(d));
+  return out;
+}
+
+Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const TablePtr& table) {
+  bool cascade = c.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+  switch (c.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
+      return add_column(c, table);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
+      return AlterAction(DropColumn{text_of(c.name), c.missing_ok != 0, cascade});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault: {
+      SetDefault out{text_of(c.name), ""};
+      const ColumnDescriptor* column = table->column(std::string_view(out.column));
+      if (column == nullptr) return missing_column(out.column, *table);
+      if (c.def != nullptr) {
+        ASSIGN_OR_RETURN(out.default_sql, bound_text(c.def, table, Place::kDefault, column->type,
+                                                     column->name, nullptr));
+      }
+      return AlterAction(std::move(out));
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
+      return AlterAction(SetNotNull{text_of(c.name), true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull:
+      return AlterAction(SetNotNull{text_of(c.name), false});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint:
+      return add_constraint(*c.def->constraint, table);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
+      return AlterAction(DropConstraint{text_of(c.name), c.missing_ok != 0, cascade});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint:
+      return AlterAction(ValidateConstraint{text_of(c.name)});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions:
+      if (c.def != nullptr && c.def->node_case == PG_QUERY__NODE__NODE_LIST)
+        RETURN_IF_ERROR(storage_options(c.def->list->items, c.def->list->n_items));
+      return AlterAction(AlterNothing{});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression:
+      if (table->column(std::string_view(text_of(c.name))) == nullptr)
+        return missing_column(text_of(c.name), *table);
+      return AlterAction(AlterNothing{});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
+      return AlterAction(AlterNothing{});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
+      if (c.newowner != nullptr && text_of(c.newowner->rolename) == a_.context().user)
+        return AlterAction(AlterNothing{});
+      return a_.unsupported("OWNER TO another role");
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
+      return a_.unsupported("ALTER COLUMN ... TYPE");
+    default:
+      return a_.unsupported("this form of ALTER TABLE");
+  }
+}
+
+Status DdlAnalyzer::missing_column(const std::string& name, const TableDescriptor& table) {
+  return Status(StatusCode::kNotFound, sqlstate::kUndefinedColumn,
+                "column \"" + name + "\" of relation \"" + table.name + "\" does not exist");
+}
+
+Result<AlterAction> DdlAnalyzer::add_column(const PgQuery__AlterTableCmd& c,
+                                            const TablePtr& table) {
+  AddColumn out;
+  out.if_not_exists = c.missing_ok != 0;
+  std::vector<std::pair<const PgQuery__Constraint*, std::string>> checks;
+  std::vector<std::pair<const Node*, size_t>> defaults;
+  Parts parts{&out.keys, &out.foreign_keys, &checks, &defaults};
+  ASSIGN_OR_RETURN(out.column, column(*c.def->column_def, 0, parts));
+  const TablePtr shape = with_column(*table, out.column);
+  for (auto [node, index] : defaults) {
+    ASSIGN_OR_RETURN(out.column.default_sql, bound_text(node, shape, Place::kDefault,
+                                                        out.column.type, out.column.name, nullptr));
+  }
+  for (const auto& [constraint, at] : checks) {
+    ASSIGN_OR_RETURN(auto bound, check(*constraint, shape));
+    out.checks.push_back(std::move(bound));
+  }
+  return AlterAction(std::move(out));
+}
+
+Result<AlterAction> DdlAnalyzer::add_constraint(const PgQuery__Constraint& c,
+                                                const TablePtr& table) {
+  std::vector<KeyDefinition> keys;
+  std::vector<ForeignKeyDefinition> foreign_keys;
+  std::vector<std::pair<const PgQuery__Constraint*, std::string>> checks;
+  std::vector<std::pair<const Node*, size_t>> defaults;
+  RETURN_IF_ERROR(constraint(c, "", Parts{&keys, &foreign_keys, &checks, &defaults}));
+  AddConstraint out;
+  if (!keys.empty()) {
+    out.constraint = std::move(keys[0]);
+  } else if (!foreign_keys.empty()) {
+    out.constraint = std::move(foreign_keys[0]);
+  } else {
+    ASSIGN_OR_RETURN(auto bound, check(c, table));
+    out.constraint = std::move(bound);
+  }
+  return AlterAction(std::move(out));
+}
+
+}  // namespace quorate::sql

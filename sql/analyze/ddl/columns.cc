@@ -1,0 +1,165 @@
+// Columns and constraints, as CREATE TABLE and ALTER TABLE define them.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+#include "values/functions/quote.h"
+#include "values/types/collation.h"
+#include "values/types/key_encoding.h"
+
+namespace quorate::sql {
+
+Result<std::string> DdlAnalyzer::bound_text(const Node* n, const TablePtr& table, Place place,
+                                            std::optional<Type> type, const std::string& column,
+                                            std::vector<std::string>* used) {
+  Query q;
+  ScopeGuard scope(a_, &q);
+  RETURN_IF_ERROR(a_.open_table(q, table));
+  ASSIGN_OR_RETURN(ExprPtr e, a_.expr_in(n, place));
+  if (!type && e->type.oid == oid::kUnknown) {
+    ASSIGN_OR_RETURN(e, a_.assign(std::move(e), Type{oid::kBool, -1}, column));
+  }
+  // A default is kept as it was written: what assignment to the column's type adds is not shown,
+  // and is added again where the text is read. (A literal without a type becomes one of the
+  // column's.)
+  ExprPtr written;
+  if (type) {
+    written = clone(*e);
+    if (e->type.oid == oid::kUnknown) {
+      ASSIGN_OR_RETURN(written, default_value(std::move(written), Type{type->oid, -1}, column));
+    }
+  }
+  if (type) {
+    ASSIGN_OR_RETURN(e, default_value(std::move(e), *type, column));
+  } else if (e->type.oid != oid::kBool) {
+    return a_.fail(sqlstate::kDatatypeMismatch,
+                   "argument of CHECK must be type boolean, not type " + format_type(e->type.oid),
+                   e->location);
+  }
+  RETURN_IF_ERROR(a_.settle_collations(q, e.get()));
+  if (used != nullptr)
+    walk(*e, [&](const Expr& x) {
+      if (x.kind != ExprKind::kColumn) return;
+      const std::string& name = table->columns[x.index].name;
+      if (std::find(used->begin(), used->end(), name) == used->end()) used->push_back(name);
+    });
+  return deparse(written ? *written : *e, [&](uint32_t, uint32_t index) {
+    return quoted_identifier(table->columns[index].name);
+  });
+}
+
+Result<ExprPtr> DdlAnalyzer::default_value(ExprPtr e, Type type, const std::string& column) {
+  Type given = e->type;
+  int32_t location = e->location;
+  auto cast = a_.assign(std::move(e), type, column);
+  if (cast.ok() || cast.status().sqlstate() != sqlstate::kDatatypeMismatch) return cast;
+  return a_
+      .fail(sqlstate::kDatatypeMismatch,
+            "column \"" + column + "\" is of type " + format_type(type.oid) +
+                " but default expression is of type " + format_type(given.oid),
+            location)
+      .with_hint("You will need to rewrite or cast the expression.");
+}
+
+const char* DdlAnalyzer::serial_type(const PgQuery__TypeName& t, Oid* type) {
+  if (t.n_names != 1 || t.n_array_bounds > 0) return nullptr;
+  std::string name = string_of(t.names[0]);
+  if (name == "serial" || name == "serial4") return *type = oid::kInt4, "serial";
+  if (name == "bigserial" || name == "serial8") return *type = oid::kInt8, "bigserial";
+  if (name == "smallserial" || name == "serial2") return *type = oid::kInt2, "smallserial";
+  return nullptr;
+}
+
+Result<ColumnDefinition> DdlAnalyzer::column(const PgQuery__ColumnDef& d, size_t index,
+                                             const Parts& parts) {
+  ColumnDefinition out;
+  out.name = text_of(d.colname);
+  out.position = position(d.location);
+  out.not_null = d.is_not_null != 0;
+  Oid serial = 0;
+  if (serial_type(*d.type_name, &serial) != nullptr) {
+    out.type = Type{serial, -1};
+    out.serial = out.not_null = true;
+  } else {
+    ASSIGN_OR_RETURN(out.type, a_.type_name(*d.type_name));
+    if (type_info(out.type.oid).is_pseudo())
+      return a_.fail(sqlstate::kInvalidTableDefinition,
+                     "column \"" + out.name + "\" has pseudo-type " + format_type(out.type.oid));
+  }
+  if (d.coll_clause != nullptr) {
+    ASSIGN_OR_RETURN(Oid collation, a_.collation_clause(*d.coll_clause, out.type.oid));
+    if (collation != kDefaultCollation) out.collation = find_collation(collation)->name();
+  }
+  if (d.raw_default != nullptr) parts.defaults->emplace_back(d.raw_default, index);
+  for (size_t i = 0; i < d.n_constraints; ++i)
+    RETURN_IF_ERROR(column_constraint(*d.constraints[i]->constraint, index, &out, parts));
+  return out;
+}
+
+Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& column,
+                               const Parts& parts) {
+  if (c.deferrable || c.initdeferred) return a_.unsupported("a deferrable constraint", c.location);
+  if (c.n_including > 0) return a_.unsupported("INCLUDE", c.location);
+  switch (c.contype) {
+    case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
+      parts.checks->emplace_back(&c, column);
+      return {};
+    case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
+    case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE: {
+      if (c.nulls_not_distinct) return a_.unsupported("NULLS NOT DISTINCT", c.location);
+      KeyDefinition k;
+      k.primary = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
+      k.name = text_of(c.conname);
+      k.columns = strings(c.keys, c.n_keys);
+      if (k.columns.empty() && !column.empty()) k.columns.push_back(column);
+      k.using_index = text_of(c.indexname);
+      if (!k.using_index.empty())
+        return a_.unsupported("ADD CONSTRAINT ... USING INDEX", c.location);
+      k.position = position(c.location);
+      parts.keys->push_back(std::move(k));
+      return {};
+    }
+    case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
+      return foreign_key(c, column, parts);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_EXCLUSION:
+      return a_.unsupported("an exclusion constraint", c.location);
+    default:
+      return a_.unsupported("this constraint", c.location);
+  }
+}
+
+Status DdlAnalyzer::foreign_key(const PgQuery__Constraint& c, const std::string& column,
+                                const Parts& parts) {
+  ForeignKeyDefinition f;
+  f.name = text_of(c.conname);
+  f.columns = strings(c.fk_attrs, c.n_fk_attrs);
+  if (f.columns.empty()) f.columns.push_back(column);
+  f.referenced = name_of(*c.pktable);
+  f.referenced_columns = strings(c.pk_attrs, c.n_pk_attrs);
+  std::string match = text_of(c.fk_matchtype);
+  if (match == "f") return a_.unsupported("MATCH FULL", c.location);
+  if (match == "p") return a_.unsupported("MATCH PARTIAL", c.location);
+  if (c.n_fk_del_set_cols > 0) return a_.unsupported("ON DELETE SET ... (columns)", c.location);
+  auto action = [](const char* s) {
+    return s == nullptr || s[0] == '\0' ? ForeignKeyAction::kNoAction
+                                        : static_cast<ForeignKeyAction>(s[0]);
+  };
+  f.on_update = action(c.fk_upd_action);
+  f.on_delete = action(c.fk_del_action);
+  f.not_valid = c.skip_validation != 0;
+  f.position = position(c.location);
+  parts.foreign_keys->push_back(std::move(f));
+  return {};
+}
+
+Result<CheckDefinition> DdlAnalyzer::check(const PgQuery__Constraint& c, const TablePtr& table) {
+  CheckDefinition out;
+  out.name = text_of(c.conname);
+  out.not_valid = c.skip_validation != 0;
+  ASSIGN_OR_RETURN(out.expression_sql,
+                   bound_text(c.raw_expr, table, Place::kCheck, std::nullopt, "", &out.columns));
+  return out;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,91 @@
+// CREATE TABLE.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+#include "values/types/collation.h"
+
+namespace quorate::sql {
+
+namespace {
+
+// A table under construction, so that expressions can be bound to its columns.
+TablePtr shape_of(const std::vector<ColumnDefinition>& columns, const std::string& name) {
+  auto t = std::make_shared<TableDescriptor>();
+  t->name = name;
+  for (const auto& c : columns) {
+    ColumnDescriptor d;
+    d.id = static_cast<ColumnId>(t->columns.size() + 1);
+    d.name = c.name;
+    d.type = c.type;
+    d.collation = c.collation;
+    t->columns.push_back(std::move(d));
+  }
+  return t;
+}
+
+}  // namespace
+
+Status DdlAnalyzer::storage_options(Node* const* options, size_t n) {
+  for (size_t i = 0; i < n; ++i) {
+    const PgQuery__DefElem& d = *options[i]->def_elem;
+    std::string name = text_of(d.defname);
+    bool known = name == "fillfactor" || name.starts_with("autovacuum_") ||
+                 name == "parallel_workers" || name.starts_with("toast");
+    if (!known)
+      return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidParameterValue,
+                    "unrecognized parameter \"" + name + "\"");
+  }
+  return {};
+}
+
+Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
+  CreateTable out;
+  if (text_of(s.relation->relpersistence) == "t")
+    return a_.unsupported("CREATE TEMPORARY TABLE", s.relation->location);
+  if (s.n_inh_relations > 0) return a_.unsupported("INHERITS");
+  if (s.partspec != nullptr || s.partbound != nullptr) return a_.unsupported("PARTITION");
+  if (s.of_typename != nullptr) return a_.unsupported("CREATE TABLE ... OF");
+  if (!text_of(s.tablespacename).empty() && text_of(s.tablespacename) != "pg_default")
+    return a_.unsupported("TABLESPACE");
+  if (!text_of(s.access_method).empty() && text_of(s.access_method) != "heap")
+    return a_.unsupported("USING an access method");
+  RETURN_IF_ERROR(storage_options(s.options, s.n_options));
+  out.name = name_of(*s.relation);
+  out.if_not_exists = s.if_not_exists != 0;
+
+  std::vector<std::pair<const PgQuery__Constraint*, std::string>> checks;
+  std::vector<std::pair<const Node*, size_t>> defaults;
+  Parts parts{&out.keys, &out.foreign_keys, &checks, &defaults};
+  for (size_t i = 0; i < s.n_table_elts; ++i) {
+    const Node& e = *s.table_elts[i];
+    if (e.node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+      ASSIGN_OR_RETURN(auto c, column(*e.column_def, out.columns.size(), parts));
+      for (const auto& other : out.columns)
+        if (other.name == c.name)
+          return Status(StatusCode::kInvalidArgument, sqlstate::kDuplicateColumn,
+                        "column \"" + c.name + "\" specified more than once");
+      out.columns.push_back(std::move(c));
+    } else if (e.node_case == PG_QUERY__NODE__NODE_CONSTRAINT) {
+      RETURN_IF_ERROR(constraint(*e.constraint, "", parts));
+    } else {
+      return a_.unsupported("CREATE TABLE ... (LIKE ...)");
+    }
+  }
+  for (size_t i = 0; i < s.n_constraints; ++i)
+    RETURN_IF_ERROR(constraint(*s.constraints[i]->constraint, "", parts));
+  TablePtr shape = shape_of(out.columns, out.name.name);
+  for (auto [node, index] : defaults) {
+    ColumnDefinition& c = out.columns[index];
+    ASSIGN_OR_RETURN(c.default_sql,
+                     bound_text(node, shape, Place::kDefault, c.type, c.name, nullptr));
+  }
+  for (const auto& [c, at] : checks) {
+    ASSIGN_OR_RETURN(auto d, check(*c, shape));
+    out.checks.push_back(std::move(d));
+  }
+  return out;
+}
+
+}  // namespace quorate::sql

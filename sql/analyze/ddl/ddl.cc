@@ -1,0 +1,66 @@
+// DDL: finds the analysis for a statement, and reads object names.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+
+namespace quorate::sql {
+
+Result<std::optional<Ddl>> DdlAnalyzer::run() {
+  const Node& n = *parsed_.node();
+  switch (n.node_case) {
+    case PG_QUERY__NODE__NODE_CREATE_STMT:
+      return wrap(create_table(*n.create_stmt));
+    case PG_QUERY__NODE__NODE_INDEX_STMT:
+      return wrap(create_index(*n.index_stmt));
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+      return wrap(drop(*n.drop_stmt));
+    case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
+      return wrap(truncate(*n.truncate_stmt));
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+      return wrap(alter_table(*n.alter_table_stmt));
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+      return wrap(rename(*n.rename_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:
+      return wrap(create_sequence(*n.create_seq_stmt));
+    case PG_QUERY__NODE__NODE_ALTER_SEQ_STMT:
+      return wrap(alter_sequence(*n.alter_seq_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT:
+      return wrap(create_schema(*n.create_schema_stmt));
+    case PG_QUERY__NODE__NODE_CREATEDB_STMT:
+      return wrap(create_database(*n.createdb_stmt));
+    case PG_QUERY__NODE__NODE_DROPDB_STMT:
+      return std::optional<Ddl>(
+          DropDatabase{text_of(n.dropdb_stmt->dbname), n.dropdb_stmt->missing_ok != 0});
+    case PG_QUERY__NODE__NODE_INSERT_STMT:
+      if (parsed_.split_at() != SplitKind::kNone) return wrap(split_at(*n.insert_stmt));
+      return std::optional<Ddl>();
+    default:
+      return std::optional<Ddl>();
+  }
+}
+
+ObjectName DdlAnalyzer::name_of(const PgQuery__RangeVar& v) const {
+  return {text_of(v.catalogname), text_of(v.schemaname), text_of(v.relname), position(v.location)};
+}
+
+ObjectName DdlAnalyzer::name_of_list(Node* const* items, size_t n) {
+  ObjectName out;
+  if (n > 0) out.name = string_of(items[n - 1]);
+  if (n > 1) out.schema = string_of(items[n - 2]);
+  if (n > 2) out.database = string_of(items[n - 3]);
+  return out;
+}
+
+std::vector<std::string> DdlAnalyzer::strings(Node* const* items, size_t n) {
+  std::vector<std::string> out;
+  for (size_t i = 0; i < n; ++i) out.push_back(string_of(items[i]));
+  return out;
+}
+
+Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& analyzer) {
+  return DdlAnalyzer(parsed, analyzer).run();
+}
+
+}  // namespace quorate::sql

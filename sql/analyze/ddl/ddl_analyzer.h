@@ -1,0 +1,114 @@
+// Inside the analyzer: DDL statements bound for sql/schema.
+#pragma once
+
+#include <optional>
+
+#include "sql/analyze/analyzer.h"
+
+struct PgQuery__AlterSeqStmt;
+struct PgQuery__AlterTableCmd;
+struct PgQuery__AlterTableStmt;
+struct PgQuery__ColumnDef;
+struct PgQuery__Constraint;
+struct PgQuery__CreateSchemaStmt;
+struct PgQuery__CreateSeqStmt;
+struct PgQuery__CreateStmt;
+struct PgQuery__CreatedbStmt;
+struct PgQuery__DropStmt;
+struct PgQuery__IndexStmt;
+struct PgQuery__InsertStmt;
+struct PgQuery__RangeVar;
+struct PgQuery__RenameStmt;
+struct PgQuery__TruncateStmt;
+struct PgQuery__TypeName;
+
+namespace quorate::sql {
+
+Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& parsed,
+                                                       Analyzer& analyzer);
+// nullopt where the statement is none of ours.
+Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& analyzer);
+
+class DdlAnalyzer {
+ public:
+  DdlAnalyzer(const ParsedStatement& parsed, Analyzer& a) : parsed_(parsed), a_(a) {}
+  Result<std::optional<Ddl>> run();
+
+ private:
+  template <class T>
+  static Result<std::optional<Ddl>> wrap(Result<T> r) {
+    if (!r.ok()) return r.status();
+    return std::optional<Ddl>(Ddl(std::move(r).value()));
+  }
+  int32_t position(int32_t location) const { return error_position(parsed_.source(), location); }
+  struct Parts {
+    std::vector<KeyDefinition>* keys;
+    std::vector<ForeignKeyDefinition>* foreign_keys;
+    // Bound when all columns are known.
+    std::vector<std::pair<const PgQuery__Constraint*, std::string>>* checks;
+    std::vector<std::pair<const Node*, size_t>>* defaults;
+  };
+
+  // --- ddl.cc ---
+  ObjectName name_of(const PgQuery__RangeVar& v) const;
+  static ObjectName name_of_list(Node* const* items, size_t n);
+  static std::vector<std::string> strings(Node* const* items, size_t n);
+
+  // --- columns.cc ---
+  // An expression bound to the table's columns, as PostgreSQL prints it.
+  Result<std::string> bound_text(const Node* n, const TablePtr& table, Place place,
+                                 std::optional<Type> type, const std::string& column,
+                                 std::vector<std::string>* used);
+  Result<ExprPtr> default_value(ExprPtr e, Type type, const std::string& column);
+  static const char* serial_type(const PgQuery__TypeName& t, Oid* type);
+  Result<ColumnDefinition> column(const PgQuery__ColumnDef& d, size_t index, const Parts& parts);
+  // `column`: the column it stands at; empty for a constraint of the table.
+  Status constraint(const PgQuery__Constraint& c, const std::string& column, const Parts& parts);
+  Status foreign_key(const PgQuery__Constraint& c, const std::string& column, const Parts& parts);
+  Result<CheckDefinition> check(const PgQuery__Constraint& c, const TablePtr& table);
+
+  // --- create_table.cc ---
+  Status storage_options(Node* const* options, size_t n);
+  Result<CreateTable> create_table(const PgQuery__CreateStmt& s);
+
+  // --- create_index.cc ---
+  static bool is_btree_class(std::string_view name);
+  Result<CreateIndex> create_index(const PgQuery__IndexStmt& s);
+
+  // --- drop.cc ---
+  Result<DropObjects> drop(const PgQuery__DropStmt& s);
+  Result<Truncate> truncate(const PgQuery__TruncateStmt& s);
+
+  // --- database.cc ---
+  Status check_role(const std::string& name);
+  Result<CreateSchema> create_schema(const PgQuery__CreateSchemaStmt& s);
+  Result<CreateDatabase> create_database(const PgQuery__CreatedbStmt& s);
+
+  // --- sequence.cc ---
+  static std::optional<int64_t> integer(const Node* n);
+  Status sequence_options(Node* const* options, size_t n, SequenceOptions* out);
+  Result<CreateSequence> create_sequence(const PgQuery__CreateSeqStmt& s);
+  Result<AlterSequence> alter_sequence(const PgQuery__AlterSeqStmt& s);
+
+  // --- alter_table.cc ---
+  Status column_constraint(const PgQuery__Constraint& c, size_t index, ColumnDefinition* out,
+                           const Parts& parts);
+  Result<AlterTable> alter_table(const PgQuery__AlterTableStmt& s);
+  // As the table will be; one that is there already stays as it is (IF NOT EXISTS, or an error).
+  static TablePtr with_column(const TableDescriptor& table, const ColumnDefinition& column);
+  Result<AlterAction> alter(const PgQuery__AlterTableCmd& c, const TablePtr& table);
+  Status missing_column(const std::string& name, const TableDescriptor& table);
+  Result<AlterAction> add_column(const PgQuery__AlterTableCmd& c, const TablePtr& table);
+  Result<AlterAction> add_constraint(const PgQuery__Constraint& c, const TablePtr& table);
+
+  // --- rename.cc ---
+  Result<Rename> rename(const PgQuery__RenameStmt& s);
+
+  // --- split.cc ---
+  Result<SplitAt> split_at(const PgQuery__InsertStmt& s);
+
+  const ParsedStatement& parsed_;
+  Analyzer& a_;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,53 @@
+// DROP and TRUNCATE.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+
+namespace quorate::sql {
+
+Result<DropObjects> DdlAnalyzer::drop(const PgQuery__DropStmt& s) {
+  DropObjects out;
+  switch (s.remove_type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
+      out.kind = ObjectKind::kTable;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+      out.kind = ObjectKind::kIndex;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+      out.kind = ObjectKind::kSequence;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
+      out.kind = ObjectKind::kSchema;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
+      out.kind = ObjectKind::kView;
+      break;
+    default:
+      return unimplemented(parsed_.tag());
+  }
+  out.if_exists = s.missing_ok != 0;
+  out.cascade = s.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+  out.concurrently = s.concurrent != 0;
+  for (size_t i = 0; i < s.n_objects; ++i) {
+    const Node& n = *s.objects[i];
+    if (n.node_case == PG_QUERY__NODE__NODE_LIST)
+      out.names.push_back(name_of_list(n.list->items, n.list->n_items));
+    else
+      out.names.push_back({"", "", string_of(&n), 0});
+  }
+  return out;
+}
+
+Result<Truncate> DdlAnalyzer::truncate(const PgQuery__TruncateStmt& s) {
+  Truncate out;
+  for (size_t i = 0; i < s.n_relations; ++i)
+    out.names.push_back(name_of(*s.relations[i]->range_var));
+  out.restart_identity = s.restart_seqs != 0;
+  out.cascade = s.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
+  return out;
+}
+
+}  // namespace quorate::sql

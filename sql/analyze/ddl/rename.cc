@@ -1,0 +1,48 @@
+// ALTER ... RENAME.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+
+namespace quorate::sql {
+
+Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
+  Rename out;
+  out.new_name = text_of(s.newname);
+  out.if_exists = s.missing_ok != 0;
+  if (s.relation != nullptr) out.name = name_of(*s.relation);
+  using Kind = Rename::Kind;
+  switch (s.rename_type) {
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
+      out.kind = Kind::kTable;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
+      out.kind = Kind::kIndex;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
+      out.kind = Kind::kSequence;
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
+      out.kind = Kind::kColumn;
+      out.old_part = text_of(s.subname);
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
+      out.kind = Kind::kConstraint;
+      out.old_part = text_of(s.subname);
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
+      out.kind = Kind::kSchema;
+      out.name.name = text_of(s.subname);
+      break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
+      out.kind = Kind::kDatabase;
+      out.name.name = text_of(s.subname);
+      break;
+    default:
+      return unimplemented(parsed_.tag());
+  }
+  return out;
+}
+
+}  // namespace quorate::sql

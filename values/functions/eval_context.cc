@@ -1,0 +1,29 @@
+#include "values/functions/eval_context.h"
+
+#include "values/functions/regex_cache.h"
+#include "values/types/collation.h"
+
+namespace quorate::sql {
+
+EvalContext::EvalContext() = default;
+EvalContext::~EvalContext() = default;
+
+Result<const Collation*> EvalContext::letters(std::string_view what) const {
+  const Collation* c = find_collation(collation == 0 ? kDefaultCollation : collation);
+  if (c != nullptr) return c;
+  return invalid_argument("could not determine which collation to use for " + std::string(what),
+                          sqlstate::kIndeterminateCollation)
+      .with_hint("Use the COLLATE clause to set the collation explicitly.");
+}
+
+Result<const Collation*> EvalContext::open_order() const {
+  ASSIGN_OR_RETURN(const Collation* c, letters("string comparison"));
+  return c->by_bytes() ? nullptr : c;
+}
+
+RegexCache& EvalContext::regexes() {
+  if (regexes_ == nullptr) regexes_ = std::make_unique<RegexCache>();
+  return *regexes_;
+}
+
+}  // namespace quorate::sql
