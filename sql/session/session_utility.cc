@@ -355,7 +355,7 @@ Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Invocation r) {
 // on the table: what they change is found at COMMIT (40001), which only SERIALIZABLE promises. The
 // modes that ordinary statements take are therefore nobody's hindrance.
 Task<Status> SessionImpl::lock_tables(const LockTableStatement* s, Invocation r) {
-  enum Mode { kRowExclusive = 3, kShareUpdateExclusive = 4, kShare = 5 };  // PostgreSQL's
+  constexpr int kRowExclusive = 3, kShare = 5;  // PostgreSQL's numbers
   if (!in_block()) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kNoActiveSqlTransaction,
                      "LOCK TABLE can only be used in transaction blocks");
