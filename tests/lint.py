@@ -2,6 +2,7 @@
 """Lints the files that the first release did not have, with the tools' own output.
 
   lint.py BUILD_DIRECTORY
+  lint.py BUILD_DIRECTORY --tidy-all    clang-tidy alone, on old files too
 
 C++: clang-format and clang-tidy (.clang-format, .clang-tidy); Python: flake8 and mypy, whose sources have
 type annotations and whose tests need none. Older files are left as they are.
@@ -9,11 +10,15 @@ type annotations and whose tests need none. Older files are left as they are.
 
 import json
 import os
+import shlex
 import subprocess
 import sys
+import tempfile
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 RELEASED = "446857d"
+PROGRAM_FOLDERS = ("tests", "tests/e2e", "tests/micro")  # each file is a program of its own
 FLAKE8 = ["flake8", "--max-line-length=120"]
 MYPY = ["mypy", "--no-error-summary", "--ignore-missing-imports"]
 
@@ -23,58 +28,65 @@ def git(*arguments: str) -> set[str]:
     return set(out.stdout.splitlines())
 
 
-def compiler_options(command: str) -> list[str]:
-    """What decides how a file is read: its macros and where its headers lie."""
-    words = command.split()
-    out = []
-    for word, following in zip(words, words[1:] + [""]):
-        if word.startswith(("-I", "-D")):
-            out.append(word.replace('\\"', '"'))
-        elif word == "-isystem":
-            out += [word, following]
-    return out
+def compiler_options(build: str) -> list[str]:
+    """The macros and header folders of all targets."""
+    with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as f:
+        words = [word for entry in json.load(f) for word in shlex.split(entry["command"])]
+    options = {word for word in words if word.startswith(("-I", "-D"))}
+    options |= {word + folder for word, folder in zip(words, words[1:]) if word == "-isystem"}
+    return sorted(options)
 
 
 def run(command: list[str]) -> bool:
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:
-        print(f"{command[0]} {command[-1]}:\n{done.stdout}", flush=True)
+        print(f"{command[0]}:\n{done.stdout}", flush=True)
     return done.returncode == 0
 
 
-def tidy(sources: list[str], build: str) -> bool:
-    with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as f:
-        commands = {os.path.relpath(c["file"]): c["command"] for c in json.load(f)}
-    common = ["-std=c++20", "-O1", "-w"]
-    header = os.path.join(build, "lint.pch")
-    if not run(["clang++-19", *common, "-x", "c++-header", "-o", header, "cmake/pch.h"]):
-        return False
+def tidy(files: list[str], build: str) -> bool:
+    """Reads the new files of a folder as one unit, as the build does."""
+    units: dict[str, str] = defaultdict(str)
+    for file in files:
+        folder = os.path.dirname(file)
+        alone = folder in PROGRAM_FOLDERS or file.endswith("_main.cc")
+        name = file if alone else folder + ("_test" if file.endswith("_test.cc") else "")
+        units[name] += f'#include "{file}"\n'
+    options = ["-std=c++20", "-w", *compiler_options(build)]
+    shown = "--header-filter=/(" + "|".join(files) + ")$"
 
-    def one(source: str) -> bool:
-        if source not in commands:
-            print(f"{source}: no target builds it")
-            return False
-        options = [*common, "-include-pch", header, *compiler_options(commands[source])]
-        return run(["clang-tidy-19", "--quiet", source, "--", *options])
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(os.cpu_count()) as pool:
 
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(one, sources)))
+        def one(name: str) -> bool:
+            unit = os.path.join(scratch, name.replace("/", "-") + ".cc")
+            with open(unit, "w", encoding="utf-8") as f:
+                f.write(units[name])
+            return run(["clang-tidy-19", "--quiet", "--config-file=.clang-tidy", shown, unit, "--", *options])
+
+        return all(list(pool.map(one, units)))
+
+
+def new_files() -> list[str]:
+    """A file that was only moved is not new."""
+    added = git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", RELEASED)
+    return sorted(added | git("ls-files", "-o", "--exclude-standard"))
 
 
 def main() -> int:
     build = os.path.abspath(sys.argv[1])
     os.chdir(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+    if sys.argv[2:] == ["--tidy-all"]:
+        return 0 if tidy(sorted(git("ls-files", "*.cc", "*.h")), build) else 1
     if subprocess.run(["git", "cat-file", "-e", RELEASED], stderr=subprocess.DEVNULL).returncode != 0:
         print(f"needs commit {RELEASED}, to tell new files from old ones: git fetch --unshallow")
         return 1
-    here = {f for f in git("ls-files", "-co", "--exclude-standard") if os.path.exists(f)}
-    new = sorted(here - git("ls-tree", "-r", "--name-only", RELEASED))
+    new = new_files()
     cc = [f for f in new if f.endswith((".cc", ".h"))]
     py = [f for f in new if f.endswith(".py")]
     checks = []
     if cc:
         checks.append(run(["clang-format-19", "--dry-run", "--Werror", *cc]))
-        checks.append(tidy([f for f in cc if f.endswith(".cc")], build))
+        checks.append(tidy(cc, build))
     if py:
         checks.append(run([*FLAKE8, *py]))
     for f in py:

@@ -43,48 +43,29 @@ const std::vector<Room>& rooms() {
         {"raft/", {"base/", "runtime/", "storage/"}},
         {"range/", {"base/", "runtime/", "storage/", "raft/"}},
         {"txn/", {"base/", "runtime/", "range/", "storage/run_body"}},
+        {"values/types/", {"base/"}},
+        {"values/functions/", {"base/", "values/types/"}},
         {"pgwire/", {"base/", "runtime/", "sql/session/", "values/types/"}},
-        {"server/",
-         {"base/", "runtime/", "storage/", "raft/", "range/", "txn/", "sql/", "pgwire/"}},
+        {"check/", {"base/", "runtime/", "range/keys", "txn/", "pgwire/codec"}},
         {"bench/", {"base/"}},
     };
-    // The binary's main hands `quorate bench` and `quorate sim` over to those rooms.
-    t.push_back({"server/quorate_main.cc",
-                 {"base/", "runtime/", "storage/", "raft/", "range/", "txn/", "sql/", "pgwire/",
-                  "server/", "bench/", "sim/"}});
-    // Filters at the leaseholder are plain data of range/; the rest of range/ is not sql's
-    // business.
-    const Strings below_sql = {"base/",      "runtime/",         "txn/",
-                               "range/api",  "range/filter",     "range/eval/filter",
-                               "range/keys", "range/descriptor", "range/row_view"};
-    Strings so_far = below_sql;
-    for (const char* part : {"types", "functions", "catalog", "parse", "analyze", "plan", "exec",
-                             "schema", "system", "session"}) {
-      const std::string folder = std::string("sql/") + part + "/";
-      t.push_back({folder, so_far});
-      so_far.push_back(folder);
-      // Evaluating a bound expression needs no plan, and a plan holds compiled expressions: these
-      // files of exec are a room of their own, below plan.
-      if (part == std::string_view("analyze")) {
-        for (const char* below_plan : {"sql/exec/expr_eval", "sql/exec/frame"}) {
-          t.push_back({below_plan, so_far});
-          t.back().may.insert(t.back().may.end(), {"sql/exec/expr_eval", "sql/exec/frame"});
-        }
+    // Each of these may include all that stands before it.
+    auto stack = [&t](Strings below, const Strings& folders) {
+      for (const std::string& folder : folders) {
+        t.push_back({folder, below});
+        below.push_back(folder);
       }
-      if (part == std::string_view("plan")) {
-        t.back().may.insert(t.back().may.end(), {"sql/exec/expr_eval", "sql/exec/frame"});
-        so_far.insert(so_far.end(), {"sql/exec/expr_eval", "sql/exec/frame"});
-      }
-    }
-    Strings all = {"base/", "runtime/", "storage/", "raft/",   "range/",
-                   "txn/",  "sql/",     "pgwire/",  "server/", "sim/"};
-    t.push_back({"sim/", all});
-    all.push_back("bench/");
-    t.push_back({"tests/", all});
-    so_far.push_back("txn/testing/");
-    t.push_back({"sql/testing/", so_far});
-    so_far.push_back("sql/testing/");
-    t.push_back({"sql/exec/micro/", so_far});
+    };
+    // Of range/, sql/ knows the plain data only.
+    stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/descriptor",
+           "range/row_view"},
+          {"sql/catalog/", "sql/parse/", "sql/analyze/", "sql/eval/", "sql/plan/", "sql/exec/",
+           "sql/schema/", "sql/system/", "sql/session/", "sql/testing/", "sql/"});
+    Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
+                       "txn/",  "values/",  "sql/",     "pgwire/"};
+    t.push_back({"node/", product});
+    product.insert(product.end(), {"node/", "check/", "bench/"});
+    stack(product, {"sim/", "server/", "tests/"});
     return t;
   }();
   return table;
@@ -105,17 +86,18 @@ const std::vector<Foreign>& foreign() {
        "LMDB stands behind the checkpoint store"},
       {"pg_query", std::regex("sql/(parse|analyze)/.*\\.cc"),
        "135,000 lines that no header may drag along"},
-      {"openssl/", std::regex("runtime/real/.*|pgwire/.*\\.cc|server/.*\\.cc"),
-       "TLS is runtime's, passwords are pgwire's"},
+      {"openssl/", std::regex("runtime/real/.*|(values|pgwire|server)/.*\\.cc"),
+       "TLS is runtime's, digests are values', passwords are pgwire's"},
       {"spdlog/", std::regex("base/log\\.cc"), "lines go through a node's LogSink"},
       {"libpq", std::regex("bench/.*|tests/.*"), "only clients speak libpq"},
       {"pqxx/", std::regex("bench/.*|tests/.*"), "only clients speak libpqxx"},
-      {"CLI/", std::regex("server/.*\\.(cc|h)|bench/.*|sim/.*"), "flags end at the command line"},
+      {"CLI/", std::regex("server/.*\\.(cc|h)|bench/.*|sim/.*|check/check\\.cc"),
+       "flags end at the command line"},
       {"gtest/", std::regex(".*_test\\.cc|.*/testing/.*"), "tests stay out of the product"},
       {"gmock/", std::regex(".*_test\\.cc|.*/testing/.*"), "tests stay out of the product"},
       {"benchmark/", std::regex("bench/.*|.*_bench\\.cc"), "measurements stay out of the product"},
-      {"unicode/", std::regex("sql/.*"), "collations are sql's"},
-      {"re2/", std::regex("sql/.*"), "patterns are sql's"},
+      {"unicode/", std::regex("values/.*"), "collations belong to values"},
+      {"re2/", std::regex("values/.*"), "patterns belong to values"},
       {"gmp", std::regex("values/types/.*|values/functions/.*"), "numeric is a type"},
       {"sys/socket.h", std::regex("runtime/real/.*|bench/.*|tests/.*|server/demo\\.cc"),
        "sockets come from runtime"},
@@ -163,14 +145,14 @@ const Strings& banned_names() {
   return table;
 }
 
-const Strings kAboveSeam = {"storage/", "raft/", "range/", "txn/", "sql/", "pgwire/"};
+const Strings kAboveSeam = {"storage/", "raft/", "range/",  "txn/",
+                            "values/",  "sql/",  "pgwire/", "node/"};
 // LMDB opens its own file: its wrapper makes the directory and may ask the file system.
-const std::regex kSeamExempt("storage/lmdb_[a-z_]*\\.(cc|h)|.*/micro/.*");
+const std::regex kSeamExempt("storage/(sim/)?lmdb_[a-z_]*\\.(cc|h)");
 
 bool is_test(const std::string& path) {
   return path.ends_with("_test.cc") || path.find("/testing/") != std::string::npos ||
-         path.find("/micro/") != std::string::npos || path.starts_with("tests/") ||
-         path.starts_with("sim/");
+         path.starts_with("tests/");
 }
 
 const Room* room_of(const std::string& path) {
@@ -266,13 +248,13 @@ class Checker {
     may.push_back(from->folder);
     if (is_test(path)) may.push_back(path.substr(0, path.find('/')) + "/testing/");
     const bool to_testing = target.find("/testing/") != std::string::npos;
-    const bool to_sim_runtime = to->folder == "runtime/sim/";
+    const bool to_simulated = target.find("/sim/") != std::string::npos;
     const bool to_real_runtime = to->folder == "runtime/real/";
     if (!starts_with_any(target, may)) {
       report(path, line, from->folder + " may not include " + target);
     } else if (to_testing && !is_test(path)) {
-      report(path, line, "only tests, testing/ and sim/ include " + target);
-    } else if (to_sim_runtime && !is_test(path) && from->folder != "runtime/sim/") {
+      report(path, line, "only tests include " + target);
+    } else if (to_simulated && !is_test(path) && path.find("sim/") == std::string::npos) {
       report(path, line, "only tests, testing/ and sim/ include " + target);
     } else if (to_real_runtime && !parent_of_own && from->folder != "tests/" &&
                !path.starts_with("server/")) {
@@ -335,7 +317,7 @@ Tree read_tree(const std::string& top) {
   namespace fs = std::filesystem;
   Tree tree;
   for (const char* room : {"base", "runtime", "storage", "raft", "range", "txn", "sql", "pgwire",
-                           "server", "sim", "bench", "tests"}) {
+                           "values", "node", "check", "server", "sim", "bench", "tests"}) {
     const fs::path folder = fs::path(top) / room;
     if (!fs::exists(folder)) continue;
     for (const auto& entry : fs::recursive_directory_iterator(folder)) {
@@ -401,6 +383,10 @@ const Planted kPlanted[] = {
     {"pgwire/a.cc", "#include \"sql/session/session.h\"\n", ""},
     {"range/a.h", "#include \"node/node.h\"\n", "may not include"},
     {"node/node.cc", "#include \"sim/cluster.h\"\n", "may not include"},
+    {"sim/a.cc", "#include \"server/cli.h\"\n", "may not include"},
+    {"sim/a.cc", "#include \"txn/testing/map_client.h\"\n", "only tests"},
+    {"check/a.cc", "#include \"sim/nemesis.h\"\n", "may not include"},
+    {"values/types/a.cc", "#include \"runtime/env.h\"\n", "may not include"},
     {"server/quorate_main.cc", "#include \"sim/cluster.h\"\n", ""},
     {"range/a.cc", "#include \"raft/testing/env.h\"\n", "only tests"},
     {"range/a_test.cc", "#include \"raft/testing/env.h\"\n", ""},
