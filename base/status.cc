@@ -87,9 +87,9 @@ Status ambiguous(std::string m) {
   constexpr SqlState kTransactionResolutionUnknown("08007");
   return Status(StatusCode::kAmbiguous, kTransactionResolutionUnknown, std::move(m))
       .with_hint(
-          "Do not run the transaction again before its outcome is known: pg_xact_status() tells it "
-          "for the number that txid_current() gave within the transaction; else look whether its "
-          "changes are there.");
+          "Do not retry the transaction until its outcome is known. Call pg_xact_status() with the "
+          "ID that txid_current() returned in the transaction, or check whether its changes are "
+          "visible.");
 }
 Status deadline_exceeded(std::string m, SqlState s) {
   return {StatusCode::kDeadlineExceeded, s, std::move(m)};

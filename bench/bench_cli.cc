@@ -36,49 +36,47 @@ struct Flags {
 
 void common_flags(CLI::App* app, Flags& f) {
   app->add_option("--url", f.urls,
-                  "where to connect, e.g. postgresql://postgres@127.0.0.1:5432/postgres")
+                  "connection URL, e.g. postgresql://postgres@127.0.0.1:5432/postgres")
       ->delimiter(',')
       ->required();
   app->add_option("-w,--warehouses", f.warehouses, "warehouses in the database")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app->add_flag("-q,--quiet", f.run.quiet, "no progress");
+  app->add_flag("-q,--quiet", f.run.quiet, "do not show progress");
 }
 
 void load_flags(CLI::App* app, Flags& f) {
   common_flags(app, f);
-  app->add_option("--threads", f.load.threads, "connections that load")
+  app->add_option("--threads", f.load.threads, "number of loading connections")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
   app->add_flag("--drop", f.load.drop_first, "drop the tables first when they exist");
   app->add_flag("--no-foreign-keys", f.no_foreign_keys, "leave the foreign keys out");
   app->add_flag("--insert", f.load.use_insert, "multi-row INSERT in place of COPY");
   app->add_flag("--split", f.load.split,
-                "each warehouse's rows of a table as a range of their own (Quorate: SPLIT AT)");
-  app->add_option("--batch-rows", f.load.batch_rows, "rows of one COPY")
+                "split each table into one range per warehouse (Quorate: SPLIT AT)");
+  app->add_option("--batch-rows", f.load.batch_rows, "rows per COPY")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app->add_option("--seed", f.load.seed, "the same seed makes the same rows")
-      ->capture_default_str();
+  app->add_option("--seed", f.load.seed, "random seed")->capture_default_str();
 }
 
 void run_flags(CLI::App* app, Flags& f) {
   common_flags(app, f);
   app->add_option("-t,--terminals", f.run.terminals,
-                  "terminals, spread over the URLs; default ten a warehouse")
+                  "number of terminals, spread over the URLs; default: ten per warehouse")
       ->check(CLI::Range(1, 10'000));
   app->add_option("-d,--duration", f.run.duration_s, "how long to measure, e.g. 60, 90s, 5m")
       ->transform(
           CLI::AsNumberWithUnit(std::map<std::string, double>{{"s", 1}, {"m", 60}, {"h", 3600}}))
       ->capture_default_str();
-  app->add_option("--warmup", f.run.warmup_s, "seconds before the measured time")
-      ->capture_default_str();
+  app->add_option("--warmup", f.run.warmup_s, "warm-up time in seconds")->capture_default_str();
   app->add_flag("--no-wait", f.no_wait,
                 "no keying and think times; with fewer terminals than warehouses each "
                 "transaction draws its home warehouse");
-  app->add_flag(
-      "--home-urls", f.run.home_urls,
-      "all terminals of a warehouse at one URL while it answers, and none without a home");
+  app->add_flag("--home-urls", f.run.home_urls,
+                "give every terminal a home warehouse and pin each warehouse to one URL while it "
+                "is reachable");
   app->add_option("--isolation", f.run.client.isolation,
                   "e.g. 'read committed'; default: the server's")
       ->check(
@@ -88,10 +86,10 @@ void run_flags(CLI::App* app, Flags& f) {
   app->add_flag("--per-line", f.run.per_line,
                 "the classical new-order, four statements for each order line");
   app->add_option("--json", f.json, "write the report as JSON; - is the standard output");
-  app->add_option("--svg", f.svg, "write a picture over time");
+  app->add_option("--svg", f.svg, "write an SVG chart of the run");
   app->add_option("--acked-log", f.run.acked_log,
                   "append every acknowledged new order and payment to this file");
-  app->add_option("--seed", f.run.seed, "seed of the inputs; default: from the clock");
+  app->add_option("--seed", f.run.seed, "random seed; default: from the clock");
 }
 
 void check_flags(CLI::App* app, Flags& f) {
@@ -144,10 +142,10 @@ int bench_main(int argc, char** argv) {
   CLI::App* tpcc = app.add_subcommand(
       "tpcc", "the TPC-C workload: all five transactions, and its consistency conditions");
   tpcc->require_subcommand(1);
-  CLI::App* load_command = tpcc->add_subcommand("load", "make the tables and fill them");
+  CLI::App* load_command = tpcc->add_subcommand("load", "create and populate the tables");
   CLI::App* run_command = tpcc->add_subcommand("run", "run terminals and report");
   CLI::App* check_command = tpcc->add_subcommand(
-      "check", "check the consistency conditions 1-12, and nothing acknowledged lost");
+      "check", "check consistency conditions 1-12 and that no acknowledged transaction is lost");
   load_flags(load_command, flags);
   run_flags(run_command, flags);
   check_flags(check_command, flags);

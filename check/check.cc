@@ -30,7 +30,7 @@ std::string take_url(std::string url, CheckOptions& options) {
   if (const size_t at = url.find('@'); at != std::string::npos) {
     options.user = url.substr(0, at);
     url.erase(0, at + 1);
-    if (options.user.find(':') != std::string::npos) return "a password can't be given";
+    if (options.user.find(':') != std::string::npos) return "passwords are not supported";
   }
   if (const size_t slash = url.find('/'); slash != std::string::npos) {
     if (slash + 1 < url.size()) options.database = url.substr(slash + 1);
@@ -162,40 +162,41 @@ class Check {
 
 CheckCommand parse_check(int argc, char** argv) {
   CLI::App app{
-      "Runs transactions against servers and checks what they saw: serial order, nothing\n"
-      "acknowledged lost, constraints. Kill and cut nodes meanwhile as you like.\n"
-      "The schema quorate_check is removed and made anew.",
+      "Runs transactions against live servers and checks serializability, durability "
+      "and\nconstraints. Nodes may be killed or partitioned during the run.\nThe schema "
+      "quorate_check is dropped and recreated.",
       "quorate check"};
   CheckCommand out;
   CheckOptions& o = out.options;
   std::vector<std::string> urls;
   std::string workload = "all";
   uint64_t seconds = 30;
-  app.add_option("--url", urls, "postgresql://USER@HOST:PORT/DATABASE, or HOST:PORT; several: ,")
+  app.add_option("--url", urls,
+                 "comma-separated list of postgresql://USER@HOST:PORT/DATABASE or HOST:PORT")
       ->delimiter(',')
       ->required();
   std::vector<std::string> names = names_of_sql();
   names.push_back("all");
-  app.add_option("--workload", workload, "what is run")
+  app.add_option("--workload", workload, "workload to run")
       ->check(CLI::IsMember(names))
       ->capture_default_str();
-  app.add_option("--duration", seconds, "seconds of each workload")
+  app.add_option("--duration", seconds, "seconds per workload")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
-  app.add_option("--sessions", o.sessions, "clients at a time")
+  app.add_option("--sessions", o.sessions, "number of concurrent clients")
       ->check(CLI::Range(1, 500))
       ->capture_default_str();
   const std::vector<std::string> levels{"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"};
   const CLI::IsMember is_level(levels, CLI::ignore_case);
-  app.add_option("--isolation", o.isolation, "what transactions ask for")
+  app.add_option("--isolation", o.isolation, "isolation level of the transactions")
       ->transform(is_level)
       ->capture_default_str();
   app.add_option("--judge", o.judge,
-                 "the level whose rules must be kept; where it is above\n"
-                 "--isolation, what the weaker level lets happen is shown")
+                 "isolation level to check against; a level above\n--isolation shows the anomalies "
+                 "of the weaker level")
       ->transform(is_level)
       ->capture_default_str();
-  app.add_option("--seed", o.seed, "of what is drawn")->capture_default_str();
+  app.add_option("--seed", o.seed, "random seed")->capture_default_str();
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {
@@ -226,9 +227,9 @@ Task<int> run_check(runtime::Env& env, CheckOptions options, CancelToken cancel)
     }
     const Workload::Counts& c = check.counts();
     fmt::print("{}: {}; {} transactions committed, {} failed, {} unknown\n", name,
-               wrong->empty() ? "nothing is wrong" : "WRONG", c.committed, c.failed, c.unknown);
+               wrong->empty() ? "no violations" : "WRONG", c.committed, c.failed, c.unknown);
     if (!wrong->empty()) {
-      fmt::print("  {}\n  schema {} is left as it is\n", *wrong, kSchema);
+      fmt::print("  {}\n  schema {} is kept for inspection\n", *wrong, kSchema);
       code = 1;
     }
     std::fflush(stdout);

@@ -21,8 +21,8 @@ constexpr size_t kInputBytes = 100;  // of a message; lines lie across their end
 class Alarm {
  public:
   Alarm(runtime::Executor& executor, Duration patience) : executor_(executor) {
-    timer_ = executor.schedule_after(
-        patience, [this] { source_.cancel(unavailable("the client's patience is over")); });
+    timer_ = executor.schedule_after(patience,
+                                     [this] { source_.cancel(unavailable("client timed out")); });
   }
   ~Alarm() { executor_.cancel_timer(timer_); }
   Alarm(const Alarm&) = delete;

@@ -258,7 +258,7 @@ Task<Result<std::string>> SqlWorkload::check() {
   if (!violation().empty()) co_return violation();
   SqlClient client(env(), login_);
   Result<std::string> wrong = co_await judge(&client);
-  if (!wrong.ok()) co_return "the check can't read: " + wrong.status().message();
+  if (!wrong.ok()) co_return "could not read the final state: " + wrong.status().message();
   co_return std::move(wrong);
 }
 

@@ -259,9 +259,8 @@ runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
         break;
       }
       if (attempt == kTries) {
-        co_return response.outcome == range::Outcome::kError
-            ? response.error
-            : unavailable("the split did not happen");
+        co_return response.outcome == range::Outcome::kError ? response.error
+                                                             : unavailable("range split failed");
       }
       CO_RETURN_IF_ERROR(
           co_await runtime::sleep_for(*node_.env().executor, std::chrono::milliseconds(100)));

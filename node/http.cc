@@ -61,7 +61,7 @@ std::string HttpServer::answer(const std::string& target, int* code) const {
 runtime::Task<void> HttpServer::serve(std::unique_ptr<runtime::Stream> stream) {
   runtime::CancelSource patience;
   const runtime::TimerId timer = env_.executor->schedule_after(kClientPatience, [&patience] {
-    patience.cancel(deadline_exceeded("the client is too slow"));
+    patience.cancel(deadline_exceeded("HTTP request timed out"));
   });
   struct Timer {
     runtime::Executor& executor;

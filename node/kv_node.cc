@@ -105,22 +105,21 @@ Task<Result<range::Membership::Joined>> KvNode::begin_anew(range::Identity old, 
     co_return corruption("the store is damaged, and no other node has a copy: " + damage)
         .with_hint("Restore the data directory from a backup.");
   }
-  env_.log.warning("the cluster is asked to make the replicas of node {} anew", old.node.value);
+  env_.log.warning("asking the cluster to replace the replicas of node {}", old.node.value);
   range::NodeInfo self = self_info();
   CO_ASSIGN_OR_RETURN(range::Membership::Joined place,
                       co_await membership_.join(others, self, token));
   if (place.identity.cluster != old.cluster) {
     co_return failed_precondition(
-        "the store is damaged, and those who could make it good belong to "
-        "another cluster (" +
-        place.identity.cluster + ") than it did (" + old.cluster + ")");
+        "the store is damaged, and its peers belong to another cluster (" + place.identity.cluster +
+        ") than this node (" + old.cluster + ")");
   }
   place.identity.homes = std::move(old.homes);
   place.identity.homes.push_back({old.node, options_.address});
   CO_RETURN_IF_ERROR(co_await membership_.save(place.identity));
   if (options_.remove_checkpoint) options_.remove_checkpoint();
   CO_RETURN_IF_ERROR(co_await storage::remove_damaged_store(env_, options_.engine.directory));
-  env_.log.warning("this is node {} now; node {} is gone", place.identity.node.value,
+  env_.log.warning("rejoined as node {}, replacing node {}", place.identity.node.value,
                    old.node.value);
   co_return std::move(place);
 }
@@ -221,7 +220,7 @@ void KvNode::leave_leases(bool leave) {
 // Sooner than others would elect: they wait for the end of what they have promised.
 Task<void> KvNode::hand_over_leases() {
   Status moved = co_await store_->drain(env_.executor->now() + kHandOverTime);
-  if (!moved.ok()) env_.log.info("leases of a node whose clock is out: {}", moved.message());
+  if (!moved.ok()) env_.log.info("could not transfer leases after clock skew: {}", moved.message());
 }
 
 void KvNode::report_failure(Status failure) {

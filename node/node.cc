@@ -94,15 +94,16 @@ runtime::Task<void> Node::collect_garbage() {
     if (!slept.ok()) co_return;
     Status freed = co_await runtime::contained(&env_, "freeing abandoned tables",
                                                sql::free_abandoned(catalog_.get()));
-    if (!freed.ok()) env_.log.debug("abandoned tables: {}", freed.message());
+    if (!freed.ok()) env_.log.debug("could not release abandoned tables: {}", freed.message());
     Status removed = co_await runtime::contained(&env_, "removing dropped tables",
                                                  sql::remove_garbage(&kv_.txn()));
-    if (!removed.ok()) env_.log.debug("garbage of tables: {}", removed.message());
+    if (!removed.ok()) env_.log.debug("could not remove dropped tables: {}", removed.message());
     for (bool again = true; again;) {
       auto more = co_await runtime::contained(&env_, "removing old outcomes",
                                               sql::remove_old_statuses(&kv_.txn()));
       again = more.ok() && *more;
-      if (!more.ok()) env_.log.debug("old outcomes: {}", more.status().message());
+      if (!more.ok())
+        env_.log.debug("could not remove old transaction outcomes: {}", more.status().message());
     }
   }
 }
@@ -119,7 +120,7 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
 }
 
 runtime::Task<Result<Bytes>> Node::on_drain() {
-  if (!serving()) co_return unavailable("the node does not serve yet");
+  if (!serving()) co_return unavailable("the node is not serving yet");
   kv_.cluster().mutable_self().draining = true;
   CO_RETURN_IF_ERROR(co_await kv_.drain(env_.executor->now() + std::chrono::seconds(30)));
   co_return Bytes();

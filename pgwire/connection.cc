@@ -82,10 +82,10 @@ void Connection::tell_defect() {
   Status error = runtime::contain(env_, text);
   // Nobody could say any more what has become of the transaction.
   if (session_ != nullptr && session_->commit_untold())
-    end_process("a defect between a commit and its answer: " + error.message());
-  fatal(std::move(error).with_hint(
-      "This is a defect of the server, whose log tells more. The session has ended, and what its "
-      "transaction did is undone."));
+    end_process("internal error after the commit started: " + error.message());
+  fatal(
+      std::move(error).with_hint("This is a bug in the server; see the server log. The session was "
+                                 "closed and its transaction rolled back."));
 }
 
 Task<void> Connection::serve() {

@@ -16,7 +16,7 @@ PgListener::PgListener(runtime::Env& env, SessionFactory factory, size_t connect
       gone_(*env.executor),
       accepted_(env.metrics->counter("quorate_client_connections_total", "Clients accepted")),
       refused_(env.metrics->counter("quorate_client_connections_refused_total",
-                                    "Clients beyond the limit")),
+                                    "Client connections refused at the connection limit")),
       scope_(*env.executor) {
   (void)runtime::defect_counter(env);
 }

@@ -327,7 +327,7 @@ bool LeaseholderImpl::may_serve(ServedBatch& run) {
     MARK("range: a read of versions that are gone");
     answer_error(run, aborted("could not serialize access: snapshot too old",
                               sqlstate::kSerializationFailure)
-                          .with_detail("The row versions that it would read are gone."));
+                          .with_detail("The required row versions have been garbage collected."));
     return false;
   }
   return true;
@@ -407,7 +407,7 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& run) {
   if (auto* r = std::get_if<GcRequest>(&request)) return eval_gc(e, *r);
   if (auto* r = std::get_if<ClearRequest>(&request))
     return eval_clear(e, *r, into(std::in_place_type<ClearResponse>));
-  return e.fail(internal_error("splits and lease transfers stand alone in their batch"));
+  return e.fail(internal_error("a split or lease transfer must be the only request in its batch"));
 }
 
 // Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
@@ -535,7 +535,8 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
 // A split waits until nothing is in flight; both are the replica's own work.
 Task<void> LeaseholderImpl::administer(ServedBatch& run, CancelToken token) {
   if (run.request.requests.size() != 1) {
-    answer_error(run, internal_error("splits and lease transfers stand alone in their batch"));
+    answer_error(run,
+                 internal_error("a split or lease transfer must be the only request in its batch"));
     co_return;
   }
   Status done;
@@ -559,7 +560,7 @@ Task<void> LeaseholderImpl::administer(ServedBatch& run, CancelToken token) {
         MARK("range: runs leave no place for a split");
         run.guard.release();
         answer_error(run, unavailable("range " + context_.descriptor().id.to_string() +
-                                      " can't be split there while rows are loaded in bulk"));
+                                      " cannot be split at this key during a bulk load"));
         co_return;
       }
     }
@@ -594,11 +595,11 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& run, NodeId hint) {
 void LeaseholderImpl::close(NodeId successor_hint) {
   closed_ = true;
   successor_ = successor_hint;
-  latches_.close(unavailable("the lease is gone"));
+  latches_.close(unavailable("lease was lost"));
   state_.locks.wake_all();
   for (auto& [txn, resolution] : resolutions_) {
     resolution->waiters.wake_all();
-    resolution->cancel.cancel(unavailable("the lease is gone"));
+    resolution->cancel.cancel(unavailable("lease was lost"));
   }
 }
 
@@ -638,7 +639,7 @@ Task<bool> LeaseholderImpl::resolve_once(TxnId txn, Bytes anchor, CancelToken to
   if (planted_.intents_stay) co_return false;
   if (!record.ok()) {
     MARK("range: the outcome of an intent's transaction is not found");
-    context_.env().log.info("r{}: the outcome of {} is not found: {}",
+    context_.env().log.info("r{}: could not determine the outcome of {}: {}",
                             context_.descriptor().id.value, txn.to_string(),
                             record.status().to_string());
     co_return false;
@@ -662,7 +663,7 @@ Task<bool> LeaseholderImpl::resolve_once(TxnId txn, Bytes anchor, CancelToken to
   BatchResponse response = co_await serve(std::move(batch), token);
   if (response.outcome == Outcome::kError) {
     MARK("range: intents can't be resolved");
-    context_.env().log.info("r{}: intents of {} are not resolved: {}",
+    context_.env().log.info("r{}: could not resolve intents of {}: {}",
                             context_.descriptor().id.value, txn.to_string(),
                             response.error.to_string());
   }
@@ -777,7 +778,8 @@ Bytes LeaseholderImpl::export_locks() {
 Status LeaseholderImpl::import_locks(BytesView bytes) {
   HandOver blob;
   RETURN_IF_ERROR(decode(bytes, blob));
-  if (blob.format != kHandOverFormat) return corruption("a hand-over has an unknown format");
+  if (blob.format != kHandOverFormat)
+    return corruption("lease transfer data has an unknown format");
   // At or above every read that was served there.
   context_.clock().forward(blob.clock);
   if (!planted_.forget_reads) state_.reads.raise_low_water(blob.clock);

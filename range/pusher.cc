@@ -39,7 +39,7 @@ Task<Result<TxnRecord>> Pusher::outcome(TxnId txn, Bytes anchor, bool waits, Can
     CO_ASSIGN_OR_RETURN(std::vector<Response> answer,
                         co_await send(anchor, nobody, std::move(push), token));
     const PushResponse* pushed = std::get_if<PushResponse>(&answer[0]);
-    if (pushed == nullptr) co_return internal_error("a push was answered by something else");
+    if (pushed == nullptr) co_return internal_error("unexpected response to a push request");
     const TxnStatus status = pushed->record.status;
     if (status == TxnStatus::kCommitted || status == TxnStatus::kAborted) co_return pushed->record;
     if (status == TxnStatus::kStaging && (pushed->abandoned || env_.executor->now() >= impatient)) {
@@ -48,7 +48,7 @@ Task<Result<TxnRecord>> Pusher::outcome(TxnId txn, Bytes anchor, bool waits, Can
       if (record.status == TxnStatus::kCommitted || record.status == TxnStatus::kAborted)
         co_return record;
     }
-    if (!waits) co_return unavailable("the transaction goes on");
+    if (!waits) co_return unavailable("transaction still in progress");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, backoff, token));
     backoff = std::min(2 * backoff, kBackoffMost);
   }
@@ -70,7 +70,8 @@ Task<Result<TxnRecord>> Pusher::recover(TxnId txn, Bytes anchor, TxnRecord recor
   CO_ASSIGN_OR_RETURN(std::vector<Response> answer,
                       co_await send(anchor, header, std::move(requests), token));
   const EndTxnResponse* ended = std::get_if<EndTxnResponse>(&answer[0]);
-  if (ended == nullptr) co_return internal_error("an end was answered by something else");
+  if (ended == nullptr)
+    co_return internal_error("unexpected response to an end-transaction request");
   record.status = ended->status;
   record.commit_ts = ended->commit_ts;
   co_return record;
@@ -87,7 +88,8 @@ Task<Result<bool>> Pusher::query_all(TxnId txn, TxnRecord record, CancelToken to
     std::vector<Request> requests;
     for (; next < keys.size() && range.span.contains(keys[next]); ++next)
       requests.push_back(query_of(txn, keys[next], record));
-    if (next == first) co_return unavailable("a range does not hold the key it was found by");
+    if (next == first)
+      co_return unavailable("range lookup returned a range that does not contain the key");
     if (next - first > 1) {
       // One batch where the range still holds them all; one by one where it does not.
       BatchRequest batch;
@@ -143,7 +145,7 @@ Task<Status> Pusher::finish(TxnId txn, Bytes anchor, TxnRecord record, CancelTok
     if (response.outcome == Outcome::kOk && end > next) {
       next = end;
     } else if (++mismatches > kMismatchesMax) {
-      co_return unavailable("the ranges of a transaction that was left behind keep changing");
+      co_return unavailable("range lookup did not stabilize during transaction recovery");
     }
   }
   resolve.keys.clear();
@@ -175,10 +177,10 @@ Task<Result<std::vector<Response>>> Pusher::send(Bytes key, TxnHeader txn,
     }
     if (response.outcome == Outcome::kError) co_return response.error;
     if (response.outcome != Outcome::kOk || response.responses.size() != requests.size())
-      co_return internal_error("a push was answered by something else");
+      co_return internal_error("unexpected response to a push request");
     co_return std::move(response.responses);
   }
-  co_return unavailable("ranges change faster than they can be found");
+  co_return unavailable("range lookup did not stabilize");
 }
 
 }  // namespace quorate::range

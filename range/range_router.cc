@@ -124,7 +124,7 @@ runtime::Task<Result<RangeDescriptor>> RangeRouter::locate(Bytes key, runtime::C
   }
   if (!cluster_.root()) {
     MARK("range: a node does not know where the directory is");
-    co_return unavailable("this node does not know yet where the directory is");
+    co_return unavailable("the location of the range directory is not known yet");
   }
   if (cluster_.root()->span.contains(key)) {
     learn(*cluster_.root());
@@ -282,7 +282,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
         (void)co_await runtime::sleep_for(*env_.executor, late, token);
         response = BatchResponse();
         response.outcome = Outcome::kError;
-        response.error = unavailable("the answer is lost");
+        response.error = unavailable("response was lost");
       }
     }
     if (response.now) (void)clock_.update(response.now);
@@ -369,7 +369,7 @@ runtime::Task<void> RangeRouter::watch_loop() {
     }
     for (Call* call : lost) {
       MARK("range: calls to a node that went away are given up");
-      call->cancel.cancel(unavailable("the node went away"));
+      call->cancel.cancel(unavailable("node restarted or became unreachable"));
     }
   }
 }

@@ -69,7 +69,7 @@ Task<void> Rpc::serve(PeerId from, uint64_t id, RpcMethod method, Bytes request)
   RpcReplyFrame reply{id, {}, {}};
   auto found = handlers_.find(method);
   if (found == handlers_.end()) {
-    reply.status = unavailable("this node does not know request " + std::to_string(method));
+    reply.status = unavailable("unknown request type " + std::to_string(method));
   } else if (serving_.size() > inflight_max_) {
     reply.status = unavailable("too many requests in progress", sqlstate::kTooManyConnections);
   } else {
@@ -105,7 +105,7 @@ void Rpc::lost(PeerId peer, bool refused) {
   }
   std::sort(ids.begin(), ids.end());
   const Status why =
-      unavailable(refused ? "nobody takes connections at " + env_.network->address(peer)
+      unavailable(refused ? "connection refused by " + env_.network->address(peer)
                           : "the connection to " + env_.network->address(peer) + " broke");
   for (uint64_t id : ids) pending_.at(id)->answer.set(why);
   if (on_loss) on_loss(peer, refused);

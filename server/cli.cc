@@ -153,42 +153,39 @@ int run_command_line(int argc, char** argv) {
   CLI::App app("Quorate: a distributed SQL database that speaks PostgreSQL's protocol", "quorate");
   app.require_subcommand(1);
   app.footer(
-      "quorate COMMAND --help tells more. Commands with helps of their own: `quorate bench` "
-      "(TPC-C),\n"
-      "`quorate check` (is what a cluster answers right?), `quorate sim` (clusters in "
-      "simulation).");
+      "Run quorate COMMAND --help for details. Other commands: `quorate bench` (TPC-C),\n`quorate "
+      "check` (consistency checks on a live cluster), `quorate sim` (simulation).");
   const CLI::Validator address([](std::string& a) { return check_address(a); }, "HOST:PORT");
 
   StartFlags flags;
   CLI::App* start_command =
       app.add_subcommand("start", "run a node in the foreground until SIGINT or SIGTERM");
-  start_command->add_option("--data", flags.data, "the node's directory; made when missing")
-      ->required();
-  start_command->add_option("--sql", flags.sql, "where clients connect")
+  start_command->add_option("--data", flags.data, "data directory; created if missing")->required();
+  start_command->add_option("--sql", flags.sql, "listen address for SQL clients")
       ->check(address)
       ->capture_default_str();
-  start_command->add_option("--rpc", flags.rpc, "where other nodes connect")
+  start_command->add_option("--rpc", flags.rpc, "listen address for other nodes")
       ->check(address)
       ->capture_default_str();
-  start_command->add_option("--http", flags.http, "serve /health and /metrics there")
+  start_command->add_option("--http", flags.http, "listen address for /health and /metrics")
       ->check(address);
-  start_command->add_flag("--single", flags.single, "be a cluster of one node");
+  start_command->add_flag("--single", flags.single, "run a single-node cluster");
   start_command
-      ->add_option("--join", flags.join, "nodes of the cluster, this one may be among them")
+      ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
       ->delimiter(',')
       ->check(address);
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without authentication");
   start_command
       ->add_option("--replace-after", flags.replace_after,
-                   "seconds of silence after which a node's replicas are made anew on others")
+                   "seconds before an unreachable node's replicas are replaced")
       ->check(CLI::Range(10, 7 * 24 * 3600))
       ->capture_default_str();
   start_command
-      ->add_option("--sql-memory", flags.sql_memory,
-                   "what all statements together may hold for sorting, hashing and keeping rows; "
-                   "beyond it they use temporary files. A quarter of the machine's memory, or of "
-                   "what its cgroup allows, unless given")
+      ->add_option(
+          "--sql-memory", flags.sql_memory,
+          "memory shared by all statements for sorts, hash tables and results; the excess spills "
+          "to temporary files. Default: a quarter of the machine's memory or cgroup limit")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{1} << 20, uint64_t{1} << 50))
       ->type_name("SIZE (512MB)");
@@ -198,30 +195,31 @@ int run_command_line(int argc, char** argv) {
 
   std::string target;
   CLI::App* init_command =
-      app.add_subcommand("init", "make a cluster of the nodes that were started with --join; once");
-  init_command->add_option("--rpc", target, "any one of the nodes")->required()->check(address);
+      app.add_subcommand("init", "initialize a cluster of nodes started with --join (run once)");
+  init_command->add_option("--rpc", target, "RPC address of any node")->required()->check(address);
 
   DemoFlags demo_flags;
-  CLI::App* demo_command =
-      app.add_subcommand("demo", "a whole cluster in one process, with psql on it");
-  demo_command->add_option("--nodes", demo_flags.nodes, "how many")
+  CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
+  demo_command->add_option("--nodes", demo_flags.nodes, "number of nodes")
       ->check(CLI::Range(1, 9))
       ->capture_default_str();
-  demo_command->add_option("--port", demo_flags.port, "of the first node; the others follow")
+  demo_command
+      ->add_option("--port", demo_flags.port,
+                   "SQL port of the first node; the others use the following ports")
       ->capture_default_str();
   demo_command->add_option("--data", demo_flags.data,
-                           "keep the data here; without it, it is removed at the end");
+                           "data directory; default: a temporary one, removed on exit");
   demo_command->add_flag("--no-psql", demo_flags.no_psql,
                          "only run the cluster, until SIGINT or SIGTERM");
   demo_command->add_flag("-v,--verbose", demo_flags.verbose, "show the nodes' logs");
   std::vector<std::string> demo_fault;
   demo_command->add_option("fault", demo_fault, "in a running demo: kill N, start N or status");
 
-  CLI::App* node_command = app.add_subcommand("node", "work on one node of a running cluster");
+  CLI::App* node_command = app.add_subcommand("node", "manage a node of a running cluster");
   node_command->require_subcommand(1);
   CLI::App* drain_command =
       node_command->add_subcommand("drain", "move all leases away from a node");
-  drain_command->add_option("--rpc", target, "the node")->required()->check(address);
+  drain_command->add_option("--rpc", target, "RPC address of the node")->required()->check(address);
 
   CLI::App* version_command = app.add_subcommand("version", "print the version");
 
@@ -236,7 +234,7 @@ int run_command_line(int argc, char** argv) {
         as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
           return ClientCall::init(env, rpc, target, out, real);
         });
-    if (code == 0) fmt::print("the cluster is made; the other nodes join by themselves\n");
+    if (code == 0) fmt::print("cluster initialized; the other nodes join automatically\n");
     return code;
   }
   if (drain_command->parsed()) {
@@ -244,7 +242,7 @@ int run_command_line(int argc, char** argv) {
         as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
           return ClientCall::drain(env, rpc, target, out, real);
         });
-    if (code == 0) fmt::print("the node holds no leases any more\n");
+    if (code == 0) fmt::print("node drained; it holds no leases\n");
     return code;
   }
   if (demo_command->parsed())

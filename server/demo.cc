@@ -94,7 +94,7 @@ class Demo {
     const size_t space = line.find(' ');
     const int number = space == std::string::npos ? 0 : std::atoi(line.c_str() + space + 1);
     if (number < 1 || number > flags_.nodes)
-      return fmt::format("there are nodes 1 to {}", flags_.nodes);
+      return fmt::format("node number must be between 1 and {}", flags_.nodes);
     const size_t i = static_cast<size_t>(number - 1);
     if (word == "kill") {
       if (nodes_[i] == nullptr) return fmt::format("node {} is down already", number);
@@ -180,7 +180,7 @@ class Demo {
           ready += voters >= wanted;
         }
       }
-      progress_.show(fmt::format("{} nodes serve, {} of {} ranges stand on {} of them",
+      progress_.show(fmt::format("{} nodes serving, {} of {} ranges replicated on {} nodes",
                                  nodes_.size(), ready, ranges, wanted));
       if (ranges >= 3 && ready == ranges) break;
       if (std::chrono::steady_clock::now() > deadline)

@@ -14,32 +14,32 @@ namespace {
 
 constexpr FaultKind kKinds[] = {
     {"cut", "links cut in one or both directions, a host isolated, a partition; also flapping"},
-    {"clog", "what is sent over some links waits for a while and then comes all at once"},
-    {"links", "messages everywhere are lost, doubled, late and out of order for a while"},
+    {"clog", "some links stall and then deliver in a burst"},
+    {"links", "messages on all links are temporarily dropped, duplicated, delayed and reordered"},
     {"crash", "a node loses its power or its process, perhaps several times in a row"},
-    {"crash-in-sync", "the power goes while the disk writes"},
-    {"crash-most", "all nodes but one go"},
+    {"crash-in-sync", "power fails during a disk write"},
+    {"crash-most", "all nodes but one crash"},
     {"crash-all", "all nodes lose their power"},
-    {"wipe", "a node loses its disks, once a run, while no other lacks anything"},
-    {"slow-disk", "syncs of a disk take long"},
+    {"wipe", "a node loses its disks (once per run, while all others are up to date)"},
+    {"slow-disk", "disk syncs are slow"},
     {"fail-sync", "a sync fails"},
-    {"clock", "a clock jumps; beyond its bound where the seed says so"},
-    {"pause", "a node stands still"},
+    {"clock", "a clock jumps, in some seeds beyond the maximum offset"},
+    {"pause", "a node is paused"},
     {"split", "a range is split"},
-    {"transfer", "a lease is handed to another node, and perhaps soon on to others"},
-    {"drain", "a node gives its leases away and is started anew"},
-    {"move", "one or two replicas of a range go to other nodes at once"},
-    {"depose", "a leaseholder is cut off, and whoever campaigns in its place can't be heard soon"},
-    {"slow-links", "some links are long or thin for a while"},
-    {"roll", "all nodes are started anew, one after the other"},
+    {"transfer", "a lease is transferred, possibly several times in a row"},
+    {"drain", "a node is drained and restarted"},
+    {"move", "one or two replicas of a range move to other nodes at once"},
+    {"depose", "a leaseholder is isolated, then the next candidate's messages are dropped"},
+    {"slow-links", "some links temporarily have high latency or low bandwidth"},
+    {"roll", "rolling restart of all nodes"},
     {"fill-disk", "a disk is nearly full for a while, or for long"},
-    {"rot", "bits turn over in the log of a node that is down, once a run"},
-    {"rot-checkpoint", "rows of a checkpoint change while its node is down, once a run"},
+    {"rot", "bits flip in the log of a stopped node (once per run)"},
+    {"rot-checkpoint", "checkpoint rows of a stopped node are corrupted (once per run)"},
     {"far-clock",
-     "one clock goes beyond the bound for a while, perhaps while its node stands still"},
-    {"damage-store", "a checkpoint can't be read any more, once a run"},
+     "one clock temporarily exceeds the maximum offset, possibly while its node is paused"},
+    {"damage-store", "a checkpoint becomes unreadable (once per run)"},
     {"spread", "splits and lease transfers before anything breaks", true},
-    {"lossy", "messages are lost, doubled and late all the time", true},
+    {"lossy", "messages are dropped, duplicated and delayed throughout the run", true},
     {"skew", "clocks differ and drift from the start", true},
 };
 
@@ -102,14 +102,14 @@ std::span<const FaultKind> fault_kinds() {
 Result<FaultFilter> FaultFilter::parse(const std::string& only, const std::string& without) {
   FaultFilter out;
   for (const std::string& name : parts_of(only)) {
-    if (!known(name)) return invalid_argument("no fault is called " + name);
+    if (!known(name)) return invalid_argument("unknown fault: " + name);
     out.only_.insert(name);
   }
   for (const std::string& part : parts_of(without)) {
     if (known(part))
       out.without_names_.insert(part);
     else if (!parse_numbers(part, &out.without_))
-      return invalid_argument("no fault is called " + part);
+      return invalid_argument("unknown fault: " + part);
   }
   return out;
 }

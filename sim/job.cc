@@ -171,7 +171,7 @@ Result<Cut> cut_of(const Flags& flags) {
   if (!flags.often.empty() && std::none_of(kinds.begin(), kinds.end(), [&](const FaultKind& k) {
         return k.name == flags.often && !k.from_start;
       }))
-    return invalid_argument("no fault that comes again is called " + flags.often);
+    return invalid_argument("unknown recurring fault: " + flags.often);
   return Cut{*filter, flags.until_s, flags.sessions_max};
 }
 
@@ -197,8 +197,8 @@ ScenarioOptions options_of(const Job& job, const Flags& flags, const Cut& cut,
 std::string replay_line(const Job& job, const Flags& flags, const Cut& cut) {
   std::string line =
       fmt::format("quorate sim --seed {} --scenario {}", job.seed, job.workload.name);
-  if (!flags.plant.empty()) line += " --plant " + flags.plant;
-  if (!flags.often.empty()) line += " --often " + flags.often;
+  if (!flags.plant.empty()) line += " --inject-bug " + flags.plant;
+  if (!flags.often.empty()) line += " --favor-fault " + flags.often;
   if (!flags.checkpoint.empty()) line += " --checkpoint " + flags.checkpoint;
   return line + cut.flags();
 }
@@ -239,7 +239,7 @@ ScenarioOutcome draw_job(const Job& job, const Flags& flags, const Cut& cut, con
     std::fflush(stdout);
   };
   log.on_check = [&] {
-    facts.violation = "an assertion fails: what it says is on stderr";
+    facts.violation = "assertion failed; see stderr";
     write();
   };
   ScenarioOptions options = options_of(job, flags, cut, plan);

@@ -316,7 +316,7 @@ std::string Scenario::break_and_heal() {
           return missing.empty() || missing.starts_with("replicas of");
         },
         kHealLimit);
-    if (!sound) return "damaged rows are not made good: " + missing;
+    if (!sound) return "damaged rows were not repaired: " + missing;
   }
   if (!run_until([&] { return workload_->counts().committed > before; }, kHealLimit))
     return "the healed cluster commits nothing";
@@ -341,7 +341,7 @@ std::string Scenario::final_check() {
     cluster_.spawn(host, keep_result(kv_->check(node), &judged));
   if (!run_until([&] { return judged.has_value(); }, kCheckLimit)) return "the check hangs";
   if (!judged) return {};
-  if (!judged->ok()) return "the check can't read: " + judged->status().to_string();
+  if (!judged->ok()) return "could not read the final state: " + judged->status().to_string();
   if (!(*judged)->empty()) return **judged;
   std::string missing;
   if (!run_until(

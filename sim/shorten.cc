@@ -28,7 +28,7 @@ class Shared {
   Shared() {
     void* memory =
         mmap(nullptr, sizeof(T), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    CHECK_MSG(memory != MAP_FAILED, "no memory to share with a child");
+    CHECK_MSG(memory != MAP_FAILED, "could not map shared memory");
     value_ = static_cast<T*>(memory);
   }
   ~Shared() { munmap(value_, sizeof(T)); }
@@ -117,7 +117,7 @@ class Shortening {
     first_ = try_run(job_, flags_, best_, &plan_);
     kind_ = violation_kind(first_.violation);
     if (first_.violation.empty()) {
-      fmt::print("  shorten:   it does not fail again; nothing to make smaller\n");
+      fmt::print("  shorten:   the failure did not reproduce\n");
       return best_;
     }
     last_ = first_;

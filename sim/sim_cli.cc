@@ -45,39 +45,39 @@ bool print_lists(const Flags& flags) {
 }  // namespace
 
 int sim_main(int argc, char** argv) {
-  CLI::App app{"Runs clusters in simulation, with faults, and checks what came of it."};
+  CLI::App app{"Simulates clusters under faults and checks the results."};
   Flags flags;
   app.add_option("--seed", flags.seed, "one seed, in this process");
   app.add_option("--seeds", flags.seeds, "a range of seeds: A..B, or N for 1..N");
-  app.add_option("--jobs", flags.jobs, "runs beside each other")->check(CLI::Range(1, 256));
-  app.add_option("--timeout", flags.timeout_s, "CPU seconds after which a run counts as hanging");
-  app.add_option("--scenario", flags.scenario, "a workload's name, or all");
-  app.add_option("--plant", flags.plant, "a bug to plant (builds of the preset `planted` only)");
+  app.add_option("--jobs", flags.jobs, "number of parallel runs")->check(CLI::Range(1, 256));
+  app.add_option("--timeout", flags.timeout_s, "CPU time limit per run, in seconds");
+  app.add_option("--scenario", flags.scenario, "workload name, or all");
+  app.add_option("--inject-bug,--plant", flags.plant,
+                 "enable a planted bug (needs a build of the preset `planted`)");
   app.add_flag("--first", flags.first, "stop at the first violation");
   app.add_flag("--trace", flags.trace, "print every line of the trace");
   app.add_option("--faults", flags.faults, "only these kinds of faults (--list-faults): cut,crash");
-  app.add_option("--without", flags.without,
-                 "the run without these of its faults, by number or kind: 3,7-9,lossy");
-  app.add_option("--often", flags.often,
-                 "every other fault is of this kind, whatever the seed says: rot");
+  app.add_option("--without", flags.without, "skip these faults, by number or kind: 3,7-9,lossy");
+  app.add_option("--favor-fault,--often", flags.often,
+                 "make every second fault one of this kind, e.g. rot");
   app.add_option("--checkpoint", flags.checkpoint,
-                 "the real LMDB or a model of it, whatever the seed says")
+                 "use real LMDB or its model; default: chosen by the seed")
       ->check(CLI::IsMember({"lmdb", "model"}));
-  app.add_option("--until", flags.until_s, "faults end after so many virtual seconds")
+  app.add_option("--until", flags.until_s, "stop injecting faults after this many virtual seconds")
       ->check(CLI::NonNegativeNumber);
   app.add_option("--sessions", flags.sessions_max,
-                 "at most so many clients at a time: of a node, or of all of SQL");
+                 "maximum concurrent clients (per node for key-value workloads, in total for SQL)");
   app.add_option("--timeline", flags.timeline,
-                 "write a picture of the run, a page for a browser; violations get one anyway");
-  app.add_flag("--no-timeline", flags.no_timeline, "no pictures of violations");
+                 "write an HTML timeline of the run; written by default on a violation");
+  app.add_flag("--no-timeline", flags.no_timeline, "do not write timelines for violations");
   app.add_flag("--shorten", flags.shorten,
-               "make a violation's run smaller, and print the line that runs it");
-  app.add_option("--shorten-limit", flags.shorten_limit_s, "seconds after which that ends");
+               "minimize a failing run and print the command that replays it");
+  app.add_option("--shorten-limit", flags.shorten_limit_s, "time limit for --shorten, in seconds");
   app.add_flag("--list-workloads", flags.list_workloads, "print the workloads' names");
   app.add_flag("--list-faults", flags.list_faults, "print the kinds of faults");
-  app.add_flag("--marks", flags.marks,
-               "print the marks in the code, those that no run reached first");
-  app.add_flag("--list-plants", flags.list_plants, "print the bugs that this build has planted");
+  app.add_flag("--marks", flags.marks, "print coverage marks, unreached ones first");
+  app.add_flag("--list-bugs,--list-plants", flags.list_plants,
+               "print the planted bugs available in this build");
   CLI11_PARSE(app, argc, argv);
   if (print_lists(flags)) return 0;
   std::vector<WorkloadKind> workloads;
@@ -88,8 +88,8 @@ int sim_main(int argc, char** argv) {
   PlantedBugs bugs;
   if (workloads.empty() || !parse_seeds(flags, from, to) || !plant(flags.plant, bugs)) {
     fmt::print(stderr,
-               "quorate sim: name a --seed or --seeds A..B, a known --scenario, and only "
-               "bugs that this build has planted\n");
+               "quorate sim: specify --seed or --seeds A..B, a known --scenario, and only planted "
+               "bugs available in this build\n");
     return 2;
   }
   const Result<Cut> cut = cut_of(flags);
@@ -102,7 +102,8 @@ int sim_main(int argc, char** argv) {
     for (const WorkloadKind& workload : workloads) jobs.push_back({seed, workload});
   }
   if (!flags.timeline.empty() && jobs.size() != 1) {
-    fmt::print(stderr, "quorate sim: --timeline is of one run: name a --seed and a --scenario\n");
+    fmt::print(stderr,
+               "quorate sim: --timeline needs a single run: specify --seed and --scenario\n");
     return 2;
   }
   if (!flags.seed) return run_campaign(jobs, flags, *cut);

@@ -229,7 +229,7 @@ std::vector<std::string> SimCluster::describe() {
       auto leaseholder = replica->leaseholder();
       if (leaseholder == nullptr) continue;
       for (const range::LockInfo& lock : leaseholder->locks()) {
-        out.push_back(fmt::format("    lock {} of {} from n{} life {} alive {}",
+        out.push_back(fmt::format("    lock {} of {} from n{} incarnation {} alive {}",
                                   escape_bytes(lock.key), lock.holder.id.to_string(),
                                   lock.holder.coordinator.value, lock.holder.coordinator_epoch,
                                   n->cluster().coordinator_alive(lock.holder.coordinator,

@@ -65,7 +65,7 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
                                  : std::string("to an unknown extent"));
   }
   if (recovered.torn_batch != 0) {
-    env_.log.info("cut the torn batch {} off the log", recovered.torn_batch);
+    env_.log.info("truncated torn batch {} from the log", recovered.torn_batch);
   }
   synced_batch_ = recovered.last_batch;
   next_batch_ = recovered.last_batch + 1;

@@ -81,7 +81,7 @@ runtime::Task<Status> DurableLog::write_batch(std::vector<LogRecord> records, ui
     // Nothing is written yet, so nothing is lost: whoever waits for this sync is a slow store.
     while (rolled.code() == StatusCode::kResourceExhausted) {
       MARK("storage: the log waits for room on the device");
-      env_.log.error("the log waits: {}", rolled.message());
+      env_.log.error("log write is delayed: {}", rolled.message());
       CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kRoomPause));
       rolled = co_await segments_.roll(number, bound, synced_batch_);
     }
@@ -164,7 +164,7 @@ void DurableLog::wake_synced() {
 void DurableLog::fail(Status why) {
   if (!failed_.ok()) return;
   failed_ = why.with_context("the log");
-  env_.log.error("the store stops: {}", failed_.message());
+  env_.log.error("stopping the store: {}", failed_.message());
   waiting_.wake_all();
 }
 

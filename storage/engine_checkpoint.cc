@@ -19,7 +19,7 @@ constexpr runtime::Duration kLogPollDelay = std::chrono::milliseconds(2);
 Status EngineImpl::note_failure(Status why) {
   if (!failed_.ok()) return failed_;
   failed_ = why;
-  env_.log.error("the store stops: {}", failed_.message());
+  env_.log.error("stopping the store: {}", failed_.message());
   room_.wake_all();
   return failed_;
 }

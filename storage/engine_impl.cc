@@ -180,7 +180,7 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
       active_->retain(std::move(copy));
     }
   }
-  if (body.empty()) return corruption("a run to be published is not there");
+  if (body.empty()) return corruption("sorted run to publish is missing");
   ASSIGN_OR_RETURN(RunReader run, RunReader::open(body));
   RunRow r;
   size_t at = 1;

@@ -1,8 +1,8 @@
 // The engine itself (storage/engine.h): log, memtables and checkpoint of one store, put together.
 //
-//   store.cc             opening, applying, views, space
-//   store_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
-//   store_snapshot.cc    ranges copied out, taken in and cleared
+//   engine_impl.cc        opening, applying, views, space
+//   engine_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
+//   engine_snapshot.cc    ranges copied out, taken in and cleared
 #pragma once
 
 #include "runtime/sync.h"
@@ -56,7 +56,7 @@ class EngineImpl : public Engine {
 
   Status publish_run(BytesView key, Timestamp ts);
 
-  // store_checkpoint.cc
+  // engine_checkpoint.cc
   void start_checkpoint();
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
@@ -70,7 +70,7 @@ class EngineImpl : public Engine {
   bool memtable_full() const;
   Status note_failure(Status why);
 
-  // store_snapshot.cc
+  // engine_snapshot.cc
   runtime::Task<Status> clear_span(RangeId range, KeySpan span);
   runtime::Task<void> remove_spool_file(std::string path);
 

@@ -88,7 +88,7 @@ class EngineImpl::Spooled : public Engine::SnapshotReader {
     const uint64_t offset = read_to_;
     read_to_ += size;
     CO_ASSIGN_OR_RETURN(Bytes chunk, co_await file_->read_at(offset, size));
-    if (chunk.size() != size) co_return corruption("the spool of a snapshot is short");
+    if (chunk.size() != size) co_return corruption("snapshot spool file is truncated");
     co_return std::move(chunk);
   }
 
@@ -101,7 +101,8 @@ class EngineImpl::Spooled : public Engine::SnapshotReader {
   runtime::Task<Status> add(SnapshotChunk chunk) {
     Bytes bytes = encode_chunk(chunk);
     if (store_.env_.disk->free_bytes() < bytes.size() + store_.options_.disk_reserve_bytes / 4)
-      co_return resource_exhausted("there is no room to copy the range", sqlstate::kDiskFull);
+      co_return resource_exhausted("not enough disk space to create a snapshot",
+                                   sqlstate::kDiskFull);
     CO_RETURN_IF_ERROR(
         co_await file_->write_and_sync(info_.bytes, bytes, runtime::SyncPlace::kHelper));
     sizes_.push_back(bytes.size());
@@ -254,7 +255,8 @@ class EngineImpl::Receiver : public Engine::SnapshotWriter {
     bytes_ += bytes.size();
     const uint64_t needed = bytes.size() + bytes_ + store_.options_.disk_reserve_bytes / 4;
     if (store_.checkpoint_->free_bytes() < needed)
-      co_return resource_exhausted("the store has no room for the snapshot", sqlstate::kDiskFull);
+      co_return resource_exhausted("not enough disk space to receive the snapshot",
+                                   sqlstate::kDiskFull);
     CO_RETURN_IF_ERROR(co_await store_.turn_.acquire(1));
     Turn turn(store_.turn_);
     started_ = true;

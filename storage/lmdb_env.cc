@@ -250,8 +250,8 @@ Status LmdbEnv::error(int rc, std::string_view what) const {
   Status status = lmdb_error(rc, what);
   if (rc == MDB_MAP_FULL) {
     (void)std::move(status).with_hint(
-        fmt::format("The store can grow to {} GiB. It asks its device anew when the node starts; "
-                    "a limit of address space (ulimit -v) makes it less.",
+        fmt::format("The store can grow to {} GiB. This limit is derived from the device at "
+                    "startup; an address space limit (ulimit -v) lowers it.",
                     map_bytes_ >> 30));
   }
   if (rc == MDB_CORRUPTED || rc == MDB_PAGE_NOTFOUND || rc == MDB_INVALID)
@@ -261,7 +261,7 @@ Status LmdbEnv::error(int rc, std::string_view what) const {
 
 bool LmdbCursor::check(bool found) {
   if (!found && walk_.rc() != MDB_NOTFOUND && status_->ok())
-    *status_ = env_.error(walk_.rc(), "walk the checkpoint");
+    *status_ = env_.error(walk_.rc(), "scan the checkpoint");
   return found;
 }
 
@@ -309,19 +309,20 @@ Status LmdbEnv::open(const std::string& path, const std::string& damage_file) {
     rc = open_map(path, less);
   if (rc == ENOMEM) {
     return resource_exhausted(
-               fmt::format("could not map the checkpoint in \"{}\": too few addresses", path),
+               fmt::format("could not map the checkpoint in \"{}\": not enough address space",
+                           path),
                sqlstate::kOutOfMemory)
-        .with_hint("Raise the process's limit of address space (ulimit -v), or remove it.");
+        .with_hint("Raise or remove the address space limit (ulimit -v).");
   }
   if (rc != 0) return error(rc, fmt::format("open the checkpoint in \"{}\"", path));
   MDB_envinfo info;
   mdb_env_info(mdb_, &info);
   map_bytes_ = info.me_mapsize;
   if (options_.map_bytes == 0)
-    env_.log.info("the store in \"{}\" can grow to {} GiB, as far as its device has room", path,
+    env_.log.info("the store in \"{}\" can grow to {} GiB, disk space permitting", path,
                   map_bytes_ >> 30);
   if (Status watched = guard_.watch(path); !watched.ok())
-    env_.log.warning("a page that can't be read will end the node without a word: {}",
+    env_.log.warning("an unreadable page will terminate the node without a diagnostic: {}",
                      watched.message());
   // Slots of readers that died with a killed process would pin its pages.
   int dead = 0;

@@ -153,15 +153,14 @@ Status LmdbGuard::watch(const std::string& directory) {
   const std::optional<Place> data_at = find_map(data), readers_at = find_map(readers);
   if (installed != 0 || !data_at || !readers_at)
     return internal_error("the map of \"" + data + "\" is not found");
-  const std::string ends = fmt::format("The node ends (exit code {}). ", kExitCode);
-  slots_[0] = take_slot(
-      *data_at, file_, fmt::format("\"{}\" can't be read at byte ", data),
-      ": a bad sector, or the file was cut short. The store is damaged. " + ends +
-          "Its next start has the replicas made anew from their peers; without peers the data must "
-          "be restored.\n");
+  const std::string ends = fmt::format("The node is stopping (exit code {}). ", kExitCode);
+  slots_[0] = take_slot(*data_at, file_, fmt::format("\"{}\" can't be read at byte ", data),
+                        ": bad sector or truncated file. The store is damaged. " + ends +
+                            "On restart its replicas are rebuilt from peers; without peers, "
+                            "restore the data from a backup.\n");
   slots_[1] = take_slot(*readers_at, -1, fmt::format("\"{}\" can't be used at byte ", readers),
-                        ": a bad sector, a full disk, or the file was cut short. " + ends +
-                            "Its next start makes the file anew; no data is lost.\n");
+                        ": bad sector, full disk or truncated file. " + ends +
+                            "The file is recreated on restart; no data is lost.\n");
   // The table of readers is a file with holes, and a disk that is full when one of them is first
   // written to would end the process at any time: let it be now.
   constexpr uintptr_t kPage = 4096;

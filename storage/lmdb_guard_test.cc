@@ -78,8 +78,8 @@ TEST_F(LmdbGuardTest, a_file_cut_short_ends_the_process_with_a_word_and_is_writt
         read_all();
       },
       ::testing::ExitedWithCode(LmdbGuard::kExitCode),
-      "quorate: \"/tmp/quorate-guard-.*/lmdb/data.mdb\" can't be read at byte [0-9]+: a bad "
-      "sector, or the file was cut short. The store is damaged. The node ends .exit code 74.");
+      "quorate: \"/tmp/quorate-guard-.*/lmdb/data.mdb\" can't be read at byte [0-9]+: bad "
+      "sector or truncated file. The store is damaged. The node is stopping .exit code 74.");
   EXPECT_TRUE(written_down().ends_with("lmdb/data.mdb\" can't be read at byte " +
                                        written_down().substr(written_down().find_last_of(' ') + 1)))
       << written_down();

@@ -300,8 +300,8 @@ Status replay_batch(BytesView segment, uint32_t slot, const FoundBatch& batch, b
     RecordPlace place;
     if (!parse_record(segment.substr(at, end - at), batch.id.life, at, record, place)) {
       if (torn) return Status();
-      return corruption(
-          fmt::format("log batch {} is whole but holds a bad record at {}", batch.id.number, at));
+      return corruption(fmt::format("log batch {} is complete but has an invalid record at {}",
+                                    batch.id.number, at));
     }
     replay.apply(record, batch.id.number, slot, place);
     at += place.bytes;

@@ -99,7 +99,7 @@ Status RunReader::check() const {
   for (size_t i = 0; i < rows_; ++i) {
     if (offset(i) != end || !parse_run_row(body_.substr(0, offsets_at_), end, at, &end))
       return corruption("a run's row is malformed");
-    if (i > 0 && at.key <= before) return corruption("a run's keys do not ascend");
+    if (i > 0 && at.key <= before) return corruption("keys of a sorted run are out of order");
     before = at.key;
   }
   return end == offsets_at_ ? Status() : corruption("a run is malformed");

@@ -30,9 +30,7 @@ Task<Status> BulkCommitter::run() {
     attempt_ = node.sender.clock().now();
     if (target_ >= work_.deadline.now()) {
       Status late = aborted("could not serialize access due to a concurrent schema change")
-                        .with_detail(
-                            "The transaction ran longer than its view of the schema may "
-                            "be used.");
+                        .with_detail("The transaction outlived its schema lease.");
       co_return co_await give_up(std::move(late));
     }
     s = co_await prove();
@@ -47,7 +45,7 @@ Task<Status> BulkCommitter::run() {
       (void)co_await runtime::sleep_for(node.sender.executor(), backoff(n, node.random));
     }
   }
-  co_return co_await give_up(unavailable("the ranges written to keep moving"));
+  co_return co_await give_up(unavailable("range lookup did not stabilize during a write"));
 }
 
 Task<Status> BulkCommitter::prove() {
@@ -121,7 +119,7 @@ Task<Result<BulkCommitter::Step>> BulkCommitter::stage() {
         break;
       }
       case Outcome::kNotLeaseholder:
-        UNREACHABLE("the router follows the lease");
+        UNREACHABLE("unexpected not-leaseholder response from the router");
     }
   }
   co_return step;
@@ -143,14 +141,13 @@ Task<Status> BulkCommitter::commit_record() {
       channel_.node(), channel_.header, true, target_, attempt_, std::move(keys), until);
   if (!said.ok()) {
     MARK("txn: the outcome of a bulk commit is not known");
-    co_return ambiguous("the outcome of COMMIT is not known")
-        .with_detail(said.status().message());
+    co_return ambiguous("the outcome of COMMIT is not known").with_detail(said.status().message());
   }
   if (said->status == TxnStatus::kCommitted) co_return Status();
   MARK("txn: a bulk commit finds itself aborted");
   // Without a record it never was committed: a committed one stays until we have resolved its runs.
-  co_return aborted("could not serialize access: the transaction was aborted while it committed")
-      .with_detail("Another transaction found its coordinator silent for too long.");
+  co_return aborted("could not serialize access: the transaction was aborted during commit")
+      .with_detail("Another transaction aborted it after its coordinator timed out.");
 }
 
 Task<Status> BulkCommitter::give_up(Status why) {

@@ -48,7 +48,7 @@ std::vector<Bytes> Committer::keys() const {
 
 Status Committer::fail_deadline() const {
   return aborted("could not serialize access due to a concurrent schema change")
-      .with_detail("The transaction ran longer than its view of the schema may be used.");
+      .with_detail("The transaction outlived its schema lease.");
 }
 
 Task<Status> Committer::run() {
@@ -108,7 +108,7 @@ Task<Status> Committer::run() {
         break;
     }
   }
-  co_return co_await end_unknown(unavailable("the ranges written to keep moving"));
+  co_return co_await end_unknown(unavailable("range lookup did not stabilize during a write"));
 }
 
 Task<Status> Committer::group(std::vector<Part>* parts) {
@@ -288,7 +288,7 @@ Committer::Step Committer::judge(BatchResponse& response) {
     case Outcome::kError:
       break;
     case Outcome::kNotLeaseholder:
-      UNREACHABLE("the router follows the lease");
+      UNREACHABLE("unexpected not-leaseholder response from the router");
   }
   StatusCode code = response.error.code();
   bool lost = code == StatusCode::kAmbiguous;
@@ -353,12 +353,11 @@ Task<Status> Committer::end_unknown(Status refusal) {
     if (refusal.code() == StatusCode::kAborted) co_return refusal;
     if (refusal.code() != StatusCode::kAmbiguous) co_return refusal;
     MARK("txn: a commit of unknown outcome is undone");
-    co_return aborted("could not commit: the answer of a range was lost")
+    co_return aborted("could not commit: the response from a range was lost")
         .with_detail("The transaction was rolled back: " + refusal.message());
   }
   MARK("txn: the outcome of a commit is not known");
-  co_return ambiguous("the outcome of COMMIT is not known")
-      .with_detail(refusal.message());
+  co_return ambiguous("the outcome of COMMIT is not known").with_detail(refusal.message());
 }
 
 }  // namespace quorate::txn

@@ -208,7 +208,7 @@ Task<void> finish_commit(NodeParts* node, TxnEnd end) {
   if (said.ok() && said->status == TxnStatus::kAborted) {
     // Atomicity is broken; nothing here can mend it, and it must not be made worse.
     node->counters.commit_lost.add();
-    node->sender.env().log.error("transaction {} was answered as committed and is aborted",
+    node->sender.env().log.error("transaction {} was acknowledged as committed but is aborted",
                                  end.header.id.to_string());
     co_return;
   }

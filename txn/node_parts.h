@@ -30,13 +30,14 @@ struct NodeCounters {
         parallel(m.counter("quorate_txn_parallel_total", "Commits over several ranges")),
         aborted(m.counter("quorate_txn_aborted_total", "Failures with 40001 or 40P01")),
         ambiguous(m.counter("quorate_txn_ambiguous_total", "Commits with unknown outcome")),
-        restarts(m.counter("quorate_txn_restarts_total", "Transactions run again inside")),
-        refreshes(m.counter("quorate_txn_refreshes_total", "Proofs of reads up to a later time")),
-        refresh_failed(m.counter("quorate_txn_refresh_failed_total", "Proofs that found a change")),
+        restarts(m.counter("quorate_txn_restarts_total", "Automatic transaction retries")),
+        refreshes(m.counter("quorate_txn_refreshes_total", "Read refreshes")),
+        refresh_failed(
+            m.counter("quorate_txn_refresh_failed_total", "Read refreshes that found a conflict")),
         requests(m.counter("quorate_txn_requests_total", "Batches sent to ranges")),
-        in_place(m.counter("quorate_txn_in_place_total", "Reads without a transaction, in place")),
+        in_place(m.counter("quorate_txn_in_place_total", "Non-transactional reads served locally")),
         commit_lost(m.counter("quorate_txn_commit_lost_total",
-                              "Commits that were answered and then found aborted: always 0")) {}
+                              "Acknowledged commits later found aborted; must be 0")) {}
   Counter &begun, &committed, &one_phase, &parallel, &aborted, &ambiguous, &restarts, &refreshes,
       &refresh_failed, &requests, &in_place, &commit_lost;
 };

@@ -102,7 +102,7 @@ Task<Status> RangeSender::clock_settled(CancelToken token) {
   while (!clock_.trusted()) {
     if (!clock_.standing().ok()) co_return clock_.standing();
     if (env_.executor->now() >= until)
-      co_return unavailable("no other node tells whether this node's clock is right");
+      co_return unavailable("could not verify this node's clock against other nodes");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, pause, token));
     pause = std::min<runtime::Duration>(pause * 2, std::chrono::milliseconds(50));
   }
@@ -148,7 +148,7 @@ Task<BatchResponse> RangeSender::send(BatchRequest batch, CancelToken token) {
   }
   if (!right) {
     response.outcome = Outcome::kError;
-    response.error = ambiguous("a range's answer does not fit what it was asked");
+    response.error = ambiguous("range response does not match the request");
   }
   co_return response;
 }

@@ -34,7 +34,7 @@ Task<Status> Refresher::prove(std::vector<ReadSpan> reads, Timestamp to, CancelT
     s = co_await runtime::sleep_for(node.sender.executor(), backoff(n, node.random), token);
     if (!s.ok()) co_return s;
   }
-  co_return unavailable("the ranges of what was read keep moving");
+  co_return unavailable("range lookup did not stabilize during a read refresh");
 }
 
 Task<Status> Refresher::round(std::vector<ReadSpan>* pending, Timestamp to, CancelToken token) {
@@ -69,7 +69,7 @@ Task<Status> Refresher::round(std::vector<ReadSpan>* pending, Timestamp to, Canc
         for (ReadSpan& r : (*groups)[i].reads) pending->push_back(std::move(r));
         break;
       case Outcome::kNotLeaseholder:
-        UNREACHABLE("the router follows the lease");
+        UNREACHABLE("unexpected not-leaseholder response from the router");
     }
   }
   std::sort(pending->begin(), pending->end(),

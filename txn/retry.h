@@ -49,7 +49,7 @@ inline Status read_changed(BytesView key, Timestamp to) {
   return aborted(
              "could not serialize access due to read/write dependencies among "
              "transactions")
-      .with_detail("What this transaction read was changed by another one before " +
+      .with_detail("Data read by this transaction was changed by another transaction before " +
                    to.to_string() + (key.empty() ? std::string() : ": key " + escape_bytes(key)) +
                    ".")
       .with_hint("The transaction might succeed if retried.");

@@ -231,9 +231,11 @@ Task<Status> RunWriter::lay(Cut cut) {
     Status s = channel_.token.status();
     if (!s.ok()) co_return s;
     if (response.outcome == Outcome::kRangeMismatch) {
-      if (++moved > kRegroupsMax) co_return unavailable("the ranges written to keep moving");
+      if (++moved > kRegroupsMax)
+        co_return unavailable("range lookup did not stabilize during a write");
     } else {
-      if (response.outcome != Outcome::kError) co_return internal_error("a run was not answered");
+      if (response.outcome != Outcome::kError)
+        co_return internal_error("no response to a bulk write");
       const StatusCode code = response.error.code();
       const bool waited = code == StatusCode::kDeadlineExceeded &&
                           response.error.sqlstate() != sqlstate::kLockNotAvailable;

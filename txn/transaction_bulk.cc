@@ -80,7 +80,7 @@ Task<Status> TransactionImpl::confirm_runs() {
   if (record->status == range::TxnStatus::kPending && record->attempt) co_return Status();
   MARK("txn: a bulk transaction reads and finds itself aborted");
   co_return fail(aborted("the transaction was aborted by another one")
-                     .with_detail("Its coordinator was not heard of for too long.")
+                     .with_detail("Its coordinator's heartbeat timed out.")
                      .with_hint("The transaction might succeed if retried."));
 }
 

@@ -192,7 +192,8 @@ Task<Status> TransactionImpl::restart() {
 Task<Status> TransactionImpl::raise(Timestamp need) {
   for (int n = 0; n < kRaisesMax; ++n) {
     if (need <= channel_.header.read_ts) co_return Status();
-    if (options_.as_of) co_return internal_error("a read in the past was asked to move");
+    if (options_.as_of)
+      co_return internal_error("cannot advance the timestamp of a historical read");
     uint64_t additions = reads_.additions();
     if (!reads_.empty()) {
       std::vector<ReadSpan> reads = reads_.reads([](const Bytes&) { return false; });

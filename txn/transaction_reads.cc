@@ -112,8 +112,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, LockMode mod
     return fail(lock_lost(key));
   }
   if (locked_bytes_ + key.size() + 64 > limits::kTxnLockedBytesMax) {
-    return resource_exhausted("transaction locks more rows than it may remember",
-                              sqlstate::kOutOfMemory);
+    return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
   locked_keys_.emplace_hint(at, key, Locked{version, mode});
@@ -140,10 +139,11 @@ Task<Status> TransactionImpl::handle(BatchResponse response, int n) {
       }
       co_return fail(std::move(response.error));
     case Outcome::kNotLeaseholder:
-      UNREACHABLE("the router follows the lease");
+      UNREACHABLE("unexpected not-leaseholder response from the router");
   }
   bool moved = response.outcome == Outcome::kRangeMismatch;
-  if (moved && n >= kRegroupsMax) co_return unavailable("the ranges read keep moving");
+  if (moved && n >= kRegroupsMax)
+    co_return unavailable("range lookup did not stabilize during a read");
   NodeParts& node = channel_.node();
   co_return co_await runtime::sleep_for(node.sender.executor(), backoff(n, node.random),
                                         channel_.token);
@@ -227,7 +227,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     }
     // A router whose cache is that small looks up again; it is asked for the same thing.
     if (cached == nullptr) {
-      if (n >= kRegroupsMax) co_return unavailable("the range of a key can't be kept in mind");
+      if (n >= kRegroupsMax) co_return unavailable("range lookup did not stabilize");
       continue;
     }
     RangeId range = cached->id;

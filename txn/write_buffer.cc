@@ -39,8 +39,7 @@ Status WriteBuffer::write(BytesView key, BytesView value, bool deleted, ColumnSe
   RETURN_IF_ERROR(check_sizes(key, value));
   size_t cost = key.size() + value.size() + kVersionOverhead;
   if (bytes_ + cost > bytes_max_) {
-    return resource_exhausted("transaction writes more than its buffer holds",
-                              sqlstate::kOutOfMemory);
+    return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
   }
   auto it = rows_.lower_bound(key);
   bool fresh = it == rows_.end() || it->first != key;

@@ -298,21 +298,21 @@ void Reactor::answer_committed() {
 int main(int argc, char** argv) {
   using quorate::floor_server::SyncMode;
   quorate::floor_server::Options options;
-  CLI::App app("Answers sysbench and pgbench with canned bytes: the floor of every comparison.");
+  CLI::App app("Serves canned responses to sysbench and pgbench, as a baseline for comparisons.");
   app.add_option("--port", options.port, "on 127.0.0.1")->capture_default_str();
   app.add_option("--reactors", options.reactors, "threads that serve clients")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
-  app.add_option("--poll-us", options.poll_us, "poll so long before sleeping")
+  app.add_option("--poll-us", options.poll_us, "busy-poll time before sleeping")
       ->capture_default_str();
   auto* log =
-      app.add_option("--log", options.log, "directory: each write waits for a synced log there");
+      app.add_option("--log", options.log, "log directory; each write waits for a log sync");
   app.add_flag("--replicas", options.replicas,
                "each write waits for one of two follower processes too")
       ->needs(log);
-  app.add_option(
-         "--sync", options.sync,
-         "who syncs the log: the reactor, a helper thread, or the reactor where it has one client")
+  app.add_option("--sync", options.sync,
+                 "thread that syncs the log: the reactor, a helper, or the reactor only when it "
+                 "has one client")
       ->transform(
           CLI::CheckedTransformer(std::map<std::string, SyncMode>{{"in-place", SyncMode::kInPlace},
                                                                   {"helper", SyncMode::kHelper},

@@ -2,9 +2,9 @@
 // here may be missing. One line each:
 //
 //   n WAREHOUSE DISTRICT ORDER    a new order whose COMMIT was acknowledged
-//   p WAREHOUSE TOKEN             a payment whose COMMIT was acknowledged; TOKEN is its history
-//   row's h_data u WAREHOUSE TOKEN             a payment whose outcome the client doesn't know r
-//   RUN                         a run begins; its tokens start with "RUN-"
+//   p WAREHOUSE TOKEN             an acknowledged payment; TOKEN is its history row's h_data
+//   u WAREHOUSE TOKEN             a payment whose outcome the client doesn't know
+//   r RUN                         a run begins; its tokens start with "RUN-"
 //
 // So a token of a run that is in the table but not in the log was applied though the client was
 // told that it failed, and one that is there twice was applied twice.

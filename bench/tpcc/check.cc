@@ -243,7 +243,7 @@ CheckResult check_acked_payments(Client& client, const AckedEntries& acked, int6
   }
   for (const auto& [token, count] : there) {
     if (count > 1) offend(result, token + " was applied " + std::to_string(count) + " times");
-    if (!logged.contains(token)) offend(result, token + " was reported as failed and is there");
+    if (!logged.contains(token)) offend(result, token + " was reported as failed but is present");
   }
   return result;
 }

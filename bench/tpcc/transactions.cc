@@ -187,7 +187,7 @@ int64_t find_customer(Client& client, const CustomerChoice& c) {
       "c_first");
   const Rows rows =
       client.exec(by_name, Params().add(c.warehouse).add(c.district).add(std::string_view(c.last)));
-  if (rows.size() == 0) throw SqlError("P0002", "no customer is called " + c.last, false);
+  if (rows.size() == 0) throw SqlError("P0002", "no customer named " + c.last, false);
   return rows.integer((rows.size() + 1) / 2 - 1, 0);
 }
 

@@ -18,9 +18,9 @@ std::string find_places(const std::map<uint64_t, const RegisterOp*>& swaps, uint
   for (uint64_t value = last; value != 0;) {
     auto swap = swaps.find(value);
     if (swap == swaps.end() || swap->second->fate == OpFate::kFailed || !swap->second->read)
-      return fmt::format("holds {}, which nobody can have written", value);
+      return fmt::format("holds {}, which no client wrote", value);
     chain.push_back(value);
-    if (chain.size() > swaps.size()) return "its swaps go in a circle";
+    if (chain.size() > swaps.size()) return "its swaps form a cycle";
     value = *swap->second->read;
   }
   std::reverse(chain.begin(), chain.end());

@@ -145,8 +145,8 @@ Task<void> SqlBank::past(SqlClient* client, Random* random) {
   if (!done.ok()) co_return;
   std::string wrong = judge_total(first.seen);
   if (wrong.empty() && first.seen.rows != second.seen.rows)
-    wrong = "the same moment is read twice, and differs";
-  if (!wrong.empty()) find("the past: " + wrong, second.trail);
+    wrong = "two reads at the same timestamp differ";
+  if (!wrong.empty()) find("historical read: " + wrong, second.trail);
 }
 
 std::string SqlBank::judge_total(const SqlAnswer& accounts) const {
@@ -171,7 +171,7 @@ std::string SqlBank::judge_receipts(const SqlAnswer& accounts, const SqlAnswer& 
     if (t.fate == Transfer::Fate::kDone && !there.contains(n))
       return fmt::format("transfer {} was acknowledged and is lost", n);
     if (t.fate == Transfer::Fate::kFailed && there.contains(n))
-      return fmt::format("transfer {} failed and is there", n);
+      return fmt::format("transfer {} failed but its writes are visible", n);
     if (!there.contains(n)) continue;
     balances[t.from] -= t.amount;
     balances[t.to] += t.amount;
@@ -179,7 +179,7 @@ std::string SqlBank::judge_receipts(const SqlAnswer& accounts, const SqlAnswer& 
   for (const auto& row : accounts.rows) {
     const auto id = static_cast<size_t>(sql_int(row.at(0)));
     if (sql_int(row.at(1)) != balances.at(id))
-      return fmt::format("account {} holds {}, its receipts make {}", id, sql_int(row.at(1)),
+      return fmt::format("account {} holds {}, but its receipts sum to {}", id, sql_int(row.at(1)),
                          balances[id]);
   }
   return {};
@@ -197,7 +197,8 @@ Task<Result<std::string>> SqlBank::judge(SqlClient* client) {
   // Table and index agree.
   const auto rows = static_cast<int64_t>(receipts.rows.size());
   if (wrong.empty() && sql_int(joined.rows.at(0).at(0)) != rows)
-    wrong = fmt::format("{} receipts, {} by their accounts", rows, sql_int(joined.rows[0][0]));
+    wrong = fmt::format("{} receipts, but {} through the account index", rows,
+                        sql_int(joined.rows[0][0]));
   co_return std::move(wrong);
 }
 

@@ -117,7 +117,7 @@ class SqlCopy::Put : public SqlWorkload::Script {
   }
   std::string next(const SqlAnswer& answer) override {
     if (std::exchange(goes_back_, false)) {
-      if (!answer.tag.empty()) wrong = "a copy with a flaw goes through: " + answer.tag;
+      if (!answer.tag.empty()) wrong = "an invalid COPY succeeded: " + answer.tag;
       return "ROLLBACK TO SAVEPOINT before";
     }
     if (at_ == copies_.size()) return {};
@@ -194,7 +194,7 @@ class SqlCopy::Walk : public SqlWorkload::Script {
   }
   std::string wrong() const {
     if (!one_view_ || seen.rows == again.rows) return {};
-    return fmt::format("a cursor shows {} rows, a SELECT of its transaction {}, or others",
+    return fmt::format("cursor ({} rows) and SELECT ({} rows) differ in one transaction",
                        seen.rows.size(), again.rows.size());
   }
   SqlAnswer seen, again;
@@ -322,8 +322,8 @@ Task<void> SqlCopy::tell_out(SqlClient* client, Random* random) {
   const SqlAnswer &selected = script.answers[0], &copied = script.answers[1];
   std::string wrong = judge_rows(selected, script.known);
   if (wrong.empty() && lines_of_rows(selected) != copied.copied)
-    wrong = fmt::format("COPY tells {} bytes, SELECT {}, or others", copied.copied.size(),
-                        lines_of_rows(selected).size());
+    wrong = fmt::format("output of COPY ({} bytes) and SELECT ({} bytes) differs",
+                        copied.copied.size(), lines_of_rows(selected).size());
   if (!wrong.empty()) find("a snapshot: " + wrong, script.trail);
 }
 
@@ -349,13 +349,14 @@ std::string SqlCopy::judge_rows(const SqlAnswer& rows, const std::vector<int64_t
     if (!at->second.numbers.insert(n).second)
       return fmt::format("batch {} has row {} twice", batch, n);
     if (row.at(3) != pad_of(batch, n))
-      return fmt::format("row {} of batch {} is another's", n, batch);
+      return fmt::format("row {} of batch {} belongs to another batch", n, batch);
   }
   for (const auto& [batch, what] : found) {
     const Batch& put = batches_.at(static_cast<size_t>(batch));
     if (static_cast<int64_t>(what.numbers.size()) != put.rows)
       return fmt::format("batch {} has {} rows of {}", batch, what.numbers.size(), put.rows);
-    if (put.fate == Batch::Fate::kFailed) return fmt::format("batch {} failed and is there", batch);
+    if (put.fate == Batch::Fate::kFailed)
+      return fmt::format("batch {} failed but its writes are visible", batch);
   }
   for (const int64_t batch : known)
     if (batch >= removed_below_ && !found.contains(batch))
@@ -383,10 +384,10 @@ Task<Result<std::string>> SqlCopy::judge(SqlClient* client) {
   std::string lines = lines_of_rows(rows), told = copied.copied;
   std::sort(lines.begin(), lines.end());
   std::sort(told.begin(), told.end());
-  if (wrong.empty() && lines != told) wrong = "COPY tells other rows than SELECT";
+  if (wrong.empty() && lines != told) wrong = "COPY and SELECT return different rows";
   const auto count = static_cast<int64_t>(rows.rows.size());
   if (wrong.empty() && sql_int(by_index.rows.at(0).at(0)) != count)
-    wrong = fmt::format("{} rows, {} by their index", count, sql_int(by_index.rows[0][0]));
+    wrong = fmt::format("{} rows, but {} through the index", count, sql_int(by_index.rows[0][0]));
   co_return std::move(wrong);
 }
 

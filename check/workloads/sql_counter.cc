@@ -227,7 +227,7 @@ class SqlCounter::Walk : public SqlWorkload::Script {
     const int64_t others = seen_ - now_.own[counter];
     const auto known = now_.known.find(counter);
     if (known != now_.known.end() && known->second != others)
-      tell(fmt::format("counter {} holds {} where the transaction itself makes it {}", counter,
+      tell(fmt::format("counter {} holds {}, but the transaction's own writes give {}", counter,
                        seen_, known->second + now_.own[counter]));
     if (others > workload_.tried_[counter])
       tell(fmt::format("counter {} holds {}, {} were tried", counter, others,
@@ -305,11 +305,11 @@ Task<void> SqlCounter::walk(SqlClient* client, Random* random) {
 // What a statement has made of a counter; `floor`: what was sure before, and its own.
 std::string SqlCounter::judge_told(uint64_t counter, const SqlAnswer& answer, int64_t floor) const {
   if (answer.rows.size() != 1)
-    return fmt::format("a statement has changed {} rows and tells {}", answer.tag,
+    return fmt::format("a statement changed {} rows but reported {}", answer.tag,
                        answer.rows.size());
   const int64_t value = sql_int(answer.rows[0].at(0));
   if (value > tried_[counter] || (real_time() && value < floor))
-    return fmt::format("counter {} was made {}, between {} and {} was possible", counter, value,
+    return fmt::format("counter {} was set to {}, expected between {} and {}", counter, value,
                        floor, tried_[counter]);
   return {};
 }
@@ -341,8 +341,9 @@ std::string SqlCounter::judge_counter(uint64_t counter, int64_t value) const {
     for (size_t sum = reached.size(); sum-- > static_cast<size_t>(amount);)
       if (reached[sum - static_cast<size_t>(amount)]) reached[sum] = true;
   if (reached.back()) return {};
-  return fmt::format("counter {} holds {}: {} are sure, and no unknown outcomes make the rest",
-                     counter, value, sure);
+  return fmt::format(
+      "counter {} holds {}: {} are confirmed, and unknown outcomes do not explain the rest",
+      counter, value, sure);
 }
 
 Task<Result<std::string>> SqlCounter::judge(SqlClient* client) {

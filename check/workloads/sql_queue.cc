@@ -125,19 +125,20 @@ std::string SqlQueue::judge_rows(const SqlAnswer& jobs, const SqlAnswer& done) c
   std::map<int64_t, int> times;
   for (const auto& row : jobs.rows) ++times[sql_int(row.at(1))];
   for (const auto& [payload, n] : times)
-    if (n > 1) return fmt::format("job {} waits {} times", payload, n);
+    if (n > 1) return fmt::format("job {} is queued {} times", payload, n);
   std::set<int64_t> finished;
   for (const auto& row : done.rows) {
     const int64_t payload = sql_int(row.at(0));
-    if (payload < 0) return "what a savepoint took back is there";
+    if (payload < 0) return "a write rolled back to a savepoint is visible";
     if (!finished.insert(payload).second) return fmt::format("job {} is done twice", payload);
-    if (times.contains(payload)) return fmt::format("job {} is done and waits", payload);
+    if (times.contains(payload)) return fmt::format("job {} is done but still queued", payload);
     ++times[payload];
   }
   for (size_t i = 0; i < put_.size(); ++i) {
     const bool there = times.contains(static_cast<int64_t>(i));
     if (put_[i] == Fate::kDone && !there) return fmt::format("job {} is lost", i);
-    if (put_[i] == Fate::kFailed && there) return fmt::format("job {} failed and is there", i);
+    if (put_[i] == Fate::kFailed && there)
+      return fmt::format("job {} failed but its writes are visible", i);
   }
   for (const auto& [payload, fate] : taken_)
     if (!finished.contains(payload))

@@ -32,7 +32,7 @@ std::optional<int64_t> int_of(const std::optional<std::string>& value) {
 
 std::string judge_answer(const RandomStatement& statement, const SqlAnswer& answer) {
   if (!statement.sqlstate.empty())
-    return fmt::format("{} where {} is due: {}", answer.tag, statement.sqlstate, statement.text);
+    return fmt::format("got {}, expected {}: {}", answer.tag, statement.sqlstate, statement.text);
   std::vector<ResultRow> got = answer.rows, due = statement.rows;
   if (!statement.ordered) {
     std::sort(got.begin(), got.end());
@@ -214,7 +214,7 @@ Task<Result<std::string>> SqlRandom::judge(SqlClient* client) {
     const auto perhaps = perhaps_.find(lane);
     if (there[lane] == lanes_[lane]) continue;
     if (perhaps != perhaps_.end() && there[lane] == perhaps->second) continue;
-    co_return fmt::format("lane {} holds {} and {} rows, not as its {} statements have left it",
+    co_return fmt::format("lane {} holds {} and {} rows, which does not match its {} statements",
                           lane, there[lane].t.size(), there[lane].u.size(),
                           perhaps != perhaps_.end() ? "doubtful" : "acknowledged");
   }

@@ -148,7 +148,8 @@ Task<Result<std::string>> SqlSchema::judge(SqlClient* client) {
     const bool found = there.contains(static_cast<int64_t>(i));
     if (rows_[i] == Fate::kThere && !found && !removed_.contains(i))
       wrong = fmt::format("row {} is lost", i);
-    if (rows_[i] == Fate::kGone && found) wrong = fmt::format("row {} failed and is there", i);
+    if (rows_[i] == Fate::kGone && found)
+      wrong = fmt::format("row {} failed but its writes are visible", i);
   }
   // Where the column is there, rows from before have its default.
   std::string ask = "SELECT count(*) FROM things WHERE extra <> 7 OR extra IS NULL";

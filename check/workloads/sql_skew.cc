@@ -223,8 +223,7 @@ std::string SqlSkew::judge_versions(const Versions& seen, const Versions& floor)
     const bool forks = at->second[i] != seen[i] || before->second[i] > seen[i] ||
                        (after != chain_.end() && after->second[i] < seen[i]);
     if (forks)
-      return fmt::format("it shows changes in another order than another snapshot (long fork): {}",
-                         tell_doctor(i));
+      return fmt::format("two snapshots order changes differently (long fork): {}", tell_doctor(i));
   }
   return {};
 }
@@ -280,7 +279,7 @@ Task<Result<std::string>> SqlSkew::judge(SqlClient* client) {
     if (bookings_[i] == Fate::kThere && !there.contains(n) && !removed_.contains(n))
       co_return fmt::format("booking {} was acknowledged and is lost", i);
     if (bookings_[i] == Fate::kFailed && there.contains(n))
-      co_return fmt::format("booking {} failed and is there", i);
+      co_return fmt::format("booking {} failed but its writes are visible", i);
   }
   co_return std::string();
 }

@@ -417,7 +417,7 @@ std::string SqlTpcc::judge_fates(std::span<const SqlAnswer> numbers) const {
     if (fates_[i] == Fate::kThere && !found)
       return fmt::format("transaction {} was acknowledged and is lost", i);
     if (fates_[i] == Fate::kFailed && found)
-      return fmt::format("transaction {} failed and is there", i);
+      return fmt::format("transaction {} failed but its writes are visible", i);
   }
   return {};
 }

@@ -40,7 +40,7 @@ Proposed Raft::propose_conf_change(const ConfChange& change) {
 Result<ConfState> Raft::apply_conf_change(const Entry& entry) {
   CHECK(entry.type == EntryType::kConfChange);
   if (log_.pending_snapshot() || entry.index <= log_.applied()) {
-    return failed_precondition("a snapshot has overtaken the membership change");
+    return failed_precondition("membership change was superseded by a snapshot");
   }
   ConfChange change;
   RETURN_IF_ERROR(decode(entry.data(), change));

@@ -11,7 +11,7 @@ Status add(ConfState& conf, const ConfChangeStep& step) {
   if (!step.store) return refuse("replica " + step.replica.to_string() + " has no store");
   auto [it, fresh] = conf.stores.try_emplace(step.replica, step.store);
   if (!fresh && it->second != step.store) {
-    return refuse("replica " + step.replica.to_string() + " lives on another store");
+    return refuse("replica " + step.replica.to_string() + " is on another store");
   }
   return Status();
 }
@@ -98,7 +98,7 @@ Status validate_conf(const ConfState& conf) {
   for (const auto& [id, store] : conf.stores) {
     if (!id || !store) return refuse("a member without id or store");
     const bool in = conf.votes(id) || conf.learners.contains(id);
-    if (!in) return refuse("replica " + id.to_string() + " has a store and no part");
+    if (!in) return refuse("replica " + id.to_string() + " has a store but no role");
   }
   for (const auto* part : {&conf.voters, &conf.outgoing, &conf.learners, &conf.learners_next}) {
     for (ReplicaId id : *part) {
@@ -106,7 +106,7 @@ Status validate_conf(const ConfState& conf) {
     }
   }
   for (ReplicaId id : conf.learners) {
-    if (conf.votes(id)) return refuse("replica " + id.to_string() + " votes and learns");
+    if (conf.votes(id)) return refuse("replica " + id.to_string() + " is both voter and learner");
   }
   for (ReplicaId id : conf.learners_next) {
     if (!conf.outgoing.contains(id) || conf.voters.contains(id)) {
@@ -114,7 +114,7 @@ Status validate_conf(const ConfState& conf) {
     }
   }
   if (!conf.joint() && (conf.auto_leave || !conf.learners_next.empty())) {
-    return refuse("parts of a joint configuration outside of one");
+    return refuse("joint configuration fields are set in a simple configuration");
   }
   if (conf.joint() && conf.voters.empty()) return refuse("no incoming voter");
   return Status();

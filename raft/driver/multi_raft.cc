@@ -150,8 +150,8 @@ MultiRaft::MultiRaft(runtime::Env& env, storage::LogStore& log, runtime::Hlc& cl
 MultiRaft::Counters::Counters(Metrics& m)
     : rounds(m.counter("quorate_raft_rounds_total", "Rounds of the Raft driver")),
       messages(m.counter("quorate_raft_messages_total", "Raft messages sent")),
-      proposals(m.counter("quorate_raft_proposals_total", "Commands proposed here")),
-      written(m.counter("quorate_raft_entries_written_total", "Entries given to the log")),
+      proposals(m.counter("quorate_raft_proposals_total", "Commands proposed by this node")),
+      written(m.counter("quorate_raft_entries_written_total", "Entries appended to the log")),
       applied(m.counter("quorate_raft_entries_applied_total", "Entries applied")) {}
 
 MultiRaft::~MultiRaft() { scope_.cancel_all(); }
@@ -160,7 +160,7 @@ Group& MultiRaft::add(const Config& config, const Start& start, GroupClient& cli
   auto group = std::make_unique<Group>(*this, config, start, client);
   Group& added = *group;
   bool fresh = groups_.emplace(config.range, Slot{std::move(group), next_incarnation_++}).second;
-  CHECK_MSG(fresh, "a range has one replica a store");
+  CHECK_MSG(fresh, "a store holds at most one replica of a range");
   added.wake();
   return added;
 }
@@ -457,7 +457,7 @@ runtime::Task<void> MultiRaft::tick_loop() {
 void MultiRaft::fail(Status status) {
   if (failed_) return;
   failed_ = true;
-  env_.log.error("the store's log failed, the store stops: {}", status.to_string());
+  env_.log.error("stopping the store after a log failure: {}", status.to_string());
   on_failure_(status);
 }
 

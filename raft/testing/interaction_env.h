@@ -1,8 +1,7 @@
 // The world of the scripts in raft/testdata: replicas of one group, their disks, the messages
 // between them, and what their stores promised each other, moved by commands and told in text.
 //
-//   nodes n=3                        replicas 1 2 3 on stores 1 2 3; every store supports every
-//   other
+//   nodes n=3                        replicas 1 2 3 on stores 1 2 3; all stores support each other
 //         [learners=(3)] [spare=1] [index=10] [support=none] [inflight=] [message_bytes=]
 //         [uncommitted=]
 //   log-of 1 terms=(1,1,4) term=6    a log and a term to begin with
@@ -11,8 +10,8 @@
 //   conf-change 1 add=(4) learner=(5) remove=(2) [explicit|joint] | conf-change 1 leave
 //   tick 1 [n=3] | timeout 1 | clock t=20
 //   hold-apply 1 | let-apply 1       its store has no room for what would be applied
-//   ready 1 | sync 1 | slow-disk 1 | fast-disk 1 | crash 1 [kept=1] | restart 1 | checkpoint 1 |
-//   truncate 1
+//   ready 1 | sync 1 | slow-disk 1 | fast-disk 1 | crash 1 [kept=1] | restart 1
+//   checkpoint 1 | truncate 1
 //   damage 1 first=13 [last=14 [last_term=1]]      of a crashed one, which it restarts; without
 //         `last` it does not know
 //   messages | deliver [from=] [to=] [type=] [n=] | drop ... | duplicate ... | cut 1 | heal 1

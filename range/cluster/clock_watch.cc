@@ -34,9 +34,9 @@ ClockWatch::ClockWatch(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc
       patience_(patience),
       planted_(planted),
       trusted_(env.metrics->counter("quorate_clock_trusted",
-                                    "1 while this node's clock agrees with most others'")),
+                                    "1 if this node's clock agrees with a majority of nodes")),
       doubts_(env.metrics->counter("quorate_clock_doubts_total",
-                                   "Times that this node's clock had to be compared")),
+                                   "Clock comparisons started by this node")),
       settled_(*env.executor),
       scope_(*env.executor) {
   trusted_.set(1);
@@ -181,7 +181,7 @@ void ClockWatch::agreed() {
   trusted_.set(1);
   if (out_since_) {
     MARK("range: a clock is right again");
-    env_.log.info("this machine's clock agrees with most other nodes' again: the node serves");
+    env_.log.info("clock agrees with a majority of nodes again; resuming service");
     out_since_.reset();
     if (on_out) on_out(false);
   }
@@ -199,17 +199,16 @@ void ClockWatch::differs(std::vector<int64_t> times, size_t known) {
   if (known_better) clock_.go_by(middle);
   const std::string how = known_better ? ms(own - middle) + (own < middle ? " behind" : " ahead of")
                                        : std::string("too far from");
-  Status why =
-      unavailable("this node's clock is " + how + " most other nodes', and max_clock_offset is " +
-                  ms(bound))
-          .with_hint(
-              "Connect to another node. This one serves again by itself when its machine's "
-              "clock is set right; keep clocks synchronized with chrony or ntpd.");
+  Status why = unavailable("this node's clock is " + how +
+                           " most other nodes', and max_clock_offset is " + ms(bound))
+                   .with_hint(
+                       "Connect to another node. This node resumes service when its clock is "
+                       "corrected. Keep clocks synchronized with chrony or ntpd.");
   clock_.distrust(why);
   trusted_.set(0);
   if (!out_since_) {
     MARK("range: a clock is out of bounds");
-    env_.log.error("{}: the node serves neither leases nor clients", why.message());
+    env_.log.error("{}: suspending leases and client service", why.message());
     out_since_ = steady();
     if (on_out) on_out(true);
   }

@@ -206,7 +206,7 @@ runtime::Task<void> Cluster::keep_identity() {
   identity_.format = Identity::kFormat;
   Bytes encoded = encode(identity_);
   Status kept = co_await env_.disk->write_file(kIdentityFile, std::move(encoded));
-  if (!kept.ok()) env_.log.info("the addresses of other nodes are not kept: {}", kept.message());
+  if (!kept.ok()) env_.log.info("could not save peer addresses: {}", kept.message());
 }
 
 }  // namespace quorate::range

@@ -74,7 +74,7 @@ runtime::Task<Status> Liveness::start() {
     if (behind > 60'000'000) {
       co_return failed_precondition(
           "this machine's clock is " + std::to_string(behind / 1'000'000) +
-          " s behind the time this store has already served; set the clock right");
+          " s behind the last timestamp this store served; correct the clock");
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(20)));
   }
@@ -157,7 +157,7 @@ runtime::Task<void> Liveness::renew() {
   if (env_.executor->now() - began > options_.support / 2) {
     MARK("range: a slow sync asks for no support");
     env_.log.warning(
-        "a log sync took {} ms: this store asks for no support",
+        "log sync took {} ms; suspending liveness heartbeats",
         std::chrono::duration_cast<std::chrono::milliseconds>(env_.executor->now() - began)
             .count());
     co_return;
@@ -191,7 +191,7 @@ void Liveness::receive(BytesView bytes) {
   }
   if (Status s = clock_.update(frame.clock); !s.ok()) {
     MARK("range: a promise from a clock that is out of bounds");
-    env_.log.warning("liveness of s{} refused: {}", frame.from.value, s.message());
+    env_.log.warning("liveness message from s{} rejected: {}", frame.from.value, s.message());
     return;
   }
   switch (frame.kind) {
@@ -216,7 +216,7 @@ void Liveness::receive(BytesView bytes) {
         break;
       }
       MARK("range: a store is an old copy");
-      env_.log.error("s{} knows a later life of this store", frame.from.value);
+      env_.log.error("s{} has seen a later incarnation of this store", frame.from.value);
       scope_.spawn(give_up());
       break;
     case Kind::kClosed:
@@ -229,8 +229,11 @@ void Liveness::receive(BytesView bytes) {
 }
 
 Status Liveness::outdated() {
-  return failed_precondition("the data directory is an old copy: this node has lived on since")
-      .with_hint("Remove it and start the node anew; the cluster replaces what it held.");
+  return failed_precondition(
+             "the data directory is an old copy: the cluster has seen a later incarnation of this "
+             "node")
+      .with_hint(
+          "Remove the directory and restart the node. The cluster will replace its replicas.");
 }
 
 // A restart would raise the epoch to where nobody could tell any more.

@@ -98,7 +98,7 @@ runtime::Task<Result<Bytes>> Membership::on_join(Bytes request) {
   NodeInfo node;
   CO_RETURN_IF_ERROR(decode(request, node));
   if (cluster_ == nullptr)
-    co_return unavailable("no cluster has been made yet: run `quorate init` at one node");
+    co_return unavailable("the cluster is not initialized: run `quorate init` on one node");
   // A node that asks again because the answer was lost gets a further number; the first stays
   // unused.
   CO_ASSIGN_OR_RETURN(uint64_t id, co_await system_->take(keys::system_key("next_node"), 1, 2));
@@ -115,14 +115,14 @@ runtime::Task<Result<Bytes>> Membership::on_join(Bytes request) {
 
 runtime::Task<Result<Bytes>> Membership::on_init() {
   if (has_identity_ || cluster_ != nullptr || told_to_be_first_) {
-    co_return failed_precondition("this node belongs to a cluster already");
+    co_return failed_precondition("this node already belongs to a cluster");
   }
   told_to_be_first_ = true;
   co_return Bytes();
 }
 
 runtime::Task<Result<Bytes>> Membership::on_cluster() {
-  if (cluster_ == nullptr) co_return unavailable("this node is in no cluster yet");
+  if (cluster_ == nullptr) co_return unavailable("this node has not joined a cluster yet");
   co_return Bytes(cluster_->identity().cluster);
 }
 
@@ -149,7 +149,7 @@ runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
 
 runtime::Task<Status> Membership::init(runtime::Env& env, runtime::Rpc& rpc, std::string address) {
   const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(10);
-  Result<Bytes> answer(unavailable("nothing was asked"));
+  Result<Bytes> answer(unavailable("no request was sent"));
   for (;;) {
     answer = co_await rpc.call(env.network->peer(address), kInitMethod, Bytes(), deadline);
     // It may be starting still.

@@ -133,7 +133,7 @@ Status Deadlock::error() const {
 }
 
 std::string Deadlock::for_log() const {
-  std::string text = "deadlock detected; the first of these gives way:";
+  std::string text = "deadlock detected; aborting the first of:";
   for (const DeadlockEdge& edge : circle) {
     text +=
         fmt::format(" transaction {} waits for {} on {}, blocked by {};", edge.waiter.to_string(),

@@ -167,7 +167,7 @@ runtime::Task<Status> LockTable::wait(Bytes key, TxnHeader txn, LockMode mode,
   if (lock == nullptr) co_return Status();
   if (lock->queue.size() >= waiters_max_) {
     MARK("range: too many wait for one row");
-    co_return resource_exhausted("too many transactions wait for one row",
+    co_return resource_exhausted("too many transactions are waiting for one row lock",
                                  sqlstate::kInsufficientResources);
   }
   const runtime::Instant timeout =

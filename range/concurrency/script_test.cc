@@ -86,7 +86,7 @@ struct LatchScript : ScriptWorld {
       guards.at(name).keep_if_dropped();
       guards.erase(name);
     } else if (c.name == "close") {
-      latches.close(unavailable("the lease is gone"));
+      latches.close(unavailable("lease was lost"));
     } else if (c.name == "free") {
       Latch l = latch_of(c.get("latch"));
       const bool free = l.point ? latches.free_to_read(l.space, l.start, l.ts)

@@ -32,7 +32,7 @@ Verdict meet_others(Evaluation& e, const KeySpan& span) {
 
 Verdict eval_clear(Evaluation& e, const ClearRequest& request, ClearResponse& out) {
   const Timestamp at = e.context.gc_threshold();
-  const Status early = unavailable("rows that are to be cleared may still be read");
+  const Status early = unavailable("cannot clear rows that may still be read");
   if (request.dropped >= at) {
     MARK("range: rows of a dropped table may still be read");
     return e.fail(early);

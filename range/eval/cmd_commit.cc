@@ -42,7 +42,8 @@ Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitRespon
     case TxnStatus::kStaging:
     case TxnStatus::kPending:
     case TxnStatus::kUnknown:
-      return e.fail(internal_error("a one-range commit meets a record of its own staging"));
+      return e.fail(
+          internal_error("one-phase commit found a staging record of its own transaction"));
   }
   UNREACHABLE("transaction status");
 }
@@ -84,7 +85,7 @@ Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse&
   }
   if (ts > request.deadline) {
     MARK("range: a commit beyond its view of the schema");
-    return e.fail(aborted("could not serialize access: a table's description changed meanwhile"));
+    return e.fail(aborted("could not serialize access: a table definition changed concurrently"));
   }
   if (ts > request.commit_ts && !e.planted.commit_above_proof) {
     MARK("range: a commit above what is proved elsewhere");

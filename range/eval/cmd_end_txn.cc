@@ -2,8 +2,7 @@
 //
 //   record            commit at (ts, attempt)           abort of `attempt`
 //   none              UNKNOWN: nothing was staged       ABORTED, so that nothing is staged later;
-//   UNKNOWN
-//                                                       at or below the record mark
+//                                                       UNKNOWN at or below the record mark
 //   PENDING           COMMITTED: its parts are staged   ABORTED
 //   STAGING, same     COMMITTED                         ABORTED
 //   STAGING, earlier  says so                           ABORTED: who has gone on to a later attempt

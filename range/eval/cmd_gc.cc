@@ -25,7 +25,7 @@ bool is_left_behind(const TxnRecord& record, Timestamp mark) {
 Verdict eval_gc(Evaluation& e, const GcRequest& request) {
   const Timestamp now = e.context.clock().now();
   if (request.threshold >= now || request.records_before >= now)
-    return e.fail(invalid_argument("garbage collection can't reach into the future"));
+    return e.fail(invalid_argument("garbage collection threshold is in the future"));
   GcTrigger trigger{std::max(request.threshold, e.context.gc_threshold()),
                     std::max(request.records_before, e.context.record_mark())};
   KeySpan span = e.context.descriptor().span;

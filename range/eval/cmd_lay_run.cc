@@ -132,7 +132,7 @@ Verdict check_rows(Lay& l) {
 Status check_body(const LayRunRequest& request, const RunReader& run) {
   RETURN_IF_ERROR(run.check());
   if (run.key(0) != request.first || run.key(run.rows() - 1) != request.last)
-    return internal_error("a run does not reach from its first key to its last");
+    return internal_error("sorted run does not match its key bounds");
   return Status();
 }
 
@@ -159,9 +159,9 @@ Verdict eval_lay_run(Evaluation& e, const LayRunRequest& request, LayRunResponse
     if (Status s = check_space(e, grows(*run)); !s.ok()) return e.fail(std::move(s));
   }
   if (e.state.runs.size() >= e.context.limits().runs)
-    return e.fail(resource_exhausted("too many bulk writes wait for their transactions in range " +
-                                         e.context.descriptor().id.to_string(),
-                                     sqlstate::kOutOfMemory));
+    return e.fail(resource_exhausted(
+        "too many uncommitted bulk writes in range " + e.context.descriptor().id.to_string(),
+        sqlstate::kOutOfMemory));
   Lay lay{e, request, *run, {}, Timestamp(), {}};
   if (Verdict v = meet_others(lay); v != Verdict::kDone) return v;
   if (Verdict v = check_rows(lay); v != Verdict::kDone) return v;

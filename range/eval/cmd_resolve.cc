@@ -61,7 +61,7 @@ Verdict eval_resolve(Evaluation& e, const ResolveRequest& request) {
   }
   TxnRecord record = std::move(**found);
   if (record.status != request.status)
-    return e.fail(internal_error("a transaction is resolved against its record"));
+    return e.fail(internal_error("intent resolution contradicts the transaction record"));
   record.keys.clear();
   e.writes.put(storage::Keyspace::kTxnRecord, txn_record_key(request.anchor, request.txn),
                encode(record));

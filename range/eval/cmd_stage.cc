@@ -44,7 +44,7 @@ Verdict own_intent(Evaluation& e, const CommitRequest& request, const Bytes& key
   if (!*found || (*found)->txn != e.txn.id) return Verdict::kDone;
   if ((*found)->attempt > request.attempt) {
     MARK("range: a staging comes behind a later one of a key");
-    return e.fail(aborted("a late message of an earlier attempt to commit"));
+    return e.fail(aborted("stale request from an earlier commit attempt"));
   }
   own->present = true;
   MARK_IF((*found)->attempt < request.attempt, "range: a staging takes an earlier one's place");
@@ -112,7 +112,7 @@ Verdict stage_run(Evaluation& e, const CommitRequest& request, const RunRef& ref
     return e.fail(aborted_by_others());
   }
   if (run->attempt > request.attempt)
-    return e.fail(aborted("a late message of an earlier attempt to commit"));
+    return e.fail(aborted("stale request from an earlier commit attempt"));
   if (run->attempt == request.attempt) return Verdict::kDone;
   if (run->floor) lowest->forward(run->floor.next());
   lowest->forward(e.state.reads.floor({run->first, key_successor(run->last)}, e.txn.id).next());
@@ -146,7 +146,7 @@ Verdict stage_record(Evaluation& e, const CommitRequest& request, CommitResponse
     }
     if (old.attempt > request.attempt) {
       MARK("range: a staging comes behind a later one");
-      return e.fail(aborted("a late message of an earlier attempt to commit"));
+      return e.fail(aborted("stale request from an earlier commit attempt"));
     }
     if (old.attempt == request.attempt) return Verdict::kDone;
   } else if (records_may_be_gone(e, request.attempt, request.earliest_attempt())) {
@@ -179,7 +179,7 @@ Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& 
   }
   if (request.commit_ts > request.deadline) {
     MARK("range: a staging beyond its view of the schema");
-    return e.fail(aborted("could not serialize access: a table's description changed meanwhile"));
+    return e.fail(aborted("could not serialize access: a table definition changed concurrently"));
   }
   if (Status s = check_limits(e, request); !s.ok()) return e.fail(std::move(s));
 

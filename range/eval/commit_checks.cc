@@ -23,7 +23,7 @@ Status check_space(Evaluation& e, bool grows) {
                                 " has no space left on its device",
                             sqlstate::kDiskFull)
       .with_hint(
-          "Check free disk space, and how far the stores can grow: they log it when they start.");
+          "Check free disk space and the maximum store size, which each node logs at startup.");
 }
 
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
@@ -111,12 +111,13 @@ bool records_may_be_gone(const Evaluation& e, Timestamp attempt, Timestamp earli
 
 Status attempt_too_old() {
   MARK("range: an attempt older than the records that are kept");
-  return ambiguous("the commit's outcome is unknown: records of its time have been collected");
+  return ambiguous(
+      "commit outcome is unknown: its transaction record may have been garbage collected");
 }
 
 Status aborted_by_others() {
-  return aborted("could not serialize access: the transaction was aborted while it committed")
-      .with_detail("Another transaction found its coordinator silent for too long.");
+  return aborted("could not serialize access: the transaction was aborted during commit")
+      .with_detail("Another transaction aborted it after its coordinator timed out.");
 }
 
 Status read_changed(BytesView key) {

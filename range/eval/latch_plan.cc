@@ -115,7 +115,7 @@ struct FreeToEvaluate {
   bool operator()(const HeartbeatRequest&) const { return true; }
   template <class Writes>
   bool operator()(const Writes&) const {
-    UNREACHABLE("a writing request in a batch that can't write");
+    UNREACHABLE("write request in a read-only batch");
   }
 };
 

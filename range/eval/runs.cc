@@ -9,7 +9,7 @@ using storage::RunRow;
 
 Result<RunReader> open_run(Evaluation& e, BytesView stored_key) {
   ASSIGN_OR_RETURN(auto body, e.view->plain(storage::Keyspace::kRunBody, stored_key));
-  if (!body) return corruption("a run without its rows");
+  if (!body) return corruption("sorted run data is missing");
   return RunReader::open(*body);
 }
 

@@ -74,12 +74,12 @@ FullStores::FullStores(runtime::Env& env, Cluster& cluster, Store& store)
     : env_(env),
       cluster_(cluster),
       store_(store),
-      space_(env.metrics->counter("quorate_store_space",
-                                  "0: the store's device has room; 1: it is low on space and takes "
-                                  "no growth; 2: it is full")),
-      held_back_(env.metrics->counter("quorate_full_followers",
-                                      "Replicas that get no entries from this node's leaseholders "
-                                      "since their stores are full")),
+      space_(env.metrics->counter(
+          "quorate_store_space",
+          "Disk space state: 0 normal, 1 low (writes that add data are refused), 2 full")),
+      held_back_(env.metrics->counter(
+          "quorate_full_followers",
+          "Followers to which replication is paused because their stores are full")),
       scope_(*env.executor) {
   store.rpc().handle(kShrinksMethod,
                      [this](runtime::PeerId, Bytes r) { return on_shrinks(std::move(r)); });
@@ -89,10 +89,11 @@ void FullStores::step() {
   const Space own = store_.engine().space();
   if (const auto before = static_cast<Space>(space_.value()); own != before) {
     if (own == Space::kPlenty)
-      env_.log.info("the store's device has room again");
+      env_.log.info("the store's device has free space again");
     else
-      env_.log.warning("the store's device is {}: ranges grow without this store where they can",
-                       own == Space::kLow ? "low on space" : "full");
+      env_.log.warning(
+          "the store's device is {}: replication to this store is paused where a quorum remains",
+          own == Space::kLow ? "low on space" : "full");
   }
   space_.set(static_cast<uint64_t>(own));
   cluster_.mutable_self().space = static_cast<uint8_t>(own);

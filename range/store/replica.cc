@@ -170,14 +170,15 @@ runtime::Task<Status> Replica::propose(Command command) {
     CO_RETURN_IF_ERROR(
         co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience));
   }
-  if (group_ == nullptr) co_return unavailable("range " + range().to_string() + " has left here");
+  if (group_ == nullptr)
+    co_return unavailable("range " + range().to_string() + ": replica was removed from this node");
   const raft::Raft& core = group_->core();
   if (!core.may_serve() || handing_over_ || core.term() != lease_term_) {
     MARK("range: a command is not proposed since the lease is lost");
-    co_return unavailable("range " + range().to_string() + " has lost its lease here");
+    co_return unavailable("range " + range().to_string() + ": this node lost the lease");
   }
   if (runtime::fires(env().faults, runtime::FaultPoint::kRefuseProposal))
-    co_return unavailable("range " + range().to_string() + ": too much waits to be committed");
+    co_return unavailable("range " + range().to_string() + ": too many uncommitted proposals");
   // Another change may have come while this one waited for room.
   const auto* split = std::get_if<SplitTrigger>(&command.trigger);
   if (split != nullptr && (changing() || split->left.generation != descriptor_.generation + 1))
@@ -211,7 +212,7 @@ runtime::Task<Status> Replica::wait_applied(raft::Proposed proposed,
   // We lead again and have not got its entry: no later leader has.
   if (slot != nullptr) {
     MARK("range: a write was lost with its leader");
-    slot->done.set(unavailable("a write was lost with its leader"));
+    slot->done.set(unavailable("write was dropped by a leader change"));
   }
   slot = pending;
   if (store_.options().planted.propose_again && payload != nullptr) {
@@ -248,10 +249,10 @@ void Replica::settle(LogIndex index, Term term, Status outcome) {
       p.done.set(std::move(outcome));  // NOLINT(bugprone-use-after-move)
     } else if (node.key() == index) {
       MARK("range: another leader's entry takes the place of a write");
-      p.done.set(unavailable("another leader's entry took the place of a write"));
+      p.done.set(unavailable("write was replaced by another leader's log entry"));
     } else {
       MARK("range: a snapshot has overtaken a write");
-      p.done.set(ambiguous("a write was overtaken by an installed snapshot"));
+      p.done.set(ambiguous("write was superseded by a snapshot"));
     }
   }
 }
@@ -291,7 +292,7 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
     if (v.command.lease_term != entry.term && conf == nullptr) {
       MARK("range: a command of an earlier lease changes nothing");
       engine().apply(range(), entry.index, payload, {});
-      settle(entry.index, entry.term, unavailable("the lease had changed hands"));
+      settle(entry.index, entry.term, unavailable("the leaseholder changed"));
       return;
     }
   }
@@ -349,18 +350,18 @@ void Replica::take_lease_if_due() {
   if (!handed_over_locks_.empty()) {
     Status imported = leaseholder_->import_locks(handed_over_locks_);
     if (!imported.ok())
-      env().log.warning("r{}: locks handed over can't be read: {}", range().value,
+      env().log.warning("r{}: could not decode transferred locks: {}", range().value,
                         imported.message());
     handed_over_locks_.clear();
   }
-  env().log.debug("r{} takes the lease in term {}", range().value, lease_term_.value);
+  env().log.debug("r{} acquired the lease in term {}", range().value, lease_term_.value);
   if (store_.on_descriptor_changed) store_.on_descriptor_changed(range());
 }
 
 void Replica::drop_lease() {
   handing_over_ = false;
   if (leaseholder_ == nullptr) return;
-  env().log.debug("r{} drops the lease of term {}", range().value, lease_term_.value);
+  env().log.debug("r{} released the lease of term {}", range().value, lease_term_.value);
   leaseholder_->close(leader_node());
   store_.lease_dropped(leaseholder_);
   leaseholder_.reset();
@@ -383,7 +384,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   const RangeDescriptor before = descriptor_;
   Bytes at = request.at.empty() ? engine().middle_key(before.span) : request.at;
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
-    co_return invalid_argument("range " + range().to_string() + " can't be split there");
+    co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }
   if (group_ == nullptr || conf().joint() || changing()) co_return refuse_change();
   for (const auto& r : before.replicas) {
@@ -449,7 +450,7 @@ runtime::Task<Status> Replica::transfer_lease(NodeId to) {
   while (group_ != nullptr && group_->core().leads()) {
     if (env().executor->now() >= deadline) {
       MARK("range: a lease does not move in time");
-      co_return unavailable("range " + range().to_string() + ": the lease did not move in time");
+      co_return unavailable("range " + range().to_string() + ": lease transfer timed out");
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env().executor, std::chrono::milliseconds(10)));
   }

@@ -78,7 +78,7 @@ Status add_plains(storage::ReadView& view, const Replica& replica, Digest* diges
 runtime::Task<Result<ReplicaChecksum>> try_once(Store* store, RangeId range) {
   Replica* replica = store->find(range);
   if (replica == nullptr || !replica->started())
-    co_return not_found("no replica of range " + range.to_string() + " is here");
+    co_return not_found("no replica of range " + range.to_string() + " on this node");
   ReplicaChecksum out{range, replica->id(), replica->applied(), 0, 0, 0};
   const KeySpan span = replica->descriptor().span;
   Bytes at = span.start;
@@ -104,7 +104,7 @@ runtime::Task<Result<ReplicaChecksum>> try_once(Store* store, RangeId range) {
 }  // namespace
 
 runtime::Task<Result<ReplicaChecksum>> replica_checksum(Store* store, RangeId range) {
-  Result<ReplicaChecksum> made(unavailable("nothing was tried"));
+  Result<ReplicaChecksum> made(unavailable("no attempt was made"));
   for (int n = 0; n < kTriesMax; ++n) {
     made = co_await try_once(store, range);
     if (made.ok() || made.status().code() != StatusCode::kUnavailable) break;

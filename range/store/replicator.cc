@@ -52,13 +52,13 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
     } else if (cluster_.displaced(r.node)) {
       why = "another node is at its address";
     } else if (cluster_.silence(r.node) >= options_.replace_after) {
-      why = "nothing was heard of its node for long";
+      why = "its node is dead";
     }
     if (r.role == ReplicaRole::kLearner) {
       out.learner = i;
       out.learner_gone_why = why;
       if (why.empty() && cluster_.silence(r.node) >= kLearnerPatience)
-        out.learner_gone_why = "its node is silent";
+        out.learner_gone_why = "its node is not responding";
       if (why.empty() && space_at(cluster_, r.node) != storage::Space::kPlenty)
         out.learner_gone_why = "its store is full";
       continue;
@@ -145,8 +145,8 @@ runtime::Task<Status> Replicator::hand_over(RangeId range, bool full) {
   }
   if (!to) co_return Status();
   MARK_IF(full, "range: a lease leaves a full store");
-  env_.log.info("r{}: the lease goes to n{}: the {}", range.value, to.value,
-                full ? "store here is short of space" : "replica here leaves");
+  env_.log.info("r{}: transferring the lease to n{}: the {}", range.value, to.value,
+                full ? "local store is low on space" : "local replica is being removed");
   runtime::Task<Status> moved = replica->transfer_lease(to);
   co_return co_await std::move(moved);
 }
@@ -208,10 +208,10 @@ runtime::Task<Status> Replicator::promote(RangeId range, size_t learner, std::st
     std::erase_if(after.replicas, [&](const ReplicaDescriptor& d) { return d.replica == leaving; });
   }
   CO_RETURN_IF_ERROR(co_await replica->change_replicas(std::move(change), after));
-  env_.log.info("r{}: replica {} on n{} votes from now on", range.value, joining.replica.value,
+  env_.log.info("r{}: promoting replica {} on n{} to voter", range.value, joining.replica.value,
                 joining.node.value);
   if (!leaving) co_return Status();
-  env_.log.info("r{}: replica {} on n{} leaves: {}", range.value, leaving.value, left.value,
+  env_.log.info("r{}: removing replica {} on n{}: {}", range.value, leaving.value, left.value,
                 leaving_why);
   co_await retirement_.tell(left, std::move(after));
   co_return Status();
@@ -231,7 +231,7 @@ runtime::Task<Status> Replicator::remove(RangeId range, ReplicaId leaving, std::
   std::erase_if(after.replicas, [&](const ReplicaDescriptor& d) { return d.replica == leaving; });
   ++after.generation;
   CO_RETURN_IF_ERROR(co_await replica->change_replicas(std::move(change), after));
-  env_.log.info("r{}: replica {} on n{} leaves: {}", range.value, leaving.value, node.value, why);
+  env_.log.info("r{}: removing replica {} on n{}: {}", range.value, leaving.value, node.value, why);
   co_await retirement_.tell(node, std::move(after));
   co_return Status();
 }
@@ -247,7 +247,7 @@ runtime::Task<Status> Replicator::add_learner(RangeId range, size_t usable) {
   raft::ConfChange change;
   change.steps.push_back({raft::ConfChangeOp::kAddLearner, added, StoreId(node.value)});
   CO_RETURN_IF_ERROR(co_await replica->change_replicas(std::move(change), after));
-  env_.log.info("r{}: replica {} is added on n{}: {} of {} voters are usable", range.value,
+  env_.log.info("r{}: adding replica {} on n{}: {} of {} voters are usable", range.value,
                 added.value, node.value, usable, options_.replicas);
   co_return Status();
 }

@@ -52,7 +52,7 @@ runtime::Task<Result<Bytes>> Retirement::on_describe(Bytes request) {
   CO_RETURN_IF_ERROR(decode(request, range));
   Replica* replica = store_.find(range);
   if (replica == nullptr || !replica->started())
-    co_return not_found("no replica of range " + range.to_string() + " is here");
+    co_return not_found("no replica of range " + range.to_string() + " on this node");
   if (replica->conf().joint())
     co_return unavailable("range " + range.to_string() + " is changing its replicas");
   co_return encode(replica->descriptor());
@@ -134,7 +134,7 @@ runtime::Task<Status> Retirement::end_if_removed(RangeDescriptor now) {
   if (store_.options().planted.removed_replica_stays) co_return Status();
   const bool known = co_await is_known(now, own);
   if (!known && !store_.options().planted.removed_leaves_at_once)
-    co_return unavailable("not all of its range know yet that it was removed");
+    co_return unavailable("not all voters have confirmed the removal");
   co_return co_await store_.remove_replica(now.id, own.next());
 }
 
@@ -172,7 +172,8 @@ runtime::Task<void> Retirement::step() {
   }
   for (RangeDescriptor& d : own) {
     Status ended = co_await end_if_removed(std::move(d));
-    if (!ended.ok()) env_.log.debug("a removed replica stays for now: {}", ended.message());
+    if (!ended.ok())
+      env_.log.debug("deletion of a removed replica is postponed: {}", ended.message());
   }
   if (const RangeId range = next_to_ask()) {
     asked_ = range;

@@ -93,10 +93,11 @@ runtime::Task<void> Scrubber::give_up(RangeId range) {
   const bool given_up = co_await store_.give_up_replica(range, false);
   if (!given_up) {
     if (needed_.emplace(range, id).second)
-      env_.log.error("r{}: the damaged replica here stays while the others are no quorum",
+      env_.log.error("r{}: keeping the damaged replica because the others do not form a quorum",
                      range.value);
   } else if (store_.on_failure) {
-    store_.on_failure(corruption("rows of range " + range.to_string() + " are damaged here"));
+    store_.on_failure(
+        corruption("rows of range " + range.to_string() + " are damaged on this node"));
   }
 }
 

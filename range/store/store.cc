@@ -515,7 +515,7 @@ runtime::Task<void> Store::stream_snapshot(RangeId range, raft::Message message)
   if (outcome.ok() && !options_.planted.snapshot_unchecked &&
       (replica == nullptr || replica->changed_at() != changed || (*made)->info().index < changed)) {
     MARK("range: a range has changed while it was copied");
-    outcome = unavailable("the range changed while it was copied");
+    outcome = unavailable("the range changed during snapshot creation");
   }
   SnapshotChunk chunk;
   chunk.range = range;
@@ -526,7 +526,7 @@ runtime::Task<void> Store::stream_snapshot(RangeId range, raft::Message message)
   while (outcome.ok() && peer != 0 && !chunk.last) {
     auto bytes = co_await (*made)->next_chunk();
     if (runtime::fires(env_.faults, runtime::FaultPoint::kCutSnapshot))
-      bytes = unavailable("the stream broke off");
+      bytes = unavailable("snapshot stream was interrupted");
     if (!bytes.ok()) {
       outcome = bytes.status();
       break;
@@ -571,7 +571,7 @@ runtime::Task<Result<Bytes>> Store::on_snapshot_chunk(runtime::PeerId, Bytes req
   // The store that was meant may have been at this address before.
   if (chunk.to != options_.id) {
     MARK("range: a snapshot for a store that was here before");
-    co_return unavailable("another store is here now");
+    co_return unavailable("snapshot is addressed to another store");
   }
   if (chunk.number == 0) {
     CO_RETURN_IF_ERROR(snapshot_welcome(chunk));
@@ -586,7 +586,7 @@ runtime::Task<Result<Bytes>> Store::on_snapshot_chunk(runtime::PeerId, Bytes req
   if (it == incoming_.end() || it->second->stream != chunk.stream ||
       it->second->next != chunk.number || it->second->complete) {
     MARK("range: a chunk of a snapshot comes out of turn");
-    co_return unavailable("not the chunk that was expected");
+    co_return unavailable("unexpected snapshot chunk");
   }
   // Held over the wait: another stream may take its place meanwhile.
   std::shared_ptr<IncomingSnapshot> incoming = it->second;
@@ -618,20 +618,23 @@ Status Store::span_free(RangeId range, const KeySpan& span) const {
   for (const auto& [other, replica] : replicas_) {
     if (other != range && replica->descriptor().span.overlaps(span)) {
       MARK("range: another range still holds keys of a snapshot");
-      return unavailable("range " + other.to_string() + " still holds keys of the replica here");
+      return unavailable("range " + other.to_string() +
+                         " still overlaps the snapshot on this node");
     }
   }
   // Its removal takes all of its rows, those that have gone to a split's child since among them.
   for (const auto& [other, held] : damaged_spans_) {
     if (other != range && held.overlaps(span)) {
       MARK("range: a damaged replica still holds keys of a snapshot");
-      return unavailable("the damaged replica of range " + other.to_string() + " has to go first");
+      return unavailable("the damaged replica of range " + other.to_string() +
+                         " must be removed first");
     }
   }
   for (const auto& [other, removed] : clearing_) {
     if (other == range || removed.overlaps(span)) {
       MARK("range: rows of a removed range are in a snapshot's way");
-      return unavailable("what range " + other.to_string() + " held here is still being removed");
+      return unavailable("data of range " + other.to_string() +
+                         " is still being removed from this node");
     }
   }
   return Status();
@@ -640,17 +643,18 @@ Status Store::span_free(RangeId range, const KeySpan& span) const {
 // Whether a snapshot may be taken in here now.
 Status Store::snapshot_welcome(const SnapshotChunk& chunk) const {
   if (chunk.last && chunk.message.snapshot == nullptr)
-    return invalid_argument("a snapshot without its message");
+    return invalid_argument("snapshot has no Raft message");
   RETURN_IF_ERROR(span_free(chunk.range, chunk.descriptor.span));
   for (const auto& [child, birth] : unborn_) {
     if (child == chunk.range) {
       MARK("range: a snapshot of a range that is about to be born");
-      return unavailable("the range is about to be born here");
+      return unavailable("a pending split will create the range on this node");
     }
     // Its base is what the parent holds at the split, which a snapshot would jump over.
     if (birth.parent == chunk.range) {
       MARK("range: a snapshot would jump over a birth");
-      return unavailable("range " + child.to_string() + " must be born first");
+      return unavailable("range " + child.to_string() +
+                         " must first be created by its pending split");
     }
   }
   auto it = incoming_.find(chunk.range);
@@ -668,7 +672,7 @@ Result<Replica*> Store::snapshot_receiver(const SnapshotChunk& chunk) {
   Replica* replica = find(chunk.range);
   if (replica == nullptr) {
     if (orphans_.contains(chunk.range) && orphans_[chunk.range] == to)
-      return unavailable("this replica was never born and must be replaced");
+      return unavailable("this replica was never initialized and must be replaced");
     storage::LogStore& log = engine_->log();
     if (log.tombstone(chunk.range) > to) {
       MARK("range: a snapshot for a replica that was removed");
@@ -681,7 +685,7 @@ Result<Replica*> Store::snapshot_receiver(const SnapshotChunk& chunk) {
     }
     if (known > to) {
       MARK("range: a snapshot for a replica before the present one");
-      return unavailable("a later replica of the range is here");
+      return unavailable("this node has a newer replica of the range");
     }
     raft::Start start;
     if (known == to) {
@@ -697,7 +701,7 @@ Result<Replica*> Store::snapshot_receiver(const SnapshotChunk& chunk) {
   }
   if (!replica->started() || replica->id() != to) {
     MARK("range: a snapshot for another replica than is here");
-    return unavailable("another replica of the range is here");
+    return unavailable("this node has another replica of the range");
   }
   return replica;
 }
@@ -714,7 +718,7 @@ runtime::Task<Status> Store::install_snapshot(Replica& replica, raft::SnapshotMe
         co_await incoming->writer->install(range, incoming->descriptor.span, meta.index, meta.term);
     if (installed.code() != StatusCode::kResourceExhausted) break;
     MARK("range: a snapshot waits for room on the device");
-    env_.log.error("r{}: the snapshot waits: {}", range.value, installed.message());
+    env_.log.error("r{}: snapshot installation is delayed: {}", range.value, installed.message());
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kRoomPause));
   }
   incoming_.erase(range);

@@ -92,7 +92,7 @@ Result<std::optional<RangeDescriptor>> Store::stored_descriptor(RangeId range) {
 runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   if (unborn_.contains(range)) {
     MARK("range: a replica is to be removed before its birth");
-    co_return unavailable("the range is about to be born here");
+    co_return unavailable("a pending split will create the range on this node");
   }
   // What its children were born with may lie in this replica's log alone, and after a restart they
   // would wait for it (safety: child-birth).
@@ -105,7 +105,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
     if (replicas_.contains(range) &&
         (unborn_.contains(child) || engine_->checkpointed_index(range) < birth.parent_index)) {
       MARK("range: a removal waits for a birth");
-      co_return unavailable("a range is about to be born from it here");
+      co_return unavailable("the replica has a pending split");
     }
   }
   if (clearing_.contains(range)) {
@@ -120,7 +120,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   RangeDescriptor descriptor;
   if (auto it = replicas_.find(range); it != replicas_.end()) {
     if (it->second->leaseholder() != nullptr)
-      co_return failed_precondition("a leaseholder is not removed");
+      co_return failed_precondition("cannot remove the leaseholder");
     descriptor = it->second->descriptor();
     it->second->retire();
     scope_.spawn(bury(std::move(it->second)));
@@ -139,7 +139,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   damaged_spans_.erase(range);
   // Until this returns, and for good when it fails: then the store stops.
   clearing_[range] = descriptor.id ? descriptor.span : KeySpan::point("");
-  env_.log.info("r{}: the replica here was removed from its range; its data goes", range.value);
+  env_.log.info("r{}: replica was removed from its range; deleting its data", range.value);
   for (auto [child, birth] : children) {
     if (unborn_.contains(child)) {  // of a damaged replica: lost with it
       orphan(child, std::move(birth));
@@ -161,7 +161,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
 // the parent that comes past the split must not be taken for the child's beginning.
 void Store::orphan(RangeId child, BirthRecord birth) {
   MARK("range: a child is left without its parent");
-  env_.log.error("r{}: its parent left before the split; the replica is to be replaced",
+  env_.log.error("r{}: parent replica was removed before the split; this replica must be replaced",
                  child.value);
   birth.parent_index = kNeverBorn;
   engine_->log().put_local(birth_key(child), encode(birth));
@@ -187,7 +187,7 @@ runtime::Task<Status> Store::finish_removals() {
     CO_ASSIGN_OR_RETURN(auto stored, stored_descriptor(range));
     if (!stored) continue;
     MARK("range: a start goes on with a removal");
-    env_.log.info("r{}: the rest of a removed replica goes", range.value);
+    env_.log.info("r{}: deleting the remaining data of a removed replica", range.value);
     CO_RETURN_IF_ERROR(co_await engine_->clear_replica(range, stored->span));
   }
   co_return Status();

@@ -78,7 +78,7 @@ runtime::Task<Result<Bytes>> Store::on_voter_query(Bytes request) {
   Replica* replica = raft_ == nullptr ? nullptr : find(query.range);
   if (replica == nullptr || !replica->started() ||
       own_replica(replica->descriptor(), query.store) != query.replica)
-    co_return unavailable("the asker is no member of this range, as far as is known here");
+    co_return unavailable("the requester is not a known member of this range");
   co_return encode(
       VoterAnswer{replica->descriptor(), replica->group().core().hard_state().binding});
 }
@@ -94,7 +94,7 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
   const ReplicaId self = asked.to;
   const runtime::PeerId peer = cluster_.peer(NodeId(asker.value));
   const runtime::Instant deadline = env_.executor->now() + kStrayAskPatience;
-  Result<Bytes> answer = unavailable("the asker's node is not known");
+  Result<Bytes> answer = unavailable("the requesting node is unknown");
   if (peer != 0) {
     answer = co_await rpc_.call(peer, kVoterMethod, encode(VoterQuery{range, options_.id, self}),
                                 deadline);
@@ -138,7 +138,8 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
     }
     log.set_hard_state(range, self, encode(start.hard_state));
   }
-  env_.log.info("r{}: a voter without rows, for n{} asks for a vote", range.value, asker.value);
+  env_.log.info("r{}: creating an uninitialized voter for a vote request from n{}", range.value,
+                asker.value);
   Replica& replica = add_replica(self, known.descriptor, raft::ConfState());
   replica.start(start);
   replica.group().learn_store(asked.from, asker);

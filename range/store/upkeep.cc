@@ -144,7 +144,7 @@ runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
     co_return loading > 0 ? Status() : std::move(response.error);
   if (response.outcome == Outcome::kOk) {
     MARK("range: a range is split for its size");
-    env_.log.info("r{}: split for its size; the right half is r{}", range.value, id);
+    env_.log.info("r{}: split by size; the right half is r{}", range.value, id);
   }
   co_return Status();
 }
@@ -216,7 +216,8 @@ runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
     if (r.node != favourite || r.role != ReplicaRole::kVoter) continue;
     state.lease_moved = now;
     MARK("range: a lease follows its traffic");
-    env_.log.info("r{}: the lease follows its traffic to n{}", range.value, favourite.value);
+    env_.log.info("r{}: transferring the lease to n{}, which sends most requests", range.value,
+                  favourite.value);
     co_return co_await replica->transfer_lease(favourite);
   }
   co_return Status();

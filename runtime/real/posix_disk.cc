@@ -332,8 +332,8 @@ PosixDisk::PosixDisk(Reactor& reactor, HelperPool& helpers, HelperPool& backgrou
       background_(background),
       root_(std::move(data_directory)),
       syncs_(metrics.counter("quorate_disk_syncs_total", "Writes made durable")),
-      syncs_in_place_(
-          metrics.counter("quorate_disk_syncs_in_place_total", "Of these, on the reactor")),
+      syncs_in_place_(metrics.counter("quorate_disk_syncs_in_place_total",
+                                      "Durable writes performed on the reactor thread")),
       bytes_synced_(metrics.counter("quorate_disk_synced_bytes_total", "Bytes made durable")),
       closing_(reactor) {}
 

@@ -24,10 +24,11 @@ uint64_t this_thread_mark() {
 Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
     : log_(std::move(log)),
       options_(options),
-      wakes_(metrics.counter("quorate_reactor_wakes_total", "Sleeps of the reactor that ended")),
-      steps_(metrics.counter("quorate_reactor_steps_total", "Steps of ready work and timers")),
+      wakes_(metrics.counter("quorate_reactor_wakes_total", "Reactor wakeups")),
+      steps_(
+          metrics.counter("quorate_reactor_steps_total", "Reactor steps (ready tasks and timers)")),
       stalls_(metrics.counter("quorate_reactor_stalls_total", "Steps that took over 1 ms")),
-      remote_posts_(metrics.counter("quorate_reactor_hops_total", "Work from other threads")),
+      remote_posts_(metrics.counter("quorate_reactor_hops_total", "Tasks posted by other threads")),
       allocations_(metrics.counter("quorate_reactor_allocations_total",
                                    "Allocations (operator new) of the reactor's thread")),
       events_(kEventsPerPollMax) {
@@ -267,7 +268,7 @@ void Reactor::check_stall(Instant& since, const char* what) {
   if (took < options_.stall_counted) return;
   stalls_.add();
   if (took < options_.stall_logged) return;
-  log_.warning("{} held the reactor for {} ms", what, took.count() / 1'000'000);
+  log_.warning("{} blocked the reactor for {} ms", what, took.count() / 1'000'000);
 }
 
 }  // namespace quorate::runtime

@@ -133,7 +133,7 @@ Task<Result<Fd>> connect_to(Reactor* reactor, HelperPool* helpers, std::string a
   Status last = unavailable("no address for " + address, sqlstate::kConnectionFailure);
   for (const SocketAddress& target : *resolved) {
     Fd fd(::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (!fd.valid()) co_return socket_error("make a socket", errno);
+    if (!fd.valid()) co_return socket_error("create a socket", errno);
     set_no_delay(fd.get());
     int error = ::connect(fd.get(), target.get(), target.length) == 0 ? 0 : errno;
     if (error == EINPROGRESS) {

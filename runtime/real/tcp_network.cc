@@ -190,7 +190,7 @@ class TcpNetwork::Connection final : public IoHandler {
     uint32_t length = get_u32(in.data() + 8);
     if (std::memcmp(in.data(), kMagic, 4) != 0 || get_u32(in.data() + 4) != kProtocolVersion ||
         length > kHelloBytesMax) {
-      network_.broke(this, failed_precondition("not a node of this version"));
+      network_.broke(this, failed_precondition("peer uses an incompatible protocol version"));
       return 0;
     }
     if (in.size() < kHelloHeaderBytes + length) return 0;
@@ -199,8 +199,8 @@ class TcpNetwork::Connection final : public IoHandler {
     bool other_cluster = !hello.cluster_id.empty() && !network_.cluster_id_.empty() &&
                          hello.cluster_id != network_.cluster_id_;
     if (!decoded.ok() || hello.address.empty() || other_cluster) {
-      network_.broke(this, failed_precondition(other_cluster ? "a node of another cluster"
-                                                             : "a malformed hello"));
+      network_.broke(this, failed_precondition(other_cluster ? "peer belongs to another cluster"
+                                                             : "malformed handshake"));
       return 0;
     }
     network_.on_hello(this, hello.address);
@@ -211,14 +211,14 @@ class TcpNetwork::Connection final : public IoHandler {
     if (in.size() < kFrameHeaderBytes) return 0;
     uint32_t length = get_u32(in.data());
     if (length < 1 || length > limits::kFrameBytesMax + 1) {
-      network_.broke(this, corruption("a frame of impossible length"));
+      network_.broke(this, corruption("invalid frame length"));
       return 0;
     }
     if (in.size() < kFrameHeaderBytes - 1 + length) return 0;
     BytesView body = in.substr(kFrameHeaderBytes - 1, length);
     auto channel = static_cast<unsigned char>(body[0]);
     if (crc32c(body) != get_u32(in.data() + 4) || channel >= kChannels) {
-      network_.broke(this, corruption("a damaged frame"));
+      network_.broke(this, corruption("frame checksum mismatch"));
       return 0;
     }
     network_.on_frame(from, static_cast<Channel>(channel), body.substr(1));
@@ -244,7 +244,7 @@ TcpNetwork::TcpNetwork(Reactor& reactor, HelperPool& helpers, Metrics& metrics, 
       frames_received_(metrics.counter("quorate_network_frames_received_total", "Frames received")),
       frames_dropped_(metrics.counter("quorate_network_frames_dropped_total",
                                       "Frames dropped: queue full or connection broken")),
-      dials_(metrics.counter("quorate_network_dials_total", "Connections tried")),
+      dials_(metrics.counter("quorate_network_dials_total", "Connection attempts")),
       dialling_(reactor) {
   reactor_.at_turn_end([this] { flush_all(); });
 }
@@ -401,7 +401,7 @@ void TcpNetwork::add_connection(Fd fd, PeerId dialled) {
   iovec part{greeting.data(), greeting.size()};
   // Into the empty buffer of a new socket, so it goes as a whole.
   if (connection->send(&part, 1) != greeting.size()) {
-    return broke(connection, unavailable("could not greet"));
+    return broke(connection, unavailable("could not send the handshake"));
   }
   if (dialled == 0) return;
   Peer& peer = *peers_[dialled - 1];

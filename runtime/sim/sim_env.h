@@ -7,8 +7,8 @@
 //   auto node = std::make_unique<Node>(env.env(), ...);   // starts its tasks
 //   world.run_for(1s);
 //   env.crash(SimCrash::kPower);      // from now on nothing of it runs, sends or arrives
-//   node.reset();                     // its task scopes first: suspended frames go, and run
-//   nothing (destroy env; make a new one for the next incarnation)
+//   node.reset();                     // its task scopes first: suspended frames never resume
+//   (destroy env; make a new one for the next incarnation)
 //
 // After crash() the executor, the network and the disk of the incarnation tolerate the calls that
 // destructors make and do nothing. Destroying a SimNodeEnv that has not crashed is a killed

@@ -31,8 +31,8 @@ void measure_leader(const raft::Raft& core, const range::RangeLimits& limits,
                    std::max(limits.uncommitted_bytes, last_bytes(core))});
   const raft::Config& config = core.config();
   for (const auto& [id, progress] : core.progress()) {
-    out.push_back({"appends under way", progress.window.count(), config.inflight_messages_max});
-    out.push_back({"bytes under way", progress.window.bytes(),
+    out.push_back({"appends in flight", progress.window.count(), config.inflight_messages_max});
+    out.push_back({"bytes in flight", progress.window.bytes(),
                    config.inflight_bytes_max + config.message_bytes_max + limits::kEntryBytesMax});
   }
 }
@@ -66,7 +66,7 @@ std::string LimitsWatch::look() {
         {"bytes of memtables", memtables.bytes, memtables.most},
         {"bytes of cached entries", node->store().engine().log().stats().cached_bytes,
          node->options().engine.entry_cache_bytes + kReadBytesMax},
-        {"ends of transactions", node->txn().background(), limits::kTxnBackgroundMax}};
+        {"transaction cleanups", node->txn().background(), limits::kTxnBackgroundMax}};
     if (std::string wrong = above(of_node); !wrong.empty())
       return fmt::format("{}: {}", cluster_.host(i), wrong);
     for (const auto& [id, replica] : node->store().replicas()) {

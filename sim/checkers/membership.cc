@@ -16,9 +16,10 @@ std::string Membership::look() {
       const LogIndex applied = core.log().applied();
       const auto [other, fresh] = seen_.try_emplace({range, applied}, Seen{&replica->conf(), i});
       if (fresh || *other->second.conf == replica->conf()) continue;
-      return fmt::format("r{} at index {}: {} counts by {}, {} by {}", range.value, applied.value,
-                         cluster_.host(other->second.node), other->second.conf->to_string(),
-                         cluster_.host(i), replica->conf().to_string());
+      return fmt::format("r{} at index {}: {} has configuration {}, {} has {}", range.value,
+                         applied.value, cluster_.host(other->second.node),
+                         other->second.conf->to_string(), cluster_.host(i),
+                         replica->conf().to_string());
     }
   }
   return {};

@@ -40,13 +40,13 @@ void Watch::look_for_damage(bool rotten) {
     if (node == nullptr) continue;
     for (const auto& damaged : node->store().engine().log().damaged()) {
       if (!rotten)
-        report(fmt::format("r{} on {} is damaged, and no disk is", damaged.range.value,
+        report(fmt::format("r{} on {} is damaged without a disk fault", damaged.range.value,
                            cluster_.host(i)));
       const range::Replica* replica = node->store().find(damaged.range);
       if (replica == nullptr || !replica->started() || replica->id() != damaged.replica) continue;
       const auto since = damaged_.try_emplace({i, cluster_.lives(i), damaged.range}, now).first;
       if (now - since->second > kStopsWithin)
-        report(fmt::format("r{}: replica {} on {} is damaged and goes on", damaged.range.value,
+        report(fmt::format("r{}: replica {} on {} is damaged but still active", damaged.range.value,
                            damaged.replica.value, cluster_.host(i)));
     }
   }
@@ -179,7 +179,7 @@ void Watch::look_at_command(RangeSeen& seen, RangeId range, LogIndex index, Byte
   d(command.format, command.id_high, command.id_low);
   if (!d.ok() || (command.id_high == 0 && command.id_low == 0))
     return report(
-        fmt::format("r{}: entry {} holds a command without a name", range.value, index.value));
+        fmt::format("r{}: entry {} holds a command without an ID", range.value, index.value));
   auto [known, fresh] = seen.commands.emplace(std::pair(command.id_high, command.id_low), index);
   if (!fresh) {
     report(fmt::format("r{}: entries {} and {} hold the same command", range.value,

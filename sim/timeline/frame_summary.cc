@@ -101,7 +101,7 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Membership::kJoinMethod) return "join";
   if (method == range::Membership::kInitMethod) return "init";
   if (method == range::Membership::kClusterMethod) return "cluster?";
-  if (method == node::KvNode::kLocksMethod) return "who waits for whom?";
+  if (method == node::KvNode::kLocksMethod) return "wait-for graph";
   if (method == node::KvNode::kOpenMethod) return "open transactions?";
   if (method == range::Retirement::kDescribeMethod) return "describe range";
   if (method == range::Retirement::kDescriptorMethod) return "descriptor?";
@@ -146,7 +146,7 @@ std::string tell_outcome(const range::BatchResponse& response) {
                  ? fmt::format(": not the leaseholder, node {} is", response.leaseholder.value)
                  : std::string(": not the leaseholder");
     case range::Outcome::kRangeMismatch:
-      return ": the range is another one now";
+      return ": range mismatch";
     case range::Outcome::kNeedTimestamp:
       return ": needs a later timestamp";
   }
@@ -173,7 +173,7 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
     case Channel::kLiveness:
       return {FrameKind::kLiveness, {}, "liveness: support asked for or given"};
     case Channel::kGossip:
-      return {FrameKind::kGossip, {}, "gossip: who is where"};
+      return {FrameKind::kGossip, {}, "gossip: node addresses"};
   }
   return {};
 }

@@ -181,7 +181,7 @@ std::string Bank::judge_receipts(const std::map<Bytes, Bytes>& accounts,
     if (t.fate == Transfer::Fate::kDone && !there)
       return fmt::format("transfer {} was acknowledged and is lost", n);
     if (t.fate == Transfer::Fate::kFailed && there)
-      return fmt::format("transfer {} failed and is there", n);
+      return fmt::format("transfer {} failed but its writes are visible", n);
     if (!there) continue;
     balances[t.from] -= t.amount;
     balances[t.to] += t.amount;
@@ -190,7 +190,7 @@ std::string Bank::judge_receipts(const std::map<Bytes, Bytes>& accounts,
     auto row = accounts.find(sim_row(kAccounts, i));
     const int64_t is = row == accounts.end() ? 0 : balance_of(row->second);
     if (is != balances[i])
-      return fmt::format("account {} holds {}, its receipts make {}", i, is, balances[i]);
+      return fmt::format("account {} holds {}, but its receipts sum to {}", i, is, balances[i]);
   }
   return {};
 }

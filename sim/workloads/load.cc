@@ -122,7 +122,7 @@ std::string Load::judge(const std::map<Bytes, Bytes>& rows, bool last) const {
   std::vector<uint64_t> found(loads_.size());
   for (auto it = border; it != rows.end(); ++it) {
     const uint64_t number = std::stoull(it->second);
-    if (number >= found.size()) return fmt::format("a row of load {} that was never", number);
+    if (number >= found.size()) return fmt::format("a row of load {}, which never started", number);
     ++found[number];
   }
   for (uint64_t n = 0; n < found.size(); ++n) {
@@ -131,7 +131,7 @@ std::string Load::judge(const std::map<Bytes, Bytes>& rows, bool last) const {
     if (last && loads_[n] == Fate::kDone && found[n] == 0)
       return fmt::format("load {} was acknowledged and is lost", n);
     if (loads_[n] == Fate::kFailed && found[n] != 0)
-      return fmt::format("load {} failed and is there", n);
+      return fmt::format("load {} failed but its writes are visible", n);
   }
   return {};
 }

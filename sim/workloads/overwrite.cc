@@ -143,7 +143,7 @@ std::string Overwrite::judge(uint64_t group, const std::map<Bytes, Bytes>& rows,
     if (number >= writes.size() || writes[number].deletes)
       return fmt::format("group {}: {} was never written", group, number);
     if (writes[number].fate == Fate::kFailed)
-      return fmt::format("group {}: write {} failed and is there", group, number);
+      return fmt::format("group {}: write {} failed but its writes are visible", group, number);
     if (writes[number].ended < over)
       return fmt::format("group {}: write {} is there, and a later one had ended", group, number);
     return {};

@@ -211,7 +211,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
         if (!item.relation || item.name != v.relname) continue;
         found = true;
         if (q.relations[*item.relation].kind != Relation::Kind::kTable)
-          return unsupported(std::string(name) + " of what is not a table", v.location);
+          return unsupported(std::string(name) + " of a relation that is not a table", v.location);
         lock.relations.push_back(*item.relation);
       }
       if (!found)

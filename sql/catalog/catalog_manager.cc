@@ -62,8 +62,9 @@ Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
     if (c) co_return c;
     if (executor_.now() >= deadline) {
       MARK("sql: no lease on the catalog can be had");
-      co_return unavailable("the catalog is not available: " +
-                            (failure_.ok() ? "no lease on it can be had" : failure_.message()));
+      co_return unavailable(
+          "the catalog is not available: " +
+          (failure_.ok() ? "could not acquire a schema lease" : failure_.message()));
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, options_.poll, token));
   }

@@ -2,12 +2,10 @@
 //
 //   primary index   key:   table / index / key columns (order-preserving)
 //                   value: a compact tuple of all other columns, and of key columns whose key form
-//                   is
-//                          not exact (numeric, bpchar, ...): see row_codec.cc for the bytes
+//                          is not exact (numeric, bpchar, ...): see row_codec.cc for the bytes
 //                          (frozen)
 //   other indexes   key:   table / index / index columns, then the primary key's columns; a unique
-//   one
-//                          leaves these out of the key (and keeps them in the value) unless an
+//                          one leaves these out of the key (and keeps them in the value) unless an
 //                          index column is null
 //                   value: for unique ones the primary key columns' encodings, and inexact columns
 //

@@ -7,8 +7,9 @@ namespace quorate::sql {
 MemoryBudget::MemoryBudget(uint64_t bytes, Metrics* metrics) : bytes_(bytes) {
   if (metrics == nullptr) return;
   shown_ = &metrics->counter("quorate_sql_memory_bytes",
-                             "Memory that statements hold for sorting, hashing and keeping rows");
-  metrics->counter("quorate_sql_memory_limit_bytes", "What they may hold together").set(bytes);
+                             "Bytes that statements use for sorts, hash tables and results");
+  metrics->counter("quorate_sql_memory_limit_bytes", "Memory limit in bytes for all statements")
+      .set(bytes);
 }
 
 // Takes whole steps: at least what is used, at most one step more.
@@ -28,9 +29,9 @@ Status StatementMemory::refusal() const {
                     limits::kStatementBytesMax >> 20));
   }
   return std::move(refused)
-      .with_detail(fmt::format("The node's statements hold all of the {} MB that they share.",
+      .with_detail(fmt::format("Statements on this node have used all {} MB of shared SQL memory.",
                                budget_->bytes() >> 20))
-      .with_hint("Try again when less runs, or start the node with a larger --sql-memory.");
+      .with_hint("Retry under lower load, or start the node with a larger --sql-memory.");
 }
 
 }  // namespace quorate::sql

@@ -53,8 +53,10 @@ TemporaryFiles::TemporaryFiles(runtime::TemporarySpace& space, Metrics& metrics,
       kept_free_(kept_free),
       written_(metrics.counter("quorate_sql_temporary_written_bytes_total",
                                "Bytes that statements wrote to temporary files")),
-      shown_bytes_(metrics.counter("quorate_sql_temporary_bytes", "Size of these files now")),
-      shown_files_(metrics.counter("quorate_sql_temporary_files", "How many there are now")) {}
+      shown_bytes_(metrics.counter("quorate_sql_temporary_bytes",
+                                   "Current size of temporary files in bytes")),
+      shown_files_(
+          metrics.counter("quorate_sql_temporary_files", "Current number of temporary files")) {}
 
 Task<Result<std::shared_ptr<TemporaryFiles::File>>> TemporaryFiles::open(TemporaryUse* use) {
   auto opened = co_await space_.open_temporary();
@@ -84,7 +86,7 @@ Task<Result<uint64_t>> TemporaryFiles::File::append(BytesView bytes) {
   if (owner_.space_.free_bytes() < owner_.kept_free_ + owner_.being_written_ + size) {
     co_return resource_exhausted("could not write to temporary file: No space left on device",
                                  sqlstate::kDiskFull)
-        .with_hint("What is left on the disk is kept for the store.");
+        .with_hint("The remaining disk space is reserved for the store.");
   }
   const uint64_t offset = end_;
   end_ += size;

@@ -109,9 +109,7 @@ Status check_nesting(std::string_view sql) {
   // No token without a byte.
   if (sql.size() <= kNestingMax || nesting_bound(sql) <= kNestingMax) return {};
   return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex)
-      .with_hint(
-          "Statements of fewer operators in a row, and fewer parentheses inside each other, are "
-          "read.");
+      .with_hint("Use shorter operator chains and fewer nested parentheses.");
 }
 
 }  // namespace quorate::sql

@@ -92,7 +92,7 @@ Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
   PgQuery__ParseResult* result = pg_query__parse_result__unpack(
       nullptr, raw.parse_tree.len, reinterpret_cast<const uint8_t*>(raw.parse_tree.data));
   pg_query_free_protobuf_parse_result(raw);
-  if (result == nullptr) return internal_error("the parser's answer can't be read");
+  if (result == nullptr) return internal_error("could not decode the parse tree");
   for (size_t i = 0; change && i < result->n_stmts; ++i) change(result->stmts[i]->stmt);
   return std::make_shared<const ParseTree>(std::move(source), result, std::move(moments));
 }
@@ -185,7 +185,7 @@ Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change
   RETURN_IF_ERROR(check_nesting(sql));
   ASSIGN_OR_RETURN(auto tree, parse_tree(std::string(sql), {}, change));
   std::vector<ParsedStatement> list = statements(tree, SplitKind::kNone);
-  if (list.size() != 1) return internal_error("a text of more or less than one statement");
+  if (list.size() != 1) return internal_error("expected exactly one statement");
   return list[0];
 }
 

@@ -133,7 +133,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));
     RETURN_IF_ERROR(reduce_by_ready());
   }
-  if (!parts.reductions.empty()) return internal_error("a semi join refers to what isn't there");
+  if (!parts.reductions.empty()) return internal_error("semi join refers to a missing relation");
   order_given_ = ordered;
   return add_filter(std::move(current), conjuncts);
 }
@@ -326,7 +326,7 @@ Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
     std::vector<uint32_t> there = given_;
     for (const auto& [column, slot] : left.layout.columns()) there = merged(there, {column.first});
     if (!subset(right.needs, there))
-      return unimplemented("a LATERAL reference to what is not in its outer join");
+      return unimplemented("a LATERAL reference to a relation outside its outer join");
   }
   const bool table = right.relation && right.needs.empty();
   const bool probes = table && kind != JoinKind::kFull;

@@ -26,7 +26,7 @@ Task<Result<uint64_t>> settle(DdlContext* c) {
   uint64_t version = 0;
   {
     CatalogPtr now = c->manager->snapshot();
-    if (!now) co_return unavailable("the catalog's lease has ended");
+    if (!now) co_return unavailable("the schema lease has expired");
     version = now->version();
   }
   CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(version, c->cancel));
@@ -246,7 +246,7 @@ Task<Status> fill_index(DdlContext* c, Oid table, Oid index) {
     job->from = now ? now->table(table) : nullptr;
     if (job->from) job->schema = now->schema(job->from->schema)->name;
   }
-  if (!job->from) co_return unavailable("the catalog's lease has ended");
+  if (!job->from) co_return unavailable("the schema lease has expired");
   job->to = job->from;
   for (size_t i = 0; i < job->to->indexes.size(); ++i)
     if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
@@ -366,8 +366,7 @@ Task<Status> take_offline_in(std::vector<Oid> tables, CatalogWriter* w, DdlConte
     // What the block has written of it rests on the row that this would write.
     if (w->has_changed(oid))
       co_return unimplemented(
-          "changing a table whose description an earlier "
-          "statement of the block has changed");
+          "changing a table whose definition was already changed in this transaction");
   }
   c->under_block = true;
   Status taken = co_await take_offline(c, tables);
@@ -432,14 +431,15 @@ static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& d
 
 Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
   if (const auto* s = std::get_if<CreateIndex>(ddl)) co_return co_await create_index_alone(s, c);
-  if (std::holds_alternative<SplitAt>(*ddl)) co_return internal_error("SPLIT AT is the session's");
+  if (std::holds_alternative<SplitAt>(*ddl))
+    co_return internal_error("SPLIT AT must be executed by the session");
   Status done;
   for (bool again = true; again;) {
     std::vector<Oid> tables;
     {
       CatalogPtr now = c->manager->snapshot();
       if (!now) {
-        done = unavailable("the catalog's lease has ended");
+        done = unavailable("the schema lease has expired");
         break;
       }
       tables = tables_of(static_cast<const CatalogData&>(*now), *c, *ddl);

@@ -214,7 +214,7 @@ Status CopyReader::take_line(BytesView* row, bool* got) {
     if (!ended_) {
       scanned_ = i;
       if (r.size() > limits::kClientMessageBytesMax)
-        return fail(bad_format("a row of COPY is longer than a message may be"));
+        return fail(bad_format("COPY row exceeds the maximum message size"));
       return Status();
     }
     after = r.size();

@@ -94,7 +94,7 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
       // Not known whether these values are taken: then others are.
       if (s.code() == StatusCode::kAmbiguous) {
         MARK("sql: a block of a sequence may be lost");
-        s = aborted("a sequence's block may be lost");
+        s = aborted("sequence block allocation has an unknown outcome");
       }
       if (client_.planted.use_failed_block) s = Status();
       co_return s;

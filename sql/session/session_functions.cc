@@ -148,7 +148,7 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
 
 Status SessionWorld::transfer_lease(int64_t range, int64_t node) {
   if (!node_.transfer_lease) return unimplemented("quorate.transfer_lease() on this server");
-  if (range <= 0 || node <= 0) return invalid_argument("ranges and nodes have positive numbers");
+  if (range <= 0 || node <= 0) return invalid_argument("range and node IDs must be positive");
   if (lease_move_ && lease_move_->done && lease_move_->range == range &&
       lease_move_->node == node) {
     lease_move_.reset();
@@ -319,7 +319,7 @@ CatalogReader SessionWorld::reader() const {
 }
 
 Result<Oid> SessionWorld::resolve(Oid type, std::string_view name) const {
-  if (catalog == nullptr) return internal_error("names are asked for outside of a transaction");
+  if (catalog == nullptr) return internal_error("name lookup outside a transaction");
   return reader().resolve(type, name);
 }
 
@@ -354,7 +354,7 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
   }
   if (name.find("_advisory_") != std::string_view::npos)
     return unimplemented("the function " + std::string(name));
-  if (catalog == nullptr) return internal_error("the catalog is asked outside of a transaction");
+  if (catalog == nullptr) return internal_error("catalog lookup outside a transaction");
   return reader().call(oid, name, args);
 }
 

@@ -42,9 +42,9 @@ Status SessionImpl::set_as_of(std::string_view text) {
   }
   ASSIGN_OR_RETURN(const int64_t micros, moment_of(text));
   const int64_t unix_micros = micros + kEpochMicros;
-  if (unix_micros <= 0) return bad_moment("there was nothing then");
+  if (unix_micros <= 0) return bad_moment("the timestamp is too far in the past");
   const auto moment = Timestamp::from_micros(static_cast<uint64_t>(unix_micros));
-  if (moment >= node_.client.now()) return bad_moment("the time has yet to come");
+  if (moment >= node_.client.now()) return bad_moment("the timestamp is in the future");
   modes_.as_of = moment;
   modes_.read_only = true;
   drop_catalog();
@@ -74,7 +74,7 @@ Task<Result<CatalogPtr>> SessionImpl::past_catalog() {
   txn->set_cancel(cancel_.token());
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return past_error(row.status());
-  if (!row->present) co_return bad_moment("there was nothing then");
+  if (!row->present) co_return bad_moment("the timestamp is too far in the past");
   auto loaded = co_await catalog_store::load(txn.get(), row->head.version);
   if (!loaded.ok()) co_return past_error(loaded.status());
   co_await txn->rollback();
@@ -89,7 +89,7 @@ Status SessionImpl::past_error(Status failure) const {
   if (!modes_.as_of || failure.code() != StatusCode::kAborted) return failure;
   MARK("sql: the past that is asked for is gone");
   return Status(StatusCode::kFailedPrecondition, kSnapshotTooOld, "snapshot too old")
-      .with_detail("Row versions of that time may be gone already.");
+      .with_detail("Row versions at that timestamp may have been garbage collected.");
 }
 
 }  // namespace quorate::sql

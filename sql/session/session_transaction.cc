@@ -220,7 +220,7 @@ Status SessionImpl::set_modes(const TransactionModes& modes) {
     modes_.uncommitted = modes.uncommitted;
   }
   if (modes_.as_of && modes.read_only && !*modes.read_only) {
-    return failed_precondition("a transaction that reads the past can't be set read-write",
+    return failed_precondition("an AS OF SYSTEM TIME transaction cannot be set read-write",
                                sqlstate::kActiveSqlTransaction);
   }
   if (modes.read_only) {

@@ -97,7 +97,7 @@ for i in $(seq "$(within 100)"); do
 done
 wait "${node_pid[2]}"
 expect $? 74 "the exit code of a node whose store can't be read"
-grep -q 'data.mdb" can.t be read at byte [0-9]*: a bad sector, or the file was cut short' "$cluster_dir/n2.log" || fail "no word"
+grep -q 'data.mdb" can.t be read at byte [0-9]*: bad sector or truncated file' "$cluster_dir/n2.log" || fail "no word"
 node_start 2
 wait_sql 2
 for i in $(seq "$(within 300)"); do

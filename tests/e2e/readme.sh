@@ -60,7 +60,7 @@ while read -r line; do
     *"quorate start"*) n=$((n + 1)); (exec $line) >"n$n.log" 2>&1 & pids+=($!) ;;
     *"quorate init"*)
       for i in $(seq $((50 * slower))); do made=$($line 2>&1) && break; sleep 0.2; done
-      case "$made" in *"the cluster is made"*) ;; *) fail "$line: $made" ;; esac ;;
+      case "$made" in *"cluster initialized"*) ;; *) fail "$line: $made" ;; esac ;;
     psql*)
       for i in $(seq $((100 * slower))); do out=$($line -XAtc 'SELECT count(*) FROM quorate.nodes' 2>&1); [ "$out" = 3 ] && break; sleep 0.2; done
       [ "$out" = 3 ] || fail "$line: $out" ;;
@@ -91,7 +91,7 @@ sleep 2
 kill -9 "${pids[2]}"
 wait "$check" || { cat check.log; fail "$line"; }
 workloads=$(build/quorate check --help | grep -oE 'sql-[a-z]+' | sort -u | wc -l)
-[ "$(grep -c 'nothing is wrong' check.log)" = "$workloads" ] || { cat check.log; fail "$line"; }
+[ "$(grep -c 'no violations' check.log)" = "$workloads" ] || { cat check.log; fail "$line"; }
 echo "check: passed"
 kill "${pids[@]}" 2>/dev/null
 wait 2>/dev/null

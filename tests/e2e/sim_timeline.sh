@@ -10,7 +10,7 @@ fail() { echo "FAIL: $*" >&2; exit 1; }
 "$quorate" sim --list-faults | grep -q '^crash-in-sync' || fail "--list-faults does not name crash-in-sync"
 "$quorate" sim --list-workloads | grep -qx append || fail "--list-workloads does not name append"
 out=$("$quorate" sim --seed 1 --faults crush 2>&1) && fail "--faults crush is taken"
-case "$out" in *"no fault is called crush"*) ;; *) fail "--faults crush says: $out" ;; esac
+case "$out" in *"unknown fault: crush"*) ;; *) fail "--faults crush says: $out" ;; esac
 out=$("$quorate" sim --seed 1 --timeline "$dir/all.html" 2>&1) && fail "--timeline of all workloads is taken"
 
 trace_of() { grep -o 'trace [0-9a-f]*' <<<"$1"; }

@@ -25,7 +25,7 @@ for i in $(seq 6); do
   expect "$(cat "$cluster_dir/group$i")" "150000|150000" "groups $i"
 done
 case "$(sql 1 "SELECT length(array_agg(b || b || b)::text) FROM $rows")" in
-  *"out of memory"*"The node's statements hold all of the 8 MB"*) ;; *) fail "a list larger than the node's memory" ;;
+  *"out of memory"*"Statements on this node have used all 8 MB"*) ;; *) fail "a list larger than the node's memory" ;;
 esac
 # Rows that are kept: what a cursor has given, and what RETURNING gives.
 out=$(sql 1 "SET work_mem = '64kB'; BEGIN; DECLARE c SCROLL CURSOR FOR SELECT g, repeat('y', 50) || g FROM generate_series(1, 20000) g;

@@ -18,7 +18,7 @@ constexpr char kNullFirst = 0, kValue = 1, kNullLast = 2;
 // In a list of array elements; the elements' own tags are kValue and kNullLast.
 constexpr char kListEnd = 0;
 
-Status damaged() { return corruption("a key holds bytes that no value encodes to"); }
+Status damaged() { return corruption("invalid key encoding"); }
 
 void put_interval(const Datum& v, Bytes& out) {
   __int128 length = Interval::from_datum(v).length();

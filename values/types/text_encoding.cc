@@ -127,7 +127,7 @@ Result<EncodingConverter> EncodingConverter::open(const Encoding& encoding) {
   EncodingConverter out(encoding, c);
   ucnv_setToUCallBack(c, UCNV_TO_U_CALLBACK_STOP, nullptr, nullptr, nullptr, &error);
   ucnv_setFromUCallBack(c, UCNV_FROM_U_CALLBACK_STOP, nullptr, nullptr, nullptr, &error);
-  if (U_FAILURE(error)) return internal_error("a converter takes no callback");
+  if (U_FAILURE(error)) return internal_error("could not set the encoding converter's callback");
   return out;
 }
 
