@@ -171,8 +171,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
                       co_await options_.open_checkpoint(env_));
   CO_RETURN_IF_ERROR(co_await store_->open(std::move(checkpoint), *pusher_));
   // The store's epoch is durable and greater in each life.
-  const uint64_t life = store_->liveness().epoch().value;
-  cluster_->mutable_self().incarnation = life;
+  const uint64_t incarnation = store_->liveness().epoch().value;
+  cluster_->mutable_self().incarnation = incarnation;
   cluster_->mutable_self().started = clock_.now();
   cluster_->start();
   // The identity is saved before the first ranges: a crash in between leaves a first node without
@@ -185,7 +185,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
 
   txn::NodeOptions txn_options = options_.txn;
   txn_options.node = identity_.node;
-  txn_options.epoch = life;
+  txn_options.incarnation = incarnation;
   txn_options.bugs = options_.planted;
   txn_ = std::make_unique<txn::NodeClient>(*router_, clock_, env_, txn_options);
   upkeep_ =

@@ -104,14 +104,13 @@ struct TxnHeader {
   Timestamp observed;
   Timestamp began;
   NodeId coordinator;
-  uint64_t coordinator_epoch =
-      0;  // locks of a coordinator's earlier life are dropped (orphan-locks)
+  uint64_t coordinator_incarnation = 0;  // locks of an earlier one are dropped (orphan-locks)
   Isolation isolation = Isolation::kSerializable;
   OwnRuns own;
   template <class A>
   void serialize(A& a) {
-    a(id, anchor, read_ts, uncertainty, observed, began, coordinator, coordinator_epoch, isolation,
-      own);
+    a(id, anchor, read_ts, uncertainty, observed, began, coordinator, coordinator_incarnation,
+      isolation, own);
   }
 };
 

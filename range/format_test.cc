@@ -41,7 +41,7 @@ TEST(FrozenFormats, intent) {
   intent.attempt = Timestamp(3);
   intent.began = Timestamp(4);
   intent.coordinator = NodeId(5);
-  intent.coordinator_epoch = 6;
+  intent.coordinator_incarnation = 6;
   intent.lock_only = true;
   intent.deleted = true;
   intent.changed = 0x8000000000000001;
@@ -84,7 +84,7 @@ TEST(FrozenFormats, run_record) {
   run.attempt = Timestamp(10);
   run.began = Timestamp(11);
   run.coordinator = NodeId(12);
-  run.coordinator_epoch = 13;
+  run.coordinator_incarnation = 13;
   expect_frozen(run,
                 "01010206616e63686f72ac020161027a7a07e80708000000000000000900000000000000"
                 "0a000000000000000b000000000000000c0d");

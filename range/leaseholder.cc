@@ -75,7 +75,7 @@ class LeaseholderImpl final : public Leaseholder {
             executor_,
             [this](const TxnHeader& t) {
               return !t.coordinator ||
-                     context_.coordinator_alive(t.coordinator, t.coordinator_epoch);
+                     context_.coordinator_alive(t.coordinator, t.coordinator_incarnation);
             },
             low_water, context.limits()),
         resolving_(executor_) {
@@ -123,21 +123,21 @@ class LeaseholderImpl final : public Leaseholder {
 
   bool open_in_place(Evaluation& e);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
-  bool admit(ServedBatch& run);
-  bool may_serve(ServedBatch& run);
-  bool latch(ServedBatch& run);
-  Task<Status> wait_for_room(ServedBatch& run, CancelToken token);
-  Verdict evaluate(ServedBatch& run);
-  Verdict evaluate_one(ServedBatch& run);
-  Task<Status> wait_out(ServedBatch& run, CancelToken token);
-  Task<void> propose(ServedBatch& run);
-  Command command_of(ServedBatch& run);
-  void take_effect(ServedBatch& run);
-  void take_runs_effect(ServedBatch& run);
+  bool admit(ServedBatch& batch);
+  bool may_serve(ServedBatch& batch);
+  bool latch(ServedBatch& batch);
+  Task<Status> wait_for_room(ServedBatch& batch, CancelToken token);
+  Verdict evaluate(ServedBatch& batch);
+  Verdict evaluate_one(ServedBatch& batch);
+  Task<Status> wait_out(ServedBatch& batch, CancelToken token);
+  Task<void> propose(ServedBatch& batch);
+  Command command_of(ServedBatch& batch);
+  void take_effect(ServedBatch& batch);
+  void take_runs_effect(ServedBatch& batch);
   Bytes split_point(const Bytes& wanted);
-  Task<void> administer(ServedBatch& run, CancelToken token);
-  void answer_error(ServedBatch& run, Status error);
-  void answer_not_leaseholder(ServedBatch& run, NodeId hint);
+  Task<void> administer(ServedBatch& batch, CancelToken token);
+  void answer_error(ServedBatch& batch, Status error);
+  void answer_not_leaseholder(ServedBatch& batch, NodeId hint);
 
   void count_intents();
   void start_resolution(const TxnId& txn, const Bytes& anchor, const Bytes& key);
@@ -148,7 +148,7 @@ class LeaseholderImpl final : public Leaseholder {
   void end_resolution(const TxnId& txn, bool resolved);
 
   void count_request(NodeId gateway);
-  void count_rows(const ServedBatch& run);
+  void count_rows(const ServedBatch& batch);
 
   ReplicaContext& context_;
   ConflictResolver& resolver_;
@@ -168,42 +168,42 @@ class LeaseholderImpl final : public Leaseholder {
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
   count_request(request->gateway);
-  ServedBatch run(context_, state_, planted_, std::move(request));
-  if (!admit(run)) co_return std::move(run.out);
-  if (std::holds_alternative<SplitRequest>(run.request.requests[0]) ||
-      std::holds_alternative<TransferLeaseRequest>(run.request.requests[0])) {
-    co_await administer(run, token);
-    co_return std::move(run.out);
+  ServedBatch batch(context_, state_, planted_, std::move(request));
+  if (!admit(batch)) co_return std::move(batch.out);
+  if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
+      std::holds_alternative<TransferLeaseRequest>(batch.request.requests[0])) {
+    co_await administer(batch, token);
+    co_return std::move(batch.out);
   }
   for (;;) {
     // A checkpoint that finds no room gets it by what collection lets go.
-    const bool collects = std::holds_alternative<GcRequest>(run.request.requests[0]);
-    if (run.writes && !collects && context_.engine().write_stalled()) {
+    const bool collects = std::holds_alternative<GcRequest>(batch.request.requests[0]);
+    if (batch.writes && !collects && context_.engine().write_stalled()) {
       MARK("range: a write waits for a checkpoint");
-      Status room = co_await wait_for_room(run, token);
+      Status room = co_await wait_for_room(batch, token);
       if (!room.ok()) {
-        answer_error(run, std::move(room));
+        answer_error(batch, std::move(room));
         break;
       }
     }
-    if (!latch(run)) {
-      Status latched = co_await latches_.wait(run.guard, token, run.deadline);
+    if (!latch(batch)) {
+      Status latched = co_await latches_.wait(batch.guard, token, batch.deadline);
       if (!latched.ok()) {
         MARK("range: a latch is waited for in vain");
-        run.guard.release();
-        answer_error(run, std::move(latched));
+        batch.guard.release();
+        answer_error(batch, std::move(latched));
         break;
       }
     }
-    if (!may_serve(run)) break;
-    const Verdict verdict = evaluate(run);
+    if (!may_serve(batch)) break;
+    const Verdict verdict = evaluate(batch);
     if (verdict == Verdict::kDone) {
-      if (!run.eval.need) co_await propose(run);
+      if (!batch.eval.need) co_await propose(batch);
       break;
     }
-    run.guard.release();
+    batch.guard.release();
     if (verdict == Verdict::kFailed) {
-      answer_error(run, std::move(run.eval.error));
+      answer_error(batch, std::move(batch.eval.error));
       break;
     }
     if (verdict == Verdict::kYield) {
@@ -211,46 +211,46 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
       co_await runtime::yield(executor_);
       continue;
     }
-    Status waited = co_await wait_out(run, token);
+    Status waited = co_await wait_out(batch, token);
     if (!waited.ok()) {
-      answer_error(run, std::move(waited));
+      answer_error(batch, std::move(waited));
       break;
     }
   }
-  run.guard.release();
-  if (run.out.outcome == Outcome::kOk && run.eval.need) {
+  batch.guard.release();
+  if (batch.out.outcome == Outcome::kOk && batch.eval.need) {
     MARK("range: a batch needs a later timestamp");
-    run.out.outcome = Outcome::kNeedTimestamp;
-    run.out.need = run.eval.need;
-    run.out.responses.clear();
+    batch.out.outcome = Outcome::kNeedTimestamp;
+    batch.out.need = batch.eval.need;
+    batch.out.responses.clear();
   }
-  if (run.out.outcome != Outcome::kOk) run.out.responses.clear();
-  count_rows(run);
-  run.out.now = context_.clock().peek();
-  co_return std::move(run.out);
+  if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
+  count_rows(batch);
+  batch.out.now = context_.clock().peek();
+  co_return std::move(batch.out);
 }
 
 // What does not change while the batch is served.
-bool LeaseholderImpl::admit(ServedBatch& run) {
-  const BatchRequest& request = run.request;
-  run.out.store = context_.store();
-  run.out.now = context_.clock().peek();
-  run.deadline = executor_.now() + std::chrono::milliseconds(request.patience_ms);
+bool LeaseholderImpl::admit(ServedBatch& batch) {
+  const BatchRequest& request = batch.request;
+  batch.out.store = context_.store();
+  batch.out.now = context_.clock().peek();
+  batch.deadline = executor_.now() + std::chrono::milliseconds(request.patience_ms);
   if (request.requests.empty()) {
-    answer_error(run, internal_error("an empty batch"));
+    answer_error(batch, internal_error("an empty batch"));
     return false;
   }
   // One of the two clocks is wrong, and both nodes find out which. Nothing has happened yet.
   if (!context_.clock().update(std::max(request.now, request.txn.read_ts)).ok()) {
     MARK("range: a request from a clock beyond the bound");
-    answer_not_leaseholder(run, NodeId());
+    answer_not_leaseholder(batch, NodeId());
     return false;
   }
-  Evaluation& e = run.eval;
+  Evaluation& e = batch.eval;
   e.read_ts = request.txn.read_ts ? request.txn.read_ts : context_.clock().now();
-  run.out.responses.reserve(request.requests.size());
-  if (!may_serve(run)) return false;
-  set_uncertainty(e, run.lease);
+  batch.out.responses.reserve(request.requests.size());
+  if (!may_serve(batch)) return false;
+  set_uncertainty(e, batch.lease);
   return true;
 }
 
@@ -309,47 +309,47 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
 }
 
 // What may have changed over any wait.
-bool LeaseholderImpl::may_serve(ServedBatch& run) {
-  run.lease = context_.lease(run.eval.read_ts);
-  if (closed_ || !run.lease.held) {
-    answer_not_leaseholder(run, closed_ ? successor_ : run.lease.leaseholder_hint);
+bool LeaseholderImpl::may_serve(ServedBatch& batch) {
+  batch.lease = context_.lease(batch.eval.read_ts);
+  if (closed_ || !batch.lease.held) {
+    answer_not_leaseholder(batch, closed_ ? successor_ : batch.lease.leaseholder_hint);
     return false;
   }
   const RangeDescriptor& descriptor = context_.descriptor();
-  if (run.request.range != descriptor.id || !lies_in(run.request, descriptor.span)) {
+  if (batch.request.range != descriptor.id || !lies_in(batch.request, descriptor.span)) {
     MARK("range: a batch comes for a range that has changed");
-    run.out.outcome = Outcome::kRangeMismatch;
-    run.out.descriptors = {descriptor};
+    batch.out.outcome = Outcome::kRangeMismatch;
+    batch.out.descriptors = {descriptor};
     return false;
   }
-  if (run.eval.read_ts < context_.gc_threshold() && !run.writes &&
+  if (batch.eval.read_ts < context_.gc_threshold() && !batch.writes &&
       !planted_.gc_threshold_unchecked) {
     MARK("range: a read of versions that are gone");
-    answer_error(run, aborted("could not serialize access: snapshot too old",
-                              sqlstate::kSerializationFailure)
-                          .with_detail("The required row versions have been garbage collected."));
+    answer_error(batch, aborted("could not serialize access: snapshot too old",
+                                sqlstate::kSerializationFailure)
+                            .with_detail("The required row versions have been garbage collected."));
     return false;
   }
   return true;
 }
 
 // False: the guard must be waited for.
-bool LeaseholderImpl::latch(ServedBatch& run) {
-  if (!run.writes &&
-      (planted_.read_past_latches || free_to_evaluate(latches_, run.request, run.eval.read_ts)))
+bool LeaseholderImpl::latch(ServedBatch& batch) {
+  if (!batch.writes &&
+      (planted_.read_past_latches || free_to_evaluate(latches_, batch.request, batch.eval.read_ts)))
     return true;
-  run.guard =
-      latches_.enqueue(latches_of(run.request, run.eval.read_ts, context_.descriptor().span));
-  return run.guard.granted() || (run.writes && planted_.write_past_latches);
+  batch.guard =
+      latches_.enqueue(latches_of(batch.request, batch.eval.read_ts, context_.descriptor().span));
+  return batch.guard.granted() || (batch.writes && planted_.write_past_latches);
 }
 
-Task<Status> LeaseholderImpl::wait_for_room(ServedBatch& run, CancelToken token) {
-  Status s = co_await context_.engine().wait_for_room(token, run.deadline);
+Task<Status> LeaseholderImpl::wait_for_room(ServedBatch& batch, CancelToken token) {
+  Status s = co_await context_.engine().wait_for_room(token, batch.deadline);
   co_return s;
 }
 
-Verdict LeaseholderImpl::evaluate(ServedBatch& run) {
-  Evaluation& e = run.eval;
+Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
+  Evaluation& e = batch.eval;
   std::unique_ptr<storage::ReadView> view = context_.engine().view();
   e.view = view.get();
   if (runs_uncertain_) {
@@ -357,34 +357,34 @@ Verdict LeaseholderImpl::evaluate(ServedBatch& run) {
     Status loaded = state_.runs.load(*view, context_.descriptor().span);
     if (!loaded.ok()) return e.fail(std::move(loaded));
   }
-  if (run.writes) {
+  if (batch.writes) {
     e.reset();
-    run.out.responses.clear();
-    run.next = 0;
-    run.progress = Progress();
+    batch.out.responses.clear();
+    batch.next = 0;
+    batch.progress = Progress();
   }
-  while (run.next < run.request.requests.size()) {
-    if (run.out.responses.size() == run.next) run.out.responses.emplace_back();
-    if (Verdict v = evaluate_one(run); v != Verdict::kDone) return v;
-    ++run.next;
-    run.progress = Progress();
+  while (batch.next < batch.request.requests.size()) {
+    if (batch.out.responses.size() == batch.next) batch.out.responses.emplace_back();
+    if (Verdict v = evaluate_one(batch); v != Verdict::kDone) return v;
+    ++batch.next;
+    batch.progress = Progress();
   }
   return Verdict::kDone;
 }
 
-Verdict LeaseholderImpl::evaluate_one(ServedBatch& run) {
-  Evaluation& e = run.eval;
-  const Request& request = run.request.requests[run.next];
-  Response& out = run.out.responses[run.next];
+Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
+  Evaluation& e = batch.eval;
+  const Request& request = batch.request.requests[batch.next];
+  Response& out = batch.out.responses[batch.next];
   auto into = [&]<class T>(std::in_place_type_t<T>) -> T& {
     return std::holds_alternative<T>(out) ? std::get<T>(out) : out.emplace<T>();
   };
   if (auto* r = std::get_if<GetRequest>(&request))
     return eval_get(e, r->view(), into(std::in_place_type<GetResponse>));
   if (auto* r = std::get_if<ScanRequest>(&request))
-    return eval_scan(e, *r, into(std::in_place_type<ScanResponse>), run.progress);
+    return eval_scan(e, *r, into(std::in_place_type<ScanResponse>), batch.progress);
   if (auto* r = std::get_if<RefreshRequest>(&request))
-    return eval_refresh(e, *r, into(std::in_place_type<RefreshResponse>), run.progress);
+    return eval_refresh(e, *r, into(std::in_place_type<RefreshResponse>), batch.progress);
   if (auto* r = std::get_if<CommitRequest>(&request)) {
     auto& response = into(std::in_place_type<CommitResponse>);
     return r->kind == CommitKind::kOnePhase ? eval_commit(e, *r, response)
@@ -412,52 +412,52 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& run) {
 
 // Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
 // whose outcome is found out.
-Task<Status> LeaseholderImpl::wait_out(ServedBatch& run, CancelToken token) {
-  const Blocked blocked = run.eval.blocked;
+Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
+  const Blocked blocked = batch.eval.blocked;
   if (!blocked.by_intent) {
-    for (const TxnHeader& holder : state_.locks.staged_holders(blocked.key, run.request.txn.id))
+    for (const TxnHeader& holder : state_.locks.staged_holders(blocked.key, batch.request.txn.id))
       start_resolution(holder.id, holder.anchor, blocked.key);
     Status s = co_await state_.locks.wait(
-        blocked.key, run.request.txn, blocked.mode, token, run.deadline,
-        std::chrono::milliseconds(run.request.lock_timeout_ms), blocked.passes);
+        blocked.key, batch.request.txn, blocked.mode, token, batch.deadline,
+        std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
     co_return s;
   }
   start_resolution(blocked.txn, blocked.anchor, blocked.key);
   Resolution& resolution = *resolutions_.find(blocked.txn)->second;
-  Status s = co_await resolution.waiters.wait(token, run.deadline);
+  Status s = co_await resolution.waiters.wait(token, batch.deadline);
   co_return s;
 }
 
-Command LeaseholderImpl::command_of(ServedBatch& run) {
+Command LeaseholderImpl::command_of(ServedBatch& batch) {
   Command command;
   command.id_high = context_.env().random->next();
   command.id_low = context_.env().random->next();
-  command.lease_term = run.lease.term;
-  if (run.eval.write_ts) context_.clock().forward(run.eval.write_ts);
+  command.lease_term = batch.lease.term;
+  if (batch.eval.write_ts) context_.clock().forward(batch.eval.write_ts);
   command.clock = context_.clock().now();
-  command.trigger = std::move(run.eval.trigger);
-  command.operations = run.eval.writes.bytes();
+  command.trigger = std::move(batch.eval.trigger);
+  command.operations = batch.eval.writes.bytes();
   return command;
 }
 
-Task<void> LeaseholderImpl::propose(ServedBatch& run) {
-  const bool changes = !run.eval.writes.empty() || run.eval.trigger.index() != 0;
+Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
+  const bool changes = !batch.eval.writes.empty() || batch.eval.trigger.index() != 0;
   if (!changes) {
-    take_effect(run);
+    take_effect(batch);
     co_return;
   }
-  if (run.eval.writes.bytes().size() > limits::kEntryBytesMax / 2) {
-    answer_error(run, resource_exhausted("a commit to one range exceeds " +
-                                         std::to_string(limits::kEntryBytesMax / 2) + " bytes"));
+  if (batch.eval.writes.bytes().size() > limits::kEntryBytesMax / 2) {
+    answer_error(batch, resource_exhausted("a commit to one range exceeds " +
+                                           std::to_string(limits::kEntryBytesMax / 2) + " bytes"));
     co_return;
   }
-  Command command = command_of(run);
-  if (run.eval.write_ts) latches_.raise(run.guard, run.eval.write_ts);
-  run.guard.keep_if_dropped();
-  run.out.proposals = 1;
+  Command command = command_of(batch);
+  if (batch.eval.write_ts) latches_.raise(batch.guard, batch.eval.write_ts);
+  batch.guard.keep_if_dropped();
+  batch.out.proposals = 1;
   Status applied = co_await context_.propose(std::move(command));
   if (applied.ok()) {
-    take_effect(run);
+    take_effect(batch);
     co_return;
   }
   if (applied.code() != StatusCode::kUnavailable) {
@@ -466,30 +466,30 @@ Task<void> LeaseholderImpl::propose(ServedBatch& run) {
     state_.intents_uncertain = true;
     runs_uncertain_ = true;
     {
-      Latches::Guard kept = std::move(run.guard);
+      Latches::Guard kept = std::move(batch.guard);
     }
     if (applied.code() != StatusCode::kAmbiguous)
       applied = ambiguous("a write may have happened: " + applied.to_string());
-    answer_error(run, std::move(applied));
+    answer_error(batch, std::move(applied));
     co_return;
   }
-  const LeaseView lease = context_.lease(run.eval.read_ts);
+  const LeaseView lease = context_.lease(batch.eval.read_ts);
   if (closed_ || !lease.held) {
     MARK("range: a write is lost with its lease");
-    answer_not_leaseholder(run, closed_ ? successor_ : lease.leaseholder_hint);
+    answer_not_leaseholder(batch, closed_ ? successor_ : lease.leaseholder_hint);
   } else
-    answer_error(run, std::move(applied));
+    answer_error(batch, std::move(applied));
 }
 
-void LeaseholderImpl::take_effect(ServedBatch& run) {
-  Effects& effects = run.eval.effects;
-  const TxnHeader& txn = run.request.txn;
+void LeaseholderImpl::take_effect(ServedBatch& batch) {
+  Effects& effects = batch.eval.effects;
+  const TxnHeader& txn = batch.request.txn;
   CHECK(effects.intents >= 0 || state_.intents_uncertain ||
         state_.intents >= static_cast<uint64_t>(-effects.intents));
   if (!state_.intents_uncertain) state_.intents += static_cast<uint64_t>(effects.intents);
   for (const Bytes& key : effects.staged) state_.locks.add_staged(key, txn);
   for (const TxnId& id : effects.unlocked) state_.locks.release_all(id, false);
-  take_runs_effect(run);
+  take_runs_effect(batch);
   for (const auto& [id, key] : effects.resolved) state_.locks.release(key, id);
   if (!effects.resolved.empty()) {
     TxnId last;
@@ -502,17 +502,17 @@ void LeaseholderImpl::take_effect(ServedBatch& run) {
   }
 }
 
-void LeaseholderImpl::take_runs_effect(ServedBatch& run) {
-  Effects& effects = run.eval.effects;
+void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
+  Effects& effects = batch.eval.effects;
   for (auto& [key, record] : effects.runs) state_.runs.put(key, std::move(record));
   for (const Bytes& key : effects.runs_gone) state_.runs.remove(key);
   // A run that lies is the lock of its rows.
-  for (const Request& r : run.request.requests) {
+  for (const Request& r : batch.request.requests) {
     const auto* lay = std::get_if<LayRunRequest>(&r);
     if (lay == nullptr) continue;
     auto body = storage::RunReader::open(lay->body);
     if (!body.ok()) continue;
-    state_.locks.release_where(lay->first, lay->last, run.request.txn.id,
+    state_.locks.release_where(lay->first, lay->last, batch.request.txn.id,
                                [&](BytesView key) { return body->find(key).has_value(); });
   }
   if (!effects.runs_ended) return;
@@ -533,63 +533,63 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
 }
 
 // A split waits until nothing is in flight; both are the replica's own work.
-Task<void> LeaseholderImpl::administer(ServedBatch& run, CancelToken token) {
-  if (run.request.requests.size() != 1) {
-    answer_error(run,
+Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
+  if (batch.request.requests.size() != 1) {
+    answer_error(batch,
                  internal_error("a split or lease transfer must be the only request in its batch"));
     co_return;
   }
   Status done;
-  if (auto* transfer = std::get_if<TransferLeaseRequest>(&run.request.requests[0])) {
+  if (auto* transfer = std::get_if<TransferLeaseRequest>(&batch.request.requests[0])) {
     done = co_await context_.transfer_lease(transfer->to);
   } else {
-    if (!latch(run) && !planted_.split_in_flight) {
-      Status latched = co_await latches_.wait(run.guard, token, run.deadline);
+    if (!latch(batch) && !planted_.split_in_flight) {
+      Status latched = co_await latches_.wait(batch.guard, token, batch.deadline);
       if (!latched.ok()) {
-        answer_error(run, std::move(latched));
+        answer_error(batch, std::move(latched));
         co_return;
       }
     }
-    if (!may_serve(run)) co_return;
-    run.guard.keep_if_dropped();
-    SplitRequest split = std::get<SplitRequest>(run.request.requests[0]);
+    if (!may_serve(batch)) co_return;
+    batch.guard.keep_if_dropped();
+    SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
     if (!state_.runs.empty()) {
       MARK("range: a range is split where runs lie");
       split.at = split_point(split.at);
       if (split.at.empty()) {
         MARK("range: runs leave no place for a split");
-        run.guard.release();
-        answer_error(run, unavailable("range " + context_.descriptor().id.to_string() +
-                                      " cannot be split at this key during a bulk load"));
+        batch.guard.release();
+        answer_error(batch, unavailable("range " + context_.descriptor().id.to_string() +
+                                        " cannot be split at this key during a bulk load"));
         co_return;
       }
     }
     done = co_await context_.admin_split(std::move(split));
     if (done.code() == StatusCode::kAmbiguous) {
-      Latches::Guard kept = std::move(run.guard);
+      Latches::Guard kept = std::move(batch.guard);
     } else {
-      run.guard.release();
+      batch.guard.release();
     }
   }
   if (!done.ok())
-    answer_error(run, std::move(done));
+    answer_error(batch, std::move(done));
   else
-    run.out.responses.emplace_back(EmptyResponse());
+    batch.out.responses.emplace_back(EmptyResponse());
 }
 
-void LeaseholderImpl::answer_error(ServedBatch& run, Status error) {
+void LeaseholderImpl::answer_error(ServedBatch& batch, Status error) {
   if (closed_ && error.code() != StatusCode::kAmbiguous) {
     MARK("range: an error of who has lost its lease");
-    answer_not_leaseholder(run, successor_);
+    answer_not_leaseholder(batch, successor_);
     return;
   }
-  run.out.outcome = Outcome::kError;
-  run.out.error = std::move(error);
+  batch.out.outcome = Outcome::kError;
+  batch.out.error = std::move(error);
 }
 
-void LeaseholderImpl::answer_not_leaseholder(ServedBatch& run, NodeId hint) {
-  run.out.outcome = Outcome::kNotLeaseholder;
-  run.out.leaseholder = hint;
+void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
+  batch.out.outcome = Outcome::kNotLeaseholder;
+  batch.out.leaseholder = hint;
 }
 
 void LeaseholderImpl::close(NodeId successor_hint) {
@@ -732,7 +732,7 @@ void LeaseholderImpl::sweep_intents(Timestamp before) {
     auto intent = parse_intent(it->value());
     if (!intent.ok()) continue;  // whoever reads it tells
     if (intent->ts >= before &&
-        context_.coordinator_alive(intent->coordinator, intent->coordinator_epoch))
+        context_.coordinator_alive(intent->coordinator, intent->coordinator_incarnation))
       continue;
     MARK("range: an intent that nobody has met");
     start_resolution(intent->txn, intent->anchor, Bytes(it->key()));
@@ -742,7 +742,7 @@ void LeaseholderImpl::sweep_intents(Timestamp before) {
 void LeaseholderImpl::sweep_runs() {
   if (closed_) return;
   for (const auto& [stored, run] : state_.runs.runs()) {
-    if (!context_.coordinator_alive(run.coordinator, run.coordinator_epoch) &&
+    if (!context_.coordinator_alive(run.coordinator, run.coordinator_incarnation) &&
         !resolutions_.contains(run.txn)) {
       MARK("range: runs of a dead coordinator");
       start_resolution(run.txn, run.anchor, run.first);
@@ -798,13 +798,13 @@ void LeaseholderImpl::count_request(NodeId gateway) {
   ++it->second;
 }
 
-void LeaseholderImpl::count_rows(const ServedBatch& run) {
-  if (run.out.outcome != Outcome::kOk) return;
-  for (const Response& r : run.out.responses) {
+void LeaseholderImpl::count_rows(const ServedBatch& batch) {
+  if (batch.out.outcome != Outcome::kOk) return;
+  for (const Response& r : batch.out.responses) {
     if (auto* get = std::get_if<GetResponse>(&r)) load_.rows_read += get->rows.size();
     if (auto* scan = std::get_if<ScanResponse>(&r)) load_.rows_read += scan->rows.size();
   }
-  for (const Request& r : run.request.requests) {
+  for (const Request& r : batch.request.requests) {
     if (auto* commit = std::get_if<CommitRequest>(&r)) load_.rows_written += commit->writes.size();
   }
 }

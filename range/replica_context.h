@@ -55,7 +55,7 @@ class ReplicaContext {
   virtual runtime::Task<Status> admin_split(SplitRequest request) = 0;
   virtual runtime::Task<Status> transfer_lease(NodeId to) = 0;
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
-  virtual bool coordinator_alive(NodeId node, uint64_t epoch) const = 0;
+  virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;
 };
 

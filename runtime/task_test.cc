@@ -77,15 +77,15 @@ TEST(Task, results_may_be_move_only) {
 
 TEST(Task, a_task_that_was_never_awaited_frees_its_parameters) {
   int alive = 0;
-  struct Run {
+  struct Driver {
     static Task<void> task(Alive) { co_return; }
   };
   {
-    Task<void> t = Run::task(Alive(&alive));
+    Task<void> t = Driver::task(Alive(&alive));
     EXPECT_EQ(alive, 1);
     Task<void> moved = std::move(t);
     EXPECT_FALSE(t.valid());
-    moved = Run::task(Alive(&alive));
+    moved = Driver::task(Alive(&alive));
     EXPECT_EQ(alive, 1);
   }
   EXPECT_EQ(alive, 0);

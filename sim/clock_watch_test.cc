@@ -92,12 +92,12 @@ TEST_F(ClockTest, a_node_ends_whose_clock_stays_wrong) {
   SimCluster::Options options;
   options.node.clock_patience = seconds(10);
   form(3, options);
-  const uint64_t life = cluster->lives(2);
+  const uint64_t incarnation = cluster->incarnation(2);
   clock_of(2).step(-2'000'000);
   world->run_for(seconds(9));
-  EXPECT_EQ(cluster->lives(2), life);
+  EXPECT_EQ(cluster->incarnation(2), incarnation);
   world->run_for(seconds(3));
-  EXPECT_GT(cluster->lives(2), life);
+  EXPECT_GT(cluster->incarnation(2), incarnation);
   EXPECT_EQ(cluster->node(2), nullptr);
   clock_of(2).set_offset(0);
   EXPECT_EQ(cluster->wait_healthy(seconds(20)), "");

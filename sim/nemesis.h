@@ -133,7 +133,7 @@ class Nemesis {
   void rot_when_spared(size_t i, int tries);
   void rot_checkpoint();
   void rot_checkpoint_when_spared(size_t i, int tries);
-  void turn_bits_when_spared(size_t i, NodeId node, uint64_t life, int tries);
+  void turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, int tries);
   void slow_disk();
   void fail_sync();
   void move_clock();

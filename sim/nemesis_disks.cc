@@ -203,20 +203,20 @@ void Nemesis::rot_when_spared(size_t i, int tries) {
   const NodeId node = cluster_.node(i)->id();
   note("rot " + cluster_.host(i));
   cluster_.kill(i, SimCrash::kProcess);
-  const uint64_t life = cluster_.lives(i);
-  later(kForgotten, [=, this] { turn_bits_when_spared(i, node, life, 400); });
+  const uint64_t incarnation = cluster_.incarnation(i);
+  later(kForgotten, [=, this] { turn_bits_when_spared(i, node, incarnation, 400); });
 }
 
 // Under load somebody lacks something at almost any moment.
-void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t life, int tries) {
-  if (cluster_.up(i) || cluster_.lives(i) != life) {  // somebody has started it
+void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, int tries) {
+  if (cluster_.up(i) || cluster_.incarnation(i) != incarnation) {  // somebody has started it
     wiped_ = false;
     return;
   }
   if (!can_spare(i, node)) {
     if (tries > 0) {
       later(std::chrono::milliseconds(20),
-            [=, this] { turn_bits_when_spared(i, node, life, tries - 1); });
+            [=, this] { turn_bits_when_spared(i, node, incarnation, tries - 1); });
     } else {
       wiped_ = false;
       start_again(i);

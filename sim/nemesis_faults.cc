@@ -200,15 +200,15 @@ void Nemesis::kill(size_t i, SimCrash how, size_t again) {
 
 void Nemesis::kill(size_t i, SimCrash how, size_t again, bool quick) {
   if (cluster_.up(i)) cluster_.kill(i, how);
-  later(quick ? draw_any_length(std::chrono::milliseconds(400)) : draw(400, 9'000),
-        [this, i, how, again] {
-          start_again(i);
-          if (again == 0) return;
-          const uint64_t life = cluster_.lives(i);
-          later(draw_any_length(std::chrono::milliseconds(800)), [this, i, how, again, life] {
-            if (cluster_.up(i) && cluster_.lives(i) == life) kill(i, how, again - 1);
-          });
-        });
+  later(quick ? draw_any_length(std::chrono::milliseconds(400)) : draw(400, 9'000), [this, i, how,
+                                                                                     again] {
+    start_again(i);
+    if (again == 0) return;
+    const uint64_t incarnation = cluster_.incarnation(i);
+    later(draw_any_length(std::chrono::milliseconds(800)), [this, i, how, again, incarnation] {
+      if (cluster_.up(i) && cluster_.incarnation(i) == incarnation) kill(i, how, again - 1);
+    });
+  });
 }
 
 void Nemesis::crash() {
@@ -228,9 +228,10 @@ void Nemesis::crash_in_sync() {
   cluster_.machine(i).disk().on_next_sync(
       [this, alive = alive_, i, again](runtime::Duration takes) {
         if (!*alive || healed_) return;
-        const uint64_t life = cluster_.lives(i);
-        later(runtime::Duration(random_.between(0, takes.count())), [this, i, again, life] {
-          if (cluster_.up(i) && cluster_.lives(i) == life) kill(i, SimCrash::kPower, again);
+        const uint64_t incarnation = cluster_.incarnation(i);
+        later(runtime::Duration(random_.between(0, takes.count())), [this, i, again, incarnation] {
+          if (cluster_.up(i) && cluster_.incarnation(i) == incarnation)
+            kill(i, SimCrash::kPower, again);
         });
       });
 }

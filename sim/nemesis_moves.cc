@@ -384,13 +384,13 @@ void Nemesis::drain_and_restart() {
   const size_t i = victim();
   if (cluster_.node(i) == nullptr) return;
   note("drain " + cluster_.host(i));
-  const uint64_t life = cluster_.lives(i);
-  drained_[i] = life;
+  const uint64_t incarnation = cluster_.incarnation(i);
+  drained_[i] = incarnation;
   const runtime::Duration patience = draw(500, 4'000);
   cluster_.spawn(i, run_drain(&cluster_, i, patience));
-  later(patience + draw(10, 500), [this, i, life] {
+  later(patience + draw(10, 500), [this, i, incarnation] {
     drained_.erase(i);
-    if (!cluster_.up(i) || cluster_.lives(i) != life) return;
+    if (!cluster_.up(i) || cluster_.incarnation(i) != incarnation) return;
     cluster_.kill(i, SimCrash::kProcess);
     later(draw(1, 2'000), [this, i] { start_again(i); });
   });

@@ -430,7 +430,7 @@ TEST_F(ReplacementTest, the_first_node_starts_again_when_all_its_replicas_are_el
   };
   cluster->start(0);
   ASSERT_TRUE(world->run_until(empty, std::chrono::seconds(60)));
-  for (int life = 0; life < 2; ++life) {
+  for (int incarnation = 0; incarnation < 2; ++incarnation) {
     cluster->kill(0, SimCrash::kPower);
     cluster->start(0);
     ASSERT_TRUE(wait_up(0));
@@ -472,7 +472,7 @@ TEST_F(ReplacementTest, an_old_copy_of_a_disk_is_refused) {
   put(0, "old");
   cluster->kill(1, SimCrash::kProcess);
   const SimCluster::Copy copy = cluster->copy(1);
-  for (int life = 0; life < 2; ++life) {
+  for (int incarnation = 0; incarnation < 2; ++incarnation) {
     cluster->start(1);
     ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(30)), "");
     put(0, "new");
@@ -567,7 +567,7 @@ TEST_F(ReplacementTest, a_needed_replica_writes_over_damaged_rows_until_others_d
   runtime::Random random(7);
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(cluster->checkpoint(down).flip_random_bit(random, "d"));
   cluster->start(down);
-  const uint64_t life = cluster->lives(down);
+  const uint64_t incarnation = cluster->incarnation(down);
   put(host, "newer");
   const auto caught_up = [&] {
     const range::Replica* there = cluster->node(down)->store().find(RangeId(3));
@@ -578,7 +578,7 @@ TEST_F(ReplacementTest, a_needed_replica_writes_over_damaged_rows_until_others_d
   const ReplicaId before = cluster->node(down)->store().replica_id(RangeId(3));
   checkpoint_now(down);
   world->run_for(std::chrono::seconds(20));
-  EXPECT_EQ(cluster->lives(down), life);
+  EXPECT_EQ(cluster->incarnation(down), incarnation);
   cluster->start(missing);
   EXPECT_TRUE(world->run_until([&] { return replaced(down, before); }, std::chrono::seconds(60)))
       << cluster->unhealthy();

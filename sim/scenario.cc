@@ -245,8 +245,8 @@ void Scenario::serve() {
     return;
   }
   for (size_t i = 0; serving_ && i < cluster_.size(); ++i) {
-    if (cluster_.node(i) == nullptr || served_[i] == cluster_.lives(i)) continue;
-    served_[i] = cluster_.lives(i);
+    if (cluster_.node(i) == nullptr || served_[i] == cluster_.incarnation(i)) continue;
+    served_[i] = cluster_.incarnation(i);
     const size_t sessions = 1 + random_.below(3);
     for (size_t s = 0; s < sessions; ++s) {
       const uint64_t seed = random_.next();

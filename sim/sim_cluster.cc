@@ -103,18 +103,18 @@ Task<void> SimCluster::run_start(SimCluster* cluster, size_t i, SimNode* node) {
 // Called from inside the node: it goes in an event of its own.
 void SimCluster::failed(size_t i, const Status& why, bool starts) {
   world_.line(fmt::format("{} has failed: {}", host(i), why.to_string()));
-  const uint64_t life = lives(i);
+  const uint64_t failed_incarnation = incarnation(i);
   const bool damaged =
       starts && why.code() == StatusCode::kCorruption && slots_[i]->replaced_if_damaged;
-  world_.after(std::chrono::microseconds(10), [this, i, life, damaged] {
-    if (!up(i) || lives(i) != life) return;
+  world_.after(std::chrono::microseconds(10), [this, i, failed_incarnation, damaged] {
+    if (!up(i) || incarnation(i) != failed_incarnation) return;
     if (damaged)
       wipe(i);
     else
       kill(i, SimCrash::kProcess);
   });
-  world_.after(options_.restart_after, [this, i, life] {
-    if (lives(i) == life) start(i);
+  world_.after(options_.restart_after, [this, i, failed_incarnation] {
+    if (incarnation(i) == failed_incarnation) start(i);
   });
 }
 
@@ -229,11 +229,12 @@ std::vector<std::string> SimCluster::describe() {
       auto leaseholder = replica->leaseholder();
       if (leaseholder == nullptr) continue;
       for (const range::LockInfo& lock : leaseholder->locks()) {
-        out.push_back(fmt::format("    lock {} of {} from n{} incarnation {} alive {}",
-                                  escape_bytes(lock.key), lock.holder.id.to_string(),
-                                  lock.holder.coordinator.value, lock.holder.coordinator_epoch,
-                                  n->cluster().coordinator_alive(lock.holder.coordinator,
-                                                                 lock.holder.coordinator_epoch)));
+        out.push_back(
+            fmt::format("    lock {} of {} from n{} incarnation {} alive {}",
+                        escape_bytes(lock.key), lock.holder.id.to_string(),
+                        lock.holder.coordinator.value, lock.holder.coordinator_incarnation,
+                        n->cluster().coordinator_alive(lock.holder.coordinator,
+                                                       lock.holder.coordinator_incarnation)));
         for (const range::TxnHeader& w : lock.waiters)
           out.push_back(
               fmt::format("      {} from n{} waits", w.id.to_string(), w.coordinator.value));

@@ -74,7 +74,7 @@ class SimCluster {
   runtime::SimMachine& machine(size_t i) { return world_.machine(host(i)); }
   // A task of the node's present life.
   void spawn(size_t i, runtime::Task<void> task);
-  uint64_t lives(size_t i) { return machine(i).incarnations(); }
+  uint64_t incarnation(size_t i) { return machine(i).incarnations(); }
 
   // Any node that serves, or null.
   node::KvNode* any();

@@ -503,10 +503,10 @@ std::string crash_run(uint64_t seed, PlantedBugs planted) {
     } else {
       // Crash in the middle of a sync, or right away.
       runtime::TaskScope scope(w.env->executor());
-      struct Run {
+      struct Driver {
         static runtime::Task<void> go(DurableLog* log) { (void)co_await log->sync(); }
       };
-      scope.spawn(Run::go(w.log.get()));
+      scope.spawn(Driver::go(w.log.get()));
       w.world.run_for(std::chrono::microseconds(random.below(1500)));
       w.env->crash(random.chance(0.8) ? runtime::SimCrash::kPower : runtime::SimCrash::kProcess);
       scope.cancel_all();

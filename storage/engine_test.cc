@@ -168,10 +168,10 @@ TEST_P(Differential, reads_agree_with_a_map_over_checkpoints_restarts_and_crashe
       if (random.chance(0.3)) {
         // Mid-checkpoint.
         runtime::TaskScope scope(s.env->executor());
-        struct Run {
+        struct Driver {
           static runtime::Task<void> go(Engine* e) { (void)co_await e->checkpoint_now(); }
         };
-        scope.spawn(Run::go(s.engine.get()));
+        scope.spawn(Driver::go(s.engine.get()));
         s.world.run_for(std::chrono::microseconds(random.below(4000)));
         s.env->crash(runtime::SimCrash::kPower);
         scope.cancel_all();
@@ -284,10 +284,10 @@ TEST(Engine, no_checkpoint_covers_what_the_log_has_not_synced) {
   auto payload = testing::shared_bytes(more.bytes());
   s.engine->apply(kRange, LogIndex(2), payload, *payload);
   runtime::TaskScope scope(s.env->executor());
-  struct Run {
+  struct Driver {
     static runtime::Task<void> go(Engine* e) { (void)co_await e->checkpoint_now(); }
   };
-  scope.spawn(Run::go(s.engine.get()));
+  scope.spawn(Driver::go(s.engine.get()));
   s.world.run_for(std::chrono::seconds(5));
   EXPECT_EQ(s.engine->checkpointed_index(kRange), LogIndex(0));
   LogEntry entry{Term(1), LogIndex(2), 0, payload};
@@ -369,12 +369,12 @@ TEST(Engine, a_cleared_replica_leaves_nothing_also_when_a_crash_interrupts_it) {
     const KeySpan span{key_of(10), key_of(30)};
     {
       runtime::TaskScope scope(s.env->executor());
-      struct Run {
+      struct Driver {
         static runtime::Task<void> go(Engine* e, KeySpan span) {
           (void)co_await e->clear_replica(kRange, span);
         }
       };
-      scope.spawn(Run::go(s.engine.get(), span));
+      scope.spawn(Driver::go(s.engine.get(), span));
       s.world.run_for(std::chrono::milliseconds(seed));
       s.env->crash(runtime::SimCrash::kPower);
       scope.cancel_all();

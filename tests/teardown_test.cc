@@ -223,7 +223,7 @@ void live(const std::string& directory, std::vector<uint64_t>& acknowledged, uin
   thread.join();
 }
 
-constexpr int kLives = 40;
+constexpr int kIncarnations = 40;
 
 // Every fourth life is a short one. A build with a sanitizer gets as far in a longer time.
 std::chrono::microseconds lifetime_of(runtime::Random& random, uint64_t i) {
@@ -238,7 +238,7 @@ TEST(Teardown, a_store_that_is_destroyed_at_any_moment_touches_nothing_afterward
   runtime::Random random(1);
   uint64_t all = 0;
   // On a busy machine it takes more lives until enough has been going on.
-  for (uint64_t i = 0; i < kLives || (all <= 20 && i < 10 * kLives); ++i) {
+  for (uint64_t i = 0; i < kIncarnations || (all <= 20 && i < 10 * kIncarnations); ++i) {
     const auto lifetime = lifetime_of(random, i);
     live(directory.path(), acknowledged, i, lifetime);
     if (HasFatalFailure()) return;
@@ -248,10 +248,10 @@ TEST(Teardown, a_store_that_is_destroyed_at_any_moment_touches_nothing_afterward
 }
 
 // The reactor goes on; another store opens in the same place at once.
-Task<void> lives_in_one_reactor(Env* env, std::vector<uint64_t>* acknowledged,
-                                std::promise<void>* ended) {
+Task<void> incarnations_in_one_reactor(Env* env, std::vector<uint64_t>* acknowledged,
+                                       std::promise<void>* ended) {
   runtime::Random random(2);
-  for (uint64_t i = 0; i < kLives; ++i) {
+  for (uint64_t i = 0; i < kIncarnations; ++i) {
     auto store = std::make_unique<BusyStore>(*env, *acknowledged, i);
     const auto lifetime = lifetime_of(random, i);
     (void)co_await runtime::sleep_for(*env->executor, lifetime);
@@ -273,7 +273,7 @@ TEST(Teardown, a_store_leaves_nothing_behind_in_a_reactor_that_goes_on) {
     TaskScope scope(*env->env().executor);
     // In a step of the reactor, when this thread owns it.
     env->env().executor->post(
-        [&] { scope.spawn(lives_in_one_reactor(&env->env(), &acknowledged, &ended)); });
+        [&] { scope.spawn(incarnations_in_one_reactor(&env->env(), &acknowledged, &ended)); });
     env->run();
   });
   ended.get_future().wait();

@@ -43,7 +43,7 @@ range::TxnHeader NodeClient::read_header() {
   header.read_ts = header.began = header.observed = now();
   header.uncertainty = header.read_ts.add_micros(parts_.sender.clock().max_offset_micros());
   header.coordinator = parts_.options.node;
-  header.coordinator_epoch = parts_.options.epoch;
+  header.coordinator_incarnation = parts_.options.incarnation;
   return header;
 }
 

@@ -14,7 +14,7 @@ namespace quorate::txn {
 
 struct NodeOptions {
   NodeId node;
-  uint64_t epoch = 0;  // of the node's life: locks of an earlier one are dropped (orphan-locks)
+  uint64_t incarnation = 0;  // locks of an earlier one are dropped (orphan-locks)
   size_t buffer_bytes_max = limits::kTxnBufferBytesMax;
   size_t spill_bytes = limits::kTxnSpillBytes;
   size_t run_bytes = limits::kRunBytes;

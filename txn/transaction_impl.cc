@@ -26,7 +26,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
   TxnHeader& h = channel_.header;
   h.isolation = options_.isolation;
   h.coordinator = node.options.node;
-  h.coordinator_epoch = node.options.epoch;
+  h.coordinator_incarnation = node.options.incarnation;
   begin_attempt();
   h.began = options_.as_of ? node.sender.clock().now() : h.read_ts;
   int64_t offset = node.sender.clock().max_offset_micros();

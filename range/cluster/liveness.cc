@@ -7,8 +7,8 @@
 namespace quorate::range {
 namespace {
 
-// Epochs of one life of a store: the restart count in the high bits, withdrawals in the low ones.
-constexpr int kLifeShift = 24;
+// A support epoch has the store's restart count in the high bits, withdrawals in the low ones.
+constexpr int kIncarnationShift = 24;
 
 int64_t micros(runtime::Duration d) {
   return std::chrono::duration_cast<std::chrono::microseconds>(d).count();
@@ -46,11 +46,12 @@ Liveness::Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& cloc
 
 runtime::Task<Status> Liveness::start() {
   if (!log_.local(kOutdatedKey).empty()) co_return outdated();
-  uint64_t life = 0;
-  if (Bytes kept = log_.local(kEpochKey); !kept.empty()) CO_RETURN_IF_ERROR(decode(kept, life));
-  ++life;
-  epoch_ = StoreEpoch(life << kLifeShift);
-  log_.put_local(kEpochKey, encode(life));
+  uint64_t incarnation = 0;
+  if (Bytes kept = log_.local(kEpochKey); !kept.empty())
+    CO_RETURN_IF_ERROR(decode(kept, incarnation));
+  ++incarnation;
+  epoch_ = StoreEpoch(incarnation << kIncarnationShift);
+  log_.put_local(kEpochKey, encode(incarnation));
   if (Bytes kept = log_.local(kClockKey); !kept.empty())
     CO_RETURN_IF_ERROR(decode(kept, clock_bound_));
   std::set<StoreId> supported;
@@ -211,7 +212,7 @@ void Liveness::receive(BytesView bytes) {
     case Kind::kOutdated:
       // Of an earlier life: late. Of this one: it was lived before, and what was promised then is
       // not on this disk.
-      if (frame.epoch.value >> kLifeShift != epoch_.value >> kLifeShift) {
+      if (frame.epoch.value >> kIncarnationShift != epoch_.value >> kIncarnationShift) {
         MARK("range: word of a later life comes to the later life");
         break;
       }
@@ -249,15 +250,17 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   // An epoch follows another only after that was withdrawn, or because the asker restarted (safety:
   // support-epoch). Anything else is a message that was long under way: an answer would make the
   // asker give up an epoch that we still stand by.
-  const bool same_life = epoch.value >> kLifeShift == promise.epoch.value >> kLifeShift;
-  if (epoch.value >> kLifeShift < promise.epoch.value >> kLifeShift) {
+  const bool same_incarnation =
+      epoch.value >> kIncarnationShift == promise.epoch.value >> kIncarnationShift;
+  if (epoch.value >> kIncarnationShift < promise.epoch.value >> kIncarnationShift) {
     // Late, or from a store that has lost a life it had lived: an old copy of its disk. The asker
     // knows which (safety: damaged-replica).
     MARK("range: support is asked for in an earlier life");
     send_(from, encode(Frame{Kind::kOutdated, options_.store, from, epoch, {}, clock_.now()}));
     co_return;
   }
-  if (!promise.withdrawn && (epoch < promise.epoch || (same_life && promise.epoch < epoch))) {
+  if (!promise.withdrawn &&
+      (epoch < promise.epoch || (same_incarnation && promise.epoch < epoch))) {
     MARK("range: support is asked for in another epoch");
     co_return;
   }

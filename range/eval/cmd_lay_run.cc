@@ -181,7 +181,7 @@ Verdict eval_lay_run(Evaluation& e, const LayRunRequest& request, LayRunResponse
   record.floor = lay.floor;
   record.began = e.txn.began;
   record.coordinator = e.txn.coordinator;
-  record.coordinator_epoch = e.txn.coordinator_epoch;
+  record.coordinator_incarnation = e.txn.coordinator_incarnation;
   e.writes.put(storage::Keyspace::kRun, key, encode(record));
   e.writes.put(storage::Keyspace::kRunBody, key, request.body);
   e.effects.runs.emplace_back(key, std::move(record));

@@ -24,7 +24,7 @@ constexpr int64_t kSilentAfterMicros = 5'000'000;
 bool coordinator_dead(const Evaluation& e, const TxnId& txn) {
   const TxnHeader* header = e.state.locks.header_of(txn);
   return header != nullptr && header->coordinator &&
-         !e.context.coordinator_alive(header->coordinator, header->coordinator_epoch);
+         !e.context.coordinator_alive(header->coordinator, header->coordinator_incarnation);
 }
 
 // When the coordinator was last heard of, or somebody first asked.

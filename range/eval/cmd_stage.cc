@@ -22,7 +22,7 @@ Intent make_intent(const Evaluation& e, const CommitRequest& request) {
   intent.attempt = request.attempt;
   intent.began = e.txn.began;
   intent.coordinator = e.txn.coordinator;
-  intent.coordinator_epoch = e.txn.coordinator_epoch;
+  intent.coordinator_incarnation = e.txn.coordinator_incarnation;
   return intent;
 }
 

@@ -14,7 +14,7 @@ TxnHeader header_of(const Record& record, Timestamp ts) {
   h.read_ts = ts;
   h.began = record.began;
   h.coordinator = record.coordinator;
-  h.coordinator_epoch = record.coordinator_epoch;
+  h.coordinator_incarnation = record.coordinator_incarnation;
   return h;
 }
 }  // namespace

@@ -29,7 +29,7 @@ struct Intent {
   Timestamp attempt;  // of the commit that staged it; an older one never replaces a newer
   Timestamp began;
   NodeId coordinator;
-  uint64_t coordinator_epoch = 0;
+  uint64_t coordinator_incarnation = 0;
   bool lock_only = false;  // a locked row that is not written (safety: locks-save-work)
   bool deleted = false;
   ColumnSet changed = kAllColumns;
@@ -37,8 +37,8 @@ struct Intent {
   Bytes value;
   template <class A>
   void serialize(A& a) {
-    a(format, txn, anchor, ts, attempt, began, coordinator, coordinator_epoch, lock_only, deleted,
-      changed, base, value);
+    a(format, txn, anchor, ts, attempt, began, coordinator, coordinator_incarnation, lock_only,
+      deleted, changed, base, value);
   }
   // Whoever waits for it knows its transaction by this.
   TxnHeader header() const;
@@ -58,11 +58,11 @@ struct RunRecord {
   Timestamp attempt;  // of the commit that staged it
   Timestamp began;
   NodeId coordinator;
-  uint64_t coordinator_epoch = 0;
+  uint64_t coordinator_incarnation = 0;
   template <class A>
   void serialize(A& a) {
     a(format, txn, anchor, sequence, first, last, rows, bytes, floor, staged, attempt, began,
-      coordinator, coordinator_epoch);
+      coordinator, coordinator_incarnation);
   }
   TxnHeader header() const;
   bool covers(BytesView key) const { return key >= first && key <= last; }

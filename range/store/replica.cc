@@ -60,9 +60,9 @@ storage::Space Replica::space() const {
   const storage::Space own = store_.engine().space();
   return group_ == nullptr ? own : room_of(*this, store_.cluster(), own);
 }
-bool Replica::coordinator_alive(NodeId node, uint64_t epoch) const {
+bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
   if (store_.options().planted.orphan_locks_stay) return true;
-  return store_.cluster().coordinator_alive(node, epoch);
+  return store_.cluster().coordinator_alive(node, incarnation);
 }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
 LogIndex Replica::applied() const { return store_.engine().applied_index(descriptor_.id); }

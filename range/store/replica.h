@@ -64,7 +64,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   LeaseView look_at_lease(Timestamp ts) const;
   runtime::Task<Status> propose(Command command) override;
   storage::Space space() const override;
-  bool coordinator_alive(NodeId node, uint64_t epoch) const override;
+  bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }

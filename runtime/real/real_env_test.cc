@@ -422,7 +422,7 @@ TEST(HelperPool, a_destroyed_awaiter_waits_for_its_job) {
   Node node;
   Env& env = node.env();
   std::atomic<bool> begun = false, ended = false;
-  struct Run {
+  struct Driver {
     static Task<void> block(Disk* disk, std::atomic<bool>* begun, std::atomic<bool>* ended) {
       std::vector<char> on_this_frame(1 << 20);
       Callback work = [&] {
@@ -437,7 +437,7 @@ TEST(HelperPool, a_destroyed_awaiter_waits_for_its_job) {
   };
   node.call([&] {
     TaskScope scope(*env.executor);
-    for (int i = 0; i < 8; ++i) scope.spawn_now(Run::block(env.disk, &begun, &ended));
+    for (int i = 0; i < 8; ++i) scope.spawn_now(Driver::block(env.disk, &begun, &ended));
     while (!begun) std::this_thread::yield();
   });
   EXPECT_TRUE(ended);
@@ -445,7 +445,7 @@ TEST(HelperPool, a_destroyed_awaiter_waits_for_its_job) {
 
 TEST(HelperPool, what_may_take_long_stands_behind) {
   Node node;
-  struct Run {
+  struct Driver {
     static Task<int> nice_of(Disk* disk) {
       int nice = 0;
       Callback work = [&nice] { nice = ::getpriority(PRIO_PROCESS, ::gettid()); };
@@ -455,7 +455,7 @@ TEST(HelperPool, what_may_take_long_stands_behind) {
     }
   };
   const int own = ::getpriority(PRIO_PROCESS, 0);
-  const int nice = node.run<int>([&] { return Run::nice_of(node.env().disk); });
+  const int nice = node.run<int>([&] { return Driver::nice_of(node.env().disk); });
   EXPECT_EQ(nice, std::min(own + 5, 19));
 }
 

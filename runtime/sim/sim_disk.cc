@@ -88,8 +88,8 @@ Task<Status> SimFile::sync(SyncPlace place) {
   bool fails = disk_.draw_sync_failure();
   SimDisk* disk = &disk_;
   if (auto look = std::exchange(disk_.sync_look_, nullptr)) look(end - disk_.world_.now());
-  auto finish = [disk, operation, fails, life = disk_.life_, path = path_] {
-    if (life != disk->life_) return;
+  auto finish = [disk, operation, fails, incarnation = disk_.incarnation_, path = path_] {
+    if (incarnation != disk->incarnation_) return;
     if (fails) {
       disk->fail_sync(operation->sync);
     } else {
@@ -233,7 +233,7 @@ void SimDisk::process_killed() {
 }
 
 void SimDisk::power_cut() {
-  ++life_;
+  ++incarnation_;
   // A journal keeps a prefix of what was asked of it.
   auto ops = std::move(name_ops_);
   name_ops_.clear();
@@ -260,7 +260,7 @@ void SimDisk::power_cut() {
 }
 
 void SimDisk::wipe() {
-  ++life_;
+  ++incarnation_;
   files_.clear();
   directories_.clear();
   name_ops_.clear();
@@ -363,8 +363,8 @@ Task<Status> SimDiskHandle::name_op(Callback apply) {
   uint64_t id = disk_.next_name_op_++;
   disk_.name_ops_.push_back({id, std::move(apply)});
   SimDisk* disk = &disk_;
-  disk_.world_.at(disk_.draw_sync_end(), [disk, operation, id, life = disk_.life_] {
-    if (life != disk->life_) return;
+  disk_.world_.at(disk_.draw_sync_end(), [disk, operation, id, incarnation = disk_.incarnation_] {
+    if (incarnation != disk->incarnation_) return;
     auto& ops = disk->name_ops_;
     auto found = std::find_if(ops.begin(), ops.end(), [id](auto& op) { return op.id == id; });
     if (found == ops.end()) return;  // applied when its process was killed

@@ -133,7 +133,7 @@ class SimDisk {
   uint64_t next_name_op_ = 1;
   uint64_t writes_ = 0;
   Instant busy_until_;
-  uint64_t life_ = 1;  // raised by a power cut: what was in flight then does nothing more
+  uint64_t incarnation_ = 1;  // raised by a power cut: what was in flight then does nothing more
   uint64_t syncs_ = 0, syncs_in_place_ = 0;
   std::function<void(Duration)> sync_look_;
 };

@@ -105,14 +105,14 @@ TEST(SimDisk, write_file_is_old_or_new_after_a_power_cut) {
   for (uint64_t seed = 0; seed < 50; ++seed) {
     SimWorld world(seed);
     SimNodeEnv node(world, "n");
-    struct Run {
+    struct Driver {
       static Task<void> write(Disk* disk, Bytes content) {
         (void)co_await disk->write_file("f", content);
       }
     };
     TaskScope scope(node.executor());
     ASSERT_TRUE(node.run(node.env().disk->write_file("f", "old")).ok());
-    scope.spawn_now(Run::write(node.env().disk, "new"));
+    scope.spawn_now(Driver::write(node.env().disk, "new"));
     node.crash(SimCrash::kPower);
     Bytes after = *node.disk().peek("f");
     old_ones += after == "old";

@@ -44,7 +44,8 @@ void Watch::look_for_damage(bool rotten) {
                            cluster_.host(i)));
       const range::Replica* replica = node->store().find(damaged.range);
       if (replica == nullptr || !replica->started() || replica->id() != damaged.replica) continue;
-      const auto since = damaged_.try_emplace({i, cluster_.lives(i), damaged.range}, now).first;
+      const auto since =
+          damaged_.try_emplace({i, cluster_.incarnation(i), damaged.range}, now).first;
       if (now - since->second > kStopsWithin)
         report(fmt::format("r{}: replica {} on {} is damaged but still active", damaged.range.value,
                            damaged.replica.value, cluster_.host(i)));
@@ -55,7 +56,7 @@ void Watch::look_for_damage(bool rotten) {
 void Watch::follow_clocks() {
   for (auto& [range, seen] : ranges_) {
     for (auto& [term, lease] : seen.terms) {
-      if (!lease.served || cluster_.lives(lease.node) != lease.life) continue;
+      if (!lease.served || cluster_.incarnation(lease.node) != lease.incarnation) continue;
       node::KvNode* node = cluster_.node(lease.node);
       if (node == nullptr || lease.served <= node->clock().peek()) continue;
       // Set back. It may have counted on in this microsecond after the lease was handed over.
@@ -67,12 +68,12 @@ void Watch::follow_clocks() {
 void Watch::look_at_clock(node::KvNode& node, size_t host) {
   ClockSeen& seen = clocks_[node.id()];
   const Timestamp now = node.clock().peek();
-  if (seen.life != cluster_.lives(host)) {
+  if (seen.incarnation != cluster_.incarnation(host)) {
     if (now < seen.served) {
       report(fmt::format("{} starts with its clock at {} and could serve at {} before",
                          cluster_.host(host), now.to_string(), seen.served.to_string()));
     }
-    seen.life = cluster_.lives(host);
+    seen.incarnation = cluster_.incarnation(host);
   }
   for (const auto& [id, replica] : node.store().replicas()) {
     if (!replica->started() || !replica->look_at_lease(Timestamp()).held) continue;
@@ -125,7 +126,7 @@ void Watch::look_at_lease(RangeSeen& seen, range::Replica& replica, size_t node)
   mine.lease_start = lease.start;
   mine.served.forward(replica.clock().peek());
   mine.node = node;
-  mine.life = cluster_.lives(node);
+  mine.incarnation = cluster_.incarnation(node);
   for (auto a = seen.terms.begin(); a != seen.terms.end(); ++a) {
     const auto& [term, other] = *a;
     if (!other.served || term == lease.term) continue;
@@ -144,7 +145,7 @@ void Watch::look_at_log(RangeSeen& seen, range::Replica& replica, size_t node) {
   const raft::Raft& core = replica.group().core();
   storage::LogStore& log = replica.engine().log();
   const RangeId range = replica.range();
-  LogIndex& done = compared_[{node, cluster_.lives(node), range}];
+  LogIndex& done = compared_[{node, cluster_.incarnation(node), range}];
   const LogIndex first = log.first_index(range);
   if (done.next() < first) done = first.prev();
   const LogIndex upto = std::min(core.log().committed(), log.last_index(range));

@@ -42,7 +42,7 @@ class Watch {
     ReplicaId leader;
     Timestamp lease_start, served;  // served: the greatest clock at which it could
     size_t node = 0;                // that could, in this life of its
-    uint64_t life = 0;
+    uint64_t incarnation = 0;
   };
   struct EntrySeen {
     Term term;
@@ -67,7 +67,7 @@ class Watch {
   static constexpr auto kStopsWithin = std::chrono::seconds(5);  // who finds damage: slow syncs
   SimCluster& cluster_;
   struct ClockSeen {
-    uint64_t life = 0;
+    uint64_t incarnation = 0;
     Timestamp served;
   };
   Elections elections_;

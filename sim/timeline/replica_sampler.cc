@@ -35,11 +35,11 @@ void ReplicaSampler::look() {
 
 void ReplicaSampler::look_at(size_t node, range::Replica& replica) {
   Seen& seen = seen_[{node, replica.range()}];
-  const uint64_t life = cluster_.lives(node);
-  if (seen.life != life) {
+  const uint64_t incarnation = cluster_.incarnation(node);
+  if (seen.incarnation != incarnation) {
     end(seen);
     seen = Seen();
-    seen.life = life;
+    seen.incarnation = incarnation;
     seen.term = replica.group().core().term();
   }
   seen.look = looks_;

@@ -17,7 +17,7 @@ class ReplicaSampler {
 
  private:
   struct Seen {
-    uint64_t life = 0, look = 0;
+    uint64_t incarnation = 0, look = 0;
     Term term, lease_term;
     raft::Role role = raft::Role::kFollower;
     uint64_t leads = 0, lease = 0;  // the open spans

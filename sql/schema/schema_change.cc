@@ -579,9 +579,10 @@ Task<Status> free_abandoned(CatalogManager* manager) {
   for (const TablePtr& t : offline) {
     if (t->offline_by == manager->node()) {
       const std::pair hold{t->oid, t->offline_until};
-      const bool earlier_life = t->offline_until < manager->began().add_micros(kOfflineMicros);
-      if (earlier_life || owed.contains(hold)) abandoned.insert(hold);
-      MARK_IF(earlier_life, "sql: a table that an earlier life held is freed");
+      const bool earlier_incarnation =
+          t->offline_until < manager->began().add_micros(kOfflineMicros);
+      if (earlier_incarnation || owed.contains(hold)) abandoned.insert(hold);
+      MARK_IF(earlier_incarnation, "sql: a table that an earlier life held is freed");
       continue;
     }
     CO_ASSIGN_OR_RETURN(const bool gone, co_await manager->gone(t->offline_by));
