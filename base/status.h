@@ -52,8 +52,6 @@ class [[nodiscard]] Status {
     DCHECK(code != StatusCode::kOk);
   }
 
-  static Status ok_status() { return Status(); }
-
   bool ok() const { return rep_ == nullptr; }
   StatusCode code() const { return rep_ ? rep_->code : StatusCode::kOk; }
   SqlState sqlstate() const { return rep_ ? rep_->state : sqlstate::kSuccess; }

@@ -23,8 +23,6 @@ Bytes directory_key(BytesView start) {
   put_ordered_bytes(start, key);
   return key;
 }
-KeySpan directory_span() { return KeySpan::prefix(BytesView(&kDirectoryPrefix, 1)); }
-KeySpan system_span() { return KeySpan::prefix(BytesView(&kSystemPrefix, 1)); }
 KeySpan tables_span() { return KeySpan::prefix(BytesView(&kTablePrefix, 1)); }
 
 Bytes system_key(BytesView name) {

@@ -20,8 +20,6 @@ inline constexpr char kTablePrefix = '\x10';
 
 // The directory's row for the range that starts at `start`.
 Bytes directory_key(BytesView start);
-KeySpan directory_span();
-KeySpan system_span();
 KeySpan tables_span();
 Bytes system_key(BytesView name);  // e.g. "node/7"
 Bytes index_prefix(TableId table, IndexId index);

@@ -121,6 +121,10 @@ class LeaseholderImpl final : public Leaseholder {
     runtime::CancelSource cancel;
   };
 
+  template <class KeyOrSpan>
+  bool free_to_read(const KeyOrSpan& rows, Timestamp at) {
+    return latches_.free_to_read(LatchSpace::kRows, rows, at) || planted_.read_past_latches;
+  }
   bool open_in_place(Evaluation& e);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
   bool admit(ServedBatch& batch);
@@ -269,7 +273,7 @@ bool LeaseholderImpl::open_in_place(Evaluation& e) {
   if (!context_.clock().update(e.read_ts).ok()) return false;
   const LeaseView lease = context_.lease(e.read_ts);
   if (!lease.held) return false;
-  if (e.read_ts < context_.gc_threshold() && !planted_.gc_threshold_unchecked) return false;
+  if (e.below_gc_threshold(e.read_ts)) return false;
   set_uncertainty(e, lease);
   e.view = &context_.engine().view_now();
   return true;
@@ -282,9 +286,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
   const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   for (const Bytes& key : get.keys) {
     if (!span.contains(key)) return false;
-    if (!latches_.free_to_read(LatchSpace::kRows, BytesView(key), at) &&
-        !planted_.read_past_latches)
-      return false;
+    if (!free_to_read(BytesView(key), at)) return false;
   }
   if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
   count_request(reader.gateway);
@@ -298,8 +300,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
   Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
   if (!open_in_place(e) || !context_.descriptor().span.contains(scan.span)) return false;
   const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
-  if (!latches_.free_to_read(LatchSpace::kRows, scan.span, at) && !planted_.read_past_latches)
-    return false;
+  if (!free_to_read(scan.span, at)) return false;
   e.may_yield = true;
   Progress progress;
   if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
@@ -322,8 +323,7 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch) {
     batch.out.descriptors = {descriptor};
     return false;
   }
-  if (batch.eval.read_ts < context_.gc_threshold() && !batch.writes &&
-      !planted_.gc_threshold_unchecked) {
+  if (!batch.writes && batch.eval.below_gc_threshold(batch.eval.read_ts)) {
     MARK("range: a read of versions that are gone");
     answer_error(batch, aborted("could not serialize access: snapshot too old",
                                 sqlstate::kSerializationFailure)

@@ -169,6 +169,12 @@ uint64_t RangeRouter::patience_left(runtime::Instant deadline, runtime::Duration
       std::max<int64_t>(1, std::chrono::duration_cast<std::chrono::milliseconds>(left).count()));
 }
 
+NodeId RangeRouter::likely_leaseholder(RangeId range) {
+  if (store_.local_leaseholder(range) != nullptr) return cluster_.self();
+  auto known = leaseholders_.find(range);
+  return known == leaseholders_.end() ? NodeId() : known->second;
+}
+
 // Who to ask: the one that was named, then the replicas in turn, silent nodes last.
 NodeId RangeRouter::choose(const RangeDescriptor& descriptor, NodeId hint, size_t attempt) const {
   if (hint && cluster_.reachable(hint) && (attempt == 0 || cluster_.alive(hint))) return hint;
@@ -235,11 +241,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
   bool sent_away = false;
   runtime::Instant looked_up = env_.executor->now();
   std::string last_reason;
-  NodeId hint;
-  if (auto known = leaseholders_.find(range); known != leaseholders_.end()) hint = known->second;
-  if (store_.local_leaseholder(range) != nullptr) hint = cluster_.self();
-  if (runtime::fires(env_.faults, runtime::FaultPoint::kForgetLease)) hint = NodeId();
-  if (runtime::fires(env_.faults, runtime::FaultPoint::kForgetRange)) forget(range);
+  NodeId hint = with_cache_faults(range, likely_leaseholder(range));
   for (size_t attempt = 0;; ++attempt) {
     BatchResponse response;
     // What was cached when the cluster was smaller may name only nodes that are gone: a replica of
@@ -273,18 +275,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     request->generation = generation;
     request->now = clock_.now();
     if (to != cluster_.self()) request->patience_ms = patience_left(deadline, way_back);
-    response = co_await deliver(to, request, deadline, token);
-    if (to != cluster_.self() && commits(*request)) {
-      if (runtime::fires(env_.faults, runtime::FaultPoint::kRepeatCommit))
-        scope_.spawn(repeat(to, std::make_shared<BatchRequest>(*request)));
-      if (runtime::fires(env_.faults, runtime::FaultPoint::kLoseAnswer)) {
-        const runtime::Duration late = draw_late(*env_.random);
-        (void)co_await runtime::sleep_for(*env_.executor, late, token);
-        response = BatchResponse();
-        response.outcome = Outcome::kError;
-        response.error = unavailable("response was lost");
-      }
-    }
+    response = co_await deliver_with_faults(to, request, deadline, token);
     if (response.now) (void)clock_.update(response.now);
     for (const RangeDescriptor& d : response.descriptors) learn(d);
     switch (response.outcome) {
@@ -345,7 +336,38 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
   }
 }
 
-// As the network does it.
+NodeId RangeRouter::with_cache_faults(RangeId range, NodeId hint) {
+  if (runtime::fires(env_.faults, runtime::FaultPoint::kForgetLease)) hint = NodeId();
+  if (runtime::fires(env_.faults, runtime::FaultPoint::kForgetRange)) forget(range);
+  return hint;
+}
+
+// Not a coroutine, so that it adds no frame outside the simulator.
+runtime::Task<BatchResponse> RangeRouter::deliver_with_faults(
+    NodeId to, std::shared_ptr<const BatchRequest> request, runtime::Instant deadline,
+    runtime::CancelToken token) {
+  if (env_.faults != nullptr && to != cluster_.self() && commits(*request))
+    return deliver_unreliably(to, std::move(request), deadline, std::move(token));
+  return deliver(to, std::move(request), deadline, std::move(token));
+}
+
+runtime::Task<BatchResponse> RangeRouter::deliver_unreliably(
+    NodeId to, std::shared_ptr<const BatchRequest> request, runtime::Instant deadline,
+    runtime::CancelToken token) {
+  BatchResponse response = co_await deliver(to, request, deadline, token);
+  if (runtime::fires(env_.faults, runtime::FaultPoint::kRepeatCommit))
+    scope_.spawn(repeat(to, std::make_shared<BatchRequest>(*request)));
+  if (runtime::fires(env_.faults, runtime::FaultPoint::kLoseAnswer)) {
+    const runtime::Duration late = draw_late(*env_.random);
+    (void)co_await runtime::sleep_for(*env_.executor, late, token);
+    response = BatchResponse();
+    response.outcome = Outcome::kError;
+    response.error = unavailable("response was lost");
+  }
+  co_return response;
+}
+
+// Delivers a late duplicate, as a network may.
 runtime::Task<void> RangeRouter::repeat(NodeId to, std::shared_ptr<const BatchRequest> request) {
   const runtime::Duration late = draw_late(*env_.random);
   Status slept = co_await runtime::sleep_for(*env_.executor, late);

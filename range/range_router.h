@@ -30,7 +30,6 @@ class RangeRouter : public Router {
   // Higher generations win; overlapping older ones are dropped.
   void learn(const RangeDescriptor& descriptor);
   void forget(RangeId range);
-  size_t cached_ranges() const { return cache_.size(); }
 
  private:
   static constexpr size_t kCachedRangesMax = 20'000;
@@ -40,16 +39,28 @@ class RangeRouter : public Router {
   };
   // In milliseconds, at least one.
   uint64_t patience_left(runtime::Instant deadline, runtime::Duration way_back) const;
+  NodeId likely_leaseholder(RangeId range);
   NodeId choose(const RangeDescriptor& descriptor, NodeId hint, size_t attempt) const;
   runtime::Task<BatchResponse> deliver(NodeId to, std::shared_ptr<const BatchRequest> request,
                                        runtime::Instant deadline, runtime::CancelToken token);
-  // Once more, some time later: a fault of the simulator's.
-  runtime::Task<void> repeat(NodeId to, std::shared_ptr<const BatchRequest> request);
   // The newest descriptor at or before `key` that the directory has; behind by a split at times.
   runtime::Task<Result<RangeDescriptor>> ask_directory(Bytes key, uint64_t patience_ms);
   runtime::Task<void> look_up_anew(RangeId range);
   runtime::Task<void> watch_loop();
   const RangeDescriptor* by_id(RangeId range) const;
+
+  // Fault injection (runtime/fault_points.h): evicts cache entries, duplicates remote commits and
+  // drops their responses. Outside the simulator the first two only pass through.
+  NodeId with_cache_faults(RangeId range, NodeId hint);
+  runtime::Task<BatchResponse> deliver_with_faults(NodeId to,
+                                                   std::shared_ptr<const BatchRequest> request,
+                                                   runtime::Instant deadline,
+                                                   runtime::CancelToken token);
+  runtime::Task<BatchResponse> deliver_unreliably(NodeId to,
+                                                  std::shared_ptr<const BatchRequest> request,
+                                                  runtime::Instant deadline,
+                                                  runtime::CancelToken token);
+  runtime::Task<void> repeat(NodeId to, std::shared_ptr<const BatchRequest> request);
 
   runtime::Env& env_;
   runtime::Hlc& clock_;

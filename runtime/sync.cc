@@ -2,9 +2,7 @@
 
 namespace quorate::runtime {
 
-Waiter::~Waiter() {
-  if (abandon() && list_.passes_on_) list_.wake_one();
-}
+Waiter::~Waiter() { abandon(); }
 
 bool Waiter::abandon() {
   detach();

@@ -64,13 +64,9 @@ class Waiter {
 };
 
 // First come, first served list of waiters. `co_await list.wait(...)`.
-//
-// With `passes_on`, a waiter that is destroyed between its wake and its resumption wakes the next
-// one in its place: for lists where a wake stands for a thing that somebody must take.
 class WaitList {
  public:
-  explicit WaitList(Executor& executor, bool passes_on = false)
-      : executor_(executor), passes_on_(passes_on) {}
+  explicit WaitList(Executor& executor) : executor_(executor) {}
   WaitList(const WaitList&) = delete;
   WaitList& operator=(const WaitList&) = delete;
   ~WaitList() { CHECK(first_ == nullptr); }
@@ -88,7 +84,6 @@ class WaitList {
  private:
   friend class Waiter;
   Executor& executor_;
-  const bool passes_on_;
   Waiter* first_ = nullptr;
   Waiter* last_ = nullptr;
 };
@@ -157,55 +152,6 @@ class Semaphore {
   uint64_t available_;
   const uint64_t limit_;
   WaitList waiters_;
-};
-
-// A bounded queue. push waits while it is full, pop while it is empty; close() wakes everyone.
-template <class T>
-class Queue {
- public:
-  Queue(Executor& executor, size_t limit)
-      : limit_(limit), poppers_(executor, true), pushers_(executor, true) {}
-  size_t size() const { return items_.size(); }
-  bool closed() const { return closed_; }
-  bool try_push(T item) {
-    if (closed_ || items_.size() >= limit_) return false;
-    items_.push_back(std::move(item));
-    poppers_.wake_one();
-    return true;
-  }
-  Task<Status> push(T item, CancelToken token = {}) {
-    while (!closed_ && items_.size() >= limit_) {
-      Status s = co_await pushers_.wait(token);
-      if (!s.ok()) co_return s;
-    }
-    if (closed_) co_return unavailable("queue is closed");
-    items_.push_back(std::move(item));
-    poppers_.wake_one();
-    co_return Status();
-  }
-  // Empty result: closed and drained.
-  Task<Result<std::optional<T>>> pop(CancelToken token = {}, Instant deadline = Instant::never()) {
-    while (items_.empty()) {
-      if (closed_) co_return std::optional<T>();
-      Status s = co_await poppers_.wait(token, deadline);
-      if (!s.ok()) co_return s;
-    }
-    std::optional<T> item(std::move(items_.front()));
-    items_.pop_front();
-    pushers_.wake_one();
-    co_return std::move(item);
-  }
-  void close() {
-    closed_ = true;
-    poppers_.wake_all();
-    pushers_.wake_all();
-  }
-
- private:
-  std::deque<T> items_;
-  const size_t limit_;
-  bool closed_ = false;
-  WaitList poppers_, pushers_;
 };
 
 // Waits for a time; ok when it has passed.

@@ -26,10 +26,6 @@ Task<void> note_status(Task<Status> wait, std::vector<std::string>* log, std::st
   Status s = co_await wait;
   log->push_back(name + (s.ok() ? " ok" : " " + std::string(status_code_name(s.code()))));
 }
-Task<Status> popped(Queue<int>* queue, CancelToken token, Instant deadline) {
-  auto r = co_await queue->pop(token, deadline);
-  co_return r.status();
-}
 
 // One way to wait, and how to satisfy it.
 struct Primitive {
@@ -39,10 +35,8 @@ struct Primitive {
 };
 
 struct Primitives {
-  explicit Primitives(Executor& e)
-      : event(e), one_shot(e), semaphore(e, 1), queue(e, 4), full(e, 1) {
+  explicit Primitives(Executor& e) : event(e), one_shot(e), semaphore(e, 1) {
     CHECK(semaphore.try_acquire(1));
-    CHECK(full.try_push(0));
     all = {
         {"event", [this](CancelToken t, Instant d) { return event.wait(t, d); },
          [this] { event.set(); }},
@@ -50,16 +44,11 @@ struct Primitives {
          [this] { one_shot.set(1); }},
         {"semaphore", [this](CancelToken t, Instant d) { return semaphore.acquire(1, t, d); },
          [this] { semaphore.release(1); }},
-        {"pop", [this](CancelToken t, Instant d) { return popped(&queue, t, d); },
-         [this] { CHECK(queue.try_push(1)); }},
-        {"push", [this](CancelToken t, Instant) { return full.push(1, t); },
-         [this] { full.close(); }},
     };
   }
   Event event;
   OneShot<int> one_shot;
   Semaphore semaphore;
-  Queue<int> queue, full;
   std::vector<Primitive> all;
 };
 
@@ -73,8 +62,7 @@ TEST_F(Sync, every_wait_ends_when_it_is_satisfied) {
   EXPECT_TRUE(log.empty()) << "nothing may run inside the call that wakes";
   run();
   std::sort(log.begin(), log.end());
-  EXPECT_EQ(log, (std::vector<std::string>{"event ok", "one_shot ok", "pop ok", "push kUnavailable",
-                                           "semaphore ok"}));
+  EXPECT_EQ(log, (std::vector<std::string>{"event ok", "one_shot ok", "semaphore ok"}));
 }
 
 TEST_F(Sync, one_cancel_ends_every_wait_that_holds_the_token) {
@@ -90,7 +78,7 @@ TEST_F(Sync, one_cancel_ends_every_wait_that_holds_the_token) {
   source.cancel(cancelled());
   source.cancel(internal_error("a later reason"));
   run();
-  EXPECT_EQ(log.size(), 6u);
+  EXPECT_EQ(log.size(), p.all.size() + 1);
   for (auto& line : log) EXPECT_TRUE(line.ends_with("kCancelled")) << line;
   // A wait that begins with a cancelled token ends at once.
   log.clear();
@@ -104,13 +92,12 @@ TEST_F(Sync, every_wait_ends_at_its_deadline) {
   Primitives p(executor);
   TaskScope scope(executor);
   for (auto& w : p.all) {
-    if (w.name == "push") continue;
     scope.spawn_now(note_status(w.wait({}, in(milliseconds(10))), &log, w.name));
   }
   run(milliseconds(9));
   EXPECT_TRUE(log.empty());
   run(milliseconds(2));
-  EXPECT_EQ(log.size(), 4u);
+  EXPECT_EQ(log.size(), p.all.size());
   for (auto& line : log) EXPECT_TRUE(line.ends_with("kDeadlineExceeded")) << line;
 }
 
@@ -148,19 +135,6 @@ TEST_F(Sync, frames_may_be_destroyed_between_cancel_and_resumption) {
   }
   run();
   EXPECT_TRUE(log.empty());
-}
-
-TEST_F(Sync, a_queue_item_whose_popper_died_wakes_the_next_popper) {
-  Queue<int> queue(executor, 4);
-  TaskScope second(executor);
-  {
-    TaskScope first(executor);
-    first.spawn_now(note_status(popped(&queue, {}, Instant::never()), &log, "first"));
-    second.spawn_now(note_status(popped(&queue, {}, Instant::never()), &log, "second"));
-    EXPECT_TRUE(queue.try_push(1));
-  }
-  run();
-  EXPECT_EQ(log, std::vector<std::string>{"second ok"});
 }
 
 TEST_F(Sync, semaphore_serves_in_order_and_small_requests_do_not_overtake_large_ones) {
@@ -205,34 +179,6 @@ TEST_F(Sync, a_request_above_the_limit_gets_all_units) {
   EXPECT_EQ(semaphore.available(), 0u);
   semaphore.release(100);
   EXPECT_EQ(semaphore.available(), 3u);
-}
-
-Task<void> produce(Queue<int>* queue, int count) {
-  for (int i = 0; i < count; ++i) {
-    Status s = co_await queue->push(i);
-    CHECK(s.ok());
-  }
-  queue->close();
-}
-Task<int> consume(Queue<int>* queue) {
-  int next = 0;
-  while (true) {
-    auto item = co_await queue->pop();
-    CHECK(item.ok());
-    if (!item->has_value()) co_return next;
-    CHECK(**item == next);
-    ++next;
-  }
-}
-
-TEST_F(Sync, queue_is_bounded_keeps_order_and_drains_after_close) {
-  Queue<int> queue(executor, 3);
-  TaskScope scope(executor);
-  scope.spawn(produce(&queue, 1'000));
-  run(milliseconds(1));
-  EXPECT_EQ(queue.size(), 3u);
-  EXPECT_EQ(run_task(world, executor, consume(&queue)), 1'000);
-  EXPECT_FALSE(queue.try_push(1));
 }
 
 Task<int> slow_square(Executor* executor, int x) {

@@ -113,8 +113,6 @@ class DurableLog : public LogStore {
   void trim_cache();
   Status check_bounds(RangeId range, LogIndex low, LogIndex high) const;
   runtime::Task<Status> load(RangeId range, LogIndex low, LogIndex high, size_t bytes_max);
-  bool store_loaded(RangeId range, LogIndex index, const LogRecord& record, RecordPlace place,
-                    uint32_t segment);
 
   // durable_log_write.cc
   void start_writer();

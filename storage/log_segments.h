@@ -47,7 +47,6 @@ class LogSegments {
   // Keeps one free file at hand, so that a roll need not wait for an allocation.
   runtime::Task<Status> prepare(uint64_t synced_batch);
 
-  bool has_active() const { return !live_.empty(); }
   LogSegment& active() { return *at(live_.back()); }
   LogSegment& oldest() { return *at(live_.front()); }
   LogSegment& second() { return *at(live_[1]); }

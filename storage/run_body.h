@@ -31,9 +31,6 @@ struct RunRow {
 void append_run_row(const RunRow& row, Bytes& out);
 // The row that begins at `at`; false where the bytes are none. `*end`: behind it.
 bool parse_run_row(BytesView bytes, size_t at, RunRow& row, size_t* end);
-inline size_t run_row_bytes_max(const RunRow& row) {
-  return row.key.size() + row.value.size() + 20;
-}
 
 // Rows in ascending order become a body.
 class RunBuilder {

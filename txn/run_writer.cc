@@ -225,7 +225,6 @@ Task<Status> RunWriter::lay(Cut cut) {
         taken_ = {std::move(*answer.taken), row ? Bytes(row->value) : Bytes()};
         co_return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation, "duplicate key");
       }
-      rows_sent_ += cut.rows;
       co_return Status();
     }
     Status s = channel_.token.status();

@@ -46,7 +46,6 @@ class RunWriter {
   std::vector<range::RunRef> laid() const;
   // Spans of all that may lie anywhere, undone or not.
   std::vector<KeySpan> spans() const;
-  uint64_t rows_sent() const { return rows_sent_; }
 
  private:
   // Rows of one index, encoded one behind the other.
@@ -90,7 +89,6 @@ class RunWriter {
   bool begun_ = false;
   std::pair<Bytes, Bytes> taken_;
   std::vector<range::RunRef> laid_;
-  uint64_t rows_sent_ = 0;
 };
 
 // Ends the runs of a transaction whose record says how it ended, in all ranges of `spans`; true

@@ -123,6 +123,7 @@ class TransactionImpl : public Transaction {
   // An answer that can't be used as it is: ok to send again, or the error.
   runtime::Task<Status> handle(range::BatchResponse response, int n);
   bool remembers() const;
+  bool refreshes_check(const ReadOptions& options);
   void note_point(BytesView key, const ReadOptions& options, Timestamp at);
   void note_span(KeySpan span, const ReadOptions& options, Timestamp at);
   // Before a locking read is sent: it may take its locks and its answer be lost.

@@ -59,22 +59,21 @@ bool TransactionImpl::remembers() const {
   return !options_.read_only || channel_.header.read_ts < channel_.header.uncertainty;
 }
 
+// Below SERIALIZABLE, the reads that check a constraint are still refreshed at commit.
+bool TransactionImpl::refreshes_check(const ReadOptions& options) {
+  if (channel_.node().options.bugs.checks_unproved) return false;
+  return options.check && options_.isolation != Isolation::kSerializable && !options_.read_only;
+}
+
 void TransactionImpl::note_point(BytesView key, const ReadOptions& options, Timestamp at) {
   if (only_looks(options)) return;
   if (remembers()) reads_.add_point(key, options.columns, options.stored, at);
-  if (channel_.node().options.bugs.checks_unproved) return;
-  if (options.check && options_.isolation != Isolation::kSerializable && !options_.read_only) {
-    checks_.add_point(key, options.columns, options.stored, at);
-  }
+  if (refreshes_check(options)) checks_.add_point(key, options.columns, options.stored, at);
 }
 
 void TransactionImpl::note_span(KeySpan span, const ReadOptions& options, Timestamp at) {
   if (only_looks(options)) return;
-  const bool proved = !channel_.node().options.bugs.checks_unproved;
-  if (options.check && proved && options_.isolation != Isolation::kSerializable &&
-      !options_.read_only) {
-    checks_.add_span(span, options.columns, options.stored, at);
-  }
+  if (refreshes_check(options)) checks_.add_span(span, options.columns, options.stored, at);
   if (remembers()) reads_.add_span(std::move(span), options.columns, options.stored, at);
 }
 

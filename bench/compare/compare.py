@@ -27,17 +27,17 @@ import workloads
 def arguments():
     p = argparse.ArgumentParser(prog="./dev bench compare", description=__doc__.split("\n\n")[0],
                                 formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    p.add_argument("--systems", default="", help="of pg, pg+2 (two standbys, quorum), pg-ser (SERIALIZABLE), q1, q3 (Quorate, "
+    p.add_argument("--systems", default="", help="any of pg, pg+2 (two standbys, quorum), pg-ser (SERIALIZABLE), q1, q3 (Quorate, "
                    "one and three nodes), floor, floor+2 (canned answers); default: pg,pg+2,q1,q3,floor as far as they are built")
     p.add_argument("--only", default="", help="workloads by group or part of a name, e.g. pgbench,point_select,tpcc; default: all")
     p.add_argument("--clients", default="8", help="numbers of clients, e.g. 8,32")
-    p.add_argument("--seconds", type=int, default=15, help="of each run")
+    p.add_argument("--seconds", type=int, default=15, help="seconds per run")
     p.add_argument("--rounds", type=int, default=3, help="runs of each workload on each system")
-    p.add_argument("--warehouses", type=int, default=2, help="of TPC-C")
-    p.add_argument("--scale", type=int, default=10, help="of pgbench")
-    p.add_argument("--rows", type=int, default=100_000, help="of sysbench's table")
+    p.add_argument("--warehouses", type=int, default=2, help="TPC-C warehouses")
+    p.add_argument("--scale", type=int, default=10, help="pgbench scale factor")
+    p.add_argument("--rows", type=int, default=100_000, help="rows in the sysbench table")
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
-    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="- for none")
+    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file; - for none")
     return p.parse_args()
 
 

@@ -29,14 +29,14 @@ def arguments():
     p.add_argument("--warehouses", type=int, default=4)
     p.add_argument("--terminals", type=int, default=12, help="spread over the nodes")
     p.add_argument("--duration", type=int, default=300, help="seconds")
-    p.add_argument("--kill-every", type=float, default=20, help="seconds from kill to kill")
+    p.add_argument("--kill-every", type=float, default=20, help="seconds between kills")
     p.add_argument("--down", type=float, default=3, help="seconds until a killed node is started again")
     p.add_argument("--back-within", type=float, default=5, help="seconds after which half the throughput must be back; "
                    "with one node counted from its restart")
-    p.add_argument("--seed", type=int, default=None, help="of the choice of victims")
-    p.add_argument("--svg", default="", help="where to leave the picture over time")
+    p.add_argument("--seed", type=int, default=None, help="random seed")
+    p.add_argument("--svg", default="", help="write an SVG chart of the run")
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
-    p.add_argument("--keep", action="store_true", help="leave the data directory")
+    p.add_argument("--keep", action="store_true", help="keep the data directory")
     return p.parse_args()
 
 

@@ -231,7 +231,8 @@ void Raft::on_append_answer(const Message& m) {
   if (m.from == transferee_) offer_hand_over();
 }
 
-bool Raft::advance_commit() {
+// The highest index that a quorum of voters has acknowledged.
+LogIndex Raft::quorum_index() const {
   auto match_of = [this](ReplicaId id) {
     auto it = progress_.find(id);
     return it == progress_.end() ? LogIndex() : it->second.match;
@@ -243,6 +244,11 @@ bool Raft::advance_commit() {
     std::sort(held.rbegin(), held.rend());
     agreed = std::max(agreed, held[majority_of(conf_.voters.size()) - 1]);
   }
+  return agreed;
+}
+
+bool Raft::advance_commit() {
+  const LogIndex agreed = quorum_index();
   if (agreed <= log_.committed()) return false;
   // Paper, figure 8: an entry of an earlier term on a majority may still be replaced.
   if (log_.term(agreed) != hard_.term && !config_.planted.commit_older_terms) {
@@ -266,13 +272,6 @@ void Raft::on_heartbeat_answer(const Message& m) {
     send_append(m.from, pr, true);
   }
   if (m.index) tell_reads(reads_.acknowledged(m.from, m.index.value, conf_));
-}
-
-void Raft::report_unreachable(ReplicaId to) {
-  auto it = progress_.find(to);
-  if (!leads() || it == progress_.end()) return;
-  // What was in flight is probably lost.
-  if (it->second.state == Progress::State::kReplicate) it->second.become_probe();
 }
 
 void Raft::report_snapshot(ReplicaId to, bool received) {

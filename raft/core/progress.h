@@ -3,7 +3,7 @@
 //             acknowledged                     log truncated
 //   probe ───────────────────► replicate ───────────────────► snapshot
 //     ▲  one message at a time    │  pipelined up to a window     │  nothing but heartbeats
-//     └───────────────────────────┘ rejected, unreachable         │
+//     └───────────────────────────┘ rejected                      │
 //     └────────────────────────────────────────────────────────────┘ received, or failed
 #pragma once
 

@@ -153,7 +153,6 @@ class Raft {
   const std::set<ReplicaId>& held_back() const { return held_back_; }
   // Sends the commit index to followers that no append has told; tick() does it after commit_ticks.
   void flush_commit();
-  void report_unreachable(ReplicaId to);
   // Entries that a follower waits for were brought from the disk.
   void append_again() { append_due_ = leads(); }
   // The outcome of every kSnapshot message that was handed out; nothing else goes there before it.
@@ -198,7 +197,6 @@ class Raft {
   bool must_hand_over() const;
   // For tests: the drawn timeout in ticks.
   uint32_t election_timeout() const { return election_timeout_; }
-  void set_election_timeout(uint32_t ticks) { election_timeout_ = ticks; }
 
  private:
   friend class Invariants;
@@ -264,6 +262,7 @@ class Raft {
   void on_append_answer(const Message& m);
   void on_heartbeat_answer(const Message& m);
   void on_read_index(const Message& m);
+  LogIndex quorum_index() const;
   bool advance_commit();
   void tick_leader();
   bool settled(ReplicaId id, const Progress& pr) const;

@@ -88,7 +88,7 @@ Verdict check_row(Lay& l, const RunRow& row, const std::optional<storage::Versio
     if (newest && !newest->deleted) l.taken = Bytes(row.key);
     return Verdict::kDone;
   }
-  if (row.base && !l.e.planted.ignore_lost_locks && !base_holds(l.e, *row.base, newest)) {
+  if (row.base && !base_holds(l.e, *row.base, newest)) {
     return l.e.fail(concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
   }
   return Verdict::kDone;

@@ -104,7 +104,7 @@ Verdict prove_one(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& p
   // Added first: nothing can land at or below `to` while a long walk lets others run.
   if (!e.planted.refresh_unnoted) e.remember_read(read.span, to, read.columns);
   if (read.from >= to || e.planted.skip_refresh) return Verdict::kDone;
-  if (read.from < e.context.gc_threshold() && !e.planted.gc_threshold_unchecked) {
+  if (e.below_gc_threshold(read.from)) {
     MARK("range: a proof of versions that are gone");
     *conflict = read.span.start;
     return Verdict::kDone;

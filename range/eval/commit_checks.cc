@@ -10,6 +10,7 @@ namespace quorate::range {
 
 bool base_holds(const Evaluation& e, Timestamp base,
                 const std::optional<storage::Version>& newest) {
+  if (e.planted.ignore_lost_locks) return true;
   if (newest) return newest->ts == base;
   return !base || base <= e.context.gc_threshold();
 }
@@ -48,7 +49,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
   }
   auto newest = e.view->newest(write.key);
   if (!newest.ok()) return e.fail(newest.status());
-  if (write.base && !e.planted.ignore_lost_locks && !base_holds(e, *write.base, *newest)) {
+  if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
     return e.fail(
         concurrent_update(write.key, *newest && (*newest)->deleted ? "delete" : "update"));

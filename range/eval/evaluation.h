@@ -108,6 +108,10 @@ struct Evaluation {
     effects = {};
     need = Timestamp();
   }
+  // Versions that a read at `ts` needs may have been collected (safety: gc-threshold).
+  bool below_gc_threshold(Timestamp ts) const {
+    return ts < context.gc_threshold() && !planted.gc_threshold_unchecked;
+  }
   bool look_for_intents() const { return state.intents > 0 || state.intents_uncertain; }
   Verdict fail(Status s) {
     error = std::move(s);

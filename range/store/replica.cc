@@ -215,11 +215,7 @@ runtime::Task<Status> Replica::wait_applied(raft::Proposed proposed,
     slot->done.set(unavailable("write was dropped by a leader change"));
   }
   slot = pending;
-  if (store_.options().planted.propose_again && payload != nullptr) {
-    constexpr auto kSoon = std::chrono::milliseconds(200);
-    Status soon = co_await pending->done.wait({}, env().executor->now() + kSoon);
-    if (!soon.ok() && group_->core().leads()) (void)group_->propose(std::move(payload));
-  }
+  if (store_.options().planted.propose_again) co_await propose_again_if_slow(pending, payload);
   runtime::Instant until = env().executor->now() + kProposalPatience;
   while (!(co_await pending->done.wait({}, until)).ok()) {
     // Who still leads will apply it, however slow disks are; its latches are held until then.
@@ -238,6 +234,15 @@ runtime::Task<Status> Replica::wait_applied(raft::Proposed proposed,
     (void)co_await runtime::sleep_for(*env().executor, late);
   }
   co_return pending->done.take();
+}
+
+// Planted bug propose_again.
+runtime::Task<void> Replica::propose_again_if_slow(std::shared_ptr<Pending> pending,
+                                                   std::shared_ptr<const Bytes> payload) {
+  if (payload == nullptr) co_return;
+  constexpr auto kSoon = std::chrono::milliseconds(200);
+  Status soon = co_await pending->done.wait({}, env().executor->now() + kSoon);
+  if (!soon.ok() && group_->core().leads()) (void)group_->propose(std::move(payload));
 }
 
 void Replica::settle(LogIndex index, Term term, Status outcome) {

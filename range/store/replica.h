@@ -97,6 +97,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   void name_proposal(Command& command);
   runtime::Task<Status> wait_applied(raft::Proposed proposed,
                                      std::shared_ptr<const Bytes> payload = nullptr);
+  runtime::Task<void> propose_again_if_slow(std::shared_ptr<Pending> pending,
+                                            std::shared_ptr<const Bytes> payload);
   void settle(LogIndex index, Term term, Status outcome);
   void apply_command(const raft::Entry& entry, const std::shared_ptr<const Bytes>& payload,
                      BytesView encoded, const raft::ConfState* conf);

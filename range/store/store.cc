@@ -25,6 +25,14 @@ raft::ConfState conf_of(const RangeDescriptor& descriptor) {
   return conf;
 }
 
+// Planted bug child_for_anyone: any replica of a split's child may win its first term.
+void unbind_child(raft::HardState& hard, raft::Birth& role) {
+  hard.term = Term(kBirthTerm.value - 1);
+  hard.vote = ReplicaId();
+  hard.binding = raft::LeaderBinding();
+  role = raft::Birth::kRestart;
+}
+
 }  // namespace
 
 Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster& cluster,
@@ -424,13 +432,7 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
   BirthRecord birth{
       1, trigger.right, conf_of(trigger.right), kBirthIndex, kBirthTerm, parent.range(), index};
   raft::Birth role = lead ? raft::Birth::kLeader : raft::Birth::kFollower;
-  if (options_.planted.child_for_anyone && !lead) {
-    // Any of them may win the birth term itself.
-    hard.term = Term(kBirthTerm.value - 1);
-    hard.vote = ReplicaId();
-    hard.binding = raft::LeaderBinding();
-    role = raft::Birth::kRestart;
-  }
+  if (options_.planted.child_for_anyone && !lead) unbind_child(hard, role);
   storage::LogStore& log = engine_->log();
   log.reset(child_range, id, kBirthIndex, kBirthTerm);
   log.set_hard_state(child_range, id, encode(hard));

@@ -21,7 +21,7 @@ SimNodeEnv::SimNodeEnv(SimWorld& world, const std::string& machine)
       random_(world.fork_random("node " + machine)),
       entropy_(world.fork_random("entropy " + machine)) {
   ++machine_.incarnations_;
-  world.line(fmt::format("{} starts, life {}", machine, machine_.incarnations_));
+  world.line(fmt::format("{} starts, incarnation {}", machine, machine_.incarnations_));
   if (auto* o = world.observer()) o->on_start(machine);
   env_.executor = &executor_;
   env_.clock = &machine_.clock_;

@@ -62,7 +62,6 @@ class SimNodeEnv {
   SimDisk& disk() { return machine_.disk(); }
   SimClock& clock() { return machine_.clock(); }
   Metrics& metrics() { return metrics_; }
-  bool crashed() const { return executor_.dead(); }
   void crash(SimCrash how);
 
   // Runs the world until the task, run on this node, has finished.

@@ -55,11 +55,7 @@ class SimNetwork {
   // Undoes cuts, isolation and clogs.
   void heal_all();
   bool connected(const std::string& from, const std::string& to) const;
-  // Resets the streams between the two hosts.
-  void break_streams(const std::string& a, const std::string& b);
 
-  uint64_t messages_sent() const { return sent_; }
-  uint64_t messages_delivered() const { return delivered_; }
   SimWorld& world() { return world_; }
 
  private:

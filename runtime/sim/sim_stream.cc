@@ -84,19 +84,6 @@ void SimNetwork::reset(SimConnection& connection, int side, const Status& why) {
   if (connection.side[side] != nullptr) connection.side[side]->broken(why);
 }
 
-void SimNetwork::break_streams(const std::string& a, const std::string& b) {
-  std::erase_if(connections_, [](const auto& weak) { return weak.expired(); });
-  for (auto& weak : connections_) {
-    auto c = weak.lock();
-    bool between = (c->host[0] == a && c->host[1] == b) || (c->host[0] == b && c->host[1] == a);
-    if (!between) continue;
-    for (int side : {0, 1}) {
-      c->pipe[side].wire.clear();
-      reset(*c, side, reset_by_peer());
-    }
-  }
-}
-
 SimStream::SimStream(SimEndpoint& endpoint, std::shared_ptr<SimConnection> connection, int side,
                      uint64_t number)
     : endpoint_(endpoint),

@@ -31,12 +31,6 @@ SimMachine& SimWorld::machine(const std::string& name) {
   return *machine;
 }
 
-std::vector<std::string> SimWorld::machine_names() const {
-  std::vector<std::string> names;
-  for (const auto& [name, machine] : machines_) names.push_back(name);
-  return names;
-}
-
 SimEventId SimWorld::at(Instant when, Callback work) {
   SimEventId id = next_event_++;
   heap_.push_back({std::max(when, now_), id});

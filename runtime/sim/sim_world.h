@@ -75,7 +75,6 @@ class SimWorld {
   // The machine of that name, made at the first call. It lives as long as the world: clock and disk
   // survive the node's incarnations.
   SimMachine& machine(const std::string& name);
-  std::vector<std::string> machine_names() const;
 
   // Events. One scheduled in the past runs now.
   SimEventId at(Instant when, Callback work);
