@@ -225,15 +225,16 @@ Task<Status> RunWriter::lay(Cut cut) {
         taken_ = {std::move(*answer.taken), row ? Bytes(row->value) : Bytes()};
         co_return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation, "duplicate key");
       }
-      rows_sent_ += cut.rows;
       co_return Status();
     }
     Status s = channel_.token.status();
     if (!s.ok()) co_return s;
     if (response.outcome == Outcome::kRangeMismatch) {
-      if (++moved > kRegroupsMax) co_return unavailable("the ranges written to keep moving");
+      if (++moved > kRegroupsMax)
+        co_return unavailable("range lookup did not stabilize during a write");
     } else {
-      if (response.outcome != Outcome::kError) co_return internal_error("a run was not answered");
+      if (response.outcome != Outcome::kError)
+        co_return internal_error("no response to a bulk write");
       const StatusCode code = response.error.code();
       const bool waited = code == StatusCode::kDeadlineExceeded &&
                           response.error.sqlstate() != sqlstate::kLockNotAvailable;

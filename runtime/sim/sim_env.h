@@ -7,8 +7,8 @@
 //   auto node = std::make_unique<Node>(env.env(), ...);   // starts its tasks
 //   world.run_for(1s);
 //   env.crash(SimCrash::kPower);      // from now on nothing of it runs, sends or arrives
-//   node.reset();                     // its task scopes first: suspended frames go, and run
-//   nothing (destroy env; make a new one for the next incarnation)
+//   node.reset();                     // its task scopes first: suspended frames never resume
+//   (destroy env; make a new one for the next incarnation)
 //
 // After crash() the executor, the network and the disk of the incarnation tolerate the calls that
 // destructors make and do nothing. Destroying a SimNodeEnv that has not crashed is a killed
@@ -62,7 +62,6 @@ class SimNodeEnv {
   SimDisk& disk() { return machine_.disk(); }
   SimClock& clock() { return machine_.clock(); }
   Metrics& metrics() { return metrics_; }
-  bool crashed() const { return executor_.dead(); }
   void crash(SimCrash how);
 
   // Runs the world until the task, run on this node, has finished.
