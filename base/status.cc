@@ -36,6 +36,58 @@ std::string_view status_code_name(StatusCode code) {
   return "unknown";
 }
 
+Status::Status(StatusCode code, SqlState state, std::string message)
+    : rep_(new Rep{code, state, std::move(message), {}}) {
+  DCHECK(code != StatusCode::kOk);
+}
+
+void Status::retain(Rep* rep) noexcept { ++rep->owners; }
+
+void Status::release(Rep* rep) noexcept {
+  if (--rep->owners == 0) delete rep;
+}
+
+Status&& Status::with_detail(std::string v) && {
+  edit().detail = std::move(v);
+  return std::move(*this);
+}
+
+Status&& Status::with_hint(std::string v) && {
+  edit().hint = std::move(v);
+  return std::move(*this);
+}
+
+Status&& Status::with_where(std::string v) && {
+  edit().where = std::move(v);
+  return std::move(*this);
+}
+
+Status&& Status::with_position(int32_t v) && {
+  edit().position = v;
+  return std::move(*this);
+}
+
+Status&& Status::with_table(std::string schema, std::string table) && {
+  edit().schema = std::move(schema);
+  edit().table = std::move(table);
+  return std::move(*this);
+}
+
+Status&& Status::with_column(std::string v) && {
+  edit().column = std::move(v);
+  return std::move(*this);
+}
+
+Status&& Status::with_type(std::string v) && {
+  edit().type = std::move(v);
+  return std::move(*this);
+}
+
+Status&& Status::with_constraint(std::string v) && {
+  edit().constraint = std::move(v);
+  return std::move(*this);
+}
+
 const std::string& Status::message() const {
   static const std::string empty;
   return rep_ ? rep_->message : empty;
@@ -48,7 +100,8 @@ const Status::Fields& Status::fields() const {
 
 Status::Fields& Status::edit() {
   CHECK(rep_ != nullptr);
-  if (rep_.use_count() > 1) rep_ = std::make_shared<Rep>(*rep_);
+  if (rep_->owners > 1)
+    release(std::exchange(rep_, new Rep{rep_->code, rep_->state, rep_->message, rep_->fields}));
   return rep_->fields;
 }
 
@@ -84,8 +137,7 @@ Status unavailable(std::string m, SqlState s) {
 Status aborted(std::string m, SqlState s) { return {StatusCode::kAborted, s, std::move(m)}; }
 // Not 40003: who runs again whatever failed with class 40 would run a committed transaction twice.
 Status ambiguous(std::string m) {
-  constexpr SqlState kTransactionResolutionUnknown("08007");
-  return Status(StatusCode::kAmbiguous, kTransactionResolutionUnknown, std::move(m))
+  return Status(StatusCode::kAmbiguous, sqlstate::kTransactionResolutionUnknown, std::move(m))
       .with_hint(
           "Do not retry the transaction until its outcome is known. Call pg_xact_status() with the "
           "ID that txid_current() returned in the transaction, or check whether its changes are "

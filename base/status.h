@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -26,7 +27,7 @@ enum class StatusCode : uint8_t {
   kFailedPrecondition,  // nobody may retry before something else changes
   kUnavailable,         // nothing happened; the same call may be made again
   kAborted,             // nothing happened; the transaction may be run again (40001, 40P01)
-  kAmbiguous,           // it may have happened: 40003, never retried inside
+  kAmbiguous,           // it may have happened: 08007, never retried inside
   kDeadlineExceeded,
   kCancelled,
   kResourceExhausted,  // a limit of base/limits.h or a full disk
@@ -47,9 +48,19 @@ class [[nodiscard]] Status {
   };
 
   Status() = default;
-  Status(StatusCode code, SqlState state, std::string message)
-      : rep_(std::make_shared<Rep>(Rep{code, state, std::move(message), {}})) {
-    DCHECK(code != StatusCode::kOk);
+  Status(StatusCode code, SqlState state, std::string message);
+  // Only the test for ok is inline: these stand at every return of every function.
+  Status(const Status& other) : rep_(other.rep_) {
+    if (rep_ != nullptr) retain(rep_);
+  }
+  Status(Status&& other) noexcept : rep_(std::exchange(other.rep_, nullptr)) {}
+  Status& operator=(const Status& other) { return *this = Status(other); }
+  Status& operator=(Status&& other) noexcept {
+    if (Rep* old = std::exchange(rep_, std::exchange(other.rep_, nullptr))) release(old);
+    return *this;
+  }
+  ~Status() {
+    if (rep_ != nullptr) release(rep_);
   }
 
   bool ok() const { return rep_ == nullptr; }
@@ -62,39 +73,14 @@ class [[nodiscard]] Status {
 
   // Builders for the optional fields. They may only be called on an error; shared errors are copied
   // first.
-  Status&& with_detail(std::string v) && {
-    edit().detail = std::move(v);
-    return std::move(*this);
-  }
-  Status&& with_hint(std::string v) && {
-    edit().hint = std::move(v);
-    return std::move(*this);
-  }
-  Status&& with_where(std::string v) && {
-    edit().where = std::move(v);
-    return std::move(*this);
-  }
-  Status&& with_position(int32_t v) && {
-    edit().position = v;
-    return std::move(*this);
-  }
-  Status&& with_table(std::string schema, std::string table) && {
-    edit().schema = std::move(schema);
-    edit().table = std::move(table);
-    return std::move(*this);
-  }
-  Status&& with_column(std::string v) && {
-    edit().column = std::move(v);
-    return std::move(*this);
-  }
-  Status&& with_type(std::string v) && {
-    edit().type = std::move(v);
-    return std::move(*this);
-  }
-  Status&& with_constraint(std::string v) && {
-    edit().constraint = std::move(v);
-    return std::move(*this);
-  }
+  Status&& with_detail(std::string v) &&;
+  Status&& with_hint(std::string v) &&;
+  Status&& with_where(std::string v) &&;
+  Status&& with_position(int32_t v) &&;
+  Status&& with_table(std::string schema, std::string table) &&;
+  Status&& with_column(std::string v) &&;
+  Status&& with_type(std::string v) &&;
+  Status&& with_constraint(std::string v) &&;
   // Puts `context: ` before the message; class and SQLSTATE stay.
   Status with_context(std::string_view context) const;
 
@@ -122,10 +108,13 @@ class [[nodiscard]] Status {
     SqlState state;
     std::string message;
     Fields fields;
+    std::atomic<uint32_t> owners = 1;
   };
+  static void retain(Rep* rep) noexcept;
+  static void release(Rep* rep) noexcept;
   Fields& edit();
 
-  std::shared_ptr<Rep> rep_;
+  Rep* rep_ = nullptr;  // shared by the copies of an error
 };
 
 // Constructors for the usual classes with their usual SQLSTATE.

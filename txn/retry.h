@@ -6,7 +6,7 @@
 //   needs a later timestamp     the request, here, when the reads so far hold up to it (refresher)
 //   kAborted                    the transaction: the session, by restart() or retry_statement()
 //                               while the client has seen nothing, otherwise the client (40001)
-//   commit's fate unknown       the commit, resent; then nobody: 40003 (committer)
+//   commit's fate unknown       the commit, resent; then nobody: 08007 (committer)
 #pragma once
 
 #include <algorithm>

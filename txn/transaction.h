@@ -8,7 +8,7 @@
 //
 // Errors: kAborted (40001, 40P01): nothing happened, run the transaction again (the transaction is
 // then dead: only rollback() may follow, except after a savepoint where rollback_to() may).
-// kAmbiguous (40003) from commit() alone. Everything else is the statement's error.
+// kAmbiguous (08007) from commit() alone. Everything else is the statement's error.
 #pragma once
 
 #include <memory>

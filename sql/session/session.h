@@ -11,7 +11,7 @@
 //
 // Retries: a statement that fails with kAborted is run again from a fresh timestamp, unseen by the
 // client, when it is alone in its transaction and none of its output has left (ResultSink::rewind);
-// an autocommit statement's COMMIT is part of it. Never after 40003. Otherwise 40001 is told.
+// an autocommit statement's COMMIT is part of it. Never after 08007. Otherwise 40001 is told.
 #pragma once
 
 #include <functional>

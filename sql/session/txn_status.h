@@ -1,5 +1,5 @@
 // What became of transactions that asked for their number: txid_current() and pg_xact_status(), so
-// that a client whose COMMIT gave 40003 can learn the outcome later, at any node.
+// that a client whose COMMIT gave 08007 can learn the outcome later, at any node.
 //
 // The number is a time of the node's clock. A transaction that has one locks the number's row and
 // writes kCommitted there with its commit. Who asks meets the lock (in progress), the row, or
