@@ -100,7 +100,9 @@ bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprP
   bool correlated = false;
   for (ExprPtr& c : conditions) {
     std::set<uint32_t> around = relations_at(c, 1);
-    joinable = joinable && (around.empty() || !has_subquery(*c));
+    // A condition on the outer row alone moves out to it, sub-queries included.
+    const bool moves_out = !link.negated && relations_at(c, 0).empty();
+    joinable = joinable && (around.empty() || moves_out || !has_subquery(*c));
     correlated = correlated || !around.empty();
     linked.merge(around);
   }
@@ -376,8 +378,10 @@ void name_rows(const Query& q, ExprPtr& condition) {
 void join_subqueries(Query& q) {
   join_sublinks(q, q.from);
   std::vector<ExprPtr> rest;
-  for (ExprPtr& c : take_conjuncts(q.where)) {
-    if (join_sublink(q, q.from, c, &rest)) continue;
+  std::vector<ExprPtr> conditions = take_conjuncts(q.where);
+  for (size_t i = 0; i < conditions.size(); ++i) {
+    ExprPtr c = std::move(conditions[i]);
+    if (join_sublink(q, q.from, c, &conditions)) continue;
     name_rows(q, c);
     rest.push_back(std::move(c));
   }

@@ -294,7 +294,7 @@ Result<QueryPlanner::Item> QueryPlanner::make_item(uint32_t relation) {
   // What refers to relations beside it waits until these are there.
   std::set<uint32_t> needs;
   for_each_column(r, [&](uint32_t other, uint32_t) { needs.insert(other); });
-  if (!needs.empty()) {
+  if (!subset({needs.begin(), needs.end()}, given_)) {
     item.relation = relation;
     item.needs.assign(needs.begin(), needs.end());
     return item;
@@ -325,18 +325,24 @@ Status QueryPlanner::flatten(const FromNode& node, FromParts* parts) {
     case JoinKind::kFull:
       break;
   }
+  if (std::vector<uint32_t> needs = lateral_needs(node); !subset(needs, given_)) {
+    parts->items.push_back(
+        {.relations = relations_in(node), .needs = std::move(needs), .outer_join = &node});
+    return Status();
+  }
   ASSIGN_OR_RETURN(Item item, plan_outer_join(node));
   parts->items.push_back(std::move(item));
   return Status();
 }
 
-// LATERAL: whether anything in `side` refers to relations beside it.
-bool QueryPlanner::refers_beside(const FromNode& side) const {
+// LATERAL: the relations beside `side` that anything in it refers to.
+std::vector<uint32_t> QueryPlanner::lateral_needs(const FromNode& side) const {
   const std::vector<uint32_t> inside = relations_in(side);
   std::set<uint32_t> used;
   for (uint32_t r : inside)
     for_each_column(query_.relations[r], [&](uint32_t other, uint32_t) { used.insert(other); });
-  return !std::includes(inside.begin(), inside.end(), used.begin(), used.end());
+  for (uint32_t r : inside) used.erase(r);
+  return {used.begin(), used.end()};
 }
 
 Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
@@ -347,7 +353,7 @@ Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
   split_conjuncts(node.condition.get(), &conditions);
   // Whether the other side must be run for each row.
   const bool by_row =
-      kind == JoinKind::kLeft && (refers_beside(other_side) ||
+      kind == JoinKind::kLeft && (!lateral_needs(other_side).empty() ||
                                   std::any_of(conditions.begin(), conditions.end(),
                                               [this](const Expr* e) { return runs_subquery(*e); }));
   // WHERE's conditions on the preserved side alone may be applied before the join; on the other

@@ -51,6 +51,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
       first = i;
     }
   }
+  if (fewest < 0) return unimplemented("a LATERAL reference to a relation outside its outer join");
   const auto take_for = [&](const std::vector<uint32_t>& have) {
     const std::vector<uint32_t> known = merged(have, given_);
     std::vector<const Expr*> mine, rest;
@@ -341,6 +342,11 @@ Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
       if (table) {
         rest.clear();
         ASSIGN_OR_RETURN(inner, plan_table(*right.relation, conditions, PathWish(), &rest));
+      } else if (right.outer_join != nullptr) {
+        std::vector<const Expr*> where = std::exchange(where_, {});
+        ASSIGN_OR_RETURN(Item joined, plan_outer_join(*right.outer_join));
+        where_ = std::move(where);
+        inner = std::move(joined.planned);
       } else {
         ASSIGN_OR_RETURN(inner, plan_relation(*right.relation));
       }

@@ -41,10 +41,11 @@ class QueryPlanner {
   friend class FromPlanner;
   // plan_from.cc
   struct Item {
-    Planned planned;                   // where it is planned already (sub-queries, outer joins)
-    std::optional<uint32_t> relation;  // a table that still may choose its path
-    std::vector<uint32_t> relations;   // all that it holds, sorted
-    std::vector<uint32_t> needs;       // LATERAL: relations beside it that it refers to, sorted
+    Planned planned;                       // where it is planned already (sub-queries, outer joins)
+    std::optional<uint32_t> relation;      // a table that still may choose its path
+    std::vector<uint32_t> relations;       // all that it holds, sorted
+    std::vector<uint32_t> needs;           // LATERAL: relations beside it that it refers to, sorted
+    const FromNode* outer_join = nullptr;  // one with `needs`: planned once these are there
     double rows = 1;
   };
   // Inner joins in any order, and the semi and anti joins that their rows must pass.
@@ -56,7 +57,7 @@ class QueryPlanner {
   Result<Planned> plan_from(std::vector<const Expr*> conjuncts);
   Status flatten(const FromNode& node, FromParts* parts);
   Result<Item> plan_outer_join(const FromNode& node);
-  bool refers_beside(const FromNode& side) const;
+  std::vector<uint32_t> lateral_needs(const FromNode& side) const;
   Result<Item> make_item(uint32_t relation);
   Result<Planned> plan_relation(uint32_t relation);
   Result<Planned> plan_values(uint32_t relation);
