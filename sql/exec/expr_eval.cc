@@ -96,9 +96,43 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
   return true;
 }
 
+bool call_once(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {
+  CallJournal& journal = f.context->journal;
+  if (journal.replayed == journal.results.size()) {
+    if (!call(n, f, args, out)) return false;
+    journal.results.push_back(out->own());
+    if (journal.suspended != nullptr) f.context->session->settled();
+  }
+  *out = journal.results[journal.replayed++];
+  return true;
+}
+
+// The root of an expression that may wait.
+bool eval_resumable(const Node& n, const Frame& f, Datum* out) {
+  CallJournal& journal = f.context->journal;
+  for (auto it = journal.ahead.begin(); it != journal.ahead.end(); ++it) {
+    if (it->first != &n) continue;
+    *out = std::move(it->second);
+    journal.ahead.erase(it);
+    return true;
+  }
+  if (journal.suspended != &n) journal.results.clear();
+  journal.replayed = 0;
+  const bool done = run(*n.args[0], f, out);
+  journal.suspended = !done && f.error.code() == StatusCode::kUnavailable ? &n : nullptr;
+  return done;
+}
+
+// The two stable ones give the transaction its number at their first call.
+bool has_effect(const FunctionInfo& function) {
+  return function.volatility == Volatility::kVolatile || function.name == "txid_current" ||
+         function.name == "pg_current_xact_id";
+}
+
 // A call's result may be a view of an argument that stands in this function's array, short bytes
 // inline: views point to what outlives the array, because arguments themselves are views or
 // counted.
+template <auto kCall>
 bool eval_call(const Node& n, const Frame& f, Datum* out) {
   const size_t count = n.args.size();
   Datum small[kArgsInline];
@@ -114,7 +148,7 @@ bool eval_call(const Node& n, const Frame& f, Datum* out) {
     *out = Datum::null();
     return true;
   }
-  if (!call(n, f, {values, count}, out)) return false;
+  if (!kCall(n, f, {values, count}, out)) return false;
   if (out->is_view()) *out = std::move(*out).own();
   return true;
 }
@@ -451,6 +485,7 @@ struct Compiler {
   const SlotFinder& find;
   const std::function<std::optional<uint32_t>(const Expr&)>& find_init;
   Status error;
+  bool effects = false;
 
   std::unique_ptr<Node> compile(const Expr& e);
   bool choose(const Expr& e, Node& n);
@@ -500,7 +535,11 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
                   unimplemented(e.function == nullptr ? "this expression"
                                                       : std::string(e.function->name) + "() here"));
   }
-  n.run = eval_call;
+  n.run = eval_call<call>;
+  if (has_effect(*e.function)) {
+    n.run = eval_call<call_once>;
+    effects = true;
+  }
   const bool comparison = e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&
                           e.op->comparison <= ComparisonKind::kGreaterEqual && e.args.size() == 2;
   if (comparison) {
@@ -678,6 +717,14 @@ Result<CompiledExpr> CompiledExpr::compile(
   auto root = compiler.compile(e);
   if (root == nullptr) return compiler.error;
   CompiledExpr out;
+  if (compiler.effects) {
+    auto resumable = std::make_unique<Node>();
+    resumable->run = eval_resumable;
+    resumable->type = root->type;
+    resumable->args.push_back(std::move(root));
+    root = std::move(resumable);
+    out.may_wait_ = true;
+  }
   out.root_ = std::shared_ptr<const Node>(std::move(root));
   return out;
 }
@@ -691,6 +738,10 @@ bool CompiledExpr::holds(const Frame& frame) const {
   Datum v;
   if (!root_->run(*root_, frame, &v)) return false;
   return !v.is_null() && v.as_bool();
+}
+
+void CompiledExpr::set_next_value(EvalContext& context, const Datum& value) const {
+  context.journal.ahead.emplace_back(root_.get(), value.own());
 }
 
 std::optional<uint32_t> CompiledExpr::plain_slot() const {

@@ -111,11 +111,17 @@ class Aggregate : public Operator {
     CO_RETURN_IF_ERROR(co_await input_->open());
     if (node_.groups.empty()) add_group({}, 0);
     size_t batches = 0;
+    bool waits = may_wait(node_.groups);
+    for (const AggregateStep& step : node_.aggregates)
+      waits |= step.filter.may_wait() || may_wait(step.args);
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await input_->next(&batch));
       if (batch.rows() == 0) break;
       if (++batches % 16 == 0) CO_RETURN_IF_ERROR(co_await breathe());
       for (size_t r = 0; r < batch.rows(); ++r) {
+        // Once groups go to disk, a row may be aggregated much later.
+        if (waits && (!full_ || node_.groups.empty()))
+          CO_RETURN_IF_ERROR(co_await evaluate_inputs(batch.row(r)));
         CO_RETURN_IF_ERROR(take(batch.row(r)));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
@@ -174,6 +180,22 @@ class Aggregate : public Operator {
     }
     groups_.push_back(std::move(g));
     held_.add(bytes);
+  }
+
+  // Does the waiting for take().
+  runtime::Task<Status> evaluate_inputs(std::span<const Datum> row) {
+    const Frame f = frame(row);
+    CO_RETURN_IF_ERROR(co_await evaluate_ahead(node_.groups, f));
+    for (const AggregateStep& step : node_.aggregates) {
+      if (step.filter.valid()) {
+        Datum wanted;
+        CO_RETURN_IF_ERROR(co_await evaluate(step.filter, f, &wanted));
+        if (step.filter.may_wait()) step.filter.set_next_value(*context_.eval, wanted);
+        if (wanted.is_null() || !wanted.as_bool()) continue;
+      }
+      CO_RETURN_IF_ERROR(co_await evaluate_ahead(step.args, f));
+    }
+    co_return Status();
   }
 
   Status group_values(const Frame& f) {

@@ -71,6 +71,7 @@ class Project : public Operator {
       Frame f = frame(batch->row(next_));
       for (size_t i = 0; i < node_.exprs.size(); ++i) {
         if (!node_.exprs[i].eval(f, &row[i])) {
+          if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
           CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[i], f, &row[i]));
           f.error = Status();
         }
@@ -111,7 +112,11 @@ class ProjectSet : public Operator {
         }
         CO_RETURN_IF_ERROR(start(batch_.row(next_++)));
       }
-      CO_RETURN_IF_ERROR(add_row(out, &bytes));
+      CO_RETURN_IF_ERROR(advance_sets());
+      if (sets_.empty()) continue;
+      const Frame f = frame(row_);
+      if (may_wait(node_.exprs)) CO_RETURN_IF_ERROR(co_await evaluate_ahead(node_.exprs, f));
+      CO_RETURN_IF_ERROR(add_row(f, out, &bytes));
     }
     if (out->full()) co_return co_await breathe();
     co_return Status();
@@ -157,7 +162,7 @@ class ProjectSet : public Operator {
   }
 
   // The next of each set; none where all have ended.
-  Status add_row(RowBatch* out, size_t* bytes) {
+  Status advance_sets() {
     bool any = false;
     std::vector<Datum> values;
     for (size_t s = 0; s < sets_.size(); ++s) {
@@ -169,11 +174,11 @@ class ProjectSet : public Operator {
       row_[node_.calls[s].slot] = more ? value_of(*node_.calls[s].function, values) : Datum::null();
       any |= more;
     }
-    if (!any) {
-      sets_.clear();
-      return Status();
-    }
-    Frame f = frame(row_);
+    if (!any) sets_.clear();
+    return Status();
+  }
+
+  Status add_row(const Frame& f, RowBatch* out, size_t* bytes) {
     std::span<Datum> to = out->add();
     for (size_t c = 0; c < node_.exprs.size(); ++c) {
       if (!node_.exprs[c].eval(f, &to[c])) return f.error;

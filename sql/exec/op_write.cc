@@ -24,6 +24,12 @@ class WriteOperator : public Operator {
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
         if (batch.rows() == 0) break;
         CO_RETURN_IF_ERROR(co_await write(batch));
+        for (const std::vector<Datum>& row : to_return_) {
+          const Frame f = frame(row);
+          CO_RETURN_IF_ERROR(co_await evaluate_ahead(node_.returning_exprs, f));
+          CO_RETURN_IF_ERROR(add_returned(f));
+        }
+        to_return_.clear();
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
       }
@@ -47,7 +53,13 @@ class WriteOperator : public Operator {
     std::vector<Datum> row(table_row.begin(),
                            table_row.begin() + static_cast<std::ptrdiff_t>(columns));
     row.insert(row.end(), input_row.begin(), input_row.end());
-    Frame f = frame(row);
+    if (!may_wait(node_.returning_exprs)) return add_returned(frame(row));
+    for (Datum& value : row) value = value.own();
+    to_return_.push_back(std::move(row));
+    return Status();
+  }
+
+  Status add_returned(const Frame& f) {
     std::vector<Datum> values(node_.returning_exprs.size());
     for (size_t i = 0; i < values.size(); ++i) {
       if (!node_.returning_exprs[i].eval(f, &values[i])) return f.error;
@@ -61,6 +73,7 @@ class WriteOperator : public Operator {
 
  private:
   KeptRows returned_;
+  std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
   bool done_ = false;
 };

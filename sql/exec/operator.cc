@@ -20,8 +20,19 @@ runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* 
       co_return Status();
     }
     if (f.error.code() != StatusCode::kUnavailable || !context_.await_missing) co_return f.error;
+    CO_RETURN_IF_ERROR(context_.cancel.status());
     CO_RETURN_IF_ERROR(co_await context_.await_missing());
   }
+}
+
+runtime::Task<Status> Operator::evaluate_ahead(std::span<const CompiledExpr> exprs, Frame f) {
+  for (const CompiledExpr& e : exprs) {
+    if (!e.may_wait()) continue;
+    Datum value;
+    CO_RETURN_IF_ERROR(co_await evaluate(e, f, &value));
+    e.set_next_value(*context_.eval, value);
+  }
+  co_return Status();
 }
 
 runtime::Task<Status> breathe(ExecContext& context) {

@@ -13,9 +13,12 @@
 namespace quorate::sql {
 namespace {
 
-// 2000-01-01 in Unix time.
-
-Status missing() { return Status(StatusCode::kUnavailable, sqlstate::kInternalError, "missing"); }
+// Makes the executor call await_missing(). A client sees it where an operator cannot wait.
+Status missing() {
+  return Status(StatusCode::kUnavailable, sqlstate::kFeatureNotSupported,
+                "a function that waits is not supported yet in this part of a query")
+      .with_hint("Call nextval(), setval(), pg_sleep() or txid_current() in a select list.");
+}
 
 }  // namespace
 
@@ -128,7 +131,8 @@ Result<int64_t> SessionWorld::currval(Oid oid) {
 }
 
 Result<int64_t> SessionWorld::lastval() {
-  if (!last_) return failed_precondition("lastval is not yet defined in this session");
+  if (!last_ || !sequence(last_->first).ok())
+    return failed_precondition("lastval is not yet defined in this session");
   // As in PostgreSQL: currval's value, where setval has changed it since.
   auto it = current_.find(last_->first);
   return it != current_.end() ? it->second : last_->second;

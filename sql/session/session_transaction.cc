@@ -55,6 +55,7 @@ Task<Status> SessionImpl::need_txn() {
 }
 
 void SessionImpl::begin_statement() {
+  eval_.journal.clear();
   txn_->begin_statement();
   txn_->set_cancel(cancel_.token());
   if (in_block())

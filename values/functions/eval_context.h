@@ -57,7 +57,7 @@ class SessionFunctions {
     (void)seconds;
     return unimplemented("pg_sleep()");
   }
-  // An expression that had to wait has been evaluated: what was kept for its repetition may go.
+  // A call that had to wait has its result: what was kept for its repetition may go.
   virtual void settled() {}
 
   virtual Result<std::string> setting(std::string_view name,
@@ -78,6 +78,21 @@ class SessionFunctions {
   }
 };
 
+// An expression that had to wait is evaluated again from its start. Its volatile calls must not
+// take effect twice, so their results are kept until it has a value (sql/exec/expr_eval.cc).
+struct CallJournal {
+  const void* suspended = nullptr;  // the expression that waits
+  std::vector<Datum> results;
+  size_t replayed = 0;
+  // Values computed ahead for code that cannot wait, by expression. Each is used once.
+  std::vector<std::pair<const void*, Datum>> ahead;
+
+  void clear() {
+    suspended = nullptr;
+    ahead.clear();
+  }
+};
+
 class Collation;
 class RegexCache;
 
@@ -95,6 +110,7 @@ struct EvalContext {
   Type result_type;
   // The collation to go by, where it isn't the default one (0); see Expr::input_collation.
   Oid collation = 0;
+  CallJournal journal;
 
   EvalContext();
   ~EvalContext();

@@ -1,0 +1,23 @@
+-- Functions that wait for the cluster take effect once, wherever they stand.
+SET statement_timeout = '60s';
+CREATE SEQUENCE a;
+CREATE SEQUENCE b;
+SELECT nextval('a') || '-' || nextval('b');
+SELECT setval('a', 10) + setval('b', 20);
+SELECT setval('b', nextval('a') + 100);
+SELECT setval('b', (random() * 1e9)::int + 1) > 0;
+SELECT nextval('a') / (g - 1) FROM generate_series(1, 1) g;
+SELECT currval('a'), setval('b', 1);
+SELECT sum(nextval('a')), max(nextval('b')) FILTER (WHERE g % 2 = 0) FROM generate_series(1, 3000) g;
+SELECT setval('a', g) % 2 AS odd, count(*) FROM generate_series(1, 5) g GROUP BY 1 ORDER BY 1;
+SELECT generate_series(1, 3), nextval('a');
+SELECT count(pg_sleep(0.001)::text || pg_sleep(0.001)::text) FROM generate_series(1, 3);
+CREATE TABLE t (id int PRIMARY KEY, v text);
+INSERT INTO t VALUES (1, repeat('x', 40)), (2, 'y') RETURNING v, txid_current() > 0, setval('a', id);
+UPDATE t SET v = v || '!' RETURNING v, nextval('a');
+BEGIN;
+CREATE SEQUENCE c;
+SELECT nextval('c') * 10 + nextval('c');
+COMMIT;
+DROP SEQUENCE c;
+SELECT lastval();
