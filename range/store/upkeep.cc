@@ -185,7 +185,7 @@ runtime::Task<Status> Upkeep::collect(RangeId range) {
   co_return Status();
 }
 
-// Design §7: the lease goes, with damping, to the node that sends most of the range's requests.
+// The lease moves, with damping, to the node that sends most of the range's requests.
 runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
   Replica* replica = led(range);
   RangeState& state = states_[range];

@@ -25,7 +25,7 @@ done
 cd "$(dirname "$0")/../.." || exit 2
 quorate=${QUORATE_BUILD_DIR:-build/planted}/quorate
 [ -x "$quorate" ] || { echo "$quorate is not built"; exit 2; }
-"$quorate" sim --list-plants | grep -q . || { echo "$quorate has no planted bugs: the preset is planted"; exit 2; }
+"$quorate" sim --list-bugs | grep -q . || { echo "$quorate has no planted bugs: the preset is planted"; exit 2; }
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 trap 'kill $(jobs -p) 2>/dev/null; exit 130' INT TERM
@@ -52,7 +52,7 @@ seen_as() {
 try() {
   local plant=$1 workload=$2 seeds=$3 out=$dir/$1 seed runs kind
   # shellcheck disable=SC2086  # --often may come with the workload
-  "$quorate" sim --seeds "1..$seeds" --scenario $workload --plant "$plant" --first --no-timeline --jobs 1 \
+  "$quorate" sim --seeds "1..$seeds" --scenario $workload --inject-bug "$plant" --first --no-timeline --jobs 1 \
     >"$out" 2>&1
   case $? in
     0) seed=- kind="not shown" ;;
@@ -92,7 +92,7 @@ done
 wait
 
 shown=0
-echo "| rule broken | \`--plant\` | seed | seen as |"
+echo "| rule broken | \`--inject-bug\` | seed | seen as |"
 echo "|---|---|---|---|"
 for line in "${all[@]}"; do
   IFS=$'\t' read -r rule plant _ <<<"$line"
