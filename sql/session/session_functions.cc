@@ -20,6 +20,13 @@ Status missing() {
       .with_hint("Call nextval(), setval(), pg_sleep() or txid_current() in a select list.");
 }
 
+Status check_writable(const std::unique_ptr<txn::Transaction>* txn, std::string_view function) {
+  if (txn == nullptr || *txn == nullptr || !(*txn)->read_only()) return Status();
+  return failed_precondition(
+      "cannot execute " + std::string(function) + "() in a read-only transaction",
+      sqlstate::kReadOnlySqlTransaction);
+}
+
 }  // namespace
 
 std::optional<std::vector<std::string>> split_qualified_name(std::string_view name) {
@@ -105,6 +112,7 @@ void SessionWorld::note(Oid sequence, int64_t value) { current_[sequence] = valu
 
 Result<int64_t> SessionWorld::nextval(Oid oid) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(check_writable(txn, "nextval"));
   std::optional<int64_t> v;
   if (wanted_ && wanted_->done && !wanted_->set && wanted_->sequence->oid == oid) {
     v = wanted_->value;
@@ -146,6 +154,7 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
     return value;
   }
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(check_writable(txn, "setval"));
   wanted_ = Wanted{.sequence = s, .set = true, .is_called = is_called, .value = value};
   return missing();
 }

@@ -21,3 +21,7 @@ SELECT nextval('c') * 10 + nextval('c');
 COMMIT;
 DROP SEQUENCE c;
 SELECT lastval();
+SET default_transaction_read_only = on;
+SELECT nextval('a');
+SELECT setval('a', 1);
+SELECT current_setting('no.such', true) IS NULL, current_setting('nosuch', true) IS NULL;
