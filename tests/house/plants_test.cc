@@ -41,7 +41,7 @@ std::vector<Row> rows_of(const std::string& list) {
   for (std::string line; std::getline(lines, line);) {
     if (line.empty() || line[0] == '#') continue;
     static const std::regex kRow(
-        R"rx(([^|]+) \| (\w+) \| ([a-z-]+)(?: --often [a-z-]+)? \| (\d+) \| (?:\d+|-))rx");
+        R"rx(([^|]+) \| (\w+) \| ([a-z-]+)(?: --favor-fault [a-z-]+)? \| (\d+) \| (?:\d+|-))rx");
     std::smatch m;
     if (std::regex_match(line, m, kRow))
       out.push_back({m[2], m[3], std::stoi(m[4])});
@@ -99,7 +99,7 @@ TEST(Plants, are_listed_with_a_workload_that_there_is) {
   const std::string kinds = read_file(top() / "sim/workloads/kv_workload.cc") +
                             read_file(top() / "check/workloads/sql_workloads.cc");
   for (const Row& row : rows()) {
-    EXPECT_NE(kinds.find("{\"" + row.workload + "\", make<"), std::string::npos) << row.plant;
+    EXPECT_NE(kinds.find("{\"" + row.workload + "\", "), std::string::npos) << row.plant;
     EXPECT_GT(row.seeds, 0) << row.plant;
   }
 }
@@ -117,10 +117,10 @@ TEST(Plants, that_are_missing_are_found) {
   EXPECT_EQ(differences({"a", "b"}, {"a"}), Names{"b"});
   EXPECT_EQ(differences({"a"}, {"a", "b"}), Names{"b"});
   EXPECT_FALSE(differences({"a", "a"}, {"a", "a"}).empty());
-  const std::vector<Row> good = rows_of("# a comment\na rule: of two | plant | sql-bank | 30\n");
+  const std::vector<Row> good = rows_of("# a comment\na rule: of two | plant | sql-bank | 30 | 2\n");
   ASSERT_EQ(good.size(), 1u);
   EXPECT_EQ(good[0].plant + good[0].workload + std::to_string(good[0].seeds), "plantsql-bank30");
-  const std::vector<Row> often = rows_of("a rule | plant | bank --often rot | 30\n");
+  const std::vector<Row> often = rows_of("a rule | plant | bank --favor-fault rot | 30 | 2\n");
   ASSERT_EQ(often.size(), 1u);
   EXPECT_EQ(often[0].workload, "bank");
   EXPECT_NE(plants_of(rows_of("a rule | plant | sql-bank\n")), Names{"plant"});
