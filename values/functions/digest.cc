@@ -1,116 +1,74 @@
 #include "values/functions/digest.h"
 
-#include <array>
-#include <bit>
-#include <cmath>
-#include <cstring>
+#include <openssl/evp.h>
 
-#include "values/types/scan.h"
+#include "fmt/format.h"
+#include "values/types/scalar_io.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr std::string_view kBase64 =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-// RFC 1321: the constants are the integer parts of 2^32 * |sin(i + 1)|.
-const std::array<uint32_t, 64>& md5_constants() {
-  static const std::array<uint32_t, 64> table = [] {
-    std::array<uint32_t, 64> t{};
-    for (int i = 0; i < 64; ++i)
-      t[i] = static_cast<uint32_t>(std::floor(std::fabs(std::sin(i + 1.0)) * 4294967296.0));
-    return t;
-  }();
-  return table;
-}
-
-void md5_block(const char* data, std::array<uint32_t, 4>& state) {
-  static constexpr int kShifts[4][4] = {
-      {7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
-  uint32_t words[16];
-  std::memcpy(words, data, sizeof(words));
-  auto [a, b, c, d] = state;
-  for (int i = 0; i < 64; ++i) {
-    uint32_t f = 0;
-    int g = 0;
-    switch (i / 16) {
-      case 0:
-        f = (b & c) | (~b & d);
-        g = i;
-        break;
-      case 1:
-        f = (d & b) | (~d & c);
-        g = (5 * i + 1) % 16;
-        break;
-      case 2:
-        f = b ^ c ^ d;
-        g = (3 * i + 5) % 16;
-        break;
-      default:
-        f = c ^ (b | ~d);
-        g = 7 * i % 16;
-        break;
-    }
-    uint32_t next = b + std::rotl(a + f + md5_constants()[i] + words[g], kShifts[i / 16][i % 4]);
-    a = d, d = c, c = b, b = next;
-  }
-  state[0] += a, state[1] += b, state[2] += c, state[3] += d;
+bool is_base64_digit(char c) {
+  return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' ||
+         c == '/';
 }
 
 }  // namespace
 
-Bytes md5_digest(BytesView v) {
-  std::array<uint32_t, 4> state = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476};
-  uint64_t bits = v.size() * 8;
-  for (; v.size() >= 64; v.remove_prefix(64)) md5_block(v.data(), state);
-  Bytes tail(v);
-  tail.push_back(static_cast<char>(0x80));
-  while (tail.size() % 64 != 56) tail.push_back('\0');
-  tail.append(reinterpret_cast<const char*>(&bits), sizeof(bits));
-  for (size_t at = 0; at < tail.size(); at += 64) md5_block(tail.data() + at, state);
-  return Bytes(reinterpret_cast<const char*>(state.data()), sizeof(state));
+Result<Bytes> md5_digest(BytesView v) {
+  // Looking the algorithm up costs more than hashing a short text.
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "MD5", nullptr);
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (algorithm == nullptr ||
+      EVP_Digest(v.data(), v.size(), digest, &size, algorithm, nullptr) != 1)
+    return invalid_argument("could not compute MD5 hash: unsupported",
+                            sqlstate::kFeatureNotSupported);
+  return Bytes(reinterpret_cast<const char*>(digest), size);
 }
 
 Bytes base64_encode(BytesView v) {
+  constexpr size_t kLineBytes = 57;
   Bytes out;
-  size_t line = 0;
-  for (size_t i = 0; i < v.size(); i += 3) {
-    uint32_t group = 0;
-    size_t count = std::min<size_t>(3, v.size() - i);
-    for (size_t j = 0; j < 3; ++j)
-      group = group << 8 | (j < count ? static_cast<unsigned char>(v[i + j]) : 0);
-    for (size_t j = 0; j < 4; ++j)
-      out.push_back(j <= count ? kBase64[group >> (18 - 6 * j) & 63] : '=');
-    line += 4;
-    if (line == 76 && i + 3 < v.size()) {
-      out.push_back('\n');
-      line = 0;
-    }
+  for (size_t at = 0; at < v.size(); at += kLineBytes) {
+    const BytesView part = v.substr(at, kLineBytes);
+    unsigned char line[kLineBytes / 3 * 4 + 1];
+    const int size = EVP_EncodeBlock(line, reinterpret_cast<const unsigned char*>(part.data()),
+                                     static_cast<int>(part.size()));
+    out.append(reinterpret_cast<const char*>(line), static_cast<size_t>(size));
+    if (part.size() == kLineBytes) out.push_back('\n');
   }
   return out;
 }
 
-std::optional<Bytes> base64_decode(BytesView v) {
+// OpenSSL does not say what is wrong with an input, so it only gets groups that are valid.
+Result<Bytes> base64_decode(BytesView v) {
   Bytes out;
-  uint32_t group = 0;
-  int have = 0, padding = 0;
-  for (char c : v) {
-    if (is_blank(c)) continue;
-    size_t digit = kBase64.find(c);
-    if (c == '=') {
-      digit = 0;
-      ++padding;
-    } else if (digit == std::string_view::npos || padding > 0) {
-      return std::nullopt;
+  unsigned char group[4], decoded[3];
+  size_t digits = 0;
+  size_t group_bytes = 3;  // as in PostgreSQL, the first padding also shortens all later groups
+  for (; !v.empty(); v.remove_prefix(1)) {
+    const char c = v.front();
+    if (c == ' ' || c == '\t' || c == '\n' || c == '\r') continue;
+    if (c != '=' && !is_base64_digit(c)) {
+      return invalid_argument(
+          fmt::format("invalid symbol \"{}\" found while decoding base64 sequence",
+                      v.substr(0, utf8_prefix(v, 1))));
     }
-    group = group << 6 | static_cast<uint32_t>(digit);
-    if (++have < 4) continue;
-    if (padding > 2) return std::nullopt;
-    for (int j = 0; j < 3 - padding; ++j) out.push_back(static_cast<char>(group >> (16 - 8 * j)));
-    have = 0;
-    group = 0;
+    if (c == '=' && group_bytes == 3) {
+      if (digits < 2) return invalid_argument("unexpected \"=\" while decoding base64 sequence");
+      group_bytes = digits - 1;
+    }
+    group[digits++] = static_cast<unsigned char>(c == '=' ? 'A' : c);
+    if (digits < 4) continue;
+    EVP_DecodeBlock(decoded, group, 4);
+    out.append(reinterpret_cast<const char*>(decoded), group_bytes);
+    digits = 0;
   }
-  if (have != 0) return std::nullopt;
+  if (digits != 0) {
+    return invalid_argument("invalid base64 end sequence")
+        .with_hint("Input data is missing padding, is truncated, or is otherwise corrupted.");
+  }
   return out;
 }
 

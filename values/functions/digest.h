@@ -1,15 +1,13 @@
-// MD5 and base64, as the SQL functions of those names need them. Not for secrets: pgwire has
-// OpenSSL for those.
+// MD5 and base64 from OpenSSL, with PostgreSQL's line breaks and errors.
 #pragma once
 
-#include <optional>
-
 #include "base/bytes.h"
+#include "base/status.h"
 
 namespace quorate::sql {
 
-Bytes md5_digest(BytesView v);     // 16 bytes
-Bytes base64_encode(BytesView v);  // lines of 76 characters, as PostgreSQL's encode()
-std::optional<Bytes> base64_decode(BytesView v);  // blanks are skipped; nullopt on bad input
+Result<Bytes> md5_digest(BytesView v);     // 16 bytes; fails if OpenSSL is configured without MD5
+Bytes base64_encode(BytesView v);          // in lines of 76 characters
+Result<Bytes> base64_decode(BytesView v);  // skips spaces, tabs and line breaks
 
 }  // namespace quorate::sql

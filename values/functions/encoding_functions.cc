@@ -43,12 +43,8 @@ Result<Datum> decode(EvalContext&, Args a) {
                                 : bytea_input(v);
   }
   if (equals_ignoring_case(how, "base64")) {
-    std::optional<Bytes> out = base64_decode(v);
-    if (!out) {
-      return invalid_argument("invalid base64 end sequence")
-          .with_hint("Input data is missing padding, is truncated, or is otherwise corrupted.");
-    }
-    return Datum::of_bytes(*out);
+    ASSIGN_OR_RETURN(Bytes out, base64_decode(v));
+    return Datum::of_bytes(out);
   }
   return invalid_argument(fmt::format("unrecognized encoding: \"{}\"", how));
 }

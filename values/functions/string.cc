@@ -301,7 +301,8 @@ Result<Datum> chr(EvalContext&, Args a) {
 }
 
 Result<Datum> md5(EvalContext&, Args a) {
-  return Datum::of_bytes(to_hex(md5_digest(a[0].as_bytes())));
+  ASSIGN_OR_RETURN(Bytes digest, md5_digest(a[0].as_bytes()));
+  return Datum::of_bytes(to_hex(digest));
 }
 
 template <class Number>
@@ -512,8 +513,7 @@ std::string quoted_identifier(BytesView s) {
 }
 
 std::string quoted_literal(BytesView s) {
-  std::string out = s.find('\\') != BytesView::npos ? " E'" : "'";
-  if (out.size() > 1) out.erase(0, 1);
+  std::string out = s.find('\\') != BytesView::npos ? "E'" : "'";
   for (char c : s) {
     if (c == '\'' || c == '\\') out.push_back(c);
     out.push_back(c);
