@@ -38,7 +38,6 @@ class QueryPlanner {
   Result<PlanPtr> plan_write();
 
  private:
-  friend class FromPlanner;
   // plan_from.cc
   struct Item {
     Planned planned;                   // where it is planned already (sub-queries, outer joins)

@@ -25,11 +25,6 @@ std::optional<uint32_t> Layout::computed(const Expr& e) const {
   return std::nullopt;
 }
 
-bool Layout::has_relation(uint32_t relation) const {
-  auto it = columns_.lower_bound({relation, 0});
-  return it != columns_.end() && it->first.first == relation;
-}
-
 std::optional<Slot> ExprScope::find(const Expr& e) const {
   if (layout != nullptr && !(e.kind == ExprKind::kColumn && e.levels_up > 0)) {
     if (auto slot = layout->computed(e)) return Slot{0, *slot};

@@ -22,7 +22,6 @@ class Layout {
   std::optional<uint32_t> column(uint32_t relation, uint32_t column) const;
   std::optional<uint32_t> computed(const Expr& e) const;
   const std::map<std::pair<uint32_t, uint32_t>, uint32_t>& columns() const { return columns_; }
-  bool has_relation(uint32_t relation) const;
 
  private:
   std::map<std::pair<uint32_t, uint32_t>, uint32_t> columns_;

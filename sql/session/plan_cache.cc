@@ -9,10 +9,7 @@ constexpr size_t kInternedMax = 1024;
 
 StatementRef PlanCache::find(std::string_view key) {
   auto it = index_.find(key);
-  if (it == index_.end()) {
-    ++misses_;
-    return nullptr;
-  }
+  if (it == index_.end()) return nullptr;
   ++hits_;
   entries_.splice(entries_.begin(), entries_, it->second);
   return it->second->statement;

@@ -55,7 +55,6 @@ class PlanCache {
   void clear();
   size_t size() const { return entries_.size(); }
   uint64_t hits() const { return hits_; }
-  uint64_t misses() const { return misses_; }
 
  private:
   struct Entry {
@@ -66,7 +65,7 @@ class PlanCache {
   absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> index_;
   std::map<std::string, uint32_t> interned_;
   uint32_t next_interned_ = 1;
-  uint64_t hits_ = 0, misses_ = 0;
+  uint64_t hits_ = 0;
 };
 
 // Codecs of table versions; bounded.

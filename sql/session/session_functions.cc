@@ -13,41 +13,9 @@
 namespace quorate::sql {
 namespace {
 
-// 2000-01-01 in Unix time.
-
 Status missing() { return Status(StatusCode::kUnavailable, sqlstate::kInternalError, "missing"); }
 
 }  // namespace
-
-std::optional<std::vector<std::string>> split_qualified_name(std::string_view name) {
-  std::vector<std::string> parts;
-  for (size_t i = 0;;) {
-    std::string part;
-    while (i < name.size() && name[i] == ' ') ++i;
-    if (i < name.size() && name[i] == '"') {
-      for (++i;; ++i) {
-        if (i >= name.size()) return std::nullopt;
-        if (name[i] == '"') {
-          if (i + 1 >= name.size() || name[i + 1] != '"') break;
-          ++i;
-        }
-        part.push_back(name[i]);
-      }
-      ++i;
-    } else {
-      for (; i < name.size() && name[i] != '.' && name[i] != ' '; ++i) {
-        char c = name[i];
-        part.push_back(c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c);
-      }
-    }
-    if (part.empty()) return std::nullopt;
-    parts.push_back(std::move(part));
-    while (i < name.size() && name[i] == ' ') ++i;
-    if (i == name.size()) return parts;
-    if (name[i] != '.') return std::nullopt;
-    ++i;
-  }
-}
 
 std::vector<std::string> SessionWorld::search_path() const {
   std::vector<std::string> path = settings_.typed().search_path;

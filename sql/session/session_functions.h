@@ -10,9 +10,6 @@
 
 namespace quorate::sql {
 
-// "a", "s.a", "\"A b\".c": the parts, folded and unquoted; nullopt where it is malformed.
-std::optional<std::vector<std::string>> split_qualified_name(std::string_view name);
-
 class SessionWorld final : public SessionFunctions, public SessionLists, public CatalogNames {
  public:
   SessionWorld(NodeServices& node, Settings& settings) : node_(node), settings_(settings) {}

@@ -3,6 +3,8 @@
 #include <map>
 #include <vector>
 
+#include "values/functions/quote.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -68,15 +70,6 @@ const std::map<std::string_view, Texts>& texts() {
   return all;
 }
 
-std::string quoted(std::string_view text) {
-  std::string out = "'";
-  for (char c : text) {
-    if (c == '\'') out += c;
-    out += c;
-  }
-  return out + "'";
-}
-
 // "array_", and "record" of a function's table, stand for nothing that a value can be written for.
 bool has_literals(const TypeInfo& t) { return !t.is_pseudo() && t.oid != oid::kUnknown; }
 
@@ -110,8 +103,8 @@ std::string RandomCalls::table() {
   for (const auto& [name, list] : texts()) {
     if (name.starts_with("reg") || name == "char") continue;
     columns += ", c_" + std::string(name) + " " + std::string(column_type(name)->sql_name);
-    rows[0] += ", " + quoted(list.front());
-    rows[1] += ", " + quoted(list.back());
+    rows[0] += ", " + quoted_literal(list.front());
+    rows[1] += ", " + quoted_literal(list.back());
     rows[2] += ", NULL";
   }
   std::string out = "CREATE TABLE every (" + columns + "); INSERT INTO every VALUES ";
@@ -146,7 +139,7 @@ std::string RandomCalls::literal(Oid type) {
     text = any(found != texts().end() && !one_in(30) ? found->second : texts().at("text"));
   }
   // Without its type now and then: then resolution decides.
-  return one_in(5) ? quoted(text) : quoted(text) + "::" + std::string(t.sql_name);
+  return one_in(5) ? quoted_literal(text) : quoted_literal(text) + "::" + std::string(t.sql_name);
 }
 
 std::string RandomCalls::value(Oid type, int depth) {

@@ -20,8 +20,6 @@ Status bad_syntax(std::string_view text) {
                           sqlstate::kInvalidTextRepresentation);
 }
 
-void power_of_ten(mpz_ptr out, uint64_t n) { mpz_ui_pow_ui(out, 10, n); }
-
 struct Mpz {
   mpz_t v;
   Mpz() { mpz_init(v); }
@@ -34,7 +32,7 @@ size_t digit_count(mpz_srcptr v) {
   if (mpz_sgn(v) == 0) return 0;
   size_t n = mpz_sizeinbase(v, 10);  // exact or one too many
   Mpz p;
-  power_of_ten(p.v, n - 1);
+  set_power_of_ten(p.v, n - 1);
   return mpz_cmpabs(v, p.v) < 0 ? n - 1 : n;
 }
 
@@ -74,10 +72,6 @@ struct DecimalText {
   std::string digits;
   int64_t scale = 0;
 };
-
-Status overflow() {
-  return invalid_argument("value overflows numeric format", sqlstate::kNumericValueOutOfRange);
-}
 
 bool scan_decimal(std::string_view s, DecimalText* out, bool* too_large) {
   size_t i = 0;
@@ -222,7 +216,7 @@ void Numeric::round(int scale) {
   if (scale >= scale_) {
     if (scale > scale_) {
       Mpz p;
-      power_of_ten(p.v, scale - scale_);
+      set_power_of_ten(p.v, scale - scale_);
       mpz_mul(coefficient_, coefficient_, p.v);
     }
     scale_ = scale;
@@ -233,7 +227,7 @@ void Numeric::round(int scale) {
   if (cut > static_cast<int64_t>(mpz_sizeinbase(coefficient_, 10)) + 1) {
     mpz_set_ui(coefficient_, 0);
   } else {
-    power_of_ten(p.v, cut);
+    set_power_of_ten(p.v, cut);
     mpz_tdiv_q_2exp(half.v, p.v, 1);
     if (mpz_sgn(coefficient_) < 0) {
       mpz_sub(coefficient_, coefficient_, half.v);
@@ -245,7 +239,7 @@ void Numeric::round(int scale) {
   scale_ = scale;
   if (scale < 0) {
     scale_ = 0;
-    power_of_ten(p.v, -static_cast<int64_t>(scale));
+    set_power_of_ten(p.v, -static_cast<int64_t>(scale));
     mpz_mul(coefficient_, coefficient_, p.v);
   }
 }
@@ -258,12 +252,12 @@ void Numeric::truncate(int scale) {
   if (cut > static_cast<int64_t>(mpz_sizeinbase(coefficient_, 10)) + 1) {
     mpz_set_ui(coefficient_, 0);
   } else {
-    power_of_ten(p.v, cut);
+    set_power_of_ten(p.v, cut);
     mpz_tdiv_q(coefficient_, coefficient_, p.v);
   }
   scale_ = std::max(scale, 0);
   if (scale < 0) {
-    power_of_ten(p.v, -static_cast<int64_t>(scale));
+    set_power_of_ten(p.v, -static_cast<int64_t>(scale));
     mpz_mul(coefficient_, coefficient_, p.v);
   }
 }
@@ -328,7 +322,7 @@ Result<Numeric> numeric_checked(Numeric n) {
   if (n.scale() > kNumericScaleMax) n.round(kNumericScaleMax);
   if (mpz_sizeinbase(n.coefficient(), 2) > 400'000 &&
       n.decimal_exponent() > kNumericIntegerDigitsMax)
-    return overflow();
+    return numeric_overflow();
   return n;
 }
 
@@ -338,17 +332,17 @@ Result<Datum> numeric_input(std::string_view text, int32_t typmod) {
   DecimalText d;
   bool too_large = false;
   if (!scan_decimal(s, &d, &too_large)) return bad_syntax(text);
-  if (too_large) return overflow();
+  if (too_large) return numeric_overflow();
   if (d.scale < 0) {
     if (-d.scale > kNumericIntegerDigitsMax) {
-      if (d.digits.find_first_not_of('0') != std::string::npos) return overflow();
+      if (d.digits.find_first_not_of('0') != std::string::npos) return numeric_overflow();
       d.digits = "0";
       d.scale = 0;
     }
     d.digits.append(static_cast<size_t>(-d.scale), '0');
     d.scale = 0;
   }
-  if (d.scale > kNumericScaleMax) return overflow();
+  if (d.scale > kNumericScaleMax) return numeric_overflow();
   if (d.digits.size() <= 18) {
     int64_t v = 0;
     for (char c : d.digits) v = v * 10 + (c - '0');

@@ -19,9 +19,6 @@ constexpr int kResultScaleLimit = 2000;  // PostgreSQL's NUMERIC_MAX_RESULT_SCAL
 Status division_by_zero() {
   return invalid_argument("division by zero", sqlstate::kDivisionByZero);
 }
-Status result_overflow() {
-  return invalid_argument("value overflows numeric format", sqlstate::kNumericValueOutOfRange);
-}
 
 Result<Datum> finish(Numeric n) {
   ASSIGN_OR_RETURN(Numeric checked, numeric_checked(std::move(n)));
@@ -70,10 +67,6 @@ Result<Datum> add(const Datum& a, const Datum& b, bool subtract) {
     mpz_add(m.coefficient(), m.coefficient(), n.coefficient());
   }
   return finish(std::move(m));
-}
-
-void set_power_of_ten(mpz_ptr out, int64_t n) {
-  mpz_ui_pow_ui(out, 10, static_cast<unsigned long>(n));
 }
 
 // a / b to `scale` digits, cut off or rounded half away from zero. b != 0.
@@ -289,7 +282,7 @@ Result<Numeric> power_by_logarithm(const Numeric& a, const Numeric& b,
   }();
   if (std::fabs(estimate) > kResultScaleLimit * 3.01) {
     if (estimate > 0 && (!fixed_scale || estimate > kNumericIntegerDigitsMax * M_LN10))
-      return result_overflow();
+      return numeric_overflow();
     if (estimate < 0) return Numeric(0, fixed_scale.value_or(kNumericResultScaleMax));
   }
   int digits = static_cast<int>(estimate * M_LOG10E);
@@ -441,7 +434,7 @@ Result<Datum> numeric_exp(const Datum& a) {
   if (n.is_infinite()) return n.sign() > 0 ? a : numeric_of_int(0);
   double v = n.to_double();
   if (std::fabs(v) >= kResultScaleLimit * 3) {
-    if (v > 0) return result_overflow();
+    if (v > 0) return numeric_overflow();
     return Numeric(0, kNumericResultScaleMax).to_datum();
   }
   double digits = std::clamp(v * M_LOG10E, -double{kResultScaleLimit}, double{kResultScaleLimit});

@@ -1,8 +1,10 @@
 // The form of numerics in Datums, opened without big integers where the coefficient fits in 63
-// bits. For the numeric_*.cc files only.
+// bits. With it, the helpers that the numeric*.cc files share.
 #pragma once
 
+#include "base/status.h"
 #include "values/types/datum.h"
+#include "values/types/numeric.h"
 
 namespace quorate::sql {
 
@@ -34,6 +36,12 @@ inline constexpr int64_t kPowersOfTen[19] = {1,
                                              10000000000000000,
                                              100000000000000000,
                                              1000000000000000000};
+
+inline void set_power_of_ten(mpz_ptr out, uint64_t n) { mpz_ui_pow_ui(out, 10, n); }
+
+inline Status numeric_overflow() {
+  return invalid_argument("value overflows numeric format", sqlstate::kNumericValueOutOfRange);
+}
 
 struct SmallNumeric {
   int64_t coefficient = 0;

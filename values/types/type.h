@@ -3,17 +3,17 @@
 // How each type's values stand in a Datum (TypeInfo::rep says which accessor to use):
 //
 //   bool                           bool
-//   int2 int4 int8 oid xid cid     int
-//   regclass regtype regproc ...   int (an OID)
+//   int2 int4 int8 oid xid cid     int; regclass, regtype, regproc ... hold an OID
 //   date                           int: days since 2000-01-01; kDateInfinity, kDateMinusInfinity
 //   time                           int: microseconds since midnight, 0 .. 86'400'000'000
-//   timestamp, timestamptz         int: microseconds since 2000-01-01 (timestamptz: in UTC);
-//   infinities INT64_MAX, INT64_MIN float4 float8                  double; a float4 has been
-//   rounded to float text varchar name json xml     bytes: UTF-8. name: at most 63 bytes bpchar
-//   bytes: padded with blanks to its length, as stored and as sent to clients "char" bytes: zero or
-//   one byte bytea, uuid (16), jsonb (text) bytes interval                       bytes: 16 bytes,
-//   see interval.h timetz                         bytes: 12 bytes, see date_time.h numeric bytes:
-//   see numeric.h arrays, int2vector, oidvector  bytes: see array.h record bytes: see record.h
+//   timestamp timestamptz          int: microseconds since 2000-01-01 (timestamptz: in UTC);
+//                                       the infinities are INT64_MAX and INT64_MIN
+//   float4 float8                  double; a float4 has been rounded to float
+//   text varchar name json xml     bytes: UTF-8; a name has at most 63 bytes
+//   bpchar                         bytes: padded with blanks to its length, as stored and as sent
+//   bytea, "char", uuid, jsonb     bytes: any number, zero or one, 16, the text form
+//   interval, timetz, numeric      bytes: see interval.h (16), date_time.h (12), numeric.h
+//   arrays, record                 bytes: see array.h (also int2vector and oidvector), record.h
 //   unknown                        bytes: the text of a literal whose type is not yet known
 //   void                           null
 //
