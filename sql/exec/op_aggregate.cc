@@ -33,15 +33,10 @@ class LateArguments {
         row_(1 + step.order_by.size() + step.args.size()),
         sorter_(context, keys_, static_cast<uint32_t>(row_.size()), context.sort_share) {}
 
-  Status add(size_t group, const Frame& f, std::span<const Datum> args) {
+  void add(size_t group, std::span<const Datum> order, std::span<const Datum> args) {
     row_[0] = Datum::of_int(static_cast<int64_t>(group));
-    const size_t order = step_.order_by.size();
-    for (size_t i = 0; i < order; ++i) {
-      if (!step_.order_by[i].eval(f, &row_[1 + i])) return f.error;
-    }
-    std::copy(args.begin(), args.end(), row_.begin() + 1 + static_cast<std::ptrdiff_t>(order));
+    std::copy(args.begin(), args.end(), std::copy(order.begin(), order.end(), row_.begin() + 1));
     sorter_.add(row_);
-    return Status();
   }
   RowSorter& sorter() { return sorter_; }
 
@@ -116,7 +111,9 @@ class Aggregate : public Operator {
       if (batch.rows() == 0) break;
       if (++batches % 16 == 0) CO_RETURN_IF_ERROR(co_await breathe());
       for (size_t r = 0; r < batch.rows(); ++r) {
-        CO_RETURN_IF_ERROR(take(batch.row(r)));
+        Frame f = frame(batch.row(r));
+        if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
+        if (Status s = take(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
     }
@@ -145,6 +142,12 @@ class Aggregate : public Operator {
     std::vector<Datum> values;
     std::vector<Held> held;
     int64_t number = 0;  // of its first row
+  };
+  // Where the work on a row failed.
+  struct Stop {
+    const CompiledExpr* expr = nullptr;
+    std::optional<size_t> group;  // none: in group_values()
+    size_t aggregate = 0;
   };
 
   void set_types(const AggregateStep& step) {
@@ -176,19 +179,46 @@ class Aggregate : public Operator {
     held_.add(bytes);
   }
 
+  bool value_of(const CompiledExpr& e, const Frame& f, Datum* out) {
+    for (const auto& [expr, value] : awaited_) {
+      if (expr != &e) continue;
+      *out = value;
+      return true;
+    }
+    if (e.eval(f, out)) return true;
+    stop_.expr = &e;
+    return false;
+  }
+
+  // Completes the group_values() or step_all() that failed with `s`, if an expression only has to
+  // wait for the cluster, as nextval() may.
+  runtime::Task<Status> resume(Frame* f, Status s) {
+    while (s.code() == StatusCode::kUnavailable && stop_.expr != nullptr) {
+      const Stop stop = stop_;
+      stop_ = Stop();
+      Datum value;
+      s = co_await evaluate(*stop.expr, *f, &value);
+      if (!s.ok()) break;
+      awaited_.emplace_back(stop.expr, value.own());
+      f->error = Status();
+      s = stop.group ? step_all(*stop.group, *f, stop.aggregate) : group_values(*f);
+    }
+    awaited_.clear();
+    co_return s;
+  }
+
   Status group_values(const Frame& f) {
     scratch_.resize(node_.groups.size());
     for (size_t i = 0; i < scratch_.size(); ++i) {
-      if (!node_.groups[i].eval(f, &scratch_[i])) return f.error;
+      if (!value_of(node_.groups[i], f, &scratch_[i])) return f.error;
     }
     return Status();
   }
 
-  Status take(std::span<const Datum> row) {
-    Frame f = frame(row);
+  // Adds a row whose group_values() are known.
+  Status take(const Frame& f) {
     ++number_;
     if (node_.groups.empty()) return step_all(0, f);
-    RETURN_IF_ERROR(group_values(f));
     bool null = false;
     hash_key(node_.group_types, scratch_, &key_, &null);
     if (full_) {
@@ -196,7 +226,7 @@ class Aggregate : public Operator {
       if (it != index_.end()) return step_all(it->second, f);
       if (late_groups_ == nullptr)
         late_groups_ = std::make_unique<KeyedRows>(context_, node_.children[0]->width);
-      late_groups_->add(key_, number_, row);
+      late_groups_->add(key_, number_, f.row);
       late_is_full_ |= late_groups_->full();
       return Status();
     }
@@ -208,25 +238,35 @@ class Aggregate : public Operator {
     return step_all(it->second, f);
   }
 
-  Status step_all(size_t group, const Frame& f) {
-    for (size_t a = 0; a < node_.aggregates.size(); ++a) RETURN_IF_ERROR(step_one(a, group, f));
+  Status step_all(size_t group, const Frame& f, size_t first = 0) {
+    for (size_t a = first; a < node_.aggregates.size(); ++a) {
+      if (Status s = step_one(a, group, f); !s.ok()) {
+        stop_.group = group;
+        stop_.aggregate = a;
+        return s;
+      }
+    }
     return Status();
   }
 
   Status step_one(size_t a, size_t group, const Frame& f) {
     const AggregateStep& step = node_.aggregates[a];
     if (step.filter.valid()) {
-      bool wanted = step.filter.holds(f);
-      if (!f.error.ok()) return f.error;
-      if (!wanted) return Status();
+      Datum wanted;
+      if (!value_of(step.filter, f, &wanted)) return f.error;
+      if (wanted.is_null() || !wanted.as_bool()) return Status();
     }
     args_.resize(step.args.size());
     bool null = false;
     for (size_t i = 0; i < args_.size(); ++i) {
-      if (!step.args[i].eval(f, &args_[i])) return f.error;
+      if (!value_of(step.args[i], f, &args_[i])) return f.error;
       null |= args_[i].is_null();
     }
     if (null && step.info->skips_nulls) return Status();
+    order_.resize(step.order_by.size());
+    for (size_t i = 0; i < order_.size(); ++i) {
+      if (!value_of(step.order_by[i], f, &order_[i])) return f.error;
+    }
     Held& held = groups_[group].held[a];
     bool late = !step.order_by.empty() || (full_ && step.info->order_matters);
     if (held.seen != nullptr) {
@@ -242,7 +282,7 @@ class Aggregate : public Operator {
     if (late_.empty()) late_.resize(node_.aggregates.size());
     if (late_[a] == nullptr) late_[a] = std::make_unique<LateArguments>(context_, step);
     has_late_ = true;
-    RETURN_IF_ERROR(late_[a]->add(group, f, args_));
+    late_[a]->add(group, order_, args_);
     late_is_full_ |= late_[a]->sorter().full();
     return Status();
   }
@@ -332,10 +372,11 @@ class Aggregate : public Operator {
           if (full_ || held_.exceeds(context_.hash_share))
             CO_RETURN_IF_ERROR(co_await store_groups());
           key = row[KeyedRows::kKey].as_bytes();
-          CO_RETURN_IF_ERROR(group_values(f));
+          if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
           add_group(scratch_, row[KeyedRows::kNumber].as_int());
         }
-        CO_RETURN_IF_ERROR(step_all(groups_.size() - 1, f));
+        if (Status s = step_all(groups_.size() - 1, f); !s.ok())
+          CO_RETURN_IF_ERROR(co_await resume(&f, s));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
       }
     }
@@ -381,7 +422,9 @@ class Aggregate : public Operator {
   OperatorPtr input_;
   std::vector<Group> groups_;  // in the order in which they were met
   absl::flat_hash_map<Bytes, size_t> index_;
-  std::vector<Datum> scratch_, args_;
+  std::vector<Datum> scratch_, args_, order_;
+  Stop stop_;
+  std::vector<std::pair<const CompiledExpr*, Datum>> awaited_;  // by resume(), for its row
   Bytes key_;
   int64_t number_ = 0;  // of the input's row
   size_t position_ = 0;

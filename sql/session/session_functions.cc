@@ -13,7 +13,11 @@
 namespace quorate::sql {
 namespace {
 
-Status missing() { return Status(StatusCode::kUnavailable, sqlstate::kInternalError, "missing"); }
+// The client sees this only where the executor cannot wait, as in a join condition.
+Status missing() {
+  return Status(StatusCode::kUnavailable, sqlstate::kFeatureNotSupported,
+                "a function that waits, such as nextval(), is not supported in this clause");
+}
 
 }  // namespace
 
