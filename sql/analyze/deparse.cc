@@ -82,6 +82,9 @@ std::string Deparser::constant(const Expr& e) const {
       if (v.front() == '-' || v.find_first_not_of("0123456789.") != std::string::npos) break;
       if (e.type.typmod < 0 && v.find('.') != std::string::npos) return v;
       return "(" + v + ")::" + type_text(e.type);
+    case oid::kBpchar:  // the cast pads it again
+      if (e.type.typmod < 0) break;
+      return quoted_literal(v.substr(0, v.find_last_not_of(' ') + 1)) + "::" + type_text(e.type);
     case oid::kUnknown:
       return quoted_literal(v);
     default:
