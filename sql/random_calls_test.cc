@@ -8,8 +8,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "sql/system/system_tables.h"
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -20,8 +19,8 @@ uint64_t wanted() {
 }
 
 TEST(RandomCalls, meet_no_defect) {
-  MiniNode node(&system_tables());
-  MiniSession session(node);
+  SessionNode node;
+  ClientSession session(node);
   std::string statement;
   const std::function<std::string()> context = [&] { return statement; };
   set_check_context(&context);
@@ -29,7 +28,7 @@ TEST(RandomCalls, meet_no_defect) {
   if (const char* path = std::getenv("QUORATE_CALLS_TO")) log.open(path);
   statement = RandomCalls::table();
   log << statement << ";" << std::endl;
-  const MiniResult made = session.run(statement);
+  const Answer made = session.run(statement);
   EXPECT_TRUE(made.status.ok()) << made.status.to_string();
   const uint64_t count = wanted();
   uint64_t succeeded = 0;

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -61,36 +61,39 @@ constexpr const char* kJoins[] = {
     "SELECT count(*), sum(t.id * u.id) FROM t, u WHERE t.id < 60",
 };
 
+// The tables on a node whose sorts and hash tables hold `share` bytes.
+struct FilledNode : SessionNode {
+  explicit FilledNode(size_t share) : SessionNode(share) { session.set_up(kTables); }
+  ClientSession session{*this};
+};
+
 TEST(TemporaryRows, joins_give_the_same_rows_from_disk) {
-  MiniNode node;
-  MiniSession session(node);
-  ASSERT_TRUE(session.run(kTables).status.ok());
+  FilledNode roomy(SIZE_MAX);
+  FilledNode nodes[] = {FilledNode(0), FilledNode(2'000), FilledNode(20'000)};
   for (const char* sql : kJoins) {
-    node.share = SIZE_MAX;
-    const std::string in_memory = session.query(sql, true);
-    for (const size_t share : {0, 2'000, 20'000}) {
+    const std::string in_memory = roomy.session.run(sql).full_text(true);
+    for (FilledNode& node : nodes) {
+      const size_t share = node.services.space.share_max;
       const uint64_t before = node.disk.written;
-      node.limit_share(share);
-      EXPECT_EQ(session.query(sql, true), in_memory) << sql << " with " << share;
+      EXPECT_EQ(node.session.run(sql).full_text(true), in_memory) << sql << " with " << share;
       if (share <= 2'000) {
         EXPECT_GT(node.disk.written, before) << sql;
       }
       EXPECT_EQ(node.disk.files, 0u) << sql;
     }
   }
+  EXPECT_EQ(roomy.disk.written, 0u);
 }
 
 TEST(TemporaryRows, answers_are_the_same_from_disk) {
-  MiniNode node;
-  MiniSession session(node);
-  ASSERT_TRUE(session.run(kTables).status.ok());
+  FilledNode roomy(SIZE_MAX);
+  FilledNode nodes[] = {FilledNode(0), FilledNode(300), FilledNode(5'000), FilledNode(60'000)};
   for (const char* sql : kOrdered) {
-    node.share = SIZE_MAX;
-    const std::string in_memory = session.query(sql);
-    for (const size_t share : {0, 300, 5'000, 60'000}) {
+    const std::string in_memory = roomy.session.query(sql);
+    for (FilledNode& node : nodes) {
+      const size_t share = node.services.space.share_max;
       const uint64_t before = node.disk.written;
-      node.limit_share(share);
-      EXPECT_EQ(session.query(sql), in_memory) << sql << " with " << share;
+      EXPECT_EQ(node.session.query(sql), in_memory) << sql << " with " << share;
       const std::string_view text = sql;
       if (share == 0 && text.find("UNION ALL") == text.npos && text.find("id < 0") == text.npos) {
         EXPECT_GT(node.disk.written, before) << sql;
@@ -98,27 +101,42 @@ TEST(TemporaryRows, answers_are_the_same_from_disk) {
       EXPECT_EQ(node.disk.files, 0u) << sql;
     }
   }
+  EXPECT_EQ(roomy.disk.written, 0u);
 }
 
 TEST(TemporaryRows, a_full_disk_is_told_and_left_as_it_was) {
-  MiniNode node;
-  MiniSession session(node);
-  ASSERT_TRUE(session.run(kTables).status.ok());
-  node.limit_share(1'000);
+  FilledNode node(1'000);
+  ClientSession& session = node.session;
   node.disk.capacity = 20'000;
   for (const char* sql : {"SELECT * FROM t ORDER BY b", "SELECT DISTINCT id, b FROM t",
                           "SELECT id, count(*) FROM t GROUP BY id"}) {
-    const MiniResult full = session.run(sql);
+    const Answer full = session.run(sql);
     EXPECT_EQ(full.status.sqlstate(), sqlstate::kDiskFull) << sql << full.status.to_string();
     EXPECT_EQ(node.disk.files, 0u) << sql;
   }
   EXPECT_TRUE(session.run("SELECT id FROM u ORDER BY a LIMIT 3").status.ok());
   node.disk.capacity = UINT64_MAX;
-  node.temporary_use.limit = 20 << 10;
-  const MiniResult limited = session.run("SELECT * FROM t ORDER BY b");
+  session.set_up("SET temp_file_limit = 20");
+  const Answer limited = session.run("SELECT * FROM t ORDER BY b");
   EXPECT_EQ(limited.status.sqlstate(), sqlstate::kConfigurationLimitExceeded);
   EXPECT_EQ(limited.status.message(), "temporary file size exceeds temp_file_limit (20kB)");
-  EXPECT_EQ(node.temporary_use.bytes, 0u);
+  EXPECT_EQ(node.disk.used, 0u);
+
+  // The failed statements no longer count: the session sorts as many rows as a new one.
+  const auto rows_that_fit = [](ClientSession& s) {
+    s.set_up("SET temp_file_limit = 4");
+    int rows = 0;
+    while (rows < 1500 &&
+           s.run("SELECT a FROM t WHERE id <= " + std::to_string(rows) + " ORDER BY a").status.ok())
+      ++rows;
+    return rows;
+  };
+  ClientSession fresh(node);
+  const uint64_t before = node.disk.written;
+  const int rows = rows_that_fit(fresh);
+  EXPECT_LT(rows, 1500);
+  EXPECT_GT(node.disk.written, before + 4096);  // more than the one that failed has written
+  EXPECT_EQ(rows_that_fit(session), rows);
 }
 
 TEST(MemoryBudget, is_shared_and_given_back) {

@@ -2,7 +2,7 @@
 // point read is answered, and a cancelled one ends soon. Steps of the executor count, not time.
 #include <gtest/gtest.h>
 
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -10,38 +10,25 @@ namespace {
 // A statement that runs beside others, whenever the executor takes a step.
 class Running {
  public:
-  Running(MiniNode& node, std::string_view sql) : session_(node), scope_(node.client.executor()) {
-    auto plan = session_.prepare(sql);
-    CHECK_MSG(plan.ok(), plan.status().to_string());
-    txn_ = node.client.begin({});
-    txn_->begin_statement();
-    context_.txn = txn_.get();
-    context_.eval = &session_.eval();
-    context_.executor = &node.client.executor();
-    context_.client = &node.client;
-    context_.cancel = cancel_.token();
-    execution_ = Execution::create(*plan, context_);
-    scope_.spawn(run(execution_.get(), &status_));
+  Running(SessionNode& node, std::string_view sql)
+      : session_(node), scope_(node.client.executor()) {
+    scope_.spawn(run(std::string(sql)));
   }
   bool done() const { return scope_.size() == 0; }
   const Status& status() const { return status_; }
   void cancel() {
-    cancel_.cancel(Status(StatusCode::kCancelled, sqlstate::kQueryCanceled, "cancelled"));
+    session_.session().cancel(
+        Status(StatusCode::kCancelled, sqlstate::kQueryCanceled, "cancelled"));
   }
 
  private:
-  static runtime::Task<void> run(Execution* execution, Status* status) {
-    for (RowBatch batch;;) {
-      *status = co_await execution->next(&batch);
-      if (!status->ok() || batch.rows() == 0) co_return;
-    }
+  runtime::Task<void> run(std::string sql) {
+    runtime::Task<Answer> task = session_.run_async(std::move(sql));
+    const Answer answer = co_await std::move(task);
+    status_ = answer.status;
   }
 
-  MiniSession session_;
-  std::unique_ptr<txn::Transaction> txn_;
-  runtime::CancelSource cancel_;
-  ExecContext context_;
-  std::unique_ptr<Execution> execution_;
+  ClientSession session_;
   Status status_;
   runtime::TaskScope scope_;
 };
@@ -75,11 +62,11 @@ constexpr std::string_view kLong[] = {
 class Yield : public testing::TestWithParam<std::string_view> {
  protected:
   Yield() : session_(node_) {
-    CHECK(session_.run("CREATE TABLE t (id int PRIMARY KEY, v int)").status.ok());
-    CHECK(session_.run("INSERT INTO t VALUES (1, 10)").status.ok());
+    session_.set_up("CREATE TABLE t (id int PRIMARY KEY, v int)");
+    session_.set_up("INSERT INTO t VALUES (1, 10)");
   }
-  MiniNode node_;
-  MiniSession session_;
+  SessionNode node_;
+  ClientSession session_;
 };
 
 TEST_P(Yield, others_are_answered_meanwhile) {

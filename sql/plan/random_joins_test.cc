@@ -4,16 +4,15 @@
 // with each sub-query run for each row.
 //
 //   QUORATE_QUERIES=10000 QUORATE_SEED=5 sql_test --gtest_filter='RandomJoins.*'
-//   QUORATE_SCRIPT=FILE    keeps statements and answers in the form of sql/testdata, so that
-//                          sql/testing/expect.py can put PostgreSQL's answers in their place
+//   QUORATE_SCRIPT=FILE    keeps statements and answers as a script (FILE ends in .txt), so that
+//                          tests/sqllogic/freeze.py can put PostgreSQL's answers in their place
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <fstream>
 
 #include "runtime/random.h"
-#include "sql/exec/explain.h"
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -233,10 +232,13 @@ std::string with_prefix(std::string text, char prefix) {
 }
 
 std::vector<std::string> make_tables(runtime::Random& random) {
+  // A lookup join needs a whole key among the columns that queries use.
+  const bool keyed = random.chance(0.5);
   std::vector<std::string> out = {
       "CREATE TABLE r0 (id int PRIMARY KEY, a int, b int)",
       "CREATE TABLE r1 (a int NOT NULL, b int)",
-      "CREATE TABLE r2 (a int, b int NOT NULL)",
+      keyed ? "CREATE TABLE r2 (a int, b int PRIMARY KEY)"
+            : "CREATE TABLE r2 (a int, b int NOT NULL)",
       "CREATE TABLE r3 (id int, a int, b int NOT NULL, PRIMARY KEY (b, id))",
       "CREATE INDEX r1_a ON r1 (a)",
       "CREATE INDEX r0_b ON r0 (b, a)",
@@ -248,7 +250,8 @@ std::vector<std::string> make_tables(runtime::Random& random) {
       const auto value = [&](bool not_null) {
         return !not_null && random.chance(0.25) ? "NULL" : std::to_string(random.between(0, 4));
       };
-      const std::string a = value(t == 1), b = value(t >= 2), id = std::to_string(row);
+      const std::string id = std::to_string(row), a = value(t == 1);
+      const std::string b = t == 2 && keyed ? id : value(t >= 2);
       const bool with_id = t == 0 || t == 3;
       out.push_back("INSERT INTO r" + number +
                     (with_id ? " (id, a, b) VALUES (" + id + ", " : " (a, b) VALUES (") + a + ", " +
@@ -277,12 +280,16 @@ TEST(RandomJoins, answer_as_nested_loops_do) {
   std::map<std::string, size_t> seen;  // kinds of joins in plans
   size_t refused = 0, with_rows = 0;
   for (uint64_t done = 0; done < queries;) {
-    MiniNode node;
-    MiniSession session(node), plain(node);
-    plain.hash_joins = false;
+    SessionNode node;
+    ClientSession session(node), plain(node);
+    plain.set_up("SET enable_hashjoin = off");
     // The planner is told all sorts of sizes, so that it takes all sorts of ways.
+    std::map<std::string, double> sizes;
     for (const char* table : {"r0", "r1", "r2", "r3"})
-      node.rows[table] = random.chance(0.5) ? 1000 : 1'000'000;
+      sizes[table] = random.chance(0.5) ? 1000 : 1'000'000;
+    node.services.table_rows = [sizes](const TableDescriptor& t) {
+      return sizes.contains(t.name) ? sizes.at(t.name) : 1000.0;
+    };
     for (int t = 0; t < 4 && done > 0; ++t) {
       for (const char* prefix : {"r", "p"})
         keep("DROP TABLE " + (prefix + std::to_string(t)), "DROP TABLE\n");
@@ -297,8 +304,8 @@ TEST(RandomJoins, answer_as_nested_loops_do) {
       const std::string drawn = maker.query();
       const std::string sql = with_prefix(drawn, 'r');
       const bool sorted = sql.find("ORDER BY") == std::string::npos;
-      const std::string answer = session.query(sql, sorted);
-      const std::string expected = plain.query(with_prefix(drawn, 'p'), sorted);
+      const std::string answer = session.run(sql).full_text(sorted);
+      const std::string expected = plain.run(with_prefix(drawn, 'p')).full_text(sorted);
       keep(sql, answer);
       if (answer.starts_with("ERROR 0A000") || expected.starts_with("ERROR 0A000")) {
         ++refused;
@@ -308,9 +315,9 @@ TEST(RandomJoins, answer_as_nested_loops_do) {
       if (testing::Test::HasFailure() && from_environment("QUORATE_ALL", 0) == 0) return;
       if (answer.starts_with("ERROR")) continue;
       with_rows += std::count(answer.begin(), answer.end(), '\n') > 2;
-      const auto plan = session.prepare(sql);
-      ASSERT_TRUE(plan.ok());
-      for (const std::string& line : explain_plan(**plan, ExplainOptions{}, nullptr)) {
+      const Answer plan = session.run("EXPLAIN " + sql);
+      ASSERT_TRUE(plan.status.ok());
+      for (const std::string& line : plan.rows) {
         const size_t at = line.find(" Join");
         if (at == std::string::npos) continue;
         const size_t begin = line.find_first_not_of(" ->");

@@ -1,11 +1,10 @@
 // Which plans sub-queries and outer joins get, in EXPLAIN's words. Their answers are in
-// sql/testdata/semijoins.txt.
+// tests/sqllogic/semijoins.txt.
 #include "sql/plan/rewrite.h"
 
 #include <gtest/gtest.h>
 
-#include "sql/exec/explain.h"
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 
 namespace quorate::sql {
 namespace {
@@ -17,27 +16,18 @@ class Rewrite : public testing::Test {
          {"CREATE TABLE a (id int PRIMARY KEY, k int, v int NOT NULL)",
           "CREATE TABLE b (id int PRIMARY KEY, k int, v int NOT NULL)",
           "CREATE TABLE c (id int PRIMARY KEY, a_id int)", "CREATE INDEX c_a ON c (a_id)"})
-      CHECK(session_.run(sql).status.ok());
-    node_.rows["c"] = 1'000'000;
-  }
-  std::string plan(std::string_view sql) {
-    auto plan = session_.prepare(sql);
-    if (!plan.ok()) return plan.status().to_string();
-    std::string out;
-    ExplainOptions options;
-    options.costs = false;
-    for (const std::string& line : explain_plan(**plan, options, nullptr)) out += line + "\n";
-    return out;
+      session_.set_up(sql);
+    node_.services.table_rows = [](const TableDescriptor& t) { return t.name == "c" ? 1e6 : 1e3; };
   }
   void expect(std::string_view sql, std::vector<std::string> parts, std::string_view absent = "?") {
-    const std::string text = plan(sql);
+    const std::string text = session_.explain(sql);
     for (const std::string& part : parts)
       EXPECT_NE(text.find(part), std::string::npos) << part << " in\n" << sql << "\n" << text;
     EXPECT_EQ(text.find(absent), std::string::npos) << absent << " in\n" << sql << "\n" << text;
   }
 
-  MiniNode node_;
-  MiniSession session_;
+  SessionNode node_;
+  ClientSession session_;
 };
 
 TEST_F(Rewrite, conditions_with_subqueries_are_joins) {

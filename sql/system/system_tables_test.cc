@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "sql/system/catalog_view.h"
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -12,7 +12,7 @@ namespace {
 class SystemTablesTest : public testing::Test {
  protected:
   SystemTablesTest() {
-    session_.run(R"(
+    session_.set_up(R"(
       create table t (a int primary key, b text default 'x'::text, c serial,
                       d varchar(5) check (length(d) > 2), e numeric(10,2) not null, unique (b, c));
       create table u (a int references t(a) on delete cascade,
@@ -20,8 +20,9 @@ class SystemTablesTest : public testing::Test {
       create index u_a on u (a desc, x);
     )");
   }
-  std::string run(std::string_view sql) { return session_.run(sql); }
-  TextSession session_;
+  std::string run(std::string_view sql) { return session_.run(sql).short_text(); }
+  SessionNode node_;
+  ClientSession session_{node_};
 };
 
 TEST_F(SystemTablesTest, every_relation_can_be_read) {
@@ -88,7 +89,7 @@ TEST_F(SystemTablesTest, names_resolve_by_the_search_path) {
   EXPECT_EQ(run("select 'array_in'::regproc, 1317::regproc, 'public'::regnamespace, "
                 "'postgres'::regrole"),
             "array_in|pg_catalog.length|public|postgres\n");
-  session_.session().search_path = {};
+  session_.set_up("set search_path = ''");
   EXPECT_EQ(run("select 'public.t'::regclass"), "public.t\n");
 }
 

@@ -1,22 +1,25 @@
-// A whole session over a map in memory, and what its client would be told, as text: for what hangs
-// on the session itself (settings, plans kept for others, cursors, transaction blocks).
+// The product's session over a map in memory, for tests: SQL in, what a client would get out.
 //
 //     SessionNode node;
 //     ClientSession s(node);
 //     s.query("SELECT 1 AS a")     // "a:23\n1\nSELECT 1\n"
-//     s.prepared("SELECT 1 AS a")  // the same by the extended protocol, which takes a text as it
-//     is
+//     s.prepared("SELECT 1 AS a")  // the same by the extended protocol
+//     s.run("SELECT 1 AS a").rows  // {"1"}
 #pragma once
 
 #include "sql/session/session.h"
+#include "sql/testing/answer.h"
+#include "sql/testing/temporary_disk.h"
 #include "txn/testing/map_client.h"
 
 namespace quorate::sql {
 
 struct SessionNode {
-  SessionNode();
+  // `share`: the bytes that a sort or hash table may hold before it spills to `disk`.
+  explicit SessionNode(size_t share = SIZE_MAX);
   txn::MapClient client;
   CatalogManager catalog;
+  TemporaryDisk disk;
   NodeServices services;
 };
 
@@ -27,6 +30,14 @@ class ClientSession {
   // Each statement's columns with their types' numbers, rows (| between values, NULL) and tag;
   // notices, and the error with its position.
   std::string query(std::string_view sql);
+  // The result of the last statement that ran, with the notices of all.
+  Answer run(std::string_view sql);
+  // The same as a task, to run beside other sessions.
+  runtime::Task<Answer> run_async(std::string sql);
+  // Statements that must succeed.
+  void set_up(std::string_view sql);
+  // The lines of EXPLAIN without costs, or its error.
+  std::string explain(std::string_view sql);
   // One statement, with parameters in text form.
   std::string prepared(std::string_view sql, const std::vector<std::string>& params = {},
                        std::vector<Oid> types = {});

@@ -4,8 +4,8 @@
 // when its literals are lifted out.
 #include "sql/parse/lift.h"
 #include "sql/session/literals.h"
-#include "sql/system/system_tables.h"
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
+#include "sql/testing/stage_contexts.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "values/types/text_io.h"
 
@@ -15,40 +15,24 @@ namespace {
 // A database that statements are analyzed against and never run.
 class Database {
  public:
-  Database() : node_(&system_tables()), session_(node_) {
+  Database() {
+    ClientSession session(node_);
     for (const char* sql :
          {"CREATE TABLE t (a int PRIMARY KEY, b text DEFAULT 'x', c numeric(6,2) CHECK (c > 0), "
           "d timestamptz, e int[], UNIQUE (b, c))",
           "CREATE TABLE u (a int REFERENCES t ON DELETE CASCADE, b bigserial, j jsonb, f float8)",
           "CREATE INDEX u_a ON u (a, f DESC)", "CREATE SEQUENCE s"}) {
-      MiniResult r = session_.run(sql);
-      CHECK_MSG(r.status.ok(), r.status.to_string());
+      session.set_up(sql);
     }
+    contexts_.emplace(node_.services);
   }
 
-  AnalyzeContext context() {
-    AnalyzeContext c;
-    c.catalog = node_.manager.snapshot();
-    c.system_tables = node_.system_tables;
-    c.database = kPostgresDatabase;
-    c.database_name = "postgres";
-    c.search_path = {"public"};
-    c.user = "postgres";
-    c.io = &session_.eval().io;
-    c.infer_params = true;
-    return c;
-  }
-  PlanContext plan_context() {
-    PlanContext c;
-    c.catalog = node_.manager.snapshot();
-    c.codec = [this](const TablePtr& t) { return node_.codec(t); };
-    c.rows = [](const TableDescriptor&) { return 1000.0; };
-    return c;
-  }
+  AnalyzeContext context() const { return contexts_->analyze; }
+  const PlanContext& plan_context() const { return contexts_->plan; }
 
  private:
-  MiniNode node_;
-  MiniSession session_;
+  SessionNode node_;
+  std::optional<StageContexts> contexts_;
 };
 Database& database() {
   static Database d;
@@ -110,6 +94,8 @@ void run_literals(std::string_view text, const std::vector<ParsedStatement>& sta
     CHECK(l.size > 0 && l.offset + size_t{l.size} <= text.size());
   // More literals than that are data, and the session does not lift them.
   if (statements.size() != 1 || !statements[0].is_query() || normal.literals.size() > 100) return;
+  // Nor does it where the text may have parameters of its own.
+  if (text.find('$') != std::string_view::npos) return;
   auto lifted = lift_literals(text, normal);
   CHECK_MSG(lifted.ok(), lifted.status().to_string());
   const std::vector<uint32_t>& literals = lifted->literals;

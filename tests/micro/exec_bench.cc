@@ -7,7 +7,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "sql/testing/mini_session.h"
+#include "sql/testing/client_session.h"
+#include "sql/testing/stage_contexts.h"
 
 namespace quorate::sql {
 namespace {
@@ -15,8 +16,9 @@ namespace {
 using runtime::Task;
 
 struct Bench {
-  MiniNode node;
-  MiniSession session{node};
+  SessionNode node;
+  ClientSession session{node};
+  std::optional<StageContexts> contexts;
   size_t iterations = 200'000;
 
   Task<Status> bare_get(txn::Transaction* txn, std::shared_ptr<const RowCodec> codec) {
@@ -60,7 +62,7 @@ struct Bench {
       if (second) params[0] = Datum::of_int(static_cast<int64_t>(i));
       ExecContext context;
       context.txn = txn;
-      context.eval = &session.eval();
+      context.eval = &contexts->eval;
       context.executor = &node.client.executor();
       context.params = params;
       txn->begin_statement();
@@ -83,25 +85,31 @@ struct Bench {
   }
 
   PlanRef plan(std::string_view sql, std::vector<Type> types) {
-    auto p = session.prepare(sql, std::move(types));
+    auto statements = parse(sql);
+    CHECK_MSG(statements.ok(), statements.status().to_string());
+    AnalyzeContext context = contexts->analyze;
+    context.params = std::move(types);
+    auto query = analyze(statements->front(), context);
+    CHECK_MSG(query.ok(), query.status().to_string());
+    auto p = sql::plan(**query, contexts->plan);
     CHECK_MSG(p.ok(), p.status().to_string());
     return *p;
   }
 
   void run() {
-    CHECK(session
-              .run("CREATE TABLE t (id int PRIMARY KEY, k int NOT NULL DEFAULT 0, c char(120) NOT "
-                   "NULL DEFAULT '', pad char(60) NOT NULL DEFAULT ''); CREATE TABLE u (id int "
-                   "PRIMARY KEY, k int, c char(120)); INSERT INTO t SELECT g, g, 'text', 'pad' "
-                   "FROM generate_series(0, 999) g; INSERT INTO u SELECT g, g, 'text' FROM "
-                   "generate_series(0, 999) g; CREATE INDEX t_k ON t (k)")
-              .status.ok());
-    const TablePtr t = node.manager.snapshot()->table(kPublicSchema, "t");
+    session.set_up(
+        "CREATE TABLE t (id int PRIMARY KEY, k int NOT NULL DEFAULT 0, c char(120) NOT "
+        "NULL DEFAULT '', pad char(60) NOT NULL DEFAULT ''); CREATE TABLE u (id int "
+        "PRIMARY KEY, k int, c char(120)); INSERT INTO t SELECT g, g, 'text', 'pad' "
+        "FROM generate_series(0, 999) g; INSERT INTO u SELECT g, g, 'text' FROM "
+        "generate_series(0, 999) g; CREATE INDEX t_k ON t (k)");
+    contexts.emplace(node.services);
+    const TablePtr t = node.catalog.snapshot()->table(kPublicSchema, "t");
     const Type int8{oid::kInt8, -1};
     txn::TxnOptions reads, writes;
     reads.read_only = true;
     auto r = node.client.begin(reads);
-    auto codec = node.codec(t);
+    auto codec = node.services.codecs.codec(t);
     const size_t n = iterations;
     time("get", n, bare_get(r.get(), codec));
     time("select c by id", n, run_plan(r.get(), plan("SELECT c FROM t WHERE id = $1", {int8}), 0));
