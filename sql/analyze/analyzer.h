@@ -6,8 +6,11 @@
 //   analyzer_call.cc      function calls, aggregates, SQL's special functions
 //   analyzer_sublink.cc   sub-queries in expressions, row comparisons, IN
 //   analyzer_from.cc      FROM
-//   analyzer_select.cc    SELECT, VALUES, set operations, CTEs
+//   analyzer_select.cc    SELECT, VALUES, set operations
+//   analyzer_with.cc      WITH
+//   analyzer_window.cc    OVER, WINDOW
 //   analyzer_group.cc     ORDER BY, GROUP BY, DISTINCT and their rules
+//   analyzer_grouping_sets.cc   GROUPING SETS, ROLLUP, CUBE
 //   collations.cc         which collation each expression has
 //   analyzer_dml.cc       INSERT, UPDATE, DELETE
 //   analyze.cc            the doors; statement.cc, ddl.cc: everything that is not a query
@@ -16,7 +19,9 @@
 // number of steps up is a column's levels_up.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +40,9 @@ struct PgQuery__JoinExpr;
 struct PgQuery__RangeSubselect;
 struct PgQuery__RangeFunction;
 struct PgQuery__WithClause;
+struct PgQuery__CommonTableExpr;
+struct PgQuery__WindowDef;
+struct PgQuery__SortBy;
 struct PgQuery__FuncCall;
 struct PgQuery__SubLink;
 struct PgQuery__AExpr;
@@ -49,6 +57,7 @@ struct PgQuery__CollateClause;
 namespace quorate::sql {
 
 using Node = PgQuery__Node;
+using KeySets = std::vector<std::set<uint32_t>>;  // of positions in Query::group_by
 
 struct ScopeColumn {
   std::string name;
@@ -72,6 +81,13 @@ struct Cte {
   std::unique_ptr<Query> query;  // as if it stood directly below the scope that defines it
   std::vector<RelationColumn> columns;
   size_t relations = 0;  // in `query`, at all depths
+  const PgQuery__CommonTableExpr* definition = nullptr;
+  bool begun = false;  // its analysis, which sets `query` at its end
+};
+
+// The definitions that a window has its clauses from.
+struct WindowSource {
+  const PgQuery__WindowDef *partition = nullptr, *order = nullptr, *frame = nullptr;
 };
 
 // Where an expression stands: says what may be in it.
@@ -82,6 +98,7 @@ enum class Place : uint8_t {
   kGroupBy,
   kOrderBy,
   kDistinctOn,
+  kWindowDefinition,
   kJoin,
   kLimit,
   kOffset,
@@ -104,6 +121,8 @@ struct Scope {
   Query* query = nullptr;
   std::vector<ScopeItem> items;
   std::vector<Cte> ctes;
+  const Cte* defining = nullptr;  // which of them is being analyzed
+  std::map<std::string, WindowSource> windows;
   bool lateral_active = false;
   Place place = Place::kSelect;
 };
@@ -158,6 +177,8 @@ class Analyzer {
   Status lateral_refused(const ScopeItem& item, int32_t location) const;
   Status missing_table(const std::string& table, int32_t location);
   Status missing_column(const std::string& table, const std::string& column, int32_t location);
+  // xmax in the RETURNING list of an INSERT; null for other names and places.
+  ExprPtr upsert_mark(const std::string& name, int32_t location) const;
   Status expand_star(const PgQuery__ColumnRef& ref, std::vector<Target>* out);
   ExprPtr use_column(const ScopeColumn& c, uint32_t levels, int32_t location);
   // All columns of a table, with their names, as one value.
@@ -188,6 +209,7 @@ class Analyzer {
                               std::vector<ExprPtr> right, int32_t location);
   Result<ExprPtr> case_expr(const PgQuery__CaseExpr& c);
   Result<ExprPtr> array_expr(const Node* n, Oid element);
+  Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
   Result<ExprPtr> indirection(const Node* n);
   Result<ExprPtr> list_expr(ExprKind kind, std::string_view what, Node* const* nodes, size_t n,
                             int32_t location);
@@ -200,7 +222,24 @@ class Analyzer {
   Result<ExprPtr> call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
                        bool variadic = false);
   Result<ExprPtr> sql_value(const PgQuery__SQLValueFunction& f);
-  Status check_aggregate_place(int32_t location) const;
+  Status check_aggregate_place(int32_t location, const char* what = "aggregate functions") const;
+
+  // windows
+  Result<ExprPtr> window_call(const PgQuery__FuncCall& f, const std::string& name,
+                              std::vector<ExprPtr> args);
+  Status resolve_window_function(const PgQuery__FuncCall& f, const std::string& name,
+                                 WindowCall* call, Expr* e);
+  Status check_window_place(Place place, int32_t location) const;
+  Status window_clause(Node* const* nodes, size_t n);
+  Result<WindowSource> named_window(const std::string& name, int32_t location) const;
+  Result<WindowSource> window_source(const PgQuery__WindowDef& d) const;
+  Status bind_window(const WindowSource& source, WindowCall* call, std::vector<ExprPtr>* parts);
+  Result<ExprPtr> frame_offset(const Node* n, WindowFrame::Unit unit, Oid key);
+
+  // WITH
+  Status define_cte(Cte* cte);
+  Result<Relation> cte_reference(Cte* cte, uint32_t levels, int32_t location);
+  Result<Relation> work_table(Cte* cte, uint32_t levels, int32_t location);
 
   // sub-queries
   Result<ExprPtr> sublink(const PgQuery__SubLink& s);
@@ -218,6 +257,7 @@ class Analyzer {
   Result<std::unique_ptr<FromNode>> range_function(const PgQuery__RangeFunction& f,
                                                    std::vector<ScopeItem>* items);
   Result<std::unique_ptr<FromNode>> join(const PgQuery__JoinExpr& j, std::vector<ScopeItem>* items);
+  Status from_function(const Node* n, std::vector<ExprPtr>* calls);
   Status join_using(const PgQuery__JoinExpr& j, std::vector<ScopeItem>& left,
                     std::vector<ScopeItem>& right, FromNode* node, ScopeItem* merged);
   Result<std::unique_ptr<FromNode>> add_relation(Relation r, const PgQuery__Alias* alias,
@@ -244,8 +284,13 @@ class Analyzer {
   // grouping and ordering
   Result<uint32_t> target_for(const Node* n, Place place, bool output_names_first);
   Result<uint32_t> target_of_expr(ExprPtr e);
+  Result<SortItem> sort_direction(const PgQuery__SortBy& s) const;
   Status order_by(Node* const* nodes, size_t n);
-  Status group_by(Node* const* nodes, size_t n);
+  Status group_by(const PgQuery__SelectStmt& s);
+  Result<uint32_t> group_key(const Node* n);
+  Result<KeySets> grouping_list(Node* const* nodes, size_t n);
+  Result<KeySets> grouping_element(const Node* n);
+  Result<ExprPtr> grouping_call(const Node* n);
   Status distinct_clause(Node* const* nodes, size_t n);
   Status check_grouping();
   Status check_sortable(Type type, bool order, int32_t location) const;
@@ -285,6 +330,7 @@ class Analyzer {
   AnalyzeContext& context_;
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
+  size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
   Scope* scope_ = nullptr;
   bool row_argument_ = false;  // what is read is a function's argument: it may be a whole row
   size_t relations_ = 0;       // of the statement so far, the copies of WITH queries included
@@ -308,6 +354,7 @@ class ScopeGuard {
 
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
+bool is_window_function_name(std::string_view name);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 std::string string_of(const Node* n);  // a String node's text

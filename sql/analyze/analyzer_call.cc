@@ -60,13 +60,27 @@ ExprPtr make_array(std::vector<ExprPtr> elements, Oid array) {
 
 }  // namespace
 
-Status Analyzer::check_aggregate_place(int32_t location) const {
+Status Analyzer::check_aggregate_place(int32_t location, const char* what) const {
   if (scope_->place == Place::kAggregateArgument)
     return fail(sqlstate::kGroupingError, "aggregate function calls cannot be nested", location);
   if (const char* where = place_name(scope_->place))
-    return fail(sqlstate::kGroupingError,
-                std::string("aggregate functions are not allowed in ") + where, location);
+    return fail(sqlstate::kGroupingError, std::string(what) + " are not allowed in " + where,
+                location);
   return {};
+}
+
+Status Analyzer::check_window_place(Place place, int32_t location) const {
+  if (place == Place::kSelect || place == Place::kOrderBy || place == Place::kDistinctOn) return {};
+  if (place == Place::kAggregateArgument)
+    return fail(sqlstate::kGroupingError,
+                "aggregate function calls cannot contain window function calls", location);
+  const char* where = place == Place::kHaving             ? "HAVING"
+                      : place == Place::kWindowDefinition ? "window definitions"
+                                                          : place_name(place);
+  return fail(SqlState("42P20"),
+              std::string("window functions are not allowed in ") +
+                  (where != nullptr ? where : "this context"),
+              location);
 }
 
 Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
@@ -121,11 +135,24 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
 
 Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::string& name,
                                          std::vector<ExprPtr> args) {
-  if (f.agg_within_group) return unsupported("WITHIN GROUP", f.location);
+  for (size_t i = 0; f.agg_within_group && i < f.n_agg_order; ++i) {
+    ASSIGN_OR_RETURN(ExprPtr key,
+                     expr_in(f.agg_order[i]->sort_by->node, Place::kAggregateArgument));
+    ASSIGN_OR_RETURN(key, resolve_unknown(std::move(key)));
+    args.push_back(std::move(key));
+  }
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);
   auto r = resolve_aggregate(name, types, f.agg_star != 0);
   if (!r.ok()) return at(r.status(), f.location);
+  if (r->aggregate->ordered_set != (f.agg_within_group != 0))
+    return fail(sqlstate::kWrongObjectType,
+                f.agg_within_group
+                    ? name + " is not an ordered-set aggregate, so it cannot have WITHIN GROUP"
+                    : "WITHIN GROUP is required for ordered-set aggregate " + name,
+                f.location);
+  if (f.agg_within_group && f.n_agg_order > 1)
+    return unsupported("WITHIN GROUP with several columns", f.location);
   auto e = std::make_unique<Expr>();
   e->kind = ExprKind::kAggregate;
   e->location = f.location;
@@ -146,8 +173,11 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   e->args = std::move(args);
   Place before = std::exchange(scope_->place, Place::kAggregateArgument);
   for (size_t i = 0; i < f.n_agg_order; ++i) {
+    // WITHIN GROUP sorts by the last argument: its key holds only the type.
     const PgQuery__SortBy& s = *f.agg_order[i]->sort_by;
-    ASSIGN_OR_RETURN(ExprPtr key, expr(s.node));
+    ASSIGN_OR_RETURN(ExprPtr key, f.agg_within_group ? Result<ExprPtr>(make_const(
+                                                           e->args.back()->type, Datum::null()))
+                                                     : expr(s.node));
     ASSIGN_OR_RETURN(key, resolve_unknown(std::move(key)));
     RETURN_IF_ERROR(check_sortable(key->type, true, key->location));
     if (f.agg_distinct && std::none_of(given.begin(), given.end(),
@@ -157,11 +187,8 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
           "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
           key->location);
     }
-    const bool descending = s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
-    const bool nulls_first = s.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT
-                                 ? descending
-                                 : s.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST;
-    e->aggregate->order_by.push_back({std::move(key), descending, nulls_first});
+    ASSIGN_OR_RETURN(SortItem item, sort_direction(s));
+    e->aggregate->order_by.push_back({std::move(key), item.descending, item.nulls_first});
   }
   scope_->place = before;
   if (f.agg_filter != nullptr) {
@@ -183,8 +210,13 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
 Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   std::string name = string_of(f.funcname[f.n_funcname - 1]);
   std::string schema = f.n_funcname > 1 ? string_of(f.funcname[f.n_funcname - 2]) : "";
-  if (f.over != nullptr) return unsupported("a window function", f.location);
-  bool aggregate = is_aggregate_name(name) && (schema.empty() || schema == "pg_catalog");
+  const bool builtin = schema.empty() || schema == "pg_catalog";
+  const bool aggregate = builtin && f.over == nullptr && is_aggregate_name(name);
+  if (f.agg_within_group && f.over != nullptr)
+    return fail(sqlstate::kFeatureNotSupported,
+                "OVER is not supported for ordered-set aggregate " + name, f.location);
+  if (f.agg_within_group && is_window_function_name(name))
+    return unsupported("a hypothetical-set aggregate", f.location);
   if (aggregate) RETURN_IF_ERROR(check_aggregate_place(f.location));
   if (f.func_variadic && aggregate) return unsupported("VARIADIC in an aggregate", f.location);
 
@@ -202,6 +234,10 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
     args.push_back(std::move(e).value());
   }
   scope_->place = before;
+  if (builtin && (f.over != nullptr || is_window_function_name(name)))
+    return window_call(f, name, std::move(args));
+  if (f.over != nullptr && is_function_name(schema + "." + name))
+    return window_call(f, schema + "." + name, std::move(args));
   if (aggregate) return aggregate_call(f, name, std::move(args));
   if (f.agg_distinct || f.n_agg_order > 0 || f.agg_filter != nullptr || f.agg_star) {
     const char* what = f.agg_distinct      ? "DISTINCT"

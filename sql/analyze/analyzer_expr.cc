@@ -6,6 +6,7 @@ extern "C" {
 #include <charconv>
 
 #include "sql/analyze/analyzer.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 namespace {
@@ -470,6 +471,46 @@ Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element) {
   return out;
 }
 
+// a[1][2] is one access of two dimensions. With a slice in any of them, [n] means [1:n].
+Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n) {
+  const Oid element = element_type(array->type.oid);
+  if (element == 0)
+    return fail(sqlstate::kDatatypeMismatch,
+                "cannot subscript type " + format_type(array->type.oid) +
+                    " because it does not support subscripting",
+                array->location);
+  if (n > static_cast<size_t>(kArrayDimensionsMax))
+    return fail(
+        sqlstate::kProgramLimitExceeded,
+        "number of array dimensions (" + std::to_string(n) + ") exceeds the maximum allowed (6)");
+  ExprPtr out = node(ExprKind::kSubscript, Type{element, array->type.typmod}, array->location);
+  for (size_t i = 0; i < n; ++i) {
+    if (steps[i]->node_case != PG_QUERY__NODE__NODE_A_INDICES)
+      return unsupported("field selection from a record", out->location);
+    out->slice |= steps[i]->a_indices->is_slice != 0;
+  }
+  if (out->slice) out->type.oid = array_type(element);
+  out->args.push_back(std::move(array));
+  const auto add = [&](const Node* given, int32_t otherwise) -> Status {
+    const Type type{oid::kInt4, -1};
+    ASSIGN_OR_RETURN(ExprPtr e, given != nullptr
+                                    ? expr(given)
+                                    : Result<ExprPtr>(make_const(type, Datum::of_int(otherwise))));
+    const int32_t location = e->location;
+    ASSIGN_OR_RETURN(e, coerce(std::move(e), type, CastContext::kAssignment));
+    if (!e)
+      return fail(sqlstate::kDatatypeMismatch, "array subscript must have type integer", location);
+    out->args.push_back(std::move(e));
+    return {};
+  };
+  for (size_t i = 0; i < n; ++i) {
+    const PgQuery__AIndices& step = *steps[i]->a_indices;
+    if (out->slice) RETURN_IF_ERROR(add(step.lidx, step.is_slice ? INT32_MIN : 1));
+    RETURN_IF_ERROR(add(step.uidx, INT32_MAX));
+  }
+  return out;
+}
+
 Result<ExprPtr> Analyzer::indirection(const Node* n) {
   const PgQuery__AIndirection& x = *n->a_indirection;
   ASSIGN_OR_RETURN(ExprPtr e, expr(x.arg));
@@ -477,39 +518,19 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
     const Node* step = x.indirection[i];
     if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES)
       return unsupported("field selection from a record", e->location);
-    if (step->a_indices->is_slice) return unsupported("an array slice", e->location);
-    if (e->type.oid == oid::kJsonb) {
-      ASSIGN_OR_RETURN(ExprPtr key, expr(step->a_indices->uidx));
-      const bool number =
-          can_coerce(*key, oid::kInt4, CastContext::kImplicit) && key->type.oid != oid::kUnknown;
-      ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{number ? oid::kInt4 : oid::kText, -1},
-                                   CastContext::kAssignment));
-      if (!key) return unsupported("a subscript of that type", e->location);
-      const int32_t location = e->location;
-      ASSIGN_OR_RETURN(e, operation("->", std::move(e), std::move(key), location));
-      continue;
-    }
-    Oid element = element_type(e->type.oid);
-    if (element == 0)
-      return fail(sqlstate::kDatatypeMismatch,
-                  "cannot subscript type " + format_type(e->type.oid) +
-                      " because it does not support subscripting",
+    if (e->type.oid != oid::kJsonb)
+      return subscripts(std::move(e), x.indirection + i, x.n_indirection - i);
+    if (step->a_indices->is_slice)
+      return fail(sqlstate::kDatatypeMismatch, "jsonb subscript does not support slices",
                   e->location);
-    ASSIGN_OR_RETURN(ExprPtr subscript, expr(step->a_indices->uidx));
-    int32_t location = subscript->location;
-    ASSIGN_OR_RETURN(subscript,
-                     coerce(std::move(subscript), Type{oid::kInt4, -1}, CastContext::kAssignment));
-    if (!subscript)
-      return fail(sqlstate::kDatatypeMismatch, "array subscript must have type integer", location);
-    // a[1][2] is one access of two dimensions: further subscripts are further arguments.
-    if (e->kind == ExprKind::kSubscript && i > 0) {
-      e->args.push_back(std::move(subscript));
-      continue;
-    }
-    ExprPtr out = node(ExprKind::kSubscript, Type{element, e->type.typmod}, e->location);
-    out->args.push_back(std::move(e));
-    out->args.push_back(std::move(subscript));
-    e = std::move(out);
+    ASSIGN_OR_RETURN(ExprPtr key, expr(step->a_indices->uidx));
+    const bool number =
+        can_coerce(*key, oid::kInt4, CastContext::kImplicit) && key->type.oid != oid::kUnknown;
+    ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{number ? oid::kInt4 : oid::kText, -1},
+                                 CastContext::kAssignment));
+    if (!key) return unsupported("a subscript of that type", e->location);
+    const int32_t location = e->location;
+    ASSIGN_OR_RETURN(e, operation("->", std::move(e), std::move(key), location));
   }
   return e;
 }
@@ -655,7 +676,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
     case PG_QUERY__NODE__NODE_CURRENT_OF_EXPR:
       return current_of(n->current_of_expr->cursor_name);
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
-      return unsupported("GROUPING", n->grouping_func->location);
+      return grouping_call(n);
     case PG_QUERY__NODE__NODE_XML_EXPR:
     case PG_QUERY__NODE__NODE_XML_SERIALIZE:
       return unsupported("XML");

@@ -8,9 +8,6 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-// Tables and sub-queries of one statement, counted anew at each reference to a WITH query.
-constexpr size_t kRelationsMax = 200'000;
-
 std::unique_ptr<FromNode> join_nodes(std::unique_ptr<FromNode> left,
                                      std::unique_ptr<FromNode> right, JoinKind kind) {
   auto n = std::make_unique<FromNode>();
@@ -169,15 +166,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
   Relation r;
   uint32_t levels = 0;
   if (Cte* cte = schema.empty() ? find_cte(name, &levels) : nullptr) {
-    // Each reference is a copy: a few dozen queries that name the one before twice are too many.
-    relations_ += cte->relations;
-    if (relations_ > kRelationsMax)
-      return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex)
-          .with_hint("The queries of its WITH clause refer to each other too often.");
-    r.kind = Relation::Kind::kCte;
-    r.subquery = clone_query(*cte->query);
-    shift_outer_levels(*r.subquery, levels);
-    r.columns = cte->columns;
+    ASSIGN_OR_RETURN(r, cte_reference(cte, levels, v.location));
     return add_relation(std::move(r), v.alias, name, "", items);
   }
   if (const SystemTable* t = find_system(context_, schema, name)) {
@@ -218,38 +207,70 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_subselect(const PgQuery__Range
   return add_relation(std::move(r), s.alias, "", "", items);
 }
 
+// Appends the call. unnest(a, b) stands for unnest(a), unnest(b).
+Status Analyzer::from_function(const Node* n, std::vector<ExprPtr>* calls) {
+  if (n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL && n->func_call->n_args > 1 &&
+      string_of(n->func_call->funcname[0]) == "unnest") {
+    PgQuery__FuncCall one = *n->func_call;
+    one.n_args = 1;
+    for (size_t i = 0; i < n->func_call->n_args; ++i, ++one.args) {
+      ASSIGN_OR_RETURN(ExprPtr e, func_call(one));
+      calls->push_back(std::move(e));
+    }
+    return {};
+  }
+  ASSIGN_OR_RETURN(ExprPtr e, expr(n));
+  ASSIGN_OR_RETURN(e, resolve_unknown(std::move(e)));
+  calls->push_back(std::move(e));
+  return {};
+}
+
 Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeFunction& f,
                                                            std::vector<ScopeItem>* items) {
-  if (f.n_functions != 1) return unsupported("ROWS FROM with several functions");
-  const PgQuery__List& entry = *f.functions[0]->list;
-  if (f.n_coldeflist > 0 || (entry.n_items > 1 && entry.items[1] != nullptr &&
-                             entry.items[1]->node_case == PG_QUERY__NODE__NODE_LIST))
-    return unsupported("a column definition list");
-  // A function in FROM may always look to its left.
-  bool before = std::exchange(scope_->lateral_active, true);
-  Place place = std::exchange(scope_->place, Place::kFromFunction);
-  auto e = expr(entry.items[0]);
-  scope_->lateral_active = before;
-  scope_->place = place;
-  if (!e.ok()) return e.status();
-  ASSIGN_OR_RETURN(ExprPtr function, resolve_unknown(std::move(e).value()));
-  std::span<const OutColumn> out;
-  if (function->kind == ExprKind::kSetReturning) out = function->function->columns;
-  if (function->type.oid == oid::kRecord && out.empty())
-    return unsupported("a function that returns records in FROM", function->location);
-  std::string name = figure_column_name(entry.items[0]);
+  std::vector<ExprPtr> calls;
+  std::vector<std::string> names;
+  for (size_t i = 0; i < f.n_functions; ++i) {
+    const PgQuery__List& entry = *f.functions[i]->list;
+    if (f.n_coldeflist > 0 || (entry.n_items > 1 && entry.items[1] != nullptr &&
+                               entry.items[1]->node_case == PG_QUERY__NODE__NODE_LIST))
+      return unsupported("a column definition list");
+    // A function in FROM may always look to its left.
+    bool before = std::exchange(scope_->lateral_active, true);
+    Place place = std::exchange(scope_->place, Place::kFromFunction);
+    Status bound = from_function(entry.items[0], &calls);
+    scope_->lateral_active = before;
+    scope_->place = place;
+    RETURN_IF_ERROR(bound);
+    names.resize(calls.size(), figure_column_name(entry.items[0]));
+  }
   Relation r;
   r.kind = Relation::Kind::kFunction;
   r.with_ordinality = f.ordinality != 0;
-  visit_expr(*function, [&](Expr& x, uint32_t depth) {
-    if (x.kind == ExprKind::kColumn && x.levels_up == depth) r.lateral = true;
-  });
-  for (const OutColumn& c : out) r.columns.push_back({std::string(c.name), Type{c.type, -1}});
-  if (out.empty())
-    r.columns.push_back({f.alias != nullptr ? f.alias->aliasname : name, function->type});
+  r.rows_from = calls.size() > 1;
+  for (size_t i = 0; i < calls.size(); ++i) {
+    Expr& function = *calls[i];
+    std::span<const OutColumn> out;
+    if (function.kind == ExprKind::kSetReturning) out = function.function->columns;
+    if (function.type.oid == oid::kRecord && out.empty())
+      return unsupported("a function that returns records in FROM", function.location);
+    visit_expr(function, [&](Expr& x, uint32_t depth) {
+      if (x.kind == ExprKind::kColumn && x.levels_up == depth) r.lateral = true;
+    });
+    for (const OutColumn& c : out) r.columns.push_back({std::string(c.name), Type{c.type, -1}});
+    if (out.empty())
+      r.columns.push_back(
+          {f.alias != nullptr && !r.rows_from ? f.alias->aliasname : names[i], function.type});
+  }
   if (r.with_ordinality) r.columns.push_back({"ordinality", Type{oid::kInt8, -1}});
-  r.function = std::move(function);
-  return add_relation(std::move(r), f.alias, name, "", items);
+  if (r.rows_from) {
+    r.function = std::make_unique<Expr>();
+    r.function->kind = ExprKind::kRow;
+    r.function->type = Type{oid::kRecord, -1};
+    r.function->args = std::move(calls);
+  } else {
+    r.function = std::move(calls[0]);
+  }
+  return add_relation(std::move(r), f.alias, names[0], "", items);
 }
 
 Status Analyzer::check_names(const std::vector<ScopeItem>& a, const std::vector<ScopeItem>& b) {

@@ -85,25 +85,30 @@ Result<uint32_t> Analyzer::target_for(const Node* n, Place place, bool output_na
   return target_of_expr(std::move(e));
 }
 
+Result<SortItem> Analyzer::sort_direction(const PgQuery__SortBy& s) const {
+  SortItem item;
+  if (s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
+    std::string op = string_of(s.use_op[s.n_use_op - 1]);
+    if (op != "<" && op != ">") return unsupported("ORDER BY ... USING " + op, s.location);
+    item.descending = op == ">";
+  } else {
+    item.descending = s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
+  }
+  item.nulls_first =
+      s.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
+      (s.sortby_nulls != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST && item.descending);
+  return item;
+}
+
 Status Analyzer::order_by(Node* const* nodes, size_t n) {
   Query& q = *scope_->query;
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__SortBy& s = *nodes[i]->sort_by;
-    SortItem item;
+    ASSIGN_OR_RETURN(SortItem item, sort_direction(s));
     ASSIGN_OR_RETURN(item.target, target_for(s.node, Place::kOrderBy, true));
     Target& t = q.targets[item.target];
     ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));
     RETURN_IF_ERROR(check_sortable(t.expr->type, true, t.expr->location));
-    if (s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
-      std::string op = string_of(s.use_op[s.n_use_op - 1]);
-      if (op != "<" && op != ">") return unsupported("ORDER BY ... USING " + op, s.location);
-      item.descending = op == ">";
-    } else {
-      item.descending = s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
-    }
-    item.nulls_first =
-        s.sortby_nulls == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
-        (s.sortby_nulls != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST && item.descending);
     bool again = false;
     for (const auto& other : q.order_by) again |= other.target == item.target;
     if (!again) q.order_by.push_back(item);
@@ -111,37 +116,26 @@ Status Analyzer::order_by(Node* const* nodes, size_t n) {
   return {};
 }
 
-Status Analyzer::group_by(Node* const* nodes, size_t n) {
+// Its position in Query::group_by.
+Result<uint32_t> Analyzer::group_key(const Node* n) {
   Query& q = *scope_->query;
-  if (n > 0) q.has_aggregates = true;
-  for (size_t i = 0; i < n; ++i) {
-    if (nodes[i]->node_case == PG_QUERY__NODE__NODE_GROUPING_SET) {
-      const PgQuery__GroupingSet& g = *nodes[i]->grouping_set;
-      if (g.kind == PG_QUERY__GROUPING_SET_KIND__GROUPING_SET_EMPTY) continue;
-      return unsupported("GROUPING SETS, CUBE and ROLLUP", g.location);
-    }
-    // GROUP BY (a, b) is GROUP BY a, b.
-    if (nodes[i]->node_case == PG_QUERY__NODE__NODE_ROW_EXPR &&
-        nodes[i]->row_expr->row_format == PG_QUERY__COERCION_FORM__COERCE_IMPLICIT_CAST) {
-      RETURN_IF_ERROR(group_by(nodes[i]->row_expr->args, nodes[i]->row_expr->n_args));
-      continue;
-    }
-    size_t before = q.targets.size();
-    ASSIGN_OR_RETURN(uint32_t target, target_for(nodes[i], Place::kGroupBy, false));
-    Target& t = q.targets[target];
-    ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));
-    if (contains_aggregate(*t.expr))
-      return fail(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
-                  t.expr->location);
-    RETURN_IF_ERROR(check_sortable(t.expr->type, false, t.expr->location));
-    bool again = false;
-    for (const auto& g : q.group_by) again |= same_expr(*g, *t.expr);
-    // A target made for GROUP BY alone need not be computed.
-    bool own = q.targets.size() > before;
-    if (!again) q.group_by.push_back(own ? std::move(t.expr) : clone(*t.expr));
-    if (own) q.targets.pop_back();
-  }
-  return {};
+  size_t before = q.targets.size();
+  ASSIGN_OR_RETURN(uint32_t target, target_for(n, Place::kGroupBy, false));
+  Target& t = q.targets[target];
+  ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));
+  if (const Expr* call = find_kind(*t.expr, ExprKind::kWindow))
+    return check_window_place(Place::kGroupBy, call->location);
+  if (contains_aggregate(*t.expr))
+    return fail(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
+                t.expr->location);
+  RETURN_IF_ERROR(check_sortable(t.expr->type, false, t.expr->location));
+  uint32_t key = 0;
+  while (key < q.group_by.size() && !same_expr(*q.group_by[key], *t.expr)) ++key;
+  // A target made for GROUP BY alone need not be computed.
+  bool own = q.targets.size() > before;
+  if (key == q.group_by.size()) q.group_by.push_back(own ? std::move(t.expr) : clone(*t.expr));
+  if (own) q.targets.pop_back();
+  return key;
 }
 
 Status Analyzer::distinct_clause(Node* const* nodes, size_t n) {
@@ -200,11 +194,13 @@ bool key_is_grouped(const Query& q, uint32_t relation) {
   const IndexDescriptor& primary = r.table->indexes[0];
   if (!primary.primary) return false;
   for (const auto& k : primary.columns) {
-    bool found = false;
-    for (const auto& g : q.group_by)
-      found |= g->kind == ExprKind::kColumn && g->levels_up == 0 && g->relation == relation &&
-               r.table->columns[g->index].id == k.column;
-    if (!found) return false;
+    const auto found = std::find_if(q.group_by.begin(), q.group_by.end(), [&](const ExprPtr& g) {
+      return g->kind == ExprKind::kColumn && g->levels_up == 0 && g->relation == relation &&
+             r.table->columns[g->index].id == k.column;
+    });
+    if (found == q.group_by.end()) return false;
+    for (const auto& omitted : q.omitted_keys)
+      if (std::count(omitted.begin(), omitted.end(), found - q.group_by.begin()) > 0) return false;
   }
   return true;
 }
@@ -218,7 +214,7 @@ class GroupCheck {
     if (depth == 0) {
       for (const auto& g : q_.group_by)
         if (same_expr(*g, e)) return nullptr;
-      if (e.kind == ExprKind::kAggregate) return nullptr;
+      if (e.kind == ExprKind::kAggregate) return in_aggregate(e);
     }
     if (e.kind == ExprKind::kColumn && e.levels_up == depth) return column(e);
     for (auto& a : e.args)
@@ -228,7 +224,19 @@ class GroupCheck {
     return nullptr;
   }
 
+  bool in_grouping = false;  // what was found is an argument of GROUPING
+
  private:
+  const Expr* in_aggregate(Expr& e) {
+    if (e.aggregate->info->ordered_set && e.args.size() > 1) return find(*e.args[0], 0);
+    if (e.aggregate->info != grouping_function()) return nullptr;
+    for (const ExprPtr& a : e.args) {
+      in_grouping = std::none_of(q_.group_by.begin(), q_.group_by.end(),
+                                 [&](const ExprPtr& g) { return same_expr(*g, *a); });
+      if (in_grouping) return a.get();
+    }
+    return nullptr;
+  }
   const Expr* column(const Expr& e) {
     for (const auto& g : q_.group_by)
       if (g->kind == ExprKind::kColumn && g->levels_up == 0 && g->relation == e.relation &&
@@ -259,6 +267,11 @@ Status Analyzer::check_grouping() {
   GroupCheck check(q);
   auto report = [&](const Expr* bad, bool in_subquery) -> Status {
     if (bad == nullptr) return {};
+    if (check.in_grouping)
+      return fail(
+          sqlstate::kGroupingError,
+          "arguments to GROUPING must be grouping expressions of the associated query level",
+          bad->location);
     std::string name = column_name(bad->relation, bad->index, true);
     if (in_subquery)
       return fail(sqlstate::kGroupingError,

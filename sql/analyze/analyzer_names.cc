@@ -57,6 +57,19 @@ Status Analyzer::lateral_refused(const ScopeItem& item, int32_t location) const 
       .with_detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
 }
 
+ExprPtr Analyzer::upsert_mark(const std::string& name, int32_t location) const {
+  if (name != "xmax" || scope_->place != Place::kReturning ||
+      scope_->query->command != Command::kInsert)
+    return nullptr;
+  // Inside a cast that does nothing, because a bare column is taken for one of the table's.
+  auto e = std::make_unique<Expr>();
+  e->kind = ExprKind::kCast;
+  e->type = Type{oid::kXid, -1};
+  e->location = location;
+  e->args.push_back(make_column(scope_->query->target, xmax_column(target_table()), e->type));
+  return e;
+}
+
 Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t location) {
   uint32_t levels = 0;
   for (Scope* s = scope_; s != nullptr; s = s->parent, ++levels) {
@@ -76,6 +89,7 @@ Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t loca
     if (found != nullptr && of->lateral_refused) return lateral_refused(*of, location);
     if (found != nullptr) return use_column(*found, levels, location);
   }
+  if (ExprPtr mark = upsert_mark(name, location)) return mark;
   // A table's name alone is its row.
   bool ambiguous = false;
   if (const ScopeItem* item = find_item("", name, &levels, &ambiguous); item != nullptr) {
@@ -124,6 +138,7 @@ Result<ExprPtr> Analyzer::find_qualified(const std::string& schema, const std::s
   if (found == nullptr && column == "tableoid" && !item->columns.empty() &&
       item->columns[0].table_oid != 0 && item->columns[0].table_oid < kFirstUserOid)
     return make_const(Type{oid::kOid, -1}, Datum::of_int(item->columns[0].table_oid));
+  if (ExprPtr mark = found == nullptr ? upsert_mark(column, location) : nullptr) return mark;
   if (found == nullptr) return missing_column(table, column, location);
   return use_column(*found, levels, location);
 }

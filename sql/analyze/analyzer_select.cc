@@ -1,4 +1,4 @@
-// SELECT, VALUES, set operations, WITH.
+// SELECT, VALUES, set operations.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -61,37 +61,6 @@ Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
   return plain_select(s, resolve_unknowns);
 }
 
-Status Analyzer::with_clause(const PgQuery__WithClause* w) {
-  if (w == nullptr) return {};
-  if (w->recursive) return unsupported("WITH RECURSIVE", w->location);
-  for (size_t i = 0; i < w->n_ctes; ++i) {
-    const PgQuery__CommonTableExpr& c = *w->ctes[i]->common_table_expr;
-    for (const auto& other : scope_->ctes)
-      if (other.name == c.ctename)
-        return fail(sqlstate::kDuplicateAlias,
-                    "WITH query name \"" + other.name + "\" specified more than once", c.location);
-    if (c.ctequery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT)
-      return unsupported("a data-modifying statement in WITH", c.location);
-    Cte cte;
-    cte.name = c.ctename;
-    const size_t before = relations_;
-    ASSIGN_OR_RETURN(cte.query, select(*c.ctequery->select_stmt, true));
-    cte.relations = relations_ - before;
-    for (const auto& t : cte.query->targets)
-      if (!t.hidden) cte.columns.push_back({t.name, t.expr->type});
-    if (c.n_aliascolnames > cte.columns.size())
-      return fail(sqlstate::kInvalidColumnReference,
-                  "WITH query \"" + cte.name + "\" has " + std::to_string(cte.columns.size()) +
-                      " columns available but " + std::to_string(c.n_aliascolnames) +
-                      " columns specified",
-                  c.location);
-    for (size_t k = 0; k < c.n_aliascolnames; ++k)
-      cte.columns[k].name = string_of(c.aliascolnames[k]);
-    scope_->ctes.push_back(std::move(cte));
-  }
-  return {};
-}
-
 Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* out, Place place) {
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
@@ -126,9 +95,9 @@ Result<std::unique_ptr<Query>> Analyzer::plain_select(const PgQuery__SelectStmt&
                                                       bool resolve_unknowns) {
   auto q = std::make_unique<Query>();
   ScopeGuard scope(*this, q.get());
-  if (s.n_window_clause > 0) return unsupported("WINDOW");
   RETURN_IF_ERROR(with_clause(s.with_clause));
   RETURN_IF_ERROR(from_clause(s.from_clause, s.n_from_clause));
+  RETURN_IF_ERROR(window_clause(s.window_clause, s.n_window_clause));
   RETURN_IF_ERROR(target_list(s.target_list, s.n_target_list, &q->targets, Place::kSelect));
   if (s.where_clause != nullptr) {
     ASSIGN_OR_RETURN(ExprPtr e, expr_in(s.where_clause, Place::kWhere));
@@ -140,7 +109,7 @@ Result<std::unique_ptr<Query>> Analyzer::plain_select(const PgQuery__SelectStmt&
     q->has_aggregates = true;
   }
   RETURN_IF_ERROR(order_by(s.sort_clause, s.n_sort_clause));
-  RETURN_IF_ERROR(group_by(s.group_clause, s.n_group_clause));
+  RETURN_IF_ERROR(group_by(s));
   RETURN_IF_ERROR(distinct_clause(s.distinct_clause, s.n_distinct_clause));
   RETURN_IF_ERROR(limit_clause(s));
   if (resolve_unknowns) {
@@ -154,8 +123,11 @@ Result<std::unique_ptr<Query>> Analyzer::plain_select(const PgQuery__SelectStmt&
 }
 
 Status Analyzer::limit_clause(const PgQuery__SelectStmt& s) {
-  if (s.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES)
-    return unsupported("FETCH ... WITH TIES");
+  scope_->query->with_ties = s.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
+  if (scope_->query->with_ties && s.limit_count->node_case == PG_QUERY__NODE__NODE_A_CONST &&
+      s.limit_count->a_const->isnull)
+    return fail(sqlstate::kInvalidRowCountInLimitClause,
+                "row count cannot be null in FETCH FIRST ... WITH TIES clause");
   auto number = [&](const Node* n, Place place, const char* what, ExprPtr* out) -> Status {
     if (n == nullptr) return {};
     ASSIGN_OR_RETURN(ExprPtr e, expr_in(n, place));
@@ -177,6 +149,7 @@ Status Analyzer::limit_clause(const PgQuery__SelectStmt& s) {
 
 Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
   if (s.n_locking_clause == 0) return {};
+  ++locking_clauses_;
   Query& q = *scope_->query;
   for (size_t i = 0; i < s.n_locking_clause; ++i) {
     const PgQuery__LockingClause& c = *s.locking_clause[i]->locking_clause;
@@ -186,6 +159,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
                         : !q.group_by.empty()                ? "GROUP BY clause"
                         : q.having != nullptr                ? "HAVING clause"
                         : q.has_aggregates                   ? "aggregate functions"
+                        : q.has_windows                      ? "window functions"
                         : q.has_set_returning ? "set-returning functions in the target list"
                                               : nullptr;
     if (clash != nullptr)

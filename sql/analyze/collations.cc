@@ -104,6 +104,10 @@ bool Assigner::inputs(Expr& e, Found* inner) {
   switch (e.kind) {
     case ExprKind::kRow:
       return std::all_of(e.args.begin(), e.args.end(), [&](ExprPtr& a) { return root(a); });
+    case ExprKind::kWindow:
+      for (size_t i = 0; i < e.args.size(); ++i)
+        if (!(i < e.window->arguments ? expr(*e.args[i], inner) : root(*e.args[i]))) return false;
+      return true;
     case ExprKind::kCase:
       for (size_t i = 0; i < e.args.size(); ++i) {
         const bool condition = i % 2 == 0 && i + 1 < e.args.size();
@@ -168,6 +172,12 @@ bool Assigner::values(Relation& r) {
 }
 
 bool Assigner::relation(Relation& r) {
+  if (r.kind == Relation::Kind::kWorkTable) {
+    const Query& first = *queries_[queries_.size() - 1 - r.function->levels_up]->left;
+    for (size_t i = 0; i < r.columns.size(); ++i)
+      r.columns[i].collation = first.targets[i].expr->collation;
+    return true;
+  }
   if (r.subquery) {
     if (!query(*r.subquery)) return false;
     size_t i = 0;
@@ -240,6 +250,7 @@ bool Assigner::query(Query& q) {
           fail("implicit", f.collation, f.other, f.other_location));
   }
   ok = ok && root(q.having) && root(q.limit) && root(q.offset);
+  for (auto& cte : q.writing_ctes) ok = ok && query(*cte);
   ok = ok && (!q.source || query(*q.source));
   const auto assigned = [&](std::vector<Assignment>& list) {
     for (Assignment& a : list) ok = ok && root(a.expr);

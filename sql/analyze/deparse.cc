@@ -36,6 +36,8 @@ class Deparser {
   std::string cast(const Expr& e) const;
   std::string case_text(const Expr& e) const;
   std::string aggregate(const Expr& e) const;
+  std::string window(const Expr& e) const;
+  std::string subscripts(const Expr& e) const;
   std::string list(const Expr& e, size_t from = 0) const {
     std::string out;
     for (size_t i = from; i < e.args.size(); ++i) {
@@ -132,17 +134,45 @@ std::string Deparser::aggregate(const Expr& e) const {
   std::string out(a.info->name);
   out += "(";
   if (a.distinct) out += "DISTINCT ";
-  out += a.info->star ? "*" : list(e);
+  if (a.info->ordered_set)
+    out += (e.args.size() > 1 ? text(*e.args[0]) : "") + ") WITHIN GROUP (";
+  else
+    out += a.info->star ? "*" : list(e);
   for (size_t i = 0; i < a.order_by.size(); ++i) {
-    out += i == 0 ? " ORDER BY " : ", ";
+    out += a.info->ordered_set ? "ORDER BY " : i == 0 ? " ORDER BY " : ", ";
     const auto& o = a.order_by[i];
-    out += text(*o.expr);
+    out += text(a.info->ordered_set ? *e.args.back() : *o.expr);
     if (o.descending) out += " DESC";
     if (o.nulls_first != o.descending) out += o.nulls_first ? " NULLS FIRST" : " NULLS LAST";
   }
   out += ")";
   if (a.filter) out += " FILTER (WHERE " + text(*a.filter) + ")";
   return out;
+}
+
+std::string Deparser::subscripts(const Expr& e) const {
+  const auto bound = [&](const Expr& b, int64_t open) {
+    return b.value.holds_int() && b.value.as_int() == open ? std::string() : text(b);
+  };
+  std::string out = text(*e.args[0]);
+  if (e.args[0]->kind != ExprKind::kColumn) out = "(" + out + ")";
+  for (size_t i = 1; i < e.args.size(); i += e.slice ? 2 : 1) {
+    out += "[";
+    out += e.slice ? bound(*e.args[i], INT32_MIN) + ":" + bound(*e.args[i + 1], INT32_MAX)
+                   : text(*e.args[i]);
+    out += "]";
+  }
+  return out;
+}
+
+// As EXPLAIN shows it.
+std::string Deparser::window(const Expr& e) const {
+  const WindowCall& w = *e.window;
+  std::string out =
+      std::string(w.name) + (w.aggregate != nullptr && w.aggregate->star ? "(*" : "(");
+  for (size_t i = 0; i < w.arguments; ++i) out += (i > 0 ? ", " : "") + text(*e.args[i]);
+  if (w.has_filter) out += ") FILTER (WHERE " + text(*e.args[w.arguments]);
+  return out + ") OVER (?)";
 }
 
 std::string Deparser::bare(const Expr& e) const {
@@ -207,7 +237,7 @@ std::string Deparser::bare(const Expr& e) const {
       return "(" + text(*e.args[0]) + (e.negated ? " <> ALL (ARRAY[" : " = ANY (ARRAY[") +
              list(e, 1) + "]))";
     case ExprKind::kSubscript:
-      return text(*e.args[0]) + "[" + text(*e.args[1]) + "]";
+      return subscripts(e);
     case ExprKind::kField:
       return "(" + text(*e.args[0]) + ").f" + std::to_string(e.index + 1);
     case ExprKind::kScalarSubquery:
@@ -219,8 +249,9 @@ std::string Deparser::bare(const Expr& e) const {
     case ExprKind::kInSubquery:
       return e.negated ? "(NOT (hashed SubPlan))" : "(hashed SubPlan)";
     case ExprKind::kAggregate:
-    case ExprKind::kWindow:
       return aggregate(e);
+    case ExprKind::kWindow:
+      return window(e);
     case ExprKind::kDefault:
       return "DEFAULT";
     case ExprKind::kCurrentOf:

@@ -71,6 +71,7 @@ Relation clone_relation(const Relation& r) {
   if (r.subquery) out.subquery = clone_query(*r.subquery);
   out.function = clone_or_null(r.function);
   out.with_ordinality = r.with_ordinality;
+  out.rows_from = r.rows_from;
   out.lateral = r.lateral;
   for (const auto& row : r.values) {
     auto& copy = out.values.emplace_back();
@@ -109,6 +110,12 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->locks = q.locks;
   out->set_operation = q.set_operation;
   out->set_all = q.set_all;
+  out->with_ties = q.with_ties;
+  out->omitted_keys = q.omitted_keys;
+  out->recursive = q.recursive;
+  out->shared = q.shared;
+  out->correlated_ctes = q.correlated_ctes;
+  for (const auto& cte : q.writing_ctes) out->writing_ctes.push_back(clone_query(*cte));
   if (q.left) out->left = clone_query(*q.left);
   if (q.right) out->right = clone_query(*q.right);
   out->target = q.target;
@@ -145,6 +152,8 @@ ExprPtr clone(const Expr& e) {
   out->is_explicit = e.is_explicit;
   out->coerce_length = e.coerce_length;
   out->negated = e.negated;
+  out->slice = e.slice;
+  out->window = e.window;
   out->args.reserve(e.args.size());
   for (const auto& a : e.args) out->args.push_back(clone_or_null(a));
   if (e.aggregate) out->aggregate = clone_aggregate(*e.aggregate);
@@ -190,6 +199,7 @@ bool same_expr(const Expr& a, const Expr& b) {
       a.cast.fn != b.cast.fn || a.collate != b.collate || !same_value(a.value, b.value))
     return false;
   if (a.function != nullptr && a.function->volatility == Volatility::kVolatile) return false;
+  if (a.window && *a.window != *b.window) return false;
   if (a.aggregate && !same_aggregate(*a.aggregate, *b.aggregate)) return false;
   for (size_t i = 0; i < a.args.size(); ++i) {
     if (!a.args[i] != !b.args[i]) return false;
@@ -234,10 +244,14 @@ bool is_stable(const Expr& e) {
   return stable;
 }
 
-bool contains_aggregate(const Expr& e) {
-  bool found = false;
-  walk(e, [&](const Expr& x) { found |= x.kind == ExprKind::kAggregate; });
+const Expr* find_kind(const Expr& e, ExprKind kind) {
+  const Expr* found = nullptr;
+  walk(e, [&](const Expr& x) {
+    if (found == nullptr && x.kind == kind) found = &x;
+  });
   return found;
 }
+
+bool contains_aggregate(const Expr& e) { return find_kind(e, ExprKind::kAggregate) != nullptr; }
 
 }  // namespace quorate::sql

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sql/analyze/window.h"
 #include "values/functions/registry.h"
 #include "values/types/cast.h"
 
@@ -48,7 +49,7 @@ enum class ExprKind : uint8_t {
   kAllOf,      // args[0] op ANY/ALL (args[1] array); `function` is the operator's
   kInList,     // args[0] IN (args[1..]); constants where possible; `function` is the = operator's.
                // `negated`
-  kSubscript,  // args[0][args[1]]
+  kSubscript,  // args[0][args[1]]...; `slice`: two bounds a dimension, int4's extremes if open
   kField,      // (record).column
   kScalarSubquery,
   kExists,
@@ -73,6 +74,8 @@ struct AggregateCall {
   std::vector<Order> order_by;
 };
 
+const AggregateInfo* grouping_function();  // what GROUPING(...) is a kAggregate of
+
 struct Expr {
   ExprKind kind = ExprKind::kConst;
   Type type;
@@ -95,8 +98,10 @@ struct Expr {
   bool is_explicit = false;  // kCast
   bool coerce_length = false;  // kCast
   bool negated = false;
+  bool slice = false;  // kSubscript
   std::vector<ExprPtr> args;
   std::unique_ptr<AggregateCall> aggregate;
+  std::shared_ptr<const WindowCall> window;  // kWindow
   std::unique_ptr<Query> subquery;
 
   Expr();
@@ -117,6 +122,8 @@ bool is_constant(const Expr& e);  // kConst
 // sub-queries).
 bool is_stable(const Expr& e);
 bool contains_aggregate(const Expr& e);
+// The first node of that kind outside sub-queries, or null.
+const Expr* find_kind(const Expr& e, ExprKind kind);
 // Calls `visit` for e and everything below, sub-queries' expressions not included.
 void walk(const Expr& e, const std::function<void(const Expr&)>& visit);
 // For EXPLAIN and pg_get_expr: PostgreSQL's deparsed form. `column_name` gives a column's printed

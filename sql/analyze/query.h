@@ -30,6 +30,9 @@ struct Relation {
     kFunction,
     kValues,
     kJoin,
+    // The last round's rows of a recursive UNION. `function` is a column of that UNION, so that all
+    // queries in between count as correlated.
+    kWorkTable,
     kCte
   } kind = Kind::kTable;
   std::string alias;  // the name columns are qualified with
@@ -39,6 +42,7 @@ struct Relation {
   const SystemTable* system_table = nullptr;
   std::unique_ptr<Query> subquery;  // kSubquery, and kCte's own copy
   ExprPtr function;                 // kFunction: a set-returning (or any) call
+  bool rows_from = false;           // kFunction: `function` is a kRow of several calls
   bool with_ordinality = false;
   bool lateral = false;                      // may refer to relations before it
   std::vector<std::vector<ExprPtr>> values;  // kValues
@@ -113,6 +117,17 @@ struct OnConflict {
   uint32_t excluded = 0;  // relation that stands for the proposed row
 };
 
+// The identity of a WITH query that runs once, however often it is named.
+struct SharedCte {
+  std::string name;
+  bool correlated = false;  // once for each row of the queries around it
+};
+
+// The position that RETURNING's xmax has as a column: behind the hidden row id.
+inline uint32_t xmax_column(const TableDescriptor& table) {
+  return static_cast<uint32_t>(table.columns.size()) + 1;
+}
+
 enum class Command : uint8_t { kSelect, kInsert, kUpdate, kDelete, kValues };
 
 // kValues: relations[0] holds the rows, targets are its columns; otherwise like a SELECT.
@@ -124,6 +139,8 @@ struct Query {
   std::vector<Target> targets;  // SELECT list, or RETURNING of the others
   std::vector<ExprPtr>
       group_by;  // grouping expressions; targets and having refer to them by equality
+  // For each of several grouping sets, the positions in `group_by` that it leaves out.
+  std::vector<std::vector<uint32_t>> omitted_keys;
   bool has_aggregates = false;     // or GROUP BY / HAVING
   bool has_set_returning = false;  // in the select list
   bool has_windows = false;
@@ -132,6 +149,7 @@ struct Query {
   std::vector<uint32_t> distinct_on;  // targets
   std::vector<SortItem> order_by;
   ExprPtr limit, offset;  // int8
+  bool with_ties = false;
   std::vector<RowLock> locks;
 
   // UNION and friends: targets are the columns of relations[0], a kSubquery without query that
@@ -140,6 +158,12 @@ struct Query {
   SetOperation set_operation = SetOperation::kNone;
   bool set_all = false;
   std::unique_ptr<Query> left, right;
+  bool recursive = false;  // `right` has a kWorkTable
+
+  std::shared_ptr<const SharedCte> shared;  // this is a copy of that WITH query
+  // Of this query's own WITH clause.
+  std::vector<std::shared_ptr<const SharedCte>> correlated_ctes;
+  std::vector<std::unique_ptr<Query>> writing_ctes;
 
   // INSERT, UPDATE, DELETE. relations[target] is the table.
   uint32_t target = 0;

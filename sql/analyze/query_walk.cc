@@ -47,6 +47,7 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
   visit_places(q.having, visit, depth);
   visit_places(q.limit, visit, depth);
   visit_places(q.offset, visit, depth);
+  for (auto& cte : q.writing_ctes) visit_places(*cte, visit, depth + 1);
   if (q.left) visit_places(*q.left, visit, depth + 1);
   if (q.right) visit_places(*q.right, visit, depth + 1);
   if (q.source) visit_places(*q.source, visit, depth + 1);

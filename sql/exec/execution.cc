@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/with_state.h"
 
 namespace quorate::sql {
 namespace {
@@ -11,6 +12,7 @@ class ExecutionImpl : public Execution {
   ExecutionImpl(PlanRef plan, ExecContext& context)
       : plan_(std::move(plan)),
         context_(context),
+        with_(share_ctes()),
         root_(make_operator(*plan_->root, context_, nullptr)) {}
 
   runtime::Task<Status> next(RowBatch* out) override {
@@ -48,6 +50,16 @@ class ExecutionImpl : public Execution {
   }
 
  private:
+  std::unique_ptr<WithState> share_ctes() {
+    context_.with = nullptr;
+    if (plan_->shared_ctes == 0) return nullptr;
+    auto state = std::make_unique<WithState>();
+    state->ctes.resize(plan_->shared_ctes);
+    state->writing = plan_->writes_in_with;
+    context_.with = state.get();
+    return state;
+  }
+
   // In order: a later one may use an earlier one's value.
   runtime::Task<Status> run_init_plans() {
     context_.init_values.assign(plan_->init_plans.size(), Datum());
@@ -62,6 +74,7 @@ class ExecutionImpl : public Execution {
 
   PlanRef plan_;
   ExecContext& context_;
+  std::unique_ptr<WithState> with_;
   OperatorPtr root_;
   uint64_t rows_ = 0;
   bool open_ = false, finished_ = false;

@@ -65,6 +65,7 @@ class RowBatch {
 
 class TemporaryFiles;  // sql/exec/temporary_rows.h
 struct TemporaryUse;
+struct WithState;  // sql/exec/with_state.h
 
 // Counted by EXPLAIN ANALYZE, one a plan node.
 struct NodeCounters {
@@ -90,6 +91,7 @@ struct ExecContext {
   TemporaryUse* temporary_use = nullptr;
   uint64_t rows_written = 0;  // by the statement itself (PlanNode::counted)
   std::vector<Datum> init_values;
+  WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;
   bool instrument = false;  // EXPLAIN ANALYZE
 };

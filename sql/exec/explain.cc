@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -108,6 +110,16 @@ std::string title(const PlanNode& n) {
       return set_title(n);
     case NodeKind::kApply:
       return "SubPlan Apply";
+    case NodeKind::kWindow:
+      return "WindowAgg";
+    case NodeKind::kCteScan:
+      return "CTE Scan" + label;
+    case NodeKind::kWith:
+      return "With";
+    case NodeKind::kRecursiveUnion:
+      return "Recursive Union";
+    case NodeKind::kWorkTableScan:
+      return "WorkTable Scan" + label;
     case NodeKind::kLockRows:
       return "LockRows";
     case NodeKind::kInsert:
@@ -141,6 +153,7 @@ class Printer {
       lines.push_back(std::string(inner, ' ') + "SubPlan");
       print(*s.plan, inner + 2, false);
     }
+    if (n.cte_plan && printed_.insert(n.cte_plan.get()).second) print(*n.cte_plan, inner, false);
     for (const PlanPtr& child : n.children) print(*child, inner, false);
   }
 
@@ -158,6 +171,7 @@ class Printer {
                        rows, c.loops);
   }
 
+  std::set<const PlanNode*> printed_;  // plans of WITH queries
   const ExplainOptions& options_;
   const std::map<const PlanNode*, NodeCounters>* counters_;
 };

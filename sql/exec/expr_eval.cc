@@ -1,5 +1,6 @@
 #include "sql/exec/expr_eval.h"
 
+#include "sql/exec/array_access.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"
@@ -413,15 +414,18 @@ bool eval_in_list(const Node& n, const Frame& f, Datum* out) {
   return true;
 }
 
+template <Datum (*kAccess)(const Datum&, std::span<const int64_t>)>
 bool eval_subscript(const Node& n, const Frame& f, Datum* out) {
   Datum array, index;
-  if (!run(*n.args[0], f, &array) || !run(*n.args[1], f, &index)) return false;
+  if (!run(*n.args[0], f, &array)) return false;
   *out = Datum::null();
-  if (array.is_null() || index.is_null()) return true;
-  const Array opened = Array::open(array);
-  if (opened.dimensions.size() != 1) return true;
-  const int64_t at = index.as_int() - opened.dimensions[0].lower;
-  if (at >= 0 && at < opened.dimensions[0].length) *out = opened.values[at].own();
+  int64_t subscripts[2 * kArrayDimensionsMax] = {};
+  for (size_t i = 1; i < n.args.size(); ++i) {
+    if (!run(*n.args[i], f, &index)) return false;
+    if (array.is_null() || index.is_null()) return true;
+    subscripts[i - 1] = index.as_int();
+  }
+  *out = kAccess(array, {subscripts, n.args.size() - 1});
   return true;
 }
 
@@ -599,7 +603,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.run = eval_any_all;
       return true;
     case ExprKind::kSubscript:
-      n.run = eval_subscript;
+      n.run = e.slice ? &eval_subscript<array_slice_at> : &eval_subscript<array_element_at>;
       return true;
     case ExprKind::kInList: {
       n.function = e.function;

@@ -110,6 +110,7 @@ class Aggregate : public Operator {
     number_ = 0;
     CO_RETURN_IF_ERROR(co_await input_->open());
     if (node_.groups.empty()) add_group({}, 0);
+    add_grand_totals();
     size_t batches = 0;
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await input_->next(&batch));
@@ -176,11 +177,29 @@ class Aggregate : public Operator {
     held_.add(bytes);
   }
 
+  // An empty grouping set has its row even without input.
+  void add_grand_totals() {
+    for (uint32_t set = 0; set < node_.omitted_keys.size(); ++set) {
+      if (node_.omitted_keys[set].size() + 1 < node_.groups.size()) continue;
+      scratch_.assign(node_.groups.size(), Datum());
+      scratch_.back() = Datum::of_int(set);
+      bool null = false;
+      hash_key(node_.group_types, scratch_, &key_, &null);
+      index_.emplace(key_, groups_.size());
+      add_group(scratch_, 0);
+    }
+  }
+  size_t set_of(const std::vector<Datum>& keys) const {
+    return node_.omitted_keys.empty() ? 0 : static_cast<size_t>(keys.back().as_int());
+  }
+
   Status group_values(const Frame& f) {
     scratch_.resize(node_.groups.size());
     for (size_t i = 0; i < scratch_.size(); ++i) {
       if (!node_.groups[i].eval(f, &scratch_[i])) return f.error;
     }
+    if (!node_.omitted_keys.empty())
+      for (uint32_t key : node_.omitted_keys[set_of(scratch_)]) scratch_[key] = Datum::null();
     return Status();
   }
 
@@ -254,6 +273,7 @@ class Aggregate : public Operator {
     const size_t after = step.info->ops.memory(state);
     if (after <= before) return Status();
     held_.add(after - before);
+    if (step.info->ordered_set && after > limits::kShareLeast) return context_.memory.check();
     // Nothing else makes room for a state: past twice the share it is refused where memory is short.
     return held_.bytes() / 2 > std::max(held_when_full_, limits::kShareLeast)
                ? context_.memory.check()
@@ -309,7 +329,9 @@ class Aggregate : public Operator {
       set_types(step);
       auto value = step.info->ops.finish(*context_.eval, g->held[a].state);
       if (!value.ok()) return value.status();
-      row[node_.groups.size() + a] = std::move(*value).own();
+      row[node_.groups.size() + a] = step.by_set.empty()
+                                         ? std::move(*value).own()
+                                         : Datum::of_int(step.by_set[set_of(g->values)]);
     }
     drop(g);
     return Status();

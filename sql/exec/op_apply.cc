@@ -63,6 +63,11 @@ class Apply : public Operator {
       row_frame_ = frame(batch_.row(r));
       for (size_t i = 0; i < sides_.size(); ++i) {
         const SubPlan& sub = node_.subplans[i];
+        // An error of the guard is left to the CASE, which may never come to it.
+        if (sub.guard.valid() && !sub.guard.holds(frame(batch_.row(r)))) {
+          values.emplace_back();
+          continue;
+        }
         Datum value;
         if (sub.kind == SubqueryKind::kIn) {
           auto in = co_await is_in(sub, sides_[i]);

@@ -198,6 +198,7 @@ class Limit : public Operator {
   runtime::Task<Status> open() override {
     left_ = UINT64_MAX;
     skip_ = 0;
+    last_.clear();
     CO_RETURN_IF_ERROR(
         co_await bound(node_.limit, "LIMIT", sqlstate::kInvalidRowCountInLimitClause, &left_));
     CO_RETURN_IF_ERROR(co_await bound(node_.offset, "OFFSET",
@@ -207,16 +208,16 @@ class Limit : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    while (left_ > 0 && out->rows() == 0) {
+    while (wants_more() && out->rows() == 0) {
       CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
       if (batch_.rows() == 0) co_return Status();
       for (const auto& pin : batch_.pins()) out->pin(pin);
-      for (size_t r = 0; r < batch_.rows() && left_ > 0; ++r) {
+      for (size_t r = 0; r < batch_.rows() && wants_more(); ++r) {
         if (skip_ > 0) {
           --skip_;
           continue;
         }
-        --left_;
+        if (!take(batch_.row(r))) break;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
       }
@@ -225,6 +226,16 @@ class Limit : public Operator {
   }
 
  private:
+  bool wants_more() const { return left_ > 0 || !last_.empty(); }
+  bool take(std::span<const Datum> row) {
+    if (left_ == 0) {
+      if (compare_rows(node_.sort, last_, row) != 0) last_.clear();
+      return !last_.empty();
+    }
+    if (--left_ == 0 && !node_.sort.empty())
+      for (const Datum& d : row) last_.push_back(d.own());
+    return true;
+  }
   runtime::Task<Status> bound(const CompiledExpr& e, std::string name, SqlState state,
                               uint64_t* value) {
     if (!e.valid()) co_return Status();
@@ -238,6 +249,7 @@ class Limit : public Operator {
   OperatorPtr input_;
   RowBatch batch_;
   uint64_t left_ = 0, skip_ = 0;
+  std::vector<Datum> last_;  // WITH TIES: the last row of the count, while equal ones may follow
 };
 
 }  // namespace

@@ -113,6 +113,40 @@ class FunctionRows : public Operator {
   bool done_ = false;
 };
 
+// ROWS FROM. Each function fills its batches until it ends, so they stay in step.
+class ZippedFunctionRows : public Operator {
+ public:
+  ZippedFunctionRows(const PlanNode& node, ExecContext& context, const Frame* outer)
+      : Operator(node, context, outer) {
+    for (const PlanPtr& child : node.children)
+      parts_.push_back(make_operator(*child, context, outer));
+  }
+  runtime::Task<Status> open() override {
+    ordinal_ = 0;
+    for (OperatorPtr& part : parts_) CO_RETURN_IF_ERROR(co_await part->open());
+    co_return Status();
+  }
+  runtime::Task<Status> next(RowBatch* out) override {
+    out->reset(node_.width);
+    size_t slot = 0;
+    for (OperatorPtr& part : parts_) {
+      CO_RETURN_IF_ERROR(co_await part->next(&batch_));
+      while (out->rows() < batch_.rows()) out->add();
+      for (size_t r = 0; r < batch_.rows(); ++r)
+        for (size_t i = 0; i < batch_.width(); ++i) out->row(r)[slot + i] = batch_.row(r)[i].own();
+      slot += batch_.width();
+    }
+    for (size_t r = 0; node_.with_ordinality && r < out->rows(); ++r)
+      out->row(r)[slot] = Datum::of_int(++ordinal_);
+    co_return Status();
+  }
+
+ private:
+  std::vector<OperatorPtr> parts_;
+  RowBatch batch_;
+  int64_t ordinal_ = 0;
+};
+
 class SystemRows : public Operator {
  public:
   using Operator::Operator;
@@ -149,6 +183,7 @@ OperatorPtr make_rows_source(const PlanNode& node, ExecContext& context, const F
     case NodeKind::kValues:
       return std::make_unique<ValuesRows>(node, context, outer);
     case NodeKind::kFunctionScan:
+      if (!node.children.empty()) return std::make_unique<ZippedFunctionRows>(node, context, outer);
       return std::make_unique<FunctionRows>(node, context, outer);
     default:
       return std::make_unique<SystemRows>(node, context, outer);

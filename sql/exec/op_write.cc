@@ -1,5 +1,6 @@
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/row_writer.h"
+#include "sql/exec/with_state.h"
 
 namespace quorate::sql {
 namespace {
@@ -23,11 +24,17 @@ class WriteOperator : public Operator {
         CO_RETURN_IF_ERROR(context_.cancel.status());
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
         if (batch.rows() == 0) break;
+        if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         CO_RETURN_IF_ERROR(co_await write(batch));
+        if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
       }
-      CO_RETURN_IF_ERROR(co_await writer_.finish());
+      if (one_of_several()) {
+        context_.with->unfinished.push_back(&writer_);
+      } else {
+        CO_RETURN_IF_ERROR(co_await writer_.finish());
+      }
       done_ = true;
     }
     if (position_ == returned_.rows()) co_return Status();
@@ -38,14 +45,16 @@ class WriteOperator : public Operator {
 
  protected:
   virtual runtime::Task<Status> write(RowBatch& batch) = 0;
+  bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
 
   // RETURNING sees the table's row, then the row that led to it.
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row) {
     if (node_.counted) ++context_.rows_written;
     if (!node_.returning) return Status();
     const size_t columns = node_.write->table->columns.size();
-    std::vector<Datum> row(table_row.begin(),
-                           table_row.begin() + static_cast<std::ptrdiff_t>(columns));
+    std::vector<Datum> row;
+    row.reserve(columns + input_row.size());
+    row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
     row.insert(row.end(), input_row.begin(), input_row.end());
     Frame f = frame(row);
     std::vector<Datum> values(node_.returning_exprs.size());
@@ -88,7 +97,7 @@ class Insert : public WriteOperator {
     if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
       for (NewRow& row : rows) {
         CO_RETURN_IF_ERROR(writer_.load(row));
-        CO_RETURN_IF_ERROR(give_back(row.values, {}));
+        CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
       }
       co_return Status();
     }
@@ -100,11 +109,13 @@ class Insert : public WriteOperator {
         if (handled) continue;
       }
       CO_RETURN_IF_ERROR(writer_.insert(row));
-      CO_RETURN_IF_ERROR(give_back(row.values, {}));
+      CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
     }
     co_return Status();
   }
 
+  // RETURNING's xmax.
+  const Datum inserted_[1] = {Datum::of_int(0)}, updated_[1] = {Datum::of_int(1)};
   static constexpr size_t kLoadAfterRows = 4096;
   size_t written_ = 0;  // one by one
 
@@ -183,7 +194,7 @@ class Insert : public WriteOperator {
       CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, existing->ts(0), &updated));
-    CO_RETURN_IF_ERROR(give_back(updated.values, {}));
+    CO_RETURN_IF_ERROR(give_back(updated.values, updated_));
     co_return true;
   }
 };
@@ -229,7 +240,7 @@ class Update : public WriteOperator {
     co_return Status();
   }
 
-  const bool once_ = gives_rows_once(*node_.children[0]);
+  const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
 };
 
 class Delete : public WriteOperator {
@@ -250,7 +261,7 @@ class Delete : public WriteOperator {
     co_return Status();
   }
 
-  const bool once_ = gives_rows_once(*node_.children[0]);
+  const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
 };
 
 }  // namespace

@@ -96,6 +96,13 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
       return make_join(node, context, outer);
     case NodeKind::kApply:
       return make_apply(node, context, outer);
+    case NodeKind::kWindow:
+      return make_window(node, context, outer);
+    case NodeKind::kCteScan:
+    case NodeKind::kWith:
+    case NodeKind::kRecursiveUnion:
+    case NodeKind::kWorkTableScan:
+      return make_with(node, context, outer);
     case NodeKind::kLockRows:
       return make_lock_rows(node, context, outer);
     case NodeKind::kInsert:

@@ -105,6 +105,8 @@ OperatorPtr make_sort(const PlanNode&, ExecContext&,
 OperatorPtr make_aggregate(const PlanNode&, ExecContext&, const Frame*);  // op_aggregate.cc
 OperatorPtr make_join(const PlanNode&, ExecContext&, const Frame*);       // op_join.cc
 OperatorPtr make_apply(const PlanNode&, ExecContext&, const Frame*);      // op_apply.cc
+OperatorPtr make_window(const PlanNode&, ExecContext&, const Frame*);     // op_window.cc
+OperatorPtr make_with(const PlanNode&, ExecContext&, const Frame*);       // op_with.cc
 OperatorPtr make_lock_rows(const PlanNode&, ExecContext&, const Frame*);  // op_lock.cc
 OperatorPtr make_write(const PlanNode&, ExecContext&, const Frame*);      // op_write.cc
 

@@ -48,7 +48,7 @@ class RowWriter {
   // The same for a row of a statement that writes many, and reads none of them: neither probed nor
   // locked, but checked where it goes, by relieve() and finish(). Not where may_load() says no.
   Status load(const NewRow& row);
-  bool may_load() const { return !write_.remembers_rows && top_ == nullptr; }
+  bool may_load() const { return !write_.remembers_rows && top_ == nullptr && !shares_keys_; }
   // Between batches: keeps the statement's memory bounded.
   runtime::Task<Status> relieve();
   Status duplicate_error(const NewRow& row, size_t entry) const;
@@ -66,6 +66,19 @@ class RowWriter {
   bool first_touch(std::span<const Datum> row);
   // Whether the statement itself has written the primary key of the row.
   bool written_here(const Bytes& key) const { return top().written_.contains(key); }
+
+  // Where a statement has several writers (WITH), the one that writes holds the keys of all.
+  struct Keys {
+    absl::flat_hash_set<Bytes> written, removed, touched;
+  };
+  void swap_keys(Keys* keys) {
+    shares_keys_ = true;
+    written_.swap(keys->written);
+    removed_.swap(keys->removed);
+    touched_.swap(keys->touched);
+  }
+  // Before a finish() whose reads see the statement's writes.
+  void forget_rows() { images_.clear(); }
 
   // The end of the statement: foreign keys are checked, their actions carried out.
   runtime::Task<Status> finish();
@@ -135,6 +148,7 @@ class RowWriter {
   absl::flat_hash_set<Bytes> touched_;
   absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_
   std::map<Bytes, Image> images_;             // where write_.remembers_rows
+  bool shares_keys_ = false;
   bool finishing_ = false;
   std::vector<PendingParent> parents_;
   std::vector<PendingChild> children_;

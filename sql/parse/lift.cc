@@ -64,6 +64,9 @@ class TreeLifter {
 
   void visit_fields(ProtobufCMessage* m, bool all_shape) {
     const ProtobufCMessageDescriptor& d = *m->descriptor;
+    if (&d == &pg_query__select_stmt__descriptor &&
+        has_grouping_sets(*reinterpret_cast<PgQuery__SelectStmt*>(m)))
+      return;
     for (unsigned i = 0; i < d.n_fields; ++i) {
       const ProtobufCFieldDescriptor& f = d.fields[i];
       if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
@@ -84,6 +87,13 @@ class TreeLifter {
       visit(reinterpret_cast<PgQuery__Node*>(child), shapes);
     else
       visit_fields(child, false);
+  }
+
+  // There a + 1 is null or not depending on whether it equals a key: the literals must stay.
+  static bool has_grouping_sets(const PgQuery__SelectStmt& s) {
+    return std::any_of(
+        s.group_clause, s.group_clause + s.n_group_clause,
+        [](const PgQuery__Node* n) { return n->node_case == PG_QUERY__NODE__NODE_GROUPING_SET; });
   }
 
   static bool shapes_statement(const ProtobufCMessageDescriptor& in,

@@ -229,9 +229,9 @@ bool is_indexed(const Query& q, const Expr& key) {
 
 bool is_plain_aggregate(const Query& q) {
   return q.command == Command::kSelect && q.set_operation == SetOperation::kNone &&
-         q.has_aggregates && q.group_by.empty() && !q.having && !q.has_windows &&
-         !q.has_set_returning && !q.limit && !q.offset && !q.distinct && q.distinct_on.empty() &&
-         q.order_by.empty() && q.locks.empty() && q.targets.size() == 1;
+         q.has_aggregates && q.group_by.empty() && q.omitted_keys.empty() && !q.having &&
+         !q.has_windows && !q.has_set_returning && !q.limit && !q.offset && !q.distinct &&
+         q.distinct_on.empty() && q.order_by.empty() && q.locks.empty() && q.targets.size() == 1;
 }
 
 // The value of the sub-query `e` as an expression over an outer join of q's rows with the

@@ -27,7 +27,7 @@ enum class NodeKind : uint8_t {
   kTableScan,  // a range of an index, or all of it
   kPointGet,   // whole keys of a unique index
   kSystemScan,
-  kFunctionScan,
+  kFunctionScan,  // with children: their rows side by side
   kFilter,
   kProject,
   kProjectSet,  // with set-returning functions among exprs
@@ -39,7 +39,12 @@ enum class NodeKind : uint8_t {
   kHashJoin,    // the right side is the table
   kLookupJoin,  // the right side's rows by whole keys computed from many left rows at a time
   kSetOperation,
-  kApply,  // appends the values of correlated sub-queries to each row
+  kApply,           // appends the values of correlated sub-queries to each row
+  kWindow,          // appends the values of window functions to sorted rows
+  kCteScan,         // the rows of a WITH query that runs once
+  kWith,            // a query, then the scans of its data-modifying WITH queries
+  kRecursiveUnion,  // the right side runs one level further in, once a round
+  kWorkTableScan,
   kLockRows,
   kInsert,
   kUpdate,
@@ -80,7 +85,17 @@ struct AggregateStep {
   CompiledExpr filter;
   bool distinct = false;
   std::vector<CompiledExpr> order_by;
-  std::vector<SortKey> order_keys;  // slots into order_by
+  std::vector<SortKey> order_keys;  // slots into order_by, followed by args
+  std::vector<int32_t> by_set;      // GROUPING(): its value for each grouping set
+};
+
+struct WindowStep {
+  std::shared_ptr<const WindowCall> call;
+  std::vector<CompiledExpr> args;
+  std::vector<Type> arg_types;
+  Type result;
+  Oid collation = 0;  // see Expr::input_collation
+  CompiledExpr filter, start_offset, end_offset;
 };
 
 enum class SubqueryKind : uint8_t { kScalar, kExists, kIn, kArray };
@@ -95,6 +110,7 @@ struct SubPlan {
   std::vector<CompiledExpr> left;  // kIn: evaluated against the outer row
   std::vector<const FunctionInfo*> equal;
   std::vector<CompareFn> compare;
+  CompiledExpr guard;  // its WHEN in a CASE: where that does not hold, the value is not used
 };
 
 // A constraint to be checked on rows that are written.
@@ -192,7 +208,7 @@ struct PlanNode {
 
   const SystemTable* system_table = nullptr;
 
-  // kSort, kDistinct, kLimit
+  // kSort, kDistinct, kLimit (`sort`: WITH TIES)
   std::vector<SortKey> sort;
   std::vector<uint32_t> distinct_slots;
   std::vector<Type> distinct_types;
@@ -204,6 +220,17 @@ struct PlanNode {
   std::vector<CompiledExpr> groups;
   std::vector<Type> group_types;
   std::vector<AggregateStep> aggregates;
+  std::vector<std::vector<uint32_t>>
+      omitted_keys;  // as Query's; the last group is the set's number
+
+  // kWindow; `sort` is the order inside a partition
+  std::vector<SortKey> partition;
+  std::vector<WindowStep> windows;
+
+  // Numbers of WITH queries. kCteScan: the one it reads; kWith: those that run again at each start.
+  std::vector<uint32_t> ctes;
+  std::shared_ptr<PlanNode> cte_plan;  // kCteScan
+  uint32_t recursion_level = 0;        // kWorkTableScan: how many frames out its kRecursiveUnion is
 
   // joins
   JoinKind join = JoinKind::kInner;
@@ -272,6 +299,8 @@ struct Plan {
   std::vector<SubPlan> init_plans;  // run once, before the root, in order
   std::vector<Type> params;
   bool read_only = true;  // writes nothing and locks nothing
+  uint32_t shared_ctes = 0;
+  bool writes_in_with = false;
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
 };

@@ -219,6 +219,31 @@ Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
   return out;
 }
 
+Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
+  RETURN_IF_ERROR(plan_closed_subqueries({&function}));
+  if (runs_subquery(function)) return unimplemented("this sub-query in a function in FROM");
+  const ExprScope s = scope(nullptr, outer_);
+  auto node = make_node(NodeKind::kFunctionScan);
+  node->width = 1;
+  PlanNode::SetCall call;
+  call.function = function.function;
+  call.result = function.type;
+  call.collation = function.input_collation;
+  for (const ExprPtr& e : function.args) {
+    ASSIGN_OR_RETURN(CompiledExpr c, s.compile(*e));
+    call.args.push_back(std::move(c));
+    call.arg_types.push_back(e->type);
+  }
+  if (call.function == nullptr || !call.function->returns_set()) {
+    ASSIGN_OR_RETURN(CompiledExpr value, s.compile(function));
+    node->exprs.push_back(std::move(value));
+  } else {
+    node->width = std::max(1u, static_cast<uint32_t>(call.function->columns.size()));
+    node->calls.push_back(std::move(call));
+  }
+  return node;
+}
+
 // Everything that is not a table with paths to choose from.
 Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
   const Relation& r = query_.relations[relation];
@@ -241,34 +266,36 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
       return out;
     case Relation::Kind::kSubquery:
     case Relation::Kind::kCte: {
-      std::vector<const Query*> parents = parents_;
-      parents.insert(parents.begin(), &query_);
-      QueryPlanner planner(state_, *r.subquery, outer_, parents);
-      ASSIGN_OR_RETURN(out.node, r.subquery->command == Command::kSelect ||
-                                         r.subquery->command == Command::kValues
-                                     ? planner.plan_select()
-                                     : planner.plan_write());
+      if (r.subquery->shared) {
+        ASSIGN_OR_RETURN(out.node, plan_cte_scan(*r.subquery));
+      } else {
+        std::vector<const Query*> parents = parents_;
+        parents.insert(parents.begin(), &query_);
+        QueryPlanner planner(state_, *r.subquery, outer_, parents);
+        ASSIGN_OR_RETURN(out.node, planner.plan_select());
+      }
       for (uint32_t i = 0; i < r.columns.size(); ++i) out.layout.add_column(relation, i, i);
+      return out;
+    }
+    case Relation::Kind::kWorkTable: {
+      const std::optional<Slot> round = s.find(*r.function);
+      CHECK(round.has_value());
+      out.node = make_node(NodeKind::kWorkTableScan);
+      out.node->recursion_level = round->level;
+      all_columns();
       return out;
     }
     case Relation::Kind::kValues:
       return plan_values(relation);
     case Relation::Kind::kFunction: {
-      out.node = make_node(NodeKind::kFunctionScan);
-      PlanNode::SetCall call;
-      call.function = r.function->function;
-      call.result = r.function->type;
-      call.collation = r.function->input_collation;
-      for (const ExprPtr& e : r.function->args) {
-        ASSIGN_OR_RETURN(CompiledExpr c, s.compile(*e));
-        call.args.push_back(std::move(c));
-        call.arg_types.push_back(e->type);
-      }
-      if (call.function == nullptr || !call.function->returns_set()) {
-        ASSIGN_OR_RETURN(CompiledExpr value, s.compile(*r.function));
-        out.node->exprs.push_back(std::move(value));
+      if (r.rows_from) {
+        out.node = make_node(NodeKind::kFunctionScan);
+        for (const ExprPtr& function : r.function->args) {
+          ASSIGN_OR_RETURN(PlanPtr part, plan_function(*function));
+          out.node->children.push_back(std::move(part));
+        }
       } else {
-        out.node->calls.push_back(std::move(call));
+        ASSIGN_OR_RETURN(out.node, plan_function(*r.function));
       }
       out.node->with_ordinality = r.with_ordinality;
       out.node->rows = 100;

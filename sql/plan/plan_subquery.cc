@@ -16,6 +16,23 @@ void collect(const Expr& e, const Layout& have, std::vector<const Expr*>* out) {
   }
 }
 
+// For the sub-queries in a THEN, its WHEN, if evaluating that twice gives the same.
+std::map<const Expr*, const Expr*> case_guards(const std::vector<const Expr*>& exprs,
+                                               const Layout& have) {
+  std::map<const Expr*, const Expr*> guards;
+  for (const Expr* root : exprs) {
+    walk(*root, [&](const Expr& e) {
+      for (size_t i = 0; e.kind == ExprKind::kCase && i + 1 < e.args.size(); i += 2) {
+        std::vector<const Expr*> inside;
+        collect(*e.args[i + 1], have, &inside);
+        if (inside.empty() || !same_expr(*e.args[i], *e.args[i])) continue;
+        for (const Expr* sub : inside) guards.emplace(sub, e.args[i].get());
+      }
+    });
+  }
+  return guards;
+}
+
 SubqueryKind kind_of(ExprKind k) {
   switch (k) {
     case ExprKind::kExists:
@@ -93,6 +110,7 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
   for (const Expr* e : exprs) collect(*e, input->layout, &found);
   if (found.empty()) return Status();
   auto apply = make_node(NodeKind::kApply);
+  const auto guards = case_guards(exprs, input->layout);
   std::vector<const Expr*> appended;
   for (const Expr* e : found) {
     if (state_.init_numbers.contains(e) || input->layout.computed(*e)) continue;
@@ -102,6 +120,10 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
       state_.init_numbers[e] = static_cast<uint32_t>(state_.init_plans.size());
       state_.init_plans.push_back(std::move(sub));
       continue;
+    }
+    if (const auto guard = guards.find(e); guard != guards.end()) {
+      if (auto compiled = compile(*guard->second, input->layout); compiled.ok())
+        sub.guard = std::move(*compiled);
     }
     apply->subplans.push_back(std::move(sub));
     appended.push_back(e);

@@ -278,7 +278,9 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     }
   }
   node->label = target.alias;
-  return add_returning(std::move(node), Layout(), {});
+  Layout mark;
+  mark.add_column(query_.target, xmax_column(*target.table), 0);
+  return add_returning(std::move(node), mark, {Type{oid::kXid, -1}});
 }
 
 Result<PlanPtr> QueryPlanner::plan_update_delete() {

@@ -62,6 +62,15 @@ PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children) {
   return node;
 }
 
+PlanPtr node_above(NodeKind kind, PlanPtr input) {
+  auto node = make_node(kind);
+  node->width = input->width;
+  node->types = input->types;
+  node->rows = input->rows;
+  node->children.push_back(std::move(input));
+  return node;
+}
+
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
   ExprPtr column = make_column(0, 0, type);
   Layout layout;
@@ -128,7 +137,8 @@ std::optional<uint32_t> QueryPlanner::leading_table() const {
 // ORDER BY as an order of that table's columns, where it is that.
 PathWish QueryPlanner::order_wish() const {
   PathWish wish;
-  if (query_.distinct || query_.has_aggregates || query_.has_set_returning || !wish_relation_)
+  if (query_.distinct || query_.has_aggregates || query_.has_set_returning || query_.has_windows ||
+      !wish_relation_)
     return wish;
   for (const SortItem& item : query_.order_by) {
     const Expr& e = *query_.targets[item.target].expr;
@@ -167,7 +177,6 @@ bool QueryPlanner::extreme_of_index(PathWish* wish) const {
 }
 
 Result<Planned> QueryPlanner::plan_core() {
-  if (query_.has_windows) return unimplemented("window function");
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
   wish_relation_ = leading_table();
@@ -215,6 +224,7 @@ Status QueryPlanner::aggregate(Planned* p) {
     node->group_types.push_back(g->type);
     node->types.push_back(g->type);
   }
+  RETURN_IF_ERROR(add_grouping_sets(p, node.get(), &layout));
   for (const Expr* call : calls) {
     AggregateStep step;
     step.info = call->aggregate->info;
@@ -235,6 +245,11 @@ Status QueryPlanner::aggregate(Planned* p) {
                                  o.descending, o.nulls_first,
                                  order_of_collation(o.expr->collation)});
       step.order_by.push_back(std::move(c));
+    }
+    if (step.info == grouping_function()) step.by_set = grouping_values(*call);
+    if (step.info->ordered_set) {
+      step.order_keys[0].slot = static_cast<uint32_t>(step.args.size());
+      step.order_keys[0].order = order_of_collation(call->args.back()->collation);
     }
     layout.add_computed(call, node->width++);
     node->types.push_back(call->type);
@@ -366,7 +381,8 @@ Status QueryPlanner::sort(Planned* p) {
   RETURN_IF_ERROR(add_sort_keys(node.get(), slots));
   auto limit = constant_number(query_.limit);
   auto offset = constant_number(query_.offset);
-  if (limit && *limit >= 0 && (offset || !query_.offset) && query_.distinct_on.empty()) {
+  if (limit && *limit >= 0 && (offset || !query_.offset) && query_.distinct_on.empty() &&
+      !query_.with_ties) {
     node->bound = static_cast<uint64_t>(*limit + offset.value_or(0));
   }
   node->children.push_back(std::move(p->node));
@@ -374,14 +390,9 @@ Status QueryPlanner::sort(Planned* p) {
   return Status();
 }
 
-// Rows are locked in the order asked for, and no more of them than a LIMIT lets through: the sort
-// comes below the locks. What it sorts by is appended to the row.
-Status QueryPlanner::sort_before_locks(Planned* p) {
-  if (query_.order_by.empty() || order_given_) return Status();
-  std::vector<const Expr*> keys;
-  for (const SortItem& item : query_.order_by)
-    keys.push_back(query_.targets[item.target].expr.get());
-  RETURN_IF_ERROR(plan_subqueries(keys, p));
+// The slots of the keys; those that are not in the row yet are appended to it.
+Result<std::vector<uint32_t>> QueryPlanner::append_keys(const std::vector<const Expr*>& keys,
+                                                        Planned* p) {
   auto row = make_node(NodeKind::kProject);
   row->types = p->node->types;
   for (uint32_t i = 0; i < row->types.size(); ++i) {
@@ -405,6 +416,18 @@ Status QueryPlanner::sort_before_locks(Planned* p) {
     row->children.push_back(std::move(p->node));
     p->node = std::move(row);
   }
+  return slots;
+}
+
+// Rows are locked in the order asked for, and no more of them than a LIMIT lets through: the sort
+// comes below the locks. What it sorts by is appended to the row.
+Status QueryPlanner::sort_before_locks(Planned* p) {
+  if (query_.order_by.empty() || order_given_) return Status();
+  std::vector<const Expr*> keys;
+  for (const SortItem& item : query_.order_by)
+    keys.push_back(query_.targets[item.target].expr.get());
+  RETURN_IF_ERROR(plan_subqueries(keys, p));
+  ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys(keys, p));
   auto node = make_node(NodeKind::kSort);
   node->width = p->node->width;
   node->types = p->node->types;
@@ -433,9 +456,16 @@ Status QueryPlanner::limit(Planned* p) {
   if (query_.offset) {
     ASSIGN_OR_RETURN(node->offset, compile(*query_.offset, none));
   }
+  if (query_.with_ties) {
+    std::vector<uint32_t> slots;
+    for (const SortItem& item : query_.order_by) slots.push_back(item.target);
+    RETURN_IF_ERROR(add_sort_keys(node.get(), slots));
+  }
   // A scan right below need not read ahead of what is wanted, and no more rows need be locked.
   PlanNode* below = p->node.get();
   for (;;) {
+    while (below->kind == NodeKind::kCteScan && node->limit.is_plain_input())
+      below = below->cte_plan.get();
     if (below->kind == NodeKind::kLockRows && !query_.offset) below->rows_hint = node->limit;
     if (below->kind != NodeKind::kProject && below->kind != NodeKind::kLockRows) break;
     below = below->children[0].get();
@@ -511,15 +541,20 @@ Status QueryPlanner::lock_rows(Planned* p) {
 Result<Planned> QueryPlanner::plan_set_operation() {
   std::vector<const Query*> parents = parents_;
   parents.insert(parents.begin(), &query_);
-  auto node = make_node(NodeKind::kSetOperation);
+  auto node = make_node(query_.recursive ? NodeKind::kRecursiveUnion : NodeKind::kSetOperation);
+  Layout work_table;
+  work_table.add_column(0, 0, 0);
+  const Scope round{&query_, &work_table, outer_};
   node->set_operation = query_.set_operation;
   node->set_all = query_.set_all;
   for (const Query* side : {query_.left.get(), query_.right.get()}) {
-    QueryPlanner planner(state_, *side, outer_, parents);
+    const bool repeats = query_.recursive && side == query_.right.get();
+    QueryPlanner planner(state_, *side, repeats ? &round : outer_, parents);
     ASSIGN_OR_RETURN(PlanPtr child, planner.plan_select());
     node->rows += child->rows;
     node->children.push_back(std::move(child));
   }
+  if (query_.recursive) node->rows *= 10;
   node->width = node->children[0]->width;
   node->types = node->children[0]->types;
   for (uint32_t i = 0; i < node->width; ++i) node->distinct_slots.push_back(i);
@@ -530,17 +565,16 @@ Result<Planned> QueryPlanner::plan_set_operation() {
   return p;
 }
 
-Result<PlanPtr> QueryPlanner::plan_select() {
+Result<PlanPtr> QueryPlanner::plan_read() {
   Planned p;
   if (query_.set_operation != SetOperation::kNone) {
     ASSIGN_OR_RETURN(p, plan_set_operation());
-  } else if (query_.command == Command::kSelect || query_.command == Command::kValues) {
+  } else {
     ASSIGN_OR_RETURN(p, plan_core());
     RETURN_IF_ERROR(aggregate(&p));
+    RETURN_IF_ERROR(windows(&p));
     if (!query_.locks.empty()) RETURN_IF_ERROR(sort_before_locks(&p));
     RETURN_IF_ERROR(lock_rows(&p));
-  } else {
-    return plan_write();
   }
   RETURN_IF_ERROR(project(&p));
   // DISTINCT ON takes the first of each group in the order asked for; DISTINCT needs no order.
@@ -611,11 +645,9 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   PlanState state{context, {}, {}, true};
   QueryPlanner planner(state, query, nullptr, {});
   const bool reads = query.command == Command::kSelect || query.command == Command::kValues;
-  if (reads) {
-    ASSIGN_OR_RETURN(out->root, planner.plan_select());
-  } else {
-    ASSIGN_OR_RETURN(out->root, planner.plan_write());
-  }
+  ASSIGN_OR_RETURN(out->root, planner.plan_select());
+  out->shared_ctes = static_cast<uint32_t>(state.ctes.size());
+  out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;
   out->init_plans = std::move(state.init_plans);

@@ -4,6 +4,8 @@
 //   plan_from.cc       relations, outer joins
 //   plan_join.cc       join order, joins
 //   plan_subquery.cc   sub-queries in expressions: run once, or for each row
+//   plan_window.cc     window functions
+//   plan_with.cc       WITH queries that run once
 //   plan_write.cc      INSERT, UPDATE, DELETE
 #pragma once
 
@@ -25,6 +27,12 @@ struct PlanState {
   std::vector<SubPlan> init_plans;
   std::map<const Expr*, uint32_t> init_numbers;
   bool read_only = true;
+  struct SharedPlan {
+    uint32_t number = 0;
+    std::shared_ptr<PlanNode> plan;
+  };
+  std::map<const SharedCte*, SharedPlan> ctes = {};
+  bool writes_in_with = false;
 };
 
 class QueryPlanner {
@@ -33,7 +41,7 @@ class QueryPlanner {
   QueryPlanner(PlanState& state, const Query& query, const Scope* outer,
                std::vector<const Query*> parents);
 
-  // The query's visible targets, in order.
+  // The query's visible targets, in order; of a write, its RETURNING list.
   Result<PlanPtr> plan_select();
   Result<PlanPtr> plan_write();
 
@@ -59,6 +67,7 @@ class QueryPlanner {
   bool refers_beside(const FromNode& side) const;
   Result<Item> make_item(uint32_t relation);
   Result<Planned> plan_relation(uint32_t relation);
+  Result<PlanPtr> plan_function(const Expr& function);
   Result<Planned> plan_values(uint32_t relation);
   Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const PathWish& wish, std::vector<const Expr*>* left_over);
@@ -92,7 +101,19 @@ class QueryPlanner {
   bool runs_subquery(const Expr& e) const;
   Result<SubPlan> plan_subquery(const Expr& e, const Planned& input, bool* correlated);
 
+  // plan_grouping_sets.cc
+  Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
+  std::vector<int32_t> grouping_values(const Expr& call) const;
+
+  // plan_window.cc
+  Status windows(Planned* p);
+
+  // plan_with.cc
+  Result<PlanPtr> plan_cte_scan(const Query& cte);
+
   // planner.cc
+  Result<PlanPtr> plan_read();
+  Result<std::vector<uint32_t>> append_keys(const std::vector<const Expr*>& keys, Planned* p);
   Result<Planned> plan_core();
   Status aggregate(Planned* p);
   Status project(Planned* p);
@@ -143,6 +164,8 @@ class QueryPlanner {
 // The slot itself, as an expression.
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});
+// A node with the columns and the estimate of its input.
+PlanPtr node_above(NodeKind kind, PlanPtr input);
 std::string describe(const Query& query, const Expr& e);  // for EXPLAIN's lines
 
 }  // namespace quorate::sql

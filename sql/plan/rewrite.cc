@@ -87,7 +87,8 @@ std::set<uint32_t> relations_at(Query& q, uint32_t level) {
 bool chooses_rows(Query& q) {
   return (q.command == Command::kSelect || q.command == Command::kValues) &&
          q.set_operation == SetOperation::kNone && !q.has_aggregates && !q.has_windows &&
-         !q.has_set_returning && !q.limit && !q.offset && q.locks.empty() && !is_volatile(q);
+         !q.has_set_returning && !q.limit && !q.offset && q.locks.empty() && !q.shared &&
+         q.correlated_ctes.empty() && q.writing_ctes.empty() && !is_volatile(q);
 }
 
 namespace {
@@ -233,6 +234,7 @@ void add_conditions(ExprPtr& to, ExprPtr first, ExprPtr then = nullptr) {
 
 // Sub-queries of FROM that choose, join and compute rows become part of the query.
 void pull_up(Query& q) {
+  if (!q.omitted_keys.empty()) return;  // two keys could become the same expression
   if (!q.locks.empty()) return;
   const size_t count = q.relations.size();
   for (uint32_t r = 0; r < count && q.from; ++r) {
@@ -306,6 +308,7 @@ void simplify_exists(Query& q) {
 
 void rewrite_in_place(Query& q) {
   // Inner ones first: what they have become can move out with them.
+  for (auto& cte : q.writing_ctes) rewrite_in_place(*cte);
   for (Relation& r : q.relations) {
     if (r.subquery) rewrite_in_place(*r.subquery);
   }
@@ -334,6 +337,7 @@ void rewrite_in_place(Query& q) {
 
 // Whether there is anything that a rewrite could change.
 bool is_rewritable(const Query& q) {
+  if (!q.writing_ctes.empty()) return true;
   for (const auto* part : {&q.left, &q.right, &q.source}) {
     if (*part && is_rewritable(**part)) return true;
   }

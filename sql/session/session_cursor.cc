@@ -35,6 +35,9 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
                      "DECLARE CURSOR must specify a SELECT");
   }
   // What locks rows as it goes can't go back over them, nor be kept beyond its transaction.
+  if ((*made)->plan->writes_in_with)
+    co_return invalid_argument("DECLARE CURSOR must not contain data-modifying statements in WITH",
+                               sqlstate::kFeatureNotSupported);
   const bool locks = !(*made)->plan->read_only;
   if (locks && (s->hold || s->scroll)) {
     const std::string what = s->hold ? "DECLARE CURSOR WITH HOLD" : "DECLARE SCROLL CURSOR";

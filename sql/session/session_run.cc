@@ -98,7 +98,7 @@ Status SessionImpl::check_writes(const CachedStatement& statement) const {
   const Plan& plan = *statement.plan;
   if (plan.read_only || !txn_->read_only()) return Status();
   std::string what(statement.tag);
-  if (what == "SELECT") what = "SELECT FOR UPDATE";
+  if (what == "SELECT" && !plan.writes_in_with) what = "SELECT FOR UPDATE";
   return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                 "cannot execute " + what + " in a read-only transaction");
 }

@@ -5,6 +5,7 @@
 
 #include "values/functions/families.h"
 #include "values/functions/json_build.h"
+#include "values/functions/ordered_set.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/interval.h"
@@ -28,6 +29,11 @@ constexpr AggregateOps ops() {
   o.finish = [](EvalContext& ctx, void* s) -> Result<Datum> {
     return static_cast<State*>(s)->finish(ctx);
   };
+  if constexpr (requires { &State::merge; }) {
+    o.merge = [](EvalContext& ctx, void* s, const void* later) -> Status {
+      return static_cast<State*>(s)->merge(ctx, *static_cast<const State*>(later));
+    };
+  }
   o.destroy = [](void* s) { static_cast<State*>(s)->~State(); };
   o.memory = [](const void* s) -> size_t { return static_cast<const State*>(s)->memory(); };
   return o;
@@ -44,6 +50,10 @@ struct Count : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return Datum::of_int(n); }
+  Status merge(EvalContext&, const Count& o) {
+    n += o.n;
+    return {};
+  }
 };
 
 // --- sums ---
@@ -60,6 +70,10 @@ struct SumInt : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return any ? Datum::of_int(sum) : Datum::null(); }
+  Status merge(EvalContext& ctx, const SumInt& o) {
+    const Datum v = Datum::of_int(o.sum);
+    return o.any ? step(ctx, Args(&v, 1)) : Status();
+  }
 };
 
 // 2^64 values of 64 bits fit in 128.
@@ -69,6 +83,11 @@ struct WideSum : NoHeap {
   Status step(EvalContext&, Args a) {
     ++n;
     sum += a[0].as_int();
+    return {};
+  }
+  Status merge(EvalContext&, const WideSum& o) {
+    n += o.n;
+    sum += o.sum;
     return {};
   }
 };
@@ -97,6 +116,12 @@ struct NumericSum {
     return {};
   }
   size_t memory() const { return sum.heap_bytes(); }
+  Status merge(EvalContext& ctx, const NumericSum& o) {
+    if (o.n == 0) return {};
+    RETURN_IF_ERROR(step(ctx, Args(&o.sum, 1)));
+    n += o.n - 1;
+    return {};
+  }
 };
 struct SumNumeric : NumericSum {
   Result<Datum> finish(EvalContext&) { return sum; }
@@ -180,6 +205,12 @@ struct SpreadNumeric {
     return numeric_sqrt(v);
   }
   size_t memory() const { return sum.heap_bytes() + squares.heap_bytes(); }
+  Status merge(EvalContext&, const SpreadNumeric& o) {
+    n += o.n;
+    ASSIGN_OR_RETURN(sum, numeric_add(sum, o.sum));
+    ASSIGN_OR_RETURN(squares, numeric_add(squares, o.squares));
+    return {};
+  }
 };
 
 struct IntervalSum : NoHeap {
@@ -188,6 +219,11 @@ struct IntervalSum : NoHeap {
   Status step(EvalContext&, Args a) {
     ++n;
     ASSIGN_OR_RETURN(sum, interval_add(sum, Interval::from_datum(a[0])));
+    return {};
+  }
+  Status merge(EvalContext&, const IntervalSum& o) {
+    n += o.n;
+    ASSIGN_OR_RETURN(sum, interval_add(sum, o.sum));
     return {};
   }
 };
@@ -220,6 +256,9 @@ struct Extreme {
   }
   Result<Datum> finish(EvalContext&) { return best; }
   size_t memory() const { return best.heap_bytes(); }
+  Status merge(EvalContext& ctx, const Extreme& o) {
+    return o.best.is_null() ? Status() : step(ctx, Args(&o.best, 1));
+  }
 };
 // anyarray: the order is in the values.
 template <bool kMax>
@@ -236,6 +275,10 @@ struct Truth : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return any ? Datum::of_bool(value) : Datum::null(); }
+  Status merge(EvalContext& ctx, const Truth& o) {
+    const Datum v = Datum::of_bool(o.value);
+    return o.any ? step(ctx, Args(&v, 1)) : Status();
+  }
 };
 
 enum class BitOp : uint8_t { kAnd, kOr, kXor };
@@ -250,6 +293,10 @@ struct Bits : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return any ? Datum::of_int(value) : Datum::null(); }
+  Status merge(EvalContext& ctx, const Bits& o) {
+    const Datum v = Datum::of_int(o.value);
+    return o.any ? step(ctx, Args(&v, 1)) : Status();
+  }
 };
 
 // --- collections; these see nulls ---
@@ -281,7 +328,7 @@ struct ArrayAgg {
     return {};
   }
   Result<Datum> finish(EvalContext&) {
-    return values.empty() ? Datum::null() : Array::of(element, std::move(values)).to_datum();
+    return values.empty() ? Datum::null() : Array::of(element, values).to_datum();
   }
   size_t memory() const { return heap + values.capacity() * sizeof(Datum); }
 };
@@ -346,6 +393,11 @@ constexpr AggregateInfo collection(AggregateInfo a, bool wants_types) {
   a.skips_nulls = false;
   a.order_matters = true;
   a.wants_types = wants_types;
+  return a;
+}
+
+constexpr AggregateInfo within_group(AggregateInfo a) {
+  a.ordered_set = a.order_matters = a.wants_types = true;
   return a;
 }
 
@@ -414,6 +466,13 @@ const AggregateInfo kAggregates[] = {
     extreme<oid::kText, false>(2145),
     extreme<oid::kNumeric, false>(2146),
     extreme<oid::kBpchar, false>(2245),
+    within_group(simple(3984, "mode", oid::kAnyElement, {oid::kAnyElement}, ops<ModeState>())),
+    within_group(simple(3974, "percentile_cont", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<PercentileState<true>>())),
+    within_group(simple(3976, "percentile_cont", oid::kInterval, {oid::kFloat8, oid::kInterval}, ops<PercentileState<true>>())),
+    within_group(simple(3980, "percentile_cont", oid::kFloat8Array, {oid::kFloat8Array, oid::kFloat8}, ops<PercentileState<true>>())),
+    within_group(simple(3982, "percentile_cont", oid::kIntervalArray, {oid::kFloat8Array, oid::kInterval}, ops<PercentileState<true>>())),
+    within_group(simple(3972, "percentile_disc", oid::kAnyElement, {oid::kFloat8, oid::kAnyElement}, ops<PercentileState<false>>())),
+    within_group(simple(3978, "percentile_disc", oid::kAnyArray, {oid::kFloat8Array, oid::kAnyElement}, ops<PercentileState<false>>())),
     simple(2154, "stddev", oid::kNumeric, {oid::kInt8}, ops<SpreadNumeric<true, true, true>>()),
     simple(2155, "stddev", oid::kNumeric, {oid::kInt4}, ops<SpreadNumeric<true, true, true>>()),
     simple(2156, "stddev", oid::kNumeric, {oid::kInt2}, ops<SpreadNumeric<true, true, true>>()),

@@ -112,7 +112,9 @@ struct AggregateOps {
   void (*init)(void* state) = nullptr;
   // One input row, nulls included unless `skips_nulls`. Arguments as resolved.
   Status (*step)(EvalContext&, void* state, std::span<const Datum> args) = nullptr;
-  // May be called once; the state is still to be destroyed. Null is a value.
+  // As if the rows of `later` were stepped. Null where that would not give exactly the same.
+  Status (*merge)(EvalContext&, void* state, const void* later) = nullptr;
+  // The value so far; more steps may follow. Null is a value.
   Result<Datum> (*finish)(EvalContext&, void* state) = nullptr;
   void (*destroy)(void* state) = nullptr;
   // Heap bytes that the state holds, for memory accounting.
@@ -129,6 +131,7 @@ struct AggregateInfo {
   bool skips_nulls = true;     // rows with a null argument are not stepped
   bool order_matters = false;  // string_agg, array_agg
   bool wants_types = false;
+  bool ordered_set = false;  // the last argument is given by WITHIN GROUP
   AggregateOps ops;
 };
 

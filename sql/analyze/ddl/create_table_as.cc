@@ -49,6 +49,12 @@ Result<std::unique_ptr<Query>> analyze_create_table_as_rows(const CreateTableAsS
   PgQuery__InsertStmt insert = PG_QUERY__INSERT_STMT__INIT;
   insert.relation = s.into->rel;
   insert.select_stmt = s.query;
+  // WITH stays at the top level, where it may write.
+  PgQuery__SelectStmt select = *s.query->select_stmt;
+  PgQuery__Node source = *s.query;
+  source.select_stmt = &select;
+  insert.with_clause = std::exchange(select.with_clause, nullptr);
+  if (insert.with_clause != nullptr) insert.select_stmt = &source;
   insert.override = PG_QUERY__OVERRIDING_KIND__OVERRIDING_NOT_SET;
   PgQuery__Node node = PG_QUERY__NODE__INIT;
   node.node_case = PG_QUERY__NODE__NODE_INSERT_STMT;
