@@ -214,7 +214,7 @@ TEST_F(Analysis, upsert_knows_its_arbiter_and_excluded) {
           "excluded.note || br.note WHERE br.big > 0");
   ASSERT_TRUE(q.ok()) << q.status().to_string();
   ASSERT_TRUE((*q)->on_conflict);
-  EXPECT_EQ(*(*q)->on_conflict->index, 0u);
+  EXPECT_EQ((*q)->on_conflict->arbiters.at(0), 0u);
   EXPECT_EQ((*q)->on_conflict->excluded, 1u);
   EXPECT_TRUE((*q)->on_conflict->where);
 }

@@ -13,6 +13,7 @@
 //   analyzer_grouping_sets.cc   GROUPING SETS, ROLLUP, CUBE
 //   collations.cc         which collation each expression has
 //   analyzer_dml.cc       INSERT, UPDATE, DELETE
+//   analyzer_conflict.cc  the indexes that ON CONFLICT means
 //   analyze.cc            the doors; statement.cc, ddl.cc: everything that is not a query
 //
 // A Scope stands for one Query under construction; its parent is the query around it, so that the
@@ -110,6 +111,10 @@ enum class Place : uint8_t {
   kReturning,
   kDefault,
   kCheck,
+  kIndexExpression,
+  kIndexPredicate,
+  kGenerated,
+  kTransform,
   kCopyWhere,
   kExecute,
   kAggregateArgument,
@@ -310,7 +315,7 @@ class Analyzer {
   Status add_defaults();
   Status add_checks();
   Status on_conflict(const PgQuery__OnConflictClause& c);
-  Result<uint32_t> arbiter(const PgQuery__OnConflictClause& c);
+  Result<std::vector<uint32_t>> arbiters(const PgQuery__OnConflictClause& c);
   Status set_clause(Node* const* nodes, size_t n, std::vector<Assignment>* out);
   Result<ExprPtr> assigned_value(const Node* n, uint32_t column);
   Result<ExprPtr> default_of(uint32_t column);

@@ -34,6 +34,14 @@ const char* place_name(Place p) {
       return "DEFAULT expressions";
     case Place::kCheck:
       return "check constraints";
+    case Place::kIndexExpression:
+      return "index expressions";
+    case Place::kIndexPredicate:
+      return "index predicates";
+    case Place::kGenerated:
+      return "column generation expressions";
+    case Place::kTransform:
+      return "transform expressions";
     case Place::kCopyWhere:
       return "COPY FROM WHERE conditions";
     case Place::kExecute:

@@ -16,6 +16,16 @@ const PgQuery__SelectStmt* plain_values(const Node* n) {
   return plain ? s : nullptr;
 }
 
+// A generated column takes no value but DEFAULT.
+Status check_not_generated(const ColumnDescriptor& c, Command command) {
+  if (c.generated_sql.empty()) return {};
+  return Status(StatusCode::kInvalidArgument, sqlstate::kGeneratedAlways,
+                command == Command::kInsert
+                    ? "cannot insert a non-DEFAULT value into column \"" + c.name + "\""
+                    : "column \"" + c.name + "\" can only be updated to DEFAULT")
+      .with_detail("Column \"" + c.name + "\" is a generated column.");
+}
+
 }  // namespace
 
 Result<uint32_t> Analyzer::target_column(const std::string& name, int32_t location) {
@@ -184,6 +194,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
           out.push_back(clone(*defaults[k]));
           continue;
         }
+        RETURN_IF_ERROR(check_not_generated(c, Command::kInsert));
         if (c.identity == Identity::kAlways && !overriding_system)
           return Status(StatusCode::kInvalidArgument, sqlstate::kGeneratedAlways,
                         "cannot insert a non-DEFAULT value into column \"" + c.name + "\"")
@@ -234,6 +245,8 @@ Status Analyzer::insert_select(const Node* n) {
           .with_detail("Column \"" + column(i).name +
                        "\" is an identity column defined as GENERATED ALWAYS.")
           .with_hint("Use OVERRIDING SYSTEM VALUE to override.");
+  for (size_t i = 0; i < given; ++i)
+    RETURN_IF_ERROR(check_not_generated(column(i), Command::kInsert));
   auto cast = [&](size_t i, ExprPtr e) {
     return assign(std::move(e), column(i).type, column(i).name);
   };
@@ -280,48 +293,13 @@ Result<std::unique_ptr<Query>> Analyzer::insert(const PgQuery__InsertStmt& s) {
   return q;
 }
 
-Result<uint32_t> Analyzer::arbiter(const PgQuery__OnConflictClause& c) {
-  const TableDescriptor& t = target_table();
-  const PgQuery__InferClause& infer = *c.infer;
-  if (infer.conname != nullptr && infer.conname[0] != '\0') {
-    for (uint32_t i = 0; i < t.indexes.size(); ++i)
-      if (t.indexes[i].constraint && t.indexes[i].name == infer.conname) return i;
-    return fail(sqlstate::kUndefinedObject, "constraint \"" + std::string(infer.conname) +
-                                                "\" for table \"" + t.name + "\" does not exist");
-  }
-  if (infer.where_clause != nullptr) return unsupported("ON CONFLICT ... WHERE for an index");
-  std::vector<ColumnId> wanted;
-  for (size_t i = 0; i < infer.n_index_elems; ++i) {
-    const PgQuery__IndexElem& e = *infer.index_elems[i]->index_elem;
-    if (e.expr != nullptr) return unsupported("ON CONFLICT on an expression", infer.location);
-    const ColumnDescriptor* column = t.column(std::string_view(e.name));
-    if (column == nullptr)
-      return fail(sqlstate::kUndefinedColumn,
-                  "column \"" + std::string(e.name) + "\" does not exist", infer.location);
-    wanted.push_back(column->id);
-  }
-  std::sort(wanted.begin(), wanted.end());
-  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
-  for (uint32_t i = 0; i < t.indexes.size(); ++i) {
-    const IndexDescriptor& index = t.indexes[i];
-    if (!index.unique || index.state != SchemaState::kPublic) continue;
-    std::vector<ColumnId> has;
-    for (const auto& k : index.columns) has.push_back(k.column);
-    std::sort(has.begin(), has.end());
-    if (has == wanted) return i;
-  }
-  return fail(sqlstate::kInvalidColumnReference,
-              "there is no unique or exclusion constraint matching the ON CONFLICT specification");
-}
-
 Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   Query& q = *scope_->query;
   q.on_conflict = std::make_unique<OnConflict>();
   OnConflict& out = *q.on_conflict;
   out.do_nothing = c.action == PG_QUERY__ON_CONFLICT_ACTION__ONCONFLICT_NOTHING;
   if (c.infer != nullptr) {
-    ASSIGN_OR_RETURN(uint32_t index, arbiter(c));
-    out.index = index;
+    ASSIGN_OR_RETURN(out.arbiters, arbiters(c));
   } else if (!out.do_nothing) {
     return fail(sqlstate::kSyntaxError,
                 "ON CONFLICT DO UPDATE requires inference specification or constraint name",
@@ -356,6 +334,7 @@ Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column) {
     ASSIGN_OR_RETURN(ExprPtr e, default_of(column));
     return e;
   }
+  RETURN_IF_ERROR(check_not_generated(c, Command::kUpdate));
   if (c.identity == Identity::kAlways)
     return Status(StatusCode::kInvalidArgument, sqlstate::kGeneratedAlways,
                   "column \"" + c.name + "\" can only be updated to DEFAULT")
@@ -441,6 +420,7 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
           m.source->sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
         ASSIGN_OR_RETURN(ExprPtr e, column_of_subquery(m));
         const ColumnDescriptor& c = target_table().columns[column];
+        RETURN_IF_ERROR(check_not_generated(c, Command::kUpdate));
         ASSIGN_OR_RETURN(e, assign(std::move(e), c.type, c.name));
         out->push_back({column, std::move(e)});
         continue;
@@ -513,6 +493,9 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     ASSIGN_OR_RETURN(q->from, range_var(name, &scope->items));
   }
   const Relation& r = q->relations[0];
+  const auto generated = [&](uint32_t i) {
+    return r.table != nullptr && !r.table->columns[i].generated_sql.empty();
+  };
   std::vector<uint32_t> list;
   for (const auto& c : columns) {
     uint32_t at = 0;
@@ -522,11 +505,14 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
                   "column \"" + c + "\" of relation \"" + r.alias + "\" does not exist");
     if (std::find(list.begin(), list.end(), at) != list.end())
       return fail(sqlstate::kDuplicateColumn, "column \"" + c + "\" specified more than once");
+    if (generated(at))
+      return fail(sqlstate::kInvalidColumnReference, "column \"" + c + "\" is a generated column")
+          .with_detail("Generated columns cannot be used in COPY.");
     list.push_back(at);
   }
   if (columns.empty())
     for (uint32_t i = 0; i < r.columns.size(); ++i)
-      if (!r.columns[i].name.empty()) list.push_back(i);
+      if (!r.columns[i].name.empty() && !generated(i)) list.push_back(i);
   if (from) {
     q->insert_columns = std::move(list);
     RETURN_IF_ERROR(add_defaults());

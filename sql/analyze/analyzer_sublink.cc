@@ -35,6 +35,18 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   if (scope_->place == Place::kCheck)
     return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in check constraint",
                 s.location);
+  if (scope_->place == Place::kIndexExpression)
+    return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in index expression",
+                s.location);
+  if (scope_->place == Place::kIndexPredicate)
+    return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in index predicate",
+                s.location);
+  if (scope_->place == Place::kGenerated)
+    return fail(sqlstate::kFeatureNotSupported,
+                "cannot use subquery in column generation expression", s.location);
+  if (scope_->place == Place::kTransform)
+    return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in transform expression",
+                s.location);
   if (scope_->place == Place::kCopyWhere)
     return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in COPY FROM WHERE condition",
                 s.location);

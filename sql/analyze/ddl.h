@@ -28,6 +28,7 @@ struct SequenceOptions {
   std::optional<ObjectName> owned_by_table;  // OWNED BY t.c
   std::string owned_by_column;
   bool owned_by_none = false;
+  std::string name;  // SEQUENCE NAME of an identity column; empty: to be chosen
 };
 
 struct ColumnDefinition {
@@ -40,6 +41,7 @@ struct ColumnDefinition {
   Identity identity = Identity::kNone;
   SequenceOptions sequence;  // of an identity column
   std::string default_sql;   // bound to the column's type and deparsed; empty: none
+  std::string generated_sql;
   int32_t position = 0;
 };
 
@@ -49,6 +51,8 @@ struct KeyDefinition {
   std::vector<std::string> columns;
   std::string using_index;  // ADD CONSTRAINT ... USING INDEX
   int32_t position = 0;
+  std::vector<std::string> included;
+  bool nulls_not_distinct = false;
 };
 
 struct CheckDefinition {
@@ -66,6 +70,7 @@ struct ForeignKeyDefinition {
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction, on_update = ForeignKeyAction::kNoAction;
   bool not_valid = false;
   int32_t position = 0;
+  Deferrable deferrable = Deferrable::kNo;
 };
 
 struct CreateTable {
@@ -84,8 +89,13 @@ struct CreateIndex {
   struct Column {
     std::string name;
     bool descending = false, nulls_first = false;
+    Oid operator_class = 0;
+    std::string expression_sql;  // empty: `name` is a column's
   };
   std::vector<Column> columns;
+  std::vector<std::string> included;
+  std::string predicate_sql;
+  bool nulls_not_distinct = false;
 };
 
 enum class ObjectKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView };
@@ -152,10 +162,32 @@ struct DropConstraint {
 struct ValidateConstraint {
   std::string name;
 };
+struct AlterConstraint {
+  std::string name;
+  Deferrable deferrable = Deferrable::kNo;
+};
+struct SetColumnType {
+  std::string column;
+  Type type;
+  std::string collation;
+  std::string using_sql;  // over the row as it was before the statement
+};
+struct AlterIdentity {
+  enum class Kind : uint8_t { kAdd, kSet, kDrop } kind = Kind::kAdd;
+  std::string column;
+  Identity identity = Identity::kNone;  // kSet: kNone leaves it as it is
+  SequenceOptions sequence;
+  bool if_exists = false;
+};
+struct DropExpression {
+  std::string column;
+  bool if_exists = false;
+};
 // SET (fillfactor = ...), OWNER TO, CLUSTER ON and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
-                                 DropConstraint, ValidateConstraint, AlterNothing>;
+                                 DropConstraint, ValidateConstraint, AlterConstraint, SetColumnType,
+                                 AlterIdentity, DropExpression, AlterNothing>;
 struct AlterTable {
   ObjectName name;
   bool if_exists = false;

@@ -110,8 +110,7 @@ struct Assignment {
 
 struct OnConflict {
   bool do_nothing = false;
-  std::optional<uint32_t>
-      index;  // position in table->indexes of the arbiter; nullopt: any (DO NOTHING only)
+  std::vector<uint32_t> arbiters;       // positions in table->indexes; empty: any (DO NOTHING only)
   std::vector<Assignment> assignments;  // may refer to relation `excluded`
   ExprPtr where;
   uint32_t excluded = 0;  // relation that stands for the proposed row

@@ -538,8 +538,11 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       SetStatement out;
       out.kind = SetStatement::Kind::kConstraints;
       out.deferred = n.constraints_set_stmt->deferred != 0;
-      if (n.constraints_set_stmt->n_constraints > 0)
-        return unimplemented("SET CONSTRAINTS of a named constraint");
+      for (size_t i = 0; i < n.constraints_set_stmt->n_constraints; ++i) {
+        const PgQuery__RangeVar& v = *n.constraints_set_stmt->constraints[i]->range_var;
+        out.constraints.push_back(
+            {text_of(v.catalogname), text_of(v.schemaname), text_of(v.relname)});
+      }
       return StatementBody(std::move(out));
     }
     case PG_QUERY__NODE__NODE_PREPARE_STMT:

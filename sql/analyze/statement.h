@@ -43,13 +43,14 @@ struct SetStatement {
     kResetAll,         // RESET ALL
     kTransaction,      // SET TRANSACTION modes
     kCharacteristics,  // SET SESSION CHARACTERISTICS AS TRANSACTION modes
-    kConstraints       // SET CONSTRAINTS: none is deferrable here, so there is nothing to set
+    kConstraints       // SET CONSTRAINTS
   } kind = Kind::kValue;
   std::string name;                 // lower case as written: "search_path", "timezone"
   std::vector<std::string> values;  // a list for search_path and its like
   bool is_local = false;
   TransactionModes modes;
-  bool deferred = false;  // kConstraints
+  bool deferred = false;                // kConstraints
+  std::vector<ObjectName> constraints;  // kConstraints; empty: ALL
 };
 
 struct ShowStatement {

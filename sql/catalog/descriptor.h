@@ -32,6 +32,7 @@ struct ColumnDescriptor {
   Identity identity = Identity::kNone;
   Oid owned_sequence = 0;  // of serial and identity columns
   std::string collation;   // its name; empty: the default one. Stored by the table, since format 3
+  std::string generated_sql;  // GENERATED ALWAYS AS (...) STORED. Stored like `collation`
   template <class A>
   void serialize(A& a) {
     a(id, name, type, not_null, dropped, default_sql, missing_sql, identity, owned_sequence);
@@ -43,9 +44,14 @@ struct ColumnDescriptor {
 enum class SchemaState : uint8_t { kPublic = 0, kDeleteOnly = 1, kWriteOnly = 2, kDropping = 3 };
 
 struct IndexColumn {
-  ColumnId column = 0;
+  ColumnId column = 0;  // 0: an expression
   bool descending = false;
   bool nulls_first = false;
+  // Stored by the table, since format 3:
+  Oid operator_class = 0;  // 0: the type's default. All classes of a type have the same order
+  std::string expression_sql;
+  Type type;         // of the expression
+  std::string name;  // of the expression, in pg_attribute
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
@@ -62,6 +68,17 @@ struct IndexDescriptor {
   bool constraint = false;  // of a UNIQUE constraint or PRIMARY KEY
   SchemaState state = SchemaState::kPublic;
   std::vector<IndexColumn> columns;
+  // Stored by the table, since format 3:
+  std::vector<ColumnId> included;  // INCLUDE
+  std::string predicate_sql;       // only rows that satisfy it have an entry; empty: all rows
+  bool nulls_not_distinct = false;
+
+  bool partial() const { return !predicate_sql.empty(); }
+  bool has_expressions() const {
+    for (const auto& c : columns)
+      if (c.column == 0) return true;
+    return partial();
+  }
   template <class A>
   void serialize(A& a) {
     a(id, oid, name, unique, primary, constraint, state, columns);
@@ -87,6 +104,8 @@ enum class ForeignKeyAction : char {
   kSetDefault = 'd'
 };
 
+enum class Deferrable : uint8_t { kNo = 0, kInitiallyImmediate = 1, kInitiallyDeferred = 2 };
+
 // Stands at the referencing table; the referenced table lists who refers to it.
 struct ForeignKeyDescriptor {
   Oid oid = 0;
@@ -97,6 +116,7 @@ struct ForeignKeyDescriptor {
   IndexId referenced_index;  // the unique index that answers the check
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction, on_update = ForeignKeyAction::kNoAction;
   bool validated = true;
+  Deferrable deferrable = Deferrable::kNo;  // stored by the table, since format 3
   template <class A>
   void serialize(A& a) {
     a(oid, name, columns, referenced_table, referenced_columns, referenced_index, on_delete,
@@ -134,6 +154,14 @@ struct TableDescriptor {
     if (format >= 2) a(offline_by);
     if (format >= 3)
       for (auto& c : columns) a(c.collation);
+    if (format >= 3) {
+      for (auto& c : columns) a(c.generated_sql);
+      for (auto& k : foreign_keys) a(k.deferrable);
+      for (auto& i : indexes) {
+        a(i.included, i.predicate_sql, i.nulls_not_distinct);
+        for (auto& c : i.columns) a(c.operator_class, c.expression_sql, c.type, c.name);
+      }
+    }
   }
   const ColumnDescriptor* column(ColumnId id) const {
     for (const auto& c : columns)

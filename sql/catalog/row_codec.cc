@@ -17,10 +17,12 @@
 //   byte     01: format
 //   unique indexes: varint length, then the primary key's columns as in the primary entry's key
 //   for each index column whose key form is not exact: varint 0 for null, else length + 1 and bytes
+//   the same for each INCLUDE column that is not in the index already
 //
 // The key of a secondary entry that is not unique, or holds a null, ends with the primary key's
 // columns in the very bytes that they have in the primary entry's key, so that finding the row
 // copies them.
+// With NULLS NOT DISTINCT a null counts as a value.
 #include "sql/catalog/row_codec.h"
 
 #include <absl/container/inlined_vector.h>
@@ -28,6 +30,7 @@
 #include "base/limits.h"
 #include "range/keys.h"
 #include "range/row_view.h"
+#include "sql/catalog/expression_text.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
@@ -52,8 +55,9 @@ struct IndexLayout {
   std::vector<KeyColumn> columns;
   Bytes prefix;
   std::vector<uint32_t> ordinal;  // by row position: which key column gives it, or kNowhere
-  std::vector<uint32_t> extra;    // key columns that stand in the value too
-  bool unique = false;
+  std::vector<KeyColumn> extra;   // in the value: inexact key columns, then included ones
+  std::vector<bool> in_value;     // by row position: whether `extra` has it
+  bool unique = false, nulls_distinct = true;
   std::string name;
 };
 
@@ -111,23 +115,23 @@ class RowCodecImpl final : public RowCodec {
 
   Status encode_index(size_t index, std::span<const Datum> row, Bytes* key,
                       Bytes* value) const override {
-    DCHECK(index > 0 && row.size() == row_width());
+    DCHECK(index > 0 && row.size() == indexes_[index].ordinal.size());
     const IndexLayout& layout = indexes_[index];
     key->assign(layout.prefix);
     bool has_null = append_key(layout, row, *key);
-    if (!layout.unique || has_null) append_key(indexes_[0], row, *key);
+    if (!layout.unique || (has_null && layout.nulls_distinct)) append_key(indexes_[0], row, *key);
     RETURN_IF_ERROR(check_key(layout, *key));
 
     value->assign(1, kIndexFormat);
     if (layout.unique) append_sized(*value, [&](Bytes& out) { append_key(indexes_[0], row, out); });
-    for (uint32_t k : layout.extra) {
-      const Datum& v = row[layout.columns[k].position];
+    for (const KeyColumn& c : layout.extra) {
+      const Datum& v = row[c.position];
       if (v.is_null()) {
         put_varint(0, *value);
         continue;
       }
       Bytes bytes;
-      encode_value(layout.columns[k].type.oid, v, bytes);
+      encode_value(c.type.oid, v, bytes);
       put_varint(bytes.size() + 1, *value);
       value->append(bytes);
     }
@@ -176,11 +180,10 @@ class RowCodecImpl final : public RowCodec {
     bool extra = false;
     for (uint32_t position : wanted) {
       uint32_t k = layout.ordinal[position];
-      if (k != kNowhere) {
-        if (layout.columns[k].exact)
-          own |= 1u << k;
-        else
-          extra = true;
+      if (layout.in_value[position]) {
+        extra = true;
+      } else if (k != kNowhere) {
+        own |= 1u << k;
       } else if (uint32_t p = indexes_[0].ordinal[position];
                  p != kNowhere && indexes_[0].columns[p].exact) {
         of_primary |= 1u << p;
@@ -198,11 +201,32 @@ class RowCodecImpl final : public RowCodec {
   bool index_covers(size_t index, std::span<const uint32_t> wanted) const override {
     if (index == 0) return true;
     for (uint32_t position : wanted) {
-      if (indexes_[index].ordinal[position] != kNowhere) continue;
+      if (indexes_[index].ordinal[position] != kNowhere || indexes_[index].in_value[position])
+        continue;
       uint32_t p = indexes_[0].ordinal[position];
       if (p == kNowhere || !indexes_[0].columns[p].exact) return false;
     }
     return true;
+  }
+
+  std::string describe_key(size_t index, BytesView key, BytesView value,
+                           const IoContext& io) const override {
+    const IndexLayout& layout = indexes_[index];
+    std::vector<uint32_t> wanted;
+    for (const KeyColumn& c : layout.columns) wanted.push_back(c.position);
+    std::vector<Datum> row(layout.ordinal.size());
+    const Status decoded = index == 0 ? decode_primary(key, value, wanted, row)
+                                      : decode_index(index, key, value, wanted, row);
+    if (!decoded.ok()) return "Key";
+    std::string names, values;
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      const Datum& v = row[wanted[i]];
+      names +=
+          (i > 0 ? ", " : "") + index_key_text(*table_, table_->indexes[index].columns[i], true);
+      values +=
+          (i > 0 ? ", " : "") + (v.is_null() ? "null" : to_text(layout.columns[i].type, v, io));
+    }
+    return "Key (" + names + ")=(" + values + ")";
   }
 
   Status primary_key_of(size_t index, BytesView key, BytesView value,
@@ -220,19 +244,34 @@ class RowCodecImpl final : public RowCodec {
     out.name = index.name.empty() ? table_->name : index.name;
     out.prefix = range::keys::index_prefix(table_->storage, index.id);
     out.unique = index.unique;
+    out.nulls_distinct = !index.nulls_not_distinct;
     out.ordinal.assign(row_width(), kNowhere);
     CHECK_MSG(index.columns.size() <= 32, "index " + index.name);
     for (const auto& c : index.columns) {
-      KeyColumn k{position_of(c.column), {}, c.descending, c.nulls_first, true};
-      k.type = k.position == table_->columns.size() ? Type{oid::kInt8, -1}
-                                                    : table_->columns[k.position].type;
+      KeyColumn k{0, c.type, c.descending, c.nulls_first, true};
+      if (c.column == 0) {
+        k.position = static_cast<uint32_t>(out.ordinal.size());
+        out.ordinal.push_back(kNowhere);
+      } else {
+        k.position = position_of(c.column);
+        k.type = k.position == table_->columns.size() ? Type{oid::kInt8, -1}
+                                                      : table_->columns[k.position].type;
+      }
       k.exact = key_is_exact(k.type.oid);
       // A column may stand twice in an index: the first one gives it.
       if (out.ordinal[k.position] == kNowhere) {
         out.ordinal[k.position] = static_cast<uint32_t>(out.columns.size());
-        if (!k.exact) out.extra.push_back(static_cast<uint32_t>(out.columns.size()));
+        if (!k.exact) out.extra.push_back(k);
       }
       out.columns.push_back(k);
+    }
+    out.in_value.resize(out.ordinal.size());
+    for (const KeyColumn& k : out.extra) out.in_value[k.position] = true;
+    for (ColumnId id : index.included) {
+      const uint32_t position = position_of(id);
+      if (out.ordinal[position] != kNowhere || out.in_value[position]) continue;
+      out.extra.push_back({position, table_->columns[position].type});
+      out.in_value[position] = true;
     }
     return out;
   }
@@ -362,8 +401,7 @@ class RowCodecImpl final : public RowCodec {
       if (!take_varint(value, size) || size > value.size()) return corrupt_key(layout);
       value.remove_prefix(size);
     }
-    for (uint32_t k : layout.extra) {
-      const KeyColumn& c = layout.columns[k];
+    for (const KeyColumn& c : layout.extra) {
       if (!take_varint(value, size) || (size > 0 && size - 1 > value.size()))
         return corrupt_key(layout);
       bool is_wanted = std::find(wanted.begin(), wanted.end(), c.position) != wanted.end();

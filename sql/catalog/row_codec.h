@@ -43,6 +43,7 @@ class RowCodec {
   // 54000 naming the index where a key is longer than limits::kKeyBytesMax; value limits likewise.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;
   // The entry of a secondary index (position in table().indexes).
+  // `row` is followed by the values of the index's expressions, if it has any.
   virtual Status encode_index(size_t index, std::span<const Datum> row, Bytes* key,
                               Bytes* value) const = 0;
   // The key prefix for the first values.size() columns of an index; with all columns of a unique
@@ -58,6 +59,9 @@ class RowCodec {
   virtual Status decode_index(size_t index, BytesView key, BytesView value,
                               std::span<const uint32_t> wanted, std::span<Datum> row) const = 0;
   virtual bool index_covers(size_t index, std::span<const uint32_t> wanted) const = 0;
+  // "Key (a, lower(b))=(1, x)" of an entry of any index, for errors.
+  virtual std::string describe_key(size_t index, BytesView key, BytesView value,
+                                   const IoContext& io) const = 0;
   // The primary key that a secondary entry points to.
   virtual Status primary_key_of(size_t index, BytesView key, BytesView value,
                                 Bytes* primary_key) const = 0;

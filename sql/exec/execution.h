@@ -63,6 +63,7 @@ class RowBatch {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
+class DeferredChecks;  // sql/exec/deferred_checks.h
 class TemporaryFiles;  // sql/exec/temporary_rows.h
 struct TemporaryUse;
 struct WithState;  // sql/exec/with_state.h
@@ -89,7 +90,8 @@ struct ExecContext {
   size_t sort_share = SIZE_MAX, hash_share = SIZE_MAX;
   TemporaryFiles* files = nullptr;
   TemporaryUse* temporary_use = nullptr;
-  uint64_t rows_written = 0;  // by the statement itself (PlanNode::counted)
+  DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
+  uint64_t rows_written = 0;           // by the statement itself (PlanNode::counted)
   std::vector<Datum> init_values;
   WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;

@@ -128,10 +128,12 @@ class Insert : public WriteOperator {
     }
     std::optional<size_t> hit;
     for (size_t i = 0; i < row.entries.size(); ++i) {
-      if (row.entries[i].present && (!on.index || row.entries[i].index == *on.index)) hit = i;
+      if (row.entries[i].present &&
+          (on.arbiters.empty() || std::ranges::count(on.arbiters, row.entries[i].index) > 0))
+        hit = i;
     }
     if (!hit) {
-      if (on.index && row.conflict()) co_return writer_.duplicate_error(row, *row.conflict());
+      if (row.conflict()) co_return writer_.duplicate_error(row, *row.conflict());
       co_return false;
     }
     if (on.do_nothing) co_return true;

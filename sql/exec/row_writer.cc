@@ -3,7 +3,8 @@
 #include <absl/container/inlined_vector.h>
 
 #include "range/keys.h"
-#include "sql/exec/index_span.h"
+#include "sql/exec/deferred_checks.h"
+#include "sql/exec/foreign_keys.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
@@ -65,18 +66,6 @@ std::string RowWriter::failing_row(std::span<const Datum> row) const {
   return out + ").";
 }
 
-std::string RowWriter::key_text(const TableDescriptor& table, const std::vector<uint32_t>& columns,
-                                std::span<const Datum> values) const {
-  std::string names, texts;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    names += (i > 0 ? ", " : "") +
-             (columns[i] < table.columns.size() ? table.columns[columns[i]].name : "rowid");
-    texts +=
-        (i > 0 ? ", " : "") + text_of(column_type(table, columns[i]), values[i], context_.eval->io);
-  }
-  return "Key (" + names + ")=(" + texts + ")";
-}
-
 Status RowWriter::check_row(std::span<const Datum> row) const {
   const TableDescriptor& table = *write_.table;
   for (size_t i = 0; i < table.columns.size(); ++i) {
@@ -121,13 +110,9 @@ Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, Ind
 bool RowWriter::concerned(size_t index, const std::vector<bool>& differs) const {
   const TableDescriptor& table = *write_.table;
   if (index == 0 || !maintained(table.indexes[index].state, false)) return true;
-  const auto changes = [&](const IndexColumn& c) {
-    return differs[column_position(table, c.column)];
-  };
-  const auto& own = table.indexes[index].columns;
-  const auto& primary = table.indexes[0].columns;
-  return std::any_of(own.begin(), own.end(), changes) ||
-         std::any_of(primary.begin(), primary.end(), changes);
+  const auto changes = [&](uint32_t column) -> bool { return differs[column]; };
+  return std::ranges::any_of(write_.expressions.columns_read(index), changes) ||
+         std::ranges::any_of(write_.expressions.columns_read(0), changes);
 }
 
 // `differs`: only of indexes that such a change concerns.
@@ -151,11 +136,16 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
       RETURN_IF_ERROR(make_primary(row, for_removal, &e));
       e.probed = !table.hidden_rowid;
     } else {
-      RETURN_IF_ERROR(write_.codec->encode_index(i, row, &e.key, &e.value));
-      e.probed = index.unique;
-      for (const IndexColumn& c : index.columns) {
-        if (row[column_position(table, c.column)].is_null()) e.probed = false;
-      }
+      const auto entry =
+          write_.expressions.encode(*write_.codec, i, row, context_.eval, &e.key, &e.value);
+      // A row whose entry can't be computed has none in an index that is still being built.
+      if (!entry.ok() &&
+          (!for_removal || index.state == SchemaState::kPublic || context_.cancel.cancelled()))
+        return entry.status();
+      if (!entry.ok() || *entry == TableExpressions::Entry::kNone)
+        --made;
+      else
+        e.probed = *entry == TableExpressions::Entry::kUnique;
     }
   }
   entries->resize(made);
@@ -170,6 +160,7 @@ Status RowWriter::prepare(NewRow* row) {
     row->values.back() =
         Datum::of_int(static_cast<int64_t>(context_.client->now().packed & INT64_MAX));
   }
+  RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
   RETURN_IF_ERROR(check_row(row->values));
   return make_entries(row->values, false, nullptr, &row->entries);
 }
@@ -202,20 +193,19 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
   co_return Status();
 }
 
+Status RowWriter::unique_violation(size_t index, BytesView key, BytesView value) const {
+  const std::string& name = write_.table->indexes[index].name;
+  return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
+                "duplicate key value violates unique constraint \"" + name + "\"")
+      .with_detail(write_.codec->describe_key(index, key, value, context_.eval->io) +
+                   " already exists.")
+      .with_table(write_.schema, write_.table->name)
+      .with_constraint(name);
+}
+
 Status RowWriter::duplicate_error(const NewRow& row, size_t entry) const {
   const IndexEntry& e = row.entries[entry];
-  const IndexDescriptor& index = write_.table->indexes[e.index];
-  std::vector<uint32_t> columns;
-  std::vector<Datum> values;
-  for (const IndexColumn& c : index.columns) {
-    columns.push_back(column_position(*write_.table, c.column));
-    values.push_back(row.values[columns.back()]);
-  }
-  return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
-                "duplicate key value violates unique constraint \"" + index.name + "\"")
-      .with_detail(key_text(*write_.table, columns, values) + " already exists.")
-      .with_table(write_.schema, write_.table->name)
-      .with_constraint(index.name);
+  return unique_violation(e.index, e.key, e.value);
 }
 
 Status RowWriter::insert(const NewRow& row) {
@@ -254,22 +244,7 @@ Status RowWriter::taken_error() const {
   if (index == table.indexes.size()) return internal_error("a key that is taken is of no index");
   if (index == 0 && table.hidden_rowid)
     return aborted("could not serialize access due to concurrent update");
-  std::vector<uint32_t> columns;
-  std::vector<Datum> row(write_.codec->row_width());
-  for (const IndexColumn& c : table.indexes[index].columns)
-    columns.push_back(column_position(table, c.column));
-  const Status decoded = index == 0 ? write_.codec->decode_primary(key, value, columns, row)
-                                    : write_.codec->decode_index(index, key, value, columns, row);
-  std::vector<Datum> values;
-  for (uint32_t c : columns) values.push_back(row[c]);
-  Status out(
-      StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
-      "duplicate key value violates unique constraint \"" + table.indexes[index].name + "\"");
-  if (decoded.ok())
-    out = std::move(out).with_detail(key_text(table, columns, values) + " already exists.");
-  return std::move(out)
-      .with_table(write_.schema, table.name)
-      .with_constraint(table.indexes[index].name);
+  return unique_violation(index, key, value);
 }
 
 runtime::Task<Status> RowWriter::relieve() {
@@ -289,9 +264,28 @@ bool RowWriter::first_touch(std::span<const Datum> row) {
   return touched_.insert(std::move(key)).second;
 }
 
+runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* removals) {
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kExclusive;
+  options.check = true;
+  for (size_t i = removals->size(); i-- > 1;) {
+    const IndexEntry& e = (*removals)[i];
+    if (!may_be_shared(e) || top().written_.contains(e.key)) continue;
+    std::vector<Bytes> keys(1, e.key);
+    CO_ASSIGN_OR_RETURN(range::RowSet found, co_await context_.txn->get(std::move(keys), options));
+    if (!found.present(0)) continue;
+    Bytes owner;
+    CO_RETURN_IF_ERROR(write_.codec->primary_key_of(e.index, found.key(0), found.value(0), &owner));
+    if (owner != removals->front().key)
+      removals->erase(removals->begin() + static_cast<ptrdiff_t>(i));
+  }
+  co_return Status();
+}
+
 runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version, NewRow* updated,
                                               const Bytes* origin) {
+  CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
   range::ColumnSet changed = 0;
   std::vector<bool> differs(updated->values.size(), false);
   for (size_t i = 0; i < updated->values.size(); ++i) {
@@ -304,6 +298,8 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));
+  if (std::ranges::any_of(before, [this](const IndexEntry& e) { return may_be_shared(e); }))
+    CO_RETURN_IF_ERROR(co_await keep_own_entries(&before));
   const bool moved = before[0].key != updated->entries[0].key;
   // Keys that stay need no probe; those that are new do.
   for (IndexEntry& e : updated->entries) {
@@ -356,8 +352,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     for (const Datum& d : updated->values) image.row.push_back(d.own());
   }
   CO_RETURN_IF_ERROR(note_parents(updated->values, old));
-  note_children(old, &updated->values);
-  co_return Status();
+  co_return note_children(old, &updated->values);
 }
 
 runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
@@ -365,6 +360,8 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
                                               const Bytes* origin) {
   std::vector<IndexEntry> entries;
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
+  if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))
+    CO_RETURN_IF_ERROR(co_await keep_own_entries(&entries));
   for (const IndexEntry& e : entries) {
     std::optional<Timestamp> base;
     if (e.index == 0) base = version;
@@ -373,8 +370,12 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
     top().written_.erase(e.key);
   }
   if (write_.remembers_rows) images_[origin != nullptr ? *origin : entries[0].key].removed = true;
-  note_children(old, nullptr);
-  co_return Status();
+  co_return note_children(old, nullptr);
+}
+
+bool RowWriter::is_deferred(const Deferral& deferral) const {
+  return deferral.deferrable != Deferrable::kNo && context_.deferred != nullptr &&
+         context_.deferred->is_deferred(deferral);
 }
 
 // `old`: empty for a row that is new.
@@ -386,6 +387,11 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
       changed = changed || !same(c, row[c], old[c]);
     }
     if (null || !changed) continue;
+    if (is_deferred(step.deferral)) {
+      RETURN_IF_ERROR(
+          context_.deferred->add(step.deferral, DeferredChecks::Side::kChild, *write_.table, row));
+      continue;
+    }
     PendingParent pending{&step, {}, {}};
     for (uint32_t c : step.columns) pending.values.push_back(row[c].own());
     RETURN_IF_ERROR(step.codec->encode_prefix(step.index, pending.values, &pending.key));
@@ -394,7 +400,7 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
   return Status();
 }
 
-void RowWriter::note_children(std::span<const Datum> old, const std::vector<Datum>* updated) {
+Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Datum>* updated) {
   for (const ChildStep& step : write_.children) {
     bool null = false, changed = updated == nullptr;
     for (uint32_t c : step.parent_columns) {
@@ -402,6 +408,13 @@ void RowWriter::note_children(std::span<const Datum> old, const std::vector<Datu
       changed = changed || !same(c, old[c], (*updated)[c]);
     }
     if (null || !changed) continue;
+    // RESTRICT and the actions that write are never deferred.
+    const ForeignKeyAction action = updated == nullptr ? step.on_delete : step.on_update;
+    if (action == ForeignKeyAction::kNoAction && is_deferred(step.deferral)) {
+      RETURN_IF_ERROR(
+          context_.deferred->add(step.deferral, DeferredChecks::Side::kParent, *write_.table, old));
+      continue;
+    }
     PendingChild pending{&step, {}, {}, updated == nullptr};
     for (uint32_t c : step.parent_columns) {
       pending.values.push_back(old[c].own());
@@ -409,6 +422,7 @@ void RowWriter::note_children(std::span<const Datum> old, const std::vector<Datu
     }
     children_.push_back(std::move(pending));
   }
+  return Status();
 }
 
 runtime::Task<Status> RowWriter::check_parents() {
@@ -423,16 +437,7 @@ runtime::Task<Status> RowWriter::check_parents() {
     auto group = by_step.find(&step);
     if (group == by_step.end()) continue;
     std::vector<Bytes> keys;
-    txn::ReadOptions options;
-    // Who changes other columns of the parent is not in the way. The proof at commit is enough where
-    // there is one for all reads (safety: locks-save-work): then no lock is kept.
-    options.lock = txn::LockMode::kKeyShared;
-    if (context_.txn->isolation() == txn::Isolation::kSerializable)
-      options.wait = txn::WaitPolicy::kPass;
-    options.check = true;
-    options.columns = 0;
-    options.stored = step.codec->stored_columns();
-    for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
+    const txn::ReadOptions options = parent_read_options(step, *context_.txn);
     for (const PendingParent* p : group->second) keys.push_back(p->key);
     range::RowSet found;
     if (!context_.txn->try_get(keys, options, &found)) {
@@ -441,13 +446,7 @@ runtime::Task<Status> RowWriter::check_parents() {
     for (size_t i = 0; i < group->second.size(); ++i) {
       const PendingParent& p = *group->second[i];
       if (found.present(i) && !top().removed_.contains(p.key)) continue;
-      co_return Status(StatusCode::kInvalidArgument, sqlstate::kForeignKeyViolation,
-                       "insert or update on table \"" + write_.table->name +
-                           "\" violates foreign key constraint \"" + step.name + "\"")
-          .with_detail(key_text(*write_.table, step.columns, p.values) +
-                       " is not present in table \"" + step.parent->name + "\".")
-          .with_table(write_.schema, write_.table->name)
-          .with_constraint(step.name);
+      co_return parent_missing(*write_.table, write_.schema, step, p.values, context_.eval->io);
     }
   }
   co_return Status();
@@ -462,68 +461,11 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
   return writer.get();
 }
 
-bool RowWriter::refers(const ChildStep& step, std::span<const Datum> row,
-                       const std::vector<Datum>& values) const {
-  for (size_t c = 0; c < step.columns.size(); ++c) {
-    const Datum& d = row[step.columns[c]];
-    if (d.is_null() || !equal(column_type(*step.child, step.columns[c]).oid, d, values[c]))
-      return false;
-  }
-  return true;
-}
-
-runtime::Task<Status> RowWriter::referring_rows(const ChildStep* step,
-                                                const std::vector<Datum>* values,
-                                                std::vector<Bytes>* keys) {
-  KeySpan rest;
-  const size_t index = step->index.value_or(0);
-  if (step->index) {
-    Bytes prefix;
-    CO_RETURN_IF_ERROR(step->codec->encode_prefix(index, *values, &prefix));
-    rest = KeySpan::prefix(prefix);
-  } else {
-    rest = whole_index(*step->child, 0);
-  }
-  std::vector<Datum> row(step->codec->row_width());
-  while (!rest.empty()) {
-    txn::ScanOptions options;
-    options.span = rest;
-    options.check = true;
-    auto found = co_await context_.txn->scan(std::move(options), &rest);
-    if (!found.ok()) co_return found.status();
-    for (size_t i = 0; i < found->size(); ++i) {
-      Bytes primary(found->key(i));
-      if (step->index && index != 0) {
-        CO_RETURN_IF_ERROR(
-            step->codec->primary_key_of(index, found->key(i), found->value(i), &primary));
-      } else if (!step->index) {
-        CO_RETURN_IF_ERROR(
-            step->codec->decode_primary(found->key(i), found->value(i), step->columns, row));
-        if (!refers(*step, row, *values)) continue;
-      }
-      keys->push_back(std::move(primary));
-    }
-  }
-  co_return Status();
-}
-
-Status RowWriter::still_referenced(const PendingChild& pending) const {
-  const ChildStep& step = *pending.step;
-  return Status(StatusCode::kInvalidArgument, sqlstate::kForeignKeyViolation,
-                "update or delete on table \"" + write_.table->name +
-                    "\" violates foreign key constraint \"" + step.name + "\" on table \"" +
-                    step.child->name + "\"")
-      .with_detail(key_text(*write_.table, step.parent_columns, pending.values) +
-                   " is still referenced from table \"" + step.child->name + "\".")
-      .with_table(step.schema, step.child->name)
-      .with_constraint(step.name);
-}
-
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   const ChildStep& step = *pending.step;
   const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;
   std::vector<Bytes> keys, left;
-  CO_RETURN_IF_ERROR(co_await referring_rows(&step, &pending.values, &keys));
+  CO_RETURN_IF_ERROR(co_await referring_rows(&context_, &step, &pending.values, SIZE_MAX, &keys));
   RowWriter* writer = writer_of(step);
   // What the statement read may be what it has changed since.
   for (Bytes& key : keys) {
@@ -539,7 +481,7 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   }
   if (left.empty()) co_return Status();
   if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict)
-    co_return still_referenced(pending);
+    co_return still_referenced(*write_.table, step, pending.values, context_.eval->io);
   CO_RETURN_IF_ERROR(co_await act(&pending, writer, std::move(left)));
   if (writer == this) co_return Status();
   co_return co_await writer->finish();
@@ -596,7 +538,7 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
     }
   }
   if (action == ForeignKeyAction::kSetDefault && refers(step, updated.values, pending->values))
-    co_return still_referenced(*pending);
+    co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);
   co_return co_await writer->update_image(row, version, &updated, origin);
 }
 

@@ -4,7 +4,7 @@
 // A row is written as a whole image, made from the row as read under its lock (safety: whole-row).
 // Keys of unique indexes are locked and read before anything is written; foreign keys are checked
 // by finish(), at the end of the statement, with a share lock on the parent at every isolation
-// level.
+// level. Deferred ones are left to the transaction (deferred_checks.h).
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -111,11 +111,12 @@ class RowWriter {
                                      NewRow* updated, const Bytes* origin);
   runtime::Task<Status> remove_image(std::span<const Datum> old, std::optional<Timestamp> version,
                                      const Bytes* origin);
-  bool refers(const ChildStep& step, std::span<const Datum> row,
-              const std::vector<Datum>& values) const;
-  // Primary keys of the rows that refer to `values`, as the statement found them.
-  runtime::Task<Status> referring_rows(const ChildStep* step, const std::vector<Datum>* values,
-                                       std::vector<Bytes>* keys);
+  // While a unique index is built, rows with the same key may exist: drops those entries from a list of removals that belong to another row.
+  runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
+  bool may_be_shared(const IndexEntry& e) const {
+    return e.probed && write_.table->indexes[e.index].state != SchemaState::kPublic;
+  }
+  bool is_deferred(const Deferral& deferral) const;
   runtime::Task<Status> act(const PendingChild* pending, RowWriter* writer,
                             std::vector<Bytes> keys);
   runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
@@ -123,17 +124,15 @@ class RowWriter {
                                    const Bytes* origin);
   // 23505 for a loaded row whose key is taken.
   Status taken_error() const;
-  Status still_referenced(const PendingChild& pending) const;
+  Status unique_violation(size_t index, BytesView key, BytesView value) const;
   Status check_row(std::span<const Datum> row) const;
   std::string failing_row(std::span<const Datum> row) const;
-  std::string key_text(const TableDescriptor& table, const std::vector<uint32_t>& columns,
-                       std::span<const Datum> values) const;
   Status make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const;
   bool concerned(size_t index, const std::vector<bool>& differs) const;
   Status make_entries(std::span<const Datum> row, bool for_removal,
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;
   Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
-  void note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
+  Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
   runtime::Task<Status> check_child(PendingChild pending);
   bool same(size_t column, const Datum& a, const Datum& b) const;

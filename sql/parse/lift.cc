@@ -29,7 +29,8 @@ PgQuery__Node* new_node(PgQuery__Node__NodeCase kind) {
 
 class TreeLifter {
  public:
-  TreeLifter(std::string_view sql, const NormalizedText& text) : sql_(sql), text_(text) {}
+  TreeLifter(std::string_view sql, const NormalizedText& text, const std::vector<uint32_t>& kept)
+      : sql_(sql), text_(text), kept_(kept) {}
 
   // The literals that became parameters, in their order.
   std::vector<uint32_t> run(PgQuery__Node* statement) {
@@ -82,7 +83,7 @@ class TreeLifter {
   }
 
   void visit_child(ProtobufCMessage* child, const ProtobufCFieldDescriptor& f, bool shapes) {
-    if (child == nullptr) return;
+    if (child == nullptr || f.descriptor == &pg_query__infer_clause__descriptor) return;
     if (f.descriptor == &pg_query__node__descriptor)
       visit(reinterpret_cast<PgQuery__Node*>(child), shapes);
     else
@@ -128,6 +129,7 @@ class TreeLifter {
     const PgQuery__AConst& c = *n->a_const;
     const std::optional<uint32_t> literal = literal_at(c.location);
     if (!literal || c.isnull) return;
+    if (std::find(kept_.begin(), kept_.end(), *literal) != kept_.end()) return;
     const bool number =
         c.val_case == PG_QUERY__A__CONST__VAL_IVAL || c.val_case == PG_QUERY__A__CONST__VAL_FVAL;
     if (!number && c.val_case != PG_QUERY__A__CONST__VAL_SVAL) return;
@@ -161,15 +163,17 @@ class TreeLifter {
 
   const std::string_view sql_;
   const NormalizedText& text_;
+  const std::vector<uint32_t>& kept_;
   std::vector<std::pair<uint32_t, PgQuery__ParamRef*>> found_;
 };
 
 }  // namespace
 
-Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text) {
+Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text,
+                                      const std::vector<uint32_t>& kept) {
   LiftedStatement out;
   ASSIGN_OR_RETURN(out.statement, parse_one(sql, [&](PgQuery__Node* n) {
-                     out.literals = TreeLifter(sql, text).run(n);
+                     out.literals = TreeLifter(sql, text, kept).run(n);
                    }));
   return out;
 }

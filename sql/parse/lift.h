@@ -2,7 +2,7 @@
 // them alone share a plan.
 //
 // Left as they are: literals that shape the statement (ordinals in ORDER BY, GROUP BY and DISTINCT
-// ON, LIMIT and OFFSET, modifiers of types) and those that the grammar keeps no constant of.
+// ON, LIMIT and OFFSET, modifiers of types, the target of ON CONFLICT) and those that the grammar keeps no constant of.
 #pragma once
 
 #include "sql/parse/normalize.h"
@@ -15,7 +15,8 @@ struct LiftedStatement {
   std::vector<uint32_t> literals;  // in NormalizedText::literals, ascending: $1 is the first
 };
 
-// `sql`: one statement, of which normalize() made `text`.
-Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text);
+// `sql`: one statement, of which normalize() made `text`. `kept`: further literals to leave.
+Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text,
+                                      const std::vector<uint32_t>& kept = {});
 
 }  // namespace quorate::sql

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "sql/analyze/stored_expr.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
@@ -36,11 +37,6 @@ const Expr* strip(const Expr* e) {
     e = e->args[0].get();
   }
   return e;
-}
-
-const Expr* column_of(const Expr& e, uint32_t relation) {
-  const Expr* c = strip(&e);
-  return c->kind == ExprKind::kColumn && c->levels_up == 0 && c->relation == relation ? c : nullptr;
 }
 
 ComparisonKind swapped(ComparisonKind k) {
@@ -98,7 +94,7 @@ bool gives_order(const TableDescriptor& table, const IndexDescriptor& index, siz
       break;
     }
     const IndexColumn& c = index.columns[at++];
-    if (position(table, c.column) != o.column) return false;
+    if (c.column == 0 || position(table, c.column) != o.column) return false;
     const bool flip = c.descending != o.descending;
     const uint32_t p = position(table, c.column);
     const bool not_null = p < table.columns.size() && table.columns[p].not_null;
@@ -129,17 +125,20 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
   AccessPath path;
   path.index = number;
   size_t i = 0;
-  double selectivity = 1;
+  double selectivity = index.partial() ? 0.1 : 1;
+  const auto key_at = [&](size_t k) {
+    const ColumnId id = index.columns[k].column;
+    return id == 0 ? expression_column(number, k) : position(table, id);
+  };
   for (; i < index.columns.size(); ++i) {
-    const ColumnCondition* c =
-        find(conditions, position(table, index.columns[i].column), true, false);
+    const ColumnCondition* c = find(conditions, key_at(i), true, false);
     if (c == nullptr) break;
     path.equal.push_back(c);
     selectivity *= 0.02;
   }
   const bool key_unique = index.unique || number == 0;
   if (i < index.columns.size()) {
-    const uint32_t next = position(table, index.columns[i].column);
+    const uint32_t next = key_at(i);
     if (key_unique && i + 1 == index.columns.size())
       path.in_list = find(conditions, next, false, true);
     for (const auto& c : conditions) {
@@ -180,8 +179,26 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
 std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t relation,
                                                 const TableDescriptor& table,
                                                 const std::function<bool(const Expr&)>& usable) {
+  const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
+    const Expr& c = *strip(&e);
+    if (c.kind != ExprKind::kColumn || c.levels_up != 0 || c.relation != relation ||
+        c.index >= table.columns.size())
+      return std::nullopt;
+    return c.index;
+  };
+  return key_condition(conjunct, key_of, usable);
+}
+
+std::optional<ColumnCondition> key_condition(
+    const Expr& conjunct, const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
+    const std::function<bool(const Expr&)>& usable) {
   ColumnCondition c;
   c.conjunct = &conjunct;
+  const auto column_of = [&](const Expr& e) -> const Expr* {
+    const std::optional<uint32_t> key = key_of(e);
+    c.column = key.value_or(0);
+    return key ? &e : nullptr;
+  };
   const Expr* column = nullptr;
   if (conjunct.kind == ExprKind::kCall && conjunct.op != nullptr && conjunct.args.size() == 2 &&
       indexable(conjunct.op->comparison) &&
@@ -189,7 +206,7 @@ std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t r
        order_of_collation(conjunct.input_collation) == nullptr)) {
     for (int side = 0; side < 2; ++side) {
       const Expr& other = *conjunct.args[1 - side];
-      column = column_of(*conjunct.args[side], relation);
+      column = column_of(*conjunct.args[side]);
       if (column == nullptr || !usable(other) ||
           key_class(other.type.oid) != key_class(column->type.oid)) {
         column = nullptr;
@@ -200,7 +217,7 @@ std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t r
       break;
     }
   } else if (conjunct.kind == ExprKind::kInList && !conjunct.negated) {
-    column = column_of(*conjunct.args[0], relation);
+    column = column_of(*conjunct.args[0]);
     for (size_t i = 1; i < conjunct.args.size() && column != nullptr; ++i) {
       const Expr& e = *conjunct.args[i];
       if (!usable(e) || key_class(e.type.oid) != key_class(column->type.oid)) column = nullptr;
@@ -211,16 +228,48 @@ std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t r
   if (conjunct.kind == ExprKind::kAnyOf && conjunct.op != nullptr &&
       conjunct.op->comparison == ComparisonKind::kEqual) {
     const Expr& array = *conjunct.args[1];
-    column = column_of(*conjunct.args[0], relation);
+    column = column_of(*conjunct.args[0]);
     if (column != nullptr &&
         (!usable(array) || key_class(element_type(array.type.oid)) != key_class(column->type.oid)))
       column = nullptr;
     c.array = &array;
     c.kind = ComparisonKind::kEqual;
   }
-  if (column == nullptr || column->index >= table.columns.size()) return std::nullopt;
-  c.column = column->index;
+  if (column == nullptr) return std::nullopt;
   return c;
+}
+
+Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
+                                   const std::vector<const Expr*>& conjuncts,
+                                   const std::function<bool(const Expr&)>& usable,
+                                   const CatalogPtr& catalog) {
+  IndexMatches out;
+  const ExprMatcher exact(relation);
+  for (size_t i = 1; i < table->indexes.size(); ++i) {
+    const IndexDescriptor& index = table->indexes[i];
+    if (index.state != SchemaState::kPublic) continue;
+    std::set<uint32_t> assumed;
+    const ExprMatcher hopeful(relation, &assumed);
+    if (index.partial()) {
+      ASSIGN_OR_RETURN(ExprPtr predicate, bind_stored(index.predicate_sql, table, catalog));
+      if (exact.implies(conjuncts, *predicate))
+        out.implied.insert(i);
+      else if (!hopeful.implies(conjuncts, *predicate))
+        continue;
+    }
+    for (size_t k = 0; k < index.columns.size(); ++k) {
+      if (index.columns[k].column != 0) continue;
+      ASSIGN_OR_RETURN(ExprPtr key, bind_stored(index.columns[k].expression_sql, table, catalog));
+      const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
+        if (is_stable(e) || !hopeful.same(e, *key) || !exact.same(e, *key)) return std::nullopt;
+        return expression_column(i, k);
+      };
+      for (const Expr* e : conjuncts)
+        if (auto c = key_condition(*e, key_of, usable)) out.conditions.push_back(*c);
+    }
+    out.decisive_params.merge(assumed);
+  }
+  return out;
 }
 
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
@@ -228,6 +277,7 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
   AccessPath best = path_over(table, codec, 0, table_rows, conditions, wish);
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
+    if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
     AccessPath path = path_over(table, codec, i, table_rows, conditions, wish);
     if (path.cost < best.cost) best = std::move(path);
   }

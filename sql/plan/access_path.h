@@ -9,13 +9,18 @@ namespace quorate::sql {
 // row.
 struct ColumnCondition {
   const Expr* conjunct = nullptr;
-  uint32_t column = 0;  // position in the table's columns
+  uint32_t column = 0;  // position in the table's columns, or expression_column()
   ComparisonKind kind = ComparisonKind::kNone;
   const Expr* value = nullptr;    // null for IN lists and ANY
   std::vector<const Expr*> list;  // IN (...): each alternative
   const Expr* array = nullptr;    // = ANY (array)
   bool is_list() const { return !list.empty() || array != nullptr; }
 };
+
+// Stands for key `key` of an index, an expression, where a column's position is expected.
+inline uint32_t expression_column(size_t index, size_t key) {
+  return static_cast<uint32_t>((index + 1) << 11 | key);
+}
 
 // What a path must give besides rows.
 struct PathWish {
@@ -29,6 +34,7 @@ struct PathWish {
   double limit = 0;            // rows wanted when known; 0: all
   std::vector<uint32_t> used;  // positions in the codec's row that must be given
   bool whole_rows = false;     // the primary entry is needed whatever the index covers
+  std::set<size_t> implied;    // partial indexes that have all the wanted rows
 };
 
 struct AccessPath {
@@ -50,6 +56,22 @@ struct AccessPath {
 std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t relation,
                                                 const TableDescriptor& table,
                                                 const std::function<bool(const Expr&)>& usable);
+
+// The same for any key of an index: `key_of` gives the number of the one that an expression is.
+std::optional<ColumnCondition> key_condition(
+    const Expr& conjunct, const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
+    const std::function<bool(const Expr&)>& usable);
+
+// What a query's conditions mean for the partial and expression indexes of a table.
+struct IndexMatches {
+  std::set<size_t> implied;                 // see PathWish
+  std::vector<ColumnCondition> conditions;  // on expressions
+  std::set<uint32_t> decisive_params;       // see Plan
+};
+Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
+                                   const std::vector<const Expr*>& conjuncts,
+                                   const std::function<bool(const Expr&)>& usable,
+                                   const CatalogPtr& catalog);
 
 AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, double table_rows,
                        const std::vector<ColumnCondition>& conditions, const PathWish& wish);

@@ -222,7 +222,7 @@ bool is_indexed(const Query& q, const Expr& key) {
     return false;
   const TableDescriptor& table = *q.relations[key.relation].table;
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && key.index < table.columns.size() &&
+    return i.state == SchemaState::kPublic && !i.partial() && key.index < table.columns.size() &&
            i.columns[0].column == table.columns[key.index].id;
   });
 }
@@ -333,8 +333,9 @@ bool is_point(Query& q) {
       fixed.insert(table.columns[c->column].id);
   }
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.unique && std::all_of(i.columns.begin(), i.columns.end(),
-                                   [&](const IndexColumn& c) { return fixed.contains(c.column); });
+    return i.unique && !i.partial() &&
+           std::all_of(i.columns.begin(), i.columns.end(),
+                       [&](const IndexColumn& c) { return fixed.contains(c.column); });
   });
 }
 
@@ -354,8 +355,9 @@ void name_rows(const Query& q, ExprPtr& condition) {
   const TableDescriptor& table = *q.relations[id.relation].table;
   const bool names =
       std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-        return i.unique && i.state == SchemaState::kPublic && i.columns.size() == 1 &&
-               id.index < table.columns.size() && i.columns[0].column == table.columns[id.index].id;
+        return i.unique && !i.partial() && i.state == SchemaState::kPublic &&
+               i.columns.size() == 1 && id.index < table.columns.size() &&
+               i.columns[0].column == table.columns[id.index].id;
       });
   bool closed = true;
   visit_query(*e.subquery, [&](Expr& x, uint32_t depth) {

@@ -17,6 +17,7 @@
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
 #include "sql/exec/expr_eval.h"
+#include "sql/plan/table_expressions.h"
 #include "values/types/compare.h"
 
 namespace quorate::sql {
@@ -119,6 +120,13 @@ struct CheckStep {
   CompiledExpr condition;
 };
 
+// What is needed to check a foreign key later than at the end of the statement.
+struct Deferral {
+  Deferrable deferrable = Deferrable::kNo;
+  Oid child = 0, constraint = 0;
+  std::vector<uint32_t> columns;  // of the table that is written, in the constraint's order
+};
+
 // A foreign key of the table that is written: the parent must exist.
 struct ParentStep {
   std::string name;
@@ -127,6 +135,7 @@ struct ParentStep {
   size_t index = 0;               // position of the referenced index in parent->indexes
   std::vector<uint32_t> columns;  // of the child, in the order of the index's columns
   std::vector<uint32_t> parent_columns;
+  Deferral deferral;
 };
 
 struct TableWrite;
@@ -146,6 +155,7 @@ struct ChildStep {
   // TableWrite or is that itself.
   const TableWrite* write = nullptr;
   std::vector<CompiledExpr> defaults;  // SET DEFAULT: of `columns`; invalid: null
+  Deferral deferral;
 };
 
 // Everything that writing rows of one table needs.
@@ -153,6 +163,7 @@ struct TableWrite {
   TablePtr table;
   std::string schema;  // its name, for errors
   std::shared_ptr<const RowCodec> codec;
+  TableExpressions expressions;
   std::vector<CheckStep> checks;
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
@@ -267,7 +278,7 @@ struct PlanNode {
   uint32_t version_slot = 0;
   struct Conflict {
     bool do_nothing = false;
-    std::optional<size_t> index;
+    std::vector<uint32_t> arbiters;                              // empty: any unique index
     std::vector<std::pair<uint32_t, CompiledExpr>> assignments;  // over existing row + excluded row
     CompiledExpr where;
   };
@@ -303,6 +314,8 @@ struct Plan {
   bool writes_in_with = false;
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
+  // Parameters that, as constants, might let a partial or expression index be used.
+  std::set<uint32_t> decisive_params;
 };
 using PlanRef = std::shared_ptr<const Plan>;
 

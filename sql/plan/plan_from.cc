@@ -71,6 +71,15 @@ Result<Planned> QueryPlanner::plan_table(uint32_t relation,
     if (c) conditions.push_back(*c);
   }
   AccessPath path = choose_path(*r.table, *codec, table_rows(*r.table), conditions, wish);
+  if (!path.unique && std::ranges::any_of(r.table->indexes, &IndexDescriptor::has_expressions)) {
+    const auto usable = [&](const Expr& v) { return computable(v, nullptr, outer_); };
+    ASSIGN_OR_RETURN(IndexMatches found,
+                     match_indexes(r.table, relation, conjuncts, usable, state_.context.catalog));
+    conditions.insert(conditions.end(), found.conditions.begin(), found.conditions.end());
+    wish.implied = std::move(found.implied);
+    state_.decisive_params.merge(found.decisive_params);
+    path = choose_path(*r.table, *codec, table_rows(*r.table), conditions, wish);
+  }
   const ExprScope key_scope = scope(nullptr, outer_);
   auto node = make_node(NodeKind::kTableScan);
   node->table = r.table;

@@ -21,8 +21,10 @@ std::optional<size_t> index_position(const TableDescriptor& table, IndexId id) {
 // Whether an assignment changes what other rows may refer to.
 bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& assignments) {
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& index) {
-    return index.unique &&
+    return index.unique && !index.has_expressions() &&
            std::any_of(index.columns.begin(), index.columns.end(), [&](const IndexColumn& c) {
+             const ColumnDescriptor* column = table.column(c.column);
+             if (column != nullptr && !column->generated_sql.empty()) return true;
              return std::any_of(assignments.begin(), assignments.end(), [&](const Assignment& a) {
                return a.column < table.columns.size() && table.columns[a.column].id == c.column;
              });
@@ -30,12 +32,20 @@ bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& as
   });
 }
 
+bool writes_child(ForeignKeyAction action) {
+  return action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict;
+}
+
+}  // namespace
+
 // Pairs a key's columns in the order of the referenced index.
 Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDescriptor& fk,
                                TablePtr parent, const PlanContext& context) {
   ParentStep step;
   step.name = fk.name;
   step.codec = context.codec(parent);
+  step.deferral = {fk.deferrable, child.oid, fk.oid, {}};
+  for (ColumnId id : fk.columns) step.deferral.columns.push_back(constraint_column(child, id));
   auto index = index_position(*parent, fk.referenced_index);
   if (!index) return internal_error("the index behind foreign key " + fk.name + " is gone");
   step.index = *index;
@@ -55,12 +65,16 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   ChildStep step;
   step.name = fk.name;
   step.codec = context.codec(child);
+  step.deferral = {fk.deferrable, child->oid, fk.oid, {}};
+  for (ColumnId id : fk.referenced_columns)
+    step.deferral.columns.push_back(constraint_column(parent, id));
   step.on_delete = fk.on_delete;
   step.on_update = fk.on_update;
   std::vector<ColumnId> order = fk.columns;
   for (size_t i = 0; i < child->indexes.size() && !step.index; ++i) {
     const IndexDescriptor& index = child->indexes[i];
     if (index.state != SchemaState::kPublic || index.columns.size() < fk.columns.size()) continue;
+    if (index.partial()) continue;
     std::vector<ColumnId> prefix;
     for (size_t k = 0; k < fk.columns.size(); ++k) prefix.push_back(index.columns[k].column);
     if (std::is_permutation(prefix.begin(), prefix.end(), fk.columns.begin())) {
@@ -80,18 +94,14 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
   return step;
 }
 
-bool writes_child(ForeignKeyAction action) {
-  return action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict;
-}
-
-}  // namespace
-
 Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& target) {
   auto write = std::make_unique<TableWrite>();
   write->table = target.table;
   const SchemaDescriptor* schema = state_.context.catalog->schema(target.table->schema);
   if (schema != nullptr) write->schema = schema->name;
   write->codec = state_.context.codec(target.table);
+  ASSIGN_OR_RETURN(write->expressions,
+                   TableExpressions::compile(target.table, state_.context.catalog));
   Layout row;
   for (uint32_t i = 0; i < target.table->columns.size(); ++i) row.add_column(query_.target, i, i);
   for (const auto& [name, check] : query_.checks) {
@@ -156,6 +166,7 @@ Result<const TableWrite*> QueryPlanner::action_target(TablePtr table, TableWrite
   const SchemaDescriptor* schema = state_.context.catalog->schema(table->schema);
   if (schema != nullptr) write->schema = schema->name;
   write->codec = state_.context.codec(table);
+  ASSIGN_OR_RETURN(write->expressions, TableExpressions::compile(table, state_.context.catalog));
   for (const CheckDescriptor& check : table->checks) {
     ASSIGN_OR_RETURN(CompiledExpr c, table_expression(check.expression_sql, table, std::nullopt));
     write->checks.push_back({check.name, std::move(c)});
@@ -254,7 +265,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     const OnConflict& oc = *query_.on_conflict;
     node->conflict = std::make_unique<PlanNode::Conflict>();
     node->conflict->do_nothing = oc.do_nothing;
-    if (oc.index) node->conflict->index = *oc.index;
+    node->conflict->arbiters = oc.arbiters;
     Layout both;
     for (uint32_t i = 0; i < columns; ++i) {
       both.add_column(query_.target, i, i);

@@ -653,6 +653,7 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   out->init_plans = std::move(state.init_plans);
   out->read_only = reads && state.read_only;
   out->in_place = in_place(*out);
+  out->decisive_params = std::move(state.decisive_params);
   if (reads || !query.targets.empty()) {
     for (const Target& t : query.targets) {
       if (!t.hidden) out->columns.push_back({t.name, t.expr->type, t.table_oid, t.column_number});

@@ -19,4 +19,10 @@ struct PlanContext {
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);
 
+// How a foreign key is checked from either of its ends.
+Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDescriptor& fk,
+                               TablePtr parent, const PlanContext& context);
+ChildStep child_step(const TableDescriptor& parent, TablePtr child, const ForeignKeyDescriptor& fk,
+                     const PlanContext& context);
+
 }  // namespace quorate::sql

@@ -33,6 +33,7 @@ struct PlanState {
   };
   std::map<const SharedCte*, SharedPlan> ctes = {};
   bool writes_in_with = false;
+  std::set<uint32_t> decisive_params = {};  // see Plan
 };
 
 class QueryPlanner {

@@ -31,41 +31,70 @@ class Alteration {
 
   Result<Change> finish() {
     Change out;
+    if (!retyped_.empty()) {
+      RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
+      for (IndexDescriptor& index : t_.indexes) RETURN_IF_ERROR(bind_index(w_, t_, &index));
+    }
+    RETURN_IF_ERROR(check_generated_columns(w_, t_));
     auto to = std::make_shared<const TableDescriptor>(t_);
     auto job = std::make_shared<BackfillJob>();
     auto from = std::make_shared<TableDescriptor>(*old_);
     from->columns = t_.columns;  // old rows read with the new columns' missing values
+    std::ranges::copy(old_->columns, from->columns.begin());
     job->from = std::move(from);
     job->to = to;
     job->schema = w_.data().schema(to->schema)->name;
     bool rewritten = to->storage != old_->storage;
     for (size_t i = 0; i < to->indexes.size(); ++i)
       if (rewritten || is_new(to->indexes[i].id)) job->indexes.push_back(i);
-    job->not_null = std::move(not_null_);
+    ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(to, w_.snapshot()));
+    job->converted = converted_;
+    for (size_t at : not_null_)
+      if (t_.columns[at].not_null) job->not_null.push_back(at);
     job->numbered = std::move(numbered_);
     job->computed = std::move(computed_);
     job->eval = c_.eval;
     job->await_missing = c_.await_missing;
     for (const auto& check : to->checks) {
-      if (!check.validated || !is_new_check(check.oid)) continue;
-      ASSIGN_OR_RETURN(auto compiled, compile(check.expression_sql, to));
-      job->checks.emplace_back(check.name, std::move(compiled));
+      ASSIGN_OR_RETURN(auto compiled, compile_check(check.expression_sql, to));
+      if (check.validated && (is_new_check(check.oid) || !converted_.empty()))
+        job->checks.emplace_back(check.name, std::move(compiled));
     }
-    for (const auto& f : to->foreign_keys) {
-      if (!f.validated || std::find(new_keys_.begin(), new_keys_.end(), f.oid) == new_keys_.end())
-        continue;
-      TablePtr parent = f.referenced_table == to->oid ? to : w_.data().table(f.referenced_table);
-      job->foreign_keys.emplace_back(f, std::move(parent));
-    }
-    if (!job->indexes.empty() || !job->not_null.empty() || !job->checks.empty() ||
-        !job->foreign_keys.empty())
+    if (!job->indexes.empty() || !job->not_null.empty() || !job->checks.empty())
       out.jobs.push_back(std::move(job));
+    RETURN_IF_ERROR(prove_foreign_keys(to, to, &out));
+    for (Oid oid : to->referenced_by)
+      if (TablePtr child = w_.data().table(oid); child && oid != to->oid)
+        RETURN_IF_ERROR(prove_foreign_keys(child, to, &out));
     if (rewritten) out.garbage.push_back(old_->storage);
     out.tables.push_back(t_);
     return out;
   }
 
  private:
+  // Adds a job for the keys of `child` that are new, or whose values change at either end.
+  Status prove_foreign_keys(const TablePtr& child, const TablePtr& altered, Change* out) const {
+    const auto converts = [&](const std::vector<ColumnId>& columns) {
+      return std::ranges::any_of(converted_, [&](const auto& c) {
+        return std::ranges::count(columns, t_.columns[c.first].id) > 0;
+      });
+    };
+    auto job = std::make_shared<BackfillJob>();
+    job->from = job->to = child;
+    job->schema = w_.data().schema(child->schema)->name;
+    for (const ForeignKeyDescriptor& f : child->foreign_keys) {
+      TablePtr parent =
+          f.referenced_table == t_.oid ? altered : w_.data().table(f.referenced_table);
+      const bool changed = (child == altered && converts(f.columns)) ||
+                           (parent == altered && converts(f.referenced_columns));
+      if (changed) RETURN_IF_ERROR(check_foreign_key_types(*child, f, *parent));
+      if (f.validated && (changed || std::ranges::count(new_keys_, f.oid) > 0))
+        job->foreign_keys.emplace_back(f, std::move(parent));
+    }
+    if (!job->foreign_keys.empty()) out->jobs.push_back(std::move(job));
+    return {};
+  }
+
   bool is_new(IndexId id) const {
     for (const auto& i : old_->indexes)
       if (i.id == id) return false;
@@ -76,13 +105,14 @@ class Alteration {
       if (c.oid == oid && c.validated) return false;
     return true;
   }
-  Result<CompiledExpr> compile(const std::string& sql, TablePtr table) {
+  Result<CompiledExpr> compile_check(const std::string& sql, TablePtr table) {
     ASSIGN_OR_RETURN(ExprPtr e,
                      bind_table_expression(sql, std::move(table), std::nullopt, context_));
-    return CompiledExpr::compile(*e, [](const Expr& x) -> std::optional<Slot> {
-      if (x.kind != ExprKind::kColumn) return std::nullopt;
-      return Slot{0, x.index};
-    });
+    if (e->type.oid != oid::kBool)
+      return ddl_error(
+          sqlstate::kDatatypeMismatch,
+          "argument of CHECK must be type boolean, not type " + format_type(e->type.oid));
+    return compile_over_row(*e);
   }
 
   Status missing(const std::string& column) const {
@@ -108,6 +138,8 @@ class Alteration {
     RETURN_IF_ERROR(add_column(w_, c_, &t_, a.column));
     if (Oid sequence = t_.columns.back().owned_sequence; sequence != 0) {
       numbered_.push_back({newest_column(), w_.data().sequence(sequence)});
+      rewrite();
+    } else if (!a.column.generated_sql.empty()) {
       rewrite();
     } else if (!a.column.default_sql.empty()) {
       RETURN_IF_ERROR(missing_value());
@@ -160,7 +192,55 @@ class Alteration {
     return {};
   }
 
+  // ADD CONSTRAINT ... USING INDEX.
+  Status adopt_index(const KeyDefinition& k) {
+    const std::string name = "\"" + k.using_index + "\"";
+    const auto index = std::ranges::find(t_.indexes, k.using_index, &IndexDescriptor::name);
+    const auto not_ready = [&](const std::string& why) {
+      return ddl_error(SqlState("55000"), "index " + name + why, k.position);
+    };
+    const auto unfit = [&](const std::string& why) {
+      return ddl_error(sqlstate::kWrongObjectType, why, k.position)
+          .with_detail("Cannot create a primary key or unique constraint using such an index.");
+    };
+    if (index == t_.indexes.end()) {
+      if (w_.data().relation_exists(t_.schema, k.using_index))
+        return not_ready(" does not belong to table \"" + t_.name + "\"");
+      return ddl_error(sqlstate::kUndefinedObject, "index " + name + " does not exist", k.position);
+    }
+    if (index->constraint) return not_ready(" is already associated with a constraint");
+    if (index->state != SchemaState::kPublic) return not_ready(" is not valid");
+    if (!index->unique) return unfit(name + " is not a unique index");
+    if (index->partial()) return unfit(name + " is a partial index");
+    if (index->has_expressions()) return unfit("index " + name + " contains expressions");
+    KeyDefinition key{k.primary, k.name.empty() ? k.using_index : k.name};
+    for (const IndexColumn& c : index->columns) {
+      key.columns.push_back(t_.column(c.column)->name);
+      if (c.descending || c.nulls_first || c.operator_class != 0)
+        return unfit("index " + name + " column number " + std::to_string(key.columns.size()) +
+                     " does not have default sorting behavior");
+    }
+    for (ColumnId id : index->included) key.included.push_back(t_.column(id)->name);
+    if (key.name != k.using_index)
+      notice(&c_, "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index " + name + " to \"" +
+                      key.name + "\"");
+    if (k.primary) {
+      // The primary index holds the rows, so it is built anew.
+      if (!release_index(*index, false, "").ok())
+        return unimplemented("PRIMARY KEY USING INDEX of an index that a foreign key uses");
+      t_.indexes.erase(index);
+      return add_key(key);
+    }
+    if (constraint_exists(t_, key.name) ||
+        (key.name != k.using_index && index_name_taken(w_.data(), t_, key.name)))
+      return ddl_error(sqlstate::kDuplicateTable, "relation \"" + key.name + "\" already exists");
+    index->name = key.name;
+    index->constraint = true;
+    return {};
+  }
+
   Status add_key(const KeyDefinition& k) {
+    if (!k.using_index.empty()) return adopt_index(k);
     std::vector<size_t> before;
     for (const auto& name : k.columns) {
       ASSIGN_OR_RETURN(size_t at, column_at(name));
@@ -190,6 +270,14 @@ class Alteration {
     if (t_.columns[at].identity != Identity::kNone)
       return ddl_error(sqlstate::kSyntaxError, "column \"" + a.column + "\" of relation \"" +
                                                    t_.name + "\" is an identity column");
+    if (!t_.columns[at].generated_sql.empty()) {
+      Status refusal =
+          ddl_error(sqlstate::kSyntaxError, "column \"" + a.column + "\" of relation \"" + t_.name +
+                                                "\" is a generated column");
+      if (!a.default_sql.empty()) return refusal;
+      return std::move(refusal).with_hint(
+          "Use ALTER TABLE ... ALTER COLUMN ... DROP EXPRESSION instead.");
+    }
     t_.columns[at].default_sql = a.default_sql;
     return {};
   }
@@ -214,6 +302,50 @@ class Alteration {
     return {};
   }
 
+  Status run(const SetColumnType& a) {
+    ASSIGN_OR_RETURN(size_t at, column_at(a.column));
+    if (at >= old_->columns.size()) return missing(a.column);
+    if (!retyped_.insert(at).second)
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       "cannot alter type of column \"" + a.column + "\" twice");
+    ASSIGN_OR_RETURN(CompiledExpr value, set_column_type(w_, c_, old_, a, at, &t_));
+    if (!value.valid()) return {};
+    converted_.emplace_back(static_cast<uint32_t>(at), std::move(value));
+    not_null_.push_back(at);
+    rewrite();
+    return {};
+  }
+
+  Status run(const AlterIdentity& a) {
+    ASSIGN_OR_RETURN(size_t at, column_at(a.column));
+    if (at >= old_->columns.size() && a.kind != AlterIdentity::Kind::kAdd) return missing(a.column);
+    return alter_identity(w_, c_, a, at, &t_);
+  }
+
+  Status run(const DropExpression& a) {
+    ASSIGN_OR_RETURN(size_t at, column_at(a.column));
+    if (at >= old_->columns.size()) return missing(a.column);
+    if (t_.columns[at].generated_sql.empty()) {
+      const std::string message = "column \"" + a.column + "\" of relation \"" + t_.name +
+                                  "\" is not a stored generated column";
+      if (!a.if_exists) return ddl_error(SqlState("55000"), message);
+      notice(&c_, message + ", skipping");
+    }
+    t_.columns[at].generated_sql.clear();
+    return {};
+  }
+
+  Status run(const AlterConstraint& a) {
+    if (!constraint_exists(t_, a.name)) return no_constraint(a.name);
+    const auto key = std::ranges::find(t_.foreign_keys, a.name, &ForeignKeyDescriptor::name);
+    if (key == t_.foreign_keys.end())
+      return ddl_error(sqlstate::kWrongObjectType, "constraint \"" + a.name + "\" of relation \"" +
+                                                       t_.name +
+                                                       "\" is not a foreign key constraint");
+    key->deferrable = a.deferrable;
+    return {};
+  }
+
   Status run(const ValidateConstraint& a) {
     for (auto& check : t_.checks)
       if (check.name == a.name) {
@@ -234,10 +366,11 @@ class Alteration {
                      "constraint \"" + name + "\" of relation \"" + t_.name + "\" does not exist");
   }
 
-  // Drops the keys of other tables that need this index, or refuses.
+  // Drops the foreign keys that need this index, or refuses.
   Status release_index(const IndexDescriptor& index, bool cascade, const std::string& object) {
     for (Oid child : std::vector<Oid>(t_.referenced_by)) {
-      TablePtr other = child == t_.oid ? nullptr : w_.data().table(child);
+      TablePtr other =
+          child == t_.oid ? std::make_shared<const TableDescriptor>(t_) : w_.data().table(child);
       if (!other) continue;
       TableDescriptor changed = *other;
       for (const auto& f : other->foreign_keys) {
@@ -253,8 +386,41 @@ class Alteration {
       std::erase_if(changed.foreign_keys, [&](const ForeignKeyDescriptor& f) {
         return f.referenced_table == t_.oid && f.referenced_index == index.id;
       });
-      if (changed.foreign_keys.size() != other->foreign_keys.size())
+      if (std::ranges::count(changed.foreign_keys, t_.oid,
+                             &ForeignKeyDescriptor::referenced_table) == 0)
+        std::erase(t_.referenced_by, child);
+      if (child == t_.oid)
+        t_.foreign_keys = std::move(changed.foreign_keys);
+      else if (changed.foreign_keys.size() != other->foreign_keys.size())
         RETURN_IF_ERROR(w_.put(std::move(changed)));
+    }
+    return {};
+  }
+
+  Status remove_index(size_t at, bool cascade, const std::string& object) {
+    RETURN_IF_ERROR(release_index(t_.indexes[at], cascade, object));
+    if (at > 0) {
+      t_.indexes.erase(t_.indexes.begin() + static_cast<ptrdiff_t>(at));
+      return {};
+    }
+    t_.indexes[0] = rowid_index();
+    t_.hidden_rowid = true;
+    rewrite();
+    return {};
+  }
+
+  Status drop_generated_from(size_t at, bool cascade, const std::string& object) {
+    RETURN_IF_ERROR(check_generated_columns(w_, t_));  // none reads itself
+    ASSIGN_OR_RETURN(const auto generated, generated_from(w_, t_, at));
+    for (const std::string& name : generated) {
+      const std::string dependent = "column " + name + " of table " + t_.name;
+      if (!cascade)
+        return ddl_error(sqlstate::kDependentObjectsStillExist,
+                         "cannot drop " + object + " because other objects depend on it")
+            .with_detail(dependent + " depends on " + object)
+            .with_hint("Use DROP ... CASCADE to drop the dependent objects too.");
+      notice(&c_, "drop cascades to " + dependent);
+      RETURN_IF_ERROR(run(DropColumn{name, false, true}));
     }
     return {};
   }
@@ -276,11 +442,7 @@ class Alteration {
   Status run(const DropConstraint& a) {
     for (size_t i = 0; i < t_.indexes.size(); ++i) {
       if (!t_.indexes[i].constraint || t_.indexes[i].name != a.name) continue;
-      if (t_.indexes[i].primary) return unimplemented("dropping a primary key");
-      RETURN_IF_ERROR(
-          release_index(t_.indexes[i], a.cascade, "constraint " + a.name + " on table " + t_.name));
-      t_.indexes.erase(t_.indexes.begin() + static_cast<ptrdiff_t>(i));
-      return {};
+      return remove_index(i, a.cascade, "constraint " + a.name + " on table " + t_.name);
     }
     if (std::erase_if(t_.checks, [&](const auto& x) { return x.name == a.name; }) > 0) return {};
     for (size_t i = 0; i < t_.foreign_keys.size(); ++i) {
@@ -303,16 +465,8 @@ class Alteration {
     }
     ASSIGN_OR_RETURN(size_t at, column_at(a.name));
     ColumnId id = t_.columns[at].id;
-    auto uses = [&](const IndexDescriptor& i) {
-      for (const auto& k : i.columns)
-        if (k.column == id) return true;
-      return false;
-    };
-    if (uses(t_.indexes[0])) return unimplemented("dropping a column of the primary key");
-    for (const auto& i : t_.indexes)
-      if (uses(i))
-        RETURN_IF_ERROR(release_index(i, a.cascade, "column " + a.name + " of table " + t_.name));
-    std::erase_if(t_.indexes, uses);
+    const std::string object = "column " + a.name + " of table " + t_.name;
+    RETURN_IF_ERROR(drop_generated_from(at, a.cascade, object));
     auto shape = std::make_shared<const TableDescriptor>(t_);
     std::vector<CheckDescriptor> kept;
     for (auto& check : t_.checks) {
@@ -330,12 +484,17 @@ class Alteration {
       return used;
     });
     for (Oid parent : parents) RETURN_IF_ERROR(forget_parent(parent));
+    ASSIGN_OR_RETURN(const auto expressions, TableExpressions::compile(shape, w_.snapshot()));
+    for (size_t i = t_.indexes.size(); i-- > 0;)
+      if (std::ranges::count(expressions.columns_read(i), at) > 0)
+        RETURN_IF_ERROR(remove_index(i, a.cascade, object));
     if (Oid sequence = t_.columns[at].owned_sequence; sequence != 0 && w_.data().sequence(sequence))
       RETURN_IF_ERROR(w_.remove(sequence));
     ColumnDescriptor& column = t_.columns[at];
     column.dropped = true;
     column.not_null = false;
     column.default_sql.clear();
+    column.generated_sql.clear();
     column.identity = Identity::kNone;
     column.name = "........pg.dropped." + std::to_string(column.id) + "........";
     return {};
@@ -348,7 +507,8 @@ class Alteration {
   AnalyzeContext context_;
   std::vector<size_t> not_null_;
   std::vector<ColumnNumbers> numbered_;
-  std::vector<std::pair<uint32_t, CompiledExpr>> computed_;
+  std::vector<std::pair<uint32_t, CompiledExpr>> computed_, converted_;
+  std::set<size_t> retyped_;
   std::vector<Oid> new_keys_;
 };
 

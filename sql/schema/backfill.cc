@@ -39,19 +39,6 @@ uint32_t position_of(const TableDescriptor& t, ColumnId id) {
   return static_cast<uint32_t>(t.columns.size());
 }
 
-Status duplicate(const BackfillJob& job, const IndexDescriptor& index, std::span<const Datum> row) {
-  const TableDescriptor& t = *job.to;
-  std::vector<uint32_t> positions;
-  for (const auto& c : index.columns)
-    if (c.column != kRowidColumn) positions.push_back(position_of(t, c.column));
-  return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
-                "could not create unique index \"" + index.name + "\"")
-      .with_detail("Key (" + column_list(t, positions) + ")=(" + value_list(t, positions, row) +
-                   ") is duplicated.")
-      .with_table(job.schema, t.name)
-      .with_constraint(index.name);
-}
-
 // One chunk's state: codecs are made once a job.
 class Backfiller {
  public:
@@ -77,7 +64,7 @@ class Backfiller {
     if (!rows.ok()) co_return rows.status();
     std::vector<Entry> entries;
     std::vector<Reference> references;
-    std::vector<Datum> row(from_->row_width());
+    std::vector<Datum> row(std::max(from_->row_width(), to_->row_width()));
     for (size_t i = 0; i < rows->size(); ++i) {
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
@@ -115,26 +102,37 @@ class Backfiller {
   };
 
   EvalContext* context() const { return job_->eval != nullptr ? job_->eval : &plain_context_; }
-  bool generates() const { return !job_->numbered.empty() || !job_->computed.empty(); }
+  bool generates() const { return job_->from->storage != job_->to->storage; }
   Task<Status> generate(uint64_t at, std::span<Datum> row) const {
     for (const ColumnNumbers& n : job_->numbered) {
       Result<int64_t> value = numbered_value(*n.sequence, at);
       if (!value.ok()) co_return value.status();
       row[n.column] = Datum::of_int(*value);
     }
-    for (const auto& [column, expression] : job_->computed) {
-      Datum value;
-      for (;;) {
-        Frame frame;
-        frame.row = row;
-        frame.context = context();
-        if (expression.eval(frame, &value)) break;
-        if (frame.error.code() != StatusCode::kUnavailable || !job_->await_missing)
-          co_return frame.error;
-        CO_RETURN_IF_ERROR(co_await job_->await_missing());
-      }
-      row[column] = value.own();
+    if (job_->to->hidden_rowid && !job_->from->hidden_rowid)
+      row.back() = Datum::of_int(static_cast<int64_t>(at));
+    std::vector<Datum> values(job_->converted.size());
+    for (size_t i = 0; i < values.size(); ++i)
+      CO_RETURN_IF_ERROR(co_await evaluate(&job_->converted[i].second, row, &values[i]));
+    for (size_t i = 0; i < values.size(); ++i) row[job_->converted[i].first] = std::move(values[i]);
+    for (const auto& column : job_->computed)
+      CO_RETURN_IF_ERROR(co_await evaluate(&column.second, row, &row[column.first]));
+    co_return job_->expressions.generate(row, context());
+  }
+
+  Task<Status> evaluate(const CompiledExpr* expression, std::span<const Datum> row,
+                        Datum* out) const {
+    Datum value;
+    for (;;) {
+      Frame frame;
+      frame.row = row;
+      frame.context = context();
+      if (expression->eval(frame, &value)) break;
+      if (frame.error.code() != StatusCode::kUnavailable || !job_->await_missing)
+        co_return frame.error;
+      CO_RETURN_IF_ERROR(co_await job_->await_missing());
     }
+    *out = value.own();
     co_return Status();
   }
 
@@ -167,9 +165,13 @@ class Backfiller {
     auto fitting = row.subspan(0, to_->row_width());
     for (size_t index : job_->indexes) {
       Entry e;
-      Status s = index == 0 ? to_->encode_primary(fitting, &e.key, &e.value)
-                            : to_->encode_index(index, fitting, &e.key, &e.value);
-      RETURN_IF_ERROR(s);
+      if (index == 0) {
+        RETURN_IF_ERROR(to_->encode_primary(fitting, &e.key, &e.value));
+      } else {
+        ASSIGN_OR_RETURN(const auto made, job_->expressions.encode(*to_, index, fitting, context(),
+                                                                   &e.key, &e.value));
+        if (made == TableExpressions::Entry::kNone) continue;
+      }
       const IndexDescriptor& d = job_->to->indexes[index];
       e.unique = d.unique || index == 0;
       out->push_back(std::move(e));
@@ -258,14 +260,12 @@ class Backfiller {
     CHECK(range::keys::parse_table_key(key, table, id, rest));
     while (index < job_->to->indexes.size() && job_->to->indexes[index].id != id) ++index;
     CHECK(index < job_->to->indexes.size());
-    std::vector<uint32_t> columns;
-    for (const auto& c : job_->to->indexes[index].columns)
-      columns.push_back(position_of(*job_->to, c.column));
-    std::vector<Datum> row(to_->row_width());
-    Status decoded = index == 0 ? to_->decode_primary(key, value, columns, row)
-                                : to_->decode_index(index, key, value, columns, row);
-    if (!decoded.ok()) return decoded;
-    return duplicate(*job_, job_->to->indexes[index], row);
+    const std::string& name = job_->to->indexes[index].name;
+    return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
+                  "could not create unique index \"" + name + "\"")
+        .with_detail(to_->describe_key(index, key, value, context()->io) + " is duplicated.")
+        .with_table(job_->schema, job_->to->name)
+        .with_constraint(name);
   }
 
   Task<Status> write(txn::Transaction* txn, std::vector<Entry> entries) {

@@ -10,6 +10,7 @@
 #include "runtime/cancel.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/exec/expr_eval.h"
+#include "sql/plan/table_expressions.h"
 #include "txn/transaction.h"
 
 namespace quorate::sql {
@@ -30,8 +31,11 @@ struct BackfillJob {
   // New columns whose values differ from row to row; then all rows are written anew.
   std::vector<ColumnNumbers> numbered;                      // 2200H
   std::vector<std::pair<uint32_t, CompiledExpr>> computed;  // by position; volatile defaults
-  EvalContext* eval = nullptr;                              // for `checks` and `computed`
-  std::function<runtime::Task<Status>()> await_missing;     // see ExecContext
+  // Columns that change their type, by position: each is computed from the row as it was.
+  std::vector<std::pair<uint32_t, CompiledExpr>> converted;
+  TableExpressions expressions;  // of `to`; needed where there are `indexes`
+  EvalContext* eval = nullptr;   // for all expressions
+  std::function<runtime::Task<Status>()> await_missing;  // see ExecContext
   // Foreign keys of `to` to be proved (23503), with the tables they refer to.
   std::vector<std::pair<ForeignKeyDescriptor, TablePtr>> foreign_keys;
 };

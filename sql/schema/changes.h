@@ -34,6 +34,31 @@ Status add_check(CatalogWriter& w, TableDescriptor* t, const CheckDefinition& ch
 Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
                        const ForeignKeyDefinition& key);
 Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d);
+// The primary index of a table without primary key.
+IndexDescriptor rowid_index();
+Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDescriptor& key,
+                               const TableDescriptor& parent);
+// Makes the sequence behind a serial or identity column.
+Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOptions& options,
+                    ColumnDescriptor* c);
+
+// --- expressions.cc ---
+// Checks the keys and the predicate against the table's columns, and notes the types of expressions.
+Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* index);
+Status check_generated_columns(CatalogWriter& w, const TableDescriptor& t);
+// Writes all expressions of `t` anew: as they read over `shape`, with the column names of `t`.
+Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescriptor* t);
+// The generated columns that read the column at that position.
+Result<std::vector<std::string>> generated_from(CatalogWriter& w, const TableDescriptor& t,
+                                                size_t column);
+
+// --- alter_column.cc ---
+// Changes the column at that position in `t`, which was `old` before the statement. Gives what computes the new values; invalid where the stored ones can stay.
+Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const TablePtr& old,
+                                     const SetColumnType& s, size_t at, TableDescriptor* t);
+Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, size_t at,
+                      TableDescriptor* t);
+
 // All actions of one ALTER TABLE on a table that nobody else uses.
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s);
 

@@ -1,7 +1,6 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
 #include "sql/schema/changes.h"
-#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -13,20 +12,17 @@ Status missing_key_column(const std::string& name, int32_t position) {
                    "column \"" + name + "\" named in key does not exist", position);
 }
 
-Status check_key_type(const ColumnDescriptor& c) {
-  if (can_be_key(c.type.oid)) return {};
-  return ddl_error(sqlstate::kUndefinedObject,
-                   "data type " + format_type(c.type.oid) +
-                       " has no default operator class for access method \"btree\"")
-      .with_hint(
-          "You must specify an operator class for the index or define a default operator class for "
-          "the data type.");
-}
-
 std::string joined(const std::vector<std::string>& names) {
   std::string out;
   for (const auto& n : names) out += (out.empty() ? "" : "_") + n;
   return out;
+}
+
+// The columns of an index have different names: a repeated one gets a number.
+void add_distinct_name(const std::string& name, std::vector<std::string>* names) {
+  std::string chosen = name;
+  for (int n = 1; std::ranges::count(*names, chosen) > 0; ++n) chosen = name + std::to_string(n);
+  names->push_back(std::move(chosen));
 }
 
 Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type) {
@@ -69,12 +65,22 @@ Status put_state(CatalogWriter& w, Oid sequence, int64_t value, bool is_called) 
                       std::nullopt);
 }
 
-// The sequence behind a serial or identity column.
+bool same_key_form(Oid a, Oid b) {
+  auto is_int = [](Oid t) { return t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8; };
+  auto is_text = [](Oid t) { return t == oid::kText || t == oid::kVarchar; };
+  return a == b || (is_int(a) && is_int(b)) || (is_text(a) && is_text(b));
+}
+
+}  // namespace
+
 Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOptions& options,
                     ColumnDescriptor* c) {
   ASSIGN_OR_RETURN(SequenceDescriptor d, describe_sequence(options, c->type.oid));
   d.schema = t.schema;
-  d.name = choose_relation_name(w.data(), t.schema, t.name, c->name, "seq");
+  d.name = options.name.empty() ? choose_relation_name(w.data(), t.schema, t.name, c->name, "seq")
+                                : options.name;
+  if (d.name == t.name || w.data().relation_exists(t.schema, d.name))
+    return ddl_error(sqlstate::kDuplicateTable, "relation \"" + d.name + "\" already exists");
   d.owner_table = t.oid;
   d.owner_column = c->id;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
@@ -85,13 +91,31 @@ Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOp
   return w.put(std::move(d));
 }
 
-bool same_key_form(Oid a, Oid b) {
-  auto is_int = [](Oid t) { return t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8; };
-  auto is_text = [](Oid t) { return t == oid::kText || t == oid::kVarchar; };
-  return a == b || (is_int(a) && is_int(b)) || (is_text(a) && is_text(b));
+IndexDescriptor rowid_index() {
+  IndexDescriptor index;
+  index.id = IndexId(1);
+  index.unique = true;
+  index.columns = {{kRowidColumn, false, false}};
+  return index;
 }
 
-}  // namespace
+Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDescriptor& key,
+                               const TableDescriptor& parent) {
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    const ColumnDescriptor& a = *child.column(key.columns[i]);
+    const ColumnDescriptor& b = *parent.column(key.referenced_columns[i]);
+    if (same_key_form(a.type.oid, b.type.oid)) continue;
+    if (find_operator("=", a.type.oid, b.type.oid) != nullptr)
+      return unimplemented("a foreign key between " + format_type(a.type.oid) + " and " +
+                           format_type(b.type.oid));
+    return ddl_error(sqlstate::kDatatypeMismatch,
+                     "foreign key constraint \"" + key.name + "\" cannot be implemented")
+        .with_detail("Key columns \"" + a.name + "\" and \"" + b.name +
+                     "\" are of incompatible types: " + format_type(a.type.oid) + " and " +
+                     format_type(b.type.oid) + ".");
+  }
+  return {};
+}
 
 Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d) {
   (void)c;
@@ -105,6 +129,7 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
   out.collation = d.collation;
   out.not_null = d.not_null;
   out.default_sql = d.default_sql;
+  out.generated_sql = d.generated_sql;
   out.identity = d.identity;
   if (d.serial || d.identity != Identity::kNone)
     RETURN_IF_ERROR(own_sequence(w, *t, d.sequence, &out));
@@ -114,17 +139,19 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
 
 Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key) {
   bool at_creation = w.data().table(t->oid) == nullptr;
+  if (!key.using_index.empty())
+    return ddl_error(sqlstate::kFeatureNotSupported, "cannot use an existing index in CREATE TABLE",
+                     key.position);
   IndexDescriptor index;
   index.unique = index.constraint = true;
   index.primary = key.primary;
-  if (key.columns.size() > kIndexColumnsMax)
+  if (key.columns.size() + key.included.size() > kIndexColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns, "cannot use more than 32 columns in an index");
   for (const auto& name : key.columns) {
     ColumnDescriptor* column = nullptr;
     for (auto& c : t->columns)
       if (!c.dropped && c.name == name) column = &c;
     if (column == nullptr) return missing_key_column(name, key.position);
-    RETURN_IF_ERROR(check_key_type(*column));
     for (const auto& other : index.columns)
       if (other.column == column->id)
         return ddl_error(sqlstate::kDuplicateColumn, "column \"" + name + "\" appears twice in " +
@@ -133,23 +160,35 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
     index.columns.push_back({column->id, false, false});
     if (key.primary) column->not_null = true;
   }
+  std::vector<std::string> names = key.columns;
+  for (const auto& name : key.included) {
+    const ColumnDescriptor* column = t->column(std::string_view(name));
+    if (column == nullptr) return missing_key_column(name, key.position);
+    index.included.push_back(column->id);
+    add_distinct_name(name, &names);
+  }
+  index.nulls_not_distinct = key.nulls_not_distinct;
+  RETURN_IF_ERROR(bind_index(w, *t, &index));
   if (key.primary && !t->indexes.empty() && t->indexes[0].primary)
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed",
                      at_creation ? key.position : 0);
   if (!key.name.empty()) {
-    if (w.data().relation_exists(t->schema, key.name))
+    if (index_name_taken(w.data(), *t, key.name))
       return ddl_error(sqlstate::kDuplicateTable, "relation \"" + key.name + "\" already exists");
+    if (constraint_exists(*t, key.name))
+      return ddl_error(
+          sqlstate::kDuplicateObject,
+          "constraint \"" + key.name + "\" for relation \"" + t->name + "\" already exists");
     index.name = key.name;
   } else {
     // The indexes of a table under construction are not in the catalog yet.
-    std::string columns = key.primary ? "" : joined(key.columns);
+    std::string columns = key.primary ? "" : joined(names);
     std::string label = key.primary ? "pkey" : "key";
     for (int pass = 0;; ++pass) {
       index.name =
           make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
-      if (!w.data().relation_exists(t->schema, index.name) && !constraint_exists(*t, index.name))
-        break;
+      if (!index_name_taken(w.data(), *t, index.name) && !constraint_exists(*t, index.name)) break;
     }
   }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
@@ -176,17 +215,31 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   IndexDescriptor index;
   index.unique = s.unique;
   index.state = state;
-  if (s.columns.size() > kIndexColumnsMax)
+  if (s.columns.size() + s.included.size() > kIndexColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns, "cannot use more than 32 columns in an index");
   std::vector<std::string> names;
+  const auto id_of = [&](const std::string& name) -> Result<ColumnId> {
+    if (const ColumnDescriptor* d = t->column(std::string_view(name))) return d->id;
+    return ddl_error(sqlstate::kUndefinedColumn, "column \"" + name + "\" does not exist");
+  };
   for (const auto& column : s.columns) {
-    const ColumnDescriptor* d = t->column(std::string_view(column.name));
-    if (d == nullptr)
-      return ddl_error(sqlstate::kUndefinedColumn, "column \"" + column.name + "\" does not exist");
-    RETURN_IF_ERROR(check_key_type(*d));
-    index.columns.push_back({d->id, column.descending, column.nulls_first});
-    names.push_back(column.name);
+    IndexColumn key{0, column.descending, column.nulls_first, column.operator_class,
+                    column.expression_sql};
+    add_distinct_name(column.name, &names);
+    if (column.expression_sql.empty()) {
+      ASSIGN_OR_RETURN(key.column, id_of(column.name));
+    } else {
+      key.name = names.back();
+    }
+    index.columns.push_back(std::move(key));
   }
+  for (const auto& name : s.included) {
+    ASSIGN_OR_RETURN(index.included.emplace_back(), id_of(name));
+    add_distinct_name(name, &names);
+  }
+  index.predicate_sql = s.predicate_sql;
+  index.nulls_not_distinct = s.nulls_not_distinct;
+  RETURN_IF_ERROR(bind_index(w, *t, &index));
   index.name = s.name.empty()
                    ? choose_relation_name(w.data(), t->schema, t->name, joined(names), "idx")
                    : s.name;
@@ -225,7 +278,7 @@ namespace {
 const IndexDescriptor* key_over(const TableDescriptor& parent, std::vector<ColumnId> columns) {
   std::sort(columns.begin(), columns.end());
   for (const auto& i : parent.indexes) {
-    if (!i.unique || i.state != SchemaState::kPublic) continue;
+    if (!i.unique || i.partial() || i.state != SchemaState::kPublic) continue;
     std::vector<ColumnId> has;
     for (const auto& c : i.columns) has.push_back(c.column);
     std::sort(has.begin(), has.end());
@@ -261,6 +314,7 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
   d.on_delete = key.on_delete;
   d.on_update = key.on_update;
   d.validated = !key.not_valid;
+  d.deferrable = key.deferrable;
   for (const auto& name : key.columns) {
     const ColumnDescriptor* column = t->column(std::string_view(name));
     if (column == nullptr)
@@ -297,19 +351,7 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
   if (!key.name.empty() && constraint_exists(*t, key.name))
     return ddl_error(sqlstate::kDuplicateObject, "constraint \"" + key.name + "\" for relation \"" +
                                                      t->name + "\" already exists");
-  for (size_t i = 0; i < d.columns.size(); ++i) {
-    const ColumnDescriptor& a = *t->column(d.columns[i]);
-    const ColumnDescriptor& b = *parent.column(d.referenced_columns[i]);
-    if (same_key_form(a.type.oid, b.type.oid)) continue;
-    if (find_operator("=", a.type.oid, b.type.oid) != nullptr)
-      return unimplemented("a foreign key between " + format_type(a.type.oid) + " and " +
-                           format_type(b.type.oid));
-    return ddl_error(sqlstate::kDatatypeMismatch,
-                     "foreign key constraint \"" + d.name + "\" cannot be implemented")
-        .with_detail("Key columns \"" + a.name + "\" and \"" + b.name +
-                     "\" are of incompatible types: " + format_type(a.type) + " and " +
-                     format_type(b.type) + ".");
-  }
+  RETURN_IF_ERROR(check_foreign_key_types(*t, d, parent));
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   t->foreign_keys.push_back(std::move(d));
   auto refer = [&](TableDescriptor* p) {
@@ -338,18 +380,15 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   t.storage = TableId(t.oid);
   for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
   // The primary index comes first: on the key, or on a hidden rowid.
-  IndexDescriptor rowid;
-  rowid.id = t.next_index;
-  rowid.unique = true;
-  rowid.columns = {{kRowidColumn, false, false}};
   t.next_index = t.next_index.next();
   t.hidden_rowid = true;
-  t.indexes.push_back(std::move(rowid));
+  t.indexes.push_back(rowid_index());
   for (bool primary : {true, false})
     for (const auto& k : s.keys)
       if (k.primary == primary) RETURN_IF_ERROR(add_index(w, &t, k));
   for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
+  RETURN_IF_ERROR(check_generated_columns(w, t));
   return w.put(std::move(t));
 }
 
@@ -381,6 +420,14 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   if (!old) return no_relation(&c, s.name, s.if_exists);
   SequenceOptions o = s.options;
   if (!o.type) o.type = old->type;
+  // A bound that was the old type's follows the type.
+  const int64_t highest = old->type == oid::kInt2   ? INT16_MAX
+                          : old->type == oid::kInt4 ? INT32_MAX
+                                                    : INT64_MAX;
+  if (*o.type != old->type) {
+    o.no_max |= old->increment > 0 && old->max == highest;
+    o.no_min |= old->increment < 0 && old->min == -highest - 1;
+  }
   if (!o.start) o.start = old->start;
   if (!o.increment) o.increment = old->increment;
   if (!o.min && !o.no_min) o.min = old->min;

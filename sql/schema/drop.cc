@@ -280,26 +280,6 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
 
 namespace {
 
-// Check constraints are kept as texts, which name columns.
-Status rename_in_checks(CatalogWriter& w, const DdlContext& c, const TablePtr& old, const Rename& s,
-                        TableDescriptor* t) {
-  AnalyzeContext context;
-  context.catalog = w.snapshot();
-  context.database = c.database;
-  context.database_name = c.database_name;
-  context.search_path = c.search_path;
-  context.io = c.io;
-  for (CheckDescriptor& check : t->checks) {
-    ASSIGN_OR_RETURN(ExprPtr e,
-                     bind_table_expression(check.expression_sql, old, std::nullopt, context));
-    check.expression_sql = deparse(*e, [&](uint32_t, uint32_t column) {
-      const std::string& name = old->columns[column].name;
-      return quoted_identifier(name == s.old_part ? s.new_name : name);
-    });
-  }
-  return {};
-}
-
 Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s) {
   TablePtr found = lookup_table(w.data(), c, s.name);
   if (!found) return no_relation(&c, s.name, s.if_exists);
@@ -310,8 +290,8 @@ Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s) {
                                                        t.name + "\" already exists");
     for (auto& column : t.columns)
       if (!column.dropped && column.name == s.old_part) {
-        RETURN_IF_ERROR(rename_in_checks(w, c, found, s, &t));
         column.name = s.new_name;
+        RETURN_IF_ERROR(restate_expressions(w, found, &t));
         return w.put(std::move(t));
       }
     return ddl_error(sqlstate::kUndefinedColumn, "column \"" + s.old_part + "\" does not exist");

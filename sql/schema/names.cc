@@ -66,6 +66,13 @@ std::string choose_relation_name(const CatalogData& data, Oid schema, std::strin
                 [&](const std::string& name) { return data.relation_exists(schema, name); });
 }
 
+bool index_name_taken(const CatalogData& data, const TableDescriptor& t, const std::string& name) {
+  if (std::ranges::count(t.indexes, name, &IndexDescriptor::name) > 0) return true;
+  size_t position = 0;
+  const TablePtr owner = data.table_of_index(t.schema, name, &position);
+  return data.relation_exists(t.schema, name) && (!owner || owner->oid != t.oid);
+}
+
 bool constraint_exists(const TableDescriptor& table, std::string_view name) {
   for (const auto& i : table.indexes)
     if ((i.constraint || i.primary) && i.name == name) return true;

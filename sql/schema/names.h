@@ -15,6 +15,8 @@ std::string choose_relation_name(const CatalogData& data, Oid schema, std::strin
 std::string choose_constraint_name(const TableDescriptor& table, const CatalogData& data,
                                    std::string_view columns, std::string_view label);
 bool constraint_exists(const TableDescriptor& table, std::string_view name);
+// The statement may have added indexes to `t` or dropped some, which the catalog does not show yet.
+bool index_name_taken(const CatalogData& data, const TableDescriptor& t, const std::string& name);
 
 // Where a new object goes: 3F000 where there is no such schema, or none to create in.
 Result<const SchemaDescriptor*> creation_schema(const CatalogData& data, const DdlContext& context,

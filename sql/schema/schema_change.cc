@@ -168,6 +168,7 @@ Task<Status> apply_alter(const AlterTable* s, CatalogWriter* w, DdlContext* c) {
   if (!change.ok()) co_return change.status();
   for (size_t i = 0; i < change->jobs.size(); ++i) {
     auto job = change->jobs[i];
+    if (i > 0) w->txn()->begin_statement();  // to see what the job before has written
     if (c->use_catalog) c->use_catalog(w->snapshot());
     auto rows = co_await run_backfill(job, w->txn(), nullptr, c->cancel);
     if (c->use_catalog) c->use_catalog(nullptr);
@@ -244,10 +245,14 @@ Task<Status> fill_index(DdlContext* c, Oid table, Oid index) {
   {
     CatalogPtr now = c->manager->snapshot();
     job->from = now ? now->table(table) : nullptr;
-    if (job->from) job->schema = now->schema(job->from->schema)->name;
+    if (job->from) {
+      job->schema = now->schema(job->from->schema)->name;
+      CO_ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(job->from, now));
+    }
   }
   if (!job->from) co_return unavailable("the catalog's lease has ended");
   job->to = job->from;
+  job->eval = c->eval;
   for (size_t i = 0; i < job->to->indexes.size(); ++i)
     if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
   auto rows = co_await run_backfill(job, nullptr, &c->manager->client(), c->cancel);
@@ -318,6 +323,8 @@ Task<Status> create_index_in(const CreateIndex* s, CatalogWriter* w, DdlContext*
   job->from = job->to = w->data().table(table);
   job->schema = w->data().schema(job->to->schema)->name;
   job->indexes.push_back(job->to->indexes.size() - 1);
+  job->eval = c->eval;
+  CO_ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(job->to, w->snapshot()));
   auto rows = co_await run_backfill(job, w->txn(), nullptr, c->cancel);
   co_return rows.status();
 }
@@ -360,6 +367,17 @@ void add_neighbours(const CatalogData& data, const DdlContext& c, const Ddl& ddl
   }
 }
 
+bool may_rewrite(const TableDescriptor& t, const AlterAction& action) {
+  if (const auto* a = std::get_if<AddColumn>(&action)) return !a->column.generated_sql.empty();
+  if (const auto* a = std::get_if<DropConstraint>(&action)) return a->name == t.indexes[0].name;
+  if (const auto* a = std::get_if<DropColumn>(&action)) {
+    const ColumnDescriptor* column = t.column(std::string_view(a->name));
+    return column != nullptr &&
+           std::ranges::count(t.indexes[0].columns, column->id, &IndexColumn::column) > 0;
+  }
+  return std::holds_alternative<SetColumnType>(action);
+}
+
 // Tables that the block needs from now on.
 Task<Status> take_offline_in(std::vector<Oid> tables, CatalogWriter* w, DdlContext* c) {
   for (Oid oid : tables) {
@@ -398,6 +416,11 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {
     add(s->name);
     for (const auto& a : s->actions) {
+      // Rows may move or keys change, under those who check a foreign key.
+      if (const TablePtr t = lookup_table(data, c, s->name); t && may_rewrite(*t, a)) {
+        for (const auto& key : t->foreign_keys) out.push_back(key.referenced_table);
+        out.insert(out.end(), t->referenced_by.begin(), t->referenced_by.end());
+      }
       if (const auto* x = std::get_if<AddColumn>(&a)) add_parents(x->foreign_keys);
       if (const auto* x = std::get_if<AddConstraint>(&a))
         if (const auto* k = std::get_if<ForeignKeyDefinition>(&x->constraint)) add(k->referenced);

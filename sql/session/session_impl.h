@@ -6,6 +6,7 @@
 //   session_extended.cc     the extended protocol's messages
 //   session_now.cc          those of them that need not wait
 //   session_transaction.cc  transaction blocks
+//   session_constraints.cc  SET CONSTRAINTS, deferred checks
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_create_as.cc    CREATE TABLE ... AS
@@ -25,6 +26,7 @@
 #pragma once
 
 #include "runtime/cancel.h"
+#include "sql/exec/deferred_checks.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/parse/normalize.h"
 #include "sql/schema/schema_change.h"
@@ -134,6 +136,7 @@ class SessionImpl final : public Session {
     uint64_t mark = 0;
     size_t settings_mark = 0;
     size_t catalog_mark = 0;  // CatalogWriter::mark()
+    DeferredChecks::Mark deferred_mark = {};
   };
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
@@ -228,6 +231,13 @@ class SessionImpl final : public Session {
   void show_modes();
   void drop_portals(bool committed);
 
+  // --- session_constraints.cc ---
+  runtime::Task<Status> set_constraints(const SetStatement* s);
+  // `constraints` empty: all.
+  runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
+  // 55006 for a change of a table whose writes have left deferred checks.
+  Status check_none_deferred(const Ddl& ddl, std::string_view tag);
+
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
   Status look_back(const ParsedStatement& parsed);
@@ -304,6 +314,7 @@ class SessionImpl final : public Session {
   bool commit_untold_ = false;      // until the next statement begins
   bool transaction_time_fixed_ = false;
   std::vector<Savepoint> savepoints_;
+  DeferredChecks deferred_{&node_.memory};
   CatalogPtr catalog_;                     // the version that this transaction's statements use
   Timestamp deadline_ = Timestamp::max();  // of versions used before that
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog

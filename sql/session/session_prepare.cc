@@ -234,12 +234,16 @@ Task<Result<StatementRef>> SessionImpl::simple_statement(std::string_view text,
   if (query && !normalized_.literals.empty()) {
     std::vector<uint32_t> lifted, baked;
     Result<StatementRef> made(Status(internal_error("not made")));
-    Result<LiftedStatement> shareable = lift_literals(text, normalized_);
-    if (shareable.ok() && !shareable->literals.empty()) {
+    // Literals that decide whether an index can be used stay in the text, on a second pass.
+    for (std::vector<uint32_t> kept;;) {
+      Result<LiftedStatement> shareable = lift_literals(text, normalized_, kept);
+      if (!shareable.ok() || (shareable->literals.empty() && kept.empty())) break;
       lifted = std::move(shareable->literals);
       std::vector<Type> types;
       for (uint32_t i : lifted) types.push_back(literal_type(normalized_.literals[i]));
       made = co_await make_statement(std::move(shareable->statement), std::move(types), false);
+      if (!made.ok() || !kept.empty() || (*made)->plan->decisive_params.empty()) break;
+      for (uint32_t param : (*made)->plan->decisive_params) kept.push_back(lifted[param]);
     }
     bool shared = made.ok();
     if (!shared) {

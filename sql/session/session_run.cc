@@ -29,6 +29,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->files = node_.files.get();
   temporary_use_.limit = settings.temp_file_limit;
   exec->temporary_use = &temporary_use_;
+  exec->deferred = &deferred_;
   exec->await_missing = [this] { return world_.await_missing(); };
 }
 
@@ -145,6 +146,7 @@ bool SessionImpl::may_retry(const Status& failure, int attempt) const {
 Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r) {
   runtime::Env& env = node_.client.env();
   portals_.erase(std::string());
+  deferred_.forget_checks();
   if (attempt >= 2) {
     int64_t most = int64_t{500} << std::min(attempt, 8);
     runtime::Duration pause =

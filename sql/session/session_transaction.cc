@@ -64,6 +64,10 @@ void SessionImpl::begin_statement() {
 Task<Status> SessionImpl::commit_txn() {
   if (txn_ == nullptr) co_return Status();
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await hold_cursors());
+  if (!deferred_.empty()) {
+    std::vector<Oid> all;
+    CO_RETURN_IF_ERROR(co_await run_deferred_checks(std::move(all)));
+  }
   txn::CommitDeadline deadline{deadline_, nullptr};
   if (writer_ == nullptr && catalog_ != nullptr && !node_.client.planted.lease_outlived)
     deadline.renewed = std::shared_ptr<const Timestamp>(catalog_, &catalog_->lease_expiry());
@@ -118,6 +122,7 @@ void SessionImpl::forget_transaction(bool committed) {
     settings_.rollback();
   statements_in_txn_ = 0;
   savepoints_.clear();
+  deferred_.reset();
   transaction_time_fixed_ = false;
   deadline_ = Timestamp::max();
   const bool modes_were_set = has_modes();
@@ -301,6 +306,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
     CO_RETURN_IF_ERROR(co_await need_txn());
     savepoints_.push_back({t->savepoint, txn_->savepoint(), settings_.mark(),
                            writer_ != nullptr ? writer_->mark() : 0});
+    savepoints_.back().deferred_mark = deferred_.mark();
     r.sink->complete(r.statement->tag);
     co_return Status();
   }
@@ -317,6 +323,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
   savepoints_.resize(at);
   const Savepoint& s = savepoints_.back();
   settings_.rollback_to(s.settings_mark);
+  deferred_.rollback_to(s.deferred_mark);
   CO_RETURN_IF_ERROR(txn_->rollback_to(s.mark));
   txn_->set_cancel(cancel_.token());
   block_ = Block::kExplicit;

@@ -116,6 +116,7 @@ Task<Status> SessionImpl::set_variable(const SetStatement* s, Invocation r) {
         warn(r.sink, sqlstate::kNoActiveSqlTransaction,
              "SET CONSTRAINTS can only be used in transaction blocks");
       }
+      CO_RETURN_IF_ERROR(co_await set_constraints(s));
       break;
   }
   if (!in_block()) show_modes();
@@ -414,6 +415,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     s = co_await execute_ddl(d, &ddl_context_);
     node_.sequences.forget_all();
   } else {
+    CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
     s = co_await ddl_in_block(d);
   }
   std::vector<Status> notices = std::move(ddl_context_.notices);

@@ -74,14 +74,16 @@ Result<Datum> index_definition_of(const CatalogReader& r, Args a) {
   std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
   if (!relation || relation->index == nullptr) return null();
   const int64_t column = a.size() > 1 ? a[1].as_int() : 0;
-  if (column < 0 || column > static_cast<int64_t>(relation->index->columns.size())) return text("");
+  const Style style = pretty(a, 2) ? Style::kPretty : Style::kPlain;
+  const size_t columns = relation->index->columns.size() + relation->index->included.size();
+  if (column < 0 || column > static_cast<int64_t>(columns)) return text("");
   if (column > 0)
-    return text(
-        index_column_definition(*relation->table, *relation->index, static_cast<size_t>(column)));
+    return text(index_column_definition(*relation->table, *relation->index,
+                                        static_cast<size_t>(column), style));
   std::optional<Relation> table = r.view().relation(relation->table->oid);
   return text(index_definition(
       *relation->table, *relation->index,
-      pretty(a, 2) ? r.view().display_name(*table) : r.view().qualified_name(*table)));
+      pretty(a, 2) ? r.view().display_name(*table) : r.view().qualified_name(*table), style));
 }
 
 Result<Datum> expression(const CatalogReader& r, Args a) {
@@ -120,6 +122,11 @@ Result<Datum> serial_sequence(const CatalogReader& r, Args a) {
                             sqlstate::kUndefinedColumn);
   std::optional<Relation> sequence =
       column->owned_sequence != 0 ? r.view().relation(column->owned_sequence) : std::nullopt;
+  if (!sequence) {  // OWNED BY
+    for (const SequencePtr& s : r.view().catalog().sequences(r.view().database()))
+      if (s->owner_table == oid && s->owner_column == column->id)
+        sequence = r.view().relation(s->oid);
+  }
   return sequence ? text(r.view().qualified_name(*sequence)) : null();
 }
 

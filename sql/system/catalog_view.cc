@@ -2,6 +2,7 @@
 
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
+#include "values/types/btree_classes.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -49,6 +50,10 @@ std::string column_list(const TableDescriptor& table, const std::vector<ColumnId
     out += c != nullptr ? quoted_identifier(c->name) : "?";
   }
   return out + ")";
+}
+
+std::string include_clause(const TableDescriptor& table, const IndexDescriptor& index) {
+  return index.included.empty() ? "" : " INCLUDE " + column_list(table, index.included);
 }
 
 std::string_view action_words(ForeignKeyAction action) {
@@ -169,30 +174,39 @@ std::string CatalogView::shown_expression(std::string_view sql) const {
 }
 
 std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                                    size_t column) {
-  const ColumnDescriptor* c = table.column(index.columns[column - 1].column);
-  return c != nullptr ? quoted_identifier(c->name) : "?";
+                                    size_t column, Style style) {
+  if (column <= index.columns.size())
+    return index_key_text(table, index.columns[column - 1], style == Style::kPretty);
+  return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
 }
 
 std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                             std::string_view relation) {
+                             std::string_view relation, Style style) {
   std::string out = index.unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + " ON ";
   out.append(relation).append(" USING btree (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
-    out += index_column_definition(table, index, i + 1);
+    out += index_column_definition(table, index, i + 1, style);
+    if (const BtreeClass* named = find_btree_class(c.operator_class))
+      out.append(" ").append(named->name);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";
   }
-  return out + ")";
+  out += ")" + include_clause(table, index);
+  if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
+  if (!index.partial()) return out;
+  return out + " WHERE " +
+         (style == Style::kPretty ? pretty_expression(index.predicate_sql) : index.predicate_sql);
 }
 
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index) {
   std::vector<ColumnId> columns;
   for (const IndexColumn& c : index.columns) columns.push_back(c.column);
-  return (index.primary ? "PRIMARY KEY " : "UNIQUE ") + column_list(table, columns);
+  const char* unique = index.nulls_not_distinct ? "UNIQUE NULLS NOT DISTINCT " : "UNIQUE ";
+  return (index.primary ? "PRIMARY KEY " : unique) + column_list(table, columns) +
+         include_clause(table, index);
 }
 
 std::string check_definition(const CheckDescriptor& check, Style style) {
@@ -211,87 +225,9 @@ std::string foreign_key_definition(const CatalogView& view, const TableDescripto
     out.append(" ON UPDATE ").append(words);
   if (auto words = action_words(key.on_delete); !words.empty())
     out.append(" ON DELETE ").append(words);
+  if (key.deferrable != Deferrable::kNo) out += " DEFERRABLE";
+  if (key.deferrable == Deferrable::kInitiallyDeferred) out += " INITIALLY DEFERRED";
   if (!key.validated) out += " NOT VALID";
-  return out;
-}
-
-namespace {
-
-// The place of the parenthesis that closes the one at `open`; literals and quoted names are
-// skipped.
-size_t closing(std::string_view s, size_t open) {
-  int depth = 0;
-  for (size_t i = open; i < s.size(); ++i) {
-    if (s[i] == '\'' || s[i] == '"') {
-      size_t end = s.find(s[i], i + 1);
-      if (end == std::string_view::npos) return end;
-      i = end;
-    } else if (s[i] == '(') {
-      ++depth;
-    } else if (s[i] == ')' && --depth == 0) {
-      return i;
-    }
-  }
-  return std::string_view::npos;
-}
-
-bool is_word(std::string_view s) {
-  if (s.empty()) return false;
-  if (s.front() == '"') return s.find('"', 1) == s.size() - 1;
-  return std::all_of(s.begin(), s.end(), [](char c) {
-    return c == '_' || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-  });
-}
-
-// The boolean connective at the top of an expression's text: "AND", "OR", "NOT" or none.
-std::string_view connective(std::string_view s) {
-  if (s.starts_with("NOT ")) return "NOT";
-  for (size_t i = 0; i < s.size(); ++i) {
-    if (s[i] == '(') {
-      i = closing(s, i);
-      if (i == std::string_view::npos) break;
-    } else if (s[i] == '\'' || s[i] == '"') {
-      i = s.find(s[i], i + 1);
-      if (i == std::string_view::npos) break;
-    } else if (s.substr(i).starts_with(" AND ")) {
-      return "AND";
-    } else if (s.substr(i).starts_with(" OR ")) {
-      return "OR";
-    }
-  }
-  return {};
-}
-
-}  // namespace
-
-std::string pretty_expression(std::string_view sql) {
-  if (sql.starts_with('(') && closing(sql, 0) == sql.size() - 1)
-    sql = sql.substr(1, sql.size() - 2);
-  const std::string_view outer = connective(sql);
-  std::string out;
-  for (size_t i = 0; i < sql.size(); ++i) {
-    if (sql[i] == '\'' || sql[i] == '"') {
-      size_t end = std::min(sql.find(sql[i], i + 1), sql.size() - 1);
-      out.append(sql.substr(i, end - i + 1));
-      i = end;
-      continue;
-    }
-    size_t end = sql[i] == '(' ? closing(sql, i) : std::string_view::npos;
-    if (end == std::string_view::npos) {
-      out += sql[i];
-      continue;
-    }
-    const std::string_view inner = sql.substr(i + 1, end - i - 1);
-    const bool call = i > 0 && (is_word(sql.substr(i - 1, 1)) || sql[i - 1] == '"');
-    const std::string_view within = connective(inner);
-    const bool operand = !outer.empty() && outer != "NOT" && (within.empty() || within == "AND");
-    const bool cast_of_word = sql.substr(end + 1).starts_with("::") && is_word(inner);
-    if (!call && (cast_of_word || operand))
-      out += pretty_expression(sql.substr(i, end - i + 1));
-    else
-      out += "(" + pretty_expression(inner) + ")";
-    i = end;
-  }
   return out;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/expression_text.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -60,16 +61,13 @@ enum class Style : uint8_t { kPlain, kPretty };
 
 // What CREATE INDEX would make it; `relation` is the table's name as it is to appear.
 std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                             std::string_view relation);
-// One column of it with its options, 1-based.
+                             std::string_view relation, Style style = Style::kPlain);
+// One column of it without its options, 1-based.
 std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                                    size_t column);
+                                    size_t column, Style style);
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index);
 std::string check_definition(const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,
                                    const ForeignKeyDescriptor& key);
-// An expression as kept in a descriptor (every operator in parentheses), without those that
-// precedence makes needless.
-std::string pretty_expression(std::string_view sql);
 
 }  // namespace quorate::sql::system

@@ -21,9 +21,12 @@ Oid type_of(const TableDescriptor& table, ColumnId id) {
 void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out) {
   std::vector<Oid> collations, classes;
   std::vector<int> options;
+  std::string expressions;
   for (const IndexColumn& c : index.columns) {
-    const Oid type = type_of(t, c.column);
-    const BtreeClass* cls = btree_class_of(type);
+    if (c.column == 0) expressions += (expressions.empty() ? "" : ", ") + c.expression_sql;
+    const Oid type = c.column == 0 ? c.type.oid : type_of(t, c.column);
+    const BtreeClass* cls =
+        c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
     collations.push_back(collation_of(type, column != nullptr ? column->collation : ""));
     classes.push_back(cls != nullptr ? cls->oid : 0);
@@ -31,12 +34,14 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
   }
   const bool usable = index.state == SchemaState::kPublic;
   const auto columns = static_cast<int64_t>(index.columns.size());
+  std::vector<ColumnId> all = columns_of(index);
+  all.insert(all.end(), index.included.begin(), index.included.end());
   out->add({num(index.oid),
             num(t.oid),
-            num(columns),
+            num(static_cast<int64_t>(all.size())),
             num(columns),
             flag(index.unique),
-            flag(false),
+            flag(index.nulls_not_distinct),
             flag(index.primary),
             flag(false),
             flag(true),
@@ -46,12 +51,12 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
             flag(index.state != SchemaState::kDropping),
             flag(true),
             flag(false),
-            int2vector(columns_of(index)),
+            int2vector(all),
             oidvector(collations),
             oidvector(classes),
             int2vector(options),
-            null(),
-            null()});
+            expressions.empty() ? null() : text(expressions),
+            index.partial() ? text(index.predicate_sql) : null()});
 }
 
 void fill_index(const Source& s, Rows* out) {
@@ -98,8 +103,8 @@ void add_constraint(const Constraint& c, Rows* out) {
             text(c.name),
             num(c.table->schema),
             letter(c.type),
-            flag(false),
-            flag(false),
+            flag(k != nullptr && k->deferrable != Deferrable::kNo),
+            flag(k != nullptr && k->deferrable == Deferrable::kInitiallyDeferred),
             flag(c.validated),
             num(c.table->oid),
             num(0),
@@ -153,6 +158,7 @@ void fill_constraint(const Source& s, Rows* out) {
 // --- pg_attrdef ---
 
 bool has_default(const ColumnDescriptor& c) {
+  if (!c.generated_sql.empty()) return true;
   return !c.dropped && !c.default_sql.empty() && c.identity == Identity::kNone;
 }
 
@@ -163,7 +169,8 @@ void fill_attrdef(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const ColumnDescriptor& c : t->columns)
       if (has_default(c))
-        out->add({num(default_oid(*t, c)), num(t->oid), num(c.id), text(c.default_sql)});
+        out->add({num(default_oid(*t, c)), num(t->oid), num(c.id),
+                  text(c.generated_sql.empty() ? c.default_sql : c.generated_sql)});
 }
 
 // --- pg_depend ---

@@ -105,6 +105,7 @@ struct Column {
   Identity identity = Identity::kNone;
   SequencePtr sequence;  // of an identity column
   std::string_view collation = {};
+  std::string_view generated_sql = {};
 };
 
 void add_column(const Names& names, const Column& c, Rows* out) {
@@ -157,8 +158,8 @@ void add_column(const Names& names, const Column& c, Rows* out) {
             numbered ? of_sequence(c.sequence->max) : null(),
             numbered ? of_sequence(c.sequence->min) : null(),
             yes_no(numbered && c.sequence->cycle),
-            text("NEVER"),
-            null(),
+            text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
+            c.generated_sql.empty() ? null() : text(c.generated_sql),
             yes_no(c.relation->table != nullptr)});
 }
 
@@ -171,7 +172,7 @@ void fill_columns(const Source& s, Rows* out) {
         if (!c.dropped)
           add_column(names,
                      {&r, c.name, c.type, c.id, c.not_null, c.default_sql, c.identity,
-                      s.catalog.sequence(c.owned_sequence), c.collation},
+                      s.catalog.sequence(c.owned_sequence), c.collation, c.generated_sql},
                      out);
       continue;
     }
@@ -194,15 +195,20 @@ void fill_columns(const Source& s, Rows* out) {
 void fill_table_constraints(const Source& s, Rows* out) {
   const Names names(s);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
-    const auto add = [&](std::string_view name, std::string_view type, bool nulls_distinct) {
+    const auto add = [&](std::string_view name, std::string_view type, bool nulls_distinct,
+                         Deferrable deferrable = Deferrable::kNo) {
       out->add({names.database, names.schema(t->schema), text(name), names.database,
-                names.schema(t->schema), text(t->name), text(type), yes_no(false), yes_no(false),
-                yes_no(true), nulls_distinct ? yes_no(true) : null()});
+                names.schema(t->schema), text(t->name), text(type),
+                yes_no(deferrable != Deferrable::kNo),
+                yes_no(deferrable == Deferrable::kInitiallyDeferred), yes_no(true),
+                type == "UNIQUE" ? yes_no(nulls_distinct) : null()});
     };
     for (const CheckDescriptor& c : t->checks) add(c.name, "CHECK", false);
     for (const IndexDescriptor& i : t->indexes)
-      if (i.constraint && i.oid != 0) add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.primary);
-    for (const ForeignKeyDescriptor& k : t->foreign_keys) add(k.name, "FOREIGN KEY", false);
+      if (i.constraint && i.oid != 0)
+        add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.nulls_not_distinct);
+    for (const ForeignKeyDescriptor& k : t->foreign_keys)
+      add(k.name, "FOREIGN KEY", false, k.deferrable);
     for (const ColumnDescriptor& c : t->columns)
       if (c.not_null && !c.dropped)
         add(std::to_string(t->schema) + "_" + std::to_string(t->oid) + "_" + std::to_string(c.id) +

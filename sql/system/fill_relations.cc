@@ -38,7 +38,7 @@ ClassFacts class_facts(const Relation& r) {
   ClassFacts f;
   if (r.index != nullptr) {
     f.am = kBtreeAm;
-    f.columns = r.index->columns.size();
+    f.columns = r.index->columns.size() + r.index->included.size();
   } else if (r.table) {
     f.am = kHeapAm;
     f.tuples = -1;  // never counted
@@ -110,6 +110,7 @@ struct Attribute {
   bool not_null = false, has_default = false, dropped = false, has_missing = false;
   Identity identity = Identity::kNone;
   std::string_view collation = {};
+  bool generated = false;
 };
 
 void add_attribute(const Attribute& a, Rows* out) {
@@ -129,10 +130,10 @@ void add_attribute(const Attribute& a, Rows* out) {
             letter(t != nullptr ? t->storage : 'x'),
             no_letter(),
             flag(a.not_null),
-            flag(a.has_default),
+            flag(a.has_default || a.generated),
             flag(a.has_missing),
             a.identity == Identity::kNone ? no_letter() : letter(static_cast<char>(a.identity)),
-            no_letter(),
+            a.generated ? letter('s') : no_letter(),
             flag(a.dropped),
             flag(true),
             num(0),
@@ -152,15 +153,24 @@ void table_attributes(const Relation& r, Rows* out) {
     const std::string name = c.dropped ? dropped_name(c.id) : c.name;
     add_attribute({r.oid, name, c.type, c.id, c.not_null && !c.dropped,
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
-                   !c.missing_sql.empty(), c.identity, c.collation},
+                   !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty()},
                   out);
   }
 }
 
 void index_attributes(const Relation& r, Rows* out) {
-  for (size_t i = 0; i < r.index->columns.size(); ++i)
-    if (const ColumnDescriptor* c = r.table->column(r.index->columns[i].column))
-      add_attribute({r.oid, c->name, c->type, static_cast<int64_t>(i) + 1}, out);
+  int64_t number = 0;
+  const auto add_column = [&](ColumnId id) {
+    if (const ColumnDescriptor* c = r.table->column(id))
+      add_attribute({r.oid, c->name, c->type, ++number}, out);
+  };
+  for (const IndexColumn& key : r.index->columns) {
+    if (key.column == 0)
+      add_attribute({r.oid, key.name, key.type, ++number}, out);
+    else
+      add_column(key.column);
+  }
+  for (ColumnId id : r.index->included) add_column(id);
 }
 
 void fill_attribute(const Source& s, Rows* out) {

@@ -196,7 +196,7 @@ void fill_am(const Source&, Rows* out) {
 void fill_opclass(const Source&, Rows* out) {
   for (const BtreeClass& c : btree_classes())
     out->add({num(c.oid), num(kBtreeAm), text(c.name), num(kPgCatalog), num(kSuperuser),
-              num(c.family), num(c.type), flag(true), num(0)});
+              num(c.family), num(c.type), flag(c.is_default), num(0)});
 }
 
 void fill_opfamily(const Source&, Rows* out) {

@@ -18,7 +18,9 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
   for (const IndexColumn& c : index.columns) {
     if (rest.empty()) return out;
     const ColumnDescriptor* column = table.column(c.column);
-    const Type type = column == nullptr ? Type{oid::kInt8, -1} : column->type;
+    const Type type = c.column == 0       ? c.type
+                      : column == nullptr ? Type{oid::kInt8, -1}
+                                          : column->type;
     BytesView in = rest;
     Datum value;
     if (!decode_key(type, in, c.descending, c.nulls_first, &value).ok()) break;

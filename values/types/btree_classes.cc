@@ -34,11 +34,21 @@ constexpr BtreeClass kClasses[] = {
     {10069, "enum_ops", 3522, 3500, 3516, "enum_ops"},
     {10088, "jsonb_ops", 4033, 3802, 3240, "jsonb_ops"},
     {10053, "xid8_ops", 5067, 5069, 5068, "xid8_ops"},
+    {10044, "varchar_ops", 1994, 25, 98, "text_ops", false},
+    {4217, "text_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},
+    {4218, "varchar_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},
+    {4219, "bpchar_pattern_ops", 2097, 1042, 1054, "bpchar_pattern_ops", false},
 };
 
 }  // namespace
 
 std::span<const BtreeClass> btree_classes() { return kClasses; }
+
+const BtreeClass* find_btree_class(Oid oid) {
+  for (const BtreeClass& c : kClasses)
+    if (c.oid == oid) return &c;
+  return nullptr;
+}
 
 const BtreeClass* btree_class_of(Oid type) {
   const TypeInfo* info = find_type(type);
@@ -46,7 +56,7 @@ const BtreeClass* btree_class_of(Oid type) {
   if (type == oid::kVarchar) type = oid::kText;
   if (info->is_array()) type = oid::kAnyArray;
   for (const BtreeClass& c : kClasses)
-    if (c.type == type) return &c;
+    if (c.type == type && c.is_default) return &c;
   return nullptr;
 }
 

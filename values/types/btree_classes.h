@@ -1,4 +1,4 @@
-// PostgreSQL's default btree operator classes of our types: pg_opclass and pg_opfamily.
+// PostgreSQL's btree operator classes of our types: pg_opclass and pg_opfamily.
 #pragma once
 
 #include <span>
@@ -15,9 +15,11 @@ struct BtreeClass {
   Oid type = 0;
   Oid equal = 0;  // pg_operator's
   std::string_view family_name;
+  bool is_default = true;
 };
 
 std::span<const BtreeClass> btree_classes();
+const BtreeClass* find_btree_class(Oid oid);
 // The class that an index column of this type uses.
 const BtreeClass* btree_class_of(Oid type);
 

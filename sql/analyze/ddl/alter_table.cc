@@ -30,19 +30,19 @@ Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index
         return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidParameterValue,
                       "identity column type must be smallint, integer, or bigint");
       return sequence_options(c.options, c.n_options, &out->sequence);
-    case PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED:
-      return a_.unsupported("GENERATED ALWAYS AS (expression)", c.location);
     case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
     case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
     case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE:
     case PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN:
       return constraint(c, out->name, parts);
-    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_NOT_DEFERRABLE:
-    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_IMMEDIATE:
-      return {};
     case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRABLE:
+      return a_.fail(sqlstate::kSyntaxError, "misplaced DEFERRABLE clause", c.location);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_NOT_DEFERRABLE:
+      return a_.fail(sqlstate::kSyntaxError, "misplaced NOT DEFERRABLE clause", c.location);
     case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED:
-      return a_.unsupported("a deferrable constraint", c.location);
+      return a_.fail(sqlstate::kSyntaxError, "misplaced INITIALLY DEFERRED clause", c.location);
+    case PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_IMMEDIATE:
+      return a_.fail(sqlstate::kSyntaxError, "misplaced INITIALLY IMMEDIATE clause", c.location);
     default:
       return a_.unsupported("this constraint", c.location);
   }
@@ -65,8 +65,17 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
               "\" does not exist");
     return out;
   }
+  const TablePtr before = table;
   for (size_t i = 0; i < s.n_cmds; ++i) {
-    ASSIGN_OR_RETURN(auto action, alter(*s.cmds[i]->alter_table_cmd, table));
+    const PgQuery__AlterTableCmd& command = *s.cmds[i]->alter_table_cmd;
+    const bool retypes = command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType;
+    ASSIGN_OR_RETURN(auto action, alter(command, retypes ? before : table));
+    if (const auto* changed = std::get_if<SetColumnType>(&action)) {
+      auto shape = std::make_shared<TableDescriptor>(*table);
+      for (ColumnDescriptor& c : shape->columns)
+        if (c.name == changed->column) c.type = changed->type;
+      table = std::move(shape);
+    }
     // What comes behind it may name the column.
     if (const auto* added = std::get_if<AddColumn>(&action))
       table = with_column(*table, added->column);
@@ -134,10 +143,41 @@ Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const Ta
         return AlterAction(AlterNothing{});
       return a_.unsupported("OWNER TO another role");
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
-      return a_.unsupported("ALTER COLUMN ... TYPE");
+      return set_column_type(c, table);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint:
+      return AlterAction(
+          AlterConstraint{text_of(c.def->constraint->conname), deferrable_of(*c.def->constraint)});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression:
+      return AlterAction(DropExpression{text_of(c.name), c.missing_ok != 0});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
+      return alter_identity(c);
     default:
       return a_.unsupported("this form of ALTER TABLE");
   }
+}
+
+Result<AlterAction> DdlAnalyzer::alter_identity(const PgQuery__AlterTableCmd& c) {
+  AlterIdentity out;
+  out.column = text_of(c.name);
+  if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity) {
+    const PgQuery__Constraint& d = *c.def->constraint;
+    out.identity = static_cast<Identity>(d.generated_when[0]);
+    RETURN_IF_ERROR(sequence_options(d.options, d.n_options, &out.sequence));
+  } else if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetIdentity) {
+    out.kind = AlterIdentity::Kind::kSet;
+    for (Node* option : std::span(c.def->list->items, c.def->list->n_items)) {
+      if (text_of(option->def_elem->defname) == "generated")
+        out.identity = static_cast<Identity>(option->def_elem->arg->integer->ival);
+      else
+        RETURN_IF_ERROR(sequence_options(&option, 1, &out.sequence));
+    }
+  } else {
+    out.kind = AlterIdentity::Kind::kDrop;
+    out.if_exists = c.missing_ok != 0;
+  }
+  return AlterAction(std::move(out));
 }
 
 Status DdlAnalyzer::missing_column(const std::string& name, const TableDescriptor& table) {
@@ -155,8 +195,7 @@ Result<AlterAction> DdlAnalyzer::add_column(const PgQuery__AlterTableCmd& c,
   ASSIGN_OR_RETURN(out.column, column(*c.def->column_def, 0, parts));
   const TablePtr shape = with_column(*table, out.column);
   for (auto [node, index] : defaults) {
-    ASSIGN_OR_RETURN(out.column.default_sql, bound_text(node, shape, Place::kDefault,
-                                                        out.column.type, out.column.name, nullptr));
+    RETURN_IF_ERROR(column_expression(node, shape, &out.column));
   }
   for (const auto& [constraint, at] : checks) {
     ASSIGN_OR_RETURN(auto bound, check(*constraint, shape));

@@ -92,30 +92,75 @@ Result<ColumnDefinition> DdlAnalyzer::column(const PgQuery__ColumnDef& d, size_t
     if (collation != kDefaultCollation) out.collation = find_collation(collation)->name();
   }
   if (d.raw_default != nullptr) parts.defaults->emplace_back(d.raw_default, index);
-  for (size_t i = 0; i < d.n_constraints; ++i)
-    RETURN_IF_ERROR(column_constraint(*d.constraints[i]->constraint, index, &out, parts));
+  for (size_t i = 0; i < d.n_constraints; ++i) {
+    const PgQuery__Constraint& c = *d.constraints[i]->constraint;
+    if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_GENERATED)
+      parts.defaults->emplace_back(d.constraints[i], index);
+    else
+      RETURN_IF_ERROR(column_constraint(c, index, &out, parts));
+    RETURN_IF_ERROR(constraint_attributes(d, &i, parts));
+  }
   return out;
+}
+
+Deferrable DdlAnalyzer::deferrable_of(const PgQuery__Constraint& c) {
+  if (c.initdeferred) return Deferrable::kInitiallyDeferred;
+  return c.deferrable ? Deferrable::kInitiallyImmediate : Deferrable::kNo;
+}
+
+Status DdlAnalyzer::constraint_attributes(const PgQuery__ColumnDef& d, size_t* at,
+                                          const Parts& parts) {
+  const auto kind = d.constraints[*at]->constraint->contype;
+  const bool foreign = kind == PG_QUERY__CONSTR_TYPE__CONSTR_FOREIGN;
+  if (!foreign && kind != PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE &&
+      kind != PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY)
+    return {};
+  std::optional<bool> deferrable, deferred;
+  for (; *at + 1 < d.n_constraints; ++*at) {
+    const PgQuery__Constraint& c = *d.constraints[*at + 1]->constraint;
+    const bool may = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRABLE;
+    const bool is = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_DEFERRED;
+    if (may || c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_NOT_DEFERRABLE) {
+      if (deferrable)
+        return a_.fail(sqlstate::kSyntaxError,
+                       "multiple DEFERRABLE/NOT DEFERRABLE clauses not allowed", c.location);
+      deferrable = may;
+    } else if (is || c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_ATTR_IMMEDIATE) {
+      if (deferred)
+        return a_.fail(sqlstate::kSyntaxError,
+                       "multiple INITIALLY IMMEDIATE/DEFERRED clauses not allowed", c.location);
+      deferred = is;
+    } else {
+      break;
+    }
+    if (deferred == true && deferrable == false)
+      return a_.fail(sqlstate::kSyntaxError,
+                     "constraint declared INITIALLY DEFERRED must be DEFERRABLE", c.location);
+    if (!may && !is) continue;
+    if (!foreign) return a_.unsupported("a deferrable unique constraint", c.location);
+    parts.foreign_keys->back().deferrable =
+        deferred == true ? Deferrable::kInitiallyDeferred : Deferrable::kInitiallyImmediate;
+  }
+  return {};
 }
 
 Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& column,
                                const Parts& parts) {
-  if (c.deferrable || c.initdeferred) return a_.unsupported("a deferrable constraint", c.location);
-  if (c.n_including > 0) return a_.unsupported("INCLUDE", c.location);
   switch (c.contype) {
     case PG_QUERY__CONSTR_TYPE__CONSTR_CHECK:
       parts.checks->emplace_back(&c, column);
       return {};
     case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
     case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE: {
-      if (c.nulls_not_distinct) return a_.unsupported("NULLS NOT DISTINCT", c.location);
+      if (c.deferrable) return a_.unsupported("a deferrable unique constraint", c.location);
       KeyDefinition k;
       k.primary = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
       k.name = text_of(c.conname);
       k.columns = strings(c.keys, c.n_keys);
       if (k.columns.empty() && !column.empty()) k.columns.push_back(column);
       k.using_index = text_of(c.indexname);
-      if (!k.using_index.empty())
-        return a_.unsupported("ADD CONSTRAINT ... USING INDEX", c.location);
+      k.included = strings(c.including, c.n_including);
+      k.nulls_not_distinct = c.nulls_not_distinct != 0;
       k.position = position(c.location);
       parts.keys->push_back(std::move(k));
       return {};
@@ -148,6 +193,7 @@ Status DdlAnalyzer::foreign_key(const PgQuery__Constraint& c, const std::string&
   f.on_update = action(c.fk_upd_action);
   f.on_delete = action(c.fk_del_action);
   f.not_valid = c.skip_validation != 0;
+  f.deferrable = deferrable_of(c);
   f.position = position(c.location);
   parts.foreign_keys->push_back(std::move(f));
   return {};

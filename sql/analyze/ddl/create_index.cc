@@ -9,16 +9,38 @@ extern "C" {
 
 namespace quorate::sql {
 
-bool DdlAnalyzer::is_btree_class(std::string_view name) {
-  if (name.ends_with("_pattern_ops"))
-    name.remove_suffix(std::string_view("_pattern_ops").size());
-  else if (name.ends_with("_ops"))
-    name.remove_suffix(std::string_view("_ops").size());
-  const std::span<const BtreeClass> classes = btree_classes();
-  return std::any_of(classes.begin(), classes.end(), [name](const BtreeClass& c) {
-    return c.name == std::string(name) + "_ops" || name == "varchar";
-  });
+namespace {
+
+// 0 where none is named.
+Result<Oid> operator_class_of(const PgQuery__IndexElem& e) {
+  if (e.n_opclass == 0) return Oid{0};
+  std::string name = string_of(e.opclass[e.n_opclass - 1]);
+  if (e.n_opclass > 1 && string_of(e.opclass[0]) != "pg_catalog")
+    name = string_of(e.opclass[0]) + "." + name;
+  for (const BtreeClass& c : btree_classes()) {
+    if (c.name != name) continue;
+    if (e.n_opclassopts > 0) return invalid_argument("operator class " + name + " has no options");
+    return c.oid;
+  }
+  return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
+                "operator class \"" + name + "\" does not exist for access method \"btree\"");
 }
+
+Status check_included(const PgQuery__IndexElem& e) {
+  if (e.expr != nullptr)
+    return invalid_argument("expressions are not supported in included columns",
+                            sqlstate::kFeatureNotSupported);
+  std::string option;
+  if (e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT)
+    option = "NULLS FIRST/LAST options";
+  if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT) option = "ASC/DESC options";
+  if (e.n_opclass > 0) option = "an operator class";
+  if (e.n_collation > 0) option = "a collation";
+  if (option.empty()) return {};
+  return invalid_argument("including column does not support " + option, SqlState("42P17"));
+}
+
+}  // namespace
 
 Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   CreateIndex out;
@@ -29,15 +51,32 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   out.if_not_exists = s.if_not_exists != 0;
   std::string method = text_of(s.access_method);
   if (!method.empty() && method != "btree") return a_.unsupported("an index of method " + method);
-  if (s.where_clause != nullptr) return a_.unsupported("a partial index");
-  if (s.n_index_including_params > 0) return a_.unsupported("INCLUDE");
-  if (s.nulls_not_distinct) return a_.unsupported("NULLS NOT DISTINCT");
+  const TablePtr table = find_table(a_.context(), out.table.schema, out.table.name);
+  const auto bind = [&](const Node* n, Place place, Oid literal) -> Result<ExprPtr> {
+    if (table) return row_expression(n, table, place, literal);
+    const std::string schema = out.table.schema.empty() ? "" : out.table.schema + ".";
+    return a_.fail(sqlstate::kUndefinedTable,
+                   "relation \"" + schema + out.table.name + "\" does not exist");
+  };
+  if (s.where_clause != nullptr) {
+    ASSIGN_OR_RETURN(ExprPtr e, bind(s.where_clause, Place::kIndexPredicate, oid::kBool));
+    if (e->type.oid != oid::kBool)
+      return a_.fail(sqlstate::kDatatypeMismatch,
+                     "argument of WHERE must be type boolean, not type " + format_type(e->type.oid),
+                     e->location);
+    ASSIGN_OR_RETURN(out.predicate_sql, storable(*e, table));
+  }
+  for (size_t i = 0; i < s.n_index_including_params; ++i) {
+    const PgQuery__IndexElem& e = *s.index_including_params[i]->index_elem;
+    RETURN_IF_ERROR(check_included(e));
+    out.included.push_back(text_of(e.name));
+  }
+  out.nulls_not_distinct = s.nulls_not_distinct != 0;
   if (!text_of(s.table_space).empty() && text_of(s.table_space) != "pg_default")
     return a_.unsupported("TABLESPACE");
   RETURN_IF_ERROR(storage_options(s.options, s.n_options));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
-    if (e.expr != nullptr) return a_.unsupported("an index on an expression");
     // Entries stand in the order of bytes, whatever collation the column has.
     for (size_t k = 0; k < e.n_collation; ++k) {
       const Collation* wanted = find_collation(string_of(e.collation[k]));
@@ -46,16 +85,19 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     }
     CreateIndex::Column c;
     c.name = text_of(e.name);
+    if (e.expr != nullptr) {
+      ASSIGN_OR_RETURN(ExprPtr key, bind(e.expr, Place::kIndexExpression, oid::kText));
+      c.name = figure_column_name(e.expr);
+      if (c.name == "?column?") c.name = "expr";
+      if (key->kind != ExprKind::kColumn || key->collate != 0) {
+        ASSIGN_OR_RETURN(c.expression_sql, storable(*key, table));
+      }
+    }
     c.descending = e.ordering == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
     c.nulls_first =
         e.nulls_ordering == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
         (c.descending && e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST);
-    for (size_t k = 0; k < e.n_opclass; ++k) {
-      std::string op = string_of(e.opclass[k]);
-      if (op != "pg_catalog" && !is_btree_class(op))
-        return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
-                      "operator class \"" + op + "\" does not exist for access method \"btree\"");
-    }
+    ASSIGN_OR_RETURN(c.operator_class, operator_class_of(e));
     out.columns.push_back(std::move(c));
   }
   return out;

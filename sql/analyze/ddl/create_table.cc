@@ -77,9 +77,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     RETURN_IF_ERROR(constraint(*s.constraints[i]->constraint, "", parts));
   TablePtr shape = shape_of(out.columns, out.name.name);
   for (auto [node, index] : defaults) {
-    ColumnDefinition& c = out.columns[index];
-    ASSIGN_OR_RETURN(c.default_sql,
-                     bound_text(node, shape, Place::kDefault, c.type, c.name, nullptr));
+    RETURN_IF_ERROR(column_expression(node, shape, &out.columns[index]));
   }
   for (const auto& [c, at] : checks) {
     ASSIGN_OR_RETURN(auto d, check(*c, shape));

@@ -67,12 +67,24 @@ class DdlAnalyzer {
   Status foreign_key(const PgQuery__Constraint& c, const std::string& column, const Parts& parts);
   Result<CheckDefinition> check(const PgQuery__Constraint& c, const TablePtr& table);
 
+  static Deferrable deferrable_of(const PgQuery__Constraint& c);
+  // DEFERRABLE and INITIALLY after the constraint at `*at`, which is moved past them.
+  Status constraint_attributes(const PgQuery__ColumnDef& d, size_t* at, const Parts& parts);
+
+  // --- row_expressions.cc ---
+  // An expression over a row of the table. A literal without a type is read as `literal`.
+  Result<ExprPtr> row_expression(const Node* n, const TablePtr& table, Place place, Oid literal);
+  // Its text for a descriptor; refused if that can't be read back.
+  Result<std::string> storable(const Expr& e, const TablePtr& table);
+  // Binds an entry of Parts::defaults: a default, or the constraint GENERATED ALWAYS AS.
+  Status column_expression(const Node* n, const TablePtr& table, ColumnDefinition* column);
+  Result<AlterAction> set_column_type(const PgQuery__AlterTableCmd& c, const TablePtr& table);
+
   // --- create_table.cc ---
   Status storage_options(Node* const* options, size_t n);
   Result<CreateTable> create_table(const PgQuery__CreateStmt& s);
 
   // --- create_index.cc ---
-  static bool is_btree_class(std::string_view name);
   Result<CreateIndex> create_index(const PgQuery__IndexStmt& s);
 
   // --- drop.cc ---
@@ -100,6 +112,7 @@ class DdlAnalyzer {
   Status missing_column(const std::string& name, const TableDescriptor& table);
   Result<AlterAction> add_column(const PgQuery__AlterTableCmd& c, const TablePtr& table);
   Result<AlterAction> add_constraint(const PgQuery__Constraint& c, const TablePtr& table);
+  Result<AlterAction> alter_identity(const PgQuery__AlterTableCmd& c);
 
   // --- rename.cc ---
   Result<Rename> rename(const PgQuery__RenameStmt& s);

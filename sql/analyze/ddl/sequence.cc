@@ -50,6 +50,10 @@ Status DdlAnalyzer::sequence_options(Node* const* options, size_t n, SequenceOpt
     } else if (name == "restart") {
       out->restart_at_start = d.arg == nullptr;
       if (d.arg != nullptr) RETURN_IF_ERROR(number(&out->restart));
+    } else if (name == "sequence_name") {
+      if (parsed_.tag().ends_with("SEQUENCE"))
+        return a_.fail(sqlstate::kSyntaxError, "invalid sequence option SEQUENCE NAME", d.location);
+      out->name = name_of_list(d.arg->list->items, d.arg->list->n_items).name;
     } else if (name == "owned_by") {
       const PgQuery__List& l = *d.arg->list;
       if (l.n_items == 1) {

@@ -28,6 +28,7 @@ Result<SplitAt> DdlAnalyzer::split_at(const PgQuery__InsertStmt& s) {
     for (size_t k = 0; k < row.n_items; ++k) {
       const ColumnDescriptor* c = out.table->column(index.columns[k].column);
       Type type = c != nullptr ? c->type : Type{oid::kInt8, -1};
+      if (index.columns[k].column == 0) type = index.columns[k].type;
       ASSIGN_OR_RETURN(ExprPtr e, a_.expr_in(row.items[k], Place::kValues));
       ASSIGN_OR_RETURN(e, a_.assign(std::move(e), type, c != nullptr ? c->name : "rowid"));
       if (!is_constant(*e) || e->value.is_null())

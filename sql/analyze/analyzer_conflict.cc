@@ -1,0 +1,88 @@
+// The unique indexes that the target of ON CONFLICT stands for.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/analyzer.h"
+#include "sql/analyze/stored_expr.h"
+
+namespace quorate::sql {
+namespace {
+
+// Whether the index has these keys and no others, in any order.
+Result<bool> has_keys(const TablePtr& table, const IndexDescriptor& index,
+                      const std::vector<ExprPtr>& wanted, const ExprMatcher& matcher,
+                      const CatalogPtr& catalog) {
+  std::set<size_t> found;
+  for (const IndexColumn& key : index.columns) {
+    ExprPtr stored;
+    if (key.column == 0) {
+      ASSIGN_OR_RETURN(stored, bind_stored(key.expression_sql, table, catalog));
+    }
+    bool named = false;
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      const Expr& e = *wanted[i];
+      const bool same = stored ? matcher.same(e, *stored)
+                               : e.kind == ExprKind::kColumn && e.index < table->columns.size() &&
+                                     table->columns[e.index].id == key.column;
+      if (same) found.insert(i);
+      named |= same;
+    }
+    if (!named) return false;
+  }
+  return found.size() == wanted.size();
+}
+
+}  // namespace
+
+Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause& c) {
+  Query& q = *scope_->query;
+  const TablePtr table = q.relations[q.target].table;
+  const PgQuery__InferClause& infer = *c.infer;
+  if (const std::string name = text_of(infer.conname); !name.empty()) {
+    for (uint32_t i = 0; i < table->indexes.size(); ++i)
+      if (table->indexes[i].constraint && table->indexes[i].name == name)
+        return std::vector<uint32_t>{i};
+    return fail(sqlstate::kUndefinedObject,
+                "constraint \"" + name + "\" for table \"" + table->name + "\" does not exist");
+  }
+  std::vector<ExprPtr> keys(infer.n_index_elems);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const PgQuery__IndexElem& e = *infer.index_elems[i]->index_elem;
+    if (e.n_collation > 0 || e.n_opclass > 0)
+      return unsupported("a collation or operator class in ON CONFLICT", infer.location);
+    if (e.expr != nullptr) {
+      ASSIGN_OR_RETURN(keys[i], expr_in(e.expr, Place::kIndexExpression));
+      RETURN_IF_ERROR(settle_collations(q, keys[i].get()));
+      continue;
+    }
+    const Result<uint32_t> column = target_column(e.name, infer.location);
+    if (!column.ok())
+      return fail(sqlstate::kUndefinedColumn,
+                  "column \"" + std::string(e.name) + "\" does not exist", infer.location);
+    keys[i] = make_column(q.target, *column, table->columns[*column].type);
+  }
+  ExprPtr where;
+  if (infer.where_clause != nullptr) {
+    ASSIGN_OR_RETURN(where, expr_in(infer.where_clause, Place::kIndexPredicate));
+    RETURN_IF_ERROR(settle_collations(q, where.get()));
+  }
+  const ExprMatcher matcher(q.target);
+  std::vector<uint32_t> out;
+  for (uint32_t i = 0; i < table->indexes.size(); ++i) {
+    const IndexDescriptor& index = table->indexes[i];
+    if (!index.unique || index.state != SchemaState::kPublic) continue;
+    if (index.partial()) {
+      ASSIGN_OR_RETURN(ExprPtr predicate,
+                       bind_stored(index.predicate_sql, table, context_.catalog));
+      if (!where || !matcher.implies({where.get()}, *predicate)) continue;
+    }
+    ASSIGN_OR_RETURN(const bool fits, has_keys(table, index, keys, matcher, context_.catalog));
+    if (fits) out.push_back(i);
+  }
+  if (!out.empty()) return out;
+  return fail(sqlstate::kInvalidColumnReference,
+              "there is no unique or exclusion constraint matching the ON CONFLICT specification");
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,163 @@
+#include "sql/exec/deferred_checks.h"
+
+#include "runtime/sync.h"
+#include "sql/exec/foreign_keys.h"
+#include "values/types/value_encoding.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kRecentChecksMax = 4096;
+constexpr size_t kChecksInBatch = 1024;
+
+// A check's key in the order of `columns`. `order` is the constraint's order of those columns.
+Result<std::vector<Datum>> deferred_values(BytesView key, const std::vector<uint32_t>& order,
+                                           const std::vector<uint32_t>& columns) {
+  std::vector<Datum> out(columns.size());
+  for (uint32_t column : order) {
+    uint64_t type = 0, size = 0;
+    const bool whole = take_varint(key, type) && take_varint(key, size);
+    CHECK(whole);
+    ASSIGN_OR_RETURN(Datum value, decode_value(static_cast<Oid>(type), key.substr(0, size)));
+    key.remove_prefix(size);
+    for (size_t i = 0; i < columns.size(); ++i)
+      if (columns[i] == column) out[i] = value.own();
+  }
+  return out;
+}
+
+}  // namespace
+
+void DeferredChecks::set_mode(const std::vector<Oid>& constraints, bool deferred) {
+  if (constraints.empty()) modes_ = {deferred, {}};
+  for (Oid oid : constraints) modes_.named[oid] = deferred;
+}
+
+bool DeferredChecks::is_deferred(const Deferral& deferral) const {
+  const auto named = modes_.named.find(deferral.constraint);
+  if (named != modes_.named.end()) return named->second;
+  return modes_.all.value_or(deferral.deferrable == Deferrable::kInitiallyDeferred);
+}
+
+Status DeferredChecks::add(const Deferral& deferral, Side side, const TableDescriptor& table,
+                           std::span<const Datum> row) {
+  Check check{deferral.child, deferral.constraint, table.oid, side, 0, {}};
+  for (uint32_t column : deferral.columns) {
+    const Oid type = table.columns[column].type.oid;
+    Bytes value;
+    encode_value(type, row[column], value);
+    put_varint(type, check.key);
+    put_varint(value.size(), check.key);
+    check.key += value;
+  }
+  if (recent_.size() >= kRecentChecksMax) recent_.clear();
+  if (!recent_.emplace(check.constraint, side, check.key).second) return {};
+  memory_.add(check.bytes());
+  checks_.push_back(std::move(check));
+  // A small transaction is not refused because others have filled the node's memory.
+  return memory_.used() < limits::kShareLeast ? Status() : memory_.check();
+}
+
+bool DeferredChecks::pending_on(Oid table) const {
+  return std::ranges::any_of(
+      checks_, [&](const Check& c) { return c.written == table && c.passed_in == 0; });
+}
+
+runtime::Task<Status> DeferredChecks::run(std::vector<Oid> constraints, const PlanContext* tables,
+                                          ExecContext* context) {
+  ++round_;
+  recent_.clear();
+  for (size_t begin = 0; begin < checks_.size(); begin += kChecksInBatch) {
+    if (begin > 0) co_await runtime::yield(*context->executor);
+    CO_RETURN_IF_ERROR(context->cancel.status());
+    std::map<Oid, std::vector<size_t>> groups;
+    for (size_t i = begin; i < std::min(begin + kChecksInBatch, checks_.size()); ++i) {
+      const Check& c = checks_[i];
+      if (c.passed_in == 0 &&
+          (constraints.empty() || std::ranges::count(constraints, c.constraint) > 0))
+        groups[c.constraint].push_back(i);
+    }
+    Failure failure;
+    for (const auto& group : groups)
+      CO_RETURN_IF_ERROR(co_await run_group(&group.second, tables, context, &failure));
+    CO_RETURN_IF_ERROR(failure.error);
+    for (const auto& group : groups)
+      for (size_t i : group.second) checks_[i].passed_in = round_;
+  }
+  co_return Status();
+}
+
+runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group,
+                                                const PlanContext* tables, ExecContext* context,
+                                                Failure* failure) {
+  // The transaction may have changed either table, or dropped the constraint.
+  const Check& first = checks_[group->front()];
+  const TablePtr child = tables->catalog->table(first.child);
+  if (child == nullptr) co_return Status();
+  const auto fk =
+      std::ranges::find(child->foreign_keys, first.constraint, &ForeignKeyDescriptor::oid);
+  if (fk == child->foreign_keys.end()) co_return Status();
+  const TablePtr parent = tables->catalog->table(fk->referenced_table);
+  CHECK(parent != nullptr);
+  CO_ASSIGN_OR_RETURN(const ParentStep up, parent_step(*child, *fk, parent, *tables));
+  const ChildStep down = child_step(*parent, child, *fk, *tables);
+  const std::vector<uint32_t>& order = down.deferral.columns;
+
+  std::vector<Bytes> keys;
+  for (size_t i : *group) {
+    CO_ASSIGN_OR_RETURN(const auto values,
+                        deferred_values(checks_[i].key, order, up.parent_columns));
+    CO_RETURN_IF_ERROR(up.codec->encode_prefix(up.index, values, &keys.emplace_back()));
+  }
+  std::vector<Bytes> distinct = keys;
+  std::ranges::sort(distinct);
+  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
+  const txn::ReadOptions options = parent_read_options(up, *context->txn);
+  std::vector<Bytes> wanted = distinct;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                      co_await context->txn->get(std::move(wanted), options));
+
+  for (size_t i = 0; i < keys.size() && (*group)[i] < failure->check; ++i) {
+    if (found.present(
+            static_cast<size_t>(std::ranges::lower_bound(distinct, keys[i]) - distinct.begin())))
+      continue;
+    const Check& check = checks_[(*group)[i]];
+    CO_ASSIGN_OR_RETURN(auto values, deferred_values(check.key, order, down.parent_columns));
+    std::vector<Bytes> children;
+    CO_RETURN_IF_ERROR(co_await referring_rows(context, &down, &values, 1, &children));
+    if (children.empty()) continue;
+    failure->check = (*group)[i];
+    if (check.side == Side::kParent) {
+      failure->error = still_referenced(*parent, down, values, context->eval->io);
+    } else {
+      CO_ASSIGN_OR_RETURN(values, deferred_values(check.key, order, up.parent_columns));
+      failure->error = parent_missing(*child, down.schema, up, values, context->eval->io);
+    }
+  }
+  co_return Status();
+}
+
+void DeferredChecks::rollback_to(const Mark& mark) {
+  modes_ = mark.modes;
+  recent_.clear();
+  for (; checks_.size() > mark.checks; checks_.pop_back()) memory_.remove(checks_.back().bytes());
+  if (round_ == mark.round) return;
+  for (Check& c : checks_)
+    if (c.passed_in > mark.round) c.passed_in = 0;
+}
+
+void DeferredChecks::forget_passed() {
+  for (const Check& c : checks_)
+    if (c.passed_in != 0) memory_.remove(c.bytes());
+  std::erase_if(checks_, [](const Check& c) { return c.passed_in != 0; });
+}
+
+void DeferredChecks::forget_checks() {
+  if (checks_.capacity() == 0) return;
+  checks_ = std::vector<Check>();
+  recent_.clear();
+  memory_.remove(memory_.used());
+  memory_.use(budget_);  // an idle session holds nothing of the node's memory
+}
+
+}  // namespace quorate::sql

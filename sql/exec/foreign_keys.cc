@@ -1,0 +1,103 @@
+#include "sql/exec/foreign_keys.h"
+
+#include "sql/exec/index_span.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql {
+namespace {
+
+std::string foreign_key_text(const TableDescriptor& table, const std::vector<uint32_t>& columns,
+                             std::span<const Datum> values, const IoContext& io) {
+  std::string names, texts;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const ColumnDescriptor& c = table.columns[columns[i]];
+    names += (i > 0 ? ", " : "") + c.name;
+    texts += (i > 0 ? ", " : "") + to_text(c.type, values[i], io);
+  }
+  return "Key (" + names + ")=(" + texts + ")";
+}
+
+}  // namespace
+
+txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn) {
+  txn::ReadOptions options;
+  // Who changes other columns of the parent is not in the way. The proof at commit is enough where
+  // there is one for all reads (safety: locks-save-work): then no lock is kept.
+  options.lock = txn::LockMode::kKeyShared;
+  if (txn.isolation() == txn::Isolation::kSerializable) options.wait = txn::WaitPolicy::kPass;
+  options.check = true;
+  options.columns = 0;
+  options.stored = step.codec->stored_columns();
+  for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
+  return options;
+}
+
+bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values) {
+  for (size_t c = 0; c < step.columns.size(); ++c) {
+    const Datum& d = row[step.columns[c]];
+    if (d.is_null() || !equal(step.child->columns[step.columns[c]].type.oid, d, values[c]))
+      return false;
+  }
+  return true;
+}
+
+runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
+                                     const std::vector<Datum>* values, size_t enough,
+                                     std::vector<Bytes>* keys) {
+  KeySpan rest;
+  const size_t index = step->index.value_or(0);
+  if (step->index) {
+    Bytes prefix;
+    CO_RETURN_IF_ERROR(step->codec->encode_prefix(index, *values, &prefix));
+    rest = KeySpan::prefix(prefix);
+  } else {
+    rest = whole_index(*step->child, 0);
+  }
+  std::vector<Datum> row(step->codec->row_width());
+  while (!rest.empty() && keys->size() < enough) {
+    CO_RETURN_IF_ERROR(context->cancel.status());
+    txn::ScanOptions options;
+    options.span = rest;
+    options.check = true;
+    auto found = co_await context->txn->scan(std::move(options), &rest);
+    if (!found.ok()) co_return found.status();
+    for (size_t i = 0; i < found->size(); ++i) {
+      Bytes primary(found->key(i));
+      if (step->index && index != 0) {
+        CO_RETURN_IF_ERROR(
+            step->codec->primary_key_of(index, found->key(i), found->value(i), &primary));
+      } else if (!step->index) {
+        CO_RETURN_IF_ERROR(
+            step->codec->decode_primary(found->key(i), found->value(i), step->columns, row));
+        if (!refers(*step, row, *values)) continue;
+      }
+      keys->push_back(std::move(primary));
+    }
+  }
+  co_return Status();
+}
+
+Status parent_missing(const TableDescriptor& child, const std::string& schema,
+                      const ParentStep& step, std::span<const Datum> values, const IoContext& io) {
+  return Status(StatusCode::kInvalidArgument, sqlstate::kForeignKeyViolation,
+                "insert or update on table \"" + child.name +
+                    "\" violates foreign key constraint \"" + step.name + "\"")
+      .with_detail(foreign_key_text(child, step.columns, values, io) +
+                   " is not present in table \"" + step.parent->name + "\".")
+      .with_table(schema, child.name)
+      .with_constraint(step.name);
+}
+
+Status still_referenced(const TableDescriptor& parent, const ChildStep& step,
+                        std::span<const Datum> values, const IoContext& io) {
+  return Status(StatusCode::kInvalidArgument, sqlstate::kForeignKeyViolation,
+                "update or delete on table \"" + parent.name +
+                    "\" violates foreign key constraint \"" + step.name + "\" on table \"" +
+                    step.child->name + "\"")
+      .with_detail(foreign_key_text(parent, step.parent_columns, values, io) +
+                   " is still referenced from table \"" + step.child->name + "\".")
+      .with_table(step.schema, step.child->name)
+      .with_constraint(step.name);
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,21 @@
+// The reads and errors of a foreign key's check, immediate or deferred. `values` are in the order of the step's columns, and none is null.
+#pragma once
+
+#include "sql/exec/execution.h"
+
+namespace quorate::sql {
+
+txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn);
+bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values);
+// Primary keys of the rows that refer to `values`. May stop once it has `enough`.
+runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
+                                     const std::vector<Datum>* values, size_t enough,
+                                     std::vector<Bytes>* keys);
+
+// 23503, for a change of the child and of the parent.
+Status parent_missing(const TableDescriptor& child, const std::string& schema,
+                      const ParentStep& step, std::span<const Datum> values, const IoContext& io);
+Status still_referenced(const TableDescriptor& parent, const ChildStep& step,
+                        std::span<const Datum> values, const IoContext& io);
+
+}  // namespace quorate::sql

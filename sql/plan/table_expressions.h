@@ -1,0 +1,44 @@
+// What is computed for each row that is written: generated columns, index keys and predicates.
+#pragma once
+
+#include <set>
+
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/row_codec.h"
+#include "sql/exec/expr_eval.h"
+
+namespace quorate::sql {
+
+// An expression whose columns are positions in the frame's row.
+Result<CompiledExpr> compile_over_row(const Expr& e);
+
+class TableExpressions {
+ public:
+  static Result<TableExpressions> compile(const TablePtr& table, const CatalogPtr& catalog);
+
+  // Sets the generated columns from the others.
+  Status generate(std::span<Datum> row, EvalContext* context) const;
+
+  enum class Entry : uint8_t {
+    kNone,  // the row does not satisfy the predicate
+    kPlain,
+    kUnique  // no other row may have its key
+  };
+  // The row's entry in a secondary index.
+  Result<Entry> encode(const RowCodec& codec, size_t index, std::span<const Datum> row,
+                       EvalContext* context, Bytes* key, Bytes* value) const;
+  // The columns that the index's entries depend on, besides the primary key.
+  const std::vector<uint32_t>& columns_read(size_t index) const { return indexes_[index].read; }
+
+ private:
+  struct Index {
+    CompiledExpr predicate;
+    std::vector<CompiledExpr> expressions;
+    std::vector<uint32_t> keys;  // positions in the row, which `expressions` follow
+    std::vector<uint32_t> read;
+  };
+  std::vector<Index> indexes_;
+  std::vector<std::pair<uint32_t, CompiledExpr>> generated_;
+};
+
+}  // namespace quorate::sql

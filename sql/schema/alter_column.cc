@@ -1,0 +1,106 @@
+// ALTER COLUMN: its type and its identity.
+#include "sql/analyze/stored_expr.h"
+#include "sql/schema/changes.h"
+
+namespace quorate::sql {
+namespace {
+
+// Whether every value of `from` is a value of `to`, with the same bytes.
+bool only_widens(Type from, Type to) {
+  const auto is_text = [](Type t) { return t.oid == oid::kText || t.oid == oid::kVarchar; };
+  if (from == to) return true;
+  const bool longer = to.typmod < 0 || (from.typmod >= 0 && to.typmod >= from.typmod);
+  if (is_text(from) && is_text(to)) return longer;
+  // The low half of a numeric's modifier is its scale.
+  return from.oid == oid::kNumeric && to.oid == oid::kNumeric && longer &&
+         (to.typmod < 0 || (from.typmod & 0xffff) == (to.typmod & 0xffff));
+}
+
+bool keeps_values(const Expr& e, size_t column) {
+  if (e.kind == ExprKind::kColumn) return e.index == column;
+  return e.kind == ExprKind::kCast && only_widens(e.args[0]->type, e.type) &&
+         keeps_values(*e.args[0], column);
+}
+
+Status check_identity_type(Oid type) {
+  if (type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8) return {};
+  return ddl_error(sqlstate::kInvalidParameterValue,
+                   "identity column type must be smallint, integer, or bigint");
+}
+
+Status alter_owned_sequence(CatalogWriter& w, DdlContext& c, const ColumnDescriptor& column,
+                            const SequenceOptions& options) {
+  const SequencePtr sequence = w.data().sequence(column.owned_sequence);
+  if (!sequence) return ddl_error(sqlstate::kUndefinedObject, "no owned sequence found");
+  AlterSequence s;
+  s.name.schema = w.data().schema(sequence->schema)->name;
+  s.name.name = sequence->name;
+  s.options = options;
+  return alter_sequence(w, c, s);
+}
+
+}  // namespace
+
+Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const TablePtr& old,
+                                     const SetColumnType& s, size_t at, TableDescriptor* t) {
+  ColumnDescriptor& column = t->columns[at];
+  ASSIGN_OR_RETURN(const auto generated, generated_from(w, *t, at));
+  if (!generated.empty())
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     "cannot alter type of a column used by a generated column")
+        .with_detail("Column \"" + s.column + "\" is used by generated column \"" + generated[0] +
+                     "\".");
+  if (column.identity != Identity::kNone) {
+    RETURN_IF_ERROR(check_identity_type(s.type.oid));
+    SequenceOptions options;
+    options.type = s.type.oid;
+    RETURN_IF_ERROR(alter_owned_sequence(w, c, column, options));
+  }
+  if (!column.default_sql.empty() &&
+      !bind_stored(column.default_sql, old, w.snapshot(), s.type).ok())
+    return ddl_error(sqlstate::kDatatypeMismatch, "default for column \"" + s.column +
+                                                      "\" cannot be cast automatically to type " +
+                                                      format_type(s.type.oid));
+  ASSIGN_OR_RETURN(ExprPtr e, bind_stored(s.using_sql, old, w.snapshot(), s.type));
+  // Another collation can change what checks and index expressions give.
+  const bool stays =
+      keeps_values(*e, at) && column.collation == s.collation && column.generated_sql.empty();
+  column.type = s.type;
+  column.collation = s.collation;
+  if (stays) return CompiledExpr();
+  column.missing_sql.clear();
+  return compile_over_row(*e);
+}
+
+Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, size_t at,
+                      TableDescriptor* t) {
+  ColumnDescriptor& column = t->columns[at];
+  const std::string subject = "column \"" + s.column + "\" of relation \"" + t->name + "\" ";
+  const auto refuse = [&](const char* why) { return ddl_error(SqlState("55000"), subject + why); };
+  if (s.kind == AlterIdentity::Kind::kAdd) {
+    RETURN_IF_ERROR(check_identity_type(column.type.oid));
+    if (!column.not_null) return refuse("must be declared NOT NULL before identity can be added");
+    if (column.identity != Identity::kNone) return refuse("is already an identity column");
+    if (!column.default_sql.empty() || !column.generated_sql.empty())
+      return refuse("already has a default value");
+    column.identity = s.identity;
+    return own_sequence(w, *t, s.sequence, &column);
+  }
+  if (column.identity == Identity::kNone) {
+    if (!s.if_exists) return refuse("is not an identity column");
+    notice(&c, subject + "is not an identity column, skipping");
+    return {};
+  }
+  if (s.kind == AlterIdentity::Kind::kSet) {
+    if (s.identity != Identity::kNone) column.identity = s.identity;
+    return alter_owned_sequence(w, c, column, s.sequence);
+  }
+  column.identity = Identity::kNone;
+  column.default_sql.clear();
+  const Oid sequence = std::exchange(column.owned_sequence, 0);
+  if (!w.data().sequence(sequence)) return {};
+  RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(sequence), std::nullopt));
+  return w.remove(sequence);
+}
+
+}  // namespace quorate::sql

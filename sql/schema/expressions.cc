@@ -1,0 +1,131 @@
+// Keeps the expressions of a table's descriptor in step with its columns.
+#include "sql/analyze/stored_expr.h"
+#include "sql/schema/changes.h"
+#include "values/types/btree_classes.h"
+#include "values/types/key_encoding.h"
+
+namespace quorate::sql {
+namespace {
+
+Status check_key_type(Oid type) {
+  if (can_be_key(type)) return {};
+  if (type == oid::kJsonb) return unimplemented("an index key of type jsonb");
+  return ddl_error(sqlstate::kUndefinedObject,
+                   "data type " + format_type(type) +
+                       " has no default operator class for access method \"btree\"")
+      .with_hint(
+          "You must specify an operator class for the index or define a default operator class for "
+          "the data type.");
+}
+
+Status invalid_definition(std::string message) {
+  return ddl_error(SqlState("42P17"), std::move(message));
+}
+
+// The type's default class is not kept, so that it follows a change of the type.
+Status settle_operator_class(Oid type, IndexColumn* key) {
+  const BtreeClass* named = find_btree_class(key->operator_class);
+  const BtreeClass* usual = btree_class_of(type);
+  if (named == nullptr || named == usual) {
+    key->operator_class = 0;
+    return check_key_type(type);
+  }
+  if (usual != nullptr && usual->type == named->type) return {};
+  return ddl_error(sqlstate::kDatatypeMismatch, "operator class \"" + std::string(named->name) +
+                                                    "\" does not accept data type " +
+                                                    format_type(type));
+}
+
+// No action of a foreign key may assign to a generated column.
+Status check_actions(const TableDescriptor& t, ColumnId generated) {
+  const auto sets = [](ForeignKeyAction a) {
+    return a == ForeignKeyAction::kSetNull || a == ForeignKeyAction::kSetDefault;
+  };
+  for (const ForeignKeyDescriptor& key : t.foreign_keys) {
+    if (std::ranges::count(key.columns, generated) == 0) continue;
+    const bool update = sets(key.on_update) || key.on_update == ForeignKeyAction::kCascade;
+    if (update || sets(key.on_delete))
+      return ddl_error(sqlstate::kSyntaxError,
+                       std::string("invalid ON ") + (update ? "UPDATE" : "DELETE") +
+                           " action for foreign key constraint containing generated column");
+  }
+  return {};
+}
+
+}  // namespace
+
+Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* index) {
+  const auto shape = std::make_shared<const TableDescriptor>(t);
+  if (index->partial()) {
+    ASSIGN_OR_RETURN(ExprPtr e, bind_stored(index->predicate_sql, shape, w.snapshot()));
+    if (e->type.oid != oid::kBool)
+      return ddl_error(
+          sqlstate::kDatatypeMismatch,
+          "argument of WHERE must be type boolean, not type " + format_type(e->type.oid));
+    if (!is_immutable(*e))
+      return invalid_definition("functions in index predicate must be marked IMMUTABLE");
+  }
+  for (IndexColumn& key : index->columns) {
+    if (key.column == kRowidColumn) continue;
+    if (key.column == 0) {
+      ASSIGN_OR_RETURN(ExprPtr e, bind_stored(key.expression_sql, shape, w.snapshot()));
+      if (!is_immutable(*e))
+        return invalid_definition("functions in index expression must be marked IMMUTABLE");
+      key.type = e->type;
+    }
+    RETURN_IF_ERROR(settle_operator_class(
+        key.column == 0 ? key.type.oid : t.column(key.column)->type.oid, &key));
+  }
+  return {};
+}
+
+Status check_generated_columns(CatalogWriter& w, const TableDescriptor& t) {
+  const auto shape = std::make_shared<const TableDescriptor>(t);
+  for (const ColumnDescriptor& c : t.columns) {
+    if (c.generated_sql.empty()) continue;
+    ASSIGN_OR_RETURN(ExprPtr e, bind_stored(c.generated_sql, shape, w.snapshot(), c.type));
+    std::set<uint32_t> read;
+    add_columns_read(*e, &read);
+    for (uint32_t at : read) {
+      if (t.columns[at].generated_sql.empty()) continue;
+      return invalid_definition("cannot use generated column \"" + t.columns[at].name +
+                                "\" in column generation expression")
+          .with_detail("A generated column cannot reference another generated column.");
+    }
+    if (!is_immutable(*e)) return invalid_definition("generation expression is not immutable");
+    RETURN_IF_ERROR(check_actions(t, c.id));
+  }
+  return {};
+}
+
+Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescriptor* t) {
+  std::vector<std::string*> texts;
+  for (ColumnDescriptor& c : t->columns) texts.push_back(&c.generated_sql);
+  for (CheckDescriptor& c : t->checks) texts.push_back(&c.expression_sql);
+  for (IndexDescriptor& index : t->indexes) {
+    texts.push_back(&index.predicate_sql);
+    for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
+  }
+  for (std::string* sql : texts) {
+    if (sql->empty()) continue;
+    ASSIGN_OR_RETURN(ExprPtr e, bind_stored(*sql, shape, w.snapshot()));
+    *sql = stored_text(*e, *t);
+  }
+  return {};
+}
+
+Result<std::vector<std::string>> generated_from(CatalogWriter& w, const TableDescriptor& t,
+                                                size_t column) {
+  const auto shape = std::make_shared<const TableDescriptor>(t);
+  std::vector<std::string> out;
+  for (const ColumnDescriptor& c : t.columns) {
+    if (c.generated_sql.empty()) continue;
+    ASSIGN_OR_RETURN(ExprPtr e, bind_stored(c.generated_sql, shape, w.snapshot()));
+    std::set<uint32_t> read;
+    add_columns_read(*e, &read);
+    if (read.contains(static_cast<uint32_t>(column))) out.push_back(c.name);
+  }
+  return out;
+}
+
+}  // namespace quorate::sql

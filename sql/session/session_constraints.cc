@@ -1,0 +1,84 @@
+// SET CONSTRAINTS, and running the checks that a transaction has deferred.
+#include "sql/schema/names.h"
+#include "sql/session/session_impl.h"
+
+namespace quorate::sql {
+namespace {
+
+// Adds the deferrable constraints of that name in the first schema of the path that has the name.
+Status find_deferrable(const AnalyzeContext& context, const ObjectName& name, bool deferred,
+                       std::vector<Oid>* out) {
+  if (!name.database.empty() && name.database != context.database_name)
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     "cross-database references are not implemented: \"" + name.database + "." +
+                         display_name(name) + "\"");
+  const std::vector<std::string> path =
+      name.schema.empty() ? context.search_path : std::vector<std::string>{name.schema};
+  for (const std::string& entry : path) {
+    const SchemaDescriptor* schema = context.catalog->schema(context.database, entry);
+    if (schema == nullptr) {
+      if (name.schema.empty() || is_system_schema(entry)) continue;
+      return ddl_error(sqlstate::kInvalidSchemaName, "schema \"" + entry + "\" does not exist");
+    }
+    bool found = false;
+    for (const TablePtr& t : context.catalog->tables(context.database)) {
+      if (t->schema != schema->oid || !constraint_exists(*t, name.name)) continue;
+      found = true;
+      const auto key = std::ranges::find(t->foreign_keys, name.name, &ForeignKeyDescriptor::name);
+      if (key != t->foreign_keys.end() && key->deferrable != Deferrable::kNo)
+        out->push_back(key->oid);
+      else if (deferred)
+        return ddl_error(sqlstate::kWrongObjectType,
+                         "constraint \"" + name.name + "\" is not deferrable");
+    }
+    if (found) return {};
+  }
+  return ddl_error(sqlstate::kUndefinedObject, "constraint \"" + name.name + "\" does not exist");
+}
+
+}  // namespace
+
+runtime::Task<Status> SessionImpl::set_constraints(const SetStatement* s) {
+  std::vector<Oid> constraints;
+  for (const ObjectName& name : s->constraints)
+    CO_RETURN_IF_ERROR(find_deferrable(analyze_context(), name, s->deferred, &constraints));
+  if (constraints.empty() && !s->constraints.empty()) co_return Status();
+  deferred_.set_mode(constraints, s->deferred);
+  if (s->deferred || deferred_.empty()) co_return Status();
+  const CachedStatement writes;
+  CO_RETURN_IF_ERROR(co_await settle_portals(writes));
+  CO_RETURN_IF_ERROR(co_await run_deferred_checks(std::move(constraints)));
+  if (savepoints_.empty()) deferred_.forget_passed();
+  co_return Status();
+}
+
+runtime::Task<Status> SessionImpl::run_deferred_checks(std::vector<Oid> constraints) {
+  CO_RETURN_IF_ERROR(co_await need_catalog());
+  begin_statement();
+  ExecContext exec;
+  fill_exec(&exec, {});
+  const PlanContext tables = plan_context();
+  co_return co_await deferred_.run(std::move(constraints), &tables, &exec);
+}
+
+Status SessionImpl::check_none_deferred(const Ddl& ddl, std::string_view tag) {
+  if (deferred_.empty()) return {};
+  std::vector<ObjectName> names;
+  if (const auto* s = std::get_if<AlterTable>(&ddl)) names = {s->name};
+  if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
+  if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == ObjectKind::kTable)
+    names = s->names;
+  if (const auto* s = std::get_if<Truncate>(&ddl)) {
+    names = s->names;
+    tag = "TRUNCATE";
+  }
+  for (const ObjectName& name : names) {
+    const TablePtr t = find_table(analyze_context(), name.schema, name.name);
+    if (t != nullptr && deferred_.pending_on(t->oid))
+      return ddl_error(sqlstate::kObjectInUse, "cannot " + std::string(tag) + " \"" + t->name +
+                                                   "\" because it has pending trigger events");
+  }
+  return {};
+}
+
+}  // namespace quorate::sql
