@@ -159,6 +159,10 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
                     ? name + " is not an ordered-set aggregate, so it cannot have WITHIN GROUP"
                     : "WITHIN GROUP is required for ordered-set aggregate " + name,
                 f.location);
+  if (f.agg_within_group && r->aggregate->result == oid::kAnyArray &&
+      find_type(array_type(types.back())) == nullptr)
+    return fail(sqlstate::kUndefinedObject,
+                "could not find array type for data type " + format_type(types.back()));
   if (f.agg_within_group && f.n_agg_order > 1)
     return unsupported("WITHIN GROUP with several columns", f.location);
   auto e = std::make_unique<Expr>();

@@ -249,6 +249,10 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
   r.rows_from = calls.size() > 1;
   for (size_t i = 0; i < calls.size(); ++i) {
     Expr& function = *calls[i];
+    for (const ExprPtr& arg : function.args)
+      if (const Expr* set = arg ? find_kind(*arg, ExprKind::kSetReturning) : nullptr)
+        return fail(sqlstate::kFeatureNotSupported,
+                    "set-returning functions must appear at top level of FROM", set->location);
     std::span<const OutColumn> out;
     if (function.kind == ExprKind::kSetReturning) out = function.function->columns;
     if (function.type.oid == oid::kRecord && out.empty())

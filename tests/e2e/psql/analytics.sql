@@ -47,3 +47,7 @@ SELECT shop FROM sale ORDER BY amount OFFSET 1 FETCH FIRST 1 ROW WITH TIES;
 SELECT * FROM unnest(ARRAY[1, 2], ARRAY(SELECT shop FROM sale WHERE id < 4), NULL::int[]) WITH ORDINALITY;
 SELECT count(a), count(k), count(u), max(b) FROM sale, ROWS FROM (generate_series(1, id * 100), json_each('{"k": 1}'), upper(shop), generate_series(1, 300)) f(a, k, v, u, b);
 SELECT a[2:], a[:1], a[2][3], a[2][2:9], a[3:2], a[1:NULL], a[1], (a[2:2])[1][1] FROM (SELECT ARRAY[[1, 2, 3], [4, 5, 6]] a) s;
+SELECT percentile_disc(ARRAY[0.5]) WITHIN GROUP (ORDER BY ARRAY[id]) FROM sale;
+SELECT * FROM unnest(ARRAY[1], ARRAY[generate_series(1, 2)]);
+CREATE TABLE sliced (a int[] CHECK (a[:1] <> a[2:]));
+INSERT INTO sliced VALUES ('{1,2}'), ('{3,3}');
