@@ -4,7 +4,7 @@
 // A row is written as a whole image, made from the row as read under its lock (safety: whole-row).
 // Keys of unique indexes are locked and read before anything is written; foreign keys are checked
 // by finish(), at the end of the statement, with a share lock on the parent at every isolation
-// level.
+// level. Deferred ones are left to the transaction (deferred_checks.h).
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -48,7 +48,7 @@ class RowWriter {
   // The same for a row of a statement that writes many, and reads none of them: neither probed nor
   // locked, but checked where it goes, by relieve() and finish(). Not where may_load() says no.
   Status load(const NewRow& row);
-  bool may_load() const { return !write_.remembers_rows && top_ == nullptr; }
+  bool may_load() const { return !write_.remembers_rows && top_ == nullptr && !shares_keys_; }
   // Between batches: keeps the statement's memory bounded.
   runtime::Task<Status> relieve();
   Status duplicate_error(const NewRow& row, size_t entry) const;
@@ -66,6 +66,19 @@ class RowWriter {
   bool first_touch(std::span<const Datum> row);
   // Whether the statement itself has written the primary key of the row.
   bool written_here(const Bytes& key) const { return top().written_.contains(key); }
+
+  // Where a statement has several writers (WITH), the one that writes holds the keys of all.
+  struct Keys {
+    absl::flat_hash_set<Bytes> written, removed, touched;
+  };
+  void swap_keys(Keys* keys) {
+    shares_keys_ = true;
+    written_.swap(keys->written);
+    removed_.swap(keys->removed);
+    touched_.swap(keys->touched);
+  }
+  // Before a finish() whose reads see the statement's writes.
+  void forget_rows() { images_.clear(); }
 
   // The end of the statement: foreign keys are checked, their actions carried out.
   runtime::Task<Status> finish();
@@ -98,11 +111,12 @@ class RowWriter {
                                      NewRow* updated, const Bytes* origin);
   runtime::Task<Status> remove_image(std::span<const Datum> old, std::optional<Timestamp> version,
                                      const Bytes* origin);
-  bool refers(const ChildStep& step, std::span<const Datum> row,
-              const std::vector<Datum>& values) const;
-  // Primary keys of the rows that refer to `values`, as the statement found them.
-  runtime::Task<Status> referring_rows(const ChildStep* step, const std::vector<Datum>* values,
-                                       std::vector<Bytes>* keys);
+  // While a unique index is built, rows with the same key may exist: drops those entries from a list of removals that belong to another row.
+  runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
+  bool may_be_shared(const IndexEntry& e) const {
+    return e.probed && write_.table->indexes[e.index].state != SchemaState::kPublic;
+  }
+  bool is_deferred(const Deferral& deferral) const;
   runtime::Task<Status> act(const PendingChild* pending, RowWriter* writer,
                             std::vector<Bytes> keys);
   runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
@@ -110,17 +124,15 @@ class RowWriter {
                                    const Bytes* origin);
   // 23505 for a loaded row whose key is taken.
   Status taken_error() const;
-  Status still_referenced(const PendingChild& pending) const;
+  Status unique_violation(size_t index, BytesView key, BytesView value) const;
   Status check_row(std::span<const Datum> row) const;
   std::string failing_row(std::span<const Datum> row) const;
-  std::string key_text(const TableDescriptor& table, const std::vector<uint32_t>& columns,
-                       std::span<const Datum> values) const;
   Status make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const;
   bool concerned(size_t index, const std::vector<bool>& differs) const;
   Status make_entries(std::span<const Datum> row, bool for_removal,
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;
   Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
-  void note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
+  Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
   runtime::Task<Status> check_child(PendingChild pending);
   bool same(size_t column, const Datum& a, const Datum& b) const;
@@ -135,6 +147,7 @@ class RowWriter {
   absl::flat_hash_set<Bytes> touched_;
   absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_
   std::map<Bytes, Image> images_;             // where write_.remembers_rows
+  bool shares_keys_ = false;
   bool finishing_ = false;
   std::vector<PendingParent> parents_;
   std::vector<PendingChild> children_;

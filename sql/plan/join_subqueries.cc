@@ -224,16 +224,16 @@ bool is_indexed(const Query& q, const Expr& key) {
     return false;
   const TableDescriptor& table = *q.relations[key.relation].table;
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && key.index < table.columns.size() &&
+    return i.state == SchemaState::kPublic && !i.partial() && key.index < table.columns.size() &&
            i.columns[0].column == table.columns[key.index].id;
   });
 }
 
 bool is_plain_aggregate(const Query& q) {
   return q.command == Command::kSelect && q.set_operation == SetOperation::kNone &&
-         q.has_aggregates && q.group_by.empty() && !q.having && !q.has_windows &&
-         !q.has_set_returning && !q.limit && !q.offset && !q.distinct && q.distinct_on.empty() &&
-         q.order_by.empty() && q.locks.empty() && q.targets.size() == 1;
+         q.has_aggregates && q.group_by.empty() && q.omitted_keys.empty() && !q.having &&
+         !q.has_windows && !q.has_set_returning && !q.limit && !q.offset && !q.distinct &&
+         q.distinct_on.empty() && q.order_by.empty() && q.locks.empty() && q.targets.size() == 1;
 }
 
 // The value of the sub-query `e` as an expression over an outer join of q's rows with the
@@ -335,8 +335,9 @@ bool is_point(Query& q) {
       fixed.insert(table.columns[c->column].id);
   }
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.unique && std::all_of(i.columns.begin(), i.columns.end(),
-                                   [&](const IndexColumn& c) { return fixed.contains(c.column); });
+    return i.unique && !i.partial() &&
+           std::all_of(i.columns.begin(), i.columns.end(),
+                       [&](const IndexColumn& c) { return fixed.contains(c.column); });
   });
 }
 
@@ -356,8 +357,9 @@ void name_rows(const Query& q, ExprPtr& condition) {
   const TableDescriptor& table = *q.relations[id.relation].table;
   const bool names =
       std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-        return i.unique && i.state == SchemaState::kPublic && i.columns.size() == 1 &&
-               id.index < table.columns.size() && i.columns[0].column == table.columns[id.index].id;
+        return i.unique && !i.partial() && i.state == SchemaState::kPublic &&
+               i.columns.size() == 1 && id.index < table.columns.size() &&
+               i.columns[0].column == table.columns[id.index].id;
       });
   bool closed = true;
   visit_query(*e.subquery, [&](Expr& x, uint32_t depth) {

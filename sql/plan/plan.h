@@ -17,6 +17,7 @@
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
 #include "sql/exec/expr_eval.h"
+#include "sql/plan/table_expressions.h"
 #include "values/types/compare.h"
 
 namespace quorate::sql {
@@ -27,7 +28,7 @@ enum class NodeKind : uint8_t {
   kTableScan,  // a range of an index, or all of it
   kPointGet,   // whole keys of a unique index
   kSystemScan,
-  kFunctionScan,
+  kFunctionScan,  // with children: their rows side by side
   kFilter,
   kProject,
   kProjectSet,  // with set-returning functions among exprs
@@ -39,7 +40,12 @@ enum class NodeKind : uint8_t {
   kHashJoin,    // the right side is the table
   kLookupJoin,  // the right side's rows by whole keys computed from many left rows at a time
   kSetOperation,
-  kApply,  // appends the values of correlated sub-queries to each row
+  kApply,           // appends the values of correlated sub-queries to each row
+  kWindow,          // appends the values of window functions to sorted rows
+  kCteScan,         // the rows of a WITH query that runs once
+  kWith,            // a query, then the scans of its data-modifying WITH queries
+  kRecursiveUnion,  // the right side runs one level further in, once a round
+  kWorkTableScan,
   kLockRows,
   kInsert,
   kUpdate,
@@ -80,7 +86,17 @@ struct AggregateStep {
   CompiledExpr filter;
   bool distinct = false;
   std::vector<CompiledExpr> order_by;
-  std::vector<SortKey> order_keys;  // slots into order_by
+  std::vector<SortKey> order_keys;  // slots into order_by, followed by args
+  std::vector<int32_t> by_set;      // GROUPING(): its value for each grouping set
+};
+
+struct WindowStep {
+  std::shared_ptr<const WindowCall> call;
+  std::vector<CompiledExpr> args;
+  std::vector<Type> arg_types;
+  Type result;
+  Oid collation = 0;  // see Expr::input_collation
+  CompiledExpr filter, start_offset, end_offset;
 };
 
 enum class SubqueryKind : uint8_t { kScalar, kExists, kIn, kArray };
@@ -95,12 +111,20 @@ struct SubPlan {
   std::vector<CompiledExpr> left;  // kIn: evaluated against the outer row
   std::vector<const FunctionInfo*> equal;
   std::vector<CompareFn> compare;
+  CompiledExpr guard;  // its WHEN in a CASE: where that does not hold, the value is not used
 };
 
 // A constraint to be checked on rows that are written.
 struct CheckStep {
   std::string name;
   CompiledExpr condition;
+};
+
+// What is needed to check a foreign key later than at the end of the statement.
+struct Deferral {
+  Deferrable deferrable = Deferrable::kNo;
+  Oid child = 0, constraint = 0;
+  std::vector<uint32_t> columns;  // of the table that is written, in the constraint's order
 };
 
 // A foreign key of the table that is written: the parent must exist.
@@ -111,6 +135,7 @@ struct ParentStep {
   size_t index = 0;               // position of the referenced index in parent->indexes
   std::vector<uint32_t> columns;  // of the child, in the order of the index's columns
   std::vector<uint32_t> parent_columns;
+  Deferral deferral;
 };
 
 struct TableWrite;
@@ -130,6 +155,7 @@ struct ChildStep {
   // TableWrite or is that itself.
   const TableWrite* write = nullptr;
   std::vector<CompiledExpr> defaults;  // SET DEFAULT: of `columns`; invalid: null
+  Deferral deferral;
 };
 
 // Everything that writing rows of one table needs.
@@ -137,6 +163,7 @@ struct TableWrite {
   TablePtr table;
   std::string schema;  // its name, for errors
   std::shared_ptr<const RowCodec> codec;
+  TableExpressions expressions;
   std::vector<CheckStep> checks;
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
@@ -192,7 +219,7 @@ struct PlanNode {
 
   const SystemTable* system_table = nullptr;
 
-  // kSort, kDistinct, kLimit
+  // kSort, kDistinct, kLimit (`sort`: WITH TIES)
   std::vector<SortKey> sort;
   std::vector<uint32_t> distinct_slots;
   std::vector<Type> distinct_types;
@@ -204,6 +231,17 @@ struct PlanNode {
   std::vector<CompiledExpr> groups;
   std::vector<Type> group_types;
   std::vector<AggregateStep> aggregates;
+  std::vector<std::vector<uint32_t>>
+      omitted_keys;  // as Query's; the last group is the set's number
+
+  // kWindow; `sort` is the order inside a partition
+  std::vector<SortKey> partition;
+  std::vector<WindowStep> windows;
+
+  // Numbers of WITH queries. kCteScan: the one it reads; kWith: those that run again at each start.
+  std::vector<uint32_t> ctes;
+  std::shared_ptr<PlanNode> cte_plan;  // kCteScan
+  uint32_t recursion_level = 0;        // kWorkTableScan: how many frames out its kRecursiveUnion is
 
   // joins
   JoinKind join = JoinKind::kInner;
@@ -240,7 +278,7 @@ struct PlanNode {
   uint32_t version_slot = 0;
   struct Conflict {
     bool do_nothing = false;
-    std::optional<size_t> index;
+    std::vector<uint32_t> arbiters;                              // empty: any unique index
     std::vector<std::pair<uint32_t, CompiledExpr>> assignments;  // over existing row + excluded row
     CompiledExpr where;
   };
@@ -272,8 +310,12 @@ struct Plan {
   std::vector<SubPlan> init_plans;  // run once, before the root, in order
   std::vector<Type> params;
   bool read_only = true;  // writes nothing and locks nothing
+  uint32_t shared_ctes = 0;
+  bool writes_in_with = false;
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
+  // Parameters that, as constants, might let a partial or expression index be used.
+  std::set<uint32_t> decisive_params;
 };
 using PlanRef = std::shared_ptr<const Plan>;
 

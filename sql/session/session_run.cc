@@ -29,6 +29,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->files = node_.files.get();
   temporary_use_.limit = settings.temp_file_limit;
   exec->temporary_use = &temporary_use_;
+  exec->deferred = &deferred_;
   exec->await_missing = [this] { return world_.await_missing(); };
 }
 
@@ -98,7 +99,7 @@ Status SessionImpl::check_writes(const CachedStatement& statement) const {
   const Plan& plan = *statement.plan;
   if (plan.read_only || !txn_->read_only()) return Status();
   std::string what(statement.tag);
-  if (what == "SELECT") what = "SELECT FOR UPDATE";
+  if (what == "SELECT" && !plan.writes_in_with) what = "SELECT FOR UPDATE";
   return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                 "cannot execute " + what + " in a read-only transaction");
 }
@@ -145,6 +146,7 @@ bool SessionImpl::may_retry(const Status& failure, int attempt) const {
 Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r) {
   runtime::Env& env = node_.client.env();
   portals_.erase(std::string());
+  deferred_.forget_checks();
   if (attempt >= 2) {
     int64_t most = int64_t{500} << std::min(attempt, 8);
     runtime::Duration pause =
