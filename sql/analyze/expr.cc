@@ -198,7 +198,10 @@ bool same_expr(const Expr& a, const Expr& b) {
       !a.aggregate != !b.aggregate || a.coerce_length != b.coerce_length ||
       a.cast.fn != b.cast.fn || a.collate != b.collate || !same_value(a.value, b.value))
     return false;
-  if (a.function != nullptr && a.function->volatility == Volatility::kVolatile) return false;
+  // A volatile call equals only its own copy, such as the key of GROUP BY 1.
+  if (a.function != nullptr && a.function->volatility == Volatility::kVolatile &&
+      (a.location < 0 || a.location != b.location))
+    return false;
   if (a.window && *a.window != *b.window) return false;
   if (a.aggregate && !same_aggregate(*a.aggregate, *b.aggregate)) return false;
   for (size_t i = 0; i < a.args.size(); ++i) {

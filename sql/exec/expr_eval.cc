@@ -111,12 +111,6 @@ bool call_once(const Node& n, const Frame& f, std::span<const Datum> args, Datum
 // The root of an expression that may wait.
 bool eval_resumable(const Node& n, const Frame& f, Datum* out) {
   CallJournal& journal = f.context->journal;
-  for (auto it = journal.ahead.begin(); it != journal.ahead.end(); ++it) {
-    if (it->first != &n) continue;
-    *out = std::move(it->second);
-    journal.ahead.erase(it);
-    return true;
-  }
   if (journal.suspended != &n) journal.results.clear();
   journal.replayed = 0;
   const bool done = run(*n.args[0], f, out);
@@ -742,10 +736,6 @@ bool CompiledExpr::holds(const Frame& frame) const {
   Datum v;
   if (!root_->run(*root_, frame, &v)) return false;
   return !v.is_null() && v.as_bool();
-}
-
-void CompiledExpr::set_next_value(EvalContext& context, const Datum& value) const {
-  context.journal.ahead.emplace_back(root_.get(), value.own());
 }
 
 std::optional<uint32_t> CompiledExpr::plain_slot() const {

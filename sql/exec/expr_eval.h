@@ -42,8 +42,6 @@ class CompiledExpr {
   bool holds(const Frame& frame) const;
   // Whether eval() may fail with kUnavailable, to be repeated after a wait: nextval() and its like.
   bool may_wait() const { return may_wait_; }
-  // Makes the next eval() give `value`. Only where may_wait().
-  void set_next_value(EvalContext& context, const Datum& value) const;
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
   bool is_constant() const;

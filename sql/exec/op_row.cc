@@ -115,8 +115,16 @@ class ProjectSet : public Operator {
       CO_RETURN_IF_ERROR(advance_sets());
       if (sets_.empty()) continue;
       const Frame f = frame(row_);
-      if (may_wait(node_.exprs)) CO_RETURN_IF_ERROR(co_await evaluate_ahead(node_.exprs, f));
-      CO_RETURN_IF_ERROR(add_row(f, out, &bytes));
+      std::span<Datum> to = out->add();
+      for (size_t c = 0; c < node_.exprs.size(); ++c) {
+        if (node_.exprs[c].may_wait()) {
+          CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[c], f, &to[c]));
+        } else if (!node_.exprs[c].eval(f, &to[c])) {
+          co_return f.error;
+        }
+        to[c] = to[c].own();
+        bytes += to[c].heap_bytes();
+      }
     }
     if (out->full()) co_return co_await breathe();
     co_return Status();
@@ -175,16 +183,6 @@ class ProjectSet : public Operator {
       any |= more;
     }
     if (!any) sets_.clear();
-    return Status();
-  }
-
-  Status add_row(const Frame& f, RowBatch* out, size_t* bytes) {
-    std::span<Datum> to = out->add();
-    for (size_t c = 0; c < node_.exprs.size(); ++c) {
-      if (!node_.exprs[c].eval(f, &to[c])) return f.error;
-      to[c] = to[c].own();
-      *bytes += to[c].heap_bytes();
-    }
     return Status();
   }
 

@@ -27,9 +27,11 @@ class WriteOperator : public Operator {
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         CO_RETURN_IF_ERROR(co_await write(batch));
         for (const std::vector<Datum>& row : to_return_) {
+          std::vector<Datum> values(node_.returning_exprs.size());
           const Frame f = frame(row);
-          CO_RETURN_IF_ERROR(co_await evaluate_ahead(node_.returning_exprs, f));
-          CO_RETURN_IF_ERROR(add_returned(f));
+          for (size_t i = 0; i < values.size(); ++i)
+            CO_RETURN_IF_ERROR(co_await evaluate(node_.returning_exprs[i], f, &values[i]));
+          returned_.add(values);
         }
         to_return_.clear();
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
@@ -62,13 +64,12 @@ class WriteOperator : public Operator {
     row.reserve(columns + input_row.size());
     row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
     row.insert(row.end(), input_row.begin(), input_row.end());
-    if (!may_wait(node_.returning_exprs)) return add_returned(frame(row));
-    for (Datum& value : row) value = value.own();
-    to_return_.push_back(std::move(row));
-    return Status();
-  }
-
-  Status add_returned(const Frame& f) {
+    if (std::ranges::any_of(node_.returning_exprs, &CompiledExpr::may_wait)) {
+      for (Datum& value : row) value = value.own();
+      to_return_.push_back(std::move(row));
+      return Status();
+    }
+    Frame f = frame(row);
     std::vector<Datum> values(node_.returning_exprs.size());
     for (size_t i = 0; i < values.size(); ++i) {
       if (!node_.returning_exprs[i].eval(f, &values[i])) return f.error;

@@ -25,16 +25,6 @@ runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* 
   }
 }
 
-runtime::Task<Status> Operator::evaluate_ahead(std::span<const CompiledExpr> exprs, Frame f) {
-  for (const CompiledExpr& e : exprs) {
-    if (!e.may_wait()) continue;
-    Datum value;
-    CO_RETURN_IF_ERROR(co_await evaluate(e, f, &value));
-    e.set_next_value(*context_.eval, value);
-  }
-  co_return Status();
-}
-
 runtime::Task<Status> breathe(ExecContext& context) {
   CO_RETURN_IF_ERROR(context.cancel.status());
   co_await runtime::yield(*context.executor);

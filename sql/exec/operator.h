@@ -37,11 +37,6 @@ class Operator {
   }
   // Evaluates what may have to wait for the cluster (sequences); errors come back as a status.
   runtime::Task<Status> evaluate(const CompiledExpr& e, Frame frame, Datum* out);
-  // Evaluates those of `exprs` that may wait, so that their next eval() need not.
-  runtime::Task<Status> evaluate_ahead(std::span<const CompiledExpr> exprs, Frame frame);
-  static bool may_wait(std::span<const CompiledExpr> exprs) {
-    return std::ranges::any_of(exprs, &CompiledExpr::may_wait);
-  }
   // For loops that may go on for long without a wait of their own: counts the rows that they have
   // worked on, and tells when it is time for breathe().
   bool tired(size_t rows) {

@@ -55,7 +55,7 @@ Task<Status> SessionImpl::need_txn() {
 }
 
 void SessionImpl::begin_statement() {
-  eval_.journal.clear();
+  eval_.journal.suspended = nullptr;
   txn_->begin_statement();
   txn_->set_cancel(cancel_.token());
   if (in_block())

@@ -84,13 +84,6 @@ struct CallJournal {
   const void* suspended = nullptr;  // the expression that waits
   std::vector<Datum> results;
   size_t replayed = 0;
-  // Values computed ahead for code that cannot wait, by expression. Each is used once.
-  std::vector<std::pair<const void*, Datum>> ahead;
-
-  void clear() {
-    suspended = nullptr;
-    ahead.clear();
-  }
 };
 
 class Collation;
