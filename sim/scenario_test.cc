@@ -34,6 +34,11 @@ TEST_P(Seeds, hold_every_promise_under_faults) {
 INSTANTIATE_TEST_SUITE_P(Workloads, Seeds,
                          testing::Values("bank", "register", "append", "load", "overwrite"));
 
+// A read restarts here, and misses writes that began after its first attempt. That is allowed.
+TEST(Overwrite, judges_a_restarted_read_from_its_first_attempt) {
+  EXPECT_EQ(run(20, "overwrite").violation, "");
+}
+
 uint64_t hash_in_a_process(uint64_t seed) {
   int ends[2];
   EXPECT_EQ(pipe(ends), 0);

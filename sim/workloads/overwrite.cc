@@ -107,11 +107,11 @@ Task<void> Overwrite::look_at_one(KvNode* node, Random* random) {
   const Trail trail =
       this->trail(node->options().address, [&] { return fmt::format("look at group {}", group); });
   const txn::TxnOptions options = perhaps_past(node, random);
+  // Real-time order holds from the first attempt on: a restart is the same operation.
   std::optional<Instant> since;
+  if (!options.as_of && real_time()) since = node->env().executor->now();
   Look wanted{"a look", "scan its rows", options, {}, {}, {}};
-  wanted.read = [this, node, group, options, &since](txn::Transaction* txn) -> Task<Result<Rows>> {
-    since.reset();
-    if (!options.as_of && real_time()) since = node->env().executor->now();
+  wanted.read = [this, group](txn::Transaction* txn) -> Task<Result<Rows>> {
     std::vector<Bytes> gate{sim_row(kGates, group)};
     Result<range::RowSet> passed = co_await read_rows(txn, std::move(gate), {});
     Result<Rows> rows = co_await scan_rows(txn, span_of(group));
