@@ -8,6 +8,8 @@ namespace quorate::runtime {
 
 void SimNodeEnv::Sink::write(LogLevel level, std::string_view tags, std::string_view text) {
   static constexpr std::string_view kNames[] = {"DEBUG", "INFO", "WARN", "ERROR"};
+  // A defect's stack differs from build to build, and a trace must not.
+  text = text.substr(0, text.find("; stack: "));
   world_.line(fmt::format("{} {} [{}] {}", name_, kNames[static_cast<size_t>(level)], tags, text));
 }
 
