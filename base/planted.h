@@ -62,6 +62,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(child_for_anyone);
   QUORATE_PLANTED(child_forgets_reads);    // child-lease: the timestamp cache stays with the parent
   QUORATE_PLANTED(regrant_closed_epoch);   // support-epoch: a withdrawn epoch is supported again
+  QUORATE_PLANTED(trust_wall_clock);       // restart-clock: a running node follows any clock step
   QUORATE_PLANTED(clock_starts_anew);      // restart-clock: the durable bound is not looked at
   QUORATE_PLANTED(ignore_record_mark);     // record-mark: records come back after their collection
   QUORATE_PLANTED(forget_first_attempt);   // record-mark: only the present attempt is looked at

@@ -57,6 +57,7 @@ constexpr PlantedName kPlanted[] = {
     {"child_for_anyone", &PlantedBugs::child_for_anyone},
     {"child_forgets_reads", &PlantedBugs::child_forgets_reads},
     {"regrant_closed_epoch", &PlantedBugs::regrant_closed_epoch},
+    {"trust_wall_clock", &PlantedBugs::trust_wall_clock},
     {"clock_starts_anew", &PlantedBugs::clock_starts_anew},
     {"ignore_record_mark", &PlantedBugs::ignore_record_mark},
     {"forget_first_attempt", &PlantedBugs::forget_first_attempt},
