@@ -16,7 +16,7 @@
 #include "sql/analyze/query.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
-#include "sql/exec/expr_eval.h"
+#include "sql/eval/expr_eval.h"
 #include "sql/plan/table_expressions.h"
 #include "values/types/compare.h"
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "sql/exec/expr_eval.h"
+#include "sql/eval/expr_eval.h"
 #include "sql/plan/plan.h"
 
 namespace quorate::sql {

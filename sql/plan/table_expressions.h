@@ -5,7 +5,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/row_codec.h"
-#include "sql/exec/expr_eval.h"
+#include "sql/eval/expr_eval.h"
 
 namespace quorate::sql {
 

@@ -9,7 +9,7 @@
 
 #include "runtime/cancel.h"
 #include "sql/catalog/row_codec.h"
-#include "sql/exec/expr_eval.h"
+#include "sql/eval/expr_eval.h"
 #include "sql/plan/table_expressions.h"
 #include "txn/transaction.h"
 

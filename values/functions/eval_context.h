@@ -79,7 +79,7 @@ class SessionFunctions {
 };
 
 // An expression that had to wait is evaluated again from its start. Its volatile calls must not
-// take effect twice, so their results are kept until it has a value (sql/exec/expr_eval.cc).
+// take effect twice, so their results are kept until it has a value (sql/eval/expr_eval.cc).
 struct CallJournal {
   const void* suspended = nullptr;  // the expression that waits
   std::vector<Datum> results;

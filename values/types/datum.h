@@ -3,14 +3,11 @@
 // A Datum is 24 bytes, cheap to move and to copy, and holds one of
 //
 //   null
-//   bool                                       bool
-//   int     (int64_t)                          int2 int4 int8, oid and reg*, xid, cid; date as days
-//   and
-//                                              time, timestamp, timestamptz as microseconds, both
-//                                              since 2000-01-01 (time: since midnight)
-//   double                                     float8; float4 as the double of its rounded value
-//   bytes                                      all other types, in the form that type.h gives for
-//   each
+//   bool      bool
+//   int       int2 int4 int8, oid and reg*, xid, cid; date as days, timestamp and timestamptz as
+//             microseconds, all since 2000-01-01; time as microseconds since midnight
+//   double    float8; float4 as the double of its rounded value
+//   bytes     all other types, in the form that type.h gives for each
 //
 // Which one a type uses is TypeInfo::rep. A Datum does not know its type; asking for another
 // representation than the one it holds is a programming error (DCHECK).

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "sql/analyze/expr.h"
-#include "sql/exec/frame.h"
+#include "sql/eval/frame.h"
 
 namespace quorate::sql {
 

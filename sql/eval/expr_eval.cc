@@ -1,4 +1,4 @@
-#include "sql/exec/expr_eval.h"
+#include "sql/eval/expr_eval.h"
 
 #include "sql/exec/array_access.h"
 #include "values/types/array.h"
