@@ -28,7 +28,7 @@ def arguments():
     p = argparse.ArgumentParser(prog="./dev bench compare", description=__doc__.split("\n\n")[0],
                                 formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     p.add_argument("--systems", default="", help="any of pg, pg+2 (two standbys, quorum), pg-ser (SERIALIZABLE), q1, q3 (Quorate, "
-                   "one and three nodes), floor, floor+2 (canned answers); default: pg,pg+2,q1,q3,floor as far as they are built")
+                   "one and three nodes; q1=FILE runs another build), floor, floor+2 (canned answers); default: pg,pg+2,q1,q3,floor as far as they are built")
     p.add_argument("--only", default="", help="workloads by group or part of a name, e.g. pgbench,point_select,tpcc; default: all")
     p.add_argument("--clients", default="8", help="numbers of clients, e.g. 8,32")
     p.add_argument("--seconds", type=int, default=15, help="seconds per run")

@@ -241,12 +241,12 @@ class Postgres(System):
 class Quorate(System):
     """Quorate, one node or a cluster of three, at its default isolation level: SERIALIZABLE."""
 
-    def __init__(self, directory, nodes):
+    def __init__(self, directory, nodes, binary=""):
         self.nodes = nodes
-        self.name = f"q{nodes}"
+        self.name = f"q{nodes}" + (f"={os.path.basename(binary)}" if binary else "")
         self.title = f"Quorate, {nodes} node{'s' if nodes > 1 else ''}, SERIALIZABLE"
         super().__init__(directory)
-        self.binary = os.path.join(TOP, "build", "quorate")
+        self.binary = binary or os.path.join(TOP, "build", "quorate")
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
@@ -300,8 +300,9 @@ def make(name, directory):
         base, _, standbys = name.partition("+")
         if base in ("pg", "pg-ser") and (standbys or "0").isdigit():
             return Postgres(directory, int(standbys or 0), base == "pg-ser")
-    if name in ("q1", "q3"):
-        return Quorate(directory, int(name[1:]))
+    base, _, binary = name.partition("=")
+    if base in ("q1", "q3"):
+        return Quorate(directory, int(base[1:]), binary)
     if name.split("/")[0] in ("floor", "floor+2"):
         return Floor(directory, name)
     raise SystemExit(f"compare: no such system: {name} (pg, pg+2, pg-ser, q1, q3, floor, floor+2)")
