@@ -124,13 +124,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(lease_given_back_early);   // schema-steps: while transactions use the version
   QUORATE_PLANTED(change_waits_for_nobody);  // schema-steps: a step does not wait for old leases
   QUORATE_PLANTED(
-      index_without_write_only);        // schema-steps: an index is filled before it is written
-  QUORATE_PLANTED(backfill_too_early);  // schema-steps: nor are writers waited for before it is
-  QUORATE_PLANTED(use_offline_tables);  // ddl-in-blocks: what a change has taken is used
-  QUORATE_PLANTED(past_by_present);     // schema-steps: the past is read by today's catalog
-  QUORATE_PLANTED(stale_plans);         // schema-steps: a plan outlives the catalog it was made for
-  QUORATE_PLANTED(use_failed_block);    // sequences: numbers are used whose taking has failed
-  QUORATE_PLANTED(unknown_as_failed);   // commit-once: an unknown outcome is told as a failure
+      index_without_write_only);            // schema-steps: an index is filled before it is written
+  QUORATE_PLANTED(backfill_too_early);      // schema-steps: nor are writers waited for before it is
+  QUORATE_PLANTED(commit_after_lost_lock);  // a session commits though its advisory lock is gone
+  QUORATE_PLANTED(use_offline_tables);      // ddl-in-blocks: what a change has taken is used
+  QUORATE_PLANTED(past_by_present);         // schema-steps: the past is read by today's catalog
+  QUORATE_PLANTED(stale_plans);        // schema-steps: a plan outlives the catalog it was made for
+  QUORATE_PLANTED(use_failed_block);   // sequences: numbers are used whose taking has failed
+  QUORATE_PLANTED(unknown_as_failed);  // commit-once: an unknown outcome is told as a failure
   QUORATE_PLANTED(autocommit_unchecked);  // a statement alone is answered whatever its commit says
   QUORATE_PLANTED(rows_sent_twice);       // a statement that runs again sends its rows again
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT

@@ -85,7 +85,7 @@ Status Analyzer::check_window_place(Place place, int32_t location) const {
   const char* where = place == Place::kHaving             ? "HAVING"
                       : place == Place::kWindowDefinition ? "window definitions"
                                                           : place_name(place);
-  return fail(SqlState("42P20"),
+  return fail(sqlstate::kWindowingError,
               std::string("window functions are not allowed in ") +
                   (where != nullptr ? where : "this context"),
               location);

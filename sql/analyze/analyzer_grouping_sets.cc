@@ -101,7 +101,8 @@ Status Analyzer::group_by(const PgQuery__SelectStmt& s) {
 Result<ExprPtr> Analyzer::grouping_call(const Node* n) {
   const PgQuery__GroupingFunc& g = *n->grouping_func;
   if (g.n_args > kGroupingArgumentsMax)
-    return fail(SqlState("54023"), "GROUPING must have fewer than 32 arguments", g.location);
+    return fail(sqlstate::kTooManyArguments, "GROUPING must have fewer than 32 arguments",
+                g.location);
   RETURN_IF_ERROR(check_aggregate_place(g.location, "grouping operations"));
   auto e = std::make_unique<Expr>();
   e->kind = ExprKind::kAggregate;

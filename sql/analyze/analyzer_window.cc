@@ -8,8 +8,6 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-const SqlState kBadWindow("42P20");
-
 // A named window is bound again for each call, with the sub-queries in it and their windows.
 constexpr size_t kBoundWindowsMax = 20'000;
 
@@ -101,14 +99,15 @@ Result<WindowSource> Analyzer::window_source(const PgQuery__WindowDef& d) const 
   if (name.empty()) return WindowSource{&d, &d, &d};
   ASSIGN_OR_RETURN(WindowSource source, named_window(name, d.location));
   if (d.n_partition_clause > 0)
-    return fail(kBadWindow, "cannot override PARTITION BY clause of window \"" + name + "\"",
-                d.location);
+    return fail(sqlstate::kWindowingError,
+                "cannot override PARTITION BY clause of window \"" + name + "\"", d.location);
   if (d.n_order_clause > 0 && source.order->n_order_clause > 0)
-    return fail(kBadWindow, "cannot override ORDER BY clause of window \"" + name + "\"",
-                d.location);
+    return fail(sqlstate::kWindowingError,
+                "cannot override ORDER BY clause of window \"" + name + "\"", d.location);
   if (source.frame->frame_options & kFrameGiven) {
-    Status s = fail(kBadWindow, "cannot copy window \"" + name + "\" because it has a frame clause",
-                    d.location);
+    Status s =
+        fail(sqlstate::kWindowingError,
+             "cannot copy window \"" + name + "\" because it has a frame clause", d.location);
     if (!text_of(d.name).empty() || d.n_order_clause > 0 || (d.frame_options & kFrameGiven))
       return s;
     return std::move(s).with_hint("Omit the parentheses in this OVER clause.");
@@ -123,7 +122,8 @@ Status Analyzer::window_clause(Node* const* nodes, size_t n) {
     const PgQuery__WindowDef& d = *nodes[i]->window_def;
     ASSIGN_OR_RETURN(WindowSource source, window_source(d));
     if (!scope_->windows.emplace(d.name, source).second)
-      return fail(kBadWindow, "window \"" + text_of(d.name) + "\" is already defined", d.location);
+      return fail(sqlstate::kWindowingError,
+                  "window \"" + text_of(d.name) + "\" is already defined", d.location);
     // A window that no call uses is checked too.
     WindowCall call;
     std::vector<ExprPtr> parts;
@@ -186,11 +186,11 @@ Status Analyzer::bind_window(const WindowSource& source, WindowCall* call,
   const PgQuery__WindowDef& d = *source.frame;
   call->frame = frame_of_options(d.frame_options);
   if (call->frame.by_value() && call->order.size() != 1)
-    return fail(kBadWindow,
+    return fail(sqlstate::kWindowingError,
                 "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
                 d.location);
   if (call->frame.unit == WindowFrame::Unit::kGroups && call->order.empty())
-    return fail(kBadWindow, "GROUPS mode requires an ORDER BY clause", d.location);
+    return fail(sqlstate::kWindowingError, "GROUPS mode requires an ORDER BY clause", d.location);
   const Oid key = call->order.empty() ? 0 : parts->back()->type.oid;
   for (const Node* n : {d.start_offset, d.end_offset}) {
     if (n == nullptr) continue;
@@ -281,7 +281,8 @@ Result<ExprPtr> Analyzer::window_call(const PgQuery__FuncCall& f, const std::str
           .with_hint(
               "You might be able to move the set-returning function into a LATERAL FROM item.");
     if (const Expr* bad = find_kind(*a, ExprKind::kWindow))
-      return fail(kBadWindow, "window function calls cannot be nested", bad->location);
+      return fail(sqlstate::kWindowingError, "window function calls cannot be nested",
+                  bad->location);
   }
   RETURN_IF_ERROR(check_window_place(scope_->place, f.location));
   if (f.agg_filter != nullptr) {

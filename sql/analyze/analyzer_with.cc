@@ -11,8 +11,6 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-const SqlState kBadRecursion("42P19");
-
 // Tables and sub-queries of one statement, counted anew at each reference to a WITH query.
 constexpr size_t kRelationsMax = 200'000;
 // Queries of WITH RECURSIVE that each wait for a later one to be analyzed.
@@ -60,14 +58,16 @@ class RecursionCheck {
       return query(*r.subquery, depth + 1, r.kind == Relation::Kind::kCte ? nullptr : where);
     if (r.kind != Relation::Kind::kWorkTable || r.function->levels_up != depth) return {};
     if (where != nullptr)
-      return analyzer_.fail(kBadRecursion, misplaced_reference(name_, where), r.function->location);
+      return analyzer_.fail(sqlstate::kInvalidRecursion, misplaced_reference(name_, where),
+                            r.function->location);
     const Expr* aggregate = nullptr;
     visit_query(q, [&](Expr& e, uint32_t inside) {
       if (aggregate == nullptr && inside == 0 && e.kind == ExprKind::kAggregate) aggregate = &e;
     });
     if (aggregate == nullptr) return {};
     return analyzer_.fail(
-        kBadRecursion, "aggregate functions are not allowed in a recursive query's recursive term",
+        sqlstate::kInvalidRecursion,
+        "aggregate functions are not allowed in a recursive query's recursive term",
         aggregate->location);
   }
 
@@ -187,9 +187,10 @@ Result<Relation> Analyzer::work_table(Cte* cte, uint32_t levels, int32_t locatio
                 "mutual recursion between WITH items is not implemented", c.location);
   const std::string subject = "recursive query \"" + cte->name + "\" ";
   if (c.ctequery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT)
-    return fail(kBadRecursion, subject + "must not contain data-modifying statements", c.location);
+    return fail(sqlstate::kInvalidRecursion, subject + "must not contain data-modifying statements",
+                c.location);
   if (c.ctequery->select_stmt->op != PG_QUERY__SET_OPERATION__SETOP_UNION)
-    return fail(kBadRecursion,
+    return fail(sqlstate::kInvalidRecursion,
                 subject + "does not have the form non-recursive-term UNION [ALL] recursive-term",
                 c.location);
   // How much of the UNION is analyzed tells where the reference is.
@@ -198,7 +199,8 @@ Result<Relation> Analyzer::work_table(Cte* cte, uint32_t levels, int32_t locatio
                       : !q.left                           ? "within its non-recursive term"
                       : q.recursive                       ? "more than once"
                                                           : nullptr;
-  if (where != nullptr) return fail(kBadRecursion, misplaced_reference(cte->name, where), location);
+  if (where != nullptr)
+    return fail(sqlstate::kInvalidRecursion, misplaced_reference(cte->name, where), location);
   q.recursive = true;
   for (Target& t : q.left->targets) {
     ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));

@@ -73,7 +73,8 @@ class WindowValues {
       const Datum& count = argument(row, 0);
       if (count.is_null()) return Datum::null();
       if (count.as_int() <= 0)
-        return invalid_argument("argument of ntile must be greater than zero", SqlState("22014"));
+        return invalid_argument("argument of ntile must be greater than zero",
+                                sqlstate::kInvalidArgumentForNtile);
       buckets_ = static_cast<size_t>(count.as_int());
       first_in_buckets_ = row;
     }
@@ -102,7 +103,7 @@ class WindowValues {
       if (given.is_null()) return Datum::null();
       if (given.as_int() <= 0)
         return invalid_argument("argument of nth_value must be greater than zero",
-                                SqlState("22016"));
+                                sqlstate::kInvalidArgumentForNthValue);
       nth = static_cast<size_t>(given.as_int());
     }
     for (const RowRun& run : frame) {

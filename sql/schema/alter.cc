@@ -197,7 +197,7 @@ class Alteration {
     const std::string name = "\"" + k.using_index + "\"";
     const auto index = std::ranges::find(t_.indexes, k.using_index, &IndexDescriptor::name);
     const auto not_ready = [&](const std::string& why) {
-      return ddl_error(SqlState("55000"), "index " + name + why, k.position);
+      return ddl_error(sqlstate::kObjectNotInPrerequisiteState, "index " + name + why, k.position);
     };
     const auto unfit = [&](const std::string& why) {
       return ddl_error(sqlstate::kWrongObjectType, why, k.position)
@@ -328,7 +328,7 @@ class Alteration {
     if (t_.columns[at].generated_sql.empty()) {
       const std::string message = "column \"" + a.column + "\" of relation \"" + t_.name +
                                   "\" is not a stored generated column";
-      if (!a.if_exists) return ddl_error(SqlState("55000"), message);
+      if (!a.if_exists) return ddl_error(sqlstate::kObjectNotInPrerequisiteState, message);
       notice(&c_, message + ", skipping");
     }
     t_.columns[at].generated_sql.clear();

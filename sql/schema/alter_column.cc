@@ -76,7 +76,9 @@ Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, s
                       TableDescriptor* t) {
   ColumnDescriptor& column = t->columns[at];
   const std::string subject = "column \"" + s.column + "\" of relation \"" + t->name + "\" ";
-  const auto refuse = [&](const char* why) { return ddl_error(SqlState("55000"), subject + why); };
+  const auto refuse = [&](const char* why) {
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState, subject + why);
+  };
   if (s.kind == AlterIdentity::Kind::kAdd) {
     RETURN_IF_ERROR(check_identity_type(column.type.oid));
     if (!column.not_null) return refuse("must be declared NOT NULL before identity can be added");

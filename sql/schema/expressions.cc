@@ -19,7 +19,7 @@ Status check_key_type(Oid type) {
 }
 
 Status invalid_definition(std::string message) {
-  return ddl_error(SqlState("42P17"), std::move(message));
+  return ddl_error(sqlstate::kInvalidObjectDefinition, std::move(message));
 }
 
 // The type's default class is not kept, so that it follows a change of the type.

@@ -180,7 +180,7 @@ Result<Bytes> regex_of_similar(BytesView pattern, BytesView escape) {
         if (quotes == 2) {
           return invalid_argument(
               "SQL regular expression may not contain more than two escape-double-quote separators",
-              SqlState("2200C"));
+              sqlstate::kInvalidUseOfEscapeCharacter);
         }
         out += quotes++ == 0 ? "){1,1}?(" : "){1,1}(?:";
         ++i;

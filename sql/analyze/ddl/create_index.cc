@@ -37,7 +37,8 @@ Status check_included(const PgQuery__IndexElem& e) {
   if (e.n_opclass > 0) option = "an operator class";
   if (e.n_collation > 0) option = "a collation";
   if (option.empty()) return {};
-  return invalid_argument("including column does not support " + option, SqlState("42P17"));
+  return invalid_argument("including column does not support " + option,
+                          sqlstate::kInvalidObjectDefinition);
 }
 
 }  // namespace

@@ -83,7 +83,9 @@ Result<AlterAction> DdlAnalyzer::set_column_type(const PgQuery__AlterTableCmd& c
     return AlterAction(std::move(out));
   }
   if (!old->generated_sql.empty())
-    return a_.fail(SqlState("42611"), "cannot specify USING when altering type of generated column")
+    return a_
+        .fail(sqlstate::kInvalidColumnDefinition,
+              "cannot specify USING when altering type of generated column")
         .with_detail("Column \"" + out.column + "\" is a generated column.");
   ASSIGN_OR_RETURN(ExprPtr e,
                    row_expression(d.raw_default, table, Place::kTransform, out.type.oid));
