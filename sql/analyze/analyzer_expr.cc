@@ -480,13 +480,18 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
     if (step->a_indices->is_slice) return unsupported("an array slice", e->location);
     if (e->type.oid == oid::kJsonb) {
       ASSIGN_OR_RETURN(ExprPtr key, expr(step->a_indices->uidx));
-      const bool number =
-          can_coerce(*key, oid::kInt4, CastContext::kImplicit) && key->type.oid != oid::kUnknown;
-      ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{number ? oid::kInt4 : oid::kText, -1},
-                                   CastContext::kAssignment));
-      if (!key) return unsupported("a subscript of that type", e->location);
+      if (!can_coerce(*key, oid::kInt4, CastContext::kImplicit) &&
+          !can_coerce(*key, oid::kText, CastContext::kImplicit))
+        return fail(sqlstate::kDatatypeMismatch,
+                    "subscript type " + format_type(key->type.oid) + " is not supported",
+                    key->location)
+            .with_hint("jsonb subscript must be coercible to either integer or text.");
+      ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{oid::kText, -1}, CastContext::kAssignment));
       const int32_t location = e->location;
-      ASSIGN_OR_RETURN(e, operation("->", std::move(e), std::move(key), location));
+      // A step of a path: the value decides whether it is a key or an index.
+      ExprPtr path = node(ExprKind::kArray, Type{array_type(oid::kText), -1}, location);
+      path->args.push_back(std::move(key));
+      ASSIGN_OR_RETURN(e, operation("#>", std::move(e), std::move(path), location));
       continue;
     }
     Oid element = element_type(e->type.oid);

@@ -397,7 +397,12 @@ Result<std::unique_ptr<FromNode>> Analyzer::join(const PgQuery__JoinExpr& j,
           if (i.columns_visible)
             for (auto& c : i.columns) merged.columns.push_back(copy_column(c));
     merged.name = j.alias->aliasname;
-    for (size_t i = 0; i < j.alias->n_colnames && i < merged.columns.size(); ++i)
+    if (j.alias->n_colnames > merged.columns.size())
+      return fail(sqlstate::kInvalidColumnReference,
+                  "join expression \"" + merged.name + "\" has " +
+                      std::to_string(merged.columns.size()) + " columns available but " +
+                      std::to_string(j.alias->n_colnames) + " columns specified");
+    for (size_t i = 0; i < j.alias->n_colnames; ++i)
       merged.columns[i].name = string_of(j.alias->colnames[i]);
     items->push_back(std::move(merged));  // hides what is inside
     return out;

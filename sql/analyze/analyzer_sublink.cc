@@ -65,7 +65,9 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
       Type type = columns[0]->expr->type;
       if (s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK)
         return with_query(ExprKind::kScalarSubquery, type, std::move(q), s.location);
-      Oid array = element_type(type.oid) != 0 ? type.oid : array_type(type.oid);
+      if (element_type(type.oid) != 0)
+        return unsupported("ARRAY of a sub-query that returns arrays", s.location);
+      Oid array = array_type(type.oid);
       if (array == 0)
         return fail(sqlstate::kUndefinedObject,
                     "could not find array type for data type " + format_type(type.oid), s.location);

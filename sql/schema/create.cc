@@ -54,6 +54,12 @@ Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type)
   if (d.start > d.max)
     return invalid_argument("START value (" + std::to_string(d.start) +
                             ") cannot be greater than MAXVALUE (" + std::to_string(d.max) + ")");
+  if (o.restart && *o.restart < d.min)
+    return invalid_argument("RESTART value (" + std::to_string(*o.restart) +
+                            ") cannot be less than MINVALUE (" + std::to_string(d.min) + ")");
+  if (o.restart && *o.restart > d.max)
+    return invalid_argument("RESTART value (" + std::to_string(*o.restart) +
+                            ") cannot be greater than MAXVALUE (" + std::to_string(d.max) + ")");
   d.cache = o.cache.value_or(1);
   if (d.cache < 1)
     return invalid_argument("CACHE (" + std::to_string(d.cache) + ") must be greater than zero");

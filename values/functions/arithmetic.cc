@@ -204,7 +204,7 @@ Result<Datum> float_power(EvalContext&, Args a) {
     return invalid_argument("zero raised to a negative power is undefined",
                             sqlstate::kInvalidArgumentForPowerFunction);
   }
-  if (x < 0 && !std::isinf(x) && !std::isinf(y) && std::floor(y) != y) {
+  if (x < 0 && std::isfinite(y) && std::floor(y) != y) {
     return invalid_argument(
         "a negative number raised to a non-integer power yields a complex result",
         sqlstate::kInvalidArgumentForPowerFunction);
@@ -230,14 +230,15 @@ Result<Datum> numeric_sign(EvalContext&, Args a) {
   Numeric n = Numeric::from_datum(a[0]);
   return n.is_nan() ? a[0] : numeric_of_int(n.sign());
 }
-constexpr int64_t kDigitsMost = 2000;  // as far as PostgreSQL goes
 int digits_argument(Args a) {
   if (a.size() < 2) return 0;
-  return static_cast<int>(std::clamp<int64_t>(a[1].as_int(), -kDigitsMost, kDigitsMost));
+  return static_cast<int>(
+      std::clamp<int64_t>(a[1].as_int(), -kNumericIntegerDigitsMax - 1, kNumericScaleMax));
 }
 Result<Datum> numeric_round(EvalContext&, Args a) {
   Numeric n = Numeric::from_datum(a[0]);
   n.round(digits_argument(a));
+  ASSIGN_OR_RETURN(n, numeric_checked(std::move(n)));
   return n.to_datum();
 }
 Result<Datum> numeric_truncate(EvalContext&, Args a) {

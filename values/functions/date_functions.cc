@@ -97,7 +97,10 @@ Result<Datum> interval_plus_date(EvalContext& ctx, Args a) {
 }
 Result<Datum> date_plus_time(EvalContext&, Args a) {
   ASSIGN_OR_RETURN(int64_t micros, timestamp_of_date(a[0].as_int()));
-  return Datum::of_int(is_infinite_timestamp(micros) ? micros : micros + a[1].as_int());
+  if (is_infinite_timestamp(micros)) return Datum::of_int(micros);
+  micros += a[1].as_int();
+  if (!timestamp_in_range(micros)) return date_out_of_range("timestamp");
+  return Datum::of_int(micros);
 }
 Result<Datum> time_plus_date(EvalContext& ctx, Args a) {
   const Datum swapped[] = {a[1], a[0]};
@@ -147,7 +150,9 @@ Result<Datum> interval_over(EvalContext&, Args a) {
 }
 template <Interval (*kFn)(Interval)>
 Result<Datum> justify(EvalContext&, Args a) {
-  return kFn(Interval::from_datum(a[0])).to_datum();
+  const Interval given = Interval::from_datum(a[0]), justified = kFn(given);
+  if (justified.length() != given.length()) return date_out_of_range("interval");
+  return justified.to_datum();
 }
 
 // --- time with time zone ---

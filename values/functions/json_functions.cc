@@ -387,6 +387,7 @@ class PathChange {
 
   Result<Bytes> array(std::string_view v, size_t level) const {
     const bool last = level + 1 == path_.size();
+    if (level == 0 && v == "[]" && !creates()) return Bytes(v);
     const std::optional<int64_t> wanted = index_of(path_[level].as_bytes());
     if (!wanted) {
       return invalid_argument(fmt::format("path element at position {} is not an integer: \"{}\"",

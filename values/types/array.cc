@@ -164,7 +164,7 @@ class ArrayParser {
     if (at_ < text_.size() && text_[at_] == '}') {
       ++at_;
       if (depth == 0) return {};
-      return close_level(depth, 0);
+      return malformed(text_, "Unexpected \"}\" character.");
     }
     for (;;) {
       skip_blanks();

@@ -670,42 +670,22 @@ Result<Interval> interval_divide(const Interval& a, double divisor) {
   return scale_interval(a, [&](double v) { return v / divisor; });
 }
 
+// In all three a field that overflows wraps around, which changes the interval's length.
 Interval justify_hours(Interval v) {
-  v.days += static_cast<int32_t>(v.micros / kMicrosPerDay);
-  v.micros %= kMicrosPerDay;
-  if (v.days > 0 && v.micros < 0) {
-    v.micros += kMicrosPerDay;
-    --v.days;
-  } else if (v.days < 0 && v.micros > 0) {
-    v.micros -= kMicrosPerDay;
-    ++v.days;
-  }
-  return v;
+  const __int128 micros = Interval{v.micros, v.days, 0}.length();
+  return {static_cast<int64_t>(micros % kMicrosPerDay),
+          static_cast<int32_t>(micros / kMicrosPerDay), v.months};
 }
 
 Interval justify_days(Interval v) {
-  v.months += v.days / 30;
-  v.days %= 30;
-  if (v.months > 0 && v.days < 0) {
-    v.days += 30;
-    --v.months;
-  } else if (v.months < 0 && v.days > 0) {
-    v.days -= 30;
-    ++v.months;
-  }
-  return v;
+  const int64_t days = int64_t{v.months} * 30 + v.days;
+  return {v.micros, static_cast<int32_t>(days % 30), static_cast<int32_t>(days / 30)};
 }
 
 Interval justify_interval(Interval v) {
-  v = justify_days(justify_hours(v));
-  if (v.months > 0 && (v.days < 0 || (v.days == 0 && v.micros < 0))) {
-    v.days += 30;
-    --v.months;
-  } else if (v.months < 0 && (v.days > 0 || (v.days == 0 && v.micros > 0))) {
-    v.days -= 30;
-    ++v.months;
-  }
-  return justify_hours(v);
+  const __int128 days = v.length() / kMicrosPerDay;
+  return {static_cast<int64_t>(v.length() % kMicrosPerDay), static_cast<int32_t>(days % 30),
+          static_cast<int32_t>(days / 30)};
 }
 
 }  // namespace quorate::sql

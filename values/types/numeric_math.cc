@@ -278,15 +278,21 @@ bool is_integer(const Numeric& n) {
   return mpz_cmp(cut.coefficient(), n.coefficient()) == 0;
 }
 
+bool is_odd(Numeric integer) {
+  integer.truncate(0);
+  return mpz_odd_p(integer.coefficient()) != 0;
+}
+
 // e^(ln|a| * b) to a scale that gives at least 16 significant digits.
 Result<Numeric> power_by_logarithm(const Numeric& a, const Numeric& b,
                                    std::optional<int> fixed_scale) {
-  double estimate = b.to_double() * [&] {
-    long exponent = 0;
-    double mantissa = mpz_get_d_2exp(&exponent, a.coefficient());
-    return std::log(std::fabs(mantissa)) + static_cast<double>(exponent) * M_LN2 -
-           a.scale() * M_LN10;
-  }();
+  Numeric magnitude = a;
+  mpz_abs(magnitude.coefficient(), magnitude.coefficient());
+  // Not in floats: they lose the logarithm of a base near 1.
+  Numeric product = ln_to(magnitude, kSignificantDigitsMin - ln_weight(magnitude));
+  mpz_mul(product.coefficient(), product.coefficient(), b.coefficient());
+  product.set_scale(product.scale() + b.scale());
+  const double estimate = product.to_double();
   if (std::fabs(estimate) > kResultScaleLimit * 3.01) {
     if (estimate > 0 && (!fixed_scale || estimate > kNumericIntegerDigitsMax * M_LN10))
       return result_overflow();
@@ -296,11 +302,14 @@ Result<Numeric> power_by_logarithm(const Numeric& a, const Numeric& b,
   int scale = fixed_scale
                   ? *fixed_scale
                   : clamp_scale(std::max({kSignificantDigitsMin - digits, a.scale(), b.scale()}));
+  if (product.sign() == 0) {
+    Numeric one(1);
+    one.round(scale);
+    return one;
+  }
   unsigned bits = bits_for(static_cast<int64_t>(scale) + 2 * std::abs(digits) + 30 +
                            std::abs(b.decimal_exponent()));
   Fixed x, y;
-  Numeric magnitude = a;
-  mpz_abs(magnitude.coefficient(), magnitude.coefficient());
   ln_fixed(x, magnitude, bits);
   to_fixed(y, b, bits);
   mpz_mul(x, x, y);
@@ -505,18 +514,14 @@ Result<Datum> numeric_power(const Datum& base, const Datum& exponent) {
       return (order > 0) == (b.sign() > 0) ? infinity_datum(false) : numeric_of_int(0);
     }
     if (b.sign() < 0) return numeric_of_int(0);
-    bool odd = is_integer(b) && [&] {
-      Numeric cut = b;
-      cut.truncate(0);
-      return mpz_odd_p(cut.coefficient()) != 0;
-    }();
-    return infinity_datum(a.sign() < 0 && odd);
+    return infinity_datum(a.sign() < 0 && is_odd(b));
   }
   int64_t whole = 0;
   if (is_integer(b) && b.to_int64(&whole) && whole >= INT32_MIN && whole <= INT32_MAX)
     return power_integer(a, whole);
   if (a.sign() == 0) return Numeric(0, kSignificantDigitsMin).to_datum();
   ASSIGN_OR_RETURN(Numeric n, power_by_logarithm(a, b, std::nullopt));
+  if (a.sign() < 0 && is_odd(b)) mpz_neg(n.coefficient(), n.coefficient());
   return finish(std::move(n));
 }
 

@@ -53,7 +53,10 @@ Status DdlAnalyzer::sequence_options(Node* const* options, size_t n, SequenceOpt
     } else if (name == "owned_by") {
       const PgQuery__List& l = *d.arg->list;
       if (l.n_items == 1) {
-        out->owned_by_none = true;  // OWNED BY NONE
+        if (std::string(string_of(l.items[0])) != "none")
+          return invalid_argument("invalid OWNED BY option", sqlstate::kSyntaxError)
+              .with_hint("Specify OWNED BY table.column or OWNED BY NONE.");
+        out->owned_by_none = true;
       } else {
         out->owned_by_table = name_of_list(l.items, l.n_items - 1);
         out->owned_by_column = string_of(l.items[l.n_items - 1]);

@@ -1,0 +1,22 @@
+-- Values at the ends of their ranges, and input that must be refused.
+SELECT justify_hours('2147483640 days 240 hours');
+SELECT justify_days('-2147483640 months -300 days');
+SELECT justify_interval('2147483640 months 300 days');
+SELECT justify_interval('2147483640 days 240 hours'), justify_interval('2 months -1 second'), justify_days('-2 months 7 days');
+SELECT date '294276-12-31' + time '24:00';
+SELECT power('-inf'::float8, 0.5);
+SELECT power(-2::float8, 'NaN'), (-1.0) ^ 5000000001, (-1.0) ^ 5000000002, (1 + 1e-30) ^ 2e31, 1.0 ^ 1e400, 7.5 ^ 30.5;
+SELECT round(26e3000, -3001) = 3e3001, trunc(26e-3000, 2999) = 2e-2999;
+SELECT round(9e131071, -131072);
+SELECT '{{}}'::int[];
+SELECT jsonb '[]' #- '{x}', jsonb_set('[]', '{x}', '1', false);
+SELECT (jsonb '7')[0], (jsonb '[5, 6]')['1'], (jsonb '{"1": 2}')[1], (jsonb '[5, 6]')[-1], (jsonb '[5]')[NULL];
+SELECT (jsonb '[5, 6]')[0.5];
+CREATE SEQUENCE bounded MAXVALUE 10;
+ALTER SEQUENCE bounded RESTART WITH 0;
+ALTER SEQUENCE bounded RESTART WITH 11;
+ALTER SEQUENCE bounded OWNED BY nobody;
+ALTER SEQUENCE bounded RESTART WITH 10 OWNED BY NONE;
+SELECT nextval('bounded');
+DROP SEQUENCE bounded;
+SELECT * FROM ((SELECT 1) a CROSS JOIN (SELECT 2) b) j(x, y, z);
