@@ -488,7 +488,13 @@ void LeaseholderImpl::take_effect(ServedBatch& batch) {
         state_.intents >= static_cast<uint64_t>(-effects.intents));
   if (!state_.intents_uncertain) state_.intents += static_cast<uint64_t>(effects.intents);
   for (const Bytes& key : effects.staged) state_.locks.add_staged(key, txn);
-  for (const TxnId& id : effects.unlocked) state_.locks.release_all(id, false);
+  for (const TxnId& id : effects.unlocked) {
+    // The request of a cancelled statement may still be queued. Nobody would release its lock.
+    if (state_.locks.is_waiting(id))
+      state_.locks.abort_waits(
+          id, aborted("the transaction released its locks while it waited for one"));
+    state_.locks.release_all(id, false);
+  }
   take_runs_effect(batch);
   for (const auto& [id, key] : effects.resolved) state_.locks.release(key, id);
   if (!effects.resolved.empty()) {

@@ -23,7 +23,9 @@ Status lock_timed_out() {
 class LockTable::Waiter {
  public:
   Waiter(LockTable& t, BytesView k, const TxnHeader& x, LockMode m)
-      : txn(x), mode(m), wake(t.executor_), table_(t), key_(k) {}
+      : txn(x), mode(m), wake(t.executor_), table_(t), key_(k) {
+    ++table_.waits_[txn.id];
+  }
   ~Waiter();
   const TxnHeader txn;
   const LockMode mode;
@@ -39,6 +41,7 @@ class LockTable::Waiter {
 };
 
 LockTable::Waiter::~Waiter() {
+  if (--table_.waits_[txn.id] == 0) table_.waits_.erase(txn.id);
   if (queued) {
     Lock* lock = table_.find(key_);
     lock->queue.remove(this);

@@ -83,6 +83,7 @@ class LockTable {
 
   // Everyone who waits for a key of `span` tries again.
   void wake_all(const KeySpan& span = KeySpan::all());
+  bool is_waiting(const TxnId& txn) const { return waits_.contains(txn); }
   // False where it waits for nothing here.
   bool abort_waits(const TxnId& txn, const Status& reason);
   // Moves what lies at or above `at` to `right`, whose waiters are woken here first.
@@ -138,6 +139,7 @@ class LockTable {
   Locks locks_;
   // Keys a transaction holds, in the order in which it took them; never walked but by transaction.
   absl::flat_hash_map<TxnId, std::vector<Lock*>> held_;
+  absl::flat_hash_map<TxnId, size_t> waits_;  // calls of wait() in progress
 };
 
 }  // namespace quorate::range

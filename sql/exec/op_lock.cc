@@ -14,6 +14,7 @@ class LockRows : public Operator {
   runtime::Task<Status> open() override {
     batch_.reset(0);
     row_ = 0;
+    given_ = 0;
     at_a_time_ = UINT64_MAX;
     if (node_.rows_hint.valid()) {
       Frame f = frame({});
@@ -32,8 +33,9 @@ class LockRows : public Operator {
         row_ = 0;
         if (batch_.rows() == 0) co_return Status();
       }
+      const uint64_t wanted = given_ < at_a_time_ ? at_a_time_ - given_ : at_a_time_;
       const size_t end = static_cast<size_t>(
-          std::min<uint64_t>(batch_.rows(), row_ + std::min<uint64_t>(at_a_time_, batch_.rows())));
+          std::min<uint64_t>(batch_.rows(), row_ + std::min<uint64_t>(wanted, batch_.rows())));
       std::vector<bool> keep(batch_.rows(), true);
       for (const auto& target : node_.locks) CO_RETURN_IF_ERROR(co_await lock(target, end, &keep));
       for (const auto& pin : batch_.pins()) out->pin(pin);
@@ -47,6 +49,7 @@ class LockRows : public Operator {
         }
         std::span<Datum> from = batch_.row(row_), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
+        ++given_;
       }
     }
     co_return Status();
@@ -102,6 +105,7 @@ class LockRows : public Operator {
   OperatorPtr input_;
   RowBatch batch_;
   size_t row_ = 0;
+  uint64_t given_ = 0;
   uint64_t at_a_time_ = UINT64_MAX;  // rows; what a LIMIT above asks for
 };
 

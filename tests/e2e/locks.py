@@ -117,6 +117,11 @@ def job_queue():
         check("done", w(f"UPDATE locks SET v = 5 WHERE id = {i + 1}"), "UPDATE 1")
         check("committed beside the others", w("COMMIT"), "COMMIT")
     check("the next one", workers[0](take(2)), [["4"], ["5"]])
+    # Whoever skips a row still locks no more than it returns.
+    for w, jobs in zip(workers, (["4"], ["5", "6"], ["7"])):
+        w("BEGIN")
+        check("no spare locks", w(take(len(jobs))), [[j] for j in jobs])
+    end(*workers)
 
 
 def parent_goes():
