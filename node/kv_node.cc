@@ -27,13 +27,12 @@ Task<Result<Bytes>> call_locks(runtime::Rpc* rpc, runtime::PeerId peer, runtime:
 KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
     : env_(env),
       options_(std::move(options)),
-      clock_(*env.clock, options_.max_clock_offset_micros,
-             options_.planted.trust_wall_clock ? nullptr : env.executor),
+      clock_(*env.clock, options_.max_clock_offset_micros, env.executor),
       rpc_(env),
       clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
       membership_(env, rpc_),
       scope_(*env.executor) {
-  if (options_.planted.trust_wall_clock) clock_.on_doubt = nullptr;
+  if (options_.planted.trust_wall_clock) clock_.on_doubt = [this](auto) { clock_.trust(); };
   clock_watch_.on_out = [this](bool out) { leave_leases(out); };
   clock_watch_.on_failure = [this](Status why) { report_failure(std::move(why)); };
   rpc_.handle(kLocksMethod, [this](runtime::PeerId, Bytes) { return on_locks(); });

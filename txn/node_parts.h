@@ -44,7 +44,7 @@ struct NodeCounters {
 
 struct NodeParts {
   NodeParts(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeOptions o)
-      : sender(router, clock, env, o.node),
+      : sender(router, clock, env, o.node, o.bugs),
         options(o),
         counters(*env.metrics),
         random(env.random->fork("txn")),

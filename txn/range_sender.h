@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "base/planted.h"
 #include "range/router.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
@@ -33,8 +34,9 @@ struct SpanGroup {
 
 class RangeSender {
  public:
-  RangeSender(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeId node)
-      : router_(router), clock_(clock), env_(env), node_(node) {}
+  RangeSender(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeId node,
+              PlantedBugs bugs = {})
+      : router_(router), clock_(clock), env_(env), node_(node), bugs_(bugs) {}
 
   // Outcome kOk has one response of the right kind a request; everything else is as in
   // range/router.h. Reads wait while this node's clock is in doubt, and are refused while it is
@@ -68,6 +70,7 @@ class RangeSender {
   runtime::Hlc& clock_;
   runtime::Env& env_;
   const NodeId node_;
+  const PlantedBugs bugs_;
 };
 
 }  // namespace quorate::txn
