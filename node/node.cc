@@ -4,6 +4,7 @@
 #include "runtime/sync.h"
 #include "sql/schema/backfill.h"
 #include "sql/schema/schema_change.h"
+#include "sql/schema/temporary.h"
 #include "sql/session/txn_status.h"
 #include "sql/system/system_tables.h"
 
@@ -11,6 +12,18 @@ namespace quorate::node {
 
 namespace {
 constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
+constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
+
+// Apart from other garbage, since it waits for open transactions as any schema change does.
+runtime::Task<void> drop_orphans(runtime::Env* env, sql::CatalogManager* catalog) {
+  for (;;) {
+    Status slept = co_await runtime::sleep_for(*env->executor, kOrphanInterval);
+    if (!slept.ok()) co_return;
+    Status dropped = co_await runtime::contained(env, "dropping temporary schemas",
+                                                 sql::drop_orphaned_schemas(catalog));
+    if (!dropped.ok()) env->log.debug("temporary schemas: {}", dropped.message());
+  }
+}
 
 runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
                                                                   sql::NodeServices* services,
@@ -81,6 +94,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
   scope_.spawn(collect_garbage());
+  scope_.spawn(drop_orphans(&env_, catalog_.get()));
   co_return Status();
 }
 

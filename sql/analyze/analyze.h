@@ -25,6 +25,8 @@ struct AnalyzeContext {
   std::vector<std::string> search_path;  // as set, with "$user" replaced; pg_catalog comes first
                                          // where it isn't named
   std::string user;
+  // The table that CREATE TABLE AS fills: the search path does not find it.
+  Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none
   // where that row is not one of the table's.
   std::function<Result<std::optional<std::vector<Datum>>>(const std::string& cursor,
@@ -67,6 +69,9 @@ Result<std::vector<ExprPtr>> analyze_execute_args(const ExecuteStatement& statem
 // to `type` by assignment where one is given.
 Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
                                       std::optional<Type> type, AnalyzeContext& context);
+
+// Which columns of a view can be assigned to; nullopt if the view is not updatable at all.
+std::optional<std::vector<bool>> updatable_columns(const TablePtr& view, AnalyzeContext& context);
 
 // The schema and the table of a name, or nullptr; what to_regclass and DDL go by.
 TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std::string_view name);

@@ -14,6 +14,7 @@
 //   collations.cc         which collation each expression has
 //   analyzer_dml.cc       INSERT, UPDATE, DELETE
 //   analyzer_conflict.cc  the indexes that ON CONFLICT means
+//   analyzer_view.cc      views in FROM; view_target.cc: views that are written to
 //   analyze.cc            the doors; statement.cc, ddl.cc: everything that is not a query
 //
 // A Scope stands for one Query under construction; its parent is the query around it, so that the
@@ -121,9 +122,25 @@ enum class Place : uint8_t {
   kFilter
 };
 
+// An updatable view, reduced to the table below it. Expressions have that table as relation 0.
+struct ViewTarget {
+  TablePtr view, table;
+  std::vector<ExprPtr> columns;  // of the view
+  struct Condition {
+    std::string view;
+    ExprPtr expr;
+    bool checked = false;  // WITH CHECK OPTION
+  };
+  std::vector<Condition> conditions;  // innermost view first
+};
+
+// Why a view with this query is not updatable; null if it is.
+const char* why_not_updatable(const Query& q, const ViewDefinition& view);
+
 struct Scope {
   Scope* parent = nullptr;
   Query* query = nullptr;
+  std::unique_ptr<ViewTarget> view_target;  // where the query writes through a view
   std::vector<ScopeItem> items;
   std::vector<Cte> ctes;
   const Cte* defining = nullptr;  // which of them is being analyzed
@@ -153,6 +170,10 @@ class Analyzer {
   Result<TablePtr> table_of(const PgQuery__RangeVar& name);
   // The table of an index of that name, and which of its indexes it is.
   Result<TablePtr> table_of_index(const PgQuery__RangeVar& name, size_t* position);
+  // The query of a new view. Records in `view` what the names in its text mean.
+  Result<std::unique_ptr<Query>> bind_view(ViewDefinition* view);
+  // 55000 if the view is not updatable.
+  Result<ViewTarget> view_target(const TablePtr& view, Command command);
   // A table as relation 0 of an empty query that the expressions are bound to.
   Status open_table(Query& q, TablePtr table);
   // `where`: of COPY FROM, or null.
@@ -301,6 +322,24 @@ class Analyzer {
   Status check_sortable(Type type, bool order, int32_t location) const;
   std::string column_name(uint32_t relation, uint32_t column, bool qualified) const;
 
+  // views
+  Result<std::unique_ptr<Query>> view_query(const TablePtr& view);
+  Result<std::unique_ptr<Query>> view_text_query(const std::string& sql);
+  // A table, view or system table in FROM; one of `table` and `system` is set.
+  Result<std::unique_ptr<FromNode>> stored_relation(const PgQuery__RangeVar& v, TablePtr table,
+                                                    const SystemTable* system,
+                                                    std::vector<ScopeItem>* items);
+  Result<std::unique_ptr<FromNode>> view_source(const PgQuery__RangeVar& v,
+                                                std::vector<ScopeItem>* items);
+  void note_dependency(Oid relation, ColumnId column);
+  void note_star(const ScopeItem& item, int32_t location);
+  Result<Datum> read_literal(Type type, const std::string& text, int32_t location);
+  // Gives an item of the target table the columns of the view that is written to, if any.
+  void show_view_columns(ScopeItem* item) const;
+  Result<uint32_t> view_column(const std::string& name, int32_t location);
+  void view_insert_columns();
+  Status add_view_conditions();
+
   // DML
   Result<std::unique_ptr<Query>> insert(const PgQuery__InsertStmt& s);
   Result<std::unique_ptr<Query>> update(const PgQuery__UpdateStmt& s);
@@ -336,6 +375,9 @@ class Analyzer {
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
   size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
+  ViewDefinition* new_view_ = nullptr;  // being bound
+  std::vector<TablePtr> open_views_;    // being expanded, outermost first
+  size_t view_nesting_ = 0, view_bytes_ = 0;
   Scope* scope_ = nullptr;
   bool row_argument_ = false;  // what is read is a function's argument: it may be a whole row
   size_t relations_ = 0;       // of the statement so far, the copies of WITH queries included

@@ -29,6 +29,7 @@ Status check_not_generated(const ColumnDescriptor& c, Command command) {
 }  // namespace
 
 Result<uint32_t> Analyzer::target_column(const std::string& name, int32_t location) {
+  if (scope_->view_target) return view_column(name, location);
   const TableDescriptor& t = target_table();
   for (uint32_t i = 0; i < t.columns.size(); ++i)
     if (!t.columns[i].dropped && t.columns[i].name == name) return i;
@@ -48,14 +49,20 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   }
   std::vector<ScopeItem> items;
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
+  const SchemaDescriptor* s = context_.catalog->schema(table->schema);
+  std::string schema = s != nullptr ? s->name : "", name = table->name;
+  if (table->view) {
+    ASSIGN_OR_RETURN(ViewTarget target, view_target(table, scope_->query->command));
+    table = target.table;
+    scope_->view_target = std::make_unique<ViewTarget>(std::move(target));
+  }
   Relation r;
   r.kind = Relation::Kind::kTable;
   for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
-  const SchemaDescriptor* s = context_.catalog->schema(table->schema);
-  std::string schema = s != nullptr ? s->name : "", name = table->name;
   r.table = std::move(table);
   ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), v.alias, name, schema, &items));
   scope_->query->target = *leaf->relation;
+  show_view_columns(&items[0]);
   items[0].table_visible = items[0].columns_visible = visible;
   scope_->items.push_back(std::move(items[0]));
   if (visible) scope_->query->from = std::move(leaf);
@@ -107,7 +114,8 @@ Status Analyzer::insert_target_columns(Node* const* nodes, size_t n,
   Query& q = *scope_->query;
   const TableDescriptor& t = target_table();
   if (n == 0) {
-    for (uint32_t i = 0; i < t.columns.size(); ++i)
+    if (scope_->view_target) view_insert_columns();
+    for (uint32_t i = 0; !scope_->view_target && i < t.columns.size(); ++i)
       if (!t.columns[i].dropped) q.insert_columns.push_back(i);
     locations->assign(q.insert_columns.size(), -1);
     return {};
@@ -129,6 +137,10 @@ Status Analyzer::insert_target_columns(Node* const* nodes, size_t n,
 Status Analyzer::check_insert_width(size_t given, bool explicit_columns,
                                     const std::vector<int32_t>& locations, int32_t extra_location) {
   Query& q = *scope_->query;
+  if (const ViewTarget* v = scope_->view_target.get(); v != nullptr && !explicit_columns &&
+                                                       given > q.insert_columns.size() &&
+                                                       given <= v->columns.size())
+    RETURN_IF_ERROR(view_column(v->view->columns[q.insert_columns.size()].name, -1));
   if (given > q.insert_columns.size())
     return fail(sqlstate::kSyntaxError, "INSERT has more expressions than target columns",
                 extra_location);
@@ -285,6 +297,7 @@ Result<std::unique_ptr<Query>> Analyzer::insert(const PgQuery__InsertStmt& s) {
   RETURN_IF_ERROR(add_checks());
   scope->items[0].table_visible = scope->items[0].columns_visible = true;
   if (s.on_conflict_clause != nullptr) RETURN_IF_ERROR(on_conflict(*s.on_conflict_clause));
+  RETURN_IF_ERROR(add_view_conditions());
   RETURN_IF_ERROR(
       target_list(s.returning_list, s.n_returning_list, &q->targets, Place::kReturning));
   for (auto& t : q->targets) {
@@ -316,6 +329,7 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   std::vector<ScopeItem> items;
   ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), nullptr, "excluded", "", &items));
   out.excluded = *leaf->relation;
+  show_view_columns(&items[0]);
   // Its columns need their qualifier.
   items[0].columns_visible = false;
   scope_->items.push_back(std::move(items[0]));
@@ -346,6 +360,7 @@ Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column) {
 
 // WHERE CURRENT OF c: the primary key of the cursor's row.
 Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
+  if (scope_->view_target) return unsupported("WHERE CURRENT OF on a view");
   if (!context_.current_row) return unsupported("WHERE CURRENT OF");
   const uint32_t target = scope_->query->target;
   const TablePtr table = scope_->query->relations[target].table;
@@ -452,6 +467,7 @@ Result<std::unique_ptr<Query>> Analyzer::update(const PgQuery__UpdateStmt& s) {
     ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
   }
   RETURN_IF_ERROR(add_checks());
+  RETURN_IF_ERROR(add_view_conditions());
   RETURN_IF_ERROR(
       target_list(s.returning_list, s.n_returning_list, &q->targets, Place::kReturning));
   for (auto& t : q->targets) {
@@ -471,6 +487,7 @@ Result<std::unique_ptr<Query>> Analyzer::remove(const PgQuery__DeleteStmt& s) {
     ASSIGN_OR_RETURN(ExprPtr e, expr_in(s.where_clause, Place::kWhere));
     ASSIGN_OR_RETURN(q->where, coerce_bool(std::move(e), "WHERE"));
   }
+  RETURN_IF_ERROR(add_view_conditions());
   RETURN_IF_ERROR(
       target_list(s.returning_list, s.n_returning_list, &q->targets, Place::kReturning));
   for (auto& t : q->targets) {
@@ -486,6 +503,11 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
   auto q = std::make_unique<Query>();
   q->command = from ? Command::kInsert : Command::kSelect;
   ScopeGuard scope(*this, q.get());
+  if (TablePtr t = find_table(context_, name.schemaname, name.relname); t && t->view)
+    return fail(sqlstate::kWrongObjectType,
+                std::string("cannot copy ") + (from ? "to" : "from") + " view \"" + t->name + "\"")
+        .with_hint(from ? "To enable copying to a view, provide an INSTEAD OF INSERT trigger."
+                        : "Try the COPY (SELECT ...) TO variant.");
   if (from) {
     RETURN_IF_ERROR(open_target(name, where != nullptr));
     q->from.reset();

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/temporary_schema.h"
 
 namespace quorate::sql {
 namespace {
@@ -39,7 +40,7 @@ auto first_in_path(const AnalyzeContext& context, std::string_view schema, F fin
     const SchemaDescriptor* d = context.catalog->schema(context.database, s);
     return d != nullptr ? find(d->oid) : nullptr;
   };
-  if (!schema.empty()) return in(schema);
+  if (!schema.empty()) return in(resolve_schema_name(context.search_path, schema));
   for (const auto& s : context.search_path)
     if (auto found = in(s)) return found;
   return nullptr;
@@ -47,7 +48,10 @@ auto first_in_path(const AnalyzeContext& context, std::string_view schema, F fin
 }  // namespace
 
 TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std::string_view name) {
-  return first_in_path(context, schema, [&](Oid s) { return context.catalog->table(s, name); });
+  return first_in_path(context, schema, [&](Oid s) {
+    TablePtr t = context.catalog->table(s, name);
+    return t && t->oid == context.new_table && schema.empty() ? nullptr : t;
+  });
 }
 
 SequencePtr find_sequence(const AnalyzeContext& context, std::string_view schema,
@@ -87,6 +91,8 @@ Result<TablePtr> Analyzer::table_of(const PgQuery__RangeVar& v) {
                 "cross-database references are not implemented: \"" + text_of(v.catalogname) + "." +
                     schema + "." + name + "\"",
                 v.location);
+  if (is_other_temporary_schema(context_.search_path, schema))
+    return fail(sqlstate::kFeatureNotSupported, "cannot access temporary tables of other sessions");
   TablePtr t = find_table(context_, schema, name);
   if (t) {
     use_table(t->oid);
@@ -123,7 +129,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::add_relation(Relation r, const PgQue
   size_t renamed = 0, live = 0;
   for (size_t i = 0; i < r.columns.size(); ++i) {
     RelationColumn& c = r.columns[i];
-    if (c.name.empty() && r.kind == Relation::Kind::kTable) continue;  // dropped
+    if (c.name.empty() && (r.table || r.view)) continue;  // dropped, or newer than the view
     ++live;
     if (alias != nullptr && renamed < alias->n_colnames)
       c.name = string_of(alias->colnames[renamed++]);
@@ -131,6 +137,9 @@ Result<std::unique_ptr<FromNode>> Analyzer::add_relation(Relation r, const PgQue
     if (r.table) {
       column.table_oid = r.table->oid;
       column.number = static_cast<int16_t>(r.table->columns[i].id);
+    } else if (r.view) {
+      column.table_oid = r.view->oid;
+      column.number = static_cast<int16_t>(i + 1);
     } else if (r.system_table != nullptr) {
       column.table_oid = r.system_table->oid();
       column.number = static_cast<int16_t>(i + 1);
@@ -169,19 +178,11 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
     ASSIGN_OR_RETURN(r, cte_reference(cte, levels, v.location));
     return add_relation(std::move(r), v.alias, name, "", items);
   }
-  if (const SystemTable* t = find_system(context_, schema, name)) {
-    r.kind = Relation::Kind::kSystemTable;
-    r.system_table = t;
-    for (const auto& c : t->columns()) r.columns.push_back({std::string(c.name), c.type});
-    return add_relation(std::move(r), v.alias, name, t->schema(), items);
-  }
+  if (!open_views_.empty()) return view_source(v, items);
+  if (const SystemTable* t = find_system(context_, schema, name))
+    return stored_relation(v, nullptr, t, items);
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
-  r.kind = Relation::Kind::kTable;
-  for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
-  const SchemaDescriptor* s = context_.catalog->schema(table->schema);
-  std::string schema_name = s != nullptr ? s->name : "";
-  r.table = std::move(table);
-  return add_relation(std::move(r), v.alias, name, schema_name, items);
+  return stored_relation(v, std::move(table), nullptr, items);
 }
 
 Result<std::unique_ptr<FromNode>> Analyzer::range_subselect(const PgQuery__RangeSubselect& s,
@@ -333,6 +334,8 @@ Status Analyzer::join_using(const PgQuery__JoinExpr& j, std::vector<ScopeItem>& 
     ASSIGN_OR_RETURN(ScopeColumn * r, find(right_columns, name, "right"));
     used_left.push_back(l);
     used_right.push_back(r);
+    note_dependency(l->table_oid, l->number);
+    note_dependency(r->table_oid, r->number);
     ASSIGN_OR_RETURN(ExprPtr same, operation("=", clone(*l->expr), clone(*r->expr), -1));
     conditions.push_back(std::move(same));
     ExprPtr a = clone(*l->expr), b = clone(*r->expr);

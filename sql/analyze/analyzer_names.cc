@@ -45,6 +45,7 @@ std::string string_of(const Node* n) {
 }
 
 ExprPtr Analyzer::use_column(const ScopeColumn& c, uint32_t levels, int32_t location) {
+  note_dependency(c.table_oid, c.number);
   ExprPtr e = clone(*c.expr);
   shift_levels(*e, levels);
   e->location = location;
@@ -176,7 +177,7 @@ Result<ExprPtr> Analyzer::whole_row(const ScopeItem& item, uint32_t levels, int3
   // never null tells.
   const TablePtr& table = q.relations[*item.relation].table;
   for (const ScopeColumn& c : item.columns) {
-    const ColumnDescriptor* d = table ? table->column(std::string_view(c.name)) : nullptr;
+    const ColumnDescriptor* d = table ? table->column(static_cast<ColumnId>(c.number)) : nullptr;
     if (d == nullptr || !d->not_null) continue;
     auto missing = std::make_unique<Expr>();
     missing->kind = ExprKind::kIsNull;
@@ -313,6 +314,7 @@ Status Analyzer::missing_column(const std::string& table, const std::string& col
 
 Status Analyzer::expand_star(const PgQuery__ColumnRef& ref, std::vector<Target>* out) {
   auto add = [&](const ScopeItem& item, uint32_t levels) {
+    note_star(item, ref.location);
     for (const ScopeColumn& c : item.columns) {
       Target t;
       t.expr = use_column(c, levels, ref.location);

@@ -55,7 +55,7 @@ Result<std::unique_ptr<Query>> Analyzer::query(const Node* n) {
 
 Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
                                                 bool resolve_unknowns) {
-  if (s.into_clause != nullptr) return unsupported("SELECT INTO");
+  if (s.into_clause != nullptr) return unsupported("SELECT INTO in a sub-query or a set operation");
   if (s.op != PG_QUERY__SET_OPERATION__SETOP_NONE) return set_operation(s);
   if (s.n_values_lists > 0) return values(s);
   return plain_select(s, resolve_unknowns);
@@ -81,6 +81,9 @@ Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* 
       if (rel != nullptr && rel->table) {
         t.table_oid = rel->table->oid;
         t.column_number = static_cast<int16_t>(rel->table->columns[t.expr->index].id);
+      } else if (rel != nullptr && rel->view) {
+        t.table_oid = rel->view->oid;
+        t.column_number = static_cast<int16_t>(t.expr->index + 1);
       } else if (rel != nullptr && rel->system_table != nullptr) {
         t.table_oid = rel->system_table->oid();
         t.column_number = static_cast<int16_t>(t.expr->index + 1);
@@ -174,6 +177,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
     if (c.n_locked_rels == 0) {
       for (uint32_t r = 0; r < q.relations.size(); ++r) {
         if (q.relations[r].kind == Relation::Kind::kTable) lock.relations.push_back(r);
+        if (q.relations[r].view) return unsupported(name + " of a view");
         if (q.relations[r].kind == Relation::Kind::kSubquery)
           return unsupported(std::string(name) + " of a sub-query in FROM");
       }

@@ -108,7 +108,7 @@ Result<ExprPtr> Analyzer::coerce_unknown(ExprPtr e, Type target) {
   if (!e->value.is_null()) {
     std::string text(e->value.as_bytes());
     if (reads_clock(target.oid, text)) context_.uncacheable = true;
-    auto v = input_text(read, text, io());
+    auto v = read_literal(read, text, e->location);
     if (!v.ok()) return at(v.status(), e->location);
     e->value = std::move(v).value();
   }

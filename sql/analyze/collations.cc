@@ -258,6 +258,7 @@ bool Assigner::query(Query& q) {
   assigned(q.assignments);
   assigned(q.defaults);
   for (auto& [name, check] : q.checks) ok = ok && root(check);
+  for (auto& [name, check] : q.view_checks) ok = ok && root(check);
   if (q.on_conflict) {
     assigned(q.on_conflict->assignments);
     ok = ok && root(q.on_conflict->where);

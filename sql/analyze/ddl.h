@@ -73,8 +73,16 @@ struct ForeignKeyDefinition {
   Deferrable deferrable = Deferrable::kNo;
 };
 
+// LIKE: what is copied once the new table has its columns and checks.
+struct LikeSource {
+  TablePtr table;
+  bool indexes = false, comments = false;
+};
+
 struct CreateTable {
   ObjectName name;
+  OnCommit on_commit = OnCommit::kPreserveRows;
+  std::vector<LikeSource> likes;
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
   std::vector<KeyDefinition> keys;
@@ -201,6 +209,7 @@ struct Rename {
     kConstraint,
     kIndex,
     kSequence,
+    kView,
     kSchema,
     kDatabase
   } kind = Kind::kTable;
@@ -218,8 +227,36 @@ struct SplitAt {
   std::vector<std::vector<Datum>> rows;
 };
 
-using Ddl =
-    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
-                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, SplitAt>;
+struct CreateView {
+  ObjectName name;
+  bool replace = false;
+  std::vector<ColumnDefinition> columns;
+  ViewDefinition definition;
+  std::vector<TablePtr> sources;  // as the analysis saw them
+};
+
+struct Comment {
+  enum class Kind : uint8_t {
+    kTable,
+    kView,
+    kIndex,
+    kSequence,
+    kColumn,
+    kConstraint,
+    kSchema,
+    kDatabase
+  };
+  Kind kind = Kind::kTable;
+  ObjectName name;   // the object, or the table of a column or constraint
+  std::string part;  // kColumn, kConstraint
+  std::string text;  // empty: none
+};
+
+// DISCARD TEMP in a transaction.
+struct DropTemporary {};
+
+using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
+                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
+                         Rename, SplitAt, CreateView, Comment, DropTemporary>;
 
 }  // namespace quorate::sql

@@ -124,6 +124,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->assignments = clone_assignments(q.assignments);
   out->defaults = clone_assignments(q.defaults);
   for (const auto& [name, e] : q.checks) out->checks.emplace_back(name, clone(*e));
+  for (const auto& [name, e] : q.view_checks) out->view_checks.emplace_back(name, clone(*e));
   if (q.on_conflict) {
     out->on_conflict = std::make_unique<OnConflict>();
     out->on_conflict->do_nothing = q.on_conflict->do_nothing;

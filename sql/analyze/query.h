@@ -40,6 +40,7 @@ struct Relation {
       columns;  // kTable: as table->columns, in order, dropped ones included with empty name
   TablePtr table;
   const SystemTable* system_table = nullptr;
+  TablePtr view;                    // kSubquery, during analysis: the view that it stands for
   std::unique_ptr<Query> subquery;  // kSubquery, and kCte's own copy
   ExprPtr function;                 // kFunction: a set-returning (or any) call
   bool rows_from = false;           // kFunction: `function` is a kRow of several calls
@@ -172,6 +173,8 @@ struct Query {
   std::vector<Assignment> defaults;     // INSERT: columns that the source does not give
   // All CHECK constraints of the table, bound to relations[target]; name for the error.
   std::vector<std::pair<std::string, ExprPtr>> checks;
+  // WITH CHECK OPTION: conditions on new rows, by the name of their view, innermost first.
+  std::vector<std::pair<std::string, ExprPtr>> view_checks;
   std::unique_ptr<OnConflict> on_conflict;
 
   Query();

@@ -54,6 +54,7 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
   for (auto& a : q.assignments) visit_places(a.expr, visit, depth);
   for (auto& a : q.defaults) visit_places(a.expr, visit, depth);
   for (auto& [name, e] : q.checks) visit_places(e, visit, depth);
+  for (auto& [name, e] : q.view_checks) visit_places(e, visit, depth);
   if (q.on_conflict) {
     for (auto& a : q.on_conflict->assignments) visit_places(a.expr, visit, depth);
     visit_places(q.on_conflict->where, visit, depth);

@@ -284,6 +284,7 @@ Result<StatementBody> lock_table(Analyzer& a, const PgQuery__LockStmt& s) {
   out.nowait = s.nowait != 0;
   for (size_t i = 0; i < s.n_relations; ++i) {
     ASSIGN_OR_RETURN(TablePtr t, a.table_of(*s.relations[i]->range_var));
+    if (t->view) return unimplemented("LOCK TABLE of a view");
     out.tables.push_back(std::move(t));
   }
   return StatementBody(std::move(out));
@@ -556,6 +557,7 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return explain(parsed, *n.explain_stmt);
     case PG_QUERY__NODE__NODE_COPY_STMT:
       return CopyBuilder(a, *n.copy_stmt).build(parsed);
+    case PG_QUERY__NODE__NODE_SELECT_STMT:  // with INTO
     case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT: {
       ASSIGN_OR_RETURN(CreateTableAsStatement out, analyze_create_table_as(parsed, a));
       return StatementBody(std::move(out));

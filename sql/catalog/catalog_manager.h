@@ -62,6 +62,9 @@ class CatalogManager {
   void owe(Oid table, Timestamp until) { owed_.emplace(table, until); }
   std::set<std::pair<Oid, Timestamp>>& owed() { return owed_; }
 
+  // The temporary schemas of this node's open sessions, by name.
+  std::set<std::string>& temporary_schemas() { return temporary_schemas_; }
+
   txn::Client& client() { return client_; }
   NodeId node() const { return node_; }
   // Later than whatever an earlier life of this node has done.
@@ -87,6 +90,7 @@ class CatalogManager {
   std::vector<Held> held_;  // ascending; the last is current_'s
   bool leasing_ = false;    // one lease transaction at a time
   std::set<std::pair<Oid, Timestamp>> owed_;
+  std::set<std::string> temporary_schemas_;
   Status failure_;  // why the last renewal failed; ok: it did not
   runtime::TaskScope scope_;
 };

@@ -162,6 +162,7 @@ Status bootstrap(txn::Transaction* txn) {
   template_schema.oid = kTemplatePublic;
   template_schema.database = kTemplate1Database;
   schema.name = template_schema.name = "public";
+  schema.comment = template_schema.comment = "standard public schema";
   CatalogHead head;
   head.version = 1;
   auto put = [&](Oid oid, const Bytes& value) {

@@ -137,6 +137,7 @@ Timestamp CatalogWriter::base(Oid oid) const {
 template <class D>
 Status CatalogWriter::write(D d) {
   CHECK(begun_);
+  d.format = D::kFormat;
   Bytes encoded = catalog_store::encode_descriptor(d);
   RETURN_IF_ERROR(
       txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
@@ -148,7 +149,6 @@ Status CatalogWriter::write(D d) {
 
 Status CatalogWriter::put(TableDescriptor d) {
   d.version = new_version();
-  d.format = TableDescriptor::kFormat;
   return write(std::move(d));
 }
 Status CatalogWriter::put(SequenceDescriptor d) { return write(std::move(d)); }

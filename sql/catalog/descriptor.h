@@ -4,6 +4,7 @@
 // on disk.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +34,7 @@ struct ColumnDescriptor {
   Oid owned_sequence = 0;  // of serial and identity columns
   std::string collation;   // its name; empty: the default one. Stored by the table, since format 3
   std::string generated_sql;  // GENERATED ALWAYS AS (...) STORED. Stored like `collation`
+  std::string comment;
   template <class A>
   void serialize(A& a) {
     a(id, name, type, not_null, dropped, default_sql, missing_sql, identity, owned_sequence);
@@ -66,6 +68,7 @@ struct IndexDescriptor {
   bool unique = false;
   bool primary = false;     // of a PRIMARY KEY
   bool constraint = false;  // of a UNIQUE constraint or PRIMARY KEY
+  std::string comment, constraint_comment;
   SchemaState state = SchemaState::kPublic;
   std::vector<IndexColumn> columns;
   // Stored by the table, since format 3:
@@ -90,6 +93,7 @@ struct CheckDescriptor {
   std::string name;
   std::string expression_sql;
   bool validated = true;
+  std::string comment;
   template <class A>
   void serialize(A& a) {
     a(oid, name, expression_sql, validated);
@@ -114,6 +118,7 @@ struct ForeignKeyDescriptor {
   Oid referenced_table = 0;
   std::vector<ColumnId> referenced_columns;
   IndexId referenced_index;  // the unique index that answers the check
+  std::string comment;
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction, on_update = ForeignKeyAction::kNoAction;
   bool validated = true;
   Deferrable deferrable = Deferrable::kNo;  // stored by the table, since format 3
@@ -123,6 +128,48 @@ struct ForeignKeyDescriptor {
       on_update, validated);
   }
 };
+
+// A relation that a view's query names, as it was when the view was created.
+struct ViewSource {
+  Oid oid = 0;
+  std::string schema;
+  std::vector<std::string> columns;  // by position; empty: dropped before
+  template <class A>
+  void serialize(A& a) {
+    a(oid, schema, columns);
+  }
+};
+
+// A literal whose value depended on the settings or the clock of the view's creator.
+struct ViewConstant {
+  Oid type = 0;
+  std::string text;  // means the same in every session; a regclass is its number
+  template <class A>
+  void serialize(A& a) {
+    a(type, text);
+  }
+};
+
+enum class CheckOption : char { kNone = ' ', kLocal = 'l', kCascaded = 'c' };
+
+// A view's query as it was written, and what its names meant then. The keys of the maps are byte
+// offsets into `sql`. Renames and new columns change none of it.
+struct ViewDefinition {
+  std::string sql;
+  std::map<int32_t, ViewSource> sources;
+  std::map<int32_t, ViewConstant> constants;
+  std::map<int32_t, std::vector<std::string>> stars;   // the column references that a * stood for
+  std::vector<std::string> output_names;               // that the query itself gives
+  std::vector<std::pair<Oid, ColumnId>> dependencies;  // sorted; column 0: the relation
+  CheckOption check_option = CheckOption::kNone;
+  Oid rule = 0;  // pg_rewrite.oid
+  template <class A>
+  void serialize(A& a) {
+    a(sql, sources, constants, stars, output_names, dependencies, check_option, rule);
+  }
+};
+
+enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd' };
 
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 3;  // 1: without offline_by; 2: without collations
@@ -147,6 +194,9 @@ struct TableDescriptor {
   // that does it is gone, others give the table back before (sql/schema: free_abandoned).
   Timestamp offline_until;
   NodeId offline_by;
+  std::optional<ViewDefinition> view;            // a view has columns and no rows
+  OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
+  std::string comment;
   template <class A>
   void serialize(A& a) {
     a(format, oid, storage, schema, name, version, columns, indexes, checks, foreign_keys,
@@ -161,6 +211,11 @@ struct TableDescriptor {
         a(i.included, i.predicate_sql, i.nulls_not_distinct);
         for (auto& c : i.columns) a(c.operator_class, c.expression_sql, c.type, c.name);
       }
+      a(view, on_commit, comment);
+      for (auto& c : columns) a(c.comment);
+      for (auto& i : indexes) a(i.comment, i.constraint_comment);
+      for (auto& c : checks) a(c.comment);
+      for (auto& k : foreign_keys) a(k.comment);
     }
   }
   const ColumnDescriptor* column(ColumnId id) const {
@@ -178,7 +233,8 @@ inline constexpr ColumnId kRowidColumn = 0x7fff'ffff;
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 
 struct SequenceDescriptor {
-  uint8_t format = 1;
+  static constexpr uint8_t kFormat = 2;  // 1: without comment
+  uint8_t format = kFormat;
   Oid oid = 0;
   Oid schema = 0;
   std::string name;
@@ -187,31 +243,40 @@ struct SequenceDescriptor {
   bool cycle = false;
   Oid owner_table = 0;
   ColumnId owner_column = 0;
+  std::string comment;
   template <class A>
   void serialize(A& a) {
     a(format, oid, schema, name, type, start, increment, min, max, cache, cycle, owner_table,
       owner_column);
+    if (format >= 2) a(comment);
   }
 };
 using SequencePtr = std::shared_ptr<const SequenceDescriptor>;
 
 struct SchemaDescriptor {
-  uint8_t format = 1;
+  static constexpr uint8_t kFormat = 2;  // 1: without comment and temporary_on
+  uint8_t format = kFormat;
   Oid oid = 0, database = 0;
   std::string name;
+  std::string comment;
+  NodeId temporary_on;  // of a temporary schema: the node of its session
   template <class A>
   void serialize(A& a) {
     a(format, oid, database, name);
+    if (format >= 2) a(comment, temporary_on);
   }
 };
 
 struct DatabaseDescriptor {
-  uint8_t format = 1;
+  static constexpr uint8_t kFormat = 2;  // 1: without comment
+  uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
+  std::string comment;
   template <class A>
   void serialize(A& a) {
     a(format, oid, name);
+    if (format >= 2) a(comment);
   }
 };
 

@@ -118,6 +118,7 @@ struct SubPlan {
 struct CheckStep {
   std::string name;
   CompiledExpr condition;
+  bool of_view = false;  // WITH CHECK OPTION; `name` is the view's
 };
 
 // What is needed to check a foreign key later than at the end of the statement.

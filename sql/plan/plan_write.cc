@@ -110,6 +110,10 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
   }
   std::sort(write->checks.begin(), write->checks.end(),
             [](const CheckStep& a, const CheckStep& b) { return a.name < b.name; });
+  for (const auto& [view, check] : query_.view_checks) {
+    ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
+    write->checks.push_back({view, std::move(c), true});
+  }
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
   return write;
 }

@@ -1,5 +1,6 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/schema/changes.h"
+#include "sql/schema/dependencies.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -30,6 +31,7 @@ class Alteration {
   }
 
   Result<Change> finish() {
+    RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
@@ -465,6 +467,7 @@ class Alteration {
     }
     ASSIGN_OR_RETURN(size_t at, column_at(a.name));
     ColumnId id = t_.columns[at].id;
+    RETURN_IF_ERROR(drop_views_of_column(w_, c_, t_.oid, t_.columns[at], a.cascade));
     const std::string object = "column " + a.name + " of table " + t_.name;
     RETURN_IF_ERROR(drop_generated_from(at, a.cascade, object));
     auto shape = std::make_shared<const TableDescriptor>(t_);

@@ -23,6 +23,14 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s);
 Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s);
 Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s);
 Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s);
+Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s);
+Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);
+// LIKE: the indexes and comments of a table under construction.
+Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t);
+// With all that depends on them, and without notices.
+Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations);
+// Its tables, views, and sequences that no table owns, by oid.
+std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema);
 
 // Adds the columns' sequence, default and the like.
 Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key);
@@ -61,6 +69,9 @@ Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, s
 
 // All actions of one ALTER TABLE on a table that nobody else uses.
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s);
+
+// Makes one change in a transaction of its own; `step` may run more than once.
+runtime::Task<Status> publish_change(DdlContext* c, std::function<Status(CatalogWriter&)> step);
 
 Status mark_garbage(CatalogWriter& w, TableId storage);
 // Tables that a statement changes and that others may be using.

@@ -1,6 +1,7 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/temporary.h"
 
 namespace quorate::sql {
 namespace {
@@ -309,6 +310,7 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
     ASSIGN_OR_RETURN(other, require_table(w.data(), c, key.referenced));
   }
   const TableDescriptor& parent = self ? *t : *other;
+  RETURN_IF_ERROR(check_temporary_reference(w.data(), *t, parent));
   ForeignKeyDescriptor d;
   d.referenced_table = parent.oid;
   d.on_delete = key.on_delete;
@@ -376,6 +378,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   TableDescriptor t;
   t.schema = schema->oid;
   t.name = s.name.name;
+  t.on_commit = s.on_commit;
   ASSIGN_OR_RETURN(t.oid, w.allocate_oid());
   t.storage = TableId(t.oid);
   for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
@@ -387,6 +390,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
     for (const auto& k : s.keys)
       if (k.primary == primary) RETURN_IF_ERROR(add_index(w, &t, k));
   for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
+  for (const auto& like : s.likes) RETURN_IF_ERROR(copy_like(w, like, &t));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
   RETURN_IF_ERROR(check_generated_columns(w, t));
   return w.put(std::move(t));
@@ -438,6 +442,7 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   d.oid = old->oid;
   d.schema = old->schema;
   d.name = old->name;
+  d.comment = old->comment;
   d.owner_table = o.owned_by_none ? 0 : old->owner_table;
   d.owner_column = o.owned_by_none ? 0 : old->owner_column;
   if (o.owned_by_table) {
@@ -482,6 +487,7 @@ Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s)
   SchemaDescriptor schema;
   schema.database = d.oid;
   schema.name = "public";
+  schema.comment = "standard public schema";
   ASSIGN_OR_RETURN(schema.oid, w.allocate_oid());
   RETURN_IF_ERROR(w.put(std::move(d)));
   return w.put(std::move(schema));

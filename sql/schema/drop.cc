@@ -1,6 +1,9 @@
 // DROP, TRUNCATE, RENAME.
 #include "sql/analyze/analyze.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/dependencies.h"
+#include "sql/schema/temporary.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -23,6 +26,7 @@ const char* kind_name(ObjectKind k) {
 }
 
 const char* drop_hint(const char* kind) {
+  if (std::string_view(kind) == "view") return "Use DROP VIEW to remove a view.";
   return std::string_view(kind) == "table"      ? "Use DROP TABLE to remove a table."
          : std::string_view(kind) == "sequence" ? "Use DROP SEQUENCE to remove a sequence."
                                                 : "Use DROP INDEX to remove an index.";
@@ -35,16 +39,32 @@ Status dependents(const std::string& object, const std::string& detail) {
       .with_hint("Use DROP ... CASCADE to drop the dependent objects too.");
 }
 
-Status drop_owned_sequences(CatalogWriter& w, Oid table) {
-  std::vector<Oid> owned;
-  const SchemaDescriptor* schema = w.data().schema(w.data().table(table)->schema);
-  for (const auto& s : w.data().sequences(schema->database))
-    if (s->owner_table == table) owned.push_back(s->oid);
-  for (Oid oid : owned) {
-    RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(oid), std::nullopt));
-    RETURN_IF_ERROR(w.remove(oid));
+Status drop_sequence(CatalogWriter& w, const DdlContext& c, Oid oid, const std::vector<Oid>& going,
+                     std::vector<Dependent>* out) {
+  RETURN_IF_ERROR(drop_dependent_views(w, c, oid, 0, going, out));
+  // Defaults hold a sequence by its number.
+  const std::string reference = std::to_string(oid).insert(0, 1, '\'') + "'::regclass";
+  for (const TablePtr& t : w.data().tables(c.database)) {
+    if (std::find(going.begin(), going.end(), t->oid) != going.end()) continue;
+    for (size_t i = 0; i < t->columns.size(); ++i) {
+      if (t->columns[i].default_sql.find(reference) == std::string::npos) continue;
+      const std::string sequence = describe_relation(w.data(), c, oid);
+      const std::string column =
+          "column " + t->columns[i].name + " of " + describe_relation(w.data(), c, t->oid);
+      if (t->columns[i].identity != Identity::kNone)
+        return ddl_error(sqlstate::kDependentObjectsStillExist,
+                         "cannot drop " + sequence + " because " + column + " requires it")
+            .with_hint("You can drop " + column + " instead.");
+      if (!session_has_ended(c.manager, *w.data().schema(t->schema)))
+        out->push_back({"default value for " + column, sequence});
+      TableDescriptor changed = *w.data().table(t->oid);
+      changed.columns[i].default_sql.clear();
+      if (changed.columns[i].owned_sequence == oid) changed.columns[i].owned_sequence = 0;
+      RETURN_IF_ERROR(w.put(std::move(changed)));
+    }
   }
-  return {};
+  RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(oid), std::nullopt));
+  return w.remove(oid);
 }
 
 // Takes `table` out of the lists of those that it refers to.
@@ -59,34 +79,30 @@ Status forget_references(CatalogWriter& w, const TableDescriptor& t) {
   return {};
 }
 
-Status drop_table(CatalogWriter& w, DdlContext& c, TablePtr t, bool cascade,
-                  const std::vector<Oid>& also) {
-  std::string depending;
+// Drops a table, view or sequence, which is one of `going`. What else goes with it is put in `out`.
+Status drop_relation(CatalogWriter& w, const DdlContext& c, Oid oid, const std::vector<Oid>& going,
+                     std::vector<Dependent>* out) {
+  const TablePtr t = w.data().table(oid);
+  if (!t) return w.data().sequence(oid) ? drop_sequence(w, c, oid, going, out) : Status();
+  for (const SequencePtr& s : w.data().sequences(c.database))
+    if (s->owner_table == oid) RETURN_IF_ERROR(drop_sequence(w, c, s->oid, going, out));
   for (Oid child : t->referenced_by) {
-    if (child == t->oid) continue;
-    TablePtr other = w.data().table(child);
-    if (!other) continue;
-    bool going = std::find(also.begin(), also.end(), child) != also.end();
+    const TablePtr other = w.data().table(child);
+    if (!other || child == oid) continue;
+    const bool goes = std::find(going.begin(), going.end(), child) != going.end();
+    for (const auto& f : other->foreign_keys)
+      if (f.referenced_table == oid && !goes)
+        out->push_back({"constraint " + f.name + " on " + describe_relation(w.data(), c, child),
+                        describe_relation(w.data(), c, oid)});
     TableDescriptor changed = *other;
-    for (const auto& f : other->foreign_keys) {
-      if (f.referenced_table != t->oid) continue;
-      if (!cascade && !going) {
-        depending += (depending.empty() ? "" : "\n");
-        depending +=
-            "constraint " + f.name + " on table " + other->name + " depends on table " + t->name;
-      }
-      if (!going) notice(&c, "drop cascades to constraint " + f.name + " on table " + other->name);
-    }
     std::erase_if(changed.foreign_keys,
-                  [&](const ForeignKeyDescriptor& f) { return f.referenced_table == t->oid; });
-    if (cascade || going) RETURN_IF_ERROR(w.put(std::move(changed)));
+                  [&](const ForeignKeyDescriptor& f) { return f.referenced_table == oid; });
+    RETURN_IF_ERROR(w.put(std::move(changed)));
   }
-  if (!depending.empty()) return dependents("table " + t->name, depending);
-  t = w.data().table(t->oid);
+  RETURN_IF_ERROR(drop_dependent_views(w, c, oid, 0, going, out));
   RETURN_IF_ERROR(forget_references(w, *t));
-  RETURN_IF_ERROR(drop_owned_sequences(w, t->oid));
-  RETURN_IF_ERROR(mark_garbage(w, t->storage));
-  return w.remove(t->oid);
+  if (!t->view) RETURN_IF_ERROR(mark_garbage(w, t->storage));
+  return w.remove(oid);
 }
 
 Status drop_index(CatalogWriter& w, TablePtr t, size_t position) {
@@ -120,33 +136,14 @@ Status drop_schema(CatalogWriter& w, DdlContext& c, const ObjectName& name, bool
     return {};
   }
   Oid oid = found->oid;
-  std::vector<Oid> tables, sequences;
-  for (const auto& t : w.data().tables(c.database))
-    if (t->schema == oid) tables.push_back(t->oid);
-  for (const auto& s : w.data().sequences(c.database))
-    if (s->schema == oid && s->owner_table == 0) sequences.push_back(s->oid);
-  if (!cascade && (!tables.empty() || !sequences.empty())) {
-    std::string detail;
-    for (Oid t : tables)
-      detail +=
-          (detail.empty() ? "" : "\n") + ("table " + name.name + "." + w.data().table(t)->name +
-                                          " depends on schema " + name.name);
-    for (Oid s : sequences)
-      detail += (detail.empty() ? "" : "\n") +
-                ("sequence " + name.name + "." + w.data().sequence(s)->name +
-                 " depends on schema " + name.name);
-    return dependents("schema " + name.name, detail);
+  if (is_temporary_schema(name.name)) return unimplemented("DROP SCHEMA of a temporary schema");
+  const std::vector<Oid> going = relations_in(w.data(), *found);
+  std::vector<Dependent> list;
+  for (Oid relation : going) {
+    list.push_back({describe_relation(w.data(), c, relation), "schema " + name.name});
+    RETURN_IF_ERROR(drop_relation(w, c, relation, going, &list));
   }
-  if (tables.size() + sequences.size() == 1)
-    notice(&c, "drop cascades to " +
-                   (tables.empty()
-                        ? "sequence " + name.name + "." + w.data().sequence(sequences[0])->name
-                        : "table " + name.name + "." + w.data().table(tables[0])->name));
-  else if (tables.size() + sequences.size() > 1)
-    notice(&c, "drop cascades to " + std::to_string(tables.size() + sequences.size()) +
-                   " other objects");
-  for (Oid t : tables) RETURN_IF_ERROR(drop_table(w, c, w.data().table(t), true, tables));
-  for (Oid s : sequences) RETURN_IF_ERROR(w.remove(s));
+  RETURN_IF_ERROR(report_dependents(c, "schema " + name.name, list, cascade));
   return w.remove(oid);
 }
 
@@ -156,17 +153,33 @@ Status mark_garbage(CatalogWriter& w, TableId storage) {
   return w.txn()->put(catalog_store::garbage_key(storage), "", range::kAllColumns, std::nullopt);
 }
 
+std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema) {
+  std::vector<Oid> out;
+  for (const auto& t : catalog.tables(schema.database))
+    if (t->schema == schema.oid) out.push_back(t->oid);
+  for (const auto& s : catalog.sequences(schema.database)) {
+    const TablePtr owner = catalog.table(s->owner_table);
+    if (s->schema == schema.oid && (!owner || owner->schema != schema.oid)) out.push_back(s->oid);
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations) {
+  std::vector<Dependent> unused;
+  for (Oid oid : relations) RETURN_IF_ERROR(drop_relation(w, c, oid, relations, &unused));
+  return {};
+}
+
 Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
-  std::vector<Oid> all;
-  if (s.kind == ObjectKind::kTable)
-    for (const auto& name : s.names)
-      if (TablePtr t = lookup_table(w.data(), c, name)) all.push_back(t->oid);
+  std::vector<Oid> going;
   for (const auto& name : s.names) {
     if (s.kind == ObjectKind::kSchema) {
       RETURN_IF_ERROR(drop_schema(w, c, name, s.if_exists, s.cascade));
       continue;
     }
-    if (!name.schema.empty() && w.data().schema(c.database, name.schema) == nullptr &&
+    if (!name.schema.empty() &&
+        w.data().schema(c.database, resolve_schema_name(c.search_path, name.schema)) == nullptr &&
         !is_system_schema(name.schema)) {
       std::string message = "schema \"" + name.schema + "\" does not exist";
       if (!s.if_exists) return ddl_error(sqlstate::kInvalidSchemaName, message);
@@ -178,6 +191,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
     SequencePtr sequence = lookup_sequence(w.data(), c, name);
     TablePtr of_index = lookup_index(w.data(), c, name, &position);
     const char* found = table ? "table" : sequence ? "sequence" : of_index ? "index" : nullptr;
+    if (table && table->view) found = "view";
     if (found == nullptr) {
       std::string message =
           std::string(kind_name(s.kind)) + " \"" + display_name(name) + "\" does not exist";
@@ -194,24 +208,17 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
                                                        std::string(wanted))
           .with_hint(drop_hint(found));
     if (table) {
-      RETURN_IF_ERROR(drop_table(w, c, table, s.cascade, all));
+      going.push_back(table->oid);
     } else if (of_index) {
       RETURN_IF_ERROR(drop_index(w, of_index, position));
     } else {
-      if (sequence->owner_table != 0 && !s.cascade)
-        if (TablePtr owner = w.data().table(sequence->owner_table)) {
-          const ColumnDescriptor* column = owner->column(sequence->owner_column);
-          // OWNED BY alone does not keep it.
-          if (column != nullptr && column->owned_sequence == sequence->oid)
-            return dependents("sequence " + sequence->name,
-                              "default value for column " + column->name + " of table " +
-                                  owner->name + " depends on sequence " + sequence->name);
-        }
-      RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(sequence->oid), std::nullopt));
-      RETURN_IF_ERROR(w.remove(sequence->oid));
+      going.push_back(sequence->oid);
     }
   }
-  return {};
+  const std::string object = going.size() == 1 ? describe_relation(w.data(), c, going[0]) : "";
+  std::vector<Dependent> list;
+  for (Oid oid : going) RETURN_IF_ERROR(drop_relation(w, c, oid, going, &list));
+  return report_dependents(c, object, list, s.cascade);
 }
 
 Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
@@ -331,6 +338,10 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
                        "schema \"" + s.name.name + "\" does not exist");
     if (w.data().schema(c.database, s.new_name) != nullptr)
       return ddl_error(sqlstate::kDuplicateSchema, "schema \"" + s.new_name + "\" already exists");
+    if (is_temporary_schema(d->name)) return unimplemented("renaming a temporary schema");
+    if (s.new_name.starts_with("pg_"))
+      return ddl_error(sqlstate::kReservedName, "unacceptable schema name \"" + s.new_name + "\"")
+          .with_detail("The prefix \"pg_\" is reserved for system schemas.");
     SchemaDescriptor changed = *d;
     changed.name = s.new_name;
     return w.put(std::move(changed));
@@ -354,6 +365,8 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
   SequencePtr sequence = lookup_sequence(w.data(), c, s.name);
   TablePtr of_index = table || sequence ? nullptr : lookup_index(w.data(), c, s.name, &position);
   if (!table && !sequence && !of_index) return no_relation(&c, s.name, s.if_exists);
+  if (s.kind == Kind::kView && !(table && table->view))
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a view");
   Oid schema = table ? table->schema : sequence ? sequence->schema : of_index->schema;
   if (w.data().relation_exists(schema, s.new_name))
     return ddl_error(sqlstate::kDuplicateTable, "relation \"" + s.new_name + "\" already exists");

@@ -1,5 +1,7 @@
 #include "sql/schema/names.h"
 
+#include "sql/catalog/temporary_schema.h"
+
 namespace quorate::sql {
 
 Status ddl_error(SqlState state, std::string message, int32_t position) {
@@ -100,14 +102,17 @@ Result<const SchemaDescriptor*> creation_schema(const CatalogData& data, const D
     if (is_system_schema(name.schema))
       return ddl_error(sqlstate::kInsufficientPrivilege,
                        "permission denied for schema " + name.schema);
-    const SchemaDescriptor* s = data.schema(context.database, name.schema);
+    const SchemaDescriptor* s =
+        data.schema(context.database, resolve_schema_name(context.search_path, name.schema));
     if (s == nullptr)
       return ddl_error(sqlstate::kInvalidSchemaName,
                        "schema \"" + name.schema + "\" does not exist", name.position);
     return s;
   }
   for (const auto& path : context.search_path)
-    if (const SchemaDescriptor* s = data.schema(context.database, path)) return s;
+    if (const SchemaDescriptor* s = data.schema(context.database, path);
+        s != nullptr && !is_temporary_schema(path))
+      return s;
   return ddl_error(sqlstate::kInvalidSchemaName, "no schema has been selected to create in",
                    name.position);
 }
@@ -118,7 +123,8 @@ template <class Find>
 auto lookup(const CatalogData& data, const DdlContext& context, const ObjectName& name,
             const Find& find) -> decltype(find(Oid{})) {
   if (!name.schema.empty()) {
-    const SchemaDescriptor* s = data.schema(context.database, name.schema);
+    const SchemaDescriptor* s =
+        data.schema(context.database, resolve_schema_name(context.search_path, name.schema));
     return s != nullptr ? find(s->oid) : nullptr;
   }
   for (const auto& path : context.search_path) {
@@ -149,6 +155,8 @@ TablePtr lookup_index(const CatalogData& data, const DdlContext& context, const 
 Result<TablePtr> require_table(const CatalogData& data, const DdlContext& context,
                                const ObjectName& name) {
   TablePtr t = lookup_table(data, context, name);
+  if (t && t->view)
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + t->name + "\" is not a table");
   if (t) return t;
   // PostgreSQL gives no position in schema changes.
   return ddl_error(sqlstate::kUndefinedTable,

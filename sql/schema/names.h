@@ -27,7 +27,7 @@ SequencePtr lookup_sequence(const CatalogData& data, const DdlContext& context,
                             const ObjectName& name);
 TablePtr lookup_index(const CatalogData& data, const DdlContext& context, const ObjectName& name,
                       size_t* position);
-// 42P01 `relation "x" does not exist`.
+// 42P01 `relation "x" does not exist`; 42809 for a view.
 Result<TablePtr> require_table(const CatalogData& data, const DdlContext& context,
                                const ObjectName& name);
 std::string display_name(const ObjectName& name);

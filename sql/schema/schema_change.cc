@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/temporary.h"
 
 namespace quorate::sql {
 
@@ -138,6 +139,10 @@ Status clear_offline(CatalogWriter& w, const std::vector<Oid>& tables) {
 
 // What needs no rows.
 Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
+  if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
+  if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
+  if (const auto* s = std::get_if<CreateView>(&ddl)) return create_view(w, c, *s);
+  if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return create_table(w, c, *s);
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
@@ -358,6 +363,14 @@ void add_neighbours(const CatalogData& data, const DdlContext& c, const Ddl& ddl
       if (std::holds_alternative<DropColumn>(a) || std::holds_alternative<DropConstraint>(a))
         return add(s->name);
     }
+  } else if (const auto* s = std::get_if<CreateView>(&ddl)) {
+    if (TablePtr t = lookup_table(data, c, s->name); t && t->view && s->replace)
+      tables->push_back(t->oid);
+  } else if (const auto* s = std::get_if<Comment>(&ddl)) {
+    size_t position = 0;
+    if (s->kind == Comment::Kind::kSchema || s->kind == Comment::Kind::kDatabase) return;
+    if (TablePtr t = lookup_table(data, c, s->name)) tables->push_back(t->oid);
+    if (TablePtr t = lookup_index(data, c, s->name, &position)) tables->push_back(t->oid);
   } else if (const auto* s = std::get_if<Rename>(&ddl)) {
     size_t position = 0;
     TablePtr t = s->kind == Rename::Kind::kIndex ? lookup_index(data, c, s->name, &position)
@@ -483,8 +496,10 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       };
       auto version = co_await publish(c, step);
       done = version.status();
-      const bool takes_away =
-          std::holds_alternative<DropObjects>(*ddl) || std::holds_alternative<Rename>(*ddl);
+      const auto* view = std::get_if<CreateView>(ddl);
+      const bool takes_away = (view != nullptr && view->replace) ||
+                              std::holds_alternative<DropObjects>(*ddl) ||
+                              std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }
     // Once more from the beginning: what was written stands under ids that are used up.
@@ -542,6 +557,11 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     CO_RETURN_IF_ERROR(apply_simple(*w, *c, *ddl));
   }
   co_return clear_offline(*w, c->offline);
+}
+
+Task<Status> publish_change(DdlContext* c, Step step) {
+  auto version = co_await publish(c, step);
+  co_return version.status();
 }
 
 Task<Status> finish_block(DdlContext* c) {

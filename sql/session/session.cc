@@ -79,6 +79,7 @@ SessionImpl::~SessionImpl() {
   portals_.clear();
   txn_.reset();
   if (!ddl_context_.offline.empty()) abandon(ddl_context_);
+  release_temporary_schema();
 }
 
 Task<Result<std::unique_ptr<Session>>> Session::open(NodeServices* node, SessionOptions options) {

@@ -11,8 +11,9 @@ Task<Status> SessionImpl::create_table_as(const CreateTableAsStatement* s, Invoc
                      "cannot execute CREATE TABLE AS in a read-only transaction");
   }
   if (block_ == Block::kNone) block_ = Block::kImplicit;
-  fill_ddl_context();
   Ddl table = s->table;
+  claim_temporary_schema(table);
+  fill_ddl_context();
   CO_RETURN_IF_ERROR(co_await ddl_in_block(&table));
   std::vector<Status> notices = std::exchange(ddl_context_.notices, {});
   for (const Status& n : notices) notice(r.sink, "NOTICE", n);

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "runtime/sync.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
 #include "values/types/date_time.h"
@@ -53,6 +54,11 @@ std::vector<std::string> SessionWorld::search_path() const {
   std::vector<std::string> path = settings_.typed().search_path;
   for (std::string& s : path)
     if (s == "$user") s = user;
+  std::erase_if(path, [](const std::string& s) { return is_temporary_schema(s); });
+  if (!temporary_schema.empty()) {
+    const auto named = std::find(path.begin(), path.end(), kTemporaryAlias);
+    path.insert(named != path.end() ? named : path.begin(), temporary_schema);
+  }
   return path;
 }
 
@@ -76,6 +82,11 @@ std::vector<std::string> SessionWorld::current_schemas(bool implicit) {
   std::vector<std::string> out;
   std::vector<std::string> path = search_path();
   bool named = std::find(path.begin(), path.end(), "pg_catalog") != path.end();
+  if (!temporary_schema.empty() &&
+      std::find(path.begin(), path.end(), kTemporaryAlias) == path.end()) {
+    if (implicit) out.push_back(temporary_schema);
+    path.erase(path.begin());
+  }
   if (implicit && !named) out.push_back("pg_catalog");
   for (const std::string& s : path) {
     bool known =

@@ -19,6 +19,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
 
   // --- set by the session ---
   std::string user, database_name;
+  std::string temporary_schema;  // empty: none yet
   Oid database = 0;
   int32_t pid = 0;
   CatalogPtr catalog;  // of the running transaction; null: none
@@ -32,7 +33,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   // What functions have warned of, until the session tells it.
   std::vector<Status> warnings;
 
-  // The search path with "$user" replaced, for the analyzer.
+  // The search path with "$user" replaced and the temporary schema in its place, for the analyzer.
   std::vector<std::string> search_path() const;
   // What pg_sleep() waits by.
   runtime::CancelToken cancel;

@@ -10,6 +10,7 @@
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_create_as.cc    CREATE TABLE ... AS
+//   session_temporary.cc    the temporary schema, ON COMMIT
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
 //   session_copy.cc         COPY
 //
@@ -279,6 +280,18 @@ class SessionImpl final : public Session {
   // --- session_create_as.cc ---
   runtime::Task<Status> create_table_as(const CreateTableAsStatement* s, Invocation r);
 
+  // --- session_temporary.cc ---
+  bool has_temporary_schema() const { return !world_.temporary_schema.empty(); }
+  // Names the session's temporary schema if the statement needs one.
+  void claim_temporary_schema(const Ddl& ddl);
+  void release_temporary_schema();
+  // After a schema change has committed.
+  void note_temporary_schema();
+  Status check_temporary_schema();
+  runtime::Task<Status> discard_temporary();
+  runtime::Task<Status> run_on_commit_actions();
+  Result<PlanRef> plan_emptying(const TableDescriptor& table);
+
   // --- session_cursor.cc ---
   runtime::Task<Status> declare(DeclareStatement* s, Invocation r);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
@@ -319,6 +332,7 @@ class SessionImpl final : public Session {
   Timestamp deadline_ = Timestamp::max();  // of versions used before that
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog
   DdlContext ddl_context_;
+  bool temporary_schema_published_ = false;
 
   TemporaryUse temporary_use_;  // by all statements and portals
 

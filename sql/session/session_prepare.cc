@@ -47,7 +47,7 @@ Task<Status> SessionImpl::need_catalog() {
                         sqlstate::kInvalidCatalogName);
   }
   world_.database = d->oid;
-  co_return Status();
+  co_return check_temporary_schema();
 }
 
 void SessionImpl::perhaps_fail_check() const {
@@ -69,6 +69,7 @@ const std::string& SessionImpl::cache_prefix() {
     std::string who = settings + world_.user;
     who.push_back('\0');
     who += std::to_string(world_.database);
+    who += world_.temporary_schema;
     uint32_t number = node_.plans.intern(who);
     prefix_.assign(reinterpret_cast<const char*>(&number), sizeof number);
     prefix_.append(reinterpret_cast<const char*>(&prefix_version_), sizeof prefix_version_);

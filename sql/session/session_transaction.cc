@@ -68,6 +68,8 @@ Task<Status> SessionImpl::commit_txn() {
     std::vector<Oid> all;
     CO_RETURN_IF_ERROR(co_await run_deferred_checks(std::move(all)));
   }
+  if (has_temporary_schema() && txn_->has_writes())
+    CO_RETURN_IF_ERROR(co_await run_on_commit_actions());
   txn::CommitDeadline deadline{deadline_, nullptr};
   if (writer_ == nullptr && catalog_ != nullptr && !node_.client.planted.lease_outlived)
     deadline.renewed = std::shared_ptr<const Timestamp>(catalog_, &catalog_->lease_expiry());
@@ -148,6 +150,7 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     // The change itself stands or is undone; what is left here is done by its deadline.
     (void)s;
     ddl_context_.offline.clear();
+    note_temporary_schema();
   }
 }
 

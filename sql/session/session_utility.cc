@@ -1,6 +1,7 @@
 // Statements that are not plans.
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/exec/explain.h"
 #include "sql/session/session_impl.h"
 
@@ -28,6 +29,11 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
                                            r);
   }
   CO_RETURN_IF_ERROR(co_await need_catalog());
+  // A view keeps what its names mean now, also if another node has just changed that.
+  if (statement.tag == "CREATE VIEW" && txn_ == nullptr && !modes_.as_of) {
+    Result<bool> newer = co_await catch_up();
+    if (!newer.ok()) co_return newer.status();
+  }
   Result<Statement> bound(Status(internal_error("not analyzed")));
   for (bool caught_up = false;;) {
     {
@@ -205,6 +211,8 @@ Task<Status> SessionImpl::discard(const DiscardStatement* s, Invocation r) {
     CO_RETURN_IF_ERROR(settings_.reset("role", false));
   }
   if (s->what == What::kAll || s->what == What::kSequences) world_.discard_sequences();
+  if (s->what == What::kAll || s->what == What::kTemp)
+    CO_RETURN_IF_ERROR(co_await discard_temporary());
   co_return co_await finish(r, r.statement->tag);
 }
 
@@ -402,8 +410,12 @@ void SessionImpl::fill_ddl_context() {
 
 Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
+  claim_temporary_schema(*d);
   fill_ddl_context();
-  const bool alone = r.commits && !in_block() && txn_ == nullptr && writer_ == nullptr;
+  const auto* table = std::get_if<CreateTable>(d);
+  const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
+  const bool alone =
+      r.commits && !dropped_at_commit && !in_block() && txn_ == nullptr && writer_ == nullptr;
   Status s;
   if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
     co_return Status(
@@ -413,6 +425,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (alone) {
     drop_catalog();
     s = co_await execute_ddl(d, &ddl_context_);
+    note_temporary_schema();
     node_.sequences.forget_all();
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
@@ -439,7 +452,8 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
   // What earlier statements used must still be so when others are kept from changing it.
   std::map<Oid, uint64_t> used;
   if (writer_ == nullptr && statements_in_txn_ > 0 && catalog_ != nullptr) {
-    for (const TablePtr& t : catalog_->tables(world_.database)) used[t->oid] = t->version;
+    for (const TablePtr& t : catalog_->tables(world_.database))
+      if (!is_temporary_schema(*catalog_, t->schema)) used[t->oid] = t->version;
   }
   for (int attempt = 0;; ++attempt) {
     begin_statement();

@@ -1,7 +1,10 @@
 #include "sql/system/catalog_functions.h"
 
+#include "sql/catalog/temporary_schema.h"
+#include "sql/system/comments.h"
 #include "sql/system/names.h"
 #include "sql/system/rows.h"
+#include "sql/system/views.h"
 #include "values/functions/quote.h"
 #include "values/functions/registry.h"
 #include "values/types/btree_classes.h"
@@ -21,7 +24,6 @@ bool pretty(Args a, size_t at) { return a.size() > at && a[at].as_bool(); }
 
 Result<Datum> always_null(const CatalogReader&, Args) { return null(); }
 Result<Datum> always_false(const CatalogReader&, Args) { return flag(false); }
-Result<Datum> no_oid(const CatalogReader&, Args) { return num(0); }
 Result<Datum> no_location(const CatalogReader&, Args) { return text(""); }
 
 // --- visibility ---
@@ -54,7 +56,23 @@ Result<Datum> collation_is_visible(const CatalogReader&, Args a) {
   return find_collation(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
 
+Result<Datum> my_temporary_schema(const CatalogReader& r, Args) {
+  const std::optional<SchemaName> schema = r.view().schema(kTemporaryAlias);
+  return num(schema ? schema->oid : 0);
+}
+
+Result<Datum> other_temporary_schema(const CatalogReader& r, Args a) {
+  return flag(r.view().is_other_temporary(oid_of(a[0])));
+}
+
 // --- definitions ---
+
+Result<Datum> view_definition_of(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Oid view, a[0].holds_int() ? Result<Oid>(oid_of(a[0]))
+                                                    : r.resolve(oid::kRegclass, a[0].as_bytes()));
+  const std::optional<Relation> relation = r.view().relation(view);
+  return relation ? view_definition(r.view(), *relation) : null();
+}
 
 Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
   const Oid oid = oid_of(a[0]);
@@ -303,14 +321,14 @@ struct Entry {
 
 // By name: overloads differ in how they name the object, which the values tell.
 constexpr Entry kCalls[] = {
-    {"col_description", always_null},
+    {"col_description", column_description},
     {"has_any_column_privilege", has_privilege<oid::kRegclass>},
     {"has_column_privilege", has_column_privilege},
     {"has_database_privilege", has_database_privilege},
     {"has_schema_privilege", has_privilege<oid::kRegnamespace>},
     {"has_sequence_privilege", has_privilege<oid::kRegclass>},
     {"has_table_privilege", has_privilege<oid::kRegclass>},
-    {"obj_description", always_null},
+    {"obj_description", object_description},
     {"pg_collation_is_visible", collation_is_visible},
     {"pg_database_size", database_size},
     {"pg_function_is_visible", function_is_visible},
@@ -327,12 +345,12 @@ constexpr Entry kCalls[] = {
     {"pg_get_statisticsobjdef_columns", always_null},
     {"pg_get_triggerdef", always_null},
     {"pg_get_userbyid", user_by_id},
-    {"pg_get_viewdef", always_null},
+    {"pg_get_viewdef", view_definition_of},
     {"pg_has_role", has_role},
     {"pg_indexes_size", relation_size<Part::kIndexes>},
     {"pg_is_in_recovery", always_false},
-    {"pg_is_other_temp_schema", always_false},
-    {"pg_my_temp_schema", no_oid},
+    {"pg_is_other_temp_schema", other_temporary_schema},
+    {"pg_my_temp_schema", my_temporary_schema},
     {"pg_opclass_is_visible", opclass_is_visible},
     {"pg_opfamily_is_visible", opfamily_is_visible},
     {"pg_operator_is_visible", operator_is_visible},
@@ -352,7 +370,7 @@ constexpr Entry kCalls[] = {
     {"pg_ts_parser_is_visible", always_null},
     {"pg_ts_template_is_visible", always_null},
     {"row_security_active", always_false},
-    {"shobj_description", always_null},
+    {"shobj_description", shared_description},
     {"to_regclass", to_reg<oid::kRegclass>},
     {"to_regnamespace", to_reg<oid::kRegnamespace>},
     {"to_regproc", to_reg<oid::kRegproc>},

@@ -1,5 +1,6 @@
 #include "sql/system/catalog_view.h"
 
+#include "sql/catalog/temporary_schema.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
@@ -13,6 +14,7 @@ Relation of_table(const TablePtr& t) {
   r.schema = t->schema;
   r.name = t->name;
   r.table = t;
+  if (t->view) r.kind = 'v';
   return r;
 }
 Relation of_index(const TablePtr& t, const IndexDescriptor& index) {
@@ -83,6 +85,7 @@ std::vector<SchemaName> CatalogView::schemas() const {
 }
 std::optional<SchemaName> CatalogView::schema(std::string_view name) const {
   if (is_system_schema(name)) return SchemaName{system_schema_oid(name), name};
+  if (name == kTemporaryAlias) name = own_temporary_schema(path_);
   const SchemaDescriptor* s = catalog_.schema(database_, name);
   if (s == nullptr) return std::nullopt;
   return SchemaName{s->oid, s->name};
@@ -140,6 +143,11 @@ std::optional<Relation> CatalogView::relation(std::string_view name) const {
     if (std::optional<SchemaName> found = schema(s))
       if (std::optional<Relation> r = relation(found->oid, name)) return r;
   return std::nullopt;
+}
+
+bool CatalogView::is_other_temporary(Oid schema) const {
+  const SchemaDescriptor* s = catalog_.schema(schema);
+  return s != nullptr && is_other_temporary_schema(path_, s->name);
 }
 
 bool CatalogView::visible(const Relation& r) const {

@@ -45,6 +45,7 @@ class CatalogView {
   // By the search path.
   std::optional<Relation> relation(std::string_view name) const;
   bool visible(const Relation& r) const;
+  bool is_other_temporary(Oid schema) const;
   // As regclass shows it: quoted, and qualified where it isn't visible.
   std::string display_name(const Relation& r) const;
   std::string qualified_name(const Relation& r) const;

@@ -2,6 +2,7 @@
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
+#include "sql/system/views.h"
 #include "values/types/btree_classes.h"
 
 namespace quorate::sql::system {
@@ -201,6 +202,7 @@ void fill_depend(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
+    if (t->view) add_view_dependencies(*t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(*t, c)};

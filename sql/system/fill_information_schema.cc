@@ -1,6 +1,8 @@
 // information_schema, from the same descriptors as pg_catalog.
+#include "sql/catalog/temporary_schema.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
+#include "sql/system/views.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -29,10 +31,13 @@ void fill_schemata(const Source& s, Rows* out) {
 void fill_tables(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations())
-    if (r.kind == 'r' || r.kind == 'v')
+    if ((r.kind == 'r' || r.kind == 'v') && !names.view.is_other_temporary(r.schema))
       out->add({names.database, names.schema(r.schema), text(r.name),
-                text(r.kind == 'r' ? "BASE TABLE" : "VIEW"), null(), null(), null(), null(), null(),
-                yes_no(r.table != nullptr), yes_no(false), null()});
+                text(is_temporary_schema(s.catalog, r.schema) ? "LOCAL TEMPORARY"
+                     : r.kind == 'r'                          ? "BASE TABLE"
+                                                              : "VIEW"),
+                null(), null(), null(), null(), null(), yes_no(is_writable(s, r)), yes_no(false),
+                null()});
 }
 
 // --- columns ---
@@ -108,7 +113,7 @@ struct Column {
   std::string_view generated_sql = {};
 };
 
-void add_column(const Names& names, const Column& c, Rows* out) {
+void add_column(const Names& names, const Column& c, Rows* out, bool writable = false) {
   const TypeInfo& t = type_info(c.type.oid);
   const Precision p = precision_of(c.type);
   const bool identity = c.identity != Identity::kNone;
@@ -160,20 +165,22 @@ void add_column(const Names& names, const Column& c, Rows* out) {
             yes_no(numbered && c.sequence->cycle),
             text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
             c.generated_sql.empty() ? null() : text(c.generated_sql),
-            yes_no(c.relation->table != nullptr)});
+            yes_no(writable)});
 }
 
 void fill_columns(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations()) {
     if (r.kind != 'r' && r.kind != 'v') continue;
+    if (names.view.is_other_temporary(r.schema)) continue;
     if (r.table) {
+      const std::vector<bool> writable = writable_columns(s, r);
       for (const ColumnDescriptor& c : r.table->columns)
         if (!c.dropped)
           add_column(names,
                      {&r, c.name, c.type, c.id, c.not_null, c.default_sql, c.identity,
                       s.catalog.sequence(c.owned_sequence), c.collation, c.generated_sql},
-                     out);
+                     out, r.kind == 'r' || (!writable.empty() && writable[c.id - 1]));
       continue;
     }
     for (size_t i = 0; i < r.system->columns().size(); ++i)
@@ -348,10 +355,13 @@ void fill_sequences(const Source& s, Rows* out) {
 
 void fill_views(const Source& s, Rows* out) {
   const Names names(s);
-  for (const Relation& r : names.view.relations())
-    if (r.kind == 'v')
-      out->add({names.database, names.schema(r.schema), text(r.name), null(), text("NONE"),
-                yes_no(false), yes_no(false), yes_no(false), yes_no(false), yes_no(false)});
+  for (const Relation& r : names.view.relations()) {
+    if (r.kind != 'v' || names.view.is_other_temporary(r.schema)) continue;
+    const Datum writable = yes_no(is_writable(s, r));
+    out->add({names.database, names.schema(r.schema), text(r.name), view_definition(names.view, r),
+              text(check_option_name(r)), writable, writable, yes_no(false), yes_no(false),
+              yes_no(false)});
+  }
 }
 
 void fill_table_privileges(const Source& s, Rows* out) {

@@ -1,6 +1,9 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
+#include "sql/catalog/temporary_schema.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/comments.h"
 #include "sql/system/rows.h"
+#include "sql/system/views.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql::system {
@@ -39,6 +42,9 @@ ClassFacts class_facts(const Relation& r) {
   if (r.index != nullptr) {
     f.am = kBtreeAm;
     f.columns = r.index->columns.size() + r.index->included.size();
+  } else if (r.table && r.table->view) {
+    f.tuples = -1;
+    f.columns = r.table->columns.size();
   } else if (r.table) {
     f.am = kHeapAm;
     f.tuples = -1;  // never counted
@@ -79,7 +85,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               flag(f.has_index),
               flag(false),
-              letter('p'),
+              letter(is_temporary_schema(s.catalog, r.schema) ? 't' : 'p'),
               letter(r.kind),
               num(static_cast<int64_t>(f.columns)),
               num(static_cast<int64_t>(f.checks)),
@@ -95,7 +101,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               num(0),
               null(),
-              null(),
+              view_options(r),
               null()});
   }
 }
@@ -206,10 +212,11 @@ void fill_pg_tables(const Source& s, Rows* out) {
 }
 
 void fill_pg_views(const Source& s, Rows* out) {
-  const CatalogView view = view_of(s);
+  const CatalogView view(s.catalog, s.database, s.path());
   for (const Relation& r : view.relations())
     if (r.kind == 'v')
-      out->add({text(view.schema_name(r.schema)), text(r.name), text("postgres"), null()});
+      out->add({text(view.schema_name(r.schema)), text(r.name), text("postgres"),
+                view_definition(view, r)});
 }
 
 void fill_indexes(const Source& s, Rows* out) {
@@ -244,6 +251,9 @@ constexpr Filler kRelationsFillers[] = {
     {"pg_attribute", fill_attribute},
     {"pg_tables", fill_pg_tables},
     {"pg_views", fill_pg_views},
+    {"pg_rewrite", fill_rewrite},
+    {"pg_description", fill_description},
+    {"pg_shdescription", fill_shared_description},
     {"pg_indexes", fill_indexes},
     {"pg_sequence", fill_sequence},
     {"pg_sequences", fill_pg_sequences},

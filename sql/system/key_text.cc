@@ -35,6 +35,7 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
 KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
+      if (table->view) continue;
       std::string name;
       if (d->oid != database) name = d->name + ".";
       const SchemaDescriptor* schema = catalog.schema(table->schema);

@@ -50,7 +50,9 @@ Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index
 
 Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   AlterTable out;
-  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return unimplemented(parsed_.tag());
+  const bool of_view = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !of_view)
+    return unimplemented(parsed_.tag());
   out.name = name_of(*s.relation);
   out.if_exists = s.missing_ok != 0;
   TablePtr table =
@@ -66,7 +68,12 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
     return out;
   }
   const TablePtr before = table;
+  if (of_view && !table->view)
+    return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is not a view");
   for (size_t i = 0; i < s.n_cmds; ++i) {
+    if (table->view &&
+        s.cmds[i]->alter_table_cmd->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner)
+      return a_.unsupported("altering a view other than by RENAME or OWNER TO");
     const PgQuery__AlterTableCmd& command = *s.cmds[i]->alter_table_cmd;
     const bool retypes = command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType;
     ASSIGN_OR_RETURN(auto action, alter(command, retypes ? before : table));

@@ -42,8 +42,6 @@ Status DdlAnalyzer::storage_options(Node* const* options, size_t n) {
 
 Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   CreateTable out;
-  if (text_of(s.relation->relpersistence) == "t")
-    return a_.unsupported("CREATE TEMPORARY TABLE", s.relation->location);
   if (s.n_inh_relations > 0) return a_.unsupported("INHERITS");
   if (s.partspec != nullptr || s.partbound != nullptr) return a_.unsupported("PARTITION");
   if (s.of_typename != nullptr) return a_.unsupported("CREATE TABLE ... OF");
@@ -53,6 +51,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     return a_.unsupported("USING an access method");
   RETURN_IF_ERROR(storage_options(s.options, s.n_options));
   out.name = name_of(*s.relation);
+  RETURN_IF_ERROR(place_table(a_.context(), *s.relation, s.oncommit, &out));
   out.if_not_exists = s.if_not_exists != 0;
 
   std::vector<std::pair<const PgQuery__Constraint*, std::string>> checks;
@@ -70,7 +69,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     } else if (e.node_case == PG_QUERY__NODE__NODE_CONSTRAINT) {
       RETURN_IF_ERROR(constraint(*e.constraint, "", parts));
     } else {
-      return a_.unsupported("CREATE TABLE ... (LIKE ...)");
+      RETURN_IF_ERROR(like(*e.table_like_clause, &out));
     }
   }
   for (size_t i = 0; i < s.n_constraints; ++i)

@@ -7,13 +7,40 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 
 namespace quorate::sql {
+namespace {
+
+// The tree of CREATE TABLE AS, also where the statement is SELECT INTO.
+class TableAsTree {
+ public:
+  explicit TableAsTree(const Node& n) {
+    if (n.node_case == PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT) {
+      statement_ = *n.create_table_as_stmt;
+      return;
+    }
+    select_ = *n.select_stmt;
+    query_ = n;
+    query_.select_stmt = &select_;
+    statement_.into = std::exchange(select_.into_clause, nullptr);
+    statement_.query = &query_;
+    statement_.objtype = PG_QUERY__OBJECT_TYPE__OBJECT_TABLE;
+  }
+  TableAsTree(const TableAsTree&) = delete;
+  const PgQuery__CreateTableAsStmt& statement() const { return statement_; }
+
+ private:
+  PgQuery__CreateTableAsStmt statement_{};
+  PgQuery__SelectStmt select_{};
+  Node query_{};
+};
+
+}  // namespace
 
 Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& parsed, Analyzer& a) {
-  const PgQuery__CreateTableAsStmt& s = *parsed.node()->create_table_as_stmt;
+  const TableAsTree tree(*parsed.node());
+  const PgQuery__CreateTableAsStmt& s = tree.statement();
   const PgQuery__IntoClause& into = *s.into;
   const PgQuery__RangeVar& name = *into.rel;
   if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return a.unsupported(parsed.tag());
-  if (std::string_view(name.relpersistence) == "t") return a.unsupported("temporary table");
   if (into.n_options > 0) return a.unsupported("CREATE TABLE ... WITH (...) AS");
   if (!parsed.inner(s.query).is_query()) return a.unsupported("CREATE TABLE AS EXECUTE");
   ASSIGN_OR_RETURN(std::unique_ptr<Query> query, a.query(s.query));
@@ -23,6 +50,7 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
   out.with_data = into.skip_data == 0;
   out.table.name = {name.catalogname, name.schemaname, name.relname,
                     error_position(parsed.source(), name.location)};
+  RETURN_IF_ERROR(place_table(a.context(), name, into.on_commit, &out.table));
   out.table.if_not_exists = s.if_not_exists != 0;
   for (const Target& t : query->targets) {
     if (t.hidden) continue;
@@ -45,9 +73,16 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
 // The tree of INSERT INTO name query, around the statement's own parts.
 Result<std::unique_ptr<Query>> analyze_create_table_as_rows(const CreateTableAsStatement& statement,
                                                             AnalyzeContext& context) {
-  const PgQuery__CreateTableAsStmt& s = *statement.parsed.node()->create_table_as_stmt;
+  const TableAsTree tree(*statement.parsed.node());
+  const PgQuery__CreateTableAsStmt& s = tree.statement();
   PgQuery__InsertStmt insert = PG_QUERY__INSERT_STMT__INIT;
-  insert.relation = s.into->rel;
+  // The new table may hide one that the query reads, or be hidden by a temporary one.
+  std::string schema = statement.table.name.schema;
+  if (schema.empty()) schema = default_creation_schema(context);
+  PgQuery__RangeVar target = *s.into->rel;
+  target.schemaname = schema.data();
+  if (TablePtr table = find_table(context, schema, target.relname)) context.new_table = table->oid;
+  insert.relation = &target;
   insert.select_stmt = s.query;
   // WITH stays at the top level, where it may write.
   PgQuery__SelectStmt select = *s.query->select_stmt;

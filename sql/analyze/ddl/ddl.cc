@@ -12,6 +12,10 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return wrap(create_table(*n.create_stmt));
+    case PG_QUERY__NODE__NODE_VIEW_STMT:
+      return wrap(create_view(*n.view_stmt));
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+      return wrap(comment(*n.comment_stmt));
     case PG_QUERY__NODE__NODE_INDEX_STMT:
       return wrap(create_index(*n.index_stmt));
     case PG_QUERY__NODE__NODE_DROP_STMT:

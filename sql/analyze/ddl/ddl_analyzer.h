@@ -9,6 +9,7 @@ struct PgQuery__AlterSeqStmt;
 struct PgQuery__AlterTableCmd;
 struct PgQuery__AlterTableStmt;
 struct PgQuery__ColumnDef;
+struct PgQuery__CommentStmt;
 struct PgQuery__Constraint;
 struct PgQuery__CreateSchemaStmt;
 struct PgQuery__CreateSeqStmt;
@@ -19,8 +20,10 @@ struct PgQuery__IndexStmt;
 struct PgQuery__InsertStmt;
 struct PgQuery__RangeVar;
 struct PgQuery__RenameStmt;
+struct PgQuery__TableLikeClause;
 struct PgQuery__TruncateStmt;
 struct PgQuery__TypeName;
+struct PgQuery__ViewStmt;
 
 namespace quorate::sql {
 
@@ -28,6 +31,15 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
                                                        Analyzer& analyzer);
 // nullopt where the statement is none of ours.
 Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& analyzer);
+
+// --- persistence.cc ---
+// The first schema of the search path that new relations can go to; empty if there is none.
+std::string default_creation_schema(const AnalyzeContext& context);
+// Makes "pg_temp" the schema of a new relation's name if the relation is temporary.
+Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName* name);
+// The same for a table, with its PgQuery__OnCommitAction.
+Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
+                   CreateTable* table);
 
 class DdlAnalyzer {
  public:
@@ -113,6 +125,15 @@ class DdlAnalyzer {
   Result<AlterAction> add_column(const PgQuery__AlterTableCmd& c, const TablePtr& table);
   Result<AlterAction> add_constraint(const PgQuery__Constraint& c, const TablePtr& table);
   Result<AlterAction> alter_identity(const PgQuery__AlterTableCmd& c);
+
+  // --- create_view.cc ---
+  Result<CreateView> create_view(const PgQuery__ViewStmt& s);
+
+  // --- like.cc ---
+  Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);
+
+  // --- comment.cc ---
+  Result<Comment> comment(const PgQuery__CommentStmt& s);
 
   // --- rename.cc ---
   Result<Rename> rename(const PgQuery__RenameStmt& s);

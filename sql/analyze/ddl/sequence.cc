@@ -70,10 +70,10 @@ Status DdlAnalyzer::sequence_options(Node* const* options, size_t n, SequenceOpt
 }
 
 Result<CreateSequence> DdlAnalyzer::create_sequence(const PgQuery__CreateSeqStmt& s) {
-  if (text_of(s.sequence->relpersistence) == "t")
-    return a_.unsupported("CREATE TEMPORARY SEQUENCE");
   CreateSequence out;
   out.name = name_of(*s.sequence);
+  RETURN_IF_ERROR(
+      place_relation(a_.context(), text_of(s.sequence->relpersistence) == "t", &out.name));
   out.if_not_exists = s.if_not_exists != 0;
   RETURN_IF_ERROR(sequence_options(s.options, s.n_options, &out.options));
   return out;

@@ -14,6 +14,8 @@ Result<SplitAt> DdlAnalyzer::split_at(const PgQuery__InsertStmt& s) {
   } else {
     ASSIGN_OR_RETURN(out.table, a_.table_of_index(*s.relation, &out.index));
   }
+  if (out.table->view)
+    return a_.fail(sqlstate::kWrongObjectType, "\"" + out.table->name + "\" is not a table");
   const IndexDescriptor& index = out.table->indexes[out.index];
   Query q;
   ScopeGuard scope(a_, &q);

@@ -1,0 +1,169 @@
+// Views in FROM, and the record of what a new view's names mean.
+//
+// A view is analyzed from its text at each use. Its relations are found by oid and show the columns
+// that they had when the view was created, so the text always means the same.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include <algorithm>
+
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/catalog_store.h"
+#include "sql/parse/nesting.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql {
+namespace {
+
+// The text of all views of one statement, counted at each reference, with a charge for each.
+constexpr size_t kViewBytesMax = 4 << 20, kViewReferenceBytes = 1024;
+
+bool literal_needs_session(Oid type) {
+  if (type == oid::kRegclass) return true;
+  if (element_type(type) != 0) type = element_type(type);
+  return type == oid::kDate || type == oid::kTime || type == oid::kTimetz ||
+         type == oid::kTimestamp || type == oid::kTimestamptz;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Query>> Analyzer::view_text_query(const std::string& sql) {
+  const size_t nesting = nesting_bound(sql) + 1;
+  view_bytes_ += sql.size() + kViewReferenceBytes;
+  if (view_nesting_ + nesting > kNestingMax || view_bytes_ > kViewBytesMax)
+    return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex)
+        .with_hint("Its views are nested too deeply or refer to each other too often.");
+  ASSIGN_OR_RETURN(ParsedStatement parsed, parse_one(sql, nullptr));
+  std::swap(statement_, parsed);
+  Scope* const outer = std::exchange(scope_, nullptr);
+  view_nesting_ += nesting;
+  auto q = subquery(statement_.node());
+  view_nesting_ -= nesting;
+  scope_ = outer;
+  std::swap(statement_, parsed);
+  if (!q.ok()) return Status(q.status()).with_position(0);
+  return q;
+}
+
+Result<std::unique_ptr<Query>> Analyzer::bind_view(ViewDefinition* view) {
+  new_view_ = view;
+  view_bytes_ = 0;
+  auto q = view_text_query(view->sql);
+  new_view_ = nullptr;
+  // Columns of the same name can't be listed.
+  std::erase_if(view->stars, [](const auto& star) {
+    std::vector<std::string> names = star.second;
+    std::sort(names.begin(), names.end());
+    return std::adjacent_find(names.begin(), names.end()) != names.end();
+  });
+  return q;
+}
+
+Result<std::unique_ptr<Query>> Analyzer::view_query(const TablePtr& view) {
+  for (const TablePtr& open : open_views_)
+    if (open->oid == view->oid)
+      return fail(sqlstate::kInvalidObjectDefinition,
+                  "infinite recursion detected in rules for relation \"" + view->name + "\"");
+  ViewDefinition* const binding = std::exchange(new_view_, nullptr);
+  open_views_.push_back(view);
+  auto q = view_text_query(view->view->sql);
+  open_views_.pop_back();
+  new_view_ = binding;
+  return q;
+}
+
+Result<std::unique_ptr<FromNode>> Analyzer::view_source(const PgQuery__RangeVar& v,
+                                                        std::vector<ScopeItem>* items) {
+  const auto& sources = open_views_.back()->view->sources;
+  const auto source = sources.find(v.location);
+  if (source == sources.end()) return unsupported("a view that reads a sequence as a table");
+  if (TablePtr table = context_.catalog->table(source->second.oid)) {
+    use_table(table->oid);
+    return stored_relation(v, std::move(table), nullptr, items);
+  }
+  CHECK(context_.system_tables != nullptr);
+  const SystemTable* system = context_.system_tables->find(source->second.schema, v.relname);
+  CHECK(system != nullptr);
+  return stored_relation(v, nullptr, system, items);
+}
+
+Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__RangeVar& v,
+                                                            TablePtr table,
+                                                            const SystemTable* system,
+                                                            std::vector<ScopeItem>* items) {
+  Relation r;
+  std::string_view schema;
+  const Oid id = system != nullptr ? system->oid() : table->oid;
+  if (system != nullptr) {
+    r.kind = Relation::Kind::kSystemTable;
+    r.system_table = system;
+    for (const auto& c : system->columns()) r.columns.push_back({std::string(c.name), c.type});
+    schema = system->schema();
+  } else {
+    for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
+    if (const SchemaDescriptor* s = context_.catalog->schema(table->schema)) schema = s->name;
+    if (table->view) {
+      r.kind = Relation::Kind::kSubquery;
+      ASSIGN_OR_RETURN(r.subquery, view_query(table));
+      r.view = std::move(table);
+    } else {
+      r.table = std::move(table);
+    }
+  }
+  if (new_view_ != nullptr) {
+    ViewSource source{id, std::string(schema), {}};
+    for (const RelationColumn& c : r.columns) source.columns.push_back(c.name);
+    new_view_->sources[v.location] = std::move(source);
+    note_dependency(id, 0);
+  } else if (!open_views_.empty() && system == nullptr) {
+    const ViewSource& source = open_views_.back()->view->sources.at(v.location);
+    schema = source.schema;
+    for (size_t i = 0; i < r.columns.size(); ++i)
+      r.columns[i].name = i < source.columns.size() ? source.columns[i] : "";
+  }
+  return add_relation(std::move(r), v.alias, v.relname, schema, items);
+}
+
+void Analyzer::note_dependency(Oid relation, ColumnId column) {
+  if (new_view_ == nullptr || relation < kFirstUserOid) return;
+  auto& list = new_view_->dependencies;
+  const std::pair<Oid, ColumnId> entry(relation, column);
+  const auto at = std::lower_bound(list.begin(), list.end(), entry);
+  if (at == list.end() || *at != entry) list.insert(at, entry);
+}
+
+void Analyzer::note_star(const ScopeItem& item, int32_t location) {
+  if (new_view_ == nullptr || location < 0) return;
+  std::vector<std::string> names;
+  for (const ScopeColumn& c : item.columns) {
+    std::string table = item.name;
+    // A join with USING has no name: its columns are those of its sides, or merged ones.
+    for (const ScopeItem& side : scope_->items)
+      if (table.empty() && c.expr->kind == ExprKind::kColumn && side.relation == c.expr->relation)
+        table = side.name;
+    names.push_back((table.empty() ? "" : quoted_identifier(table) + ".") +
+                    quoted_identifier(c.name));
+  }
+  std::vector<std::string>& all = new_view_->stars[location];
+  all.insert(all.end(), names.begin(), names.end());
+}
+
+Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t location) {
+  if (!open_views_.empty()) {
+    const auto& constants = open_views_.back()->view->constants;
+    const auto bound = constants.find(location);
+    if (bound != constants.end() && bound->second.type == type.oid)
+      return input_text(type, bound->second.text, io());
+  }
+  ASSIGN_OR_RETURN(Datum value, input_text(type, text, io()));
+  if (new_view_ != nullptr && location >= 0 && literal_needs_session(type.oid)) {
+    new_view_->constants[location] = {type.oid, to_text(type, value, IoContext())};
+    const Oid named = type.oid == oid::kRegclass ? static_cast<Oid>(value.as_int()) : 0;
+    if (context_.catalog->table(named) || context_.catalog->sequence(named))
+      note_dependency(named, 0);
+  }
+  return value;
+}
+
+}  // namespace quorate::sql

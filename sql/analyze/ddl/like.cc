@@ -1,0 +1,62 @@
+// LIKE in CREATE TABLE.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+
+namespace quorate::sql {
+namespace {
+
+// The grammar's bits for INCLUDING.
+constexpr uint32_t kLikeComments = 1, kLikeConstraints = 4, kLikeDefaults = 8, kLikeGenerated = 16,
+                   kLikeIdentity = 32, kLikeIndexes = 64;
+
+SequenceOptions options_like(const SequenceDescriptor& s) {
+  SequenceOptions o;
+  o.start = s.start;
+  o.increment = s.increment;
+  o.min = s.min;
+  o.max = s.max;
+  o.cache = s.cache;
+  o.cycle = s.cycle;
+  return o;
+}
+
+}  // namespace
+
+Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* out) {
+  ASSIGN_OR_RETURN(TablePtr source, a_.table_of(*clause.relation));
+  const auto including = [&](uint32_t what) { return (clause.options & what) != 0; };
+  for (const ColumnDescriptor& c : source->columns) {
+    if (c.dropped) continue;
+    for (const ColumnDefinition& other : out->columns)
+      if (other.name == c.name)
+        return a_.fail(sqlstate::kDuplicateColumn,
+                       "column \"" + c.name + "\" specified more than once");
+    ColumnDefinition& d = out->columns.emplace_back();
+    d.name = c.name;
+    d.type = c.type;
+    d.collation = c.collation;
+    d.not_null = c.not_null;
+    if (including(kLikeGenerated)) d.generated_sql = c.generated_sql;
+    if (c.identity == Identity::kNone) {
+      if (including(kLikeDefaults)) d.default_sql = c.default_sql;
+    } else if (including(kLikeIdentity)) {
+      d.identity = c.identity;
+      if (SequencePtr s = a_.context().catalog->sequence(c.owned_sequence))
+        d.sequence = options_like(*s);
+    }
+  }
+  if (including(kLikeConstraints)) {
+    for (const CheckDescriptor& c : source->checks) {
+      CheckDefinition& d = out->checks.emplace_back();
+      d.name = c.name;
+      d.expression_sql = c.expression_sql;
+    }
+  }
+  out->likes.push_back({source, including(kLikeIndexes), including(kLikeComments)});
+  return {};
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,164 @@
+// INSERT, UPDATE and DELETE on a view: they become statements on the table below it.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/analyzer.h"
+#include "sql/analyze/query_walk.h"
+
+namespace quorate::sql {
+namespace {
+
+// Expression nodes that putting views into each other may make.
+constexpr size_t kViewTargetNodesMax = 100'000;
+
+Status view_not_updatable(const std::string& view, Command command, const char* why) {
+  const bool insert = command == Command::kInsert, update = command == Command::kUpdate;
+  const std::string verb = insert ? "insert into" : update ? "update" : "delete from";
+  const std::string doing = insert ? "inserting into" : update ? "updating" : "deleting from";
+  const std::string event = insert ? "INSERT" : update ? "UPDATE" : "DELETE";
+  return failed_precondition("cannot " + verb + " view \"" + view + "\"",
+                             sqlstate::kObjectNotInPrerequisiteState)
+      .with_detail(std::string("Views ") + why + " are not automatically updatable.")
+      .with_hint("To enable " + doing + " the view, provide an INSTEAD OF " + event +
+                 " trigger or an unconditional ON " + event + " DO INSTEAD rule.");
+}
+
+// Replaces references to the columns of an inner view by what they stand for.
+Status inline_view_columns(ExprPtr& e, const std::vector<ExprPtr>& columns, size_t* nodes) {
+  visit_places(e, [&](ExprPtr& x, uint32_t depth) {
+    if (x->kind != ExprKind::kColumn || x->levels_up != depth) return true;
+    if (*nodes > kViewTargetNodesMax) return false;
+    const Oid collate = x->collate;
+    x = clone(*columns[x->index]);
+    if (collate != 0) x->collate = collate;
+    shift_levels(*x, depth);
+    visit_expr(*x, [&](Expr&, uint32_t) { ++*nodes; });
+    return false;
+  });
+  if (*nodes <= kViewTargetNodesMax) return {};
+  return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex);
+}
+
+Result<ViewTarget> reduce_view(const TablePtr& view, Query& q, Command command, bool cascaded,
+                               size_t* nodes) {
+  if (const char* why = why_not_updatable(q, *view->view))
+    return view_not_updatable(view->name, command, why);
+  const CheckOption option = view->view->check_option;
+  Relation& below = q.relations[0];
+  ViewTarget out;
+  if (below.view) {
+    ASSIGN_OR_RETURN(out, reduce_view(below.view, *below.subquery, command,
+                                      cascaded || option == CheckOption::kCascaded, nodes));
+    RETURN_IF_ERROR(inline_view_columns(q.where, out.columns, nodes));
+    for (Target& t : q.targets) RETURN_IF_ERROR(inline_view_columns(t.expr, out.columns, nodes));
+  } else {
+    out.table = below.table;
+  }
+  out.view = view;
+  out.columns.clear();
+  for (Target& t : q.targets)
+    if (!t.hidden) out.columns.push_back(std::move(t.expr));
+  if (q.where)
+    out.conditions.push_back(
+        {view->name, std::move(q.where), cascaded || option != CheckOption::kNone});
+  return out;
+}
+
+}  // namespace
+
+const char* why_not_updatable(const Query& q, const ViewDefinition& view) {
+  const Result<ParsedStatement> parsed = parse_one(view.sql, nullptr);
+  CHECK(parsed.ok());
+  const PgQuery__SelectStmt& s = *parsed->node()->select_stmt;
+  if (s.n_distinct_clause > 0) return "containing DISTINCT";
+  if (s.n_group_clause > 0) return "containing GROUP BY";
+  if (s.having_clause != nullptr) return "containing HAVING";
+  if (s.op != PG_QUERY__SET_OPERATION__SETOP_NONE) return "containing UNION, INTERSECT, or EXCEPT";
+  if (s.with_clause != nullptr) return "containing WITH";
+  if (s.limit_count != nullptr || s.limit_offset != nullptr) return "containing LIMIT or OFFSET";
+  if (q.has_aggregates) return "that return aggregate functions";
+  if (q.has_windows) return "that return window functions";
+  if (q.has_set_returning) return "that return set-returning functions";
+  if (q.relations.size() != 1 || !(q.relations[0].table || q.relations[0].view))
+    return "that do not select from a single table or view";
+  return nullptr;
+}
+
+Result<ViewTarget> Analyzer::view_target(const TablePtr& view, Command command) {
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> q, view_query(view));
+  size_t nodes = 0;
+  return reduce_view(view, *q, command, false, &nodes);
+}
+
+std::optional<std::vector<bool>> updatable_columns(const TablePtr& view, AnalyzeContext& context) {
+  Analyzer a(ParsedStatement(), context);
+  const Result<ViewTarget> target = a.view_target(view, Command::kDelete);
+  if (!target.ok()) return std::nullopt;
+  std::vector<bool> out;
+  for (const ExprPtr& e : target->columns) out.push_back(e->kind == ExprKind::kColumn);
+  return out;
+}
+
+void Analyzer::show_view_columns(ScopeItem* item) const {
+  const ViewTarget* target = scope_->view_target.get();
+  if (target == nullptr) return;
+  item->columns.clear();
+  for (size_t i = 0; i < target->columns.size(); ++i) {
+    ExprPtr e = clone(*target->columns[i]);
+    visit_expr(*e, [&](Expr& x, uint32_t depth) {
+      if (x.kind == ExprKind::kColumn && x.levels_up == depth) x.relation = *item->relation;
+    });
+    item->columns.push_back({target->view->columns[i].name, std::move(e), target->view->oid,
+                             static_cast<int16_t>(i + 1)});
+  }
+}
+
+Result<uint32_t> Analyzer::view_column(const std::string& name, int32_t location) {
+  const ViewTarget& target = *scope_->view_target;
+  const ColumnDescriptor* column = target.view->column(std::string_view(name));
+  if (column == nullptr)
+    return fail(sqlstate::kUndefinedColumn,
+                "column \"" + name + "\" of relation \"" + target.view->name + "\" does not exist",
+                location);
+  const Expr& e = *target.columns[column->id - 1];
+  if (e.kind == ExprKind::kColumn) return e.index;
+  const std::string verb = scope_->query->command == Command::kInsert ? "insert into" : "update";
+  return fail(sqlstate::kFeatureNotSupported,
+              "cannot " + verb + " column \"" + name + "\" of view \"" + target.view->name + "\"")
+      .with_detail("View columns that are not columns of their base relation are not updatable.");
+}
+
+// Without a column list, an INSERT fills the view's columns up to the first computed one.
+void Analyzer::view_insert_columns() {
+  std::vector<uint32_t>& list = scope_->query->insert_columns;
+  for (const ExprPtr& e : scope_->view_target->columns) {
+    if (e->kind != ExprKind::kColumn || std::find(list.begin(), list.end(), e->index) != list.end())
+      break;
+    list.push_back(e->index);
+  }
+}
+
+Status Analyzer::add_view_conditions() {
+  if (!scope_->view_target) return {};
+  Query& q = *scope_->query;
+  CHECK(q.target == 0);
+  auto all = std::make_unique<Expr>();
+  all->kind = ExprKind::kAnd;
+  all->type = Type{oid::kBool, -1};
+  for (ViewTarget::Condition& c : scope_->view_target->conditions) {
+    if (c.checked && q.command != Command::kDelete) {
+      bool has_subquery = false;
+      walk(*c.expr, [&](const Expr& x) { has_subquery |= x.subquery != nullptr; });
+      if (has_subquery) return unsupported("WITH CHECK OPTION on a condition with a sub-query");
+      q.view_checks.emplace_back(c.view, clone(*c.expr));
+    }
+    all->args.push_back(std::move(c.expr));
+  }
+  if (q.command == Command::kInsert || all->args.empty()) return {};
+  if (q.where) all->args.push_back(std::move(q.where));
+  q.where = all->args.size() == 1 ? std::move(all->args[0]) : std::move(all);
+  return {};
+}
+
+}  // namespace quorate::sql

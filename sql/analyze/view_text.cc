@@ -1,0 +1,306 @@
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include <algorithm>
+#include <set>
+
+#include "sql/analyze/analyzer.h"
+#include "sql/analyze/view_text.h"
+#include "sql/parse/tokens.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql {
+namespace {
+
+std::vector<ScannedToken> tokens_without_comments(std::string_view sql) {
+  std::vector<ScannedToken> tokens = scan_tokens(sql);
+  // The scanner gives no end for U&'...' and U&"...".
+  for (size_t i = 0; i < tokens.size(); ++i)
+    if (tokens[i].kind == PG_QUERY__TOKEN__USCONST || tokens[i].kind == PG_QUERY__TOKEN__UIDENT)
+      tokens[i].end = i + 1 < tokens.size() ? tokens[i + 1].start : sql.size();
+  std::erase_if(tokens, [](const ScannedToken& t) {
+    return t.kind == PG_QUERY__TOKEN__SQL_COMMENT || t.kind == PG_QUERY__TOKEN__C_COMMENT;
+  });
+  return tokens;
+}
+
+std::string identifier_list(const std::vector<std::string>& names) {
+  std::string out;
+  for (const std::string& n : names) out += (out.empty() ? "" : ", ") + quoted_identifier(n);
+  return out;
+}
+
+// Calls `visit` for a message of a parse tree and all below it.
+void visit_messages(const ProtobufCMessage* m,
+                    const std::function<void(const ProtobufCMessage*)>& visit) {
+  if (m == nullptr) return;
+  visit(m);
+  const char* base = reinterpret_cast<const char*>(m);
+  for (unsigned i = 0; i < m->descriptor->n_fields; ++i) {
+    const ProtobufCFieldDescriptor& f = m->descriptor->fields[i];
+    if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
+    const void *field = base + f.offset, *quantifier = base + f.quantifier_offset;
+    if (f.label == PROTOBUF_C_LABEL_REPEATED) {
+      for (size_t k = 0; k < *static_cast<const size_t*>(quantifier); ++k)
+        visit_messages((*static_cast<ProtobufCMessage** const*>(field))[k], visit);
+    } else if ((f.flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0 ||
+               *static_cast<const uint32_t*>(quantifier) == f.id) {
+      visit_messages(*static_cast<ProtobufCMessage* const*>(field), visit);
+    }
+  }
+}
+
+// Edits the stored text token by token.
+class ViewPrinter {
+ public:
+  ViewPrinter(const TableDescriptor& view, const CatalogSnapshot& catalog,
+              const RelationNamer& name_of)
+      : table_(view),
+        view_(*view.view),
+        catalog_(catalog),
+        name_of_(name_of),
+        tokens_(tokens_without_comments(view_.sql)),
+        stars_(view_.stars) {
+    for (const ScannedToken& t : tokens_)
+      words_.push_back(view_.sql.substr(t.start, t.end - t.start));
+  }
+
+  std::string print() {
+    const Result<ParsedStatement> parsed = parse_one(view_.sql, nullptr);
+    CHECK(parsed.ok());
+    visit_messages(&parsed->node()->base, [this](const ProtobufCMessage* m) { collect(m); });
+    for (const PgQuery__RangeVar* v : relations_) edit_relation(*v);
+    for (const auto& [location, constant] : view_.constants) edit_constant(location, constant);
+    std::vector<std::string> names;
+    for (const ColumnDescriptor& c : table_.columns) names.push_back(c.name);
+    const bool named = names == view_.output_names || name_outputs(*parsed->node()->select_stmt);
+    for (const auto& [location, columns] : stars_) {
+      std::string list;
+      for (const std::string& c : columns) list += (list.empty() ? "" : ", ") + c;
+      replace(token_at(location), name_end(token_at(location)), list);
+    }
+    std::string out;
+    for (size_t i = 0; i < tokens_.size(); ++i) {
+      if (words_[i].empty()) continue;
+      if (i > 0) out += view_.sql.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
+      out += words_[i];
+    }
+    if (named) return out;
+    return "SELECT * FROM (" + out + ") " + quoted_identifier(table_.name) + "(" +
+           identifier_list(names) + ")";
+  }
+
+ private:
+  int kind(size_t token) const { return token < tokens_.size() ? tokens_[token].kind : 0; }
+
+  size_t token_at(int32_t location) const {
+    const auto at = std::partition_point(
+        tokens_.begin(), tokens_.end(),
+        [&](const ScannedToken& t) { return t.start < static_cast<size_t>(location); });
+    CHECK(at != tokens_.end());
+    return static_cast<size_t>(at - tokens_.begin());
+  }
+
+  // The token after a dotted name.
+  size_t name_end(size_t token) const {
+    while (kind(token + 1) == '.') token += 2;
+    return token + 1;
+  }
+
+  void replace(size_t begin, size_t end, std::string text) {
+    CHECK(begin < end && end <= words_.size());
+    for (size_t i = begin; i < end; ++i) words_[i].clear();
+    // SELECT*FROM needs no blanks; what replaces the * does.
+    if (begin > 0 && kind(begin - 1) != '(' && tokens_[begin - 1].end == tokens_[begin].start)
+      text.insert(text.begin(), ' ');
+    if (kind(end) >= PG_QUERY__TOKEN__IDENT && tokens_[end - 1].end == tokens_[end].start)
+      text += ' ';
+    words_[begin] = std::move(text);
+  }
+
+  void collect(const ProtobufCMessage* m) {
+    if (m->descriptor == &pg_query__range_var__descriptor)
+      relations_.push_back(reinterpret_cast<const PgQuery__RangeVar*>(m));
+    else if (m->descriptor == &pg_query__column_ref__descriptor)
+      references_.push_back(reinterpret_cast<const PgQuery__ColumnRef*>(m));
+    else if (m->descriptor == &pg_query__string__descriptor)
+      identifiers_.insert(reinterpret_cast<const PgQuery__String*>(m)->sval);
+    else if (m->descriptor == &pg_query__common_table_expr__descriptor)
+      ctes_.insert(reinterpret_cast<const PgQuery__CommonTableExpr*>(m)->ctename);
+    else if (m->descriptor == &pg_query__join_expr__descriptor)
+      natural_ |= reinterpret_cast<const PgQuery__JoinExpr*>(m)->is_natural != 0;
+  }
+
+  void edit_constant(int32_t location, const ViewConstant& constant) {
+    const size_t at = token_at(location);
+    if (kind(at) != PG_QUERY__TOKEN__SCONST) return;
+    std::string text;
+    if (constant.type == oid::kRegclass)
+      text = name_of_(static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10)), false);
+    words_[at] = quoted_literal(text.empty() ? constant.text : text);
+  }
+
+  // The names that the query needs for the table's present columns; none if it has them already.
+  std::vector<std::string> column_aliases(const TableDescriptor& t, const ViewSource& source,
+                                          const PgQuery__Alias* alias) {
+    std::vector<std::string> out;
+    size_t given = 0;
+    bool needed = false;
+    for (size_t i = 0; i < t.columns.size(); ++i) {
+      const ColumnDescriptor& c = t.columns[i];
+      std::string name = i < source.columns.size() ? source.columns[i] : "";
+      if (!name.empty() && alias != nullptr && given < alias->n_colnames)
+        name = string_of(alias->colnames[given++]);
+      if (c.dropped) continue;
+      if (name.empty()) {
+        // A newer column must not capture a name or join a natural join.
+        name = c.name;
+        for (bool taken = natural_; taken || identifiers_.contains(name) ||
+                                    std::find(out.begin(), out.end(), name) != out.end();
+             taken = false)
+          name = "unused_" + std::to_string(++unused_);
+      }
+      needed |= name != c.name;
+      out.push_back(std::move(name));
+    }
+    if (!needed) out.clear();
+    return out;
+  }
+
+  void edit_relation(const PgQuery__RangeVar& v) {
+    const auto found = view_.sources.find(v.location);
+    if (found == view_.sources.end()) return;
+    const ViewSource& source = found->second;
+    const TablePtr t = catalog_.table(source.oid);
+    size_t begin = token_at(v.location), end = name_end(begin);
+    std::string text = name_of_(source.oid, ctes_.contains(t ? t->name : v.relname));
+    if (!t) return replace(begin, end, text);
+    if (kind(begin - 1) == '(' && kind(begin - 2) == PG_QUERY__TOKEN__ONLY) --begin, ++end;
+    if (kind(begin - 1) == PG_QUERY__TOKEN__ONLY) --begin;
+    if (kind(end) == '*') ++end;
+    if (v.alias != nullptr) {
+      end += kind(end) == PG_QUERY__TOKEN__AS ? 2 : 1;
+      if (v.alias->n_colnames > 0) end += 2 * v.alias->n_colnames + 1;
+    }
+    const std::vector<std::string> columns = column_aliases(*t, source, v.alias);
+    const bool aliased = v.alias != nullptr || !columns.empty() || t->name != v.relname;
+    if (aliased)
+      text += " " + quoted_identifier(v.alias != nullptr ? v.alias->aliasname : v.relname);
+    if (!columns.empty()) text += "(" + identifier_list(columns) + ")";
+    if (kind(begin - 1) == PG_QUERY__TOKEN__TABLE) {
+      std::vector<std::string> all = source.columns;
+      std::erase(all, "");
+      text = "SELECT " + identifier_list(all) + " FROM " + text;
+      --begin;
+    }
+    replace(begin, end, text);
+    if (v.alias != nullptr) return;
+    // References of the form schema.table.column.
+    const std::string schema =
+        aliased ? "" : quoted_identifier(catalog_.schema(t->schema)->name) + ".";
+    for (const PgQuery__ColumnRef* r : references_) {
+      const size_t n = r->n_fields;
+      if (n < 3 || string_of(r->fields[n - 2]) != v.relname ||
+          string_of(r->fields[n - 3]) != source.schema)
+        continue;
+      const size_t at = token_at(r->location);
+      replace(at, name_end(at) - 2, schema + quoted_identifier(v.relname));
+    }
+  }
+
+  // The token after an entry of a select list that FROM follows.
+  size_t target_end(size_t token) const {
+    for (int depth = 0; token < tokens_.size(); ++token) {
+      const int k = kind(token), before = kind(token - 1);
+      depth += (k == '(' || k == '[') - (k == ')' || k == ']');
+      const bool from = k == PG_QUERY__TOKEN__FROM && before != PG_QUERY__TOKEN__DISTINCT &&
+                        before != PG_QUERY__TOKEN__AS && before != '.';
+      if (depth == 0 && (k == ',' || from)) break;
+    }
+    return token;
+  }
+
+  static bool is_star(const Node& n) {
+    return n.node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
+           n.column_ref->fields[n.column_ref->n_fields - 1]->node_case ==
+               PG_QUERY__NODE__NODE_A_STAR;
+  }
+
+  // Gives the select list the view's column names. False if other clauses may need the old ones.
+  bool name_outputs(const PgQuery__SelectStmt& s) {
+    if (s.n_from_clause == 0 || s.n_sort_clause + s.n_group_clause + s.n_distinct_clause > 0)
+      return false;
+    size_t column = 0;
+    for (size_t i = 0; i < s.n_target_list; ++i) {
+      const PgQuery__ResTarget& r = *s.target_list[i]->res_target;
+      const auto star = stars_.find(r.location);
+      if (star != stars_.end()) {
+        for (std::string& reference : star->second) reference += output_alias(column++);
+        continue;
+      }
+      if (is_star(*r.val)) return false;
+      const std::string alias = output_alias(column++);
+      if (alias.empty()) continue;
+      size_t last = target_end(token_at(r.location)) - 1;
+      if (r.name[0] != '\0') {
+        words_[last--].clear();
+        if (kind(last) == PG_QUERY__TOKEN__AS) words_[last--].clear();
+      }
+      words_[last] += alias;
+    }
+    return true;
+  }
+
+  std::string output_alias(size_t column) const {
+    const std::string& name = table_.columns[column].name;
+    return name == view_.output_names[column] ? "" : " AS " + quoted_identifier(name);
+  }
+
+  const TableDescriptor& table_;
+  const ViewDefinition& view_;
+  const CatalogSnapshot& catalog_;
+  const RelationNamer& name_of_;
+  const std::vector<ScannedToken> tokens_;
+  std::map<int32_t, std::vector<std::string>> stars_;
+  std::vector<std::string> words_;  // what is printed for each token
+  std::vector<const PgQuery__RangeVar*> relations_;
+  std::vector<const PgQuery__ColumnRef*> references_;
+  std::set<std::string> identifiers_, ctes_;
+  bool natural_ = false;
+  int unused_ = 0;
+};
+
+}  // namespace
+
+std::string view_query_text(const ParsedStatement& create_view) {
+  const PgQuery__ViewStmt& s = *create_view.node()->view_stmt;
+  const std::string_view sql = create_view.text();
+  const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
+  size_t first = 1, last = tokens.size() - 1;
+  while (tokens.at(first).kind != PG_QUERY__TOKEN__VIEW) ++first;
+  const bool recursive = tokens[first - 1].kind == PG_QUERY__TOKEN__RECURSIVE;
+  for (int depth = 0;
+       depth > 0 || tokens.at(first).kind != PG_QUERY__TOKEN__AS || tokens[first - 1].kind == '.';
+       ++first)
+    depth += (tokens.at(first).kind == '(') - (tokens[first].kind == ')');
+  if (s.with_check_option != PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION) {
+    while (tokens.at(last).kind != PG_QUERY__TOKEN__WITH) --last;
+    --last;
+  }
+  const size_t begin = tokens.at(first + 1).start;
+  std::string query(sql.substr(begin, tokens[last].end - begin));
+  if (!recursive) return query;
+  std::vector<std::string> columns;
+  for (size_t i = 0; i < s.n_aliases; ++i) columns.push_back(string_of(s.aliases[i]));
+  const std::string name = quoted_identifier(s.view->relname), list = identifier_list(columns);
+  return "WITH RECURSIVE " + name + "(" + list + ") AS (" + query + ") SELECT " + list + " FROM " +
+         name;
+}
+
+std::string shown_view_query(const TableDescriptor& view, const CatalogSnapshot& catalog,
+                             const RelationNamer& name_of) {
+  return ViewPrinter(view, catalog, name_of).print();
+}
+
+}  // namespace quorate::sql

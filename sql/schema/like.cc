@@ -1,0 +1,66 @@
+// LIKE in CREATE TABLE: indexes and comments.
+#include <algorithm>
+
+#include "sql/schema/changes.h"
+#include "sql/schema/names.h"
+
+namespace quorate::sql {
+namespace {
+
+Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor index,
+                  TableDescriptor* t) {
+  if (index.primary && !t->hidden_rowid)
+    return ddl_error(sqlstate::kInvalidTableDefinition,
+                     "multiple primary keys for table \"" + t->name + "\" are not allowed");
+  std::string columns;
+  const auto add_name = [&](const std::string& name) {
+    if (!index.primary) columns += (columns.empty() ? "" : "_") + name;
+  };
+  const auto renumber = [&](ColumnId& id) {
+    const std::string& name = like.table->column(id)->name;
+    id = t->column(std::string_view(name))->id;
+    return name;
+  };
+  for (IndexColumn& k : index.columns) add_name(k.column != 0 ? renumber(k.column) : k.name);
+  for (ColumnId& id : index.included) add_name(renumber(id));
+  const std::string label = index.primary ? "pkey" : index.constraint ? "key" : "idx";
+  for (int pass = 0;; ++pass) {
+    index.name =
+        make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
+    const auto same = [&](const IndexDescriptor& i) { return i.name == index.name; };
+    if (!w.data().relation_exists(t->schema, index.name) &&
+        std::none_of(t->indexes.begin(), t->indexes.end(), same))
+      break;
+  }
+  ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
+  index.constraint_comment.clear();
+  if (!like.comments) index.comment.clear();
+  if (index.primary) {
+    index.id = t->indexes[0].id;
+    t->indexes[0] = std::move(index);
+    t->hidden_rowid = false;
+    return {};
+  }
+  index.id = t->next_index;
+  t->next_index = t->next_index.next();
+  t->indexes.push_back(std::move(index));
+  return {};
+}
+
+}  // namespace
+
+Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t) {
+  for (const IndexDescriptor& i : like.table->indexes)
+    if (like.indexes && i.oid != 0 && i.state == SchemaState::kPublic)
+      RETURN_IF_ERROR(copy_index(w, like, i, t));
+  if (!like.comments) return {};
+  for (ColumnDescriptor& c : t->columns)
+    if (const ColumnDescriptor* from = like.table->column(std::string_view(c.name)))
+      c.comment = from->comment;
+  for (CheckDescriptor& c : t->checks)
+    for (const CheckDescriptor& from : like.table->checks)
+      if (from.name == c.name) c.comment = from.comment;
+  return {};
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,65 @@
+// CREATE [OR REPLACE] VIEW.
+#include "sql/schema/changes.h"
+#include "sql/schema/names.h"
+
+namespace quorate::sql {
+namespace {
+
+// The query was analyzed before this change had the catalog for itself.
+bool source_is_unchanged(const CatalogData& data, const TableDescriptor& seen) {
+  const TablePtr now = data.table(seen.oid);
+  if (!now) return false;
+  for (const ColumnDescriptor& c : seen.columns) {
+    const ColumnDescriptor* d = now->column(c.id);
+    if (d == nullptr || d->dropped != c.dropped || !(d->type == c.type)) return false;
+  }
+  return true;
+}
+
+Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDefinition>& columns) {
+  const auto refuse = [](std::string message) {
+    return ddl_error(sqlstate::kInvalidTableDefinition, std::move(message));
+  };
+  const auto collation = [](const std::string& name) { return name.empty() ? "default" : name; };
+  if (!old.view) return ddl_error(sqlstate::kWrongObjectType, "\"" + old.name + "\" is not a view");
+  if (columns.size() < old.columns.size()) return refuse("cannot drop columns from view");
+  for (size_t i = 0; i < old.columns.size(); ++i) {
+    const ColumnDescriptor& a = old.columns[i];
+    const ColumnDefinition& b = columns[i];
+    if (a.name != b.name)
+      return refuse("cannot change name of view column \"" + a.name + "\" to \"" + b.name + "\"")
+          .with_hint("Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead.");
+    if (!(a.type == b.type))
+      return refuse("cannot change data type of view column \"" + a.name + "\" from " +
+                    format_type(a.type) + " to " + format_type(b.type));
+    if (a.collation != b.collation)
+      return refuse("cannot change collation of view column \"" + a.name + "\" from \"" +
+                    collation(a.collation) + "\" to \"" + collation(b.collation) + "\"");
+  }
+  return {};
+}
+
+}  // namespace
+
+Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
+  for (const TablePtr& source : s.sources)
+    if (!source_is_unchanged(w.data(), *source))
+      return ddl_error(sqlstate::kSerializationFailure,
+                       "could not serialize access due to a concurrent schema change");
+  ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
+  if (const TablePtr old = w.data().table(schema->oid, s.name.name); old && s.replace) {
+    RETURN_IF_ERROR(check_replacement(*old, s.columns));
+  } else {
+    CreateTable empty;
+    empty.name = s.name;
+    RETURN_IF_ERROR(create_table(w, c, empty));
+  }
+  TableDescriptor t = *w.data().table(schema->oid, s.name.name);
+  for (size_t i = t.columns.size(); i < s.columns.size(); ++i)
+    RETURN_IF_ERROR(add_column(w, c, &t, s.columns[i]));
+  t.view = s.definition;
+  ASSIGN_OR_RETURN(t.view->rule, w.allocate_oid());
+  return w.put(std::move(t));
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,78 @@
+#include "sql/system/comments.h"
+
+#include "sql/system/system_tables.h"
+
+namespace quorate::sql::system {
+namespace {
+
+// Called for every object, with or without a comment.
+using CommentVisitor =
+    std::function<void(Oid object, Oid catalog, ColumnId column, const std::string& comment)>;
+
+void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
+  visit(t.oid, kRelationClass, 0, t.comment);
+  for (const auto& c : t.columns)
+    if (!c.dropped) visit(t.oid, kRelationClass, c.id, c.comment);
+  for (const auto& i : t.indexes) {
+    visit(i.oid, kRelationClass, 0, i.comment);
+    visit(i.oid, kConstraintClass, 0, i.constraint_comment);
+  }
+  for (const auto& c : t.checks) visit(c.oid, kConstraintClass, 0, c.comment);
+  for (const auto& k : t.foreign_keys) visit(k.oid, kConstraintClass, 0, k.comment);
+}
+
+void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {
+  for (const auto* s : catalog.schemas(database)) visit(s->oid, kNamespaceClass, 0, s->comment);
+  for (const auto& t : catalog.tables(database)) visit_comments(*t, visit);
+  for (const auto& s : catalog.sequences(database)) visit(s->oid, kRelationClass, 0, s->comment);
+}
+
+// `catalog` 0: any.
+Datum find_comment(const CatalogView& view, Oid object, Oid catalog, int64_t column) {
+  Datum out = null();
+  const CommentVisitor match = [&](Oid o, Oid c, ColumnId id, const std::string& comment) {
+    if (o == object && (c == catalog || catalog == 0) && id == column && !comment.empty())
+      out = text(comment);
+  };
+  if (const TablePtr t = view.catalog().table(object))
+    visit_comments(*t, match);
+  else if (column == 0)
+    visit_comments(view.catalog(), view.database(), match);
+  return out;
+}
+
+}  // namespace
+
+void fill_description(const Source& s, Rows* out) {
+  visit_comments(s.catalog, s.database,
+                 [&](Oid object, Oid catalog, ColumnId column, const std::string& comment) {
+                   if (!comment.empty())
+                     out->add({num(object), num(catalog), num(column), text(comment)});
+                 });
+}
+
+void fill_shared_description(const Source& s, Rows* out) {
+  for (const DatabaseDescriptor* d : s.catalog.databases())
+    if (!d->comment.empty()) out->add({num(d->oid), num(kDatabaseClass), text(d->comment)});
+}
+
+Result<Datum> object_description(const CatalogReader& r, std::span<const Datum> args) {
+  const auto object = static_cast<Oid>(args[0].as_int());
+  if (args.size() == 1) return find_comment(r.view(), object, 0, 0);
+  const SystemTable* catalog = system_tables().find("pg_catalog", args[1].as_bytes());
+  return catalog != nullptr ? find_comment(r.view(), object, catalog->oid(), 0) : null();
+}
+
+Result<Datum> column_description(const CatalogReader& r, std::span<const Datum> args) {
+  return find_comment(r.view(), static_cast<Oid>(args[0].as_int()), kRelationClass,
+                      args[1].as_int());
+}
+
+Result<Datum> shared_description(const CatalogReader& r, std::span<const Datum> args) {
+  for (const DatabaseDescriptor* d : r.view().catalog().databases())
+    if (d->oid == args[0].as_int() && args[1].as_bytes() == "pg_database" && !d->comment.empty())
+      return text(d->comment);
+  return null();
+}
+
+}  // namespace quorate::sql::system

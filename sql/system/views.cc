@@ -1,0 +1,83 @@
+#include "sql/system/views.h"
+
+#include <algorithm>
+
+#include "sql/analyze/analyze.h"
+#include "sql/analyze/view_text.h"
+#include "sql/system/system_tables.h"
+
+namespace quorate::sql::system {
+namespace {
+
+CheckOption check_option_of(const Relation& r) {
+  return r.table && r.table->view ? r.table->view->check_option : CheckOption::kNone;
+}
+
+}  // namespace
+
+Datum view_definition(const CatalogView& catalog, const Relation& r) {
+  if (!r.table || !r.table->view) return null();
+  const std::string query =
+      shown_view_query(*r.table, catalog.catalog(), [&](Oid oid, bool qualified) {
+        const std::optional<Relation> named = catalog.relation(oid);
+        if (!named) return std::string();
+        return qualified ? catalog.qualified_name(*named) : catalog.display_name(*named);
+      });
+  return text(" " + query + ";");
+}
+
+Datum view_options(const Relation& r) {
+  const CheckOption option = check_option_of(r);
+  if (option == CheckOption::kNone) return null();
+  std::vector<Datum> options{
+      text(option == CheckOption::kLocal ? "check_option=local" : "check_option=cascaded")};
+  return Array::of(oid::kText, std::move(options)).to_datum();
+}
+
+std::string_view check_option_name(const Relation& r) {
+  const CheckOption option = check_option_of(r);
+  return option == CheckOption::kNone    ? "NONE"
+         : option == CheckOption::kLocal ? "LOCAL"
+                                         : "CASCADED";
+}
+
+std::vector<bool> writable_columns(const Source& s, const Relation& r) {
+  if (!r.table) return {};
+  if (!r.table->view) return std::vector<bool>(r.table->columns.size(), true);
+  AnalyzeContext context;
+  context.catalog = CatalogPtr(CatalogPtr(), &s.catalog);  // borrowed
+  context.system_tables = &system_tables();
+  context.database = s.database;
+  context.database_name = s.database_name();
+  if (s.eval != nullptr) context.io = &s.eval->io;
+  return updatable_columns(r.table, context).value_or(std::vector<bool>());
+}
+
+bool is_writable(const Source& s, const Relation& r) {
+  if (r.kind != 'v') return r.table != nullptr;
+  const std::vector<bool> columns = writable_columns(s, r);
+  return std::find(columns.begin(), columns.end(), true) != columns.end();
+}
+
+void fill_rewrite(const Source& s, Rows* out) {
+  for (const TablePtr& t : s.catalog.tables(s.database))
+    if (t->view)
+      out->add({num(t->view->rule), text("_RETURN"), num(t->oid), letter('1'), letter('O'),
+                flag(true), text("<>"), text(t->view->sql)});
+}
+
+void add_view_dependencies(const TableDescriptor& t, Rows* out) {
+  const auto add = [&](Oid relation, ColumnId column, char type) {
+    out->add({num(kRewriteClass), num(t.view->rule), num(0), num(kRelationClass), num(relation),
+              num(column), letter(type)});
+  };
+  add(t.oid, 0, 'i');
+  const auto& list = t.view->dependencies;
+  for (size_t i = 0; i < list.size(); ++i) {
+    // A relation is listed as a whole only if none of its columns is.
+    if (list[i].second == 0 && i + 1 < list.size() && list[i + 1].first == list[i].first) continue;
+    add(list[i].first, list[i].second, 'n');
+  }
+}
+
+}  // namespace quorate::sql::system
