@@ -1,5 +1,6 @@
 #include "check/workloads/sql_workloads.h"
 
+#include "check/workloads/sql_advisory.h"
 #include "check/workloads/sql_append.h"
 #include "check/workloads/sql_bank.h"
 #include "check/workloads/sql_copy.h"
@@ -15,11 +16,12 @@ namespace quorate::check {
 
 std::span<const WorkloadKind> sql_workload_kinds() {
   static constexpr WorkloadKind kKinds[] = {
-      {"sql-append", make_workload<SqlAppend>}, {"sql-bank", make_workload<SqlBank>},
-      {"sql-copy", make_workload<SqlCopy>},     {"sql-counter", make_workload<SqlCounter>},
-      {"sql-keys", make_workload<SqlKeys>},     {"sql-queue", make_workload<SqlQueue>},
-      {"sql-random", make_workload<SqlRandom>}, {"sql-schema", make_workload<SqlSchema>},
-      {"sql-skew", make_workload<SqlSkew>},     {"sql-tpcc", make_workload<SqlTpcc>},
+      {"sql-append", make_workload<SqlAppend>},     {"sql-bank", make_workload<SqlBank>},
+      {"sql-copy", make_workload<SqlCopy>},         {"sql-counter", make_workload<SqlCounter>},
+      {"sql-keys", make_workload<SqlKeys>},         {"sql-queue", make_workload<SqlQueue>},
+      {"sql-random", make_workload<SqlRandom>},     {"sql-schema", make_workload<SqlSchema>},
+      {"sql-skew", make_workload<SqlSkew>},         {"sql-tpcc", make_workload<SqlTpcc>},
+      {"sql-advisory", make_workload<SqlAdvisory>},
   };
   return kKinds;
 }

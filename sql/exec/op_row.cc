@@ -8,27 +8,40 @@ class Filter : public Operator {
  public:
   Filter(const PlanNode& node, ExecContext& context, const Frame* outer)
       : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
-  runtime::Task<Status> open() override { return input_->open(); }
+  runtime::Task<Status> open() override {
+    next_ = batch_.rows();
+    return input_->open();
+  }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (out->rows() == 0) {
-      CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
-      if (batch_.rows() == 0) co_return Status();
+      if (next_ >= batch_.rows()) {
+        next_ = 0;
+        CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
+        if (batch_.rows() == 0) co_return Status();
+      }
       for (const auto& pin : batch_.pins()) out->pin(pin);
-      for (size_t r = 0; r < batch_.rows(); ++r) {
+      while (next_ < batch_.rows()) {
+        const size_t r = next_++;
         Frame f = frame(batch_.row(r));
-        bool all = true;
+        bool all = true, waited = false;
         for (const CompiledExpr& e : node_.exprs) {
-          if (!e.holds(f)) {
-            all = false;
-            break;
+          all = e.holds(f);
+          if (!all && f.error.code() == StatusCode::kUnavailable) {
+            Datum v;
+            f.error = co_await evaluate(e, f, &v);
+            all = f.error.ok() && !v.is_null() && v.as_bool();
+            waited = true;
           }
+          if (!all) break;
         }
         CO_RETURN_IF_ERROR(f.error);
         if (!all) continue;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
+        // WHERE pg_try_advisory_lock(id) LIMIT 1 must not lock a whole batch.
+        if (waited) break;
       }
     }
     co_return Status();
@@ -37,6 +50,7 @@ class Filter : public Operator {
  private:
   OperatorPtr input_;
   RowBatch batch_;
+  size_t next_ = 0;  // in batch_
 };
 
 // Values of a batch's short strings stand in the input batch, which is replaced only with the

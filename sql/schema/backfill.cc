@@ -132,6 +132,7 @@ class Backfiller {
         co_return frame.error;
       CO_RETURN_IF_ERROR(co_await job_->await_missing());
     }
+    if (context()->session != nullptr) context()->session->settled();
     *out = value.own();
     co_return Status();
   }

@@ -58,7 +58,7 @@ Task<Result<uint64_t>> publish(DdlContext* c, Step step) {
       co_return s;
     }
     uint64_t made = writer.new_version();
-    if (c->offline_until) txn->set_deadline({c->offline_until, nullptr});
+    txn->set_deadline({c->offline_until ? c->offline_until : Timestamp::max(), c->fence});
     s = co_await txn->commit();
     if (may_repeat(s)) {
       MARK("sql: a schema change is published again");
@@ -204,7 +204,7 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
     co_return status;
   }
   // None where IF EXISTS found no table to take.
-  if (c->offline_until) txn->set_deadline({c->offline_until, nullptr});
+  txn->set_deadline({c->offline_until ? c->offline_until : Timestamp::max(), c->fence});
   CO_RETURN_IF_ERROR(co_await txn->commit());
   c->offline.clear();
   co_return co_await c->manager->refresh();
@@ -314,6 +314,7 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   MARK("sql: an index is undone");
   // Undone also when it was cancelled.
   c->cancel = {};
+  c->fence = nullptr;
   Status undone = co_await remove_index(c, table, index);
   (void)undone;  // the first error is the one to tell
   if (defect != nullptr) std::rethrow_exception(defect);
@@ -587,9 +588,11 @@ Task<Status> bring_online(DdlContext* c) {
   c->offline.clear();
   // A client that went away leaves the tables to others all the same.
   const runtime::CancelToken cancel = std::exchange(c->cancel, {});
+  const std::shared_ptr<const Timestamp> fence = std::exchange(c->fence, nullptr);
   Step step = [tables](CatalogWriter& w) { return clear_offline(w, tables); };
   auto version = co_await publish(c, step);
   c->cancel = cancel;
+  c->fence = fence;
   if (!version.ok()) {
     MARK("sql: a table is owed");
     owe_those(c->manager, tables);

@@ -41,6 +41,8 @@ struct DdlContext {
   // Tells the session which catalog such defaults are evaluated with, and that none is any more.
   std::function<void(CatalogPtr)> use_catalog;
   runtime::CancelToken cancel;
+  // When the session's advisory locks expire; null: it has none (safety: advisory-fence).
+  std::shared_ptr<const Timestamp> fence;
   // Notices in order (SQLSTATE 00000 and a message), for the client.
   std::vector<Status> notices;
   // Tables that a block has taken offline.

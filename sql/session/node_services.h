@@ -9,6 +9,7 @@
 #include "sql/catalog/system_table.h"
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
+#include "sql/session/advisory/node_locks.h"
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
 #include "sql/system/system_tables.h"
@@ -32,7 +33,8 @@ struct NodeServices {
         catalog(catalog),
         space(space),
         memory(space.memory, client.env().metrics),
-        sequences(client) {
+        sequences(client),
+        advisory_locks(client, catalog.node()) {
     runtime::Env& env = client.env();
     runtime::TemporarySpace* disk = space.files;
     if (disk == nullptr) disk = runtime::temporary_space(env.disk);
@@ -61,6 +63,7 @@ struct NodeServices {
   std::vector<Session*> sessions;
   PlanCache plans;
   SequenceCache sequences;
+  advisory::NodeLocks advisory_locks;
   // Codecs of table versions, shared by plans.
   CodecCache codecs;
 };

@@ -16,11 +16,12 @@ struct Row {
   std::optional<Timestamp> base;
 };
 
-Task<Result<Row>> read_row(txn::Transaction* txn, Oid sequence) {
+Task<Result<Row>> read_row(txn::Transaction* txn, Oid sequence,
+                           txn::LockMode lock = txn::LockMode::kExclusive) {
   std::vector<Bytes> keys;
   keys.push_back(catalog_store::sequence_key(sequence));
   txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
+  options.lock = lock;
   Result<range::RowSet> rows = co_await txn->get(std::move(keys), options);
   if (!rows.ok()) co_return rows.status();
   if (rows->size() == 0 || !rows->present(0)) co_return not_found("the sequence has no row");
@@ -150,6 +151,27 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
     ++forgotten_;
     if (s.code() != StatusCode::kAborted || attempt >= kSequenceAttemptsMax) co_return s;
   }
+}
+
+Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence, txn::Transaction* within,
+                                                 runtime::CancelToken cancel) {
+  std::unique_ptr<txn::Transaction> own;
+  if (within == nullptr) {
+    own = client_.begin({});
+    own->begin_statement();
+    own->set_cancel(cancel);
+    within = own.get();
+  }
+  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(within, sequence->oid, txn::LockMode::kNone));
+  // Where this node has the newest block, it knows how much of it is unused.
+  if (auto it = blocks_.find(sequence->oid); it != blocks_.end() && sequence->cache == 1) {
+    const Block& b = it->second;
+    const __int128 last = __int128{b.next} - sequence->increment;
+    if (b.left > 0 && row.state.is_called && last >= sequence->min && last <= sequence->max &&
+        last + __int128{b.left} * sequence->increment == row.state.last_value)
+      row.state.last_value = static_cast<int64_t>(last);
+  }
+  co_return row.state;
 }
 
 Task<Result<int64_t>> SequenceCache::next_in(txn::Transaction* txn, SequencePtr sequence,

@@ -34,6 +34,10 @@ class SequenceCache {
   // not committed).
   runtime::Task<Status> take_block(SequencePtr sequence);
   runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called);
+  // The sequence as a table shows it: no node has handed out a later value. `within`: the
+  // transaction that made the sequence, or null.
+  runtime::Task<Result<SequenceState>> state(SequencePtr sequence, txn::Transaction* within,
+                                             runtime::CancelToken cancel);
   // After ALTER SEQUENCE, TRUNCATE ... RESTART and the like on this node.
   void forget_all() {
     blocks_.clear();

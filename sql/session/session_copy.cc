@@ -353,7 +353,10 @@ Task<Status> SessionImpl::copy_evaluate(const CompiledExpr* expr, std::span<cons
     Frame frame;
     frame.row = row;
     frame.context = &eval_;
-    if (expr->eval(frame, out)) co_return Status();
+    if (expr->eval(frame, out)) {
+      world_.settled();
+      co_return Status();
+    }
     if (frame.error.code() != StatusCode::kUnavailable) co_return frame.error;
     CO_RETURN_IF_ERROR(co_await world_.await_missing());
   }

@@ -9,6 +9,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
+#include "values/types/array.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -17,6 +18,8 @@ namespace {
 // 2000-01-01 in Unix time.
 
 Status missing() { return Status(StatusCode::kUnavailable, sqlstate::kInternalError, "missing"); }
+
+bool is_advisory(std::string_view function) { return function.find("_advisory_") != function.npos; }
 
 }  // namespace
 
@@ -157,6 +160,17 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
   return missing();
 }
 
+// pg_sequence_last_value() and quorate.sequence_state().
+runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call) {
+  CO_ASSIGN_OR_RETURN(const SequencePtr s, sequence(static_cast<Oid>(call.args[0])));
+  txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
+  const Datum last = Datum::of_int(state.last_value);
+  if (call.function == "pg_sequence_last_value") co_return state.is_called ? last : Datum::null();
+  std::vector<Datum> fields{last, Datum::of_int(state.is_called)};
+  co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
+}
+
 Status SessionWorld::transfer_lease(int64_t range, int64_t node) {
   if (!node_.transfer_lease) return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || node <= 0) return invalid_argument("ranges and nodes have positive numbers");
@@ -217,6 +231,8 @@ Datum SessionWorld::stop_backend(int64_t other, bool terminates) {
 
 // PostgreSQL's answer to who gives back an advisory lock that it doesn't hold.
 Datum SessionWorld::not_locked(std::string_view mode) {
+  constexpr size_t kWarningsMax = 1000;  // of a statement
+  if (warnings.size() >= kWarningsMax) return Datum::of_bool(false);
   warnings.push_back(Status(StatusCode::kFailedPrecondition, sqlstate::kWarning,
                             "you don't own a lock of type " + std::string(mode)));
   return Datum::of_bool(false);
@@ -224,6 +240,12 @@ Datum SessionWorld::not_locked(std::string_view mode) {
 
 runtime::Task<Status> SessionWorld::await_missing() {
   sleeps_seen_ = 0;
+  if (const std::optional<AwaitedCalls::Call> call = awaited_.take_wanted()) {
+    auto work = is_advisory(call->function) ? advisory_call(*call) : sequence_call(*call);
+    CO_ASSIGN_OR_RETURN(Datum result, co_await work);
+    awaited_.record(*call, std::move(result));
+    co_return Status();
+  }
   if (number_wanted_) {
     number_wanted_ = false;
     if (txn == nullptr || *txn == nullptr) co_return internal_error("no transaction is open");
@@ -350,21 +372,15 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       return stop_backend(args[0].as_int(), false);
     case 2096:  // pg_terminate_backend
       return stop_backend(args[0].as_int(), true);
-    case 2884:  // pg_advisory_unlock
-    case 2890:
-      return not_locked("ExclusiveLock");
-    case 2885:  // pg_advisory_unlock_shared
-    case 2891:
-      return not_locked("ShareLock");
-    case 2892:  // pg_advisory_unlock_all: pools call it at each release, and there are none
-      return Datum::of_bytes("");
+    case 4032:   // pg_sequence_last_value
+    case 13961:  // quorate.sequence_state
+      return awaited_.call(name, args);
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:
       break;
   }
-  if (name.find("_advisory_") != std::string_view::npos)
-    return unimplemented("the function " + std::string(name));
+  if (is_advisory(name)) return awaited_.call(name, args);
   if (catalog == nullptr) return internal_error("the catalog is asked outside of a transaction");
   return reader().call(oid, name, args);
 }

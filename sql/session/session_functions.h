@@ -3,6 +3,8 @@
 
 #include "runtime/random.h"
 #include "sql/catalog/catalog_writer.h"
+#include "sql/session/advisory/session_locks.h"
+#include "sql/session/awaited_calls.h"
 #include "sql/session/node_services.h"
 #include "sql/session/settings.h"
 #include "sql/system/catalog_functions.h"
@@ -15,7 +17,8 @@ std::optional<std::vector<std::string>> split_qualified_name(std::string_view na
 
 class SessionWorld final : public SessionFunctions, public SessionLists, public CatalogNames {
  public:
-  SessionWorld(NodeServices& node, Settings& settings) : node_(node), settings_(settings) {}
+  SessionWorld(NodeServices& node, Settings& settings)
+      : locks(node.advisory_locks), node_(node), settings_(settings) {}
 
   // --- set by the session ---
   std::string user, database_name;
@@ -37,6 +40,11 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   std::vector<std::string> search_path() const;
   // What pg_sleep() waits by.
   runtime::CancelToken cancel;
+
+  advisory::SessionLocks locks;
+  std::function<void()> before_lock_wait;
+  // What the running statement has done with advisory locks.
+  bool lock_taken = false, session_locks_changed = false;
 
   // The open transaction has ended, or gone back to a savepoint.
   void forget_own() { own_.clear(); }
@@ -65,7 +73,10 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   Result<int64_t> setval(Oid sequence, int64_t value, bool is_called) override;
   Status transfer_lease(int64_t range, int64_t node) override;
   Status sleep(double seconds) override;
-  void settled() override { slept_ = sleeps_seen_ = 0; }
+  void settled() override {
+    slept_ = sleeps_seen_ = 0;
+    awaited_.clear();
+  }
   Result<std::string> setting(std::string_view name, bool missing_ok) override;
   Result<std::string> set_setting(std::string_view name, std::string_view value,
                                   bool local) override;
@@ -76,6 +87,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   // --- SessionLists ---
   std::vector<PreparedRow> prepared_statements() const override { return list_prepared(); }
   std::vector<CursorRow> cursors() const override { return list_cursors(); }
+  runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const override;
 
   // --- CatalogNames ---
   Result<Oid> resolve(Oid type, std::string_view name) const override;
@@ -105,6 +117,8 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   Result<Datum> txn_status_of(uint64_t xid);
   Datum stop_backend(int64_t pid, bool terminates);
   Datum not_locked(std::string_view mode);
+  runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);
+  runtime::Task<Result<Datum>> sequence_call(AwaitedCalls::Call call);
   Result<SequencePtr> sequence(Oid oid) const;
   bool is_own(Oid oid) const { return writer != nullptr && writer->is_own(oid); }
   void note(Oid sequence, int64_t value);
@@ -113,6 +127,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   NodeServices& node_;
   Settings& settings_;
   std::optional<runtime::Random> seeded_;
+  AwaitedCalls awaited_;
   std::optional<Wanted> wanted_;
   std::optional<LeaseMove> lease_move_;
   std::optional<Number> number_;  // of the last transaction that asked

@@ -7,6 +7,7 @@
 //   session_now.cc          those of them that need not wait
 //   session_transaction.cc  transaction blocks
 //   session_constraints.cc  SET CONSTRAINTS, deferred checks
+//   session_advisory.cc     advisory locks (with advisory/)
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_create_as.cc    CREATE TABLE ... AS
@@ -138,6 +139,7 @@ class SessionImpl final : public Session {
     size_t settings_mark = 0;
     size_t catalog_mark = 0;  // CatalogWriter::mark()
     DeferredChecks::Mark deferred_mark = {};
+    size_t locks_mark = 0;  // SessionLocks::mark()
   };
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
@@ -238,6 +240,10 @@ class SessionImpl final : public Session {
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
   // 55006 for a change of a table whose writes have left deferred checks.
   Status check_none_deferred(const Ddl& ddl, std::string_view tag);
+
+  // --- session_advisory.cc ---
+  runtime::Task<Status> await_missing(ExecContext* exec);
+  runtime::Task<Status> renew_snapshot();
 
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);

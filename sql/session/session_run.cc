@@ -30,7 +30,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   temporary_use_.limit = settings.temp_file_limit;
   exec->temporary_use = &temporary_use_;
   exec->deferred = &deferred_;
-  exec->await_missing = [this] { return world_.await_missing(); };
+  exec->await_missing = [this, exec] { return await_missing(exec); };
 }
 
 ResultShape SessionImpl::shape_of(const CachedStatement& s,
@@ -63,9 +63,12 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
   const uint64_t mark = r.sink->mark();
   for (int attempt = 0;; ++attempt) {
     world_.warnings.clear();
+    world_.settled();
+    world_.lock_taken = world_.session_locks_changed = false;
     uint64_t rows = 0;
     bool from_commit = false;
     Status s = co_await run_plan_once(&r, &rows);
+    if (s.ok() && !r.commits && world_.lock_taken) CO_RETURN_IF_ERROR(co_await renew_snapshot());
     if (s.ok() && r.commits) {
       s = co_await commit_txn();
       if (node_.client.planted.autocommit_unchecked) s = Status();
@@ -82,6 +85,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
       co_return Status();
     }
     if (modes_.as_of) co_return past_error(std::move(s));
+    if (world_.session_locks_changed) co_return s;  // no rollback undoes that
     if (!may_retry(s, attempt) || (in_block() && !txn_->can_restart(s))) co_return s;
     if (!node_.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
     if (from_commit) {

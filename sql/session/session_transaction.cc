@@ -73,11 +73,14 @@ Task<Status> SessionImpl::commit_txn() {
   txn::CommitDeadline deadline{deadline_, nullptr};
   if (writer_ == nullptr && catalog_ != nullptr && !node_.client.planted.lease_outlived)
     deadline.renewed = std::shared_ptr<const Timestamp>(catalog_, &catalog_->lease_expiry());
+  if (const auto fence = world_.locks.fence()) deadline.fixed = std::min(deadline.fixed, *fence);
   txn_->set_deadline(std::move(deadline));
   if (writer_ != nullptr) CO_RETURN_IF_ERROR(writer_->seal());
   CO_RETURN_IF_ERROR(world_.record_commit());
+  CO_RETURN_IF_ERROR(world_.locks.begin_commit());
   commit_untold_ = txn_->has_writes();
   Status s = co_await txn_->commit();
+  world_.locks.end_commit(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) commit_untold_ = false;
   if (s.code() == StatusCode::kAmbiguous && node_.client.planted.unknown_as_failed)
     s = aborted(s.message());
@@ -152,6 +155,8 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     ddl_context_.offline.clear();
     note_temporary_schema();
   }
+  world_.locks.unlock_since(0);
+  if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
 }
 
 Task<void> SessionImpl::failed() {
@@ -176,6 +181,8 @@ Task<void> SessionImpl::failed() {
     txn_.reset();
     drop_catalog();
   }
+  world_.locks.unlock_since(savepoints_.empty() ? 0 : savepoints_.back().locks_mark);
+  if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
 }
 
 // --- statements ---
@@ -310,6 +317,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
     savepoints_.push_back({t->savepoint, txn_->savepoint(), settings_.mark(),
                            writer_ != nullptr ? writer_->mark() : 0});
     savepoints_.back().deferred_mark = deferred_.mark();
+    savepoints_.back().locks_mark = world_.locks.mark();
     r.sink->complete(r.statement->tag);
     co_return Status();
   }
@@ -334,6 +342,8 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
     bool newer = it->second->made_at_mark > s.mark && !it->second->from_earlier_transaction;
     it = newer ? portals_.erase(it) : std::next(it);
   }
+  world_.locks.unlock_since(s.locks_mark);
+  if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
   if (writer_ != nullptr) {
     world_.forget_own();
     CO_RETURN_IF_ERROR(writer_->rollback_to(s.catalog_mark));

@@ -206,6 +206,8 @@ Task<Status> SessionImpl::discard(const DiscardStatement* s, Invocation r) {
                                     sqlstate::kActiveSqlTransaction);
     }
     portals_.clear();
+    world_.locks.unlock_all();
+    co_await world_.locks.await_releases(world_.cancel);
     prepared_.clear();
     settings_.reset_all();
     CO_RETURN_IF_ERROR(settings_.reset("role", false));
@@ -257,6 +259,7 @@ Task<Result<StatementRef>> SessionImpl::execute_target(const ExecuteStatement* s
       if (frame.error.code() != StatusCode::kUnavailable) co_return frame.error;
       CO_RETURN_IF_ERROR(co_await world_.await_missing());
     }
+    world_.settled();
     params->push_back(v.own());
   }
   co_return target;
@@ -424,8 +427,12 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   }
   if (alone) {
     drop_catalog();
+    CO_RETURN_IF_ERROR(world_.locks.begin_commit());
+    ddl_context_.fence = world_.locks.fence();
     s = co_await execute_ddl(d, &ddl_context_);
     note_temporary_schema();
+    ddl_context_.fence = nullptr;
+    world_.locks.end_commit(s);
     node_.sequences.forget_all();
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));

@@ -1,6 +1,7 @@
 #include "sql/system/cluster_tables.h"
 
 #include "sql/system/key_text.h"
+#include "sql/system/session_lists.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -41,6 +42,20 @@ runtime::Task<Status> fill_locks(ClusterInfo* info, SystemTableContext context, 
     out->add({num(static_cast<int64_t>(l.range_id)), text_or_null(names.table_of(l.key)),
               text(names.key(l.key)), text(l.transaction), text(l.mode), flag(l.granted),
               time_or_null(l.since)});
+  co_return Status();
+}
+
+runtime::Task<Status> fill_pg_locks(ClusterInfo*, SystemTableContext context, Rows* out) {
+  const auto* session =
+      context.eval != nullptr ? dynamic_cast<const SessionLists*>(context.eval->session) : nullptr;
+  if (session == nullptr) co_return Status();
+  auto locks = co_await session->advisory_locks();
+  if (!locks.ok()) co_return locks.status();
+  for (const AdvisoryLockRow& l : *locks)
+    out->add({text("advisory"), num(l.database), null(), null(), null(), null(), null(),
+              num(static_cast<Oid>(l.key >> 32)), num(static_cast<Oid>(l.key)), num(l.parts),
+              text(l.session), l.pid == 0 ? null() : num(l.pid), text(l.mode), flag(l.granted),
+              flag(false), time_or_null(l.granted ? 0 : l.since)});
   co_return Status();
 }
 
@@ -98,6 +113,7 @@ ClusterFill cluster_fill(std::string_view schema, std::string_view name) {
     if (name == "replica_checksums") return fill_checksums;
   }
   if (schema == "pg_catalog" && name == "pg_stat_activity") return fill_activity;
+  if (schema == "pg_catalog" && name == "pg_locks") return fill_pg_locks;
   return nullptr;
 }
 

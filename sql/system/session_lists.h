@@ -1,10 +1,11 @@
-// What a session lists of itself: pg_prepared_statements and pg_cursors. Sessions of tests have
+// What a session lists for pg_prepared_statements, pg_cursors and pg_locks. Sessions of tests have
 // none, so these rows are asked for by dynamic_cast of EvalContext::session.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "runtime/task.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -21,12 +22,24 @@ struct CursorRow {
   bool holdable = false, binary = false, scrollable = false;
   int64_t created = 0;
 };
+struct AdvisoryLockRow {
+  Oid database = 0;
+  uint64_t key = 0;
+  uint32_t parts = 1;   // of the key
+  std::string session;  // "node/pid"
+  int32_t pid = 0;      // 0: a session of another node
+  std::string_view mode;
+  bool granted = false;
+  int64_t since = 0;
+};
 
 class SessionLists {
  public:
   virtual ~SessionLists() = default;
   virtual std::vector<PreparedRow> prepared_statements() const = 0;
   virtual std::vector<CursorRow> cursors() const = 0;
+  // Of the whole cluster.
+  virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const = 0;
 };
 
 }  // namespace quorate::sql

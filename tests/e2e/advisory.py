@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Advisory locks between three sessions.
+
+    advisory.py PORT,PORT,PORT [PID]
+
+PID is the process of the third Quorate node. Without it, only what PostgreSQL 15 does too is tested.
+"""
+
+import os
+import signal
+import sys
+import time
+
+from sessions import Error, Session
+
+DONE, YES, NO = [[""]], [["t"]], [["f"]]
+
+
+def check(got, wanted):
+    assert got == wanted, f"expected {wanted!r}, got {got!r}"
+
+
+def wait_in(session, text, observer):
+    """Sends a statement and returns when it stands in a lock's queue."""
+    count = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted"
+    before = observer(count)
+    session.send(text)
+    while observer(count) == before:
+        assert session.waits(0.02), session.result()
+
+
+def queue_order(a, b, c):
+    check(a("SELECT pg_advisory_lock_shared(1)"), DONE)
+    check(c("SELECT pg_try_advisory_xact_lock_shared(1)"), YES)
+    wait_in(b, "SELECT pg_advisory_lock(1)", a)
+    check(c("SELECT pg_try_advisory_lock_shared(1)"), NO)
+    wait_in(c, "SELECT pg_advisory_lock_shared(1)", a)
+    check(a("SELECT pg_advisory_lock(1)"), DONE)
+    a("DISCARD ALL")
+    check(b.result(), DONE)
+    assert c.waits()
+    b.close()
+    check(c.result(), DONE)
+
+
+def waits_end(a, b, c):
+    a("BEGIN; SELECT pg_advisory_xact_lock(2)")
+    check(b("SET lock_timeout = 100; SELECT pg_advisory_lock(2)"), "55P03")
+    c("SET statement_timeout = 500")
+    check(c("SELECT pg_advisory_lock(2)"), "57014")
+    check(a("SELECT 1 / 0"), "22012")
+    check(b("SELECT pg_advisory_lock(2)"), DONE)
+
+
+def deadlock(*sessions):
+    for i, s in enumerate(sessions):
+        check(s(f"BEGIN; SELECT pg_advisory_xact_lock(3, {i})"), DONE)
+    for i, s in enumerate(sessions):
+        s.send(f"SELECT pg_advisory_xact_lock(3, {(i + 1) % 3}); COMMIT")
+    check([r for r in (s.result() for s in sessions) if r != "COMMIT"], ["40P01"])
+
+
+def overtaking_ends_a_cycle(a, b, c):
+    a("SELECT pg_advisory_lock_shared(4)")
+    c("SELECT pg_advisory_lock(5)")
+    wait_in(b, "SELECT pg_advisory_lock(4)", a)
+    wait_in(c, "SELECT pg_advisory_lock_shared(4)", a)
+    a.send("SELECT pg_advisory_lock(5)")
+    check(c.result(), DONE)
+    c.close()
+    check(a.result(), DONE)
+    a.close()
+    check(b.result(), DONE)
+
+
+def migration(a, b, c):
+    """Waiters don't hold up the holder's schema changes, and then see them."""
+    a("SELECT pg_advisory_lock(6)")
+    b("BEGIN")
+    wait_in(b, "SELECT pg_advisory_xact_lock(6)", a)
+    wait_in(c, "SELECT pg_advisory_lock(6)", a)
+    for text in ("DROP TABLE IF EXISTS versions", "CREATE TABLE versions (n int)", "CREATE INDEX ON versions (n)",
+                 "INSERT INTO versions VALUES (1)", "ALTER TABLE versions ADD m int DEFAULT 2",
+                 "SELECT pg_advisory_unlock(6)"):
+        assert not isinstance(a(text), Error), text
+    check(b.result(), DONE)
+    check(b("SELECT * FROM versions"), [["1", "2"]])
+    check(b("ALTER TABLE versions DROP m; UPDATE versions SET n = 3; COMMIT"), "COMMIT")
+    check(c.result(), DONE)
+    check(c("SELECT * FROM versions"), [["3"]])
+
+
+def leases_move(a, b, c):
+    c("SELECT pg_advisory_lock(7)")
+    for node in (2, 3, 1):
+        moved = a(f"SELECT quorate.transfer_lease(range_id, {node}) FROM quorate.ranges")
+        assert not isinstance(moved, Error), moved
+        check(b("SELECT pg_try_advisory_lock(7)"), NO)
+
+
+def node_is_cut_off(a, b, c):
+    a("SELECT pg_advisory_lock(9)")
+    time.sleep(1)
+    c("SELECT pg_advisory_lock(8)")
+    os.kill(int(sys.argv[2]), signal.SIGSTOP)
+    c.send("INSERT INTO versions VALUES (99)")
+    check(b("SELECT pg_advisory_lock(8)", 60), DONE)
+    os.kill(int(sys.argv[2]), signal.SIGCONT)
+    assert c.ready(20)
+    check(b("SELECT count(*) FROM versions WHERE n = 99"), [["0"]])
+    check(b("SELECT pg_try_advisory_lock(9)"), NO)  # that lease was renewed
+
+
+tests = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
+for test in tests + ([leases_move, node_is_cut_off] if len(sys.argv) > 2 else []):
+    opened = [Session(int(port)) for port in sys.argv[1].split(",")]
+    test(*opened)
+    for session in opened:
+        session.close()
