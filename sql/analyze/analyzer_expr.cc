@@ -518,6 +518,14 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
     const Node* step = x.indirection[i];
     if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES)
       return unsupported("field selection from a record", e->location);
+    if (e->type.oid == oid::kName && !step->a_indices->is_slice) {
+      std::vector<ExprPtr> args(2);
+      const int32_t at = e->location;
+      args[0] = std::move(e);
+      ASSIGN_OR_RETURN(args[1], expr(step->a_indices->uidx));
+      ASSIGN_OR_RETURN(e, call("quorate.name_byte", std::move(args), at, false));
+      continue;
+    }
     if (e->type.oid != oid::kJsonb)
       return subscripts(std::move(e), x.indirection + i, x.n_indirection - i);
     if (step->a_indices->is_slice)

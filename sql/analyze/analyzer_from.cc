@@ -23,6 +23,21 @@ void take(std::vector<ScopeItem>& to, std::vector<ScopeItem>& from) {
   from.clear();
 }
 
+// A sequence in FROM is a call of quorate.sequence_state().
+Relation sequence_relation(const SequenceDescriptor& sequence) {
+  constexpr Oid kSequenceState = 13961;
+  Relation r;
+  r.kind = Relation::Kind::kFunction;
+  r.function = std::make_unique<Expr>();
+  r.function->kind = ExprKind::kSetReturning;
+  r.function->type = Type{oid::kRecord, -1};
+  r.function->function = find_function(kSequenceState);
+  r.function->args.push_back(make_const(Type{oid::kRegclass, -1}, Datum::of_int(sequence.oid)));
+  for (const OutColumn& c : r.function->function->columns)
+    r.columns.push_back({std::string(c.name), Type{c.type, -1}});
+  return r;
+}
+
 ScopeColumn copy_column(const ScopeColumn& c) {
   return {c.name, clone(*c.expr), c.table_oid, c.number};
 }
@@ -181,6 +196,12 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
   if (!open_views_.empty()) return view_source(v, items);
   if (const SystemTable* t = find_system(context_, schema, name))
     return stored_relation(v, nullptr, t, items);
+  if (SequencePtr sequence = find_sequence(context_, schema, name);
+      sequence != nullptr && find_table(context_, schema, name) == nullptr) {
+    if (new_view_ != nullptr) return unsupported("a view that reads a sequence", v.location);
+    return add_relation(sequence_relation(*sequence), v.alias, name,
+                        context_.catalog->schema(sequence->schema)->name, items);
+  }
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
   return stored_relation(v, std::move(table), nullptr, items);
 }

@@ -91,6 +91,9 @@ Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t loca
     if (found != nullptr) return use_column(*found, levels, location);
   }
   if (ExprPtr mark = upsert_mark(name, location)) return mark;
+  if (name == "tableoid" && scope_ != nullptr && scope_->items.size() == 1) {
+    if (auto own = find_qualified("", scope_->items[0].name, name, location); own.ok()) return own;
+  }
   // A table's name alone is its row.
   bool ambiguous = false;
   if (const ScopeItem* item = find_item("", name, &levels, &ambiguous); item != nullptr) {

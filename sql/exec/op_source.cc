@@ -73,6 +73,11 @@ class FunctionRows : public Operator {
     context_.eval->result_type = call.result;
     context_.eval->collation = call.collation;
     auto made = call.function->set_fn(*context_.eval, args_);
+    if (made.status().code() == StatusCode::kUnavailable && context_.await_missing) {
+      CO_RETURN_IF_ERROR(co_await context_.await_missing());
+      made = call.function->set_fn(*context_.eval, args_);
+      context_.eval->session->settled();
+    }
     if (!made.ok()) co_return made.status();
     generator_ = std::move(*made);
     co_return Status();

@@ -1,4 +1,6 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
+#include <charconv>
+
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
@@ -186,6 +188,16 @@ void add_dependency(Object dependent, Object on, char type, Rows* out) {
             num(on.sub), letter(type)});
 }
 
+// On the relations that a descriptor's expression holds by OID: nextval('16385'::regclass).
+void expression_dependencies(Object self, std::string_view sql, Rows* out) {
+  for (size_t end; (end = sql.find("'::regclass")) != sql.npos; sql.remove_prefix(end + 1)) {
+    const size_t begin = sql.substr(0, end).rfind('\'') + 1;
+    Oid relation = 0;
+    std::from_chars(sql.data() + begin, sql.data() + end, relation);
+    if (relation != 0) add_dependency(self, {kRelationClass, relation}, 'n', out);
+  }
+}
+
 void constraint_dependencies(const Constraint& c, Rows* out) {
   const Object self{kConstraintClass, c.oid};
   for (ColumnId column : c.columns)
@@ -199,6 +211,7 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
 }
 
 void fill_depend(const Source& s, Rows* out) {
+  add_extension_members(out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
@@ -207,7 +220,7 @@ void fill_depend(const Source& s, Rows* out) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(*t, c)};
       add_dependency(self, {kRelationClass, t->oid, c.id}, 'a', out);
-      if (c.owned_sequence != 0) add_dependency(self, {kRelationClass, c.owned_sequence}, 'n', out);
+      expression_dependencies(self, c.default_sql, out);
     }
     for (const Constraint& c : constraints(s, *t)) constraint_dependencies(c, out);
     for (const IndexDescriptor& i : t->indexes)

@@ -24,7 +24,7 @@ void fill_schemata(const Source& s, Rows* out) {
   const Names names(s);
   for (const SchemaName& n : names.view.schemas())
     out->add({names.database, text(n.name),
-              text(n.oid == kPublic ? "pg_database_owner" : "postgres"), null(), null(), null(),
+              text(n.name == "public" ? "pg_database_owner" : "postgres"), null(), null(), null(),
               null()});
 }
 

@@ -13,9 +13,14 @@ CatalogView view_of(const Source& s) { return CatalogView(s.catalog, s.database)
 
 void fill_namespace(const Source& s, Rows* out) {
   out->add({num(99), text("pg_toast"), num(kSuperuser), null()});
-  for (const SchemaName& n : view_of(s).schemas())
-    out->add(
-        {num(n.oid), text(n.name), num(n.oid == kPublic ? kDatabaseOwner : kSuperuser), null()});
+  // With other privileges on public than PostgreSQL's initial ones, pg_dump writes a REVOKE.
+  const Array initial = Array::of(oid::kAclItem, {text("pg_database_owner=UC/pg_database_owner"),
+                                                  text("=U/pg_database_owner")});
+  for (const SchemaName& n : view_of(s).schemas()) {
+    const bool is_public = n.name == "public";
+    out->add({num(n.oid), text(n.name), num(is_public ? kDatabaseOwner : kSuperuser),
+              is_public ? initial.to_datum() : null()});
+  }
 }
 
 void fill_database(const Source& s, Rows* out) {

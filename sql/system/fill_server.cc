@@ -12,14 +12,21 @@ namespace {
 
 // The one role that there is, until roles can be made.
 constexpr std::string_view kRole = "postgres";
+// Owns the schema public; nobody can log in as it.
+constexpr std::string_view kOwnerRole = "pg_database_owner";
 
 void fill_authid(const Source&, Rows* out) {
   out->add({num(kSuperuser), text(kRole), flag(true), flag(true), flag(true), flag(true),
             flag(true), flag(true), flag(true), num(-1), null(), null()});
+  out->add({num(kDatabaseOwner), text(kOwnerRole), flag(false), flag(true), flag(false),
+            flag(false), flag(false), flag(false), flag(false), num(-1), null(), null()});
 }
 void fill_roles(const Source&, Rows* out) {
   out->add({text(kRole), flag(true), flag(true), flag(true), flag(true), flag(true), flag(true),
             num(-1), text("********"), null(), flag(true), null(), num(kSuperuser)});
+  out->add({text(kOwnerRole), flag(false), flag(true), flag(false), flag(false), flag(false),
+            flag(false), num(-1), text("********"), null(), flag(false), null(),
+            num(kDatabaseOwner)});
 }
 void fill_user(const Source&, Rows* out) {
   out->add({text(kRole), num(kSuperuser), flag(true), flag(true), flag(true), flag(true),
@@ -92,6 +99,7 @@ constexpr Filler kServerFillers[] = {
     {"pg_user", fill_user},
     {"pg_shadow", fill_shadow},
     {"pg_tablespace", fill_tablespace},
+    {"pg_extension", fill_extension},
     {"pg_settings", fill_settings},
     {"pg_prepared_statements", fill_prepared_statements},
     {"pg_cursors", fill_cursors},

@@ -12,7 +12,7 @@ namespace quorate::sql::system {
 
 // Fixed OIDs of objects that every database has (PostgreSQL's where it has them).
 inline constexpr Oid kPgCatalog = 11, kInformationSchema = 13100, kQuorateSchema = 13101;
-inline constexpr Oid kPublic = 2200, kSuperuser = 10, kDatabaseOwner = 6171;
+inline constexpr Oid kSuperuser = 10, kDatabaseOwner = 6171;
 inline constexpr Oid kHeapAm = 2, kBtreeAm = 403, kDefaultTablespace = 1663;
 // pg_class's OIDs of the catalogs that OIDs are explained with (pg_depend, pg_description).
 inline constexpr Oid kTypeClass = 1247, kAttributeClass = 1249, kProcClass = 1255,
@@ -60,6 +60,10 @@ std::span<const Filler> constraint_fillers();          // fill_constraints.cc
 std::span<const Filler> type_fillers();                // fill_types.cc
 std::span<const Filler> server_fillers();              // fill_server.cc
 std::span<const Filler> information_schema_fillers();  // fill_information_schema.cc
+
+// fill_extension.cc: the rows of pg_extension, and those of pg_depend for its members.
+void fill_extension(const Source& source, Rows* out);
+void add_extension_members(Rows* depend);
 
 inline Datum text(std::string_view v) { return Datum::of_bytes(v); }
 inline Datum num(int64_t v) { return Datum::of_int(v); }

@@ -41,7 +41,7 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     // What every database here has anyway, or what has no meaning for one.
     bool known = name == "template" || name == "owner" || name == "encoding" ||
                  name == "lc_collate" || name == "lc_ctype" || name == "locale" ||
-                 name == "connection_limit";
+                 name == "connection_limit" || (name == "locale_provider" && value == "libc");
     if (!known) return a_.unsupported("CREATE DATABASE ... " + name);
   }
   return CreateDatabase{text_of(s.dbname)};

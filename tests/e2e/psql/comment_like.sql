@@ -30,7 +30,7 @@ CREATE TABLE whole (x int, y int, LIKE t INCLUDING ALL);
 \d whole
 INSERT INTO whole (b) VALUES (1) RETURNING *;
 INSERT INTO whole (b) VALUES (1);
-SELECT classoid::regclass, objsubid, description FROM pg_description WHERE objoid >= 16384 ORDER BY 3, 2;
+SELECT classoid::regclass, objsubid, description FROM pg_description WHERE objoid >= 16384 AND objoid <> 'public'::regnamespace ORDER BY 3, 2;
 CREATE TABLE e (a int, LIKE v);
 CREATE TABLE e (k int PRIMARY KEY, LIKE t INCLUDING INDEXES);
 DROP TABLE t CASCADE;
