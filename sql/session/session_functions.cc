@@ -6,8 +6,10 @@
 #include <cmath>
 
 #include "runtime/sync.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
+#include "values/types/array.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -27,12 +29,19 @@ Status check_writable(const std::unique_ptr<txn::Transaction>* txn, std::string_
       sqlstate::kReadOnlySqlTransaction);
 }
 
+bool is_advisory(std::string_view function) { return function.find("_advisory_") != function.npos; }
+
 }  // namespace
 
 std::vector<std::string> SessionWorld::search_path() const {
   std::vector<std::string> path = settings_.typed().search_path;
   for (std::string& s : path)
     if (s == "$user") s = user;
+  std::erase_if(path, [](const std::string& s) { return is_temporary_schema(s); });
+  if (!temporary_schema.empty()) {
+    const auto named = std::find(path.begin(), path.end(), kTemporaryAlias);
+    path.insert(named != path.end() ? named : path.begin(), temporary_schema);
+  }
   return path;
 }
 
@@ -56,6 +65,11 @@ std::vector<std::string> SessionWorld::current_schemas(bool implicit) {
   std::vector<std::string> out;
   std::vector<std::string> path = search_path();
   bool named = std::find(path.begin(), path.end(), "pg_catalog") != path.end();
+  if (!temporary_schema.empty() &&
+      std::find(path.begin(), path.end(), kTemporaryAlias) == path.end()) {
+    if (implicit) out.push_back(temporary_schema);
+    path.erase(path.begin());
+  }
   if (implicit && !named) out.push_back("pg_catalog");
   for (const std::string& s : path) {
     bool known =
@@ -129,6 +143,17 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
   return missing();
 }
 
+// pg_sequence_last_value() and quorate.sequence_state().
+runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call) {
+  CO_ASSIGN_OR_RETURN(const SequencePtr s, sequence(static_cast<Oid>(call.args[0])));
+  txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
+  const Datum last = Datum::of_int(state.last_value);
+  if (call.function == "pg_sequence_last_value") co_return state.is_called ? last : Datum::null();
+  std::vector<Datum> fields{last, Datum::of_int(state.is_called)};
+  co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
+}
+
 Status SessionWorld::transfer_lease(int64_t range, int64_t node) {
   if (!node_.transfer_lease) return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || node <= 0) return invalid_argument("range and node IDs must be positive");
@@ -189,6 +214,8 @@ Datum SessionWorld::stop_backend(int64_t other, bool terminates) {
 
 // PostgreSQL's answer to who gives back an advisory lock that it doesn't hold.
 Datum SessionWorld::not_locked(std::string_view mode) {
+  constexpr size_t kWarningsMax = 1000;  // of a statement
+  if (warnings.size() >= kWarningsMax) return Datum::of_bool(false);
   warnings.push_back(Status(StatusCode::kFailedPrecondition, sqlstate::kWarning,
                             "you don't own a lock of type " + std::string(mode)));
   return Datum::of_bool(false);
@@ -196,6 +223,12 @@ Datum SessionWorld::not_locked(std::string_view mode) {
 
 runtime::Task<Status> SessionWorld::await_missing() {
   sleeps_seen_ = 0;
+  if (const std::optional<AwaitedCalls::Call> call = awaited_.take_wanted()) {
+    auto work = is_advisory(call->function) ? advisory_call(*call) : sequence_call(*call);
+    CO_ASSIGN_OR_RETURN(Datum result, co_await work);
+    awaited_.record(*call, std::move(result));
+    co_return Status();
+  }
   if (number_wanted_) {
     number_wanted_ = false;
     if (txn == nullptr || *txn == nullptr) co_return internal_error("no transaction is open");
@@ -322,21 +355,15 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       return stop_backend(args[0].as_int(), false);
     case 2096:  // pg_terminate_backend
       return stop_backend(args[0].as_int(), true);
-    case 2884:  // pg_advisory_unlock
-    case 2890:
-      return not_locked("ExclusiveLock");
-    case 2885:  // pg_advisory_unlock_shared
-    case 2891:
-      return not_locked("ShareLock");
-    case 2892:  // pg_advisory_unlock_all: pools call it at each release, and there are none
-      return Datum::of_bytes("");
+    case 4032:   // pg_sequence_last_value
+    case 13961:  // quorate.sequence_state
+      return awaited_.call(name, args);
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:
       break;
   }
-  if (name.find("_advisory_") != std::string_view::npos)
-    return unimplemented("the function " + std::string(name));
+  if (is_advisory(name)) return awaited_.call(name, args);
   if (catalog == nullptr) return internal_error("catalog lookup outside a transaction");
   return reader().call(oid, name, args);
 }

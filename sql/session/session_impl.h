@@ -7,9 +7,11 @@
 //   session_now.cc          those of them that need not wait
 //   session_transaction.cc  transaction blocks
 //   session_constraints.cc  SET CONSTRAINTS, deferred checks
+//   session_advisory.cc     advisory locks (with advisory/)
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_create_as.cc    CREATE TABLE ... AS
+//   session_temporary.cc    the temporary schema, ON COMMIT
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
 //   session_copy.cc         COPY
 //
@@ -137,6 +139,7 @@ class SessionImpl final : public Session {
     size_t settings_mark = 0;
     size_t catalog_mark = 0;  // CatalogWriter::mark()
     DeferredChecks::Mark deferred_mark = {};
+    size_t locks_mark = 0;  // SessionLocks::mark()
   };
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
@@ -238,6 +241,10 @@ class SessionImpl final : public Session {
   // 55006 for a change of a table whose writes have left deferred checks.
   Status check_none_deferred(const Ddl& ddl, std::string_view tag);
 
+  // --- session_advisory.cc ---
+  runtime::Task<Status> await_missing(ExecContext* exec);
+  runtime::Task<Status> renew_snapshot();
+
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
   Status look_back(const ParsedStatement& parsed);
@@ -279,6 +286,18 @@ class SessionImpl final : public Session {
   // --- session_create_as.cc ---
   runtime::Task<Status> create_table_as(const CreateTableAsStatement* s, Invocation r);
 
+  // --- session_temporary.cc ---
+  bool has_temporary_schema() const { return !world_.temporary_schema.empty(); }
+  // Names the session's temporary schema if the statement needs one.
+  void claim_temporary_schema(const Ddl& ddl);
+  void release_temporary_schema();
+  // After a schema change has committed.
+  void note_temporary_schema();
+  Status check_temporary_schema();
+  runtime::Task<Status> discard_temporary();
+  runtime::Task<Status> run_on_commit_actions();
+  Result<PlanRef> plan_emptying(const TableDescriptor& table);
+
   // --- session_cursor.cc ---
   runtime::Task<Status> declare(DeclareStatement* s, Invocation r);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
@@ -319,6 +338,7 @@ class SessionImpl final : public Session {
   Timestamp deadline_ = Timestamp::max();  // of versions used before that
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog
   DdlContext ddl_context_;
+  bool temporary_schema_published_ = false;
 
   TemporaryUse temporary_use_;  // by all statements and portals
 
