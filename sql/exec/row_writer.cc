@@ -87,7 +87,7 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
     if (!check.condition.eval(f, &v)) return f.error;
     if (check.of_view && (v.is_null() || !v.as_bool()))
       return invalid_argument("new row violates check option for view \"" + check.name + "\"",
-                              SqlState("44000"))
+                              sqlstate::kWithCheckOptionViolation)
           .with_detail(failing_row(row));
     if (v.is_null() || v.as_bool()) continue;
     return Status(StatusCode::kInvalidArgument, sqlstate::kCheckViolation,
