@@ -118,6 +118,7 @@ constexpr PlantedName kPlanted[] = {
     {"stale_plans", &PlantedBugs::stale_plans},
     {"past_by_present", &PlantedBugs::past_by_present},
     {"use_failed_block", &PlantedBugs::use_failed_block},
+    {"commit_after_lost_lock", &PlantedBugs::commit_after_lost_lock},
     {"unknown_as_failed", &PlantedBugs::unknown_as_failed},
     {"autocommit_unchecked", &PlantedBugs::autocommit_unchecked},
     {"rows_sent_twice", &PlantedBugs::rows_sent_twice},

@@ -166,7 +166,9 @@ Task<void> NodeLocks::renew(std::shared_ptr<Lease> lease) {
   for (uint64_t seen = 0; !lease->ended && (!tickets_.empty() || seen != last_number_);) {
     seen = last_number_;
     const Timestamp expiry = std::max(lease->expiry, client_.now().add_micros(kLeaseMicros));
-    Task<Status> job = extend_lease(&client_, lease->id, expiry, lease->expiry);
+    const Timestamp stored =
+        client_.planted.commit_after_lost_lock && lease->stored ? Timestamp() : expiry;
+    Task<Status> job = extend_lease(&client_, lease->id, stored, lease->expiry);
     const Status s = co_await runtime::contained(&client_.env(), work, std::move(job));
     if (s.ok()) {
       lease->expiry = expiry;
