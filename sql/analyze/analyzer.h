@@ -381,6 +381,14 @@ class Analyzer {
   Scope* scope_ = nullptr;
   bool row_argument_ = false;  // what is read is a function's argument: it may be a whole row
   size_t relations_ = 0;       // of the statement so far, the copies of WITH queries included
+  // CASE, BETWEEN and IN repeat their operand, so nesting them multiplies it. Beyond what the text
+  // itself can hold, a statement gets kRepeatedNodesMax expression nodes, then 54001.
+  static constexpr size_t kRepeatedNodesMax = 500'000;
+  Status count_nodes(size_t nodes);
+  Result<ExprPtr> repeat(Expr& operand);
+  const size_t nodes_max_ = kRepeatedNodesMax + statement_.source().size();
+  size_t nodes_ = 0;
+  uint32_t shared_calls_ = 0;  // see Expr::index
 };
 
 class ScopeGuard {

@@ -264,8 +264,9 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     // No type for all: a row of comparisons, each with an operator of its own.
     std::vector<ExprPtr> parts;
     for (auto& i : items) {
-      ASSIGN_OR_RETURN(ExprPtr part,
-                       operation(negated ? "<>" : "=", clone(*left), std::move(i), e.location));
+      ASSIGN_OR_RETURN(ExprPtr operand, repeat(*left));
+      ASSIGN_OR_RETURN(ExprPtr part, operation(negated ? "<>" : "=", std::move(operand),
+                                               std::move(i), e.location));
       parts.push_back(std::move(part));
     }
     return conjunction(negated ? ExprKind::kAnd : ExprKind::kOr, std::move(parts), e.location);
@@ -361,8 +362,10 @@ Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprP
   ExprPtr out;
   for (size_t i = left.size(); i-- > 0;) {
     bool last = i + 1 == left.size();
+    ASSIGN_OR_RETURN(ExprPtr x, repeat(*left[i]));
+    ASSIGN_OR_RETURN(ExprPtr y, repeat(*right[i]));
     ASSIGN_OR_RETURN(ExprPtr here,
-                     operation(last ? name : strict, clone(*left[i]), clone(*right[i]), location));
+                     operation(last ? name : strict, std::move(x), std::move(y), location));
     if (last) {
       out = std::move(here);
       continue;
@@ -391,7 +394,8 @@ Result<ExprPtr> Analyzer::case_expr(const PgQuery__CaseExpr& c) {
     const PgQuery__CaseWhen& w = *c.args[i]->case_when;
     ASSIGN_OR_RETURN(ExprPtr when, expr(w.expr));
     if (tested) {
-      ASSIGN_OR_RETURN(when, operation("=", clone(*tested), std::move(when), w.location));
+      ASSIGN_OR_RETURN(ExprPtr operand, repeat(*tested));
+      ASSIGN_OR_RETURN(when, operation("=", std::move(operand), std::move(when), w.location));
     }
     ASSIGN_OR_RETURN(when, coerce_bool(std::move(when), "CASE/WHEN"));
     ASSIGN_OR_RETURN(ExprPtr result, expr(w.result));
@@ -586,7 +590,28 @@ const char* boolean_test_name(ExprKind k) {
 
 }  // namespace
 
+Status Analyzer::count_nodes(size_t nodes) {
+  nodes_ += nodes;
+  if (nodes_ <= nodes_max_ + view_bytes_) return Status();
+  return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex)
+      .with_hint("Compute the operands of CASE, BETWEEN and IN in a sub-query.");
+}
+
+// A copy that has the operand's value: volatile calls in it are not made again.
+Result<ExprPtr> Analyzer::repeat(Expr& operand) {
+  size_t nodes = 0;
+  visit_expr(operand, [&](Expr& x, uint32_t) {
+    ++nodes;
+    if (x.kind == ExprKind::kCall && x.index == 0 && x.function != nullptr &&
+        x.function->volatility == Volatility::kVolatile)
+      x.index = ++shared_calls_;
+  });
+  RETURN_IF_ERROR(count_nodes(nodes));
+  return clone(operand);
+}
+
 Result<ExprPtr> Analyzer::expr(const Node* n) {
+  RETURN_IF_ERROR(count_nodes(1));
   switch (n->node_case) {
     case PG_QUERY__NODE__NODE_A_CONST:
       return constant(*n->a_const);

@@ -88,7 +88,7 @@ struct Expr {
   Oid collation = 0, input_collation = 0;
 
   Datum value;             // kConst; owned
-  uint32_t index = 0;      // kParam, kColumn, kField
+  uint32_t index = 0;      // kParam, kColumn, kField; kCall: if not 0, equal ones share a result
   uint32_t relation = 0;   // kColumn: position in Query::relations
   uint32_t levels_up = 0;  // kColumn
   const FunctionInfo* function = nullptr;

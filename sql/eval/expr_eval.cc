@@ -24,6 +24,7 @@ struct CompiledExpr::Node {
   Oid collation = 0;                 // Expr::input_collation where it isn't the default one
   const Collation* order = nullptr;  // kGreatest, kLeast
   ComparisonKind comparison = ComparisonKind::kNone;
+  uint32_t shared = 0;  // Expr::index of a volatile call
   CastInfo cast;
   bool is_explicit = false, coerce_length = false, negated = false, all_strict_ok = false;
   Type source_type;
@@ -99,12 +100,17 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
 
 bool call_once(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {
   CallJournal& journal = f.context->journal;
+  for (size_t i = 0; n.shared != 0 && i < journal.replayed; ++i) {
+    if (journal.results[i].shared != n.shared) continue;
+    *out = journal.results[i].value;
+    return true;
+  }
   if (journal.replayed == journal.results.size()) {
     if (!call(n, f, args, out)) return false;
-    journal.results.push_back(out->own());
+    journal.results.push_back({out->own(), n.shared});
     if (journal.suspended != nullptr) f.context->session->settled();
   }
-  *out = journal.results[journal.replayed++];
+  *out = journal.results[journal.replayed++].value;
   return true;
 }
 
@@ -536,6 +542,7 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
   n.run = eval_call<call>;
   if (has_effect(*e.function)) {
     n.run = eval_call<call_once>;
+    n.shared = e.index;
     effects = true;
   }
   const bool comparison = e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&

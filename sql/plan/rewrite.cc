@@ -207,6 +207,11 @@ bool can_pull_up(Query& inner, const std::vector<FromPtr*>& path, const Position
   if (!inner.from && !at.inner_only) return false;
   for (const Target& t : inner.targets) {
     if (has_subquery(*t.expr)) return false;
+    // Each reference gets a copy, so stacked sub-queries could double an expression at every level.
+    constexpr size_t kCopiedNodesMax = 64;
+    size_t nodes = 0;
+    walk(*t.expr, [&nodes](const Expr&) { ++nodes; });
+    if (nodes > kCopiedNodesMax) return false;
     // Nulls for a missing row must come out as nulls.
     const bool plain = t.expr->kind == ExprKind::kColumn && t.expr->levels_up == 0;
     if (at.nullable && !plain) return false;

@@ -421,7 +421,7 @@ Status create_sequence(CatalogWriter& w, DdlContext& c, const CreateSequence& s)
     d.owner_column = column->id;
   }
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
-  RETURN_IF_ERROR(put_state(w, d.oid, d.start, false));
+  RETURN_IF_ERROR(put_state(w, d.oid, s.options.restart.value_or(d.start), false));
   return w.put(std::move(d));
 }
 

@@ -294,10 +294,9 @@ runtime::Task<Status> SessionWorld::await_missing() {
 
 // --- settings ---
 
-Result<std::string> SessionWorld::setting(std::string_view name, bool missing_ok) {
+Result<std::string> SessionWorld::setting(std::string_view name) {
   Result<Settings::Shown> shown = settings_.show(name);
   if (!shown.ok()) {
-    if (missing_ok) return std::string();
     return shown.status();
   }
   return shown->value;
@@ -306,7 +305,7 @@ Result<std::string> SessionWorld::setting(std::string_view name, bool missing_ok
 Result<std::string> SessionWorld::set_setting(std::string_view name, std::string_view value,
                                               bool local) {
   RETURN_IF_ERROR(settings_.set(name, value, local));
-  return setting(name, false);
+  return setting(name);
 }
 
 std::vector<SettingRow> SessionWorld::all_settings() {

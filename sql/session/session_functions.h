@@ -74,7 +74,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
     slept_ = sleeps_seen_ = 0;
     awaited_.clear();
   }
-  Result<std::string> setting(std::string_view name, bool missing_ok) override;
+  Result<std::string> setting(std::string_view name) override;
   Result<std::string> set_setting(std::string_view name, std::string_view value,
                                   bool local) override;
   std::vector<SettingRow> all_settings() override;

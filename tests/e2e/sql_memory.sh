@@ -37,5 +37,12 @@ expect "$out" "5000 12502500" "RETURNING"
 grown=$(($(peak) - before))
 [ "$grown" -lt 200 ] || [ "$slower" -gt 1 ] || fail "the node grew by $grown MB"
 [ "$(ls -l "/proc/$pid/fd" | grep -c deleted)" = 0 ] || fail "temporary files are left"
+# Short texts whose expressions would double at each of forty levels.
+stacked="SELECT count(*) AS a FROM kept" between=true cases=1
+for i in $(seq 40); do
+  stacked="SELECT a + a AS a FROM ($stacked) s" between="($between BETWEEN false AND true)" cases="CASE $cases WHEN 1 THEN 2 WHEN 2 THEN 1 END"
+done
+expect "$(sql 1 "$stacked")" $((5000 << 40)) "stacked sub-queries"
+for e in "$between" "$cases"; do expect "$(sql 1 "SELECT $e" | head -1)" "ERROR:  statement too complex" "nested operands"; done
 expect "$(sql 1 'SELECT 1')" 1 "it lives"
 echo "sql memory: passed"

@@ -60,8 +60,7 @@ class SessionFunctions {
   // A call that had to wait has its result: what was kept for its repetition may go.
   virtual void settled() {}
 
-  virtual Result<std::string> setting(std::string_view name,
-                                      bool missing_ok) = 0;  // SHOW; null text "" when missing_ok
+  virtual Result<std::string> setting(std::string_view name) = 0;  // SHOW
   virtual Result<std::string> set_setting(std::string_view name, std::string_view value,
                                           bool local) = 0;
 
@@ -82,7 +81,11 @@ class SessionFunctions {
 // take effect twice, so their results are kept until it has a value (sql/eval/expr_eval.cc).
 struct CallJournal {
   const void* suspended = nullptr;  // the expression that waits
-  std::vector<Datum> results;
+  struct Entry {
+    Datum value;
+    uint32_t shared = 0;  // copies of one call, as in CASE random() WHEN ..., have the same number
+  };
+  std::vector<Entry> results;
   size_t replayed = 0;
 };
 

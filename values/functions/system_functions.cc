@@ -62,7 +62,7 @@ Result<Datum> transfer_lease(EvalContext& ctx, Args a) {
 
 Result<Datum> current_setting(EvalContext& ctx, Args a) {
   bool missing_ok = a.size() > 1 && a[1].as_bool();
-  Result<std::string> r = ctx.session->setting(a[0].as_bytes(), false);
+  Result<std::string> r = ctx.session->setting(a[0].as_bytes());
   if (missing_ok && r.status().sqlstate() == sqlstate::kUndefinedObject) return Datum::null();
   if (!r.ok()) return r.status();
   return Datum::of_bytes(*r);

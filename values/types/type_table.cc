@@ -94,6 +94,7 @@ constexpr TypeInfo kTypes[] = {
     {2279, "trigger", "trigger", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "trigger_"},
     {2281, "internal", "internal", 0, 0, 'P', false, 8, true, 'd', 'p', 'p', 0, Rep::kBytes, "internal_"},
     {2283, "anyelement", "anyelement", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anyelement_"},
+    {2287, "_record", "record[]", 0, 2249, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
     {2776, "anynonarray", "anynonarray", 0, 0, 'P', false, 4, true, 'i', 'p', 'p', 0, Rep::kBytes, "anynonarray_"},
     {2950, "uuid", "uuid", 2951, 0, 'U', false, 16, false, 'c', 'b', 'p', 0, Rep::kBytes, "uuid_"},
     {2951, "_uuid", "uuid[]", 0, 2950, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},

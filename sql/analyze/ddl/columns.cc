@@ -83,7 +83,7 @@ Result<ColumnDefinition> DdlAnalyzer::column(const PgQuery__ColumnDef& d, size_t
     out.serial = out.not_null = true;
   } else {
     ASSIGN_OR_RETURN(out.type, a_.type_name(*d.type_name));
-    if (type_info(out.type.oid).is_pseudo())
+    if (type_info(out.type.oid).is_pseudo() || out.type.oid == oid::kRecordArray)
       return a_.fail(sqlstate::kInvalidTableDefinition,
                      "column \"" + out.name + "\" has pseudo-type " + format_type(out.type.oid));
   }

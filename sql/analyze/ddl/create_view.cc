@@ -60,7 +60,7 @@ Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, CreateView* 
     if (const Collation* collation = find_collation(t.expr->collation);
         collation != nullptr && collation->oid() != kDefaultCollation)
       c.collation = collation->name();
-    if (type_info(c.type.oid).is_pseudo())
+    if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return invalid_argument(
           "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid),
           sqlstate::kInvalidTableDefinition);

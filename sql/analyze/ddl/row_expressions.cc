@@ -67,7 +67,7 @@ Result<AlterAction> DdlAnalyzer::set_column_type(const PgQuery__AlterTableCmd& c
   if (old == nullptr) return missing_column(out.column, *table);
   ASSIGN_OR_RETURN(out.type, a_.type_name(*d.type_name));
   const std::string column = "column \"" + out.column + "\"", type = format_type(out.type.oid);
-  if (type_info(out.type.oid).is_pseudo())
+  if (type_info(out.type.oid).is_pseudo() || out.type.oid == oid::kRecordArray)
     return a_.fail(sqlstate::kInvalidTableDefinition, column + " has pseudo-type " + type);
   if (d.coll_clause != nullptr) {
     ASSIGN_OR_RETURN(Oid collation, a_.collation_clause(*d.coll_clause, out.type.oid));

@@ -13,3 +13,5 @@ SELECT * FROM s a, s b LEFT JOIN LATERAL (SELECT a.v FROM s) c ON b.v = c.v WHER
 SELECT * FROM s a, LATERAL (SELECT a.v LIMIT 1) b LEFT JOIN s c ON b.v < c.v ORDER BY 1, 2, 3;
 SELECT * FROM s a, s b FULL JOIN generate_series(2, a.v + 1) c ON b.v = c ORDER BY 1, 2, 3;
 SELECT * FROM s a LEFT JOIN (s b LEFT JOIN LATERAL (SELECT a.v + b.v AS v) c ON c.v > 2) ON a.v = b.v ORDER BY 1, 2, 3;
+-- Arrays of rows.
+SELECT array_agg(ROW(v, 'a b') ORDER BY v), ARRAY[ROW(1)] FROM s;

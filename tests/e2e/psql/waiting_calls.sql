@@ -21,6 +21,10 @@ SELECT nextval('c') * 10 + nextval('c');
 COMMIT;
 DROP SEQUENCE c;
 SELECT lastval();
+-- The operand of CASE is evaluated once.
+CREATE SEQUENCE d RESTART 3;
+SELECT CASE nextval('d') WHEN 1 THEN 'one' WHEN 2 THEN 'two' WHEN 3 THEN 'three' END, currval('d');
+SELECT count(CASE floor(random() * 3) WHEN 0 THEN 1 WHEN 1 THEN 1 WHEN 2 THEN 1 END) FROM generate_series(1, 200);
 SET default_transaction_read_only = on;
 SELECT nextval('a');
 SELECT setval('a', 1);

@@ -66,7 +66,7 @@ Result<NumberPattern> number_pattern_argument(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(BytesView text, pattern_argument(a));
   ASSIGN_OR_RETURN(NumberPattern pattern, NumberPattern::parse(text));
   if (pattern.currency && ctx.session != nullptr) {
-    ASSIGN_OR_RETURN(const std::string locale, ctx.session->setting("lc_monetary", true));
+    ASSIGN_OR_RETURN(const std::string locale, ctx.session->setting("lc_monetary"));
     if (!locale.empty() && locale != "C" && locale != "POSIX" && !locale.starts_with("C."))
       return unimplemented(fmt::format("the pattern \"L\" with lc_monetary \"{}\"", locale));
   }
