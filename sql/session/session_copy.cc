@@ -226,7 +226,7 @@ Task<Status> SessionImpl::copy_from(CopyStatement* s, Invocation r) {
     CO_RETURN_IF_ERROR(co_await settle_portals(next));
   }
   begin_statement();
-  if (txn_->read_only()) {
+  if (is_read_only()) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                      "cannot execute COPY FROM in a read-only transaction");
   }

@@ -140,7 +140,10 @@ class SessionImpl final : public Session {
     size_t catalog_mark = 0;  // CatalogWriter::mark()
     DeferredChecks::Mark deferred_mark = {};
     size_t locks_mark = 0;  // SessionLocks::mark()
+    std::optional<bool> read_only = {};
   };
+  // Of the open transaction, which SET TRANSACTION may have made read-only after it began.
+  bool is_read_only() const { return txn_->read_only() || modes_.read_only.value_or(false); }
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
 

@@ -101,7 +101,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
 // 25006 in PostgreSQL's words, before anything is read.
 Status SessionImpl::check_writes(const CachedStatement& statement) const {
   const Plan& plan = *statement.plan;
-  if (plan.read_only || !txn_->read_only()) return Status();
+  if (plan.read_only || !is_read_only()) return Status();
   std::string what(statement.tag);
   if (what == "SELECT" && !plan.writes_in_with) what = "SELECT FOR UPDATE";
   return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,

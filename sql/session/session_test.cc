@@ -136,8 +136,14 @@ TEST_F(SessionTest, lock_table_waits_for_other_lockers_alone) {
   EXPECT_EQ(s.query("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE t IN ACCESS SHARE "
                     "MODE; COMMIT"),
             "BEGIN\nLOCK TABLE\nCOMMIT\n");
-  EXPECT_TRUE(s.query("BEGIN ISOLATION LEVEL READ COMMITTED; LOCK TABLE t")
-                  .ends_with("ERROR 0A000: LOCK TABLE below SERIALIZABLE is not supported yet\n"));
+  EXPECT_NE(
+      s.query("BEGIN ISOLATION LEVEL READ COMMITTED; LOCK TABLE t; SHOW transaction_isolation; END")
+          .find("\nserializable\n"),
+      std::string::npos);
+  EXPECT_TRUE(
+      s.query("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE t; LOCK TABLE t")
+          .ends_with(
+              "ERROR 0A000: LOCK TABLE after a query below SERIALIZABLE is not supported yet\n"));
   (void)s.query("ROLLBACK");
 }
 

@@ -318,6 +318,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
     savepoints_.push_back({t->savepoint, txn_->savepoint(), settings_.mark(),
                            writer_ != nullptr ? writer_->mark() : 0});
     savepoints_.back().deferred_mark = deferred_.mark();
+    savepoints_.back().read_only = modes_.read_only;
     savepoints_.back().locks_mark = world_.locks.mark();
     r.sink->complete(r.statement->tag);
     co_return Status();
@@ -326,6 +327,10 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
   size_t at = savepoints_.size();
   while (at > 0 && savepoints_[at - 1].name != t->savepoint) --at;
   if (at == 0) co_return no_savepoint(t->savepoint);
+  if (modes_.read_only != savepoints_[at - 1].read_only) {
+    modes_.read_only = savepoints_[at - 1].read_only;
+    show_modes();
+  }
   if (t->kind == Kind::kRelease) {
     txn_->release(savepoints_[at - 1].mark);
     savepoints_.resize(at - 1);

@@ -373,13 +373,19 @@ Task<Status> SessionImpl::lock_tables(const LockTableStatement* s, Invocation r)
                      "LOCK TABLE can only be used in transaction blocks");
   }
   if (s->mode <= kRowExclusive) co_return co_await finish(r, r.statement->tag);
+  // Writers do not wait for the lock, so only SERIALIZABLE keeps its promise.
+  if (s->mode >= kShare && txn_ == nullptr) {
+    modes_.isolation = range::Isolation::kSerializable;
+    modes_.uncommitted = false;
+    show_modes();
+  }
   CO_RETURN_IF_ERROR(co_await need_txn());
-  if (txn_->read_only()) {
+  if (is_read_only()) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                      "cannot execute LOCK TABLE in a read-only transaction");
   }
   if (s->mode >= kShare && txn_->isolation() != range::Isolation::kSerializable)
-    co_return unimplemented("LOCK TABLE below SERIALIZABLE");
+    co_return unimplemented("LOCK TABLE after a query below SERIALIZABLE");
   const auto mode = s->mode == kShare ? txn::LockMode::kShared : txn::LockMode::kExclusive;
   const auto wait = s->nowait ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kBlock;
   begin_statement();
