@@ -60,10 +60,10 @@ Result<int> FrameFinder::compare_to_edge(bool end, const Datum& value, const Dat
   }
   Datum bound;
   if (edge.shift != nullptr) {
-    const Datum moved[] = {current, edge.offset};
+    const std::array<Datum, 2> moved = {current, edge.offset};
     ASSIGN_OR_RETURN(bound, edge.shift(eval_, moved));
     if (type != oid::kDate) return compare(type, value, bound);
-    const Datum unmoved[] = {value, Interval().to_datum()};
+    const std::array<Datum, 2> unmoved = {value, Interval().to_datum()};
     ASSIGN_OR_RETURN(Datum midnight, edge.shift(eval_, unmoved));
     return compare(oid::kTimestamp, midnight, bound);
   }

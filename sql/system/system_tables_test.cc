@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sql/catalog/expression_text.h"
 #include "sql/system/catalog_view.h"
 #include "sql/testing/client_session.h"
 #include "values/functions/quote.h"
@@ -111,7 +112,6 @@ TEST_F(SystemTablesTest, information_schema_tells_of_columns) {
 }
 
 TEST(PrettyExpression, leaves_out_what_precedence_gives) {
-  using system::pretty_expression;
   EXPECT_EQ(pretty_expression("(a > 0)"), "a > 0");
   EXPECT_EQ(pretty_expression("((a > 0) AND (b < 5))"), "a > 0 AND b < 5");
   EXPECT_EQ(pretty_expression("((a > 0) AND ((b < 5) OR (c = 1)))"), "a > 0 AND (b < 5 OR c = 1)");

@@ -151,6 +151,8 @@ sql::TableDescriptor sample_table() {
                        true,
                        true,
                        true,
+                       "a comment",
+                       "",
                        sql::SchemaState::kPublic,
                        {{1, true, false}}});
   t.checks = {{16386, "c", "(a > 0)", true}};
