@@ -9,9 +9,9 @@
 namespace quorate::sim {
 namespace {
 
-class Seeds : public testing::TestWithParam<std::string> {};
+class SqlSeeds : public testing::TestWithParam<std::string> {};
 
-TEST_P(Seeds, hold_every_promise_under_faults) {
+TEST_P(SqlSeeds, hold_every_promise_under_faults) {
   ScenarioOptions options;
   for (const WorkloadKind& kind : all_workload_kinds()) {
     if (kind.name == GetParam()) options.workload = kind;
@@ -31,7 +31,7 @@ std::vector<std::string> names() {
   return out;
 }
 
-INSTANTIATE_TEST_SUITE_P(Workloads, Seeds, testing::ValuesIn(names()), [](const auto& info) {
+INSTANTIATE_TEST_SUITE_P(Workloads, SqlSeeds, testing::ValuesIn(names()), [](const auto& info) {
   std::string name = info.param;
   std::replace(name.begin(), name.end(), '-', '_');
   return name;

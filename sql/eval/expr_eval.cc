@@ -1,6 +1,6 @@
 #include "sql/eval/expr_eval.h"
 
-#include "sql/exec/array_access.h"
+#include "sql/eval/array_access.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"

@@ -1,4 +1,4 @@
-#include "sql/exec/array_access.h"
+#include "sql/eval/array_access.h"
 
 #include <algorithm>
 
