@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 RELEASED = "446857d"
 PROGRAM_FOLDERS = ("tests", "tests/e2e", "tests/micro")  # each file is a program of its own
 FLAKE8 = ["flake8", "--max-line-length=120"]
-MYPY = ["mypy", "--no-error-summary", "--ignore-missing-imports"]
+MYPY = ["mypy", "--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent"]
 
 
 def git(*arguments: str) -> set[str]:

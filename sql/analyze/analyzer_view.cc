@@ -12,6 +12,7 @@ extern "C" {
 #include "sql/catalog/catalog_store.h"
 #include "sql/parse/nesting.h"
 #include "values/functions/quote.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {

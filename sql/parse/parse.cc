@@ -31,7 +31,9 @@ class ParseTree {
   Moments moments_;  // of AS OF SYSTEM TIME, by where they stood
 };
 
-std::string_view ParsedStatement::source() const { return owner_->source(); }
+std::string_view ParsedStatement::source() const {
+  return owner_ ? std::string_view(owner_->source()) : std::string_view();
+}
 
 std::string_view ParsedStatement::as_of() const {
   for (const auto& [at, moment] : owner_->moments())

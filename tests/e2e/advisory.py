@@ -111,7 +111,7 @@ def node_is_cut_off(a, b, c):
     check(b("SELECT pg_try_advisory_lock(9)"), NO)  # that lease was renewed
 
 
-tests = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
+tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 for test in tests + ([leases_move, node_is_cut_off] if len(sys.argv) > 2 else []):
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)

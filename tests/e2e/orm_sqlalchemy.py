@@ -1,6 +1,7 @@
 """SQLAlchemy as an application uses it: create, unit of work, reflect. Prints what it sees; see orms.sh."""
 import sys
 import warnings
+from typing import Any
 
 import sqlalchemy as sa
 from sqlalchemy import orm
@@ -8,7 +9,7 @@ from sqlalchemy.dialects import postgresql as pg
 
 warnings.filterwarnings("ignore", "Skipped unsupported reflection of expression-based index")
 engine = sa.create_engine(f"postgresql://postgres@127.0.0.1:{sys.argv[1]}/{sys.argv[2]}", future=True)
-Base = orm.declarative_base()
+Base: Any = orm.declarative_base()
 
 
 class Customer(Base):
