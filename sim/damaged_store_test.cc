@@ -36,6 +36,8 @@ TEST_F(DamagedStoreTest, its_replicas_are_made_anew_under_another_name) {
   ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "");
   EXPECT_EQ(cluster->node(0)->id(), NodeId(4));
   EXPECT_EQ(cluster->node(0)->identity().cluster, cluster->node(1)->identity().cluster);
+  // A second node may fail once the new replicas vote in place of the old ones.
+  world->run_for(std::chrono::seconds(5));
   cluster->kill(1, SimCrash::kPower);
   Result<Rows> rows = read_rows(0, 0, 10);
   ASSERT_TRUE(rows.ok()) << rows.status().to_string();

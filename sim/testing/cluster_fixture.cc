@@ -46,7 +46,8 @@ Task<Result<std::vector<std::optional<Bytes>>>> read(KvNode* node, uint64_t from
 
 Bytes row(uint64_t n) {
   CHECK(n <= 255);
-  Bytes key = range::keys::index_prefix(TableId(7), IndexId(1));
+  // A user's table: the catalog's own may grow on a full disk.
+  Bytes key = range::keys::index_prefix(TableId(16384), IndexId(1));
   key.push_back(static_cast<char>(n));
   return key;
 }
