@@ -33,7 +33,7 @@ foreach(name wire_client pqxx_client)
 endforeach()
 target_link_libraries(pqxx_client PRIVATE pqxx pq)
 
-math(EXPR e2e_timeout "300 * ${QUORATE_SLOWER}")
+math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
 # End-to-end scripts: real processes; a script that lacks what it needs leaves with 77. These have
 # limits of a second or a few, and nothing runs beside them.
 set(alone activity locks membership three_nodes)

@@ -211,7 +211,7 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   bool own = e->args.empty(), outer = false;
   for (auto& a : e->args)
     visit_expr(*a, [&](Expr& x, uint32_t depth) {
-      if (x.kind != ExprKind::kColumn) return;
+      if (x.kind != ExprKind::kColumn || x.levels_up < depth) return;
       (x.levels_up > depth ? outer : own) = true;
     });
   if (outer && !own) return unsupported("an aggregate of an outer query", f.location);

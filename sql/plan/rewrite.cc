@@ -312,6 +312,7 @@ void simplify_exists(Query& q) {
 }
 
 void rewrite_in_place(Query& q) {
+  if (has_late_targets(q)) postpone_late_targets(q);
   // Inner ones first: what they have become can move out with them.
   for (auto& cte : q.writing_ctes) rewrite_in_place(*cte);
   for (Relation& r : q.relations) {
@@ -342,7 +343,7 @@ void rewrite_in_place(Query& q) {
 
 // Whether there is anything that a rewrite could change.
 bool is_rewritable(const Query& q) {
-  if (!q.writing_ctes.empty()) return true;
+  if (!q.writing_ctes.empty() || has_late_targets(q)) return true;
   for (const auto* part : {&q.left, &q.right, &q.source}) {
     if (*part && is_rewritable(**part)) return true;
   }

@@ -43,6 +43,9 @@ void absorb(Query& q, Query& inner);
 
 // join_subqueries.cc
 void join_subqueries(Query& q);
+// late_targets.cc
+bool has_late_targets(const Query& q);
+void postpone_late_targets(Query& q);
 // outer_joins.cc
 void strengthen_joins(Query& q);
 

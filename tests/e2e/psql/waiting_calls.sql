@@ -25,6 +25,20 @@ SELECT lastval();
 CREATE SEQUENCE d RESTART 3;
 SELECT CASE nextval('d') WHEN 1 THEN 'one' WHEN 2 THEN 'two' WHEN 3 THEN 'three' END, currval('d');
 SELECT count(CASE floor(random() * 3) WHEN 0 THEN 1 WHEN 1 THEN 1 WHEN 2 THEN 1 END) FROM generate_series(1, 200);
+-- Calls in a select list come after ORDER BY and LIMIT.
+CREATE TABLE n AS SELECT g AS id, g * 7 % 11 AS k FROM generate_series(1, 10) g;
+SELECT id, nextval('d') + 0 * k FROM n ORDER BY k DESC LIMIT 3;
+SELECT nextval('d'), k FROM n ORDER BY 2 LIMIT 2;
+SELECT nextval('d') FROM n WHERE k > 1 LIMIT 1 FOR UPDATE;
+INSERT INTO t SELECT nextval('d'), k FROM n WHERE k < 4 ORDER BY k RETURNING *;
+SELECT id, (SELECT nextval('d') * 100 + o.id + k FROM n WHERE id > o.id ORDER BY k LIMIT 1) FROM n o WHERE id = 2;
+SELECT id, nextval('d') FROM n ORDER BY k OFFSET 8;
+-- A held cursor does not hold up schema changes.
+DECLARE held CURSOR WITH HOLD FOR SELECT k FROM n ORDER BY k;
+ALTER TABLE n ADD x int;
+CREATE INDEX ON n (x);
+DROP TABLE n;
+FETCH 2 FROM held;
 SET default_transaction_read_only = on;
 SELECT nextval('a');
 SELECT setval('a', 1);
