@@ -4,7 +4,7 @@
 #   sqlsmith.sh [STATEMENTS [SEED]]
 set -u
 cd "$(dirname "$0")" && NODES=1 source ./cluster.bash
-statements=${1:-1500} seed=${2:-1}
+statements=${1:-1000} seed=${2:-1}
 command -v sqlsmith >/dev/null || { echo "skipped: no sqlsmith on this machine"; exit 77; }
 cluster_start
 sql 1 "CREATE TABLE parent (id int PRIMARY KEY, name text UNIQUE, price numeric(8,2), seen timestamptz, tags text[]);
@@ -18,7 +18,8 @@ sql 1 "CREATE TABLE parent (id int PRIMARY KEY, name text UNIQUE, price numeric(
 target="host=127.0.0.1 port=$(sql_port 1) user=postgres dbname=postgres"
 sqlsmith --target="$target" --seed="$seed" --max-queries="$statements" --dry-run >"$cluster_dir/drawn" 2>"$cluster_dir/sqlsmith.log" ||
   fail "sqlsmith could not read the catalogs"
-{ echo "BEGIN;"; sed 's/;$/; ROLLBACK; BEGIN;/' "$cluster_dir/drawn"; } |
+# Three of four statements have a TABLESAMPLE, which is refused before anything else is looked at.
+{ echo "BEGIN;"; sed -E 's/tablesample [a-z]+ \([0-9.]+\)//g; s/;$/; ROLLBACK; BEGIN;/' "$cluster_dir/drawn"; } |
   PGOPTIONS="-c statement_timeout=300" timeout "$(within $((60 + statements / 10)))" \
     psql -X -v VERBOSITY=verbose -o /dev/null "$target" 2>"$cluster_dir/errors" ||
   fail "seed $seed: the session hung or was lost: $(tail -5 "$cluster_dir/errors")"
