@@ -10,8 +10,9 @@
 namespace quorate::sim {
 namespace {
 
-ScenarioOutcome run(uint64_t seed, const std::string& workload) {
+ScenarioOutcome run(uint64_t seed, const std::string& workload, const std::string& often = "") {
   ScenarioOptions options;
+  options.often = often;
   options.seed = seed;
   for (const WorkloadKind& kind : kv_workload_kinds()) {
     if (kind.name == workload) options.workload = kind;
@@ -37,6 +38,12 @@ INSTANTIATE_TEST_SUITE_P(Workloads, Seeds,
 // A read restarts here, and misses writes that began after its first attempt. That is allowed.
 TEST(Overwrite, judges_a_restarted_read_from_its_first_attempt) {
   EXPECT_EQ(run(20, "overwrite").violation, "");
+}
+
+// An answer arrives after a comparison of clocks has ended, and puts the node out of service. The
+// node must go on comparing, or it never returns.
+TEST(FarClock, a_node_returns_after_a_late_answer) {
+  EXPECT_EQ(run(785, "register", "far-clock").violation, "");
 }
 
 uint64_t hash_in_a_process(uint64_t seed) {

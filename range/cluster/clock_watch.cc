@@ -205,6 +205,7 @@ void ClockWatch::differs(std::vector<int64_t> times, size_t known) {
                        "Connect to another node. This node resumes service when its clock is "
                        "corrected. Keep clocks synchronized with chrony or ntpd.");
   clock_.distrust(why);
+  begin();  // a late answer may have decided this after the watch had ended
   trusted_.set(0);
   if (!out_since_) {
     MARK("range: a clock is out of bounds");
