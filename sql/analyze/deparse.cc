@@ -125,9 +125,23 @@ std::string Deparser::cast(const Expr& e) const {
 
 std::string Deparser::case_text(const Expr& e) const {
   std::string out = "CASE";
+  // A volatile operand is written once, since it is evaluated once.
+  bool simple = e.args.size() > 3;
+  for (size_t i = 0; simple && i + 1 < e.args.size(); i += 2) {
+    const Expr& when = *e.args[i];
+    simple = when.kind == ExprKind::kCall && when.op != nullptr &&
+             when.op->comparison == ComparisonKind::kEqual &&
+             same_expr(*when.args[0], *e.args[0]->args[0]);
+  }
+  bool shared = false;
+  if (simple)
+    walk(*e.args[0]->args[0],
+         [&](const Expr& x) { shared |= x.kind == ExprKind::kCall && x.index != 0; });
+  if (shared) out += " " + text(*e.args[0]->args[0]);
   size_t i = 0;
   for (; i + 1 < e.args.size(); i += 2)
-    out += " WHEN " + text(*e.args[i]) + " THEN " + text(*e.args[i + 1]);
+    out += " WHEN " + text(shared ? *e.args[i]->args[1] : *e.args[i]) + " THEN " +
+           text(*e.args[i + 1]);
   if (i < e.args.size() && e.args[i]) out += " ELSE " + text(*e.args[i]);
   return out + " END";
 }

@@ -100,6 +100,13 @@ Result<ColumnDefinition> DdlAnalyzer::column(const PgQuery__ColumnDef& d, size_t
       RETURN_IF_ERROR(column_constraint(c, index, &out, parts));
     RETURN_IF_ERROR(constraint_attributes(d, &i, parts));
   }
+  for (size_t i = 0; i < d.n_constraints && out.identity != Identity::kNone; ++i) {
+    const PgQuery__Constraint& c = *d.constraints[i]->constraint;
+    if (c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_DEFAULT)
+      return a_.fail(sqlstate::kSyntaxError,
+                     "both default and identity specified for column \"" + out.name + "\"",
+                     c.location);
+  }
   return out;
 }
 

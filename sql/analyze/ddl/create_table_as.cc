@@ -58,6 +58,9 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
     const size_t at = out.table.columns.size();
     c.name = at < into.n_col_names ? string_of(into.col_names[at]) : t.name;
     c.type = t.expr->type.oid == oid::kUnknown ? Type{oid::kText, -1} : t.expr->type;
+    if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
+      return a.fail(sqlstate::kInvalidTableDefinition,
+                    "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid));
     for (const ColumnDefinition& other : out.table.columns) {
       if (other.name == c.name)
         return a.fail(sqlstate::kDuplicateColumn,

@@ -69,3 +69,5 @@ SET client_min_messages = warning;
 ALTER TABLE item DROP CONSTRAINT item_pkey CASCADE;
 DELETE FROM item WHERE id = 2;
 SELECT id, code FROM item ORDER BY id;
+\set VERBOSITY sqlstate
+CREATE TABLE twice (a int DEFAULT 1 GENERATED ALWAYS AS IDENTITY);

@@ -15,3 +15,4 @@ SELECT * FROM s a, s b FULL JOIN generate_series(2, a.v + 1) c ON b.v = c ORDER 
 SELECT * FROM s a LEFT JOIN (s b LEFT JOIN LATERAL (SELECT a.v + b.v AS v) c ON c.v > 2) ON a.v = b.v ORDER BY 1, 2, 3;
 -- Arrays of rows.
 SELECT array_agg(ROW(v, 'a b') ORDER BY v), ARRAY[ROW(1)] FROM s;
+CREATE TABLE r AS SELECT ROW(1);

@@ -25,6 +25,9 @@ SELECT lastval();
 CREATE SEQUENCE d RESTART 3;
 SELECT CASE nextval('d') WHEN 1 THEN 'one' WHEN 2 THEN 'two' WHEN 3 THEN 'three' END, currval('d');
 SELECT count(CASE floor(random() * 3) WHEN 0 THEN 1 WHEN 1 THEN 1 WHEN 2 THEN 1 END) FROM generate_series(1, 200);
+CREATE TABLE drawn (id int, v int DEFAULT CASE floor(random() * 2) WHEN 0 THEN 5 WHEN 1 THEN 6 END);
+INSERT INTO drawn SELECT generate_series(1, 100);
+SELECT count(v) FROM drawn;
 -- Calls in a select list come after ORDER BY and LIMIT.
 CREATE TABLE n AS SELECT g AS id, g * 7 % 11 AS k FROM generate_series(1, 10) g;
 SELECT id, nextval('d') + 0 * k FROM n ORDER BY k DESC LIMIT 3;
