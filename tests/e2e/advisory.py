@@ -10,6 +10,7 @@ import os
 import signal
 import sys
 import time
+from pathlib import Path
 
 from sessions import Error, Session
 
@@ -98,11 +99,18 @@ def leases_move(a, b, c):
         check(b("SELECT pg_try_advisory_lock(7)"), NO)
 
 
+def freeze(pid):
+    """Returns when all threads have stopped: kill() does not wait for that."""
+    os.kill(pid, signal.SIGSTOP)
+    while any("State:\tT" not in thread.read_text() for thread in Path(f"/proc/{pid}/task").glob("*/status")):
+        time.sleep(0.01)
+
+
 def node_is_cut_off(a, b, c):
     a("SELECT pg_advisory_lock(9)")
     time.sleep(1)
     c("SELECT pg_advisory_lock(8)")
-    os.kill(int(sys.argv[2]), signal.SIGSTOP)
+    freeze(int(sys.argv[2]))
     c.send("INSERT INTO versions VALUES (99)")
     check(b("SELECT pg_advisory_lock(8)", 60), DONE)
     os.kill(int(sys.argv[2]), signal.SIGCONT)

@@ -28,17 +28,19 @@ expect "$(near 'CREATE TABLE t (a int); INSERT INTO t VALUES (1)')" "" "making a
 vanish() {
   nsenter -t "$far" -n ip route del blackhole 10.77.0.1 2>/dev/null
   local input=$cluster_dir/input hold
-  rm -f "$input" && mkfifo "$input"
+  rm -f "$input" "$cluster_dir/far" && mkfifo "$input"
   PGOPTIONS=$1 nsenter -t "$far" -n psql -X -q -h 10.77.0.1 -p "$(sql_port 1)" -U postgres -d postgres <"$input" >"$cluster_dir/far" 2>&1 &
   node_pid[$!]=$!
   exec {hold}>"$input"
   printf 'BEGIN; UPDATE t SET a = a + 1;\n\\echo locked\n%s\n' "$2" >&"$hold"
-  for _ in $(seq "$(within 100)"); do grep -q locked "$cluster_dir/far" && break; sleep 0.1; done
+  for _ in $(seq "$(within 100)"); do grep -qs locked "$cluster_dir/far" && break; sleep 0.1; done
+  # The client acknowledges the answer with a delay. Until then the connection is not idle.
+  while ss -Hti dst 10.77.0.2 | grep -q unacked; do sleep 0.02; done
   nsenter -t "$far" -n ip route add blackhole 10.77.0.1
 }
 vanish "-c tcp_keepalives_idle=1 -c tcp_keepalives_interval=1 -c tcp_keepalives_count=2" ""
 expect "$(near "SET lock_timeout = '30s'; UPDATE t SET a = 10 RETURNING a")" 10 "after an idle client"
-vanish "-c tcp_user_timeout=2000" "SELECT pg_sleep(1);"
+vanish "-c tcp_user_timeout=2000" "SELECT pg_sleep(3);"
 expect "$(near "SET lock_timeout = '30s'; UPDATE t SET a = 20 RETURNING a")" 20 "after a client that waited for an answer"
 expect "$(near "SELECT count(*) FROM pg_stat_activity")" 1 "connections"
 echo "vanished_client: passed"
