@@ -1,5 +1,4 @@
-// Apart from the other sockets' code: the kernel's own header has more of tcp_info, and does not go
-// together with libc's.
+// Keepalive, and how long a peer has been silent. Only the kernel's header has all of tcp_info.
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
