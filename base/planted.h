@@ -137,6 +137,17 @@ struct PlantedBugs {
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
+  // notifications
+  QUORATE_PLANTED(notify_skips_late_commit);  // a listener passes over a commit still under way
+  // cluster versions
+  QUORATE_PLANTED(finalize_without_promise);  // version-promise: a version opens unpromised
+  QUORATE_PLANTED(join_unfenced);  // version-join: an old binary joins while a version is prepared
+  QUORATE_PLANTED(gate_below_raft);  // version-in-entry: an applier asks the gate
+  QUORATE_PLANTED(ungated_field);    // a new field is sent before its version is active
+  // session reactors
+  QUORATE_PLANTED(touch_from_outside);    // a session reactor calls the store without its lock
+  QUORATE_PLANTED(lock_across_wait);      // the store lock is kept across a wait
+  QUORATE_PLANTED(lose_hop_at_shutdown);  // a message between reactors is dropped at shutdown
 };
 
 #undef QUORATE_PLANTED

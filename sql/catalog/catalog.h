@@ -37,6 +37,12 @@ class CatalogSnapshot {
   virtual std::vector<const SchemaDescriptor*> schemas(Oid database) const = 0;
   virtual std::vector<TablePtr> tables(Oid database) const = 0;
   virtual std::vector<SequencePtr> sequences(Oid database) const = 0;
+
+  // Objects of the other kinds. Lists are in the order of oids; routines may share a name.
+  virtual ObjectPtr object(Oid oid) const = 0;
+  virtual std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
+                                         std::string_view name) const = 0;
+  virtual const std::map<Oid, ObjectPtr>& objects() const = 0;
 };
 using CatalogPtr = std::shared_ptr<const CatalogSnapshot>;
 

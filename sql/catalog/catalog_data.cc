@@ -73,6 +73,21 @@ std::vector<SequencePtr> CatalogData::sequences(Oid database) const {
   return out;
 }
 
+ObjectPtr CatalogData::object(Oid oid) const {
+  auto it = objects_.find(oid);
+  return it == objects_.end() ? nullptr : it->second;
+}
+
+std::vector<ObjectPtr> CatalogData::objects(ObjectKind kind, Oid parent,
+                                            std::string_view name) const {
+  std::vector<ObjectPtr> out;
+  auto named = object_names_.find(std::pair<Oid, std::string_view>(parent, name));
+  if (named == object_names_.end()) return out;
+  for (Oid oid : named->second)
+    if (objects_.at(oid)->kind() == kind) out.push_back(objects_.at(oid));
+  return out;
+}
+
 TablePtr CatalogData::table_of_index(Oid schema, std::string_view name, size_t* position) const {
   Oid oid = find(index_names_, schema, name);
   if (oid == 0) return nullptr;
@@ -116,6 +131,13 @@ void CatalogData::put(SequenceDescriptor d) {
   sequences_[d.oid] = std::make_shared<const SequenceDescriptor>(std::move(d));
 }
 
+void CatalogData::put(ObjectPtr d) {
+  const Oid oid = d->oid;
+  remove(oid);
+  object_names_[{d->parent, d->name}].insert(oid);
+  objects_[oid] = std::move(d);
+}
+
 void CatalogData::remove(Oid oid) {
   if (auto it = tables_.find(oid); it != tables_.end()) {
     table_names_.erase({it->second->schema, it->second->name});
@@ -130,6 +152,11 @@ void CatalogData::remove(Oid oid) {
   } else if (auto d = databases_.find(oid); d != databases_.end()) {
     database_names_.erase({0, d->second->name});
     databases_.erase(d);
+  } else if (auto o = objects_.find(oid); o != objects_.end()) {
+    auto named = object_names_.find(Name{o->second->parent, o->second->name});
+    named->second.erase(oid);
+    if (named->second.empty()) object_names_.erase(named);
+    objects_.erase(o);
   }
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "sql/catalog/catalog.h"
@@ -35,6 +36,9 @@ class CatalogData final : public CatalogSnapshot {
   std::vector<const SchemaDescriptor*> schemas(Oid database) const override;
   std::vector<TablePtr> tables(Oid database) const override;
   std::vector<SequencePtr> sequences(Oid database) const override;
+  ObjectPtr object(Oid oid) const override;
+  std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent, std::string_view name) const override;
+  const std::map<Oid, ObjectPtr>& objects() const override { return objects_; }
 
   // Tables, indexes and sequences share their names within a schema.
   bool relation_exists(Oid schema, std::string_view name) const;
@@ -47,6 +51,7 @@ class CatalogData final : public CatalogSnapshot {
   void put(SchemaDescriptor d);
   void put(TableDescriptor d);
   void put(SequenceDescriptor d);
+  void put(ObjectPtr d);
   void remove(Oid oid);
 
  private:
@@ -68,6 +73,8 @@ class CatalogData final : public CatalogSnapshot {
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
   std::map<Oid, TablePtr> tables_;
   std::map<Oid, SequencePtr> sequences_;
+  std::map<Oid, ObjectPtr> objects_;
+  std::map<Name, std::set<Oid>, Less> object_names_;
   ByName database_names_, schema_names_, table_names_, sequence_names_, index_names_;
 };
 

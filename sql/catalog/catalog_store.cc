@@ -36,7 +36,10 @@ template <class D>
 Status decode_into(BytesView bytes, CatalogData* into) {
   D d;
   RETURN_IF_ERROR(decode(bytes, d));
-  into->put(std::move(d));
+  if constexpr (std::is_base_of_v<ObjectDescriptor, D>)
+    into->put(std::make_shared<const D>(std::move(d)));
+  else
+    into->put(std::move(d));
   return {};
 }
 
@@ -132,6 +135,10 @@ Bytes encode_descriptor(const SequenceDescriptor& d) {
   return encode_as(DescriptorKind::kSequence, d);
 }
 
+Bytes encode_descriptor(const ObjectDescriptor& d) {
+  return static_cast<char>(d.kind()) + d.encoded();
+}
+
 Status decode_descriptor(BytesView value, CatalogData* into) {
   if (value.empty()) return corruption("an empty descriptor");
   auto kind = static_cast<DescriptorKind>(value.front());
@@ -146,7 +153,10 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
     case DescriptorKind::kSequence:
       return decode_into<SequenceDescriptor>(value, into);
   }
-  return corruption("a descriptor of unknown kind");
+  switch (static_cast<ObjectKind>(kind)) {
+    default:
+      return corruption("a descriptor of unknown kind");
+  }
 }
 
 Status bootstrap(txn::Transaction* txn) {

@@ -22,7 +22,7 @@ namespace quorate::sql {
 
 inline constexpr Oid kFirstUserOid = 16384;
 inline constexpr Oid kPostgresDatabase = 5, kTemplate1Database = 1, kPublicSchema = 2200,
-                     kPgCatalogSchema = 11, kPostgresRole = 10;
+                     kPgCatalogSchema = 11;
 
 struct CatalogHead {
   uint8_t format = 1;
@@ -92,6 +92,7 @@ Bytes encode_descriptor(const DatabaseDescriptor& d);
 Bytes encode_descriptor(const SchemaDescriptor& d);
 Bytes encode_descriptor(const TableDescriptor& d);
 Bytes encode_descriptor(const SequenceDescriptor& d);
+Bytes encode_descriptor(const ObjectDescriptor& d);
 Status decode_descriptor(BytesView value, CatalogData* into);
 
 // The rows of a new cluster: databases postgres and template1, their schemas public.

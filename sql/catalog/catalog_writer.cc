@@ -155,6 +155,16 @@ Status CatalogWriter::put(SequenceDescriptor d) { return write(std::move(d)); }
 Status CatalogWriter::put(SchemaDescriptor d) { return write(std::move(d)); }
 Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
+Status CatalogWriter::put(const ObjectDescriptor& d) {
+  CHECK(begun_);
+  Bytes encoded = catalog_store::encode_descriptor(d);
+  RETURN_IF_ERROR(
+      txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
+  changes_.push_back({d.oid, std::move(encoded)});
+  published_.reset();
+  return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
+}
+
 Status CatalogWriter::remove(Oid oid) {
   CHECK(begun_);
   RETURN_IF_ERROR(txn_->remove(catalog_store::descriptor_key(oid), base(oid)));

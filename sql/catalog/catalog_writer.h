@@ -44,6 +44,7 @@ class CatalogWriter {
   Status put(SequenceDescriptor d);
   Status put(SchemaDescriptor d);
   Status put(DatabaseDescriptor d);
+  Status put(const ObjectDescriptor& d);
   Status remove(Oid oid);
   Status seal();
   // Whether the table or sequence was made by this transaction: nobody else can know it.

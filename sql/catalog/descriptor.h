@@ -13,6 +13,7 @@
 #include "base/archive.h"
 #include "base/ids.h"
 #include "base/timestamp.h"
+#include "sql/catalog/object.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -172,7 +173,7 @@ struct ViewDefinition {
 enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd' };
 
 struct TableDescriptor {
-  static constexpr uint8_t kFormat = 3;  // 1: without offline_by; 2: without collations
+  static constexpr uint8_t kFormat = 4;
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
