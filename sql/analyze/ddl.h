@@ -106,9 +106,9 @@ struct CreateIndex {
   bool nulls_not_distinct = false;
 };
 
-enum class ObjectKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView };
+enum class DropKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView };
 struct DropObjects {
-  ObjectKind kind = ObjectKind::kTable;
+  DropKind kind = DropKind::kTable;
   std::vector<ObjectName> names;
   bool if_exists = false, cascade = false, concurrently = false;
 };

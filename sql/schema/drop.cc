@@ -9,17 +9,17 @@
 namespace quorate::sql {
 namespace {
 
-const char* kind_name(ObjectKind k) {
+const char* kind_name(DropKind k) {
   switch (k) {
-    case ObjectKind::kTable:
+    case DropKind::kTable:
       return "table";
-    case ObjectKind::kIndex:
+    case DropKind::kIndex:
       return "index";
-    case ObjectKind::kSequence:
+    case DropKind::kSequence:
       return "sequence";
-    case ObjectKind::kSchema:
+    case DropKind::kSchema:
       return "schema";
-    case ObjectKind::kView:
+    case DropKind::kView:
       return "view";
   }
   return "object";
@@ -174,7 +174,7 @@ Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& rel
 Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
   std::vector<Oid> going;
   for (const auto& name : s.names) {
-    if (s.kind == ObjectKind::kSchema) {
+    if (s.kind == DropKind::kSchema) {
       RETURN_IF_ERROR(drop_schema(w, c, name, s.if_exists, s.cascade));
       continue;
     }
@@ -195,7 +195,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
     if (found == nullptr) {
       std::string message =
           std::string(kind_name(s.kind)) + " \"" + display_name(name) + "\" does not exist";
-      bool index = s.kind == ObjectKind::kIndex;
+      bool index = s.kind == DropKind::kIndex;
       if (!s.if_exists)
         return ddl_error(index ? sqlstate::kUndefinedObject : sqlstate::kUndefinedTable, message);
       notice(&c, message + ", skipping");

@@ -440,8 +440,7 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     }
   }
   // Who does not know yet that an index is gone reads it, and who knows writes no more to it.
-  if (const auto* s = std::get_if<DropObjects>(&ddl);
-      s != nullptr && s->kind == ObjectKind::kIndex) {
+  if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->kind == DropKind::kIndex) {
     size_t position = 0;
     for (const auto& n : s->names)
       if (TablePtr t = lookup_index(data, c, n, &position)) out.push_back(t->oid);

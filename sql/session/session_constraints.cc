@@ -66,7 +66,7 @@ Status SessionImpl::check_none_deferred(const Ddl& ddl, std::string_view tag) {
   std::vector<ObjectName> names;
   if (const auto* s = std::get_if<AlterTable>(&ddl)) names = {s->name};
   if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
-  if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == ObjectKind::kTable)
+  if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == DropKind::kTable)
     names = s->names;
   if (const auto* s = std::get_if<Truncate>(&ddl)) {
     names = s->names;

@@ -11,19 +11,19 @@ Result<DropObjects> DdlAnalyzer::drop(const PgQuery__DropStmt& s) {
   DropObjects out;
   switch (s.remove_type) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-      out.kind = ObjectKind::kTable;
+      out.kind = DropKind::kTable;
       break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
-      out.kind = ObjectKind::kIndex;
+      out.kind = DropKind::kIndex;
       break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-      out.kind = ObjectKind::kSequence;
+      out.kind = DropKind::kSequence;
       break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
-      out.kind = ObjectKind::kSchema;
+      out.kind = DropKind::kSchema;
       break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-      out.kind = ObjectKind::kView;
+      out.kind = DropKind::kView;
       break;
     default:
       return unimplemented(parsed_.tag());
