@@ -19,7 +19,7 @@
 // anchor's carries the list of all keys. Nothing is written where a range needs a higher timestamp:
 // kNeedTimestamp.
 //
-// Everything here goes between nodes of one version (base/archive.h); local calls pass the structs.
+// Between nodes these structs travel as the messages of range/api.proto; local calls pass them.
 #pragma once
 
 #include <optional>

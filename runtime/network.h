@@ -26,7 +26,8 @@ enum class Channel : uint8_t {
   kRpcReply = 2,
   kRaft = 3,
   kLiveness = 4,
-  kGossip = 5
+  kGossip = 5,
+  kRefusal = 6
 };
 inline constexpr size_t kChannels = 8;
 
@@ -57,9 +58,20 @@ class Listener {
   virtual void close() = 0;
 };
 
+// Decides who is listened to. Each side of a connection sends a greeting before its first frame.
+class Greeter {
+ public:
+  virtual ~Greeter() = default;
+  // Never null; the same pointer while the content is the same.
+  virtual std::shared_ptr<const Bytes> greeting() const = 0;
+  // False: the connection's frames are dropped, except those of Channel::kRefusal. May send.
+  virtual bool welcome(PeerId from, BytesView greeting) = 0;
+};
+
 class Network {
  public:
   virtual ~Network() = default;
+  Greeter* greeter = nullptr;  // null: an empty greeting, and everybody is welcome
   // Starts taking messages on `address`; others reach us by `advertised`. Once, before any send.
   virtual Status listen(const std::string& address, const std::string& advertised) = 0;
   virtual PeerId peer(const std::string& address) = 0;  // idempotent

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/planted.h"
+#include "base/version.h"
 #include "range/api.h"
 #include "runtime/cancel.h"
 #include "runtime/env.h"
@@ -156,7 +157,9 @@ class Client {
  public:
   explicit Client(PlantedBugs planted = {}) : planted(planted) {}
   virtual ~Client() = default;
-  const PlantedBugs planted;  // for the rooms above
+  const PlantedBugs planted;          // for the rooms above
+  const VersionGate* gate = nullptr;  // the node's; null where there is no cluster
+  bool active(Version version) const { return gate == nullptr || gate->active(version); }
   virtual std::unique_ptr<Transaction> begin(TxnOptions options) = 0;
   // A transaction of one plain read, in place, as Transaction::try_get() and try_scan(). False:
   // nothing is known, begin one.

@@ -174,6 +174,8 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
       return {FrameKind::kLiveness, {}, "liveness: support asked for or given"};
     case Channel::kGossip:
       return {FrameKind::kGossip, {}, "gossip: node addresses"};
+    case Channel::kRefusal:
+      return {FrameKind::kGossip, {}, "refusal of a greeting"};
   }
   return {};
 }

@@ -32,6 +32,13 @@ struct NodeRow {
   std::string disk_space;  // "ok", "low" or "full"
 };
 
+struct VersionRow {
+  uint64_t node_id = 0;
+  std::string address, release;
+  uint32_t oldest = 0, newest = 0, promised = 0, active = 0;  // 0: unknown
+  bool alive = false, held = false;
+};
+
 struct LockRow {
   uint64_t range_id = 0;
   Bytes key;
@@ -65,6 +72,10 @@ class ClusterInfo {
   virtual ~ClusterInfo() = default;
   virtual runtime::Task<Result<std::vector<RangeRow>>> ranges() = 0;
   virtual runtime::Task<Result<std::vector<NodeRow>>> nodes() = 0;
+  // Every node whose promise a new cluster version needs.
+  virtual runtime::Task<Result<std::vector<VersionRow>>> versions() {
+    co_return std::vector<VersionRow>();
+  }
   // Of all nodes that answer, by range and key; who holds before who waits.
   virtual runtime::Task<Result<std::vector<LockRow>>> locks() = 0;
   // Of every replica on nodes that live, by range and node. Reads everything: slow.

@@ -1,0 +1,36 @@
+// Cluster versions: the one number that gates everything an older binary could not read
+// (docs/versions.md).
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+namespace quorate {
+
+enum class Version : uint32_t {
+  kNone = 0,
+  kFirstRelease = 1,  // release 0.1
+  kProtobuf = 2,      // Protobuf between nodes; stores only what release 0.1 can read
+  kFullCatalog = 3,   // the descriptor formats, objects and types that release 0.1 lacks
+};
+
+// This binary works in a cluster whose version is in this range.
+inline constexpr Version kOldestVersion = Version::kProtobuf;
+inline constexpr Version kNewestVersion = Version::kFullCatalog;
+
+constexpr uint32_t version_number(Version version) { return static_cast<uint32_t>(version); }
+
+// The cluster version as one node knows it. It only grows. One thread raises it, any may read it.
+class VersionGate {
+ public:
+  Version version() const { return version_.load(std::memory_order_relaxed); }
+  bool active(Version wanted) const { return version() >= wanted; }
+  void raise(Version to) {
+    if (!active(to)) version_.store(to, std::memory_order_relaxed);
+  }
+
+ private:
+  std::atomic<Version> version_ = Version::kNone;
+};
+
+}  // namespace quorate
