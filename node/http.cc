@@ -1,6 +1,7 @@
 #include "node/http.h"
 
 #include <boost/beast/http.hpp>
+#include <sstream>
 
 #include "base/metrics.h"
 
@@ -22,7 +23,15 @@ std::string prometheus(const Metrics& metrics) {
   return out;
 }
 
-std::string_view reason(int code) { return http::obsolete_reason(static_cast<http::status>(code)); }
+std::string serialize_response(int code, std::string body) {
+  http::response<http::string_body> response(static_cast<http::status>(code), 11, std::move(body));
+  response.set(http::field::content_type, "text/plain; charset=utf-8");
+  response.keep_alive(false);
+  response.prepare_payload();
+  std::ostringstream out;
+  out << response;
+  return std::move(out).str();
+}
 
 }  // namespace
 
@@ -90,10 +99,7 @@ runtime::Task<void> HttpServer::serve(std::unique_ptr<runtime::Stream> stream) {
       body = "only GET is served\n";
     }
   }
-  const std::string response = "HTTP/1.1 " + std::to_string(code) + " " +
-                               std::string(reason(code)) +
-                               "\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: " +
-                               std::to_string(body.size()) + "\r\nConnection: close\r\n\r\n" + body;
+  const std::string response = serialize_response(code, std::move(body));
   (void)co_await stream->write(response, patience.token());
   stream->close();
 }

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "runtime/real/machine_memory.h"
+#include "runtime/real/signals.h"
 #include "server/demo.h"
 #include "server/node_thread.h"
-#include "server/signals.h"
 
 namespace quorate::server {
 namespace {
@@ -85,7 +85,7 @@ int start(const StartFlags& flags) {
   kv.single = flags.single;
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
   NodeThread node(options);
-  Signals signals([&node](int count) {
+  runtime::Signals signals([&node](int count) {
     if (count > 1) std::_Exit(1);
     node.request_stop(true);
   });

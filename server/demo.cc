@@ -11,9 +11,9 @@
 #include <mutex>
 
 #include "runtime/real/machine_memory.h"
+#include "runtime/real/signals.h"
 #include "server/cli.h"
 #include "server/node_thread.h"
-#include "server/signals.h"
 
 namespace quorate::server {
 namespace {
@@ -256,7 +256,7 @@ class Control {
 bool run_psql(const std::string& port) {
   const pid_t child = ::fork();
   if (child == 0) {
-    Signals::restore_for_child();
+    runtime::Signals::restore_for_child();
     ::execlp("psql", "psql", "-h", "127.0.0.1", "-p", port.c_str(), "-U", "postgres", "postgres",
              nullptr);
     ::_exit(127);
@@ -272,7 +272,7 @@ int run_demo(const DemoFlags& flags) {
   std::mutex mutex;
   std::condition_variable changed;
   bool stop = false;
-  Signals signals([&](int count) {
+  runtime::Signals signals([&](int count) {
     if (count > 2) std::_Exit(1);
     std::lock_guard lock(mutex);
     stop = true;

@@ -8,8 +8,8 @@
 #include "bench/bench_cli.h"
 #include "check/check.h"
 #include "runtime/real/real_env.h"
+#include "runtime/real/signals.h"
 #include "server/cli.h"
-#include "server/signals.h"
 #include "sim/sim_cli.h"
 
 namespace {
@@ -38,7 +38,7 @@ int check_main(int argc, char** argv) {
     }
     runtime::RealEnv& env = **opened;
     runtime::CancelSource cancel;
-    server::Signals signals([&](int count) {
+    runtime::Signals signals([&](int count) {
       if (count > 1) std::_Exit(130);
       env.env().executor->post([&cancel] { cancel.cancel(cancelled()); });
     });

@@ -1,11 +1,7 @@
 #include "runtime/real/reactor.h"
 
-#include <sys/epoll.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
+#include <boost/asio/io_context.hpp>
 
 #include "base/check.h"
 #include "runtime/real/allocations.h"
@@ -31,19 +27,14 @@ Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
       remote_posts_(metrics.counter("quorate_reactor_hops_total", "Tasks posted by other threads")),
       allocations_(metrics.counter("quorate_reactor_allocations_total",
                                    "Allocations (operator new) of the reactor's thread")),
-      events_(kEventsPerPollMax) {
-  epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
-  event_ = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-  CHECK(epoll_ >= 0);
-  CHECK(event_ >= 0);
-  watch(event_, nullptr);
+      // Other threads may post to it; its sockets take no locks.
+      context_(std::make_unique<boost::asio::io_context>(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO)),
+      poller_(options.portable_poller ? make_portable_poller(*context_)
+                                      : make_standing_poller(*context_)) {
   owner_ = this_thread_mark();
 }
 
-Reactor::~Reactor() {
-  ::close(event_);
-  ::close(epoll_);
-}
+Reactor::~Reactor() = default;
 
 Instant Reactor::now() const { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
@@ -69,8 +60,7 @@ void Reactor::post(Callback work) {
 // look at sleeping_. One of the two sees the other. Only the first waker pays for the system call.
 void Reactor::wake() {
   if (!sleeping_.exchange(false, std::memory_order_seq_cst)) return;
-  uint64_t one = 1;
-  CHECK(::write(event_, &one, sizeof one) == sizeof one);
+  poller_->interrupt();
 }
 
 void Reactor::stop() {
@@ -113,21 +103,6 @@ void Reactor::cancel_timer(TimerId id) {
   }
 }
 
-void Reactor::watch(int fd, IoHandler* handler) {
-  // Both directions once and for all: no further epoll_ctl in the descriptor's life.
-  epoll_event e{};
-  e.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
-  e.data.ptr = handler;
-  CHECK(::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &e) == 0);
-}
-
-void Reactor::unwatch(int fd, IoHandler* handler) {
-  ::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
-  for (int i = events_at_; i < events_end_; ++i) {
-    if (events_[i].data.ptr == handler) events_[i].data.ptr = nullptr;
-  }
-}
-
 void Reactor::adopt() {
   owner_.store(this_thread_mark());
   allocations_counted_ = allocations_of_thread();
@@ -140,7 +115,7 @@ void Reactor::run() {
     if (ready_.empty()) {
       wait_for_work();
     } else {
-      poll(0);
+      poll(Duration::zero());
     }
   }
   // What the last steps sent still leaves.
@@ -164,53 +139,39 @@ void Reactor::wait_for_work() {
   if (options_.spin.count() > 0) {
     Instant until = now() + options_.spin;
     do {
-      poll(0);
-      if (!ready_.empty() || events_end_ > 0 || has_remote_.load(std::memory_order_relaxed)) return;
+      if (poll(Duration::zero()) || !ready_.empty() || has_remote_.load(std::memory_order_relaxed))
+        return;
     } while (now() < until);
   }
-  int timeout = timeout_ms();
+  Duration timeout = until_next_timer();
   sleeping_.store(true, std::memory_order_seq_cst);
   if (has_remote_.load(std::memory_order_seq_cst) || stopping_.load(std::memory_order_seq_cst)) {
-    timeout = 0;
+    timeout = Duration::zero();
   }
   poll(timeout);
-  if (timeout != 0) wakes_.add();
+  if (timeout.count() != 0) wakes_.add();
 }
 
-int Reactor::timeout_ms() {
+Duration Reactor::until_next_timer() {
   while (!heap_.empty() && !timers_.contains(heap_.front().id)) {
     std::pop_heap(heap_.begin(), heap_.end());
     heap_.pop_back();
   }
-  if (heap_.empty()) return -1;
-  Duration left = heap_.front().when - now();
-  if (left.count() <= 0) return 0;
-  // Rounded up, since a timer must not run before its time.
-  int64_t ms = (left.count() + 999'999) / 1'000'000;
-  return static_cast<int>(std::min<int64_t>(ms, 60'000));
+  if (heap_.empty()) return kSleepMax;
+  return std::clamp(heap_.front().when - now(), Duration::zero(), kSleepMax);
 }
 
-void Reactor::poll(int timeout_ms) {
-  int n = ::epoll_wait(epoll_, events_.data(), kEventsPerPollMax, timeout_ms);
+bool Reactor::poll(Duration timeout) {
+  poller_->wait(timeout);
   sleeping_.store(false, std::memory_order_relaxed);
-  CHECK(n >= 0 || errno == EINTR);
-  events_end_ = std::max(n, 0);
-  if (n <= 0) return;
+  if (!poller_->has_events()) return false;
   Instant since = now();
-  for (events_at_ = 0; events_at_ < events_end_;) {
-    const epoll_event& e = events_[events_at_++];
-    auto* handler = static_cast<IoHandler*>(e.data.ptr);
-    if (handler == nullptr) continue;  // the wake-up, or unwatched since
-    bool hung_up = (e.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-    handler->on_io((e.events & EPOLLIN) != 0 || hung_up, (e.events & EPOLLOUT) != 0 || hung_up,
-                   hung_up);
-  }
-  events_at_ = 0;
+  poller_->dispatch();
   check_stall(since, "input from sockets");
+  return true;
 }
 
 void Reactor::take_remote() {
-  // The eventfd is edge-triggered and never read: each write is an edge.
   std::vector<Callback> taken;
   {
     std::lock_guard lock(mutex_);

@@ -1,11 +1,11 @@
-// The real executor: one thread's loop over epoll.
+// The real executor: one thread's loop over a Boost.Asio io_context of its own.
 //
 // A turn is: what the sockets have, what other threads posted, timers that are due, then ready work
 // in the order it was handed in, until there is none or a bound is reached, of steps or of time;
 // then the turn-end hook, in which the network sends what the turn gathered. Only then may the
 // thread sleep.
 //
-// epoll directly and not Boost.Asio: see docs/decisions/0005-epoll.md.
+// Asio waits and wakes; the ready queue and the timers are ours (docs/decisions/0005-asio.md).
 //
 // Made on any thread, which owns it until another adopts or runs it: only the owner uses it. post()
 // and stop() may be called from any thread at any time, but not while the reactor changes hands.
@@ -20,20 +20,9 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "runtime/executor.h"
-
-struct epoll_event;
+#include "runtime/real/poller.h"
 
 namespace quorate::runtime {
-
-// Told about a watched descriptor, edge-triggered: once when it becomes readable or writable, so
-// read or write until EAGAIN or a short count.
-class IoHandler {
- public:
-  virtual void on_io(bool readable, bool writable, bool hung_up) = 0;
-
- protected:
-  ~IoHandler() = default;
-};
 
 struct ReactorOptions {
   // A step that holds the reactor for longer counts as a stall, or is told in the log.
@@ -42,6 +31,7 @@ struct ReactorOptions {
   // How long to poll before sleeping. Waking an idle core costs 30 us, but a spinning thread takes
   // the core from others: 0 unless a measurement says otherwise.
   Duration spin{0};
+  bool portable_poller = false;  // also where the faster one exists: for tests
 };
 
 class Reactor : public Executor {
@@ -61,9 +51,9 @@ class Reactor : public Executor {
   void run();    // until stop(); adopts
   void stop();   // from any thread
 
-  void watch(int fd, IoHandler* handler);
-  // Before the descriptor is closed; nothing is told to the handler afterwards.
-  void unwatch(int fd, IoHandler* handler);
+  std::unique_ptr<IoWatch> watch(int fd, IoHandler* handler) { return poller_->watch(fd, handler); }
+  // Its handlers run on this reactor between two turns. They should only wake a waiter.
+  boost::asio::io_context& context() { return *context_; }
   // Runs at the end of each turn. One only.
   void at_turn_end(Callback hook) { turn_end_ = std::move(hook); }
 
@@ -83,13 +73,13 @@ class Reactor : public Executor {
   // Of time too: who yields a thousand times after a millisecond each would keep sockets, syncs and
   // timers waiting for a second. Longer than a busy turn of short steps, which is sent as a whole.
   static constexpr Duration kTurnMax = std::chrono::milliseconds(2);
-  static constexpr int kEventsPerPollMax = 256;
+  static constexpr Duration kSleepMax = std::chrono::minutes(1);
 
   bool owned_by_caller() const;
   void turn();
-  void poll(int timeout_ms);
+  bool poll(Duration timeout);  // whether a socket had something
   void wait_for_work();
-  int timeout_ms();
+  Duration until_next_timer();
   void take_remote();
   void run_timers();
   void run_steps();
@@ -101,10 +91,8 @@ class Reactor : public Executor {
   Counter &wakes_, &steps_, &stalls_, &remote_posts_, &allocations_;
   uint64_t allocations_counted_ = 0;
 
-  int epoll_ = -1;
-  int event_ = -1;  // wakes the thread
-  std::vector<epoll_event> events_;
-  int events_at_ = 0, events_end_ = 0;
+  const std::unique_ptr<boost::asio::io_context> context_;
+  const std::unique_ptr<Poller> poller_;
 
   std::vector<Step> ready_, running_;
   size_t running_at_ = 0;

@@ -93,10 +93,11 @@ struct RealEnv::Parts {
         reactor(metrics, log,
                 {.stall_counted = options.stall_counted,
                  .stall_logged = options.stall_logged,
-                 .spin = options.spin}),
+                 .spin = options.spin,
+                 .portable_poller = options.portable_poller}),
         helpers(options.helper_threads, metrics),
         background(1, metrics, kBackgroundNice),
-        network(reactor, helpers, metrics, log, random.fork("network")),
+        network(reactor, metrics, log, random.fork("network")),
         disk(reactor, helpers, background, metrics, options.data_directory) {}
   Fd lock;
   Metrics metrics;

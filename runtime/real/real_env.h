@@ -30,6 +30,7 @@ struct RealEnvOptions {
   Duration spin{0};  // how long the reactor polls before it sleeps
   Duration stall_counted = std::chrono::milliseconds(1);
   Duration stall_logged = std::chrono::milliseconds(100);
+  bool portable_poller = false;  // runtime/real/poller.h; for tests
 };
 
 class RealEnv {

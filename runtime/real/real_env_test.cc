@@ -3,6 +3,7 @@
 // a helper that writes into a frame that is gone. Run it under ThreadSanitizer too.
 #include "runtime/real/real_env.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -42,11 +43,23 @@ Duration patience(Duration usual) {
   return usual * (slower == nullptr ? 1 : std::atoi(slower));
 }
 
+// A blocking connection to a port of this host.
+Fd connect_plainly(const std::string& address) {
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  Fd fd(::socket(AF_INET, SOCK_STREAM, 0));
+  CHECK(::connect(fd.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
+  return fd;
+}
+
 // A node with a thread of its own.
 class Node {
  public:
-  explicit Node(std::string directory = temporary_directory()) : directory_(directory) {
-    auto made = RealEnv::open({.data_directory = directory});
+  explicit Node(std::string directory = temporary_directory(), bool portable_poller = false)
+      : directory_(directory) {
+    auto made = RealEnv::open({.data_directory = directory, .portable_poller = portable_poller});
     CHECK(made.ok());
     env_ = std::move(made).value();
     std::promise<void> ready;
@@ -204,8 +217,11 @@ TEST(RealEnv, entropy_differs) {
   EXPECT_GT(a.env().clock->wall_micros(), 1'700'000'000'000'000u);
 }
 
-TEST(TcpNetwork, two_nodes_exchange_calls_of_every_size) {
-  Node a, b;
+class EitherPoller : public ::testing::TestWithParam<bool> {};
+INSTANTIATE_TEST_SUITE_P(Portable, EitherPoller, ::testing::Bool());
+
+TEST_P(EitherPoller, two_nodes_exchange_calls_of_every_size) {
+  Node a(temporary_directory(), GetParam()), b(temporary_directory(), GetParam());
   a.start_rpc();
   b.start_rpc();
   for (size_t size : {0, 1, 100, 16'384, 70'000, 5'000'000}) {
@@ -286,9 +302,7 @@ TEST(TcpNetwork, strangers_and_other_clusters_are_turned_away) {
   b.start_rpc();
   EXPECT_FALSE(a.ask(b.address(), "x", milliseconds(100)).ok());
   // Bytes that are no hello: the connection ends.
-  auto address = resolve_address(b.address(), true);
-  Fd fd(::socket(AF_INET, SOCK_STREAM, 0));
-  ASSERT_EQ(::connect(fd.get(), (*address)[0].get(), (*address)[0].length), 0);
+  Fd fd = connect_plainly(b.address());
   Bytes noise = "GET / HTTP/1.1\r\nHost: quorate\r\n\r\n";
   ASSERT_EQ(::send(fd.get(), noise.data(), noise.size(), 0), static_cast<ssize_t>(noise.size()));
   char buffer[1024];
@@ -330,8 +344,8 @@ Task<void> echo_server(Listener* listener, TaskScope* scope) {
   }
 }
 
-TEST(TcpStream, bytes_go_there_and_back_with_back_pressure) {
-  Node server, client;
+TEST_P(EitherPoller, bytes_go_there_and_back_with_back_pressure) {
+  Node server(temporary_directory(), GetParam()), client(temporary_directory(), GetParam());
   std::unique_ptr<Listener> listener;
   std::string address = server.call([&] {
     auto l = server.env().network->listen_stream("127.0.0.1:0");
@@ -347,6 +361,17 @@ TEST(TcpStream, bytes_go_there_and_back_with_back_pressure) {
     ASSERT_TRUE(got.ok()) << got.status().to_string();
     EXPECT_TRUE(*got == sent);
   }
+  // An end that comes with the last bytes, in one edge, is seen: the server closes too.
+  Fd fd = connect_plainly(address);
+  char byte = 'x';
+  ASSERT_EQ(::send(fd.get(), &byte, 1, 0), 1);
+  ASSERT_EQ(::recv(fd.get(), &byte, 1, 0), 1);
+  server.call([&] {
+    ::send(fd.get(), &byte, 1, 0);
+    ::shutdown(fd.get(), SHUT_WR);
+  });
+  EXPECT_EQ(::recv(fd.get(), &byte, 1, 0), 1);
+  EXPECT_EQ(::recv(fd.get(), &byte, 1, 0), 0);
   auto refused =
       client.run<Result<Bytes>>([&] { return echo_client(&client, "127.0.0.1:1", "x"); });
   EXPECT_EQ(refused.status().code(), StatusCode::kUnavailable);

@@ -1,11 +1,10 @@
 #include "runtime/real/socket.h"
 
-#include <arpa/inet.h>
+#include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/tcp.h>
-#include <netdb.h>
-#include <netinet/in.h>
+#include <netinet/tcp.h>
 
+#include <boost/asio/ip/tcp.hpp>
 #include <cerrno>
 #include <cstring>
 
@@ -14,27 +13,68 @@
 namespace quorate::runtime {
 namespace {
 
+using boost::asio::ip::tcp;
+using boost::system::error_code;
+using Endpoints = tcp::resolver::results_type;
+
 constexpr int kBacklog = 1024;
+// How long accept() waits after it ran out of descriptors or memory.
+constexpr Duration kAcceptPause = std::chrono::milliseconds(50);
 
-// Waits until a connecting socket can be written, or has failed.
-class ConnectWait : public IoHandler {
- public:
-  ConnectWait(Reactor& reactor, int fd) : reactor_(reactor), fd_(fd), done_(reactor) {
-    reactor_.watch(fd_, this);
-  }
-  ~ConnectWait() { reactor_.unwatch(fd_, this); }
-  void on_io(bool, bool writable, bool) override {
-    if (writable) done_.set();
-  }
-  Task<Status> wait(CancelToken token, Instant deadline) {
-    return done_.wait(std::move(token), deadline);
-  }
-
- private:
-  Reactor& reactor_;
-  const int fd_;
-  Event done_;
+struct HostAndPort {
+  std::string host, port;
 };
+
+Result<HostAndPort> split_address(const std::string& address) {
+  const size_t colon = address.rfind(':');
+  if (colon == std::string::npos) {
+    return invalid_argument(fmt::format("address \"{}\" has no port", address));
+  }
+  std::string host = address.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  return HostAndPort{host, address.substr(colon + 1)};
+}
+
+std::string endpoint_text(const tcp::endpoint& endpoint) {
+  const std::string host = endpoint.address().to_string();
+  return fmt::format("{}:{}", endpoint.address().is_v6() ? "[" + host + "]" : host,
+                     endpoint.port());
+}
+
+Status unresolved(const std::string& address, error_code error) {
+  return unavailable(fmt::format("could not resolve \"{}\": {}", address, error.message()),
+                     sqlstate::kConnectionFailure);
+}
+
+void close_on_exec(int fd) { ::fcntl(fd, F_SETFD, FD_CLOEXEC); }
+
+Fd release_socket(tcp::socket& socket, error_code& error) {
+  close_on_exec(socket.native_handle());
+  socket.non_blocking(true, error);
+  return error ? Fd() : Fd(socket.release(error));
+}
+
+// Names go to the resolver's thread; numbers don't wait behind them.
+Task<Result<Endpoints>> resolve(Reactor* reactor, std::string address, CancelToken token,
+                                Instant deadline) {
+  CO_ASSIGN_OR_RETURN(HostAndPort name, split_address(address));
+  const auto flags = tcp::resolver::numeric_service | tcp::resolver::passive;
+  tcp::resolver resolver(reactor->context());
+  error_code error;
+  Endpoints numeric =
+      resolver.resolve(name.host, name.port, flags | tcp::resolver::numeric_host, error);
+  if (!error) co_return std::move(numeric);
+  // Shared with the handler, which may outlive this frame.
+  auto answer = std::make_shared<OneShot<Result<Endpoints>>>(*reactor);
+  resolver.async_resolve(name.host, name.port, flags,
+                         [answer, address](error_code e, Endpoints found) {
+                           if (e) return answer->set(unresolved(address, e));
+                           answer->set(std::move(found));
+                         });
+  Task<Status> waiting = answer->wait(token, deadline);
+  CO_RETURN_IF_ERROR(co_await waiting);
+  co_return answer->take();
+}
 
 }  // namespace
 
@@ -53,98 +93,109 @@ void set_unacknowledged_timeout(int fd, Duration timeout) {
   ::setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
 }
 
-std::string SocketAddress::to_string() const {
-  char host[NI_MAXHOST], port[NI_MAXSERV];
-  if (::getnameinfo(get(), length, host, sizeof host, port, sizeof port,
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-    return "unknown";
-  }
-  return storage.ss_family == AF_INET6 ? fmt::format("[{}]:{}", host, port)
-                                       : fmt::format("{}:{}", host, port);
-}
+struct Acceptor::State {
+  State(Reactor& reactor, Metrics& metrics, Logger logger)
+      : acceptor(reactor.context()),
+        waiters(reactor),
+        errors(metrics.counter("quorate_accept_errors_total", "Failed accept calls")),
+        log(std::move(logger)) {}
+  tcp::acceptor acceptor;
+  WaitList waiters;
+  Counter& errors;
+  Logger log;
+  std::string address;
+  bool waiting = false;  // an async_wait is under way
+};
 
-Result<std::vector<SocketAddress>> resolve_address(const std::string& address, bool numeric_only) {
-  size_t colon = address.rfind(':');
-  if (colon == std::string::npos) {
-    return invalid_argument(fmt::format("address \"{}\" has no port", address));
-  }
-  std::string host = address.substr(0, colon), port = address.substr(colon + 1);
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  }
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV | (host.empty() ? AI_PASSIVE : 0);
-  if (numeric_only && !host.empty()) hints.ai_flags |= AI_NUMERICHOST;
-  addrinfo* found = nullptr;
-  int error = ::getaddrinfo(host.empty() ? nullptr : host.c_str(), port.c_str(), &hints, &found);
-  if (error != 0) {
-    std::string text = fmt::format("could not resolve \"{}\": {}", address, ::gai_strerror(error));
-    if (numeric_only && error == EAI_NONAME) return not_found(std::move(text));
-    return unavailable(std::move(text), sqlstate::kConnectionFailure);
-  }
-  std::vector<SocketAddress> out;
-  for (addrinfo* a = found; a != nullptr; a = a->ai_next) {
-    SocketAddress s;
-    std::memcpy(&s.storage, a->ai_addr, a->ai_addrlen);
-    s.length = a->ai_addrlen;
-    out.push_back(s);
-  }
-  ::freeaddrinfo(found);
-  return out;
-}
-
-Result<ListeningSocket> listen_on(const std::string& address) {
-  ASSIGN_OR_RETURN(auto candidates, resolve_address(address, false));
-  int error = EADDRNOTAVAIL;
+Result<std::unique_ptr<Acceptor>> Acceptor::open(Reactor& reactor, Metrics& metrics, Logger log,
+                                                 const std::string& address) {
+  ASSIGN_OR_RETURN(HostAndPort name, split_address(address));
+  error_code error;
+  tcp::resolver resolver(reactor.context());
+  const Endpoints candidates = resolver.resolve(
+      name.host, name.port, tcp::resolver::numeric_service | tcp::resolver::passive, error);
+  if (error) return unresolved(address, error);
   for (const auto& candidate : candidates) {
-    ListeningSocket out;
-    out.fd =
-        Fd(::socket(candidate.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (!out.fd.valid()) {
-      error = errno;
-      continue;
-    }
-    int on = 1;
-    ::setsockopt(out.fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (::bind(out.fd.get(), candidate.get(), candidate.length) != 0 ||
-        ::listen(out.fd.get(), kBacklog) != 0) {
-      error = errno;
-      continue;
-    }
-    out.address.length = sizeof out.address.storage;
-    ::getsockname(out.fd.get(), reinterpret_cast<sockaddr*>(&out.address.storage),
-                  &out.address.length);
-    return out;
+    auto made = std::make_unique<Acceptor>();
+    made->state_ = std::make_shared<State>(reactor, metrics, log);
+    tcp::acceptor& acceptor = made->state_->acceptor;
+    acceptor.open(candidate.endpoint().protocol(), error);
+    if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
+    // Else accept() would block for the next connection after one that was aborted.
+    if (!error) acceptor.set_option(tcp::acceptor::enable_connection_aborted(true), error);
+    if (!error) acceptor.non_blocking(true, error);
+    if (!error) acceptor.bind(candidate.endpoint(), error);
+    if (!error) acceptor.listen(kBacklog, error);
+    if (error) continue;
+    close_on_exec(acceptor.native_handle());
+    made->state_->address = endpoint_text(acceptor.local_endpoint(error));
+    return made;
   }
   return failed_precondition(
-      fmt::format("could not listen on \"{}\": {}", address, std::strerror(error)));
+      fmt::format("could not listen on \"{}\": {}", address, error.message()));
 }
 
-Task<Result<Fd>> connect_to(Reactor* reactor, HelperPool* helpers, std::string address,
-                            CancelToken token, Instant deadline) {
-  Result<std::vector<SocketAddress>> resolved = resolve_address(address, true);
-  if (resolved.status().code() == StatusCode::kNotFound) {
-    Callback ask = [&resolved, &address] { resolved = resolve_address(address, false); };
-    Task<void> asking = helpers->run(reactor, std::move(ask));
-    co_await asking;
-  }
-  if (!resolved.ok()) co_return resolved.status();
-  Status last = unavailable("no address for " + address, sqlstate::kConnectionFailure);
-  for (const SocketAddress& target : *resolved) {
-    Fd fd(::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (!fd.valid()) co_return socket_error("create a socket", errno);
-    set_no_delay(fd.get());
-    int error = ::connect(fd.get(), target.get(), target.length) == 0 ? 0 : errno;
-    if (error == EINPROGRESS) {
-      ConnectWait wait(*reactor, fd.get());
-      Task<Status> waiting = wait.wait(token, deadline);
-      CO_RETURN_IF_ERROR(co_await waiting);
-      socklen_t length = sizeof error;
-      ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &length);
+std::string Acceptor::local_address() const { return state_->address; }
+
+void Acceptor::close() {
+  error_code ignored;
+  state_->acceptor.close(ignored);
+  state_->waiters.wake_all();
+}
+
+Task<Result<Acceptor::Accepted>> Acceptor::accept(CancelToken token) {
+  const std::shared_ptr<State> state = state_;
+  for (bool logged = false; state->acceptor.is_open();) {
+    error_code error;
+    tcp::endpoint from;
+    tcp::socket socket(state->acceptor.get_executor());
+    state->acceptor.accept(socket, from, error);
+    if (!error) {
+      Accepted accepted{release_socket(socket, error), endpoint_text(from)};
+      if (!error) co_return std::move(accepted);
     }
-    if (error == 0) co_return std::move(fd);
-    last = socket_error("connect to " + address, error);
+    if (error == boost::asio::error::would_block) {
+      if (!std::exchange(state->waiting, true)) {
+        const std::weak_ptr<State> weak = state;
+        state->acceptor.async_wait(tcp::acceptor::wait_read, [weak](error_code) {
+          if (auto alive = weak.lock()) {
+            alive->waiting = false;
+            alive->waiters.wake_all();
+          }
+        });
+      }
+      Status s = co_await state->waiters.wait(token);
+      if (!s.ok()) co_return s;
+      continue;
+    }
+    state->errors.add();
+    const int e = error.value();
+    // Any other error means that this one connection is gone.
+    if (e != EMFILE && e != ENFILE && e != ENOBUFS && e != ENOMEM) continue;
+    if (!std::exchange(logged, true))
+      state->log.error("could not accept a connection on {}: {}", state->address, error.message());
+    Status s = co_await sleep_for(state->waiters.executor(), kAcceptPause, token);
+    if (!s.ok()) co_return s;
+  }
+  co_return unavailable("stream is closed", sqlstate::kConnectionFailure);
+}
+
+Task<Result<Fd>> connect_to(Reactor* reactor, std::string address, CancelToken token,
+                            Instant deadline) {
+  Task<Result<Endpoints>> resolving = resolve(reactor, address, token, deadline);
+  CO_ASSIGN_OR_RETURN(Endpoints targets, co_await resolving);
+  Status last = unavailable("no address for " + address, sqlstate::kConnectionFailure);
+  for (const auto& target : targets) {
+    tcp::socket socket(reactor->context());
+    auto answer = std::make_shared<OneShot<error_code>>(*reactor);
+    socket.async_connect(target.endpoint(), [answer](error_code e) { answer->set(e); });
+    Task<Status> waiting = answer->wait(token, deadline);
+    CO_RETURN_IF_ERROR(co_await waiting);
+    error_code error = answer->get();
+    Fd fd;
+    if (!error) fd = release_socket(socket, error);
+    if (!error) co_return std::move(fd);
+    last = socket_error("connect to " + address, error.value());
   }
   co_return last;
 }

@@ -1,38 +1,37 @@
-// The few socket calls that the network needs, as values and Status.
+// Listening, connecting and resolving, on Asio. An established connection is handed over as a
+// non-blocking descriptor. Addresses are "host:port", "[::1]:port" or ":port" (any address).
 #pragma once
 
-#include <sys/socket.h>
-
+#include <memory>
 #include <string>
-#include <vector>
 
 #include "runtime/cancel.h"
 #include "runtime/real/fd.h"
-#include "runtime/real/helper_pool.h"
+#include "runtime/real/reactor.h"
+#include "runtime/task.h"
 
 namespace quorate::runtime {
 
-struct SocketAddress {
-  sockaddr_storage storage{};
-  socklen_t length = 0;
-  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
-  std::string to_string() const;  // "127.0.0.1:5432", "[::1]:5432"
+class Acceptor {
+ public:
+  struct Accepted {
+    Fd fd;
+    std::string peer_address;
+  };
+  static Result<std::unique_ptr<Acceptor>> open(Reactor& reactor, Metrics& metrics, Logger log,
+                                                const std::string& address);
+  // Survives what a connection or a moment's shortage does to accept(); counts it.
+  Task<Result<Accepted>> accept(CancelToken token);
+  std::string local_address() const;  // with the port that was given for ":0"
+  void close();
+
+ private:
+  struct State;
+  std::shared_ptr<State> state_;
 };
 
-// "host:port", "[::1]:port" or ":port" (any address). Asks the resolver unless `numeric_only`; then
-// kNotFound means that it would have to be asked, which blocks.
-Result<std::vector<SocketAddress>> resolve_address(const std::string& address, bool numeric_only);
-
-// A non-blocking listening socket, and where it really listens.
-struct ListeningSocket {
-  Fd fd;
-  SocketAddress address;
-};
-Result<ListeningSocket> listen_on(const std::string& address);
-
-// Connects, without Nagle's delay; names are resolved on a helper.
-Task<Result<Fd>> connect_to(Reactor* reactor, HelperPool* helpers, std::string address,
-                            CancelToken token, Instant deadline);
+Task<Result<Fd>> connect_to(Reactor* reactor, std::string address, CancelToken token,
+                            Instant deadline);
 
 void set_no_delay(int fd);
 // Breaks the connection when what was sent is not acknowledged for that long. Without it a peer

@@ -1,6 +1,8 @@
-// Keepalive, and how long a peer has been silent. Only the kernel's header has all of tcp_info.
-#include <linux/tcp.h>
+// Keepalive, and how long a peer has been silent.
+#include <linux/sockios.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -46,9 +48,11 @@ Duration TcpStream::silent_for() {
   tcp_info info{};
   socklen_t size = sizeof info;
   const Instant now = reactor_.now();
-  const bool known =
-      fd_.valid() && ::getsockopt(fd_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0;
-  if (!known || (info.tcpi_unacked == 0 && info.tcpi_notsent_bytes == 0)) {
+  int queued = 0;  // bytes not sent or not acknowledged
+  const bool known = fd_.valid() &&
+                     ::getsockopt(fd_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+                     ::ioctl(fd_.get(), SIOCOUTQ, &queued) == 0;
+  if (!known || (info.tcpi_unacked == 0 && queued == 0)) {
     owes_since_.reset();
     return Duration::zero();
   }

@@ -63,41 +63,19 @@ struct TcpNetwork::Peer {
   Instant not_before;  // for the next dial
 };
 
-class TcpNetwork::Acceptor final : public IoHandler {
- public:
-  Acceptor(TcpNetwork& network, ListeningSocket socket)
-      : network_(network), socket_(std::move(socket)) {
-    network_.reactor_.watch(socket_.fd.get(), this);
-  }
-  ~Acceptor() {
-    network_.reactor_.cancel_timer(timer_);
-    network_.reactor_.unwatch(socket_.fd.get(), this);
-  }
-  void on_io(bool, bool, bool) override { network_.accept_all(); }
-  int fd() const { return socket_.fd.get(); }
-  std::string address() const { return socket_.address.to_string(); }
-  void again_later() {
-    timer_ = network_.reactor_.schedule_after(kBackoffMin, [this] { network_.accept_all(); });
-  }
-
- private:
-  TcpNetwork& network_;
-  ListeningSocket socket_;
-  TimerId timer_ = 0;
-};
-
 class TcpNetwork::Connection final : public IoHandler {
  public:
   Connection(TcpNetwork& network, uint64_t number, Fd fd, PeerId dialled)
       : number(number), dialled(dialled), network_(network), fd_(std::move(fd)) {
     set_no_delay(fd_.get());
     set_unacknowledged_timeout(fd_.get(), kUnacknowledgedMax);
-    network_.reactor_.watch(fd_.get(), this);
+    watch_ = network_.reactor_.watch(fd_.get(), this);
+    watch_->expect_readable();
   }
   ~Connection() { close(); }
   void close() {
     if (!fd_.valid()) return;
-    network_.reactor_.unwatch(fd_.get(), this);
+    watch_.reset();
     fd_.reset();
   }
 
@@ -125,7 +103,11 @@ class TcpNetwork::Connection final : public IoHandler {
       }
       if (errno == EINTR) continue;
       writable_ = false;
-      if (errno != EAGAIN) network_.broke(this, socket_error("send to a peer", errno));
+      if (errno == EAGAIN) {
+        watch_->expect_writable();
+      } else {
+        network_.broke(this, socket_error("send to a peer", errno));
+      }
       return 0;
     }
   }
@@ -142,13 +124,14 @@ class TcpNetwork::Connection final : public IoHandler {
       ssize_t n = ::recv(fd_.get(), buffer.get(), kReadBytes, 0);
       network_.counters_.recvs.add();
       if (n < 0 && errno == EINTR) continue;
-      if (n < 0 && errno == EAGAIN) return;
+      if (n < 0 && errno == EAGAIN) return watch_->expect_readable();
       if (n < 0) return network_.broke(this, socket_error("receive from a peer", errno));
       if (n == 0) return network_.broke(this, unavailable("the peer closed the connection"));
       network_.counters_.received_bytes.add(n);
       take({buffer.get(), static_cast<size_t>(n)});
+      if (!fd_.valid()) return;
       // A short count means drained, but behind a hang-up the end is still to be read.
-      if (static_cast<size_t>(n) < kReadBytes && !hung_up_) return;
+      if (static_cast<size_t>(n) < kReadBytes && !hung_up_) return watch_->expect_readable();
       total += n;
       if (total < kReadBytesPerTurn) continue;
       // More may be there and its edge is used up: look again after the others.
@@ -227,15 +210,14 @@ class TcpNetwork::Connection final : public IoHandler {
 
   TcpNetwork& network_;
   Fd fd_;
+  std::unique_ptr<IoWatch> watch_;
   bool writable_ = true;
   bool hung_up_ = false;
   Bytes in_;  // bounded by one frame and one read
 };
 
-TcpNetwork::TcpNetwork(Reactor& reactor, HelperPool& helpers, Metrics& metrics, Logger log,
-                       Random random)
+TcpNetwork::TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random)
     : reactor_(reactor),
-      helpers_(helpers),
       metrics_(metrics),
       log_(std::move(log)),
       random_(random),
@@ -245,36 +227,30 @@ TcpNetwork::TcpNetwork(Reactor& reactor, HelperPool& helpers, Metrics& metrics, 
       frames_dropped_(metrics.counter("quorate_network_frames_dropped_total",
                                       "Frames dropped: queue full or connection broken")),
       dials_(metrics.counter("quorate_network_dials_total", "Connection attempts")),
-      dialling_(reactor) {
+      tasks_(reactor) {
   reactor_.at_turn_end([this] { flush_all(); });
 }
 
 TcpNetwork::~TcpNetwork() {
   reactor_.at_turn_end(nullptr);
-  dialling_.cancel_all();
+  tasks_.cancel_all();
 }
 
 Status TcpNetwork::listen(const std::string& address, const std::string& advertised) {
   CHECK(acceptor_ == nullptr);
-  ASSIGN_OR_RETURN(ListeningSocket socket, listen_on(address));
-  acceptor_ = std::make_unique<Acceptor>(*this, std::move(socket));
-  local_address_ = acceptor_->address();
+  ASSIGN_OR_RETURN(acceptor_, Acceptor::open(reactor_, metrics_, log_, address));
+  tasks_.spawn(accept_all());
+  local_address_ = acceptor_->local_address();
   advertised_ = advertised.empty() ? local_address_ : advertised;
   return Status();
 }
 
-void TcpNetwork::accept_all() {
+Task<void> TcpNetwork::accept_all() {
   while (true) {
-    Fd fd(::accept4(acceptor_->fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-    if (fd.valid()) {
-      add_connection(std::move(fd), 0);
-      continue;
-    }
-    if (errno == EAGAIN) return;
-    if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-      log_.error("could not accept a peer's connection: {}", std::strerror(errno));
-      return acceptor_->again_later();
-    }
+    Task<Result<Acceptor::Accepted>> accepting = acceptor_->accept({});
+    Result<Acceptor::Accepted> accepted = co_await accepting;
+    if (!accepted.ok()) co_return;
+    add_connection(std::move(accepted->fd), 0);
   }
 }
 
@@ -345,7 +321,7 @@ void TcpNetwork::flush_all() {
 void TcpNetwork::flush(Peer& peer) {
   if (peer.connection == nullptr) {
     if (!peer.segments.empty() && !std::exchange(peer.dialling, true)) {
-      dialling_.spawn_now(dial(peer.id));
+      tasks_.spawn_now(dial(peer.id));
     }
     return;
   }
@@ -482,7 +458,7 @@ Task<void> TcpNetwork::dial(PeerId to) {
     }
     dials_.add();
     Instant deadline = reactor_.now() + kDialTimeout;
-    Task<Result<Fd>> connecting = connect_to(&reactor_, &helpers_, peer->address, {}, deadline);
+    Task<Result<Fd>> connecting = connect_to(&reactor_, peer->address, {}, deadline);
     Result<Fd> fd = co_await connecting;
     if (fd.ok()) {
       add_connection(std::move(fd).value(), to);
@@ -500,15 +476,15 @@ Task<void> TcpNetwork::dial(PeerId to) {
 }
 
 Result<std::unique_ptr<Listener>> TcpNetwork::listen_stream(const std::string& address) {
-  ASSIGN_OR_RETURN(ListeningSocket socket, listen_on(address));
+  ASSIGN_OR_RETURN(auto acceptor, Acceptor::open(reactor_, metrics_, log_, address));
   return std::unique_ptr<Listener>(
-      std::make_unique<TcpListener>(reactor_, counters_, metrics_, std::move(socket)));
+      std::make_unique<TcpListener>(reactor_, counters_, std::move(acceptor)));
 }
 
 Task<Result<std::unique_ptr<Stream>>> TcpNetwork::connect_stream(std::string address,
                                                                  CancelToken token) {
   Task<Result<Fd>> connecting =
-      connect_to(&reactor_, &helpers_, address, token, reactor_.now() + kDialTimeout);
+      connect_to(&reactor_, address, token, reactor_.now() + kDialTimeout);
   CO_ASSIGN_OR_RETURN(Fd fd, co_await connecting);
   std::unique_ptr<Stream> stream =
       std::make_unique<TcpStream>(reactor_, counters_, std::move(fd), address);

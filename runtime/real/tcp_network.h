@@ -32,7 +32,7 @@ class TcpNetwork : public Network {
  public:
   static constexpr uint32_t kProtocolVersion = 3;
 
-  TcpNetwork(Reactor& reactor, HelperPool& helpers, Metrics& metrics, Logger log, Random random);
+  TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random);
   ~TcpNetwork() override;
 
   Status listen(const std::string& address, const std::string& advertised) override;
@@ -56,7 +56,7 @@ class TcpNetwork : public Network {
   class Connection;
   struct Peer;
 
-  void accept_all();
+  Task<void> accept_all();
   void add_connection(Fd fd, PeerId dialled);
   void on_hello(Connection* connection, const std::string& address);
   void on_frame(PeerId from, Channel channel, BytesView payload);
@@ -71,7 +71,6 @@ class TcpNetwork : public Network {
   Bytes hello() const;
 
   Reactor& reactor_;
-  HelperPool& helpers_;
   Metrics& metrics_;
   Logger log_;
   Random random_;
@@ -79,7 +78,6 @@ class TcpNetwork : public Network {
   Counter &frames_sent_, &frames_received_, &frames_dropped_, &dials_;
 
   std::string cluster_id_, advertised_, local_address_;
-  class Acceptor;
   std::unique_ptr<Acceptor> acceptor_;
   MessageHandler handlers_[kChannels];
   LossHandler loss_handler_;
@@ -89,7 +87,7 @@ class TcpNetwork : public Network {
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> broken_;  // may be on the stack: freed at the turn's end
   uint64_t next_connection_ = 1;
-  TaskScope dialling_;
+  TaskScope tasks_;  // accepting and dialling
 };
 
 }  // namespace quorate::runtime

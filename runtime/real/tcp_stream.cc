@@ -10,8 +10,6 @@ namespace {
 
 // One read takes at most this much: enough for a pipeline of statements.
 constexpr size_t kReadBytesMax = 64 * 1024;
-// How long accept() waits after it ran out of descriptors or memory.
-constexpr Duration kAcceptPause = std::chrono::milliseconds(50);
 
 Status stream_closed() { return unavailable("stream is closed", sqlstate::kConnectionFailure); }
 
@@ -32,14 +30,14 @@ TcpStream::TcpStream(Reactor& reactor, SocketCounters& counters, Fd fd, std::str
       readers_(reactor),
       writers_(reactor) {
   set_no_delay(fd_.get());
-  reactor_.watch(fd_.get(), this);
+  watch_ = reactor_.watch(fd_.get(), this);
 }
 
 TcpStream::~TcpStream() { close(); }
 
 void TcpStream::close() {
   if (!fd_.valid()) return;
-  reactor_.unwatch(fd_.get(), this);
+  watch_.reset();
   fd_.reset();
   readers_.wake_all();
   writers_.wake_all();
@@ -78,6 +76,7 @@ Task<Status> TcpStream::read(Bytes& into, size_t limit, CancelToken token) {
       if (errno != EAGAIN) co_return socket_error("receive", errno);
       readable_ = false;
     }
+    watch_->expect_readable();
     Status s = co_await readers_.wait(token);
     if (!s.ok()) co_return s;
   }
@@ -99,59 +98,19 @@ Task<Status> TcpStream::write(BytesView bytes, CancelToken token) {
       if (errno != EAGAIN) co_return socket_error("send", errno);
       writable_ = false;
     }
+    watch_->expect_writable();
     Status s = co_await writers_.wait(token);
     if (!s.ok()) co_return s;
   }
   co_return Status();
 }
 
-TcpListener::TcpListener(Reactor& reactor, SocketCounters& counters, Metrics& metrics,
-                         ListeningSocket socket)
-    : reactor_(reactor),
-      counters_(counters),
-      accept_errors_(metrics.counter("quorate_accept_errors_total", "Failed accept calls")),
-      fd_(std::move(socket.fd)),
-      local_address_(socket.address.to_string()),
-      acceptors_(reactor) {
-  reactor_.watch(fd_.get(), this);
-}
-
-TcpListener::~TcpListener() { close(); }
-
-void TcpListener::close() {
-  if (!fd_.valid()) return;
-  reactor_.unwatch(fd_.get(), this);
-  fd_.reset();
-  acceptors_.wake_all();
-}
-
-void TcpListener::on_io(bool, bool, bool) { acceptors_.wake_all(); }
-
 Task<Result<std::unique_ptr<Stream>>> TcpListener::accept(CancelToken token) {
-  while (fd_.valid()) {
-    SocketAddress from;
-    from.length = sizeof from.storage;
-    Fd fd(::accept4(fd_.get(), reinterpret_cast<sockaddr*>(&from.storage), &from.length,
-                    SOCK_NONBLOCK | SOCK_CLOEXEC));
-    int error = fd.valid() ? 0 : errno;
-    if (error == 0) {
-      std::unique_ptr<Stream> stream =
-          std::make_unique<TcpStream>(reactor_, counters_, std::move(fd), from.to_string());
-      co_return std::move(stream);
-    }
-    if (error == EAGAIN) {
-      Status s = co_await acceptors_.wait(token);
-      if (!s.ok()) co_return s;
-      continue;
-    }
-    accept_errors_.add();
-    bool short_of_something =
-        error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-    if (!short_of_something) continue;  // that connection is gone: EINTR, ECONNABORTED, ...
-    Status s = co_await sleep_for(reactor_, kAcceptPause, token);
-    if (!s.ok()) co_return s;
-  }
-  co_return stream_closed();
+  Task<Result<Acceptor::Accepted>> accepting = acceptor_->accept(std::move(token));
+  CO_ASSIGN_OR_RETURN(Acceptor::Accepted accepted, co_await accepting);
+  std::unique_ptr<Stream> stream = std::make_unique<TcpStream>(
+      reactor_, counters_, std::move(accepted.fd), std::move(accepted.peer_address));
+  co_return std::move(stream);
 }
 
 }  // namespace quorate::runtime

@@ -40,33 +40,29 @@ class TcpStream : public Stream, public KeepsAlive, private IoHandler {
   Reactor& reactor_;
   SocketCounters& counters_;
   Fd fd_;
+  std::unique_ptr<IoWatch> watch_;
   const std::string peer_address_;
   std::optional<KeepAlive> system_keep_alive_;  // before ours was set
   std::optional<Instant> owes_since_;           // an acknowledgement, as far as was asked
-  bool readable_ = true;  // as far as we know: a call may be tried
+  bool readable_ = true;                        // as far as we know: a call may be tried
   bool writable_ = true;
   bool hung_up_ = false;
   WaitList readers_, writers_;
 };
 
-class TcpListener : public Listener, private IoHandler {
+class TcpListener : public Listener {
  public:
-  TcpListener(Reactor& reactor, SocketCounters& counters, Metrics& metrics, ListeningSocket socket);
-  ~TcpListener() override;
-  // Survives what a connection or a moment's shortage does to accept(); counts it.
+  TcpListener(Reactor& reactor, SocketCounters& counters, std::unique_ptr<Acceptor> acceptor)
+      : reactor_(reactor), counters_(counters), acceptor_(std::move(acceptor)) {}
+  ~TcpListener() override { acceptor_->close(); }
   Task<Result<std::unique_ptr<Stream>>> accept(CancelToken token) override;
-  std::string local_address() const override { return local_address_; }
-  void close() override;
+  std::string local_address() const override { return acceptor_->local_address(); }
+  void close() override { acceptor_->close(); }
 
  private:
-  void on_io(bool readable, bool writable, bool hung_up) override;
-
   Reactor& reactor_;
   SocketCounters& counters_;
-  Counter& accept_errors_;
-  Fd fd_;
-  const std::string local_address_;
-  WaitList acceptors_;
+  const std::unique_ptr<Acceptor> acceptor_;
 };
 
 }  // namespace quorate::runtime

@@ -1,11 +1,11 @@
 // SIGINT and SIGTERM as calls. Made before any other thread, so that all threads inherit the
-// blocked mask.
+// blocked mask. It has a context of its own, so that a signal is heard while a reactor is stuck.
 #pragma once
 
 #include <functional>
-#include <thread>
+#include <memory>
 
-namespace quorate::server {
+namespace quorate::runtime {
 
 class Signals {
  public:
@@ -17,7 +17,8 @@ class Signals {
   static void restore_for_child();
 
  private:
-  std::thread thread_;
+  struct Parts;
+  const std::unique_ptr<Parts> parts_;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::runtime
