@@ -9,8 +9,9 @@
 namespace quorate::storage {
 namespace {
 
-// History entries looked at by the sweep of one checkpoint: it holds LMDB's one writer.
-constexpr size_t kSweepEntriesMax = 50'000;
+// History entries that one checkpoint's sweeps look at: few, as they hold LMDB's one writer, but
+// more than it has written, or history would grow without end.
+constexpr size_t kSweepEntriesLeast = 50'000, kSweepEntriesPerWritten = 3;
 constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 
 void note_damaged(BytesView stored, CheckpointOutput& output) {
@@ -44,7 +45,7 @@ class RowWriter {
       RETURN_IF_ERROR(writer_.put(at, encoded_));
       if (!newest.deleted) new_bytes = row.key.size() + encoded_.size();
       // The reminder lets the sweep find the tombstone once its time has come.
-      if (newest.deleted) RETURN_IF_ERROR(writer_.put(StoredKey(row.key, newest.ts), encoded_));
+      if (newest.deleted) RETURN_IF_ERROR(put_history(row.key, newest.ts));
       RETURN_IF_ERROR(write_history(row.key, threshold));
       if (damaged_ && versions_.back().ts > threshold && !hides_damage_)
         RETURN_IF_ERROR(set_aside(row.key, versions_.back().ts));
@@ -84,10 +85,15 @@ class RowWriter {
     return Status();
   }
 
+  Status put_history(BytesView key, Timestamp ts) {
+    ++output_.history_written;
+    return writer_.put(StoredKey(key, ts), encoded_);
+  }
+
   Status write_history(BytesView key, Timestamp threshold) {
     for (size_t i = 1; i < versions_.size() && versions_[i - 1].ts > threshold; ++i) {
       encode_version(key, versions_[i], encoded_);
-      RETURN_IF_ERROR(writer_.put(StoredKey(key, versions_[i].ts), encoded_));
+      RETURN_IF_ERROR(put_history(key, versions_[i].ts));
     }
     return Status();
   }
@@ -161,9 +167,8 @@ Status write_memtable(const CheckpointInput& input, CheckpointWriter& writer, Bu
 
 // Drops what the threshold allows in history that no write has touched. Ends at a row's border, so
 // that no tombstone goes before what it hides.
-Status sweep_history(const GcThresholds::Sweep& sweep, CheckpointWriter& writer,
+Status sweep_history(GcThresholds::Sweep& sweep, size_t& budget, CheckpointWriter& writer,
                      CheckpointOutput& output) {
-  Bytes& until = output.swept_until;
   std::vector<Bytes> doomed;
   Bytes row;
   Timestamp newer;         // of the version that follows the one looked at
@@ -172,7 +177,6 @@ Status sweep_history(const GcThresholds::Sweep& sweep, CheckpointWriter& writer,
   size_t looked = 0;
   const Bytes prefix(1, kHistory);
   std::unique_ptr<CheckpointCursor> cursor = writer.cursor();
-  until.clear();
   for (bool more = cursor->seek(prefix + sweep.span.start); more; more = cursor->next()) {
     BytesView key;
     Timestamp ts;
@@ -180,8 +184,8 @@ Status sweep_history(const GcThresholds::Sweep& sweep, CheckpointWriter& writer,
     if (!sweep.span.end.empty() && key >= sweep.span.end) break;
     StoredKey at(Keyspace::kRow, key);
     if (key != row || looked == 0) {
-      if (looked >= kSweepEntriesMax) {
-        until = key;
+      if (looked >= budget) {
+        sweep.until = key;
         break;
       }
       row = key;
@@ -214,6 +218,7 @@ Status sweep_history(const GcThresholds::Sweep& sweep, CheckpointWriter& writer,
     if (has_newer) newer = ts;
   }
   cursor.reset();
+  budget -= std::min(budget, looked + 1);
   for (const Bytes& stored : doomed) RETURN_IF_ERROR(writer.remove(stored));
   return Status();
 }
@@ -246,9 +251,11 @@ Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
   BucketEditor buckets(*input.buckets);
   RETURN_IF_ERROR(write_memtable(input, writer, buckets, output));
   RETURN_IF_ERROR(write_log_changes(input.log, writer));
-  output.sweep = input.thresholds.next_sweep();
-  if (output.sweep) {
-    RETURN_IF_ERROR(sweep_history(*output.sweep, writer, output));
+  size_t budget = kSweepEntriesLeast + kSweepEntriesPerWritten * output.history_written;
+  for (GcThresholds::Sweep& sweep : input.thresholds.due_sweeps()) {
+    if (budget == 0) break;
+    RETURN_IF_ERROR(sweep_history(sweep, budget, writer, output));
+    output.sweeps.push_back(std::move(sweep));
   }
   RETURN_IF_ERROR(buckets.finish(writer));
   output.buckets = buckets.take();

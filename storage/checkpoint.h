@@ -25,9 +25,9 @@ struct CheckpointInput {
 
 struct CheckpointOutput {
   Buckets buckets;
-  std::optional<GcThresholds::Sweep> sweep;  // of which history was swept
-  Bytes swept_until;                         // empty: to its end
-  std::vector<Bytes> damaged;                // stored rows that were; not all of very many
+  size_t history_written = 0;  // entries
+  std::vector<GcThresholds::Sweep> sweeps;
+  std::vector<Bytes> damaged;  // stored rows that were; not all of very many
 };
 
 Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,

@@ -48,7 +48,7 @@ runtime::Task<void> EngineImpl::age_loop() {
     (void)co_await runtime::sleep_for(*env_.executor, std::min(left, kAgeWithoutSpace));
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;
     due = env_.executor->now() + options_.memtable_age;
-    if (!active_->applied.empty() || thresholds_.next_sweep()) start_checkpoint();
+    if (!active_->applied.empty() || !thresholds_.due_sweeps().empty()) start_checkpoint();
   }
 }
 
@@ -110,7 +110,7 @@ runtime::Task<Status> EngineImpl::flush() {
   reader_ = checkpoint_->read();
   buckets_ = std::make_shared<const Buckets>(std::move(output->buckets));
   if (damaged_.empty()) damaged_ = std::move(output->damaged);
-  if (output->sweep) thresholds_.swept(*output->sweep, output->swept_until);
+  for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
   for (auto [range, index] : memtable->applied) checkpointed_[range] = index;
   log_->checkpointed(input->log, memtable->applied);
   frozen_.reset();

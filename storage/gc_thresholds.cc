@@ -13,7 +13,7 @@ void GcThresholds::cut(const Bytes& key) {
   if (right.swept_until < key) right.swept_until.clear();
   part.end = key;
   if (part.swept_until >= key) {
-    part.swept = true;
+    part.swept = part.begun;
     part.swept_until.clear();
   }
   parts_.emplace(key, std::move(right));
@@ -30,13 +30,13 @@ void GcThresholds::raise(const KeySpan& span, Timestamp threshold) {
   while (true) {
     if (it != parts_.end() && it->first == at) {
       Part& part = it->second;
-      if (part.threshold < threshold) part = {part.end, threshold, false, {}};
+      part.threshold.forward(threshold);
       if (part.end.empty()) return;
       at = part.end;
       ++it;
     } else {
       Bytes end = it != parts_.end() && inside(it->first) ? it->first : span.end;
-      it = std::next(parts_.emplace(at, Part{end, threshold, false, {}}).first);
+      it = std::next(parts_.emplace(at, Part{end, threshold}).first);
       if (end.empty()) return;
       at = end;
     }
@@ -52,23 +52,28 @@ Timestamp GcThresholds::at(BytesView key) const {
   return inside ? it->second.threshold : Timestamp();
 }
 
-std::optional<GcThresholds::Sweep> GcThresholds::next_sweep() const {
-  for (const auto& [start, part] : parts_) {
-    if (part.swept) continue;
-    return Sweep{{std::max(start, part.swept_until), part.end}, part.threshold};
+std::vector<GcThresholds::Sweep> GcThresholds::due_sweeps() const {
+  std::vector<Sweep> due;
+  auto it = parts_.lower_bound(turn_);
+  for (size_t i = 0; i < parts_.size(); ++i, ++it) {
+    if (it == parts_.end()) it = parts_.begin();
+    const auto& [start, part] = *it;
+    if (part.swept < part.threshold)
+      due.push_back({{std::max(start, part.swept_until), part.end}, part.threshold});
   }
-  return std::nullopt;
+  return due;
 }
 
-void GcThresholds::swept(const Sweep& sweep, const Bytes& until) {
+void GcThresholds::swept(const Sweep& sweep) {
   auto it = parts_.upper_bound(sweep.span.start);
   if (it == parts_.begin()) return;
-  --it;
-  Part& part = it->second;
-  // Raised or cut meanwhile: it is swept again.
-  if (part.threshold != sweep.threshold || part.end != sweep.span.end) return;
-  part.swept = until.empty();
-  part.swept_until = until;
+  auto& [start, part] = *--it;
+  // Cut meanwhile: it is swept again.
+  if (part.end != sweep.span.end) return;
+  if (part.swept_until.empty()) part.begun = sweep.threshold;
+  part.swept_until = sweep.until;
+  if (sweep.until.empty()) part.swept = part.begun;
+  turn_ = sweep.until.empty() ? part.end : start;
 }
 
 }  // namespace quorate::storage

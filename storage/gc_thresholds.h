@@ -3,7 +3,7 @@
 #pragma once
 
 #include <map>
-#include <optional>
+#include <vector>
 
 #include "base/span.h"
 #include "base/timestamp.h"
@@ -15,25 +15,28 @@ class GcThresholds {
   void raise(const KeySpan& span, Timestamp threshold);
   Timestamp at(BytesView key) const;
 
-  // A part whose history has not been swept since its threshold rose, from where the last sweep
-  // left off; nullopt: none.
+  // What is left to sweep of a part whose threshold has risen.
   struct Sweep {
     KeySpan span;
     Timestamp threshold;
+    Bytes until;  // how far the sweep came; empty: to the end
   };
-  std::optional<Sweep> next_sweep() const;
-  // Everything below `until` of that part is swept (empty: all of it).
-  void swept(const Sweep& sweep, const Bytes& until);
+  // In turn, from where the last sweep stopped, so that every key is reached however often
+  // thresholds rise.
+  std::vector<Sweep> due_sweeps() const;
+  void swept(const Sweep& sweep);
 
  private:
   struct Part {
     Bytes end;  // empty: no upper bound
     Timestamp threshold;
-    bool swept = false;
-    Bytes swept_until;  // where a sweep under way has come
+    Timestamp swept;    // all of the part was swept with this threshold or a higher one
+    Timestamp begun;    // the same for the keys below swept_until
+    Bytes swept_until;  // empty: no sweep is under way
   };
   void cut(const Bytes& key);
   std::map<Bytes, Part, std::less<>> parts_;  // by start; disjoint
+  Bytes turn_;                                // the part that starts here or next is swept first
 };
 
 }  // namespace quorate::storage
