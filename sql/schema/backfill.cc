@@ -14,6 +14,8 @@ using runtime::Task;
 namespace {
 
 constexpr uint64_t kChunkRows = 500;
+// Chunks of an online backfill that are loaded in one transaction.
+constexpr int kPieceChunks = 32;
 // Between two chunks of rows that nobody waits to be gone.
 constexpr runtime::Duration kGarbagePause = std::chrono::milliseconds(2);
 
@@ -54,8 +56,8 @@ class Backfiller {
 
   bool finished() const { return rest_.empty(); }
 
-  // Works on the next rows within `txn`; `*rest` is where the following chunk begins. `loads`: all
-  // chunks are of this transaction, which has the table for itself.
+  // Works on the next rows within `txn`; `*rest` is where the following chunk begins. `loads`: as
+  // sorted runs, where a unique entry that is there already is an error.
   Task<Status> chunk(txn::Transaction* txn, KeySpan* rest, bool loads) {
     txn::ScanOptions options;
     options.span = rest_;
@@ -86,6 +88,9 @@ class Backfiller {
     rest_ = std::move(rest);
     done_ += chunk_rows_;
   }
+  using Position = std::pair<KeySpan, uint64_t>;
+  Position position() const { return {rest_, done_}; }
+  void go_back(const Position& to) { std::tie(rest_, done_) = to; }
   uint64_t rows() const { return done_; }
   // Whether a chunk that is run again may write something else.
   bool repeatable() const { return job_->computed.empty(); }
@@ -239,7 +244,6 @@ class Backfiller {
     co_return Status();
   }
 
-  // Entries of all rows, none of which anybody else makes meanwhile.
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
     for (const Entry& e : entries) CO_RETURN_IF_ERROR(txn->load(e.key, e.value, e.unique));
     Status s = co_await txn->relieve();
@@ -312,6 +316,37 @@ Task<Status> own_chunk(Backfiller* work, txn::Client* client, KeySpan* rest) {
   co_return co_await txn->commit();
 }
 
+Task<Status> load_piece(Backfiller* work, txn::Transaction* txn) {
+  for (int i = 0; i < kPieceChunks && !work->finished(); ++i) {
+    KeySpan rest;
+    CO_RETURN_IF_ERROR(co_await work->chunk(txn, &rest, true));
+    work->advance(std::move(rest));
+  }
+  CO_RETURN_IF_ERROR(co_await work->settle(txn));
+  co_return co_await txn->commit();
+}
+
+// Sorted runs are several times faster than single writes, but a piece fails if anybody changes one
+// of its rows. Stops at the first failure, whatever it is: single chunks go on from there.
+Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
+                                  runtime::CancelToken cancel) {
+  while (!work->finished() && cancel.status().ok()) {
+    txn::TxnOptions options;
+    options.lock_timeout_ms = 1;
+    auto txn = client->begin(options);
+    txn->set_cancel(cancel);
+    txn->begin_statement();
+    const Backfiller::Position before = work->position();
+    const Status loaded = co_await load_piece(work, txn.get());
+    if (!loaded.ok()) {
+      MARK("sql: a backfill gives up loading");
+      work->go_back(before);
+      co_await txn->rollback();
+      co_return;
+    }
+  }
+}
+
 }  // namespace
 
 Result<int64_t> numbered_value(const SequenceDescriptor& s, uint64_t at) {
@@ -333,6 +368,8 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
                                     txn::Client* client, runtime::CancelToken cancel) {
   CHECK((txn == nullptr) != (client == nullptr));
   Backfiller work(std::move(job));
+  if (client != nullptr && work.repeatable())
+    co_await load_while_undisturbed(&work, client, cancel);
   while (!work.finished()) {
     CO_RETURN_IF_ERROR(cancel.status());
     KeySpan rest;
