@@ -88,6 +88,7 @@ Status read_error(BytesView body) {
 void SqlClient::close() {
   stream_.reset();
   in_.clear();
+  notifications_.clear();
 }
 
 Task<Result<SqlClient::Message>> SqlClient::receive(CancelToken token) {
@@ -145,6 +146,9 @@ Task<Result<SqlAnswer>> SqlClient::receive_answer(CancelToken token) {
       case 'R':
         if (int_at(m->body, 0, 4) != 0)
           co_return failed_precondition("the server asks for a password, and this client has none");
+        break;
+      case 'A':
+        notifications_.emplace_back(m->body.c_str() + (m->body.find('\0', 4) + 1));
         break;
       case 'K':
         key_.pid = static_cast<uint32_t>(int_at(m->body, 0, 4));

@@ -44,6 +44,8 @@ class SqlClient {
   // then. Its end is not waited for.
   void cancel_after(runtime::Duration delay);
   void close();
+  // The payloads that this connection has got since the last call.
+  std::vector<std::string> take_notifications() { return std::exchange(notifications_, {}); }
 
  private:
   struct Message {
@@ -63,6 +65,7 @@ class SqlClient {
   std::string address_;
   std::unique_ptr<runtime::Stream> stream_;
   Bytes in_;
+  std::vector<std::string> notifications_;
   std::string input_;  // of the query under way
   bool breaks_off_ = false;
   pgwire::CancelKey key_;

@@ -271,6 +271,14 @@ void put_parameter_status(Bytes& out, std::string_view name, std::string_view va
   end_message(out, at);
 }
 
+void put_notification(Bytes& out, int32_t pid, std::string_view channel, std::string_view payload) {
+  const size_t at = begin_message(out, 'A');
+  put_int32(out, pid);
+  out.append(channel).push_back('\0');
+  out.append(payload).push_back('\0');
+  end_message(out, at);
+}
+
 void put_backend_key_data(Bytes& out, CancelKey key) {
   size_t at = begin_message(out, 'K');
   put_int32(out, static_cast<int32_t>(key.pid));

@@ -95,6 +95,7 @@ struct FieldDescription {
 
 void put_authentication_ok(Bytes& out);
 void put_parameter_status(Bytes& out, std::string_view name, std::string_view value);
+void put_notification(Bytes& out, int32_t pid, std::string_view channel, std::string_view payload);
 void put_backend_key_data(Bytes& out, CancelKey key);
 // Tells a client of a later minor version, or with options that we don't know, that 3.0 is spoken.
 void put_negotiate_version(Bytes& out, std::span<const std::string_view> unknown);

@@ -182,12 +182,39 @@ Task<Result<bool>> Connection::more_input() {
     timer = env_.executor->schedule_after(limit, [this] { leave_.cancel(session_->idle_error()); });
   }
   waiting_ = true;
-  Status s = co_await fill(leave_.token());
+  Task<Status> input =
+      session_->is_listening() ? fill_listening(leave_.token()) : fill(leave_.token());
+  Status s = co_await input;
   waiting_ = false;
   if (timer != 0) env_.executor->cancel_timer(timer);
   if (!s.ok() && is_gone(s)) co_return false;
   if (!s.ok()) co_return s;
   co_return true;
+}
+
+// False: there were none.
+bool Connection::put_notifications() {
+  const size_t before = out_.size();
+  while (out_.size() - before < kOutBytesMax) {
+    const sql::notify::NotificationPtr n = session_->next_notification();
+    if (n == nullptr) break;
+    put_notification(out_, n->pid, n->channel, n->payload);
+  }
+  return out_.size() > before;
+}
+
+// fill(), while notifications leave as they arrive.
+Task<Status> Connection::fill_listening(CancelToken token) {
+  while (ahead_.empty() && ahead_error_.ok()) {
+    CO_RETURN_IF_ERROR(token.status());
+    if (!std::exchange(reading_ahead_, true)) scope_.spawn(read_ahead());
+    if (put_notifications()) {
+      CO_RETURN_IF_ERROR(co_await write_out());
+    } else {
+      CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
+    }
+  }
+  co_return co_await fill(token);
 }
 
 Task<Status> Connection::write_out() {
@@ -403,6 +430,7 @@ Task<void> Connection::sync() {
 }
 
 void Connection::ready() {
+  put_notifications();
   put_ready_for_query(out_, session_->transaction_status());
   flush_wanted_ = true;
 }

@@ -77,6 +77,8 @@ class Connection final : private sql::ResultSink {
   Status close(BytesView body);
   runtime::Task<void> sync();
   void ready();
+  bool put_notifications();
+  runtime::Task<Status> fill_listening(runtime::CancelToken token);
   bool sync_follows() const;
   void fatal(const Status& error);
 

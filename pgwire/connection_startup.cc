@@ -126,6 +126,7 @@ Task<bool> Connection::open_session(StartupPacket packet) {
     std::from_chars(peer.data() + colon + 1, peer.data() + peer.size(), options.client_port);
   }
   options.terminate = [this] { shut_down(); };
+  options.notified = [this] { ahead_done_.wake_all(); };
   options.watch_client = [this](const sql::ClientWatch& watch) {
     watch_ = watch;
     // A connection that can't is served all the same.

@@ -6,6 +6,7 @@
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_keys.h"
+#include "check/workloads/sql_notify.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
@@ -21,7 +22,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-keys", make_workload<SqlKeys>},         {"sql-queue", make_workload<SqlQueue>},
       {"sql-random", make_workload<SqlRandom>},     {"sql-schema", make_workload<SqlSchema>},
       {"sql-skew", make_workload<SqlSkew>},         {"sql-tpcc", make_workload<SqlTpcc>},
-      {"sql-advisory", make_workload<SqlAdvisory>},
+      {"sql-advisory", make_workload<SqlAdvisory>}, {"sql-notify", make_workload<SqlNotify>},
   };
   return kKinds;
 }

@@ -612,8 +612,17 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
         return keep_owner(*role, context);
       break;
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
-    case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
       return StatementBody(NothingStatement{});
+    case PG_QUERY__NODE__NODE_LISTEN_STMT:
+      return StatementBody(ChannelStatement{ChannelStatement::Kind::kListen,
+                                            text_of(n.listen_stmt->conditionname), ""});
+    case PG_QUERY__NODE__NODE_UNLISTEN_STMT:
+      return StatementBody(ChannelStatement{ChannelStatement::Kind::kUnlisten,
+                                            text_of(n.unlisten_stmt->conditionname), ""});
+    case PG_QUERY__NODE__NODE_NOTIFY_STMT:
+      return StatementBody(ChannelStatement{ChannelStatement::Kind::kNotify,
+                                            text_of(n.notify_stmt->conditionname),
+                                            text_of(n.notify_stmt->payload)});
     case PG_QUERY__NODE__NODE_DISCARD_STMT: {
       using W = DiscardStatement::What;
       DiscardStatement out;

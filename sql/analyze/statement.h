@@ -135,14 +135,21 @@ struct LockTableStatement {
 struct DiscardStatement {
   enum class What : uint8_t { kAll, kPlans, kSequences, kTemp } what = What::kAll;
 };
-// What is so already: CHECKPOINT (commits are on disk), UNLISTEN (nobody listens).
+struct ChannelStatement {
+  enum class Kind : uint8_t { kListen, kUnlisten, kNotify } kind = Kind::kListen;
+  std::string channel;  // empty: UNLISTEN *
+  std::string payload;
+};
+
+// What is so already: CHECKPOINT (commits are on disk).
 struct NothingStatement {};
 
 using StatementBody =
-    std::variant<std::unique_ptr<Query>, Ddl, TransactionStatement, SetStatement, ShowStatement,
-                 PrepareStatement, ExecuteStatement, DeallocateStatement, ExplainStatement,
-                 CopyStatement, DeclareStatement, FetchStatement, CloseStatement, VacuumStatement,
-                 LockTableStatement, DiscardStatement, NothingStatement, CreateTableAsStatement>;
+    std::variant<std::unique_ptr<Query>, Ddl, ChannelStatement, TransactionStatement, SetStatement,
+                 ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
+                 ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
+                 VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
+                 CreateTableAsStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

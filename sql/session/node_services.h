@@ -10,6 +10,7 @@
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
 #include "sql/session/advisory/node_locks.h"
+#include "sql/session/notify/node_queue.h"
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
 #include "sql/system/system_tables.h"
@@ -66,6 +67,7 @@ struct NodeServices {
   advisory::NodeLocks advisory_locks;
   // Codecs of table versions, shared by plans.
   CodecCache codecs;
+  notify::NodeQueue notifications{client};
 };
 
 }  // namespace quorate::sql

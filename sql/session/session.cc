@@ -63,6 +63,11 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options)
   world_.client_port = options.client_port;
   world_.list_prepared = [this] { return list_prepared(); };
   world_.list_cursors = [this] { return list_cursors(); };
+  world_.channels.on_arrival = std::move(options.notified);
+  world_.channels.on_lost = [this] {
+    node_.client.env().log.info("session {}: too far behind its notifications", world_.pid);
+    terminate();
+  };
   world_.locks.on_lost = [this] {
     node_.client.env().log.info("session {}: {}", world_.pid, advisory::locks_lost().message());
     cancel(advisory::locks_lost());

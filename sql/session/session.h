@@ -26,6 +26,7 @@
 #include "runtime/keep_alive.h"
 #include "runtime/task.h"
 #include "sql/session/node_services.h"
+#include "sql/session/notify/notification.h"
 #include "sql/session/result_sink.h"
 #include "sql/system/cluster_info.h"
 
@@ -51,6 +52,8 @@ struct SessionOptions {
   std::function<void()> terminate;
   // Told when the session is open, and when its settings change that. Empty: nobody watches.
   std::function<void(const ClientWatch&)> watch_client;
+  // Called when next_notification() may have something new.
+  std::function<void()> notified;
 };
 
 // One value to be bound: null, or bytes in the format given.
@@ -105,6 +108,11 @@ class Session {
 
   // Whether a commit that wrote has begun whose end the client has not been told.
   virtual bool commit_untold() const = 0;
+
+  // --- LISTEN ---
+  virtual bool is_listening() const = 0;
+  // Null: none has arrived, or a transaction is open.
+  virtual notify::NotificationPtr next_notification() = 0;
 
   // --- from aside ---
   // Cancels what runs now with this reason; nothing when nothing runs.

@@ -357,6 +357,10 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
     case 4032:   // pg_sequence_last_value
     case 13961:  // quorate.sequence_state
       return awaited_.call(name, args);
+    case 3035:  // pg_listening_channels
+    case 3036:  // pg_notify
+    case 3296:  // pg_notification_queue_usage
+      return channel_function(name, args);
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:

@@ -6,6 +6,7 @@
 #include "sql/session/advisory/session_locks.h"
 #include "sql/session/awaited_calls.h"
 #include "sql/session/node_services.h"
+#include "sql/session/notify/session_channels.h"
 #include "sql/session/settings.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/session_lists.h"
@@ -15,7 +16,10 @@ namespace quorate::sql {
 class SessionWorld final : public SessionFunctions, public SessionLists, public CatalogNames {
  public:
   SessionWorld(NodeServices& node, Settings& settings)
-      : locks(node.advisory_locks), node_(node), settings_(settings) {}
+      : locks(node.advisory_locks),
+        channels(node.notifications),
+        node_(node),
+        settings_(settings) {}
 
   // --- set by the session ---
   std::string user, database_name;
@@ -42,6 +46,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   std::function<void()> before_lock_wait;
   // What the running statement has done with advisory locks.
   bool lock_taken = false, session_locks_changed = false;
+  notify::SessionChannels channels;
 
   // The open transaction has ended, or gone back to a savepoint.
   void forget_own() { own_.clear(); }
@@ -114,6 +119,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   Result<Datum> txn_status_of(uint64_t xid);
   Datum stop_backend(int64_t pid, bool terminates);
   Datum not_locked(std::string_view mode);
+  Result<Datum> channel_function(std::string_view name, std::span<const Datum> args);
   runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);
   runtime::Task<Result<Datum>> sequence_call(AwaitedCalls::Call call);
   Result<SequencePtr> sequence(Oid oid) const;

@@ -8,6 +8,7 @@
 //   session_transaction.cc  transaction blocks
 //   session_constraints.cc  SET CONSTRAINTS, deferred checks
 //   session_advisory.cc     advisory locks (with advisory/)
+//   session_notify.cc       LISTEN and NOTIFY (with notify/)
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_create_as.cc    CREATE TABLE ... AS
@@ -112,6 +113,8 @@ class SessionImpl final : public Session {
   runtime::Task<void> fail() override;
   char transaction_status() const override;
   bool commit_untold() const override { return commit_untold_; }
+  bool is_listening() const override { return !world_.channels.channels().empty(); }
+  notify::NotificationPtr next_notification() override;
   void cancel(Status reason) override;
   bool is_running() const override { return running_; }
   bool terminate() override;
@@ -141,6 +144,7 @@ class SessionImpl final : public Session {
     DeferredChecks::Mark deferred_mark = {};
     size_t locks_mark = 0;  // SessionLocks::mark()
     std::optional<bool> read_only = {};
+    notify::SessionChannels::Mark channels_mark = {};
   };
   // Of the open transaction, which SET TRANSACTION may have made read-only after it began.
   bool is_read_only() const { return txn_->read_only() || modes_.read_only.value_or(false); }
@@ -247,6 +251,9 @@ class SessionImpl final : public Session {
   // --- session_advisory.cc ---
   runtime::Task<Status> await_missing(ExecContext* exec);
   runtime::Task<Status> renew_snapshot();
+
+  // --- session_notify.cc ---
+  runtime::Task<Status> channel_statement(const ChannelStatement* s, Invocation r);
 
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);

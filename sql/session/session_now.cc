@@ -108,7 +108,7 @@ bool SessionImpl::control_now(const CachedStatement& statement, ResultSink* sink
     show_modes();
   } else if (control.kind == TransactionStatement::Kind::kCommit) {
     if (block_ != Block::kExplicit || control.chain || changes_schema()) return false;
-    if (world_.locks.mark() > 0) return false;
+    if (world_.locks.mark() > 0 || world_.channels.pending()) return false;
     if (txn_ != nullptr && !txn_->try_commit()) return false;
     // The portal that says COMMIT is made use of again.
     spare_portal_ = portals_.extract(portals_.begin());

@@ -61,6 +61,7 @@ Task<Status> SessionImpl::run(Invocation r) {
 
 Task<Status> SessionImpl::run_plan(Invocation r) {
   const uint64_t mark = r.sink->mark();
+  const notify::SessionChannels::Mark channels_mark = world_.channels.mark();
   for (int attempt = 0;; ++attempt) {
     world_.warnings.clear();
     world_.settled();
@@ -94,6 +95,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
       txn_.reset();
       if (writer_ == nullptr) drop_catalog();
     }
+    world_.channels.rollback_to(channels_mark);
     CO_RETURN_IF_ERROR(co_await start_over(s, attempt, &r));
   }
 }

@@ -39,8 +39,6 @@ TEST_F(SessionTest, pools_reset_a_connection) {
   EXPECT_EQ(s.query("SELECT pg_advisory_unlock(5)"),
             "pg_advisory_unlock:16\nf\nWARNING: you don't own a lock of type ExclusiveLock\n"
             "SELECT 1\n");
-  for (const char* refused : {"LISTEN x", "NOTIFY x"})
-    EXPECT_TRUE(s.query(refused).find("ERROR 0A000") != std::string::npos) << refused;
 }
 
 TEST_F(SessionTest, settings_take_what_is_done_and_refuse_the_rest_by_name) {

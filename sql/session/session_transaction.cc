@@ -63,6 +63,7 @@ void SessionImpl::begin_statement() {
 }
 
 Task<Status> SessionImpl::commit_txn() {
+  if (world_.channels.pending()) CO_RETURN_IF_ERROR(co_await need_txn());
   if (txn_ == nullptr) co_return Status();
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await hold_cursors());
   if (!deferred_.empty()) {
@@ -75,12 +76,17 @@ Task<Status> SessionImpl::commit_txn() {
   if (writer_ == nullptr && catalog_ != nullptr && !node_.client.planted.lease_outlived)
     deadline.renewed = std::shared_ptr<const Timestamp>(catalog_, &catalog_->lease_expiry());
   if (const auto fence = world_.locks.fence()) deadline.fixed = std::min(deadline.fixed, *fence);
-  txn_->set_deadline(std::move(deadline));
   if (writer_ != nullptr) CO_RETURN_IF_ERROR(writer_->seal());
   CO_RETURN_IF_ERROR(world_.record_commit());
   CO_RETURN_IF_ERROR(world_.locks.begin_commit());
+  Status s;
+  if (world_.channels.pending()) {
+    const int64_t age = world_.clock_micros() - eval_.io.transaction_micros;
+    s = co_await world_.channels.prepare(txn_.get(), age, &deadline.fixed, world_.cancel);
+  }
+  txn_->set_deadline(std::move(deadline));
   commit_untold_ = txn_->has_writes();
-  Status s = co_await txn_->commit();
+  if (s.ok()) s = co_await txn_->commit();
   world_.locks.end_commit(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) commit_untold_ = false;
   if (s.code() == StatusCode::kAmbiguous && node_.client.planted.unknown_as_failed)
@@ -159,6 +165,7 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     note_temporary_schema();
   }
   world_.locks.unlock_since(0);
+  if (world_.channels.pending()) co_await world_.channels.finish(committed, world_.cancel);
   if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
 }
 
@@ -322,6 +329,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
     savepoints_.back().deferred_mark = deferred_.mark();
     savepoints_.back().read_only = modes_.read_only;
     savepoints_.back().locks_mark = world_.locks.mark();
+    savepoints_.back().channels_mark = world_.channels.mark();
     r.sink->complete(r.statement->tag);
     co_return Status();
   }
@@ -343,6 +351,7 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
   const Savepoint& s = savepoints_.back();
   settings_.rollback_to(s.settings_mark);
   deferred_.rollback_to(s.deferred_mark);
+  world_.channels.rollback_to(s.channels_mark);
   CO_RETURN_IF_ERROR(txn_->rollback_to(s.mark));
   txn_->set_cancel(cancel_.token());
   block_ = Block::kExplicit;

@@ -69,6 +69,7 @@ Task<Status> SessionImpl::run_body(Statement* statement, Invocation r) {
   if (auto* s = std::get_if<DeclareStatement>(&b)) return declare(s, r);
   if (auto* s = std::get_if<FetchStatement>(&b)) return fetch(s, r);
   if (auto* s = std::get_if<CloseStatement>(&b)) return close_cursor(s, r);
+  if (auto* s = std::get_if<ChannelStatement>(&b)) return channel_statement(s, r);
   if (auto* s = std::get_if<VacuumStatement>(&b)) return vacuum(s, r);
   if (auto* s = std::get_if<LockTableStatement>(&b)) return lock_tables(s, r);
   if (auto* s = std::get_if<DiscardStatement>(&b)) return discard(s, r);
@@ -206,6 +207,8 @@ Task<Status> SessionImpl::discard(const DiscardStatement* s, Invocation r) {
                                     sqlstate::kActiveSqlTransaction);
     }
     portals_.clear();
+    CO_RETURN_IF_ERROR(world_.channels.unlisten(""));
+    if (world_.channels.pending()) block_ = Block::kImplicit;
     world_.locks.unlock_all();
     co_await world_.locks.await_releases(world_.cancel);
     prepared_.clear();

@@ -27,6 +27,13 @@ for _name, _result, *_arguments in [
 _silent = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_char_p)(lambda _, __: None)
 
 
+class _Notification(ctypes.Structure):
+    _fields_ = [("channel", ctypes.c_char_p), ("pid", ctypes.c_int), ("payload", ctypes.c_char_p)]
+
+
+_pq.PQnotifies.restype, _pq.PQnotifies.argtypes = ctypes.POINTER(_Notification), [ctypes.c_void_p]
+
+
 class Error:
     def __init__(self, state, message):
         self.state, self.message = state, message
@@ -87,6 +94,20 @@ class Session:
     def __call__(self, text, seconds=20):
         self.send(text)
         return self.result(seconds)
+
+    def notification(self, seconds=30):
+        """The next payload; None if none comes in time or the connection ends."""
+        until = time.time() + seconds
+        while _pq.PQconsumeInput(self.conn) and time.time() < until:
+            if found := _pq.PQnotifies(self.conn):
+                payload = found.contents.payload.decode()
+                _pq.PQfreemem(found)
+                return payload
+            select.select([_pq.PQsocket(self.conn)], [], [], 0.1)
+        return None
+
+    def is_closed(self):
+        return _pq.PQstatus(self.conn) != 0
 
     def close(self):
         if self.conn:

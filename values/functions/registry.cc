@@ -18,7 +18,8 @@ const RegistryIndex& registry_index() {
          {arithmetic_functions(), comparison_functions(), string_functions(), pattern_functions(),
           regex_functions(), encoding_functions(), json_functions(), json_build_functions(),
           date_time_functions(), date_field_functions(), format_functions(), array_functions(),
-          set_functions(), system_functions(), dump_functions(), hash_functions()}) {
+          set_functions(), system_functions(), dump_functions(), notify_functions(),
+          hash_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);
