@@ -13,6 +13,7 @@
 //   analyzer_grouping_sets.cc   GROUPING SETS, ROLLUP, CUBE
 //   collations.cc         which collation each expression has
 //   analyzer_dml.cc       INSERT, UPDATE, DELETE
+//   analyzer_merge.cc     MERGE
 //   analyzer_conflict.cc  the indexes that ON CONFLICT means
 //   analyzer_view.cc      views in FROM; view_target.cc: views that are written to
 //   analyze.cc            the doors; statement.cc, ddl.cc: everything that is not a query
@@ -35,6 +36,8 @@ struct PgQuery__SelectStmt;
 struct PgQuery__InsertStmt;
 struct PgQuery__UpdateStmt;
 struct PgQuery__DeleteStmt;
+struct PgQuery__MergeStmt;
+struct PgQuery__MergeWhenClause;
 struct PgQuery__TypeName;
 struct PgQuery__RangeVar;
 struct PgQuery__Alias;
@@ -110,6 +113,7 @@ enum class Place : uint8_t {
   kInsert,
   kUpdate,
   kReturning,
+  kMergeWhen,
   kDefault,
   kCheck,
   kIndexExpression,
@@ -344,6 +348,11 @@ class Analyzer {
   Result<std::unique_ptr<Query>> insert(const PgQuery__InsertStmt& s);
   Result<std::unique_ptr<Query>> update(const PgQuery__UpdateStmt& s);
   Result<std::unique_ptr<Query>> remove(const PgQuery__DeleteStmt& s);
+  Result<std::unique_ptr<Query>> merge(const PgQuery__MergeStmt& s);
+  Result<MergeAction> merge_action(const PgQuery__MergeWhenClause& when);
+  Status merge_insert(const PgQuery__MergeWhenClause& when, MergeAction* action);
+  // Whether the column may be given a value other than DEFAULT.
+  static Status check_insertable(const ColumnDescriptor& c, bool overriding_system);
   Status insert_target_columns(Node* const* nodes, size_t n, std::vector<int32_t>* locations);
   Status insert_values(const PgQuery__SelectStmt& s, const std::vector<int32_t>& locations);
   Status insert_select(const Node* n);

@@ -28,6 +28,8 @@ const char* place_name(Place p) {
       return "VALUES";
     case Place::kUpdate:
       return "UPDATE";
+    case Place::kMergeWhen:
+      return "MERGE WHEN conditions";
     case Place::kReturning:
       return "RETURNING";
     case Place::kDefault:

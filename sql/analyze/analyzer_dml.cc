@@ -134,6 +134,15 @@ Status Analyzer::insert_target_columns(Node* const* nodes, size_t n,
   return {};
 }
 
+Status Analyzer::check_insertable(const ColumnDescriptor& c, bool overriding_system) {
+  if (c.identity != Identity::kAlways || overriding_system)
+    return check_not_generated(c, Command::kInsert);
+  return invalid_argument("cannot insert a non-DEFAULT value into column \"" + c.name + "\"",
+                          sqlstate::kGeneratedAlways)
+      .with_detail("Column \"" + c.name + "\" is an identity column defined as GENERATED ALWAYS.")
+      .with_hint("Use OVERRIDING SYSTEM VALUE to override.");
+}
+
 Status Analyzer::check_insert_width(size_t given, bool explicit_columns,
                                     const std::vector<int32_t>& locations, int32_t extra_location) {
   Query& q = *scope_->query;
@@ -206,13 +215,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
           out.push_back(clone(*defaults[k]));
           continue;
         }
-        RETURN_IF_ERROR(check_not_generated(c, Command::kInsert));
-        if (c.identity == Identity::kAlways && !overriding_system)
-          return Status(StatusCode::kInvalidArgument, sqlstate::kGeneratedAlways,
-                        "cannot insert a non-DEFAULT value into column \"" + c.name + "\"")
-              .with_detail("Column \"" + c.name +
-                           "\" is an identity column defined as GENERATED ALWAYS.")
-              .with_hint("Use OVERRIDING SYSTEM VALUE to override.");
+        RETURN_IF_ERROR(check_insertable(c, overriding_system));
         ASSIGN_OR_RETURN(ExprPtr e, expr(row.items[k]));
         ASSIGN_OR_RETURN(e, assign(std::move(e), c.type, c.name));
         out.push_back(std::move(e));
@@ -251,14 +254,7 @@ Status Analyzer::insert_select(const Node* n) {
     return table->columns[q.insert_columns[i]];
   };
   for (size_t i = 0; i < given; ++i)
-    if (column(i).identity == Identity::kAlways && !overriding_system)
-      return Status(StatusCode::kInvalidArgument, sqlstate::kGeneratedAlways,
-                    "cannot insert a non-DEFAULT value into column \"" + column(i).name + "\"")
-          .with_detail("Column \"" + column(i).name +
-                       "\" is an identity column defined as GENERATED ALWAYS.")
-          .with_hint("Use OVERRIDING SYSTEM VALUE to override.");
-  for (size_t i = 0; i < given; ++i)
-    RETURN_IF_ERROR(check_not_generated(column(i), Command::kInsert));
+    RETURN_IF_ERROR(check_insertable(column(i), overriding_system));
   auto cast = [&](size_t i, ExprPtr e) {
     return assign(std::move(e), column(i).type, column(i).name);
   };

@@ -47,7 +47,7 @@ Result<std::unique_ptr<Query>> Analyzer::query(const Node* n) {
     case PG_QUERY__NODE__NODE_DELETE_STMT:
       return remove(*n->delete_stmt);
     case PG_QUERY__NODE__NODE_MERGE_STMT:
-      return unsupported("MERGE");
+      return merge(*n->merge_stmt);
     default:
       return unsupported("this statement");
   }

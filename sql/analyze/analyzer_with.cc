@@ -148,6 +148,8 @@ Status Analyzer::define_cte(Cte* cte) {
   const PgQuery__CommonTableExpr& c = *cte->definition;
   if (c.search_clause != nullptr) return unsupported("SEARCH in WITH", c.search_clause->location);
   if (c.cycle_clause != nullptr) return unsupported("CYCLE in WITH", c.cycle_clause->location);
+  if (c.ctequery->node_case == PG_QUERY__NODE__NODE_MERGE_STMT)
+    return fail(sqlstate::kFeatureNotSupported, "MERGE not supported in WITH query", c.location);
   const bool writes = c.ctequery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT;
   if (writes && scope_->parent != nullptr)
     return fail(sqlstate::kFeatureNotSupported,

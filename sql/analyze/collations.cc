@@ -259,6 +259,11 @@ bool Assigner::query(Query& q) {
   assigned(q.defaults);
   for (auto& [name, check] : q.checks) ok = ok && root(check);
   for (auto& [name, check] : q.view_checks) ok = ok && root(check);
+  for (MergeAction& m : q.merge_actions) {
+    ok = ok && root(m.condition);
+    assigned(m.assignments);
+    assigned(m.defaults);
+  }
   if (q.on_conflict) {
     assigned(q.on_conflict->assignments);
     ok = ok && root(q.on_conflict->where);

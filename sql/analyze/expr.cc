@@ -125,6 +125,9 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   out->defaults = clone_assignments(q.defaults);
   for (const auto& [name, e] : q.checks) out->checks.emplace_back(name, clone(*e));
   for (const auto& [name, e] : q.view_checks) out->view_checks.emplace_back(name, clone(*e));
+  for (const MergeAction& m : q.merge_actions)
+    out->merge_actions.push_back({m.matched, m.command, clone_or_null(m.condition),
+                                  clone_assignments(m.assignments), clone_assignments(m.defaults)});
   if (q.on_conflict) {
     out->on_conflict = std::make_unique<OnConflict>();
     out->on_conflict->do_nothing = q.on_conflict->do_nothing;

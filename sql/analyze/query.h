@@ -128,7 +128,15 @@ inline uint32_t xmax_column(const TableDescriptor& table) {
   return static_cast<uint32_t>(table.columns.size()) + 1;
 }
 
-enum class Command : uint8_t { kSelect, kInsert, kUpdate, kDelete, kValues };
+enum class Command : uint8_t { kSelect, kInsert, kUpdate, kDelete, kValues, kMerge };
+
+// A WHEN clause of MERGE.
+struct MergeAction {
+  bool matched = false;
+  std::optional<Command> command;  // none: DO NOTHING
+  ExprPtr condition;
+  std::vector<Assignment> assignments, defaults;
+};
 
 // kValues: relations[0] holds the rows, targets are its columns; otherwise like a SELECT.
 struct Query {
@@ -175,6 +183,7 @@ struct Query {
   std::vector<std::pair<std::string, ExprPtr>> checks;
   // WITH CHECK OPTION: conditions on new rows, by the name of their view, innermost first.
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
+  std::vector<MergeAction> merge_actions;  // `from` joins the source (left) with the target
   std::unique_ptr<OnConflict> on_conflict;
 
   Query();

@@ -55,6 +55,11 @@ void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
   for (auto& a : q.defaults) visit_places(a.expr, visit, depth);
   for (auto& [name, e] : q.checks) visit_places(e, visit, depth);
   for (auto& [name, e] : q.view_checks) visit_places(e, visit, depth);
+  for (MergeAction& m : q.merge_actions) {
+    visit_places(m.condition, visit, depth);
+    for (auto& a : m.assignments) visit_places(a.expr, visit, depth);
+    for (auto& a : m.defaults) visit_places(a.expr, visit, depth);
+  }
   if (q.on_conflict) {
     for (auto& a : q.on_conflict->assignments) visit_places(a.expr, visit, depth);
     visit_places(q.on_conflict->where, visit, depth);

@@ -329,6 +329,10 @@ class CopyBuilder {
       if (!inner.is_query()) return unimplemented("COPY of this statement");
       ASSIGN_OR_RETURN(out_.query, analyzer_.query(s_.query));
       RETURN_IF_ERROR(analyzer_.finish_params(out_.query.get()));
+      if (out_.query->command == Command::kMerge)
+        return unsupported_option("MERGE not supported in COPY");
+      if (out_.query->command != Command::kSelect && out_.query->targets.empty())
+        return unsupported_option("COPY query must have a RETURNING clause");
     }
     for (size_t i = 0; i < s_.n_options; ++i) RETURN_IF_ERROR(option(*s_.options[i]->def_elem));
     RETURN_IF_ERROR(finish());

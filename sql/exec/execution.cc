@@ -38,6 +38,7 @@ class ExecutionImpl : public Execution {
       case Command::kInsert:
       case Command::kUpdate:
       case Command::kDelete:
+      case Command::kMerge:
         return context_.rows_written;
       case Command::kSelect:
       case Command::kValues:

@@ -126,6 +126,8 @@ std::string title(const PlanNode& n) {
       return "Insert on " + quoted_identifier(n.write->table->name);
     case NodeKind::kUpdate:
       return "Update on " + quoted_identifier(n.write->table->name);
+    case NodeKind::kMerge:
+      return "Merge on " + quoted_identifier(n.write->table->name);
     case NodeKind::kDelete:
       return "Delete on " + quoted_identifier(n.write->table->name);
   }

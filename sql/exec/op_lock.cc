@@ -40,12 +40,16 @@ class LockRows : public Operator {
       for (const auto& target : node_.locks) CO_RETURN_IF_ERROR(co_await lock(target, end, &keep));
       for (const auto& pin : batch_.pins()) out->pin(pin);
       for (; row_ < end; ++row_) {
-        if (!keep[row_]) continue;
-        if (node_.recheck.valid()) {
+        if (node_.keeps_unmatched && batch_.row(row_)[node_.version_slot].is_null())
+          keep[row_] = false;
+        if (keep[row_] && node_.recheck.valid()) {
           Frame f = frame(batch_.row(row_));
-          bool holds = node_.recheck.holds(f);
+          keep[row_] = node_.recheck.holds(f);
           CO_RETURN_IF_ERROR(f.error);
-          if (!holds) continue;
+        }
+        if (!keep[row_]) {
+          if (!node_.keeps_unmatched) continue;
+          batch_.row(row_)[node_.version_slot] = Datum::null();
         }
         std::span<Datum> from = batch_.row(row_), to = out->add();
         std::move(from.begin(), from.end(), to.begin());

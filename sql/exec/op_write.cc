@@ -78,6 +78,17 @@ class WriteOperator : public Operator {
     return Status();
   }
 
+  runtime::Task<Status> compute(const RowExpr& e, const Frame& row, Datum* out) {
+    return e.plain.valid() ? evaluate(e.plain, row, out) : run_query(&e.query, row, out);
+  }
+
+  runtime::Task<Status> run_query(const SubPlan* query, Frame row, Datum* out) {
+    CO_RETURN_IF_ERROR(co_await breathe());
+    const OperatorPtr root = make_operator(*query->plan, context_, &row);
+    CO_ASSIGN_OR_RETURN(*out, co_await run_subplan(*query, context_, *root));
+    co_return Status();
+  }
+
   OperatorPtr input_;
   RowWriter writer_;
 
@@ -192,9 +203,9 @@ class Insert : public WriteOperator {
                 row.values.begin() + static_cast<std::ptrdiff_t>(columns));
     Frame f = frame(both);
     if (on.where.valid()) {
-      bool holds = on.where.holds(f);
-      CO_RETURN_IF_ERROR(f.error);
-      if (!holds) co_return true;
+      Datum holds;
+      CO_RETURN_IF_ERROR(co_await compute(on.where, f, &holds));
+      if (holds.is_null() || !holds.as_bool()) co_return true;
     }
     if (!writer_.first_touch(old)) {
       co_return Status(StatusCode::kInvalidArgument, sqlstate::kCardinalityViolation,
@@ -207,7 +218,7 @@ class Insert : public WriteOperator {
     NewRow updated;
     for (const Datum& d : old) updated.values.push_back(d.own());
     for (const auto& [column, e] : on.assignments) {
-      CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
+      CO_RETURN_IF_ERROR(co_await compute(e, f, &updated.values[column]));
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, existing->ts(0), &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_));
@@ -280,12 +291,72 @@ class Delete : public WriteOperator {
   const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
 };
 
+class Merge : public WriteOperator {
+ public:
+  using WriteOperator::WriteOperator;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      const std::span<const Datum> row = batch.row(r);
+      const Frame f = frame(row);
+      for (const PlanNode::MergeStep& step : node_.merge_steps) {
+        if (step.matched == row[node_.version_slot].is_null()) continue;
+        Datum holds = Datum::of_bool(true);
+        if (step.condition.valid()) CO_RETURN_IF_ERROR(co_await compute(step.condition, f, &holds));
+        if (holds.is_null() || !holds.as_bool()) continue;
+        if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
+        break;
+      }
+    }
+    co_return co_await insert_gathered();
+  }
+
+  runtime::Task<Status> act(const PlanNode::MergeStep* step, std::span<const Datum> row) {
+    std::vector<Datum> old(node_.write->codec->row_width());
+    if (step->matched) {
+      CO_RETURN_IF_ERROR(co_await insert_gathered());
+      for (size_t i = 0; i < node_.target_slots.size(); ++i) old[i] = row[node_.target_slots[i]];
+      if (!writer_.first_touch(old))
+        co_return invalid_argument("MERGE command cannot affect row a second time",
+                                   sqlstate::kCardinalityViolation)
+            .with_hint("Ensure that not more than one source row matches any one target row.");
+    }
+    NewRow made;
+    made.values = old;
+    const Frame f = frame(row);
+    for (const auto& [column, e] : step->assignments)
+      CO_RETURN_IF_ERROR(co_await compute(e, f, &made.values[column]));
+    ++context_.rows_written;
+    if (!step->matched) {
+      CO_RETURN_IF_ERROR(writer_.prepare(&made));
+      gathered_.push_back(std::move(made));
+      co_return Status();
+    }
+    const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
+    if (step->command == Command::kDelete) co_return co_await writer_.remove(old, version);
+    co_return co_await writer_.update(old, version, &made);
+  }
+
+  // Consecutive new rows are probed together.
+  runtime::Task<Status> insert_gathered() {
+    CO_RETURN_IF_ERROR(co_await writer_.probe(&gathered_));
+    for (const NewRow& row : gathered_) CO_RETURN_IF_ERROR(writer_.insert(row));
+    gathered_.clear();
+    co_return Status();
+  }
+
+  std::vector<NewRow> gathered_;
+};
+
 }  // namespace
 
 OperatorPtr make_write(const PlanNode& node, ExecContext& context, const Frame* outer) {
   switch (node.kind) {
     case NodeKind::kInsert:
       return std::make_unique<Insert>(node, context, outer);
+    case NodeKind::kMerge:
+      return std::make_unique<Merge>(node, context, outer);
     case NodeKind::kUpdate:
       return std::make_unique<Update>(node, context, outer);
     default:

@@ -109,6 +109,7 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
     case NodeKind::kInsert:
     case NodeKind::kUpdate:
     case NodeKind::kDelete:
+    case NodeKind::kMerge:
       return make_write(node, context, outer);
   }
   UNREACHABLE("plan node");

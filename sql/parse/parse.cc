@@ -209,6 +209,7 @@ bool ParsedStatement::is_query() const {
       return split_at_ == SplitKind::kNone;
     case PG_QUERY__NODE__NODE_UPDATE_STMT:
     case PG_QUERY__NODE__NODE_DELETE_STMT:
+    case PG_QUERY__NODE__NODE_MERGE_STMT:
       return true;
     default:
       return false;

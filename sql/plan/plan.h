@@ -50,6 +50,7 @@ enum class NodeKind : uint8_t {
   kInsert,
   kUpdate,
   kDelete,
+  kMerge,
 };
 
 struct PlanNode;
@@ -112,6 +113,13 @@ struct SubPlan {
   std::vector<const FunctionInfo*> equal;
   std::vector<CompareFn> compare;
   CompiledExpr guard;  // its WHEN in a CASE: where that does not hold, the value is not used
+};
+
+// An expression whose sub-queries run only for the rows that it is evaluated for.
+struct RowExpr {
+  CompiledExpr plain;  // where it has none
+  SubPlan query;       // otherwise: gives its value, and sees the row one level out
+  bool valid() const { return plain.valid() || query.plan != nullptr; }
 };
 
 // A constraint to be checked on rows that are written.
@@ -266,7 +274,8 @@ struct PlanNode {
     range::WaitPolicy wait = range::WaitPolicy::kBlock;
   };
   std::vector<LockTarget> locks;
-  CompiledExpr recheck;  // the whole condition, over the row as locked
+  CompiledExpr recheck;          // the whole condition, over the row as locked
+  bool keeps_unmatched = false;  // a row that fails stays, with a null version
 
   // kInsert, kUpdate, kDelete
   std::unique_ptr<TableWrite> write;
@@ -279,11 +288,19 @@ struct PlanNode {
   uint32_t version_slot = 0;
   struct Conflict {
     bool do_nothing = false;
-    std::vector<uint32_t> arbiters;                              // empty: any unique index
-    std::vector<std::pair<uint32_t, CompiledExpr>> assignments;  // over existing row + excluded row
-    CompiledExpr where;
+    std::vector<uint32_t> arbiters;                         // empty: any unique index
+    std::vector<std::pair<uint32_t, RowExpr>> assignments;  // over existing row + excluded row
+    RowExpr where;
   };
   std::unique_ptr<Conflict> conflict;
+  // kMerge: a row is matched where its version is not null.
+  struct MergeStep {
+    bool matched = false;
+    std::optional<Command> command;  // none: DO NOTHING
+    RowExpr condition;
+    std::vector<std::pair<uint32_t, RowExpr>> assignments;
+  };
+  std::vector<MergeStep> merge_steps;
   bool counted = false;  // its rows are what the statement's command tag counts
   bool returning = false;
   std::vector<CompiledExpr>

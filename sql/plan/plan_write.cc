@@ -32,6 +32,14 @@ bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& as
   });
 }
 
+bool keeps_keys(const Query& q) {
+  const TableDescriptor& table = *q.relations[q.target].table;
+  for (const MergeAction& m : q.merge_actions)
+    if (m.command == Command::kDelete || (m.matched && changes_key(table, m.assignments)))
+      return false;
+  return q.command != Command::kDelete && !changes_key(table, q.assignments);
+}
+
 bool writes_child(ForeignKeyAction action) {
   return action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict;
 }
@@ -275,21 +283,13 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
       both.add_column(query_.target, i, i);
       both.add_column(oc.excluded, i, static_cast<uint32_t>(columns) + i);
     }
-    std::vector<const Expr*> exprs;
-    for (const Assignment& a : oc.assignments) exprs.push_back(a.expr.get());
-    if (oc.where) exprs.push_back(oc.where.get());
-    Planned pair;
-    pair.node = make_node(NodeKind::kResult);
-    pair.layout = both;
-    RETURN_IF_ERROR(plan_subqueries(exprs, &pair));
-    if (pair.node->kind == NodeKind::kApply)
-      return unimplemented("a correlated sub-query in ON CONFLICT DO UPDATE");
+
     for (const Assignment& a : oc.assignments) {
-      ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, both));
+      ASSIGN_OR_RETURN(RowExpr c, row_expr(*a.expr, both));
       node->conflict->assignments.emplace_back(a.column, std::move(c));
     }
     if (oc.where) {
-      ASSIGN_OR_RETURN(node->conflict->where, compile(*oc.where, both));
+      ASSIGN_OR_RETURN(node->conflict->where, row_expr(*oc.where, both));
     }
   }
   node->label = target.alias;
@@ -301,11 +301,12 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
 Result<PlanPtr> QueryPlanner::plan_update_delete() {
   const Relation& target = query_.relations[query_.target];
   const bool update = query_.command == Command::kUpdate;
+  const bool merge = query_.command == Command::kMerge;
   lock_relation_ = query_.target;
   std::vector<const Expr*> conjuncts;
   split_conjuncts(query_.where.get(), &conjuncts);
   ASSIGN_OR_RETURN(Planned p, plan_from(conjuncts));
-  auto node = make_node(update ? NodeKind::kUpdate : NodeKind::kDelete);
+  auto node = make_node(merge ? NodeKind::kMerge : update ? NodeKind::kUpdate : NodeKind::kDelete);
   ASSIGN_OR_RETURN(node->write, table_write(target));
   const uint32_t columns = static_cast<uint32_t>(target.table->columns.size());
   const uint32_t row_width = columns + (target.table->hidden_rowid ? 1 : 0);
@@ -319,9 +320,8 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   // The lookup locks where it alone decides; otherwise the rows that are left are locked and looked
   // at again.
   PlanNode* scan = p.node.get();
-  const range::LockMode mode = update && !changes_key(*target.table, query_.assignments)
-                                   ? range::LockMode::kNoKeyExclusive
-                                   : range::LockMode::kExclusive;
+  const range::LockMode mode =
+      keeps_keys(query_) ? range::LockMode::kNoKeyExclusive : range::LockMode::kExclusive;
   if (scan->kind == NodeKind::kPointGet && scan->range.index == 0) {
     scan->lock = mode;
   } else {
@@ -347,8 +347,10 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
     lock->locks.push_back(std::move(t));
     lock->with_version = true;
     lock->exprs.clear();
-    if (query_.where && !runs_subquery(*query_.where)) {
-      ASSIGN_OR_RETURN(lock->recheck, compile(*query_.where, p.layout));
+    lock->keeps_unmatched = merge;
+    const ExprPtr& condition = merge ? query_.from->condition : query_.where;
+    if (condition && !runs_subquery(*condition)) {
+      ASSIGN_OR_RETURN(lock->recheck, compile(*condition, p.layout));
     }
     lock->version_slot = node->version_slot;
     lock->children.push_back(std::move(p.node));
@@ -363,6 +365,7 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   }
   node->label = target.alias;
   node->rows = p.node->rows;
+  RETURN_IF_ERROR(add_merge_steps(node.get(), p.layout));
   const std::vector<Type> input_types = p.node->types;
   node->children.push_back(std::move(p.node));
   return add_returning(std::move(node), p.layout, input_types);
@@ -375,6 +378,7 @@ Result<PlanPtr> QueryPlanner::plan_write() {
       return plan_insert();
     case Command::kUpdate:
     case Command::kDelete:
+    case Command::kMerge:
       return plan_update_delete();
     case Command::kSelect:
     case Command::kValues:

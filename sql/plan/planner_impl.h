@@ -7,6 +7,7 @@
 //   plan_window.cc     window functions
 //   plan_with.cc       WITH queries that run once
 //   plan_write.cc      INSERT, UPDATE, DELETE
+//   plan_merge.cc      the actions of MERGE
 #pragma once
 
 #include "sql/plan/access_path.h"
@@ -105,6 +106,10 @@ class QueryPlanner {
   // plan_grouping_sets.cc
   Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
+
+  // plan_merge.cc
+  Result<RowExpr> row_expr(const Expr& e, const Layout& layout);
+  Status add_merge_steps(PlanNode* node, const Layout& layout);
 
   // plan_window.cc
   Status windows(Planned* p);

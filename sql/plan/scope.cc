@@ -99,6 +99,10 @@ void visit_query(const Query& q, uint32_t depth, const Visit& visit) {
   for (const Assignment& a : q.defaults) each(a.expr);
   for (const auto& [name, check] : q.checks) each(check);
   for (const auto& [name, check] : q.view_checks) each(check);
+  for (const MergeAction& m : q.merge_actions) {
+    each(m.condition);
+    for (const Assignment& a : m.assignments) each(a.expr);
+  }
   if (q.on_conflict) {
     for (const Assignment& a : q.on_conflict->assignments) each(a.expr);
     each(q.on_conflict->where);

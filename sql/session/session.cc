@@ -228,9 +228,9 @@ void SessionImpl::log_statement(std::string_view tag) {
     return std::any_of(words.begin(), words.end(),
                        [tag](std::string_view w) { return tag.starts_with(w); });
   };
-  const int level = is({"CREATE", "ALTER", "DROP"})                          ? 1
-                    : is({"INSERT", "UPDATE", "DELETE", "TRUNCATE", "COPY"}) ? 2
-                                                                             : 3;
+  const int level = is({"CREATE", "ALTER", "DROP"})                                   ? 1
+                    : is({"INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "COPY"}) ? 2
+                                                                                      : 3;
   if (query_logged_ || level > settings_.typed().log_statements) return;
   query_logged_ = true;
   node_.client.env().log.info("session {}: statement: {}", world_.pid, query_);

@@ -1,0 +1,44 @@
+// The actions of MERGE, and expressions that a write evaluates for some of its rows only.
+#include "sql/plan/planner_impl.h"
+
+namespace quorate::sql {
+
+Result<RowExpr> QueryPlanner::row_expr(const Expr& e, const Layout& layout) {
+  RowExpr out;
+  RETURN_IF_ERROR(plan_closed_subqueries({&e}));
+  if (!runs_subquery(e)) {
+    ASSIGN_OR_RETURN(out.plain, compile(e, layout));
+    return out;
+  }
+  const Scope row{&query_, &layout, outer_};
+  QueryPlanner inner(state_, query_, &row, parents_);
+  Planned one;
+  one.node = make_node(NodeKind::kResult);
+  RETURN_IF_ERROR(inner.plan_subqueries({&e}, &one));
+  ASSIGN_OR_RETURN(CompiledExpr value, inner.compile(e, one.layout));
+  out.query.plan = node_above(NodeKind::kProject, std::move(one.node));
+  out.query.plan->exprs = {value};
+  out.query.plan->types = {e.type};
+  out.query.plan->width = 1;
+  return out;
+}
+
+Status QueryPlanner::add_merge_steps(PlanNode* node, const Layout& layout) {
+  for (const MergeAction& action : query_.merge_actions) {
+    PlanNode::MergeStep& step = node->merge_steps.emplace_back();
+    step.matched = action.matched;
+    step.command = action.command;
+    if (action.condition) {
+      ASSIGN_OR_RETURN(step.condition, row_expr(*action.condition, layout));
+    }
+    for (const auto* list : {&action.assignments, &action.defaults}) {
+      for (const Assignment& a : *list) {
+        ASSIGN_OR_RETURN(RowExpr value, row_expr(*a.expr, layout));
+        step.assignments.emplace_back(a.column, std::move(value));
+      }
+    }
+  }
+  return Status();
+}
+
+}  // namespace quorate::sql
