@@ -78,4 +78,7 @@ TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std:
 SequencePtr find_sequence(const AnalyzeContext& context, std::string_view schema,
                           std::string_view name);
 
+// Completes CREATE TABLE AS EXECUTE, whose `prepared` is set.
+Status analyze_create_table_as_prepared(CreateTableAsStatement* statement, AnalyzeContext& context);
+
 }  // namespace quorate::sql

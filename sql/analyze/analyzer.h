@@ -8,6 +8,8 @@
 //   analyzer_from.cc      FROM
 //   analyzer_select.cc    SELECT, VALUES, set operations
 //   analyzer_with.cc      WITH
+//   analyzer_search_cycle.cc    SEARCH and CYCLE
+//   analyzer_system_columns.cc  ctid, tableoid, TABLESAMPLE
 //   analyzer_window.cc    OVER, WINDOW
 //   analyzer_group.cc     ORDER BY, GROUP BY, DISTINCT and their rules
 //   analyzer_grouping_sets.cc   GROUPING SETS, ROLLUP, CUBE
@@ -44,6 +46,7 @@ struct PgQuery__Alias;
 struct PgQuery__JoinExpr;
 struct PgQuery__RangeSubselect;
 struct PgQuery__RangeFunction;
+struct PgQuery__RangeTableSample;
 struct PgQuery__WithClause;
 struct PgQuery__CommonTableExpr;
 struct PgQuery__WindowDef;
@@ -252,6 +255,7 @@ class Analyzer {
   Result<ExprPtr> call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
                        bool variadic = false);
   Result<ExprPtr> sql_value(const PgQuery__SQLValueFunction& f);
+  Status place_aggregate(Expr* call);
   Status check_aggregate_place(int32_t location, const char* what = "aggregate functions") const;
 
   // windows
@@ -268,8 +272,17 @@ class Analyzer {
 
   // WITH
   Status define_cte(Cte* cte);
+  Status search_and_cycle(Cte* cte);
   Result<Relation> cte_reference(Cte* cte, uint32_t levels, int32_t location);
   Result<Relation> work_table(Cte* cte, uint32_t levels, int32_t location);
+
+  // system columns; null where the name is none
+  Result<ExprPtr> system_column(const ScopeItem& item, uint32_t levels, const std::string& name,
+                                int32_t location);
+  Result<ExprPtr> find_system_column(const Scope& s, uint32_t levels, const std::string& name,
+                                     int32_t location);
+  Result<std::unique_ptr<FromNode>> table_sample(const PgQuery__RangeTableSample& s,
+                                                 std::vector<ScopeItem>* items);
 
   // sub-queries
   Result<ExprPtr> sublink(const PgQuery__SubLink& s);
@@ -419,6 +432,8 @@ class ScopeGuard {
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);
+// Makes ctid IN (SELECT ctid ...) a comparison of keys, which an index can serve.
+void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
 std::string string_of(const Node* n);  // a String node's text

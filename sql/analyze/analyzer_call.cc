@@ -21,6 +21,8 @@ const char* place_name(Place p) {
       return "LIMIT";
     case Place::kOffset:
       return "OFFSET";
+    case Place::kFromSubselect:
+      return "FROM clause of their own query level";
     case Place::kFromFunction:
       return "functions in FROM";
     case Place::kValues:
@@ -209,16 +211,31 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
     ASSIGN_OR_RETURN(ExprPtr filter, expr_in(f.agg_filter, Place::kFilter));
     ASSIGN_OR_RETURN(e->aggregate->filter, coerce_bool(std::move(filter), "FILTER"));
   }
-  // An aggregate over an outer query's columns alone belongs to that query.
-  bool own = e->args.empty(), outer = false;
-  for (auto& a : e->args)
-    visit_expr(*a, [&](Expr& x, uint32_t depth) {
-      if (x.kind != ExprKind::kColumn || x.levels_up < depth) return;
-      (x.levels_up > depth ? outer : own) = true;
-    });
-  if (outer && !own) return unsupported("an aggregate of an outer query", f.location);
-  scope_->query->has_aggregates = true;
+  RETURN_IF_ERROR(place_aggregate(e.get()));
   return e;
+}
+
+// An aggregate belongs to the nearest query whose columns it uses.
+Status Analyzer::place_aggregate(Expr* call) {
+  std::optional<uint32_t> nearest;
+  visit_expr(*call, [&](Expr& x, uint32_t depth) {
+    if (x.kind == ExprKind::kColumn && x.levels_up >= depth)
+      nearest = std::min(nearest.value_or(UINT32_MAX), x.levels_up - depth);
+  });
+  call->levels_up = nearest.value_or(0);
+  Status placed;
+  visit_expr(*call, [&](Expr& x, uint32_t depth) {
+    if (&x != call && x.kind == ExprKind::kAggregate && x.levels_up == depth + call->levels_up)
+      placed =
+          fail(sqlstate::kGroupingError, "aggregate function calls cannot be nested", x.location);
+  });
+  RETURN_IF_ERROR(placed);
+  Scope* const here = scope_;
+  for (uint32_t i = 0; i < call->levels_up; ++i) scope_ = scope_->parent;
+  placed = check_aggregate_place(call->location);
+  scope_->query->has_aggregates = true;
+  scope_ = here;
+  return placed;
 }
 
 Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
@@ -231,7 +248,6 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
                 "OVER is not supported for ordered-set aggregate " + name, f.location);
   if (f.agg_within_group && is_window_function_name(name))
     return unsupported("a hypothetical-set aggregate", f.location);
-  if (aggregate) RETURN_IF_ERROR(check_aggregate_place(f.location));
   if (f.func_variadic && aggregate) return unsupported("VARIADIC in an aggregate", f.location);
 
   Place before = scope_->place;

@@ -49,6 +49,12 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
   std::vector<ExprPtr> keys(infer.n_index_elems);
   for (size_t i = 0; i < keys.size(); ++i) {
     const PgQuery__IndexElem& e = *infer.index_elems[i]->index_elem;
+    if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT)
+      return fail(sqlstate::kInvalidColumnReference,
+                  "ASC/DESC is not allowed in ON CONFLICT clause", infer.location);
+    if (e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT)
+      return fail(sqlstate::kInvalidColumnReference,
+                  "NULLS FIRST/LAST is not allowed in ON CONFLICT clause", infer.location);
     if (e.n_collation > 0 || e.n_opclass > 0)
       return unsupported("a collation or operator class in ON CONFLICT", infer.location);
     if (e.expr != nullptr) {

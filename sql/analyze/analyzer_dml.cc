@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/query_walk.h"
 
 namespace quorate::sql {
 namespace {
@@ -364,11 +365,10 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   ASSIGN_OR_RETURN(auto key, context_.current_row(cursor, *table));
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
-    uint32_t at = 0;
-    while (table->columns[at].id != table->indexes[0].columns[i].column) ++at;
-    const Type type = table->columns[at].type;
-    ASSIGN_OR_RETURN(ExprPtr equal, operation("=", make_column(target, at, type),
-                                              make_const(type, (*key)[i].own()), -1));
+    ExprPtr column = std::move(key_columns(*table, target)[i]);
+    const Type type = column->type;
+    ASSIGN_OR_RETURN(ExprPtr equal,
+                     operation("=", std::move(column), make_const(type, (*key)[i].own()), -1));
     if (all == nullptr) {
       all = std::move(equal);
       continue;
@@ -393,6 +393,7 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
   auto q = subquery(link.subselect);
   scope_->place = before;
   if (!q.ok()) return q.status();
+  if ((*q)->distinct || (*q)->left) *q = wrap_query(std::move(*q));
   std::vector<Target*> columns;
   for (Target& t : (*q)->targets) {
     if (!t.hidden) columns.push_back(&t);
@@ -400,10 +401,7 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
   if (columns.size() != static_cast<size_t>(m.ncolumns))
     return fail(sqlstate::kSyntaxError, "number of columns does not match number of values",
                 link.location);
-  if ((*q)->distinct && columns.size() > 1)
-    return unsupported("DISTINCT in UPDATE ... SET (...) = (SELECT ...)", link.location);
-  if ((*q)->set_operation != SetOperation::kNone && columns.size() > 1)
-    return unsupported("UNION in UPDATE ... SET (...) = (SELECT ...)", link.location);
+
   for (size_t i = 0; i < columns.size(); ++i) {
     columns[i]->hidden = i + 1 != static_cast<size_t>(m.colno);
   }

@@ -217,7 +217,9 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_subselect(const PgQuery__Range
                           : "For example, FROM (SELECT ...) [AS] foo.");
   }
   bool before = std::exchange(scope_->lateral_active, s.lateral != 0);
+  const Place place = std::exchange(scope_->place, Place::kFromSubselect);
   auto q = subquery(s.subquery);
+  scope_->place = place;
   scope_->lateral_active = before;
   if (!q.ok()) return q.status();
   Relation r;
@@ -460,7 +462,16 @@ Result<std::unique_ptr<FromNode>> Analyzer::join(const PgQuery__JoinExpr& j,
     for (auto* side : {&left, &right})
       for (auto& i : *side) i.columns_visible = false;
     merged.table_visible = false;
-    if (j.join_using_alias != nullptr) return unsupported("an alias of JOIN ... USING");
+  }
+  if (j.join_using_alias != nullptr) {
+    std::vector<ScopeItem> alias(1);
+    alias[0].name = j.join_using_alias->aliasname;
+    alias[0].columns_visible = false;
+    for (size_t i = 0; i < j.n_using_clause; ++i)
+      alias[0].columns.push_back(copy_column(merged.columns[i]));
+    RETURN_IF_ERROR(check_names(left, alias));
+    RETURN_IF_ERROR(check_names(right, alias));
+    take(right, alias);
   }
   take(*items, left);
   take(*items, right);
@@ -480,7 +491,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::from_item(const Node* n,
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
       return join(*n->join_expr, items);
     case PG_QUERY__NODE__NODE_RANGE_TABLE_SAMPLE:
-      return unsupported("TABLESAMPLE", n->range_table_sample->location);
+      return table_sample(*n->range_table_sample, items);
     case PG_QUERY__NODE__NODE_RANGE_TABLE_FUNC:
       return unsupported("XMLTABLE", n->range_table_func->location);
     default:

@@ -89,6 +89,11 @@ Result<SortItem> Analyzer::sort_direction(const PgQuery__SortBy& s) const {
   SortItem item;
   if (s.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
     std::string op = string_of(s.use_op[s.n_use_op - 1]);
+    if (op == "=" || op == "<>" || op == "<=" || op == ">=")
+      return fail(sqlstate::kWrongObjectType,
+                  "operator " + op + " is not a valid ordering operator", s.location)
+          .with_hint(
+              "Ordering operators must be \"<\" or \">\" members of btree operator families.");
     if (op != "<" && op != ">") return unsupported("ORDER BY ... USING " + op, s.location);
     item.descending = op == ">";
   } else {
@@ -125,7 +130,13 @@ Result<uint32_t> Analyzer::group_key(const Node* n) {
   ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));
   if (const Expr* call = find_kind(*t.expr, ExprKind::kWindow))
     return check_window_place(Place::kGroupBy, call->location);
-  if (contains_aggregate(*t.expr))
+  bool aggregates = false;
+  visit_expr(*t.expr, [&](Expr& x, uint32_t depth) {
+    aggregates |= x.kind == ExprKind::kAggregate && x.levels_up == depth;
+    // A numbered sub-query equals its copy.
+    if (depth == 0 && x.subquery && x.index == 0) x.index = ++shared_calls_;
+  });
+  if (aggregates)
     return fail(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
                 t.expr->location);
   RETURN_IF_ERROR(check_sortable(t.expr->type, false, t.expr->location));
@@ -180,7 +191,7 @@ Status Analyzer::distinct_clause(Node* const* nodes, size_t n) {
 
 std::string Analyzer::column_name(uint32_t relation, uint32_t column, bool qualified) const {
   const Relation& r = scope_->query->relations[relation];
-  const std::string& name = r.columns[column].name;
+  const std::string name = column < r.columns.size() ? r.columns[column].name : "ctid";
   return qualified && !r.alias.empty() ? r.alias + "." + name : name;
 }
 
@@ -248,10 +259,11 @@ class GroupCheck {
   }
   const Expr* in_subquery(Query& q, uint32_t depth) {
     const Expr* bad = nullptr;
-    visit_query(
+    visit_places(
         q,
-        [&](Expr& x, uint32_t d) {
-          if (bad == nullptr && x.kind == ExprKind::kColumn && x.levels_up == d) bad = column(x);
+        [&](ExprPtr& x, uint32_t d) {
+          if (bad == nullptr && x->kind == ExprKind::kColumn && x->levels_up == d) bad = column(*x);
+          return x->kind != ExprKind::kAggregate || x->levels_up != d;
         },
         depth);
     return bad;

@@ -89,6 +89,8 @@ Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t loca
     }
     if (found != nullptr && of->lateral_refused) return lateral_refused(*of, location);
     if (found != nullptr) return use_column(*found, levels, location);
+    ASSIGN_OR_RETURN(ExprPtr system, find_system_column(*s, levels, name, location));
+    if (system) return system;
   }
   if (ExprPtr mark = upsert_mark(name, location)) return mark;
   if (name == "tableoid" && scope_ != nullptr && scope_->items.size() == 1) {
@@ -137,6 +139,10 @@ Result<ExprPtr> Analyzer::find_qualified(const std::string& schema, const std::s
       return fail(sqlstate::kAmbiguousColumn, "column reference \"" + column + "\" is ambiguous",
                   location);
     found = &c;
+  }
+  if (found == nullptr) {
+    ASSIGN_OR_RETURN(ExprPtr system, system_column(*item, levels, column, location));
+    if (system) return system;
   }
   // Of a catalog, for psql: which catalog it is.
   if (found == nullptr && column == "tableoid" && !item->columns.empty() &&

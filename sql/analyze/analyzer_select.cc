@@ -21,6 +21,25 @@ bool casts_in_place(const Query& q, uint32_t target) {
   return !q.distinct && !used_by_order(q, target);
 }
 
+// `whole`: its sub-queries in FROM are locked too.
+Status check_lockable(const Query& q, const std::string& clause, bool whole) {
+  const char* clash = q.left                                 ? "UNION/INTERSECT/EXCEPT"
+                      : q.distinct || !q.distinct_on.empty() ? "DISTINCT clause"
+                      : !q.group_by.empty()                  ? "GROUP BY clause"
+                      : q.having != nullptr                  ? "HAVING clause"
+                      : q.has_aggregates                     ? "aggregate functions"
+                      : q.has_windows                        ? "window functions"
+                      : q.has_set_returning ? "set-returning functions in the target list"
+                                            : nullptr;
+  if (clash != nullptr)
+    return invalid_argument(clause + " is not allowed with " + clash,
+                            sqlstate::kFeatureNotSupported);
+  for (const Relation& r : q.relations)
+    if (whole && r.kind == Relation::Kind::kSubquery)
+      RETURN_IF_ERROR(check_lockable(*r.subquery, clause, true));
+  return {};
+}
+
 range::LockMode lock_mode(PgQuery__LockClauseStrength strength) {
   switch (strength) {
     case PG_QUERY__LOCK_CLAUSE_STRENGTH__LCS_FORKEYSHARE:
@@ -158,16 +177,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
     const PgQuery__LockingClause& c = *s.locking_clause[i]->locking_clause;
     const range::LockMode mode = lock_mode(c.strength);
     const std::string name(lock_clause(mode));
-    const char* clash = q.distinct || !q.distinct_on.empty() ? "DISTINCT clause"
-                        : !q.group_by.empty()                ? "GROUP BY clause"
-                        : q.having != nullptr                ? "HAVING clause"
-                        : q.has_aggregates                   ? "aggregate functions"
-                        : q.has_windows                      ? "window functions"
-                        : q.has_set_returning ? "set-returning functions in the target list"
-                                              : nullptr;
-    if (clash != nullptr)
-      return fail(sqlstate::kFeatureNotSupported,
-                  std::string(name) + " is not allowed with " + clash);
+    RETURN_IF_ERROR(check_lockable(q, name, false));
     RowLock lock;
     lock.mode = mode;
     lock.wait =
@@ -176,10 +186,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
                                                                      : range::WaitPolicy::kBlock;
     if (c.n_locked_rels == 0) {
       for (uint32_t r = 0; r < q.relations.size(); ++r) {
-        if (q.relations[r].kind == Relation::Kind::kTable) lock.relations.push_back(r);
-        if (q.relations[r].view) return unsupported(name + " of a view");
-        if (q.relations[r].kind == Relation::Kind::kSubquery)
-          return unsupported(std::string(name) + " of a sub-query in FROM");
+        if (q.relations[r].lockable()) lock.relations.push_back(r);
       }
     }
     for (size_t k = 0; k < c.n_locked_rels; ++k) {
@@ -188,7 +195,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
       for (const auto& item : scope_->items) {
         if (!item.relation || item.name != v.relname) continue;
         found = true;
-        if (q.relations[*item.relation].kind != Relation::Kind::kTable)
+        if (!q.relations[*item.relation].lockable())
           return unsupported(std::string(name) + " of a relation that is not a table", v.location);
         lock.relations.push_back(*item.relation);
       }
@@ -198,6 +205,9 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
                         " clause not found in FROM clause",
                     v.location);
     }
+    for (uint32_t r : lock.relations)
+      if (const auto& inner = q.relations[r].subquery)
+        RETURN_IF_ERROR(check_lockable(*inner, name, true));
     q.locks.push_back(std::move(lock));
   }
   return {};

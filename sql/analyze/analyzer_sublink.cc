@@ -77,9 +77,8 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
       Type type = columns[0]->expr->type;
       if (s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK)
         return with_query(ExprKind::kScalarSubquery, type, std::move(q), s.location);
-      if (element_type(type.oid) != 0)
-        return unsupported("ARRAY of a sub-query that returns arrays", s.location);
-      Oid array = array_type(type.oid);
+      Oid array = element_type(type.oid) != 0 && array_type(type.oid) == 0 ? type.oid
+                                                                           : array_type(type.oid);
       if (array == 0)
         return fail(sqlstate::kUndefinedObject,
                     "could not find array type for data type " + format_type(type.oid), s.location);
@@ -98,6 +97,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   bool all = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK;
   std::string name = s.n_oper_name > 0 ? string_of(s.oper_name[s.n_oper_name - 1]) : "=";
   if ((name == "=" && !all) || (name == "<>" && all)) {
+    compare_keys_for_ctid(&left, q.get());
     ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
     in->negated = all;
     return in;

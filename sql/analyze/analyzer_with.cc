@@ -146,8 +146,7 @@ Status Analyzer::with_clause(const PgQuery__WithClause* w) {
 // Runs in the scope that has the WITH clause.
 Status Analyzer::define_cte(Cte* cte) {
   const PgQuery__CommonTableExpr& c = *cte->definition;
-  if (c.search_clause != nullptr) return unsupported("SEARCH in WITH", c.search_clause->location);
-  if (c.cycle_clause != nullptr) return unsupported("CYCLE in WITH", c.cycle_clause->location);
+
   if (c.ctequery->node_case == PG_QUERY__NODE__NODE_MERGE_STMT)
     return fail(sqlstate::kFeatureNotSupported, "MERGE not supported in WITH query", c.location);
   const bool writes = c.ctequery->node_case != PG_QUERY__NODE__NODE_SELECT_STMT;
@@ -164,6 +163,7 @@ Status Analyzer::define_cte(Cte* cte) {
   Query& q = *cte->query;
   RETURN_IF_ERROR(q.recursive ? check_recursive_query(*this, *cte)
                               : name_cte_columns(*this, q, cte));
+  RETURN_IF_ERROR(search_and_cycle(cte));
 
   bool has_effects = writes || locking_clauses_ != locks, correlated = false;
   visit_query(q, [&](Expr& e, uint32_t depth) {

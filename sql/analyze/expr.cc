@@ -198,7 +198,7 @@ bool same_aggregate(const AggregateCall& a, const AggregateCall& b) {
 bool same_expr(const Expr& a, const Expr& b) {
   if (a.kind != b.kind || a.type != b.type || a.index != b.index || a.relation != b.relation ||
       a.levels_up != b.levels_up || a.function != b.function || a.op != b.op ||
-      a.negated != b.negated || a.args.size() != b.args.size() || a.subquery || b.subquery ||
+      a.negated != b.negated || a.args.size() != b.args.size() || (a.subquery && a.index == 0) ||
       !a.aggregate != !b.aggregate || a.coerce_length != b.coerce_length ||
       a.cast.fn != b.cast.fn || a.collate != b.collate || !same_value(a.value, b.value))
     return false;

@@ -90,7 +90,7 @@ struct Expr {
   Datum value;             // kConst; owned
   uint32_t index = 0;      // kParam, kColumn, kField; kCall: if not 0, equal ones share a result
   uint32_t relation = 0;   // kColumn: position in Query::relations
-  uint32_t levels_up = 0;  // kColumn
+  uint32_t levels_up = 0;  // kColumn; kAggregate: it belongs to the query that far out
   const FunctionInfo* function = nullptr;
   const OperatorInfo* op =
       nullptr;               // kCall made from an operator; also kAnyOf, kAllOf, kInList, kDistinct
@@ -111,6 +111,14 @@ struct Expr {
 
 ExprPtr make_const(Type type, Datum value);
 ExprPtr make_column(uint32_t relation, uint32_t index, Type type, uint32_t levels_up = 0);
+template <class... Args>
+ExprPtr make_expr(ExprKind kind, Oid type, Args... args) {
+  auto e = std::make_unique<Expr>();
+  e->kind = kind;
+  e->type = Type{type, -1};
+  (e->args.push_back(std::move(args)), ...);
+  return e;
+}
 ExprPtr clone(const Expr& e);  // deep
 // Gives `to` the COLLATE clause and the collation of what it replaces.
 void copy_collation(const Expr& from, Expr* to);

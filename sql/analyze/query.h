@@ -47,6 +47,7 @@ struct Relation {
   bool with_ordinality = false;
   bool lateral = false;                      // may refer to relations before it
   std::vector<std::vector<ExprPtr>> values;  // kValues
+  bool lockable() const { return kind == Kind::kTable || kind == Kind::kSubquery; }
   Relation();
   ~Relation();
   Relation(Relation&&) noexcept;
@@ -189,6 +190,9 @@ struct Query {
   Query();
   ~Query();
 };
+
+// The primary key, or hidden row id, of a table that is relation `relation`.
+std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation);
 
 std::unique_ptr<Query> clone_query(const Query& q);  // deep
 

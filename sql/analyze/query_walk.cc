@@ -78,7 +78,7 @@ void visit_query(Query& q, const ExprVisitor& visit, uint32_t depth) {
 void shift_outer_levels(Query& q, uint32_t delta) {
   if (delta == 0) return;
   visit_query(q, [delta](Expr& e, uint32_t depth) {
-    if (e.kind == ExprKind::kColumn && e.levels_up > depth) e.levels_up += delta;
+    if (e.levels_up > depth) e.levels_up += delta;
   });
 }
 

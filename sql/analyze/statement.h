@@ -101,6 +101,9 @@ struct CreateTableAsStatement {
   CreateTable table;
   bool with_data = true;
   ParsedStatement parsed;  // analyze_create_table_as_rows() reads the query
+  // AS EXECUTE: analyze_create_table_as_prepared() adds the query and the columns.
+  std::optional<ExecuteStatement> execute;
+  ParsedStatement prepared;
 };
 
 struct DeclareStatement {

@@ -5,6 +5,31 @@
 
 namespace quorate::sql {
 
+// ARRAY(SELECT array): one more dimension.
+static Result<Datum> stack_arrays(Oid element, const std::vector<Datum>& parts) {
+  Array out;
+  out.element = element;
+  for (const Datum& part : parts) {
+    if (part.is_null())
+      return invalid_argument("cannot accumulate null arrays", sqlstate::kNullValueNotAllowed);
+    const Array a = Array::open(part);
+    if (out.values.empty()) out.dimensions = a.dimensions;
+    if (out.dimensions.empty())
+      return invalid_argument("cannot accumulate empty arrays", sqlstate::kArraySubscriptError);
+    if (a.dimensions != out.dimensions)
+      return invalid_argument("cannot accumulate arrays of different dimensionality",
+                              sqlstate::kArraySubscriptError);
+    out.values.insert(out.values.end(), a.values.begin(), a.values.end());
+  }
+  if (std::ssize(out.dimensions) == kArrayDimensionsMax)
+    return invalid_argument("number of array dimensions (7) exceeds the maximum allowed (6)",
+                            sqlstate::kProgramLimitExceeded);
+  if (!parts.empty())
+    out.dimensions.insert(out.dimensions.begin(),
+                          ArrayDimension{static_cast<int32_t>(parts.size()), 1});
+  return out.to_datum();
+}
+
 runtime::Task<Result<Datum>> run_subplan(const SubPlan& plan, ExecContext& context,
                                          Operator& root) {
   CO_RETURN_IF_ERROR(context.cancel.status());
@@ -24,6 +49,8 @@ runtime::Task<Result<Datum>> run_subplan(const SubPlan& plan, ExecContext& conte
     case SubqueryKind::kExists:
       co_return Datum::of_bool(false);
     case SubqueryKind::kArray:
+      if (plan.plan->types[0].oid == plan.type.oid)
+        co_return stack_arrays(element_type(plan.type.oid), values);
       co_return Array::of(element_type(plan.type.oid), std::move(values)).to_datum();
     case SubqueryKind::kScalar:
     case SubqueryKind::kIn:

@@ -229,8 +229,6 @@ Result<Planned> QueryPlanner::plan_values(uint32_t relation) {
 }
 
 Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
-  RETURN_IF_ERROR(plan_closed_subqueries({&function}));
-  if (runs_subquery(function)) return unimplemented("this sub-query in a function in FROM");
   const ExprScope s = scope(nullptr, outer_);
   auto node = make_node(NodeKind::kFunctionScan);
   node->width = 1;
@@ -253,18 +251,38 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
   return node;
 }
 
+static void give_all_columns(const Relation& r, uint32_t relation, Planned* out) {
+  for (uint32_t i = 0; i < r.columns.size(); ++i) {
+    out->layout.add_column(relation, i, i);
+    out->node->types.push_back(r.columns[i].type);
+  }
+  out->node->width = static_cast<uint32_t>(r.columns.size());
+  out->node->label = r.alias;
+}
+
+Result<Planned> QueryPlanner::plan_functions(uint32_t relation) {
+  const Relation& r = query_.relations[relation];
+  Planned out;
+  if (r.rows_from) {
+    out.node = make_node(NodeKind::kFunctionScan);
+    for (const ExprPtr& function : r.function->args) {
+      ASSIGN_OR_RETURN(PlanPtr part, plan_function(*function));
+      out.node->children.push_back(std::move(part));
+    }
+  } else {
+    ASSIGN_OR_RETURN(out.node, plan_function(*r.function));
+  }
+  out.node->with_ordinality = r.with_ordinality;
+  out.node->rows = 100;
+  give_all_columns(r, relation, &out);
+  return out;
+}
+
 // Everything that is not a table with paths to choose from.
 Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
   const Relation& r = query_.relations[relation];
   Planned out;
-  const auto all_columns = [&] {
-    for (uint32_t i = 0; i < r.columns.size(); ++i) {
-      out.layout.add_column(relation, i, i);
-      out.node->types.push_back(r.columns[i].type);
-    }
-    out.node->width = static_cast<uint32_t>(r.columns.size());
-    out.node->label = r.alias;
-  };
+  const auto all_columns = [&] { give_all_columns(r, relation, &out); };
   const ExprScope s = scope(nullptr, outer_);
   switch (r.kind) {
     case Relation::Kind::kSystemTable:
@@ -296,21 +314,12 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
     }
     case Relation::Kind::kValues:
       return plan_values(relation);
-    case Relation::Kind::kFunction: {
-      if (r.rows_from) {
-        out.node = make_node(NodeKind::kFunctionScan);
-        for (const ExprPtr& function : r.function->args) {
-          ASSIGN_OR_RETURN(PlanPtr part, plan_function(*function));
-          out.node->children.push_back(std::move(part));
-        }
-      } else {
-        ASSIGN_OR_RETURN(out.node, plan_function(*r.function));
-      }
-      out.node->with_ordinality = r.with_ordinality;
-      out.node->rows = 100;
-      all_columns();
-      return out;
-    }
+    case Relation::Kind::kFunction:
+      out.node = make_node(NodeKind::kResult);
+      RETURN_IF_ERROR(plan_subqueries({r.function.get()}, &out));
+      if (out.node->kind == NodeKind::kResult) return plan_functions(relation);
+      return nested_loop(std::move(out), JoinKind::kInner,
+                         [&] { return plan_functions(relation); });
     case Relation::Kind::kTable:
     case Relation::Kind::kJoin:
       break;

@@ -6,7 +6,7 @@ namespace {
 // Sub-queries of an expression, outermost ones only: what is inside them is theirs. What is
 // computed already (an aggregate, a group) needs nothing more.
 void collect(const Expr& e, const Layout& have, std::vector<const Expr*>* out) {
-  if (have.computed(e)) return;
+  if (have.computed(e) || (e.kind == ExprKind::kAggregate && e.levels_up > 0)) return;
   if (e.subquery != nullptr) {
     out->push_back(&e);
     return;
@@ -73,7 +73,6 @@ Result<SubPlan> QueryPlanner::plan_subquery(const Expr& e, const Planned& input,
   sub.correlated = *correlated;
   if (sub.kind != SubqueryKind::kIn) return sub;
   for (const ExprPtr& arg : e.args) {
-    if (has_subquery(*arg)) return unimplemented("a sub-query on the left side of IN (SELECT ...)");
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*arg, input.layout));
     CompareFn compare = compare_fn(arg->type.oid);
     if (compare == nullptr) return unimplemented("IN over a type without an order");
@@ -109,6 +108,9 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
   std::vector<const Expr*> found;
   for (const Expr* e : exprs) collect(*e, input->layout, &found);
   if (found.empty()) return Status();
+  // The left sides of IN come first.
+  for (const Expr* e : found)
+    for (const ExprPtr& arg : e->args) RETURN_IF_ERROR(plan_subqueries({arg.get()}, input));
   auto apply = make_node(NodeKind::kApply);
   const auto guards = case_guards(exprs, input->layout);
   std::vector<const Expr*> appended;

@@ -1,5 +1,6 @@
 #include "sql/plan/planner.h"
 
+#include "sql/analyze/query_walk.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/rewrite.h"
 #include "values/functions/quote.h"
@@ -10,6 +11,7 @@ namespace {
 
 void collect_aggregates(const Expr& e, std::vector<const Expr*>* out) {
   if (e.kind == ExprKind::kAggregate) {
+    if (e.levels_up > 0) return;
     for (const Expr* known : *out) {
       if (known == &e || same_expr(*known, e)) return;
     }
@@ -19,6 +21,26 @@ void collect_aggregates(const Expr& e, std::vector<const Expr*>* out) {
   for (const ExprPtr& arg : e.args) {
     if (arg) collect_aggregates(*arg, out);
   }
+}
+
+// The aggregates of a query that stand in its sub-queries.
+std::vector<const Expr*> aggregates_in_subqueries(const Query& q) {
+  std::vector<const Expr*> out;
+  const auto search = [&out](Expr& e, uint32_t depth) {
+    if (e.kind == ExprKind::kAggregate && depth > 0 && e.levels_up == depth) out.push_back(&e);
+  };
+  for (const Target& t : q.targets) visit_expr(*t.expr, search);
+  if (q.having) visit_expr(*q.having, search);
+  return out;
+}
+
+// A copy of one, as if it stood in that query.
+ExprPtr moved_out(const Expr& call) {
+  ExprPtr out = clone(call);
+  visit_expr(*out, [&call](Expr& e, uint32_t depth) {
+    if (e.levels_up > depth) e.levels_up -= call.levels_up;
+  });
+  return out;
 }
 
 void collect_sets(const Expr& e, std::vector<const Expr*>* out) {
@@ -160,7 +182,7 @@ bool QueryPlanner::extreme_of_index(PathWish* wish) const {
     return false;
   std::vector<const Expr*> found;
   for (const Target& t : query_.targets) collect_aggregates(*t.expr, &found);
-  if (found.size() != 1) return false;
+  if (found.size() != 1 || !aggregates_in_subqueries(query_).empty()) return false;
   const Expr& e = *found[0];
   const bool min = e.aggregate->info->name == "min", max = e.aggregate->info->name == "max";
   if ((!min && !max) || e.aggregate->filter || e.args.size() != 1) return false;
@@ -202,6 +224,9 @@ Status QueryPlanner::aggregate(Planned* p) {
   std::vector<const Expr*> calls;
   for (const Target& t : query_.targets) collect_aggregates(*t.expr, &calls);
   if (query_.having) collect_aggregates(*query_.having, &calls);
+  const std::vector<const Expr*> nested = aggregates_in_subqueries(query_);
+  for (const Expr* call : nested)
+    calls.push_back(state_.moved_aggregates.emplace_back(moved_out(*call)).get());
   std::vector<const Expr*> inputs;
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
   for (const Expr* c : calls) {
@@ -255,6 +280,8 @@ Status QueryPlanner::aggregate(Planned* p) {
     node->types.push_back(call->type);
     node->aggregates.push_back(std::move(step));
   }
+  uint32_t slot = node->width - static_cast<uint32_t>(nested.size());
+  for (const Expr* call : nested) layout.add_computed(call, slot++);
   node->rows = query_.group_by.empty() ? 1 : std::max(1.0, p->node->rows / 10);
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
@@ -485,6 +512,7 @@ Status QueryPlanner::lock_rows(Planned* p) {
   if (query_.from) nullable_relations(*query_.from, false, &nullable);
   for (const RowLock& lock : query_.locks) {
     for (uint32_t relation : lock.relations) {
+      if (query_.relations[relation].subquery) return unimplemented("a row lock on this sub-query");
       if (!nullable.contains(relation)) continue;
       return {StatusCode::kUnimplemented, sqlstate::kFeatureNotSupported,
               std::string(lock_clause(lock.mode)) +

@@ -33,6 +33,7 @@ struct PlanState {
     std::shared_ptr<PlanNode> plan;
   };
   std::map<const SharedCte*, SharedPlan> ctes = {};
+  std::vector<ExprPtr> moved_aggregates = {};  // out of sub-queries; layouts point to them
   bool writes_in_with = false;
   std::set<uint32_t> decisive_params = {};  // see Plan
 };
@@ -70,6 +71,7 @@ class QueryPlanner {
   Result<Item> make_item(uint32_t relation);
   Result<Planned> plan_relation(uint32_t relation);
   Result<PlanPtr> plan_function(const Expr& function);
+  Result<Planned> plan_functions(uint32_t relation);
   Result<Planned> plan_values(uint32_t relation);
   Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const PathWish& wish, std::vector<const Expr*>* left_over);

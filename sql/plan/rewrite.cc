@@ -238,35 +238,57 @@ void add_conditions(ExprPtr& to, ExprPtr first, ExprPtr then = nullptr) {
 }
 
 // Sub-queries of FROM that choose, join and compute rows become part of the query.
+void pull_up_relation(Query& q, uint32_t r) {
+  std::vector<FromPtr*> path;
+  if (!q.from || !q.relations[r].subquery || !find_leaf(q.from, r, &path)) return;
+  open_single_values(*q.relations[r].subquery);
+  const Position at = position_of(q, path);
+  if (!can_pull_up(*q.relations[r].subquery, path, at)) return;
+  const std::unique_ptr<Query> inner = std::move(q.relations[r].subquery);
+  absorb(q, *inner);
+  if (at.condition != nullptr) add_conditions(*at.condition, std::move(inner->where));
+  if (inner->from) {
+    *path.back() = std::move(inner->from);
+  } else if (path.size() == 1) {
+    q.from.reset();
+  } else {
+    FromPtr& join = *path[path.size() - 2];
+    add_conditions(q.where, nullptr, std::move(join->condition));
+    FromPtr other = std::move(path.back() == &join->left ? join->right : join->left);
+    join = std::move(other);
+  }
+  visit_places(q, [&](ExprPtr& e, uint32_t depth) {
+    if (e->kind != ExprKind::kColumn || e->levels_up != depth || e->relation != r) return true;
+    replace_column(e, *inner->targets[e->index].expr, depth);
+    return false;
+  });
+}
+
 void pull_up(Query& q) {
   if (!q.omitted_keys.empty()) return;  // two keys could become the same expression
   if (!q.locks.empty()) return;
   const size_t count = q.relations.size();
-  for (uint32_t r = 0; r < count && q.from; ++r) {
+  for (uint32_t r = 0; r < count; ++r) pull_up_relation(q, r);
+}
+
+// A lock on a view or sub-query is one on its tables. Where it can be pulled up, only the rows that
+// the whole query chooses are locked.
+void lock_subqueries(Query& q) {
+  for (uint32_t r = 0; r < q.relations.size(); ++r) {
     if (!q.relations[r].subquery) continue;
-    std::vector<FromPtr*> path;
-    if (!find_leaf(q.from, r, &path)) continue;
-    open_single_values(*q.relations[r].subquery);
-    const Position at = position_of(q, path);
-    if (!can_pull_up(*q.relations[r].subquery, path, at)) continue;
-    const std::unique_ptr<Query> inner = std::move(q.relations[r].subquery);
-    absorb(q, *inner);
-    if (at.condition != nullptr) add_conditions(*at.condition, std::move(inner->where));
-    if (inner->from) {
-      *path.back() = std::move(inner->from);
-    } else if (path.size() == 1) {
-      q.from.reset();
-    } else {
-      FromPtr& join = *path[path.size() - 2];
-      add_conditions(q.where, nullptr, std::move(join->condition));
-      FromPtr other = std::move(path.back() == &join->left ? join->right : join->left);
-      join = std::move(other);
+    std::vector<RowLock*> locks;
+    for (RowLock& lock : q.locks)
+      if (std::erase(lock.relations, r) > 0) locks.push_back(&lock);
+    if (locks.empty()) continue;
+    const auto count = static_cast<uint32_t>(q.relations.size());
+    pull_up_relation(q, r);
+    Query* const inner = q.relations[r].subquery.get();
+    const std::vector<Relation>& relations = inner != nullptr ? inner->relations : q.relations;
+    for (RowLock* lock : locks) {
+      if (inner != nullptr) lock = &inner->locks.emplace_back(RowLock{lock->mode, lock->wait, {}});
+      for (uint32_t i = inner != nullptr ? 0 : count; i < relations.size(); ++i)
+        if (relations[i].lockable()) lock->relations.push_back(i);
     }
-    visit_places(q, [&](ExprPtr& e, uint32_t depth) {
-      if (e->kind != ExprKind::kColumn || e->levels_up != depth || e->relation != r) return true;
-      replace_column(e, *inner->targets[e->index].expr, depth);
-      return false;
-    });
   }
 }
 
@@ -312,6 +334,7 @@ void simplify_exists(Query& q) {
 }
 
 void rewrite_in_place(Query& q) {
+  lock_subqueries(q);
   if (has_late_targets(q)) postpone_late_targets(q);
   // Inner ones first: what they have become can move out with them.
   for (auto& cte : q.writing_ctes) rewrite_in_place(*cte);
@@ -371,6 +394,12 @@ bool is_rewritable(const Query& q) {
 std::unique_ptr<Query> rewrite(const Query& query) {
   if (!is_rewritable(query)) return nullptr;
   std::unique_ptr<Query> out = clone_query(query);
+  // The rewrites don't keep an aggregate of an outer query with that query.
+  bool outer_aggregates = false;
+  visit_query(*out, [&](Expr& e, uint32_t) {
+    outer_aggregates |= e.kind == ExprKind::kAggregate && e.levels_up > 0;
+  });
+  if (outer_aggregates) return nullptr;
   rewrite_in_place(*out);
   return out;
 }

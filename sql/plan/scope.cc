@@ -13,10 +13,16 @@ std::optional<uint32_t> Layout::column(uint32_t relation, uint32_t column) const
   return it->second;
 }
 
-std::optional<uint32_t> Layout::computed(const Expr& e) const {
+std::optional<uint32_t> Layout::computed_itself(const Expr& e) const {
   for (const auto& [known, slot] : computed_) {
     if (known == &e) return slot;
   }
+  return std::nullopt;
+}
+
+std::optional<uint32_t> Layout::computed(const Expr& e) const {
+  if (auto slot = computed_itself(e)) return slot;
+  if (e.levels_up > 0 && e.kind == ExprKind::kAggregate) return std::nullopt;
   // Constants are cheaper than looking for them, and sub-queries are only equal to themselves.
   if (e.kind == ExprKind::kConst || e.kind == ExprKind::kParam) return std::nullopt;
   for (const auto& [known, slot] : computed_) {
@@ -28,6 +34,15 @@ std::optional<uint32_t> Layout::computed(const Expr& e) const {
 std::optional<Slot> ExprScope::find(const Expr& e) const {
   if (layout != nullptr && !(e.kind == ExprKind::kColumn && e.levels_up > 0)) {
     if (auto slot = layout->computed(e)) return Slot{0, *slot};
+  }
+  if (e.subquery || e.kind == ExprKind::kAggregate) {
+    uint32_t level = 1;
+    for (const Scope* s = outer; s != nullptr; s = s->outer, ++level) {
+      if (auto slot = s->layout->computed_itself(e)) {
+        s->used = true;
+        return Slot{level, *slot};
+      }
+    }
   }
   if (e.kind != ExprKind::kColumn) return std::nullopt;
   const Query* target = query;

@@ -21,6 +21,7 @@ class Layout {
   void append(const Layout& other, uint32_t offset);
   std::optional<uint32_t> column(uint32_t relation, uint32_t column) const;
   std::optional<uint32_t> computed(const Expr& e) const;
+  std::optional<uint32_t> computed_itself(const Expr& e) const;  // not an equal one
   const std::map<std::pair<uint32_t, uint32_t>, uint32_t>& columns() const { return columns_; }
 
  private:

@@ -5,12 +5,23 @@ namespace quorate::sql {
 
 using runtime::Task;
 
-Task<Status> SessionImpl::create_table_as(const CreateTableAsStatement* s, Invocation r) {
+Task<Status> SessionImpl::create_table_as(CreateTableAsStatement* s, Invocation r) {
   if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
                      "cannot execute CREATE TABLE AS in a read-only transaction");
   }
   if (block_ == Block::kNone) block_ = Block::kImplicit;
+  std::vector<Datum> arguments;
+  std::vector<Type> types;
+  if (s->execute) {
+    CO_ASSIGN_OR_RETURN(const StatementRef target,
+                        co_await execute_target(&*s->execute, &arguments));
+    s->prepared = target->parsed;
+    r.params = arguments;
+    AnalyzeContext context = analyze_context();
+    context.params = types = target->params;
+    CO_RETURN_IF_ERROR(analyze_create_table_as_prepared(s, context));
+  }
   Ddl table = s->table;
   claim_temporary_schema(table);
   fill_ddl_context();
@@ -23,6 +34,7 @@ Task<Status> SessionImpl::create_table_as(const CreateTableAsStatement* s, Invoc
   PlanRef rows;
   {
     AnalyzeContext context = analyze_context();
+    if (s->execute) context.params = types;
     Result<std::unique_ptr<Query>> query = analyze_create_table_as_rows(*s, context);
     if (!query.ok()) co_return query.status();
     PlanContext planning = plan_context();

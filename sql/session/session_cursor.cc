@@ -15,6 +15,25 @@ Status no_cursor(const std::string& name) {
 
 }  // namespace
 
+Result<PlanRef> SessionImpl::plan_with_keys(const CachedStatement& statement) {
+  AnalyzeContext context = analyze_context();
+  context.params = statement.params;
+  ASSIGN_OR_RETURN(const std::unique_ptr<Query> q, analyze(statement.parsed, context));
+  if (q->has_aggregates || q->distinct) return statement.plan;
+  for (uint32_t r = 0; r < q->relations.size(); ++r) {
+    const TablePtr& table = q->relations[r].table;
+    if (!table) continue;
+    // Of a table that is named twice, the locked one counts.
+    const auto locks = [r](const RowLock& lock) {
+      return std::ranges::count(lock.relations, r) > 0;
+    };
+    if (!q->locks.empty() && std::ranges::none_of(q->locks, locks)) continue;
+    for (ExprPtr& key : key_columns(*table, r))
+      q->targets.push_back({std::move(key), "key", false, table->oid});
+  }
+  return plan(*q, plan_context());
+}
+
 Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
   if (!in_block() && !s->hold) {
     if (block_ == Block::kNone || r.commits) {
@@ -63,8 +82,9 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
   portal->made_at_mark = txn_->savepoint();
   txn_->release(portal->made_at_mark);
   fill_exec(&portal->exec, portal->params);
-  portal->execution = Execution::create((*made)->plan, portal->exec);
-  portal->rows = std::make_unique<KeptRows>(portal->exec, (*made)->plan->root->width);
+  CO_ASSIGN_OR_RETURN(portal->keyed, plan_with_keys(**made));
+  portal->execution = Execution::create(portal->keyed, portal->exec);
+  portal->rows = std::make_unique<KeptRows>(portal->exec, portal->keyed->root->width);
   portals_[s->name] = std::move(portal);
   ++statements_in_txn_;
   txn_->note_results_seen();
@@ -180,7 +200,7 @@ Task<Status> SessionImpl::fetch_from(Portal* p, const FetchStatement* s, Invocat
     }
   }
   RowBatch batch;
-  batch.reset(static_cast<uint32_t>(p->statement->plan->columns.size()));
+  batch.reset(static_cast<uint32_t>(p->keyed->columns.size()));
   p->given = 0;
   ResultShape shape = shape_of(*p->statement, p->formats);
   if (!p->formats.empty() && r.extended) shape.formats = p->formats;
@@ -220,29 +240,25 @@ Task<Status> SessionImpl::close_cursor(const CloseStatement* s, Invocation r) {
   co_return co_await finish(r, "CLOSE CURSOR");
 }
 
-// A cursor knows its row by the primary key, where it gives that.
+// A cursor knows its row by the primary key.
 Result<std::optional<std::vector<Datum>>> SessionImpl::current_row(
     const std::string& cursor, const TableDescriptor& table) const {
   auto found = portals_.find(cursor);
   if (found == portals_.end() || !found->second->is_cursor) return no_cursor(cursor);
   const Portal& p = *found->second;
-  const std::vector<PlanColumn>& columns = p.statement->plan->columns;
-  const auto is_of = [&](const PlanColumn& c) { return c.table_oid == table.oid; };
-  if (std::none_of(columns.begin(), columns.end(), is_of))
-    return std::optional<std::vector<Datum>>();
+  std::vector<size_t> slots;
+  for (size_t i = p.statement->plan->columns.size(); i < p.keyed->columns.size(); ++i)
+    if (p.keyed->columns[i].table_oid == table.oid) slots.push_back(i);
+  if (p.from_earlier_transaction)
+    return failed_precondition("cursor \"" + cursor + "\" is held from a previous transaction",
+                               sqlstate::kInvalidCursorState);
+  if (slots.size() != table.indexes[0].columns.size()) return std::optional<std::vector<Datum>>();
   if (p.current.empty()) {
     return Status(StatusCode::kFailedPrecondition, sqlstate::kInvalidCursorState,
                   "cursor \"" + cursor + "\" is not positioned on a row");
   }
   std::vector<Datum> key;
-  for (const IndexColumn& k : table.indexes[0].columns) {
-    const auto column = std::find_if(columns.begin(), columns.end(), [&](const PlanColumn& c) {
-      return is_of(c) && c.column_number == static_cast<int16_t>(k.column);
-    });
-    if (column == columns.end())
-      return unimplemented("WHERE CURRENT OF a cursor that does not give the primary key");
-    key.push_back(p.current[static_cast<size_t>(column - columns.begin())]);
-  }
+  for (size_t slot : slots) key.push_back(p.current[slot]);
   return std::optional(std::move(key));
 }
 

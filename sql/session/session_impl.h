@@ -78,6 +78,7 @@ struct Portal {
   int64_t made = 0;  // microseconds since 2000-01-01
   // A cursor: rows fetched so far where it may go back, and where it stands (0: before the first).
   bool is_cursor = false, scroll = false, hold = false, from_earlier_transaction = false;
+  PlanRef keyed;  // the statement's plan, followed by the keys that WHERE CURRENT OF needs
   std::unique_ptr<KeptRows> rows;
   bool all_fetched = false;
   int64_t position = 0;
@@ -294,7 +295,7 @@ class SessionImpl final : public Session {
   runtime::Task<Result<Description>> describe_utility(const CachedStatement* s);
 
   // --- session_create_as.cc ---
-  runtime::Task<Status> create_table_as(const CreateTableAsStatement* s, Invocation r);
+  runtime::Task<Status> create_table_as(CreateTableAsStatement* s, Invocation r);
 
   // --- session_temporary.cc ---
   bool has_temporary_schema() const { return !world_.temporary_schema.empty(); }
@@ -310,6 +311,7 @@ class SessionImpl final : public Session {
 
   // --- session_cursor.cc ---
   runtime::Task<Status> declare(DeclareStatement* s, Invocation r);
+  Result<PlanRef> plan_with_keys(const CachedStatement& statement);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
   runtime::Task<Status> hold_cursors();
   runtime::Task<Status> fetch(const FetchStatement* s, Invocation r);

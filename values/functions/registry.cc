@@ -19,7 +19,7 @@ const RegistryIndex& registry_index() {
           regex_functions(), encoding_functions(), json_functions(), json_build_functions(),
           date_time_functions(), date_field_functions(), format_functions(), array_functions(),
           set_functions(), system_functions(), dump_functions(), notify_functions(),
-          hash_functions()}) {
+          row_address_functions(), hash_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);

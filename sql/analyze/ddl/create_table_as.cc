@@ -33,25 +33,10 @@ class TableAsTree {
   Node query_{};
 };
 
-}  // namespace
-
-Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& parsed, Analyzer& a) {
-  const TableAsTree tree(*parsed.node());
-  const PgQuery__CreateTableAsStmt& s = tree.statement();
-  const PgQuery__IntoClause& into = *s.into;
-  const PgQuery__RangeVar& name = *into.rel;
-  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return a.unsupported(parsed.tag());
-  if (into.n_options > 0) return a.unsupported("CREATE TABLE ... WITH (...) AS");
-  if (!parsed.inner(s.query).is_query()) return a.unsupported("CREATE TABLE AS EXECUTE");
-  ASSIGN_OR_RETURN(std::unique_ptr<Query> query, a.query(s.query));
+Status add_query_columns(Analyzer& a, const Node* n, const PgQuery__IntoClause& into,
+                         CreateTableAsStatement& out) {
+  ASSIGN_OR_RETURN(std::unique_ptr<Query> query, a.query(n));
   RETURN_IF_ERROR(a.finish_params(query.get()));
-  CreateTableAsStatement out;
-  out.parsed = parsed;
-  out.with_data = into.skip_data == 0;
-  out.table.name = {name.catalogname, name.schemaname, name.relname,
-                    error_position(parsed.source(), name.location)};
-  RETURN_IF_ERROR(place_table(a.context(), name, into.on_commit, &out.table));
-  out.table.if_not_exists = s.if_not_exists != 0;
   for (const Target& t : query->targets) {
     if (t.hidden) continue;
     ColumnDefinition c;
@@ -70,7 +55,43 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
   }
   if (into.n_col_names > out.table.columns.size())
     return a.fail(sqlstate::kSyntaxError, "too many column names were specified");
+  return {};
+}
+
+}  // namespace
+
+Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& parsed, Analyzer& a) {
+  const TableAsTree tree(*parsed.node());
+  const PgQuery__CreateTableAsStmt& s = tree.statement();
+  const PgQuery__IntoClause& into = *s.into;
+  const PgQuery__RangeVar& name = *into.rel;
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return a.unsupported(parsed.tag());
+  if (into.n_options > 0) return a.unsupported("CREATE TABLE ... WITH (...) AS");
+
+  CreateTableAsStatement out;
+  out.parsed = parsed;
+  out.with_data = into.skip_data == 0;
+  out.table.name = {name.catalogname, name.schemaname, name.relname,
+                    error_position(parsed.source(), name.location)};
+  RETURN_IF_ERROR(place_table(a.context(), name, into.on_commit, &out.table));
+  out.table.if_not_exists = s.if_not_exists != 0;
+  if (s.query->node_case == PG_QUERY__NODE__NODE_EXECUTE_STMT) {
+    out.execute = {s.query->execute_stmt->name, parsed.inner(s.query),
+                   s.query->execute_stmt->n_params};
+    return out;
+  }
+  RETURN_IF_ERROR(add_query_columns(a, s.query, into, out));
   return out;
+}
+
+Status analyze_create_table_as_prepared(CreateTableAsStatement* statement,
+                                        AnalyzeContext& context) {
+  const Node* query = statement->prepared.node();
+  Analyzer a(statement->prepared, context);
+  if (query == nullptr || query->node_case != PG_QUERY__NODE__NODE_SELECT_STMT)
+    return a.fail(sqlstate::kWrongObjectType, "prepared statement is not a SELECT");
+  return add_query_columns(a, query, *statement->parsed.node()->create_table_as_stmt->into,
+                           *statement);
 }
 
 // The tree of INSERT INTO name query, around the statement's own parts.
@@ -86,18 +107,18 @@ Result<std::unique_ptr<Query>> analyze_create_table_as_rows(const CreateTableAsS
   target.schemaname = schema.data();
   if (TablePtr table = find_table(context, schema, target.relname)) context.new_table = table->oid;
   insert.relation = &target;
-  insert.select_stmt = s.query;
+  PgQuery__Node source = statement.execute ? *statement.prepared.node() : *s.query;
+  insert.select_stmt = &source;
   // WITH stays at the top level, where it may write.
-  PgQuery__SelectStmt select = *s.query->select_stmt;
-  PgQuery__Node source = *s.query;
+  PgQuery__SelectStmt select = *source.select_stmt;
   source.select_stmt = &select;
   insert.with_clause = std::exchange(select.with_clause, nullptr);
-  if (insert.with_clause != nullptr) insert.select_stmt = &source;
+
   insert.override = PG_QUERY__OVERRIDING_KIND__OVERRIDING_NOT_SET;
   PgQuery__Node node = PG_QUERY__NODE__INIT;
   node.node_case = PG_QUERY__NODE__NODE_INSERT_STMT;
   node.insert_stmt = &insert;
-  return analyze(statement.parsed.inner(&node), context);
+  return analyze((statement.execute ? statement.prepared : statement.parsed).inner(&node), context);
 }
 
 }  // namespace quorate::sql

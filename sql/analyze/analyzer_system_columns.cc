@@ -1,0 +1,160 @@
+// ctid, tableoid and TABLESAMPLE. A row has no address but its key, so all are computed from that.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include <algorithm>
+
+#include "sql/analyze/analyzer.h"
+#include "sql/analyze/query_walk.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr Oid kRowAddress = 13972, kSampled = 13973;
+
+ExprPtr row_address(const TableDescriptor& table, uint32_t relation) {
+  ExprPtr e = make_expr(ExprKind::kCall, oid::kText);
+  e->function = find_function(kRowAddress);
+  e->args = key_columns(table, relation);
+  return e;
+}
+
+bool is_row_address(const Expr& e) {
+  return e.kind == ExprKind::kCall && e.function == find_function(kRowAddress);
+}
+
+}  // namespace
+
+std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation) {
+  std::vector<ExprPtr> out;
+  if (table.hidden_rowid) {
+    // Inside a cast that does nothing, because a bare column is taken for a declared one.
+    out.push_back(make_expr(
+        ExprKind::kCast, oid::kInt8,
+        make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{oid::kInt8, -1})));
+    return out;
+  }
+  for (const IndexColumn& key : table.indexes[0].columns) {
+    const ColumnDescriptor* c = table.column(key.column);
+    out.push_back(make_column(relation, static_cast<uint32_t>(c - table.columns.data()), c->type));
+  }
+  return out;
+}
+
+void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q) {
+  if (left->size() != 1 || !is_row_address(*left->front()) ||
+      !is_row_address(*q->targets[0].expr) || q->has_aggregates || q->distinct)
+    return;
+  const auto type = [](const ExprPtr& e) { return e->type; };
+  const Expr& right = *q->targets[0].expr;
+  if (!std::ranges::equal(left->front()->args, right.args, {}, type, type)) return;
+  *left = std::exchange(left->front()->args, {});
+  q->targets[0].hidden = true;
+  const auto added = static_cast<uint32_t>(right.args.size());
+  for (uint32_t i = added; i-- > 0;)
+    q->targets.insert(q->targets.begin(), Target{clone(*right.args[i]), "ctid"});
+  for (SortItem& item : q->order_by) item.target += added;
+  for (uint32_t& target : q->distinct_on) target += added;
+}
+
+Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
+                                        const std::string& name, int32_t location) {
+  const bool versions = name == "xmin" || name == "xmax" || name == "cmin" || name == "cmax";
+  if (!item.relation || (!versions && name != "ctid" && name != "tableoid")) return ExprPtr();
+  const Scope* s = scope_;
+  for (uint32_t i = 0; i < levels; ++i) s = s->parent;
+  const Query& q = *s->query;
+  const TablePtr& table = q.relations[*item.relation].table;
+  const bool inserts = q.command == Command::kInsert, target = *item.relation == q.target;
+  if (!table || (s->view_target && target) || (inserts && !target)) return ExprPtr();
+  if (ExprPtr mark = upsert_mark(name, location)) return mark;
+  if (name != "tableoid" && s->place == Place::kMergeWhen)
+    return fail(sqlstate::kInvalidColumnReference,
+                "cannot use system column \"" + name + "\" in MERGE WHEN condition", location);
+  if (versions) return unsupported("the system column " + name, location);
+  for (Place stored : {Place::kCheck, Place::kDefault, Place::kGenerated, Place::kIndexExpression,
+                       Place::kIndexPredicate, Place::kTransform})
+    if (s->place == stored) return unsupported("a system column in a table's definition", location);
+  ExprPtr e = make_const(Type{oid::kOid, -1}, Datum::of_int(table->oid));
+  if (name == "ctid") {
+    if (inserts && table->hidden_rowid)
+      return unsupported("ctid in an INSERT into a table without a primary key", location);
+    e = row_address(*table, *item.relation);
+  } else if (!inserts) {
+    // Null where an outer join found no row.
+    ExprPtr found = make_expr(ExprKind::kIsNotNull, oid::kBool,
+                              std::move(key_columns(*table, *item.relation)[0]));
+    e = make_expr(ExprKind::kCase, oid::kOid, std::move(found), std::move(e),
+                  make_const(Type{oid::kOid, -1}, Datum::null()));
+  }
+  shift_levels(*e, levels);
+  e->location = location;
+  return e;
+}
+
+Result<ExprPtr> Analyzer::find_system_column(const Scope& s, uint32_t levels,
+                                             const std::string& name, int32_t location) {
+  ExprPtr found;
+  for (const ScopeItem& item : s.items) {
+    if (!item.columns_visible || item.lateral_refused || (item.lateral_only && !s.lateral_active))
+      continue;
+    ASSIGN_OR_RETURN(ExprPtr e, system_column(item, levels, name, location));
+    if (e && found)
+      return fail(sqlstate::kAmbiguousColumn, "column reference \"" + name + "\" is ambiguous",
+                  location);
+    if (e) found = std::move(e);
+  }
+  return found;
+}
+
+// VALUES (percentage, seed) JOIN table ON quorate.sampled(percentage, seed, ctid).
+Result<std::unique_ptr<FromNode>> Analyzer::table_sample(const PgQuery__RangeTableSample& s,
+                                                         std::vector<ScopeItem>* items) {
+  auto out = std::make_unique<FromNode>();
+  ASSIGN_OR_RETURN(out->right, from_item(s.relation, items));
+  const TablePtr table = scope_->query->relations[*out->right->relation].table;
+  if (!table)
+    return fail(sqlstate::kFeatureNotSupported,
+                "TABLESAMPLE clause can only be applied to tables and materialized views",
+                s.relation->range_var->location);
+  const std::string method = string_of(s.method[s.n_method - 1]);
+  if (method != "bernoulli" && method != "system")
+    return fail(sqlstate::kUndefinedObject, "tablesample method " + method + " does not exist",
+                s.location);
+  if (s.n_args != 1)
+    return fail(
+        sqlstate::kInvalidTablesampleArgument,
+        "tablesample method " + method + " requires 1 argument, not " + std::to_string(s.n_args),
+        s.location);
+  const Type number{oid::kFloat8, -1};
+  Relation r;
+  r.kind = Relation::Kind::kValues;
+  r.columns = {{"percentage", number}, {"seed", number}};
+  r.values.emplace_back();
+  for (const Node* n : {s.args[0], s.repeatable}) {
+    ASSIGN_OR_RETURN(ExprPtr e,
+                     n != nullptr ? expr_in(n, Place::kFromFunction) : call("random", {}, -1));
+    if (find_kind(*e, ExprKind::kSetReturning) != nullptr)
+      return unsupported("a set-returning function in TABLESAMPLE", e->location);
+    if (!can_coerce(*e, number.oid, CastContext::kAssignment))
+      return fail(sqlstate::kDatatypeMismatch,
+                  std::string("argument of ") +
+                      (n == s.repeatable ? "REPEATABLE must be type double precision"
+                                         : "TABLESAMPLE must be type real") +
+                      ", not type " + format_type(e->type.oid),
+                  e->location);
+    ASSIGN_OR_RETURN(e, coerce(std::move(e), number, CastContext::kAssignment));
+    r.values[0].push_back(std::move(e));
+  }
+  std::vector<ScopeItem> unnamed;
+  ASSIGN_OR_RETURN(out->left, add_relation(std::move(r), nullptr, "sample", "", &unnamed));
+  const uint32_t arguments = *out->left->relation;
+  out->condition =
+      make_expr(ExprKind::kCall, oid::kBool, make_column(arguments, 0, number),
+                make_column(arguments, 1, number), row_address(*table, *out->right->relation));
+  out->condition->function = find_function(kSampled);
+  return out;
+}
+
+}  // namespace quorate::sql
