@@ -54,6 +54,18 @@ Status append(txn::Transaction* txn, Timestamp deadline,
   return Status();
 }
 
+Task<Status> hold_back(txn::Client* client, Timestamp deadline, runtime::CancelToken cancel) {
+  txn::TxnOptions options;
+  options.as_of = client->now();
+  auto txn = client->begin(options);
+  txn->begin_statement();
+  txn->set_cancel(cancel);
+  const txn::ScanOptions keys = keys_between(deadline, deadline.next());
+  KeySpan rest;
+  const Result<range::RowSet> rows = co_await txn->scan(keys, &rest);
+  co_return rows.status();
+}
+
 Task<Result<std::set<Position>>> find_rows(txn::Transaction* txn, Timestamp from, Position after) {
   std::set<Position> found;
   txn::ScanOptions options = keys_between(from, Timestamp::max());

@@ -32,6 +32,10 @@ struct Position {
 
 // The transaction must not commit after `deadline`.
 Status append(txn::Transaction* txn, Timestamp deadline, std::span<const Notification* const> list);
+// A transaction may commit at the time it began, and so overtake those that finished before it.
+// This reads the keys of its deadline, after which they can only be written later than now.
+runtime::Task<Status> hold_back(txn::Client* client, Timestamp deadline,
+                                runtime::CancelToken cancel);
 // The first kPositionsMax rows after `after`, among those with a deadline of `from` or later.
 runtime::Task<Result<std::set<Position>>> find_rows(txn::Transaction* txn, Timestamp from,
                                                     Position after);

@@ -71,7 +71,7 @@ Task<Status> SessionChannels::prepare(txn::Transaction* txn, int64_t age_micros,
   const int64_t extra = std::clamp<int64_t>(2 * age_micros, 0, kExtraMicrosMax);
   CO_ASSIGN_OR_RETURN(const Timestamp latest, queue_.write(txn, sent_, extra));
   *deadline = std::min(*deadline, latest);
-  co_return Status();
+  co_return co_await hold_back(&queue_.client(), latest, cancel);
 }
 
 // A transaction that wrote nothing can't fail any more, and may be read-only. Its notifications
