@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "base/defect.h"
 #include "pgwire/codec.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"
@@ -47,8 +48,12 @@ Status put_value(Bytes& out, Type type, int16_t format, const Datum& v, const sq
       }
       return Status();
     default:
-      if (format == 1) return sql::send_binary(type, v, io, out);
-      sql::output_text(type, v, io, out);
+      try {
+        if (format == 1) return sql::send_binary(type, v, io, out);
+        sql::output_text(type, v, io, out);
+      } catch (const Refusal& refusal) {
+        return refusal.status();
+      }
       return Status();
   }
 }

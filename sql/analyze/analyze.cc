@@ -54,6 +54,7 @@ Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
   const PgQuery__SelectStmt& s = *list[0].node()->select_stmt;
   CHECK(s.n_target_list == 1);
   Analyzer a(list[0], context);
+  a.read_stored_names();
   Query q;
   ScopeGuard scope(a, &q);
   RETURN_IF_ERROR(a.open_table(q, std::move(table)));

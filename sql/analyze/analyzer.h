@@ -2,6 +2,8 @@
 //
 //   analyzer_names.cc     scopes and column references
 //   analyzer_types.cc     type names, casts, common types
+//   analyzer_user_types.cc   names of user types, domains
+//   analyzer_rows.cc      row values and their fields
 //   analyzer_expr.cc      expressions
 //   analyzer_call.cc      function calls, aggregates, SQL's special functions
 //   analyzer_sublink.cc   sub-queries in expressions, row comparisons, IN
@@ -32,6 +34,7 @@
 
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/types.h"
 
 struct PgQuery__Node;
 struct PgQuery__SelectStmt;
@@ -190,6 +193,8 @@ class Analyzer {
   Status fail(SqlState state, std::string message, int32_t location = -1) const;
   Status at(Status s, int32_t location) const;
   Status unsupported(std::string_view construct, int32_t location = -1) const;
+  // The text comes from a descriptor (sql/catalog/stored_names.h).
+  void read_stored_names() { stored_ = true; }
   AnalyzeContext& context() { return context_; }
   void push(Scope* scope) {
     scope->parent = scope_;
@@ -216,6 +221,22 @@ class Analyzer {
   ExprPtr use_column(const ScopeColumn& c, uint32_t levels, int32_t location);
   // All columns of a table, with their names, as one value.
   Result<ExprPtr> whole_row(const ScopeItem& item, uint32_t levels, int32_t location);
+
+  // rows
+  Result<ExprPtr> field(ExprPtr row, const std::string& name);
+  ExprPtr field_at(ExprPtr row, const RowFields& fields, size_t at);
+  // Appends the fields of (x).*; false for other nodes.
+  Result<bool> expand_fields(const Node* n, Place place, std::vector<Target>* out);
+  // The entries of ROW(...), with each * expanded.
+  Result<std::vector<ExprPtr>> row_items(Node* const* nodes, size_t n);
+  Result<ExprPtr> coerce_row(ExprPtr row, Oid target, CastContext how);
+  // Sets Expr::fields of a function in FROM, by its type or its column definition list.
+  Status define_columns(Expr& function, Node* const* definitions, size_t n);
+  size_t fields_in_view(size_t count, int32_t location);
+
+  // user types
+  Result<Oid> user_type(const PgQuery__TypeName& t);  // 0: there is none
+  Result<ExprPtr> coerce_domain(ExprPtr e, Type target, CastContext how);
 
   // types
   Result<ExprPtr> coerce(ExprPtr e, Type target, CastContext how);
@@ -394,6 +415,9 @@ class Analyzer {
 
   ParsedStatement statement_;
   AnalyzeContext& context_;
+  // So an Analyzer must not live across a co_await.
+  const CatalogTypeScope types_{context_.catalog.get(), context_.database, context_.search_path};
+  bool stored_ = false;
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
   size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
@@ -401,8 +425,7 @@ class Analyzer {
   std::vector<TablePtr> open_views_;    // being expanded, outermost first
   size_t view_nesting_ = 0, view_bytes_ = 0;
   Scope* scope_ = nullptr;
-  bool row_argument_ = false;  // what is read is a function's argument: it may be a whole row
-  size_t relations_ = 0;       // of the statement so far, the copies of WITH queries included
+  size_t relations_ = 0;  // of the statement so far, the copies of WITH queries included
   // CASE, BETWEEN and IN repeat their operand, so nesting them multiplies it. Beyond what the text
   // itself can hold, a statement gets kRepeatedNodesMax expression nodes, then 54001.
   static constexpr size_t kRepeatedNodesMax = 500'000;
@@ -428,6 +451,11 @@ class ScopeGuard {
   Analyzer& analyzer_;
   Scope scope_;
 };
+
+// Null if the value is no row, or a record whose fields are not known.
+std::shared_ptr<const RowFields> fields_of(const Expr& e);
+// A value of a domain as one of its base type; others as they are.
+ExprPtr as_base_type(ExprPtr e);
 
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);

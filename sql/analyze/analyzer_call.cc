@@ -254,9 +254,7 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   if (aggregate) scope_->place = Place::kAggregateArgument;
   std::vector<ExprPtr> args;
   for (size_t i = 0; i < f.n_args; ++i) {
-    row_argument_ = f.args[i]->node_case == PG_QUERY__NODE__NODE_COLUMN_REF;
     auto e = expr(f.args[i]);
-    row_argument_ = false;
     if (!e.ok()) {
       scope_->place = before;
       return e.status();

@@ -73,12 +73,13 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
 Result<ExprPtr> Analyzer::default_of(uint32_t column) {
   const TableDescriptor& t = target_table();
   const ColumnDescriptor& c = t.columns[column];
-  if (c.default_sql.empty()) {
+  const std::string sql = effective_default(*context_.catalog, c);
+  if (sql.empty()) {
     ExprPtr e = make_const(c.type, Datum::null());
     return e;
   }
-  return bind_table_expression(c.default_sql, scope_->query->relations[scope_->query->target].table,
-                               c.type, context_);
+  return bind_table_expression(sql, scope_->query->relations[scope_->query->target].table, c.type,
+                               context_);
 }
 
 Status Analyzer::add_checks() {
@@ -101,7 +102,7 @@ Status Analyzer::add_defaults() {
   const TableDescriptor& t = target_table();
   for (uint32_t i = 0; i < t.columns.size(); ++i) {
     const ColumnDescriptor& c = t.columns[i];
-    if (c.dropped || c.default_sql.empty()) continue;
+    if (c.dropped || effective_default(*context_.catalog, c).empty()) continue;
     if (std::find(q.insert_columns.begin(), q.insert_columns.end(), i) != q.insert_columns.end())
       continue;
     ASSIGN_OR_RETURN(ExprPtr e, default_of(i));
@@ -208,10 +209,10 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
         const bool replaced = overriding_user_ && c.identity != Identity::kNone;
         if (is_set_to_default(row.items[k]) || replaced) {
           if (!defaults[k]) {
+            const std::string sql = effective_default(*context_.catalog, c);
             ASSIGN_OR_RETURN(defaults[k],
-                             c.default_sql.empty()
-                                 ? Result<ExprPtr>(make_const(c.type, Datum::null()))
-                                 : bind_table_expression(c.default_sql, table, c.type, context_));
+                             sql.empty() ? Result<ExprPtr>(make_const(c.type, Datum::null()))
+                                         : bind_table_expression(sql, table, c.type, context_));
           }
           out.push_back(clone(*defaults[k]));
           continue;

@@ -150,8 +150,8 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP: {
       const auto *left_row = as_row(e.lexpr), *right_row = as_row(e.rexpr);
       if (left_row != nullptr && right_row != nullptr) {
-        ASSIGN_OR_RETURN(auto left, expr_list(left_row->args, left_row->n_args));
-        ASSIGN_OR_RETURN(auto right, expr_list(right_row->args, right_row->n_args));
+        ASSIGN_OR_RETURN(auto left, row_items(left_row->args, left_row->n_args));
+        ASSIGN_OR_RETURN(auto right, row_items(right_row->args, right_row->n_args));
         return row_compare(name, std::move(left), std::move(right), e.location);
       }
       ExprPtr left;
@@ -244,8 +244,8 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     for (size_t i = 0; i < list.n_items; ++i) {
       const auto* item = as_row(list.items[i]);
       if (item == nullptr) return unsupported("IN of rows and other values", e.location);
-      ASSIGN_OR_RETURN(auto left, expr_list(row->args, row->n_args));
-      ASSIGN_OR_RETURN(auto right, expr_list(item->args, item->n_args));
+      ASSIGN_OR_RETURN(auto left, row_items(row->args, row->n_args));
+      ASSIGN_OR_RETURN(auto right, row_items(item->args, item->n_args));
       ASSIGN_OR_RETURN(ExprPtr part,
                        row_compare("=", std::move(left), std::move(right), e.location));
       parts.push_back(std::move(part));
@@ -291,6 +291,7 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
 
 Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr array, bool all,
                                   int32_t location) {
+  array = as_base_type(std::move(array));
   Oid element = array->type.oid == oid::kUnknown ? oid::kUnknown : element_type(array->type.oid);
   if (element == 0)
     return fail(sqlstate::kWrongObjectType, "op ANY/ALL (array) requires array on right side",
@@ -327,6 +328,7 @@ Result<ExprPtr> Analyzer::distinct(const PgQuery__AExpr& e, bool negated) {
     ExprPtr test = node(negated ? ExprKind::kIsNull : ExprKind::kIsNotNull, kBoolType, e.location);
     ASSIGN_OR_RETURN(ExprPtr arg,
                      resolve_unknown(is_null(*right) ? std::move(left) : std::move(right)));
+    test->whole_value = is_row_type(arg->type.oid);
     test->args.push_back(std::move(arg));
     return test;
   }
@@ -489,8 +491,6 @@ Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n
         "number of array dimensions (" + std::to_string(n) + ") exceeds the maximum allowed (6)");
   ExprPtr out = node(ExprKind::kSubscript, Type{element, array->type.typmod}, array->location);
   for (size_t i = 0; i < n; ++i) {
-    if (steps[i]->node_case != PG_QUERY__NODE__NODE_A_INDICES)
-      return unsupported("field selection from a record", out->location);
     out->slice |= steps[i]->a_indices->is_slice != 0;
   }
   if (out->slice) out->type.oid = array_type(element);
@@ -520,8 +520,14 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
   ASSIGN_OR_RETURN(ExprPtr e, expr(x.arg));
   for (size_t i = 0; i < x.n_indirection; ++i) {
     const Node* step = x.indirection[i];
-    if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES)
-      return unsupported("field selection from a record", e->location);
+    if (step->node_case == PG_QUERY__NODE__NODE_A_STAR)
+      return fail(sqlstate::kFeatureNotSupported, "row expansion via \"*\" is not supported here",
+                  e->location);
+    if (step->node_case == PG_QUERY__NODE__NODE_STRING) {
+      ASSIGN_OR_RETURN(e, field(std::move(e), string_of(step)));
+      continue;
+    }
+    e = as_base_type(std::move(e));
     if (e->type.oid == oid::kName && !step->a_indices->is_slice) {
       std::vector<ExprPtr> args(2);
       const int32_t at = e->location;
@@ -530,8 +536,12 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
       ASSIGN_OR_RETURN(e, call("quorate.name_byte", std::move(args), at, false));
       continue;
     }
-    if (e->type.oid != oid::kJsonb)
-      return subscripts(std::move(e), x.indirection + i, x.n_indirection - i);
+    if (e->type.oid != oid::kJsonb) {
+      const size_t first = i;
+      while (i + 1 < x.n_indirection && x.indirection[i + 1]->node_case == step->node_case) ++i;
+      ASSIGN_OR_RETURN(e, subscripts(std::move(e), x.indirection + first, i + 1 - first));
+      continue;
+    }
     if (step->a_indices->is_slice)
       return fail(sqlstate::kDatatypeMismatch, "jsonb subscript does not support slices",
                   e->location);
@@ -643,8 +653,9 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
     case PG_QUERY__NODE__NODE_TYPE_CAST: {
       const PgQuery__TypeCast& c = *n->type_cast;
       ASSIGN_OR_RETURN(Type type, type_name(*c.type_name));
-      if (c.arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR && element_type(type.oid) != 0) {
-        ASSIGN_OR_RETURN(ExprPtr array, array_expr(c.arg, element_type(type.oid)));
+      if (c.arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
+          element_type(base_type(type.oid)) != 0) {
+        ASSIGN_OR_RETURN(ExprPtr array, array_expr(c.arg, element_type(base_type(type.oid))));
         return explicit_cast(std::move(array), type, c.location);
       }
       ASSIGN_OR_RETURN(ExprPtr e, expr(c.arg));
@@ -702,8 +713,9 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
       return indirection(n);
     case PG_QUERY__NODE__NODE_ROW_EXPR: {
       ExprPtr e = node(ExprKind::kRow, Type{oid::kRecord, -1}, n->row_expr->location);
-      ASSIGN_OR_RETURN(e->args, expr_list(n->row_expr->args, n->row_expr->n_args));
+      ASSIGN_OR_RETURN(e->args, row_items(n->row_expr->args, n->row_expr->n_args));
       for (auto& a : e->args) {
+        a->untyped = a->type.oid == oid::kUnknown;
         ASSIGN_OR_RETURN(a, resolve_unknown(std::move(a)));
       }
       return e;

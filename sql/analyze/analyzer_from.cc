@@ -38,6 +38,20 @@ Relation sequence_relation(const SequenceDescriptor& sequence) {
   return r;
 }
 
+// A column definition list after the alias.
+Status check_outer_column_list(const PgQuery__RangeFunction& f, bool also_inside) {
+  const auto refuse = [](const char* why) { return invalid_argument(why, sqlstate::kSyntaxError); };
+  if (also_inside)
+    return refuse("multiple column definition lists are not allowed for the same function");
+  if (f.n_functions > 1)
+    return refuse("ROWS FROM() with multiple functions cannot have a column definition list")
+        .with_hint("Put a separate column definition list for each function inside ROWS FROM().");
+  if (f.ordinality)
+    return refuse("WITH ORDINALITY cannot be used with a column definition list")
+        .with_hint("Put the column definition list inside ROWS FROM().");
+  return {};
+}
+
 ScopeColumn copy_column(const ScopeColumn& c) {
   return {c.name, clone(*c.expr), c.table_oid, c.number};
 }
@@ -109,6 +123,8 @@ Result<TablePtr> Analyzer::table_of(const PgQuery__RangeVar& v) {
   if (is_other_temporary_schema(context_.search_path, schema))
     return fail(sqlstate::kFeatureNotSupported, "cannot access temporary tables of other sessions");
   TablePtr t = find_table(context_, schema, name);
+  if (t && t->composite)
+    return fail(sqlstate::kWrongObjectType, "\"" + name + "\" is a composite type", v.location);
   if (t) {
     use_table(t->oid);
     return t;
@@ -149,6 +165,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::add_relation(Relation r, const PgQue
     if (alias != nullptr && renamed < alias->n_colnames)
       c.name = string_of(alias->colnames[renamed++]);
     ScopeColumn column{c.name, make_column(index, static_cast<uint32_t>(i), c.type), 0, 0};
+    if (c.type.oid == oid::kRecord && r.subquery && i < r.subquery->targets.size())
+      column.expr->fields = fields_of(*r.subquery->targets[i].expr);
     if (r.table) {
       column.table_oid = r.table->oid;
       column.number = static_cast<int16_t>(r.table->columns[i].id);
@@ -255,9 +273,11 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
   std::vector<std::string> names;
   for (size_t i = 0; i < f.n_functions; ++i) {
     const PgQuery__List& entry = *f.functions[i]->list;
-    if (f.n_coldeflist > 0 || (entry.n_items > 1 && entry.items[1] != nullptr &&
-                               entry.items[1]->node_case == PG_QUERY__NODE__NODE_LIST))
-      return unsupported("a column definition list");
+    const bool own_list = entry.n_items > 1 && entry.items[1] != nullptr &&
+                          entry.items[1]->node_case == PG_QUERY__NODE__NODE_LIST;
+    if (f.n_coldeflist > 0)
+      RETURN_IF_ERROR(
+          at(check_outer_column_list(f, own_list), f.coldeflist[0]->column_def->location));
     // A function in FROM may always look to its left.
     bool before = std::exchange(scope_->lateral_active, true);
     Place place = std::exchange(scope_->place, Place::kFromFunction);
@@ -265,6 +285,10 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
     scope_->lateral_active = before;
     scope_->place = place;
     RETURN_IF_ERROR(bound);
+    for (size_t k = names.size(); k < calls.size(); ++k)
+      RETURN_IF_ERROR(own_list ? define_columns(*calls[k], entry.items[1]->list->items,
+                                                entry.items[1]->list->n_items)
+                               : define_columns(*calls[k], f.coldeflist, f.n_coldeflist));
     names.resize(calls.size(), figure_column_name(entry.items[0]));
   }
   Relation r;
@@ -279,11 +303,13 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
                     "set-returning functions must appear at top level of FROM", set->location);
     std::span<const OutColumn> out;
     if (function.kind == ExprKind::kSetReturning) out = function.function->columns;
-    if (function.type.oid == oid::kRecord && out.empty())
-      return unsupported("a function that returns records in FROM", function.location);
     visit_expr(function, [&](Expr& x, uint32_t depth) {
       if (x.kind == ExprKind::kColumn && x.levels_up == depth) r.lateral = true;
     });
+    if (function.fields) {
+      for (const RowField& c : *function.fields) r.columns.push_back({c.name, c.type});
+      continue;
+    }
     for (const OutColumn& c : out) r.columns.push_back({std::string(c.name), Type{c.type, -1}});
     if (out.empty())
       r.columns.push_back(

@@ -99,8 +99,9 @@ Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t loca
   // A table's name alone is its row.
   bool ambiguous = false;
   if (const ScopeItem* item = find_item("", name, &levels, &ambiguous); item != nullptr) {
-    if (row_argument_ && !ambiguous) return whole_row(*item, levels, location);
-    return unsupported("a whole-row reference", location);
+    if (!ambiguous) return whole_row(*item, levels, location);
+    return fail(sqlstate::kAmbiguousAlias, "table reference \"" + name + "\" is ambiguous",
+                location);
   }
   return missing_column("", name, location);
 }
@@ -153,68 +154,17 @@ Result<ExprPtr> Analyzer::find_qualified(const std::string& schema, const std::s
   return use_column(*found, levels, location);
 }
 
-namespace {
-
-// Whether an outer join may give nulls in place of the relation's rows.
-bool is_nullable(const FromNode& n, uint32_t relation, bool nullable) {
-  if (n.relation) return nullable && *n.relation == relation;
-  const bool left = n.join == JoinKind::kRight || n.join == JoinKind::kFull;
-  const bool right = n.join == JoinKind::kLeft || n.join == JoinKind::kFull;
-  return is_nullable(*n.left, relation, nullable || left) ||
-         is_nullable(*n.right, relation, nullable || right);
-}
-
-}  // namespace
-
-Result<ExprPtr> Analyzer::whole_row(const ScopeItem& item, uint32_t levels, int32_t location) {
-  const Scope* scope = scope_;
-  for (uint32_t i = 0; i < levels; ++i) scope = scope->parent;
-  const Query& q = *scope->query;
-  if (!item.relation) return unsupported("a whole-row reference to a join", location);
-  auto row = std::make_unique<Expr>();
-  row->kind = ExprKind::kRow;
-  row->type = Type{oid::kRecord, -1};
-  row->location = location;
-  std::vector<Datum> names;
-  for (const ScopeColumn& c : item.columns) {
-    row->args.push_back(use_column(c, levels, location));
-    names.push_back(Datum::of_bytes(c.name));
-  }
-  row->value = Array::of(oid::kText, std::move(names)).to_datum();
-  if (q.from == nullptr || !is_nullable(*q.from, *item.relation, false)) return row;
-  // Where an outer join found no row there is none, rather than one of nulls: a column that is
-  // never null tells.
-  const TablePtr& table = q.relations[*item.relation].table;
-  for (const ScopeColumn& c : item.columns) {
-    const ColumnDescriptor* d = table ? table->column(static_cast<ColumnId>(c.number)) : nullptr;
-    if (d == nullptr || !d->not_null) continue;
-    auto missing = std::make_unique<Expr>();
-    missing->kind = ExprKind::kIsNull;
-    missing->type = Type{oid::kBool, -1};
-    missing->args.push_back(use_column(c, levels, location));
-    auto out = std::make_unique<Expr>();
-    out->kind = ExprKind::kCase;
-    out->type = row->type;
-    out->location = location;
-    out->args.push_back(std::move(missing));
-    out->args.push_back(make_const(row->type, Datum::null()));
-    out->args.push_back(std::move(row));
-    return out;
-  }
-  return unsupported("a whole-row reference to the nullable side of an outer join", location);
-}
-
 Result<ExprPtr> Analyzer::column_ref(const PgQuery__ColumnRef& ref) {
   std::vector<std::string> names;
   for (size_t i = 0; i < ref.n_fields; ++i) {
     if (ref.fields[i]->node_case == PG_QUERY__NODE__NODE_A_STAR) {
       uint32_t levels = 0;
       bool ambiguous = false;
-      const ScopeItem* item = names.size() == 1 && row_argument_
-                                  ? find_item("", names[0], &levels, &ambiguous)
-                                  : nullptr;
-      if (item != nullptr && !ambiguous) return whole_row(*item, levels, ref.location);
-      return unsupported("a whole-row reference", ref.location);
+      if (names.empty()) return unsupported("* in this place", ref.location);
+      const ScopeItem* item =
+          find_item(i > 1 ? names[i - 2] : "", names.back(), &levels, &ambiguous);
+      if (item == nullptr || ambiguous) return missing_table(names.back(), ref.location);
+      return whole_row(*item, levels, ref.location);
     }
     names.push_back(string_of(ref.fields[i]));
   }

@@ -90,6 +90,8 @@ Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* 
         continue;
       }
     }
+    ASSIGN_OR_RETURN(const bool expanded, expand_fields(r.val, place, out));
+    if (expanded) continue;
     Target t;
     ASSIGN_OR_RETURN(t.expr, expr_in(r.val, place));
     t.name = r.name != nullptr && r.name[0] != '\0' ? r.name : figure_column_name(r.val);

@@ -31,13 +31,14 @@ bool depends_on_session(Oid type) {
     case oid::kRegrole:
       return true;
     default:
-      return element_type(type) != 0 && depends_on_session(element_type(type));
+      return is_user_type(type) ||
+             (element_type(type) != 0 && depends_on_session(element_type(type)));
   }
 }
 
 // 'now', 'today' and their like are read from the clock: no plan may keep them.
 bool reads_clock(Oid type, std::string_view text) {
-  if (!depends_on_session(type)) return false;
+  if (!depends_on_session(type) || is_enum(type)) return false;
   std::string lower(text);
   for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
   for (std::string_view word : {"now", "today", "tomorrow", "yesterday"})
@@ -56,6 +57,10 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
   for (size_t i = 0; i < t.n_names; ++i) full += (i > 0 ? "." : "") + string_of(t.names[i]);
   const TypeInfo* info = find_type_by_name(name);
   if (t.n_names > 1 && string_of(t.names[t.n_names - 2]) != "pg_catalog") info = nullptr;
+  if (info == nullptr) {
+    ASSIGN_OR_RETURN(const Oid user, user_type(t));
+    info = find_type(user);
+  }
   if (info == nullptr)
     return fail(sqlstate::kUndefinedObject, "type \"" + full + "\" does not exist", t.location);
   Type out{info->oid, -1};
@@ -123,6 +128,11 @@ bool Analyzer::can_coerce(const Expr& e, Oid target, CastContext how) const {
 
 // Gives null where there is no such cast.
 Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
+  if (is_domain(target.oid) ||
+      (is_domain(e->type.oid) && !is_polymorphic(target.oid) && target.oid != oid::kAny))
+    return coerce_domain(std::move(e), target, how);
+  if (e->kind == ExprKind::kRow && e->type.oid == oid::kRecord && is_composite(target.oid))
+    return coerce_row(std::move(e), target.oid, how);
   if (is_unknown(*e) && target.oid != oid::kUnknown &&
       (e->kind == ExprKind::kConst || e->kind == ExprKind::kParam)) {
     if (is_polymorphic(target.oid) || target.oid == oid::kAny) target = Type{oid::kText, -1};
@@ -169,7 +179,9 @@ Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
 Result<ExprPtr> Analyzer::explicit_cast(ExprPtr e, Type target, int32_t location) {
   Type source = e->type;
   int32_t begin = e->location;
-  ASSIGN_OR_RETURN(ExprPtr out, coerce(std::move(e), target, CastContext::kExplicit));
+  Result<ExprPtr> cast = coerce(std::move(e), target, CastContext::kExplicit);
+  if (!cast.ok()) return at(cast.status(), location);
+  ExprPtr out = std::move(*cast);
   if (!out)
     return fail(sqlstate::kCannotCoerce,
                 "cannot cast type " + format_type(source.oid) + " to " + format_type(target.oid),

@@ -10,6 +10,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/parse/nesting.h"
 #include "values/functions/quote.h"
 #include "values/types/text_io.h"
@@ -151,13 +152,19 @@ void Analyzer::note_star(const ScopeItem& item, int32_t location) {
 }
 
 Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t location) {
+  const bool user = is_user_type(type.oid);
+  if (user && stored_) return read_stored_constant(type.oid, text);
   if (!open_views_.empty()) {
     const auto& constants = open_views_.back()->view->constants;
     const auto bound = constants.find(location);
     if (bound != constants.end() && bound->second.type == type.oid)
-      return input_text(type, bound->second.text, io());
+      return user ? read_stored_constant(type.oid, bound->second.text)
+                  : input_text(type, bound->second.text, io());
   }
   ASSIGN_OR_RETURN(Datum value, input_text(type, text, io()));
+  if (new_view_ != nullptr && location >= 0 && user) {
+    new_view_->constants[location] = {type.oid, stored_constant(type.oid, value)};
+  }
   if (new_view_ != nullptr && location >= 0 && literal_needs_session(type.oid)) {
     new_view_->constants[location] = {type.oid, to_text(type, value, IoContext())};
     const Oid named = type.oid == oid::kRegclass ? static_cast<Oid>(value.as_int()) : 0;

@@ -83,6 +83,7 @@ struct CreateTable {
   ObjectName name;
   OnCommit on_commit = OnCommit::kPreserveRows;
   std::vector<LikeSource> likes;
+  bool composite = false;  // CREATE TYPE ... AS
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
   std::vector<KeyDefinition> keys;
@@ -111,6 +112,7 @@ struct DropObjects {
   DropKind kind = DropKind::kTable;
   std::vector<ObjectName> names;
   bool if_exists = false, cascade = false, concurrently = false;
+  std::vector<Oid> objects;  // those that the analyzer has found, such as types
 };
 
 struct Truncate {
@@ -227,6 +229,39 @@ struct SplitAt {
   std::vector<std::vector<Datum>> rows;
 };
 
+struct CreateType {
+  ObjectName name;
+  std::vector<std::string> labels;
+  std::optional<Type> base;  // of a domain; none: an enum
+  bool not_null = false;
+  std::string default_sql;
+  std::vector<CheckDefinition> checks;
+};
+
+struct AlterType {
+  Oid type = 0;
+  enum class Action : uint8_t {
+    kRename,
+    kSetSchema,
+    kComment,
+    // Enums:
+    kAppendLabel,
+    kAddLabelBefore,
+    kAddLabelAfter,
+    kRenameLabel,
+    // Domains:
+    kSetDefault,
+    kSetNotNull,
+    kDropNotNull,
+    kAddCheck,
+    kDropCheck,
+    kValidateCheck
+  } action = Action::kRename;
+  std::string part;      // a constraint or an existing label
+  std::string text;      // the new name, label, comment or expression
+  bool lenient = false;  // IF [NOT] EXISTS, NOT VALID
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -255,8 +290,9 @@ struct Comment {
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
-using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
-                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
-                         Rename, SplitAt, CreateView, Comment, DropTemporary>;
+using Ddl =
+    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
+                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, SplitAt,
+                 CreateView, Comment, DropTemporary, CreateType, AlterType>;
 
 }  // namespace quorate::sql

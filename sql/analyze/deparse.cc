@@ -2,6 +2,7 @@
 // in parentheses, constants with their type where reading them again would not give it.
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
+#include "sql/catalog/stored_names.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
 #include "values/types/text_io.h"
@@ -11,6 +12,7 @@ namespace {
 
 // "character" alone is character(1): what has no length is called bpchar.
 std::string type_text(Type type) {
+  if (is_user_type(type.oid)) return stored_type_name(type.oid);
   if (type.oid == oid::kBpchar && type.typmod < 0) return "bpchar";
   if (element_type(type.oid) == oid::kBpchar && type.typmod < 0) return "bpchar[]";
   return format_type(type);
@@ -63,8 +65,8 @@ class Deparser {
     if (e.kind == ExprKind::kCast && !e.is_explicit)
       return "(" + text(*e.args[0]) + ")::" + type_text(e.type);
     const bool renamed = e.kind != ExprKind::kConst && e.type.oid != declared &&
-                         declared != oid::kAny && !is_polymorphic(declared) &&
-                         e.type.oid != oid::kUnknown;
+                         declared != oid::kAny && declared != oid::kRecord &&
+                         !is_polymorphic(declared) && e.type.oid != oid::kUnknown;
     return renamed ? "(" + text(e) + ")::" + type_text(Type{declared, -1}) : text(e);
   }
   const ColumnName& column_name_;
@@ -73,6 +75,8 @@ class Deparser {
 
 std::string Deparser::constant(const Expr& e) const {
   if (e.value.is_null()) return "NULL::" + type_text(e.type);
+  if (is_user_type(e.type.oid))
+    return quoted_literal(stored_constant(e.type.oid, e.value)) + "::" + type_text(e.type);
   std::string v = to_text(e.type, e.value, io_);
   switch (e.type.oid) {
     case oid::kBool:
@@ -212,9 +216,9 @@ std::string Deparser::bare(const Expr& e) const {
     case ExprKind::kNot:
       return "(NOT " + text(*e.args[0]) + ")";
     case ExprKind::kIsNull:
-      return test(e, "IS NULL");
+      return test(e, e.whole_value ? "IS NOT DISTINCT FROM NULL" : "IS NULL");
     case ExprKind::kIsNotNull:
-      return test(e, "IS NOT NULL");
+      return test(e, e.whole_value ? "IS DISTINCT FROM NULL" : "IS NOT NULL");
     case ExprKind::kIsTrue:
       return test(e, "IS TRUE");
     case ExprKind::kIsNotTrue:
@@ -242,9 +246,9 @@ std::string Deparser::bare(const Expr& e) const {
     case ExprKind::kLeast:
       return "LEAST(" + list(e) + ")";
     case ExprKind::kArray:
-      return "ARRAY[" + list(e) + "]";
+      return "ARRAY[" + list(e) + (e.args.empty() ? "]::" + type_text(e.type) : "]");
     case ExprKind::kRow:
-      return "ROW(" + list(e) + ")";
+      return "ROW(" + list(e) + (is_composite(e.type.oid) ? ")::" + type_text(e.type) : ")");
     case ExprKind::kAnyOf:
     case ExprKind::kAllOf:
       return "(" + text(*e.args[0]) + " " + std::string(e.op->name) +
@@ -256,7 +260,7 @@ std::string Deparser::bare(const Expr& e) const {
     case ExprKind::kSubscript:
       return subscripts(e);
     case ExprKind::kField:
-      return "(" + text(*e.args[0]) + ").f" + std::to_string(e.index + 1);
+      return "(" + text(*e.args[0]) + ")." + quoted_identifier(e.value.as_bytes());
     case ExprKind::kScalarSubquery:
       return "(SubPlan)";
     case ExprKind::kArraySubquery:

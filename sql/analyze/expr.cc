@@ -156,6 +156,8 @@ ExprPtr clone(const Expr& e) {
   out->is_explicit = e.is_explicit;
   out->coerce_length = e.coerce_length;
   out->negated = e.negated;
+  out->whole_value = e.whole_value;
+  out->fields = e.fields;
   out->slice = e.slice;
   out->window = e.window;
   out->args.reserve(e.args.size());
@@ -206,6 +208,7 @@ bool same_expr(const Expr& a, const Expr& b) {
   if (a.function != nullptr && a.function->volatility == Volatility::kVolatile &&
       (a.location < 0 || a.location != b.location))
     return false;
+  if (a.whole_value != b.whole_value) return false;
   if (a.window && *a.window != *b.window) return false;
   if (a.aggregate && !same_aggregate(*a.aggregate, *b.aggregate)) return false;
   for (size_t i = 0; i < a.args.size(); ++i) {

@@ -50,7 +50,7 @@ enum class ExprKind : uint8_t {
   kInList,     // args[0] IN (args[1..]); constants where possible; `function` is the = operator's.
                // `negated`
   kSubscript,  // args[0][args[1]]...; `slice`: two bounds a dimension, int4's extremes if open
-  kField,      // (record).column
+  kField,      // field `index` of args[0]; `value` is its name
   kScalarSubquery,
   kExists,
   kInSubquery,
@@ -98,6 +98,10 @@ struct Expr {
   bool is_explicit = false;  // kCast
   bool coerce_length = false;  // kCast
   bool negated = false;
+  bool untyped = false;      // in a kRow: a literal that is text until the row gets a type
+  bool whole_value = false;  // kIsNull, kIsNotNull: the fields of a row don't count
+  // Of a record, where they are known. A function in FROM has them if they become its columns.
+  std::shared_ptr<const RowFields> fields;
   bool slice = false;  // kSubscript
   std::vector<ExprPtr> args;
   std::unique_ptr<AggregateCall> aggregate;

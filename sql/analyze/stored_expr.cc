@@ -11,6 +11,8 @@ namespace {
 bool is_plain_text(Oid type) { return type == oid::kText || type == oid::kVarchar; }
 
 bool is_immutable_cast(Oid from, Oid to) {
+  from = stored_as(from);
+  to = stored_as(to);
   if (from == to) return true;
   if (type_info(from).is_array() && type_info(to).is_array())
     return is_immutable_cast(element_type(from), element_type(to));
@@ -22,8 +24,8 @@ bool is_immutable_cast(Oid from, Oid to) {
   // The text of these types depends on settings, the clock or the catalog.
   const Oid other = is_string(from) ? to : from;
   return other != oid::kDate && other != oid::kTimestamp && other != oid::kInterval &&
-         other != oid::kRecord && to != oid::kTime && !type_info(other).is_array() &&
-         !type_info(other).name.starts_with("reg");
+         other != oid::kRecord && !is_user_type(other) && to != oid::kTime &&
+         !type_info(other).is_array() && !type_info(other).name.starts_with("reg");
 }
 
 // Without casts between varchar and text, or arrays of them, which change nothing.
@@ -152,7 +154,7 @@ bool ExprMatcher::follows(const Expr& condition, const Expr& predicate) const {
     return std::ranges::any_of(predicate.args,
                                [&](const ExprPtr& part) { return follows(condition, *part); });
   // A row can be compared and still have null fields.
-  if (predicate.kind == ExprKind::kIsNotNull && predicate.args[0]->type.oid != oid::kRecord) {
+  if (predicate.kind == ExprKind::kIsNotNull && !is_row_type(predicate.args[0]->type.oid)) {
     const auto tested = [&](const ExprPtr& arg) { return same(*arg, *predicate.args[0]); };
     if (condition.kind == ExprKind::kInList) return tested(condition.args[0]);
     return condition.kind == ExprKind::kCall && condition.op != nullptr &&

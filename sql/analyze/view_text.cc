@@ -7,8 +7,10 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/view_text.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/parse/tokens.h"
 #include "values/functions/quote.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {
@@ -133,7 +135,17 @@ class ViewPrinter {
   }
 
   void edit_constant(int32_t location, const ViewConstant& constant) {
+    if (location < 0) return;  // a number of fields
     const size_t at = token_at(location);
+    if (is_user_type(constant.type)) {
+      words_[at] = constant.text.empty()
+                       ? format_type(constant.type)
+                       : quoted_literal(to_text(Type{constant.type},
+                                                *read_stored_constant(constant.type, constant.text),
+                                                IoContext()));
+      for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
+      return;
+    }
     if (kind(at) != PG_QUERY__TOKEN__SCONST) return;
     std::string text;
     if (constant.type == oid::kRegclass)
@@ -222,6 +234,9 @@ class ViewPrinter {
   }
 
   static bool is_star(const Node& n) {
+    if (n.node_case == PG_QUERY__NODE__NODE_A_INDIRECTION)
+      return n.a_indirection->indirection[n.a_indirection->n_indirection - 1]->node_case ==
+             PG_QUERY__NODE__NODE_A_STAR;
     return n.node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
            n.column_ref->fields[n.column_ref->n_fields - 1]->node_case ==
                PG_QUERY__NODE__NODE_A_STAR;

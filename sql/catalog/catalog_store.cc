@@ -2,6 +2,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/types.h"
 
 namespace quorate::sql::catalog_store {
 namespace {
@@ -154,6 +155,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<SequenceDescriptor>(value, into);
   }
   switch (static_cast<ObjectKind>(kind)) {
+    case ObjectKind::kType:
+      return decode_into<TypeDescriptor>(value, into);
     default:
       return corruption("a descriptor of unknown kind");
   }

@@ -125,6 +125,8 @@ Status CatalogWriter::seal() {
 
 Result<Oid> CatalogWriter::allocate_oid() {
   CHECK(begun_);
+  if (head_.next_oid > kObjectOidMax)
+    return resource_exhausted("out of object identifiers", sqlstate::kProgramLimitExceeded);
   return head_.next_oid++;
 }
 

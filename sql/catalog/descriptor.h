@@ -142,6 +142,7 @@ struct ViewSource {
 };
 
 // A literal whose value depended on the settings or the clock of the view's creator.
+// Also a literal of a user type (stored_names.h), and the name of one, with an empty text.
 struct ViewConstant {
   Oid type = 0;
   std::string text;  // means the same in every session; a regclass is its number
@@ -196,6 +197,7 @@ struct TableDescriptor {
   Timestamp offline_until;
   NodeId offline_by;
   std::optional<ViewDefinition> view;            // a view has columns and no rows
+  bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::string comment;
   template <class A>
@@ -218,6 +220,7 @@ struct TableDescriptor {
       for (auto& c : checks) a(c.comment);
       for (auto& k : foreign_keys) a(k.comment);
     }
+    if (format >= 4) a(composite);
   }
   const ColumnDescriptor* column(ColumnId id) const {
     for (const auto& c : columns)

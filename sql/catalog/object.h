@@ -50,6 +50,8 @@ struct ObjectDescriptor {
   virtual ~ObjectDescriptor() = default;
   virtual ObjectKind kind() const = 0;
   virtual Bytes encoded() const = 0;
+  // As messages name it: "function f(integer)". `shown` is its name as SQL writes it.
+  virtual std::string description(const std::string& shown) const { return shown; }
 
   uint8_t format = 1;
   Oid oid = 0;
@@ -57,7 +59,7 @@ struct ObjectDescriptor {
   std::string name;
   Ownership ownership;
   std::string comment;
-  std::vector<Oid> depends_on;  // dropping one of these needs CASCADE
+  std::vector<Oid> depends_on;  // objects and user types; dropping one needs CASCADE
   // A derived struct calls this first.
   template <class A>
   void serialize_object(A& a) {

@@ -31,8 +31,10 @@
 #include "range/keys.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/stored_names.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
+#include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -83,7 +85,8 @@ Datum read_missing(const ColumnDescriptor& c) {
     text += c.missing_sql[i];
     if (c.missing_sql[i] == '\'') ++i;
   }
-  auto v = input_text(c.type, text, IoContext{});
+  auto v = is_user_type(c.type.oid) ? read_stored_constant(c.type.oid, text)
+                                    : input_text(c.type, text, IoContext{});
   CHECK_MSG(v.ok(), "missing value of column " + c.name);
   return std::move(v).value();
 }
@@ -226,7 +229,8 @@ class RowCodecImpl final : public RowCodec {
       values +=
           (i > 0 ? ", " : "") + (v.is_null() ? "null" : to_text(layout.columns[i].type, v, io));
     }
-    return "Key (" + names + ")=(" + values + ")";
+    const TypeScope types(io);
+    return "Key (" + with_type_names(names) + ")=(" + values + ")";
   }
 
   Status primary_key_of(size_t index, BytesView key, BytesView value,

@@ -28,6 +28,8 @@ struct CompiledExpr::Node {
   CastInfo cast;
   bool is_explicit = false, coerce_length = false, negated = false, all_strict_ok = false;
   Type source_type;
+  std::shared_ptr<const RowFields> fields;
+  bool whole_value = false;
   std::vector<std::unique_ptr<Node>> args;
   std::vector<Type> arg_types;
   std::vector<std::string> names;  // kRow: of its fields, where it is a table's row
@@ -90,6 +92,7 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
   if (n.function->wants_types) {
     f.context->arg_types = n.arg_types;
     f.context->result_type = n.type;
+    f.context->result_fields = n.fields.get();
   }
   f.context->collation = n.collation;
   Result<Datum> r = n.function->fn(*f.context, args);
@@ -219,11 +222,12 @@ bool eval_is(const Node& n, const Frame& f, Datum* out) {
   Datum v;
   if (!run(*n.args[0], f, &v)) return false;
   bool r = false;
-  const bool record = n.args[0]->type.oid == oid::kRecord && !v.is_null();
+  const bool record = is_row_type(n.args[0]->type.oid) && !n.whole_value && !v.is_null();
   switch (n.kind) {
     case ExprKind::kIsNull:
     case ExprKind::kIsNotNull:
       if (record) {
+        if (n.kind == ExprKind::kIsNotNull) v = named_record(n.args[0]->type.oid, v, f.context->io);
         r = true;
         for (const RecordField& field : open_record(v))
           r = r && field.value.is_null() == (n.kind == ExprKind::kIsNull);
@@ -380,7 +384,12 @@ bool eval_field(const Node& n, const Frame& f, Datum* out) {
   *out = Datum::null();
   if (record.is_null()) return true;
   auto fields = open_record(record);
-  if (n.slot.index < fields.size()) *out = fields[n.slot.index].value.own();
+  if (n.slot.index >= fields.size()) return true;
+  *out = fields[n.slot.index].value.own();
+  if (!out->is_null() && stored_as(fields[n.slot.index].type) != stored_as(n.type.oid))
+    return fail(
+        f, invalid_argument("attribute " + std::to_string(n.slot.index + 1) + " has wrong type",
+                            sqlstate::kDatatypeMismatch));
   return true;
 }
 
@@ -485,6 +494,13 @@ bool eval_cast(const Node& n, const Frame& f, Datum* out) {
   return true;
 }
 
+// From the base type. Null is checked too.
+bool eval_to_domain(const Node& n, const Frame& f, Datum* out) {
+  if (!run(*n.args[0], f, out)) return false;
+  Status s = check_domain(n.type.oid, *out, f.context->io);
+  return s.ok() || fail(f, std::move(s));
+}
+
 struct Compiler {
   const SlotFinder& find;
   const std::function<std::optional<uint32_t>(const Expr&)>& find_init;
@@ -561,6 +577,8 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
 
 bool Compiler::choose(const Expr& e, Node& n) {
   n.negated = e.negated;
+  n.fields = e.fields;
+  n.whole_value = e.whole_value;
   switch (e.kind) {
     case ExprKind::kConst:
       n.value = e.value;
@@ -577,7 +595,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
       n.is_explicit = e.is_explicit;
       n.coerce_length = e.coerce_length;
       n.source_type = e.args[0]->type;
-      n.run = eval_cast;
+      n.run = is_domain(e.type.oid) ? eval_to_domain : eval_cast;
       return true;
     case ExprKind::kAnd:
       n.run = eval_and;

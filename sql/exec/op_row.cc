@@ -177,6 +177,7 @@ class ProjectSet : public Operator {
       if (null && call.function->strict) continue;
       context_.eval->arg_types = call.arg_types;
       context_.eval->result_type = call.result;
+      context_.eval->result_fields = nullptr;
       context_.eval->collation = call.collation;
       ASSIGN_OR_RETURN(set.rows, call.function->set_fn(*context_.eval, set.args));
     }

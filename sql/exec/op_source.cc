@@ -1,5 +1,7 @@
+#include "fmt/format.h"
 #include "runtime/sync.h"
 #include "sql/exec/operator.h"
+#include "values/types/record.h"
 
 namespace quorate::sql {
 namespace {
@@ -71,6 +73,7 @@ class FunctionRows : public Operator {
     }
     context_.eval->arg_types = call.arg_types;
     context_.eval->result_type = call.result;
+    context_.eval->result_fields = node_.fields.get();
     context_.eval->collation = call.collation;
     auto made = call.function->set_fn(*context_.eval, args_);
     if (made.status().code() == StatusCode::kUnavailable && context_.await_missing) {
@@ -91,7 +94,12 @@ class FunctionRows : public Operator {
       if (done_ || node_.exprs.empty()) co_return Status();
       done_ = true;
       std::span<Datum> row = out->add();
-      CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[0], frame({}), &row[0]));
+      Datum value;
+      CO_RETURN_IF_ERROR(co_await evaluate(node_.exprs[0], frame({}), &value));
+      if (node_.fields)
+        CO_RETURN_IF_ERROR(spread(value, row));
+      else
+        row[0] = std::move(value);
       if (node_.with_ordinality) row[ordinal_slot] = Datum::of_int(1);
       co_return Status();
     }
@@ -105,13 +113,43 @@ class FunctionRows : public Operator {
         break;
       }
       std::span<Datum> row = out->add();
-      for (size_t i = 0; i < values.size() && i < row.size(); ++i) row[i] = values[i].own();
+      if (node_.fields)
+        CO_RETURN_IF_ERROR(spread(values[0], row));
+      else
+        for (size_t i = 0; i < values.size() && i < row.size(); ++i) row[i] = values[i].own();
       if (node_.with_ordinality) row[ordinal_slot] = Datum::of_int(++ordinal_);
     }
     co_return Status();
   }
 
  private:
+  // Makes columns of a record's fields.
+  Status spread(const Datum& record, std::span<Datum> row) const {
+    std::ranges::fill(row, Datum::null());
+    if (record.is_null()) return {};
+    const TypeScope scope(context_.eval->io);
+    const auto mismatch = [](const std::string& detail) {
+      return invalid_argument("function return row and query-specified return row do not match",
+                              sqlstate::kDatatypeMismatch)
+          .with_detail(detail);
+    };
+    const RowFields& wanted = *node_.fields;
+    const std::vector<RecordField> given = open_record(record);
+    const Type type = node_.calls.empty() ? node_.exprs[0].type() : node_.calls[0].result;
+    if (type.oid == oid::kRecord && given.size() != wanted.size())
+      return mismatch(fmt::format("Returned row contains {} attribute{}, but query expects {}.",
+                                  given.size(), given.size() == 1 ? "" : "s", wanted.size()));
+    for (size_t i = 0; i < std::min(given.size(), wanted.size()); ++i) {
+      const auto cast = find_cast(given[i].type, wanted[i].type.oid, CastContext::kImplicit);
+      if (!cast || !cast->binary())
+        return mismatch(
+            fmt::format("Returned type {} at ordinal position {}, but query expects {}.",
+                        format_type(given[i].type), i + 1, format_type(wanted[i].type.oid)));
+      row[i] = given[i].value.own();
+    }
+    return {};
+  }
+
   std::unique_ptr<RowGenerator> generator_;
   std::vector<Datum> args_;
   int64_t ordinal_ = 0;

@@ -540,6 +540,8 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
     } else {
       value = Datum::null();
     }
+    const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
+    CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
   }
   if (action == ForeignKeyAction::kSetDefault && refers(step, updated.values, pending->values))
     co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);

@@ -84,6 +84,12 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER DATABASE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
       return "ALTER ROLE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ATTRIBUTE:
+      return "ALTER TYPE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
+    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
+      return "ALTER DOMAIN";
     default:
       return "ALTER TABLE";
   }
@@ -222,6 +228,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "CREATE TRIGGER";
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return "CREATE EXTENSION";
+    case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:
+      return "ALTER TYPE";
+    case PG_QUERY__NODE__NODE_ALTER_DOMAIN_STMT:
+      return "ALTER DOMAIN";
     case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:
       return "CREATE DOMAIN";
     case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:

@@ -12,6 +12,7 @@ namespace {
 // Types whose values have the same key form, so that a value of one can be looked up among the
 // other's.
 int key_class(Oid type) {
+  type = is_enum(type) ? enum_type_of(0) : stored_as(type);
   switch (type) {
     case oid::kInt2:
     case oid::kInt4:

@@ -51,7 +51,7 @@ Relations refused_by(const Expr& e) {
       return out;
     }
     case ExprKind::kIsNotNull:
-      return e.args[0]->type.oid == oid::kRecord ? Relations() : null_with(*e.args[0]);
+      return is_row_type(e.args[0]->type.oid) ? Relations() : null_with(*e.args[0]);
     case ExprKind::kIsTrue:
       return refused_by(*e.args[0]);
     case ExprKind::kAnyOf:

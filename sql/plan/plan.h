@@ -206,6 +206,7 @@ struct PlanNode {
     uint32_t slot = 0;  // kProjectSet: where its value goes in the input row, extended
   };
   std::vector<SetCall> calls;
+  std::shared_ptr<const RowFields> fields;  // the function gives records, which have these columns
   bool with_ordinality = false;
 
   // kTableScan, kPointGet, kLookupJoin

@@ -248,6 +248,8 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
     node->width = std::max(1u, static_cast<uint32_t>(call.function->columns.size()));
     node->calls.push_back(std::move(call));
   }
+  node->fields = function.fields;
+  if (node->fields) node->width = static_cast<uint32_t>(node->fields->size());
   return node;
 }
 

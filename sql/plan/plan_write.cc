@@ -1,4 +1,5 @@
 #include "sql/analyze/analyze.h"
+#include "sql/catalog/types.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -204,8 +205,9 @@ Result<CompiledExpr> QueryPlanner::table_expression(std::string_view sql, const 
 
 Result<CompiledExpr> QueryPlanner::column_default(const TablePtr& table, uint32_t column) const {
   const ColumnDescriptor& c = table->columns[column];
-  if (c.default_sql.empty()) return CompiledExpr();
-  return table_expression(c.default_sql, table, c.type);
+  const std::string sql = effective_default(*state_.context.catalog, c);
+  if (sql.empty()) return CompiledExpr();
+  return table_expression(sql, table, c.type);
 }
 
 // RETURNING sees the row as written, then whatever the statement joined it with. With sub-queries

@@ -1,6 +1,8 @@
 #include "sql/plan/planner.h"
 
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/stored_names.h"
+#include "sql/catalog/types.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/rewrite.h"
 #include "values/functions/quote.h"
@@ -101,13 +103,14 @@ Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
 }
 
 std::string describe(const Query& query, const Expr& e) {
-  return deparse(e, [&](uint32_t relation, uint32_t column) {
+  const std::string text = deparse(e, [&](uint32_t relation, uint32_t column) {
     if (relation >= query.relations.size()) return std::string("?column?");
     const Relation& r = query.relations[relation];
     std::string name =
         column < r.columns.size() ? quoted_identifier(r.columns[column].name) : "?column?";
     return query.relations.size() > 1 ? quoted_identifier(r.alias) + "." + name : name;
   });
+  return TypeScope::current() != nullptr ? with_type_names(text) : text;
 }
 
 QueryPlanner::QueryPlanner(PlanState& state, const Query& query, const Scope* outer,
@@ -684,7 +687,11 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   out->decisive_params = std::move(state.decisive_params);
   if (reads || !query.targets.empty()) {
     for (const Target& t : query.targets) {
-      if (!t.hidden) out->columns.push_back({t.name, t.expr->type, t.table_oid, t.column_number});
+      if (!t.hidden)
+        out->columns.push_back(
+            {t.name,
+             is_domain(t.expr->type.oid) ? base_type(*context.catalog, t.expr->type) : t.expr->type,
+             t.table_oid, t.column_number});
     }
   }
   return PlanRef(std::move(out));

@@ -75,6 +75,7 @@ Result<TableExpressions::Entry> TableExpressions::encode(const RowCodec& codec, 
     frame.context = context;
     // Who removes the entry must compute the same key, whatever bytea_output or extra_float_digits say.
     const IoContext settings = std::exchange(context->io, IoContext());
+    context->io.types = settings.types;
     bool indexed = !plan.predicate.valid() || plan.predicate.holds(frame);
     if (indexed && !plan.expressions.empty()) {
       extended.reserve(row.size() + plan.expressions.size());

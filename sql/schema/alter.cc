@@ -1,6 +1,8 @@
 // ALTER TABLE on a table that nobody else uses.
+#include "sql/catalog/stored_names.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/types.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -32,6 +34,7 @@ class Alteration {
 
   Result<Change> finish() {
     RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
+    RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
@@ -83,6 +86,7 @@ class Alteration {
     };
     auto job = std::make_shared<BackfillJob>();
     job->from = job->to = child;
+    job->eval = c_.eval;
     job->schema = w_.data().schema(child->schema)->name;
     for (const ForeignKeyDescriptor& f : child->foreign_keys) {
       TablePtr parent =
@@ -143,7 +147,7 @@ class Alteration {
       rewrite();
     } else if (!a.column.generated_sql.empty()) {
       rewrite();
-    } else if (!a.column.default_sql.empty()) {
+    } else if (!effective_default(w_.data(), t_.columns.back()).empty()) {
       RETURN_IF_ERROR(missing_value());
     }
     if (a.column.not_null) not_null_.push_back(t_.columns.size() - 1);
@@ -168,29 +172,34 @@ class Alteration {
   Status missing_value() {
     ColumnDescriptor& column = t_.columns.back();
     auto shape = std::make_shared<const TableDescriptor>(t_);
-    ASSIGN_OR_RETURN(ExprPtr e,
-                     bind_table_expression(column.default_sql, shape, column.type, context_));
+    ASSIGN_OR_RETURN(ExprPtr e, bind_table_expression(effective_default(w_.data(), column), shape,
+                                                      column.type, context_));
     ASSIGN_OR_RETURN(auto compiled,
                      CompiledExpr::compile(*e, [](const Expr&) { return std::optional<Slot>(); }));
     Frame frame;
     Datum v;
     bool known = is_stable(*e);
     if (known) {
+      const TypeScope none(nullptr);  // the default may call a function that waits
       EvalContext plain;
       if (c_.io != nullptr) plain.io = *c_.io;
       frame.context = c_.eval != nullptr ? c_.eval : &plain;
       if (c_.use_catalog) c_.use_catalog(w_.snapshot());
       known = compiled.eval(frame, &v);
       if (c_.use_catalog) c_.use_catalog(nullptr);
-      // What has to be waited for is asked for with the rows.
-      if (!known && frame.error.code() != StatusCode::kUnavailable) return frame.error;
+      // What has to be waited for is asked for with the rows. A domain can only refuse a row.
+      if (!known && frame.error.code() != StatusCode::kUnavailable && !is_domain(column.type.oid))
+        return frame.error;
     }
     if (!known) {
       computed_.emplace_back(newest_column(), std::move(compiled));
       rewrite();
       return {};
     }
-    if (!v.is_null()) column.missing_sql = quote(to_text(column.type, v, IoContext{}));
+    if (!v.is_null())
+      column.missing_sql =
+          quote(is_user_type(column.type.oid) ? stored_constant(column.type.oid, v)
+                                              : to_text(column.type, v, IoContext{}));
     return {};
   }
 
@@ -467,7 +476,7 @@ class Alteration {
     }
     ASSIGN_OR_RETURN(size_t at, column_at(a.name));
     ColumnId id = t_.columns[at].id;
-    RETURN_IF_ERROR(drop_views_of_column(w_, c_, t_.oid, t_.columns[at], a.cascade));
+    RETURN_IF_ERROR(drop_column_dependents(w_, c_, t_.oid, id, a.cascade));
     const std::string object = "column " + a.name + " of table " + t_.name;
     RETURN_IF_ERROR(drop_generated_from(at, a.cascade, object));
     auto shape = std::make_shared<const TableDescriptor>(t_);
@@ -509,6 +518,7 @@ class Alteration {
   TablePtr old_;
   TableDescriptor t_;
   AnalyzeContext context_;
+  const CatalogTypeScope types_{&w_.data(), c_.database, c_.search_path};
   std::vector<size_t> not_null_;
   std::vector<ColumnNumbers> numbered_;
   std::vector<std::pair<uint32_t, CompiledExpr>> computed_, converted_;
@@ -517,6 +527,14 @@ class Alteration {
 };
 
 }  // namespace
+
+Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid table,
+                                       const std::string& column) {
+  Alteration a(w, c, w.data().table(table));
+  RETURN_IF_ERROR(a.apply(DropColumn{column, false, true}));
+  ASSIGN_OR_RETURN(Change change, a.finish());
+  return std::move(change.tables[0]);
+}
 
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s) {
   TablePtr old = lookup_table(w.data(), c, s.name);

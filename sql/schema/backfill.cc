@@ -26,11 +26,11 @@ std::string column_list(const TableDescriptor& t, const std::vector<uint32_t>& p
 }
 
 std::string value_list(const TableDescriptor& t, const std::vector<uint32_t>& positions,
-                       std::span<const Datum> row) {
+                       std::span<const Datum> row, const IoContext& io) {
   std::string out;
   for (uint32_t p : positions) {
     if (!out.empty()) out += ", ";
-    out += row[p].is_null() ? "null" : to_text(t.columns[p].type, row[p], IoContext{});
+    out += row[p].is_null() ? "null" : to_text(t.columns[p].type, row[p], io);
   }
   return out;
 }
@@ -157,6 +157,7 @@ class Backfiller {
       frame.context = context();
       Datum out;
       if (!check.eval(frame, &out)) return frame.error;
+      if (!out.is_null() && !out.as_bool() && !job_->violation.ok()) return job_->violation;
       if (!out.is_null() && !out.as_bool())
         return Status(StatusCode::kFailedPrecondition, sqlstate::kCheckViolation,
                       "check constraint \"" + name + "\" of relation \"" + t.name +
@@ -223,8 +224,9 @@ class Backfiller {
     return Status(StatusCode::kFailedPrecondition, sqlstate::kForeignKeyViolation,
                   "insert or update on table \"" + t.name +
                       "\" violates foreign key constraint \"" + key.name + "\"")
-        .with_detail("Key (" + column_list(t, positions) + ")=(" + value_list(t, positions, row) +
-                     ") is not present in table \"" + parent->name + "\".")
+        .with_detail("Key (" + column_list(t, positions) + ")=(" +
+                     value_list(t, positions, row, context()->io) + ") is not present in table \"" +
+                     parent->name + "\".")
         .with_table(job_->schema, t.name)
         .with_constraint(key.name);
   }

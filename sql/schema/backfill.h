@@ -28,6 +28,7 @@ struct BackfillJob {
   std::vector<size_t> indexes;   // positions in to->indexes whose entries are written
   std::vector<size_t> not_null;  // columns (positions) that may hold no null: 23502
   std::vector<std::pair<std::string, CompiledExpr>> checks;  // 23514
+  Status violation;                                          // if set, the error of a failed check
   // New columns whose values differ from row to row; then all rows are written anew.
   std::vector<ColumnNumbers> numbered;                      // 2200H
   std::vector<std::pair<uint32_t, CompiledExpr>> computed;  // by position; volatile defaults

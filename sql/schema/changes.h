@@ -29,7 +29,7 @@ Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);
 Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t);
 // With all that depends on them, and without notices.
 Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations);
-// Its tables, views, and sequences that no table owns, by oid.
+// All that it holds, but for sequences that its tables own, by oid.
 std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema);
 
 // Adds the columns' sequence, default and the like.
@@ -69,6 +69,9 @@ Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, s
 
 // All actions of one ALTER TABLE on a table that nobody else uses.
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s);
+// DROP COLUMN ... CASCADE of a column outside the primary key.
+Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid table,
+                                       const std::string& column);
 
 // Makes one change in a transaction of its own; `step` may run more than once.
 runtime::Task<Status> publish_change(DdlContext* c, std::function<Status(CatalogWriter&)> step);

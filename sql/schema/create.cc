@@ -2,6 +2,7 @@
 #include "base/limits.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/types.h"
 
 namespace quorate::sql {
 namespace {
@@ -73,6 +74,8 @@ Status put_state(CatalogWriter& w, Oid sequence, int64_t value, bool is_called) 
 }
 
 bool same_key_form(Oid a, Oid b) {
+  a = base_type(a);
+  b = base_type(b);
   auto is_int = [](Oid t) { return t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8; };
   auto is_text = [](Oid t) { return t == oid::kText || t == oid::kVarchar; };
   return a == b || (is_int(a) && is_int(b)) || (is_text(a) && is_text(b));
@@ -125,7 +128,8 @@ Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDes
 }
 
 Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const ColumnDefinition& d) {
-  (void)c;
+  RETURN_IF_ERROR(check_member_type(w.data(), c.database, row_type_of(t->oid), d.type.oid));
+  if (t->composite && !d.collation.empty()) return unimplemented("COLLATE in a composite type");
   if (t->columns.size() >= kColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns,
                      "tables can have at most " + std::to_string(kColumnsMax) + " columns");
@@ -378,10 +382,17 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
 
 Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
+  Status unused = check_type_name_free(w.data(), schema->oid, s.name.name);
+  if (s.composite) RETURN_IF_ERROR(unused);
   ASSIGN_OR_RETURN(const bool there,
                    relation_is_there(w, c, *schema, s.name.name, s.if_not_exists));
   if (there) return {};
+  if (!unused.ok())
+    return std::move(unused).with_hint(
+        "A relation has an associated type of the same name, so you must use a name that doesn't "
+        "conflict with any existing type.");
   TableDescriptor t;
+  t.composite = s.composite;
   t.schema = schema->oid;
   t.name = s.name.name;
   t.on_commit = s.on_commit;

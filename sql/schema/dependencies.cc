@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/analyze/stored_expr.h"
+#include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/schema/temporary.h"
@@ -17,46 +19,156 @@ bool view_uses(const TableDescriptor& t, Oid relation, ColumnId column) {
                                       std::pair(relation, column));
 }
 
-}  // namespace
+using PartKind = ObjectPart::Kind;
 
-std::string describe_relation(const CatalogData& data, const DdlContext& c, Oid relation) {
-  const TablePtr t = data.table(relation);
-  const SequencePtr s = data.sequence(relation);
-  CHECK(t || s);
-  ObjectName name;
-  name.name = t ? t->name : s->name;
-  std::string out = !t ? "sequence " : t->view ? "view " : "table ";
-  const bool visible = t ? lookup_table(data, c, name) == t : lookup_sequence(data, c, name) == s;
-  if (!visible) out += quoted_identifier(data.schema(t ? t->schema : s->schema)->name) + ".";
-  return out + quoted_identifier(name.name);
+// As messages name them: "view v" depends on "table t".
+struct Dependent {
+  std::string object, on;
+};
+
+template <class Parts>
+const auto& part_with_oid(const Parts& parts, Oid oid) {
+  return *std::ranges::find_if(parts, [&](const auto& p) { return p.oid == oid; });
 }
 
-Status drop_dependent_views(CatalogWriter& w, const DdlContext& c, Oid relation, ColumnId column,
-                            const std::vector<Oid>& going, std::vector<Dependent>* out) {
-  const std::vector<TablePtr> all = w.data().tables(c.database);
-  std::vector<std::pair<TablePtr, std::string>> stack;
-  const auto push_users = [&](Oid used, ColumnId id, const std::string& name) {
-    for (auto t = all.rbegin(); t != all.rend(); ++t)
-      if (view_uses(**t, used, id) &&
-          std::find(going.begin(), going.end(), (*t)->oid) == going.end())
-        stack.emplace_back(*t, name);
-  };
-  std::string object = describe_relation(w.data(), c, relation);
-  if (column != 0)
-    object = "column " + w.data().table(relation)->column(column)->name + " of " + object;
-  push_users(relation, column, object);
-  while (!stack.empty()) {
-    const auto [view, on] = std::move(stack.back());
-    stack.pop_back();
-    if (!w.data().table(view->oid)) continue;
-    const std::string name = describe_relation(w.data(), c, view->oid);
-    if (!session_has_ended(c.manager, *w.data().schema(view->schema))) out->push_back({name, on});
-    RETURN_IF_ERROR(w.remove(view->oid));
-    push_users(view->oid, 0, name);
+std::string describe_part(const CatalogData& data, const DdlContext& c, ObjectPart part) {
+  std::string whole = describe_object(data, c, part.object);
+  const TablePtr t = data.table(part.object);
+  switch (part.kind) {
+    case PartKind::kWhole:
+      break;
+    case PartKind::kColumn:
+      return "column " + t->column(part.id)->name + (t->composite ? " of composite " : " of ") +
+             whole;
+    case PartKind::kDefault:
+      return "default value for column " + t->column(part.id)->name + " of " + whole;
+    case PartKind::kCheck:
+      if (!t)
+        return "constraint " +
+               part_with_oid(type_descriptor(data, part.object)->checks, part.id).name;
+      return "constraint " + part_with_oid(t->checks, part.id).name + " on " + whole;
+    case PartKind::kForeignKey:
+      return "constraint " + part_with_oid(t->foreign_keys, part.id).name + " on " + whole;
+    case PartKind::kIndex:
+      return "index " + quoted_identifier(part_with_oid(t->indexes, part.id).name);
   }
-  return {};
+  return whole;
 }
 
+// Whether the part goes anyway, with its table or with a column that it reads.
+bool goes_with_owner(const CatalogData& data, ObjectPart part, const std::set<ObjectPart>& going) {
+  if (part.kind == PartKind::kWhole) return false;
+  if (going.contains({part.object})) return true;
+  const auto goes = [&](ColumnId id) {
+    return going.contains({part.object, PartKind::kColumn, id});
+  };
+  const TablePtr t = data.table(part.object);
+  const auto reads = [&](const std::string& sql) {
+    if (sql.empty()) return false;
+    std::set<uint32_t> read;
+    if (const auto e = bind_stored(sql, t, CatalogPtr(CatalogPtr(), &data)); e.ok())
+      add_columns_read(**e, &read);
+    return std::ranges::any_of(read, [&](uint32_t at) { return goes(t->columns[at].id); });
+  };
+  if (part.kind == PartKind::kDefault) return goes(part.id);
+  if (part.kind == PartKind::kCheck)
+    return t && reads(part_with_oid(t->checks, part.id).expression_sql);
+  if (part.kind != PartKind::kIndex) return false;
+  const IndexDescriptor& index = part_with_oid(t->indexes, part.id);
+  return reads(index.predicate_sql) ||
+         std::ranges::any_of(index.columns, [&](const IndexColumn& k) {
+           return goes(k.column) || reads(k.expression_sql);
+         });
+}
+
+// All that goes with `roots`, depth first, each with the dependency that led to it.
+std::vector<Dependency> find_dependents(const CatalogData& data, const DdlContext& c,
+                                        const std::vector<ObjectPart>& roots) {
+  std::map<Oid, std::vector<Dependency>> users;
+  for (const Dependency& d : all_dependencies(data, c.database))
+    users[defining_object(d.on)].push_back(d);
+  std::set<ObjectPart> going(roots.begin(), roots.end());
+  std::vector<Dependency> stack, out;
+  const auto push_users = [&](ObjectPart used) {
+    // An array type is older than any other user of its elements.
+    for (const bool array : {true, false}) {
+      for (const Dependency& d : users[used.object]) {
+        if (is_user_array(d.on) != array) continue;
+        if (used.kind == PartKind::kWhole) stack.push_back({d.dependent, d.on, 0, d.automatic});
+        if (used.kind == PartKind::kColumn && d.column == used.id) stack.push_back(d);
+      }
+    }
+  };
+  // As in PostgreSQL, the walk goes from the newest user to the oldest, and is reported backwards.
+  for (auto root = roots.rbegin(); root != roots.rend(); ++root) push_users(*root);
+  std::vector<bool> opened(stack.size());
+  std::set<ObjectPart> automatic;
+  while (!stack.empty()) {
+    const Dependency d = stack.back();
+    if (d.automatic) automatic.insert(d.dependent);
+    if (opened.back()) out.push_back(d);
+    if (going.insert(d.dependent).second) {
+      opened.back() = true;
+      push_users(d.dependent);
+    } else {
+      stack.pop_back();
+    }
+    opened.resize(stack.size());
+  }
+  std::ranges::reverse(out);
+  for (Dependency& d : out) d.automatic = automatic.contains(d.dependent);
+  std::erase_if(out,
+                [&](const Dependency& d) { return goes_with_owner(data, d.dependent, going); });
+  return out;
+}
+
+Status remove_column(CatalogWriter& w, DdlContext& c, const TableDescriptor& t, ColumnId id) {
+  if (t.column(id)->dropped) return {};
+  if (std::ranges::count(t.indexes[0].columns, id, &IndexColumn::column) > 0)
+    return unimplemented("DROP ... CASCADE that reaches a column of a primary key")
+        .with_hint("Drop the column or its table first.");
+  ASSIGN_OR_RETURN(TableDescriptor changed, without_column(w, c, t.oid, t.column(id)->name));
+  return w.put(std::move(changed));
+}
+
+Status remove_whole(CatalogWriter& w, Oid object) {
+  if (w.data().sequence(object))
+    RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(object), std::nullopt));
+  const TablePtr t = w.data().table(object);
+  RETURN_IF_ERROR(w.remove(object));
+  if (!t || t->view || t->composite) return {};
+  for (const ForeignKeyDescriptor& key : t->foreign_keys) {
+    const TablePtr parent = w.data().table(key.referenced_table);
+    if (!parent) continue;
+    TableDescriptor changed = *parent;
+    std::erase(changed.referenced_by, object);
+    RETURN_IF_ERROR(w.put(std::move(changed)));
+  }
+  return mark_garbage(w, t->storage);
+}
+
+Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
+  if (part.kind == PartKind::kWhole) return remove_whole(w, part.object);
+  const auto is_part = [&](const auto& p) { return p.oid == part.id; };
+  if (const TypePtr domain = type_descriptor(w.data(), part.object)) {
+    TypeDescriptor changed = *domain;
+    std::erase_if(changed.checks, is_part);
+    return w.put(changed);
+  }
+  TableDescriptor t = *w.data().table(part.object);
+  if (part.kind == PartKind::kColumn) return remove_column(w, c, t, part.id);
+  if (part.kind == PartKind::kCheck) std::erase_if(t.checks, is_part);
+  if (part.kind == PartKind::kForeignKey) std::erase_if(t.foreign_keys, is_part);
+  if (part.kind == PartKind::kIndex) std::erase_if(t.indexes, is_part);
+  for (ColumnDescriptor& column : t.columns) {
+    if (part.kind != PartKind::kDefault || column.id != part.id) continue;
+    column.default_sql.clear();
+    column.owned_sequence = 0;
+  }
+  return w.put(std::move(t));
+}
+
+// With CASCADE a notice, else 2BP01; nothing for an empty list. `object` is empty for several.
 Status report_dependents(DdlContext& c, const std::string& object,
                          const std::vector<Dependent>& list, bool cascade) {
   if (list.empty()) return {};
@@ -85,13 +197,95 @@ Status report_dependents(DdlContext& c, const std::string& object,
   return {};
 }
 
-Status drop_views_of_column(CatalogWriter& w, DdlContext& c, Oid table,
-                            const ColumnDescriptor& column, bool cascade) {
-  if (w.data().table(table)->column(column.id) == nullptr) return {};  // added by this statement
-  std::vector<Dependent> views;
-  RETURN_IF_ERROR(drop_dependent_views(w, c, table, column.id, {}, &views));
-  return report_dependents(
-      c, "column " + column.name + " of " + describe_relation(w.data(), c, table), views, cascade);
+// Removes the dependents, but not the roots.
+Status drop_dependents(CatalogWriter& w, DdlContext& c, const std::vector<ObjectPart>& roots,
+                       bool cascade) {
+  const CatalogData& data = w.data();
+  std::vector<Dependency> found = find_dependents(data, c, roots);
+  std::vector<Dependent> list;
+  for (const Dependency& d : found) {
+    const TablePtr t = data.table(d.dependent.object);
+    if (d.automatic || (t && session_has_ended(c.manager, *data.schema(t->schema)))) continue;
+    const std::string on = describe_part(
+        data, c, {d.on, d.column != 0 ? PartKind::kColumn : PartKind::kWhole, d.column});
+    if (d.dependent.kind == PartKind::kDefault &&
+        t->column(d.dependent.id)->identity != Identity::kNone) {
+      const std::string column =
+          describe_part(data, c, {t->oid, PartKind::kColumn, d.dependent.id});
+      return ddl_error(sqlstate::kDependentObjectsStillExist,
+                       "cannot drop " + on + " because " + column + " requires it")
+          .with_hint("You can drop " + column + " instead.");
+    }
+    list.push_back({describe_part(data, c, d.dependent), on});
+  }
+  RETURN_IF_ERROR(report_dependents(c, roots.size() == 1 ? describe_part(data, c, roots[0]) : "",
+                                    list, cascade));
+  // Dropping a column binds the table's expressions, so what they name must still exist then.
+  std::ranges::stable_sort(found, {}, [&](const Dependency& d) {
+    const TablePtr t = data.table(d.dependent.object);
+    return d.dependent.kind == PartKind::kColumn                    ? 1
+           : d.dependent.kind != PartKind::kWhole || (t && t->view) ? 0
+                                                                    : 2;
+  });
+  for (const Dependency& d : found) RETURN_IF_ERROR(remove_part(w, c, d.dependent));
+  return {};
+}
+
+// Those that still exist, each once.
+std::vector<ObjectPart> whole_objects(const CatalogData& data, const std::vector<Oid>& objects) {
+  std::vector<ObjectPart> out;
+  for (Oid oid : objects)
+    if ((data.table(oid) || data.sequence(oid) || data.object(oid) || data.schema(oid)) &&
+        std::ranges::count(out, oid, &ObjectPart::object) == 0)
+      out.push_back({oid});
+  return out;
+}
+
+}  // namespace
+
+std::string describe_object(const CatalogData& data, const DdlContext& c, Oid object) {
+  const CatalogTypeScope types(&data, c.database, c.search_path);
+  if (is_user_type(object)) return "type " + format_type(object);
+  if (const SchemaDescriptor* schema = data.schema(object)) return "schema " + schema->name;
+  if (const ObjectPtr o = data.object(object)) {
+    const SchemaDescriptor* schema = data.schema(o->parent);
+    const bool visible = schema == nullptr || std::ranges::count(c.search_path, schema->name) > 0;
+    return o->description((visible ? "" : quoted_identifier(schema->name) + ".") +
+                          quoted_identifier(o->name));
+  }
+  const TablePtr t = data.table(object);
+  const SequencePtr s = data.sequence(object);
+  CHECK(t || s);
+  ObjectName name;
+  name.name = t ? t->name : s->name;
+  std::string out = !t ? "sequence " : t->view ? "view " : t->composite ? "type " : "table ";
+  const bool visible = t ? lookup_table(data, c, name) == t : lookup_sequence(data, c, name) == s;
+  if (!visible) out += quoted_identifier(data.schema(t ? t->schema : s->schema)->name) + ".";
+  return out + quoted_identifier(name.name);
+}
+
+Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& objects,
+                            bool cascade) {
+  const std::vector<ObjectPart> roots = whole_objects(w.data(), objects);
+  if (roots.empty()) return {};
+  RETURN_IF_ERROR(drop_dependents(w, c, roots, cascade));
+  for (const ObjectPart& root : roots) RETURN_IF_ERROR(remove_whole(w, root.object));
+  return {};
+}
+
+std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& c,
+                                     const std::vector<Oid>& objects) {
+  std::vector<Oid> out;
+  for (const Dependency& d : find_dependents(data, c, whole_objects(data, objects)))
+    if (d.dependent.kind == PartKind::kColumn || d.dependent.kind == PartKind::kIndex)
+      out.push_back(d.dependent.object);
+  return out;
+}
+
+Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, ColumnId column,
+                              bool cascade) {
+  if (w.data().table(table)->column(column) == nullptr) return {};  // added by this statement
+  return drop_dependents(w, c, {ObjectPart{table, PartKind::kColumn, column}}, cascade);
 }
 
 Status check_view_column_types(const CatalogData& data, const DdlContext& c,
@@ -103,7 +297,7 @@ Status check_view_column_types(const CatalogData& data, const DdlContext& c,
       if (view_uses(*t, changed.oid, before.id))
         return ddl_error(sqlstate::kFeatureNotSupported,
                          "cannot alter type of a column used by a view or rule")
-            .with_detail("rule _RETURN on " + describe_relation(data, c, t->oid) +
+            .with_detail("rule _RETURN on " + describe_object(data, c, t->oid) +
                          " depends on column \"" + before.name + "\"");
   }
   return {};

@@ -1,34 +1,32 @@
-// What depends on an object that is dropped or changed.
+// Dropping objects together with what depends on them.
+//
+// A new kind of ObjectDescriptor needs only its `depends_on` and description(). A new part of a
+// table needs an ObjectPart::Kind, its edges in dependency_graph.cc, and a case in describe_part()
+// and remove_part().
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "sql/catalog/dependency_graph.h"
 #include "sql/schema/schema_change.h"
 
 namespace quorate::sql {
 
-// As messages name them: "view v" depends on "table t".
-struct Dependent {
-  std::string object, on;
-};
+// "table t", "view s.v", "type e": with the schema if the search path does not find it.
+std::string describe_object(const CatalogData& data, const DdlContext& c, Oid object);
 
-// "table t", "view s.v", "sequence q": with the schema if the search path does not find it.
-std::string describe_relation(const CatalogData& data, const DdlContext& c, Oid relation);
+// Drops schemas, relations and other objects. What else has to go is named in a notice with
+// `cascade`, and is 2BP01 without.
+Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& objects,
+                            bool cascade);
+// The tables that would lose a column or an index: nobody may use them meanwhile.
+std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& c,
+                                     const std::vector<Oid>& objects);
 
-// Drops the views that use a relation (column 0) or one of its columns, and those that use them.
-// Lists them in `out`, for report_dependents() to fail the statement or not. Leaves those in
-// `going` to the caller.
-Status drop_dependent_views(CatalogWriter& w, const DdlContext& c, Oid relation, ColumnId column,
-                            const std::vector<Oid>& going, std::vector<Dependent>* out);
-
-// With CASCADE a notice, else 2BP01; nothing for an empty list. `object` is empty for several.
-Status report_dependents(DdlContext& c, const std::string& object,
-                         const std::vector<Dependent>& list, bool cascade);
-
-// DROP COLUMN: both of these.
-Status drop_views_of_column(CatalogWriter& w, DdlContext& c, Oid table,
-                            const ColumnDescriptor& column, bool cascade);
+// DROP COLUMN: the same for what depends on the column outside its table.
+Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, ColumnId column,
+                              bool cascade);
 
 // 0A000 if a column that a view uses has another type in `changed` than in the catalog.
 Status check_view_column_types(const CatalogData& data, const DdlContext& c,

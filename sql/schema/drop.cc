@@ -4,6 +4,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/types.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
@@ -26,6 +27,7 @@ const char* kind_name(DropKind k) {
 }
 
 const char* drop_hint(const char* kind) {
+  if (std::string_view(kind) == "type") return "Use DROP TYPE to remove a type.";
   if (std::string_view(kind) == "view") return "Use DROP VIEW to remove a view.";
   return std::string_view(kind) == "table"      ? "Use DROP TABLE to remove a table."
          : std::string_view(kind) == "sequence" ? "Use DROP SEQUENCE to remove a sequence."
@@ -37,72 +39,6 @@ Status dependents(const std::string& object, const std::string& detail) {
                    "cannot drop " + object + " because other objects depend on it")
       .with_detail(detail)
       .with_hint("Use DROP ... CASCADE to drop the dependent objects too.");
-}
-
-Status drop_sequence(CatalogWriter& w, const DdlContext& c, Oid oid, const std::vector<Oid>& going,
-                     std::vector<Dependent>* out) {
-  RETURN_IF_ERROR(drop_dependent_views(w, c, oid, 0, going, out));
-  // Defaults hold a sequence by its number.
-  const std::string reference = std::to_string(oid).insert(0, 1, '\'') + "'::regclass";
-  for (const TablePtr& t : w.data().tables(c.database)) {
-    if (std::find(going.begin(), going.end(), t->oid) != going.end()) continue;
-    for (size_t i = 0; i < t->columns.size(); ++i) {
-      if (t->columns[i].default_sql.find(reference) == std::string::npos) continue;
-      const std::string sequence = describe_relation(w.data(), c, oid);
-      const std::string column =
-          "column " + t->columns[i].name + " of " + describe_relation(w.data(), c, t->oid);
-      if (t->columns[i].identity != Identity::kNone)
-        return ddl_error(sqlstate::kDependentObjectsStillExist,
-                         "cannot drop " + sequence + " because " + column + " requires it")
-            .with_hint("You can drop " + column + " instead.");
-      if (!session_has_ended(c.manager, *w.data().schema(t->schema)))
-        out->push_back({"default value for " + column, sequence});
-      TableDescriptor changed = *w.data().table(t->oid);
-      changed.columns[i].default_sql.clear();
-      if (changed.columns[i].owned_sequence == oid) changed.columns[i].owned_sequence = 0;
-      RETURN_IF_ERROR(w.put(std::move(changed)));
-    }
-  }
-  RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(oid), std::nullopt));
-  return w.remove(oid);
-}
-
-// Takes `table` out of the lists of those that it refers to.
-Status forget_references(CatalogWriter& w, const TableDescriptor& t) {
-  for (const auto& f : t.foreign_keys) {
-    TablePtr parent = w.data().table(f.referenced_table);
-    if (!parent || parent->oid == t.oid) continue;
-    TableDescriptor changed = *parent;
-    std::erase(changed.referenced_by, t.oid);
-    RETURN_IF_ERROR(w.put(std::move(changed)));
-  }
-  return {};
-}
-
-// Drops a table, view or sequence, which is one of `going`. What else goes with it is put in `out`.
-Status drop_relation(CatalogWriter& w, const DdlContext& c, Oid oid, const std::vector<Oid>& going,
-                     std::vector<Dependent>* out) {
-  const TablePtr t = w.data().table(oid);
-  if (!t) return w.data().sequence(oid) ? drop_sequence(w, c, oid, going, out) : Status();
-  for (const SequencePtr& s : w.data().sequences(c.database))
-    if (s->owner_table == oid) RETURN_IF_ERROR(drop_sequence(w, c, s->oid, going, out));
-  for (Oid child : t->referenced_by) {
-    const TablePtr other = w.data().table(child);
-    if (!other || child == oid) continue;
-    const bool goes = std::find(going.begin(), going.end(), child) != going.end();
-    for (const auto& f : other->foreign_keys)
-      if (f.referenced_table == oid && !goes)
-        out->push_back({"constraint " + f.name + " on " + describe_relation(w.data(), c, child),
-                        describe_relation(w.data(), c, oid)});
-    TableDescriptor changed = *other;
-    std::erase_if(changed.foreign_keys,
-                  [&](const ForeignKeyDescriptor& f) { return f.referenced_table == oid; });
-    RETURN_IF_ERROR(w.put(std::move(changed)));
-  }
-  RETURN_IF_ERROR(drop_dependent_views(w, c, oid, 0, going, out));
-  RETURN_IF_ERROR(forget_references(w, *t));
-  if (!t->view) RETURN_IF_ERROR(mark_garbage(w, t->storage));
-  return w.remove(oid);
 }
 
 Status drop_index(CatalogWriter& w, TablePtr t, size_t position) {
@@ -126,8 +62,8 @@ Status drop_index(CatalogWriter& w, TablePtr t, size_t position) {
   return w.put(std::move(changed));
 }
 
-Status drop_schema(CatalogWriter& w, DdlContext& c, const ObjectName& name, bool if_exists,
-                   bool cascade) {
+Status find_schema_to_drop(CatalogWriter& w, DdlContext& c, const ObjectName& name, bool if_exists,
+                           std::vector<Oid>* going) {
   const SchemaDescriptor* found = w.data().schema(c.database, name.name);
   if (found == nullptr) {
     if (!if_exists)
@@ -135,16 +71,9 @@ Status drop_schema(CatalogWriter& w, DdlContext& c, const ObjectName& name, bool
     notice(&c, "schema \"" + name.name + "\" does not exist, skipping");
     return {};
   }
-  Oid oid = found->oid;
   if (is_temporary_schema(name.name)) return unimplemented("DROP SCHEMA of a temporary schema");
-  const std::vector<Oid> going = relations_in(w.data(), *found);
-  std::vector<Dependent> list;
-  for (Oid relation : going) {
-    list.push_back({describe_relation(w.data(), c, relation), "schema " + name.name});
-    RETURN_IF_ERROR(drop_relation(w, c, relation, going, &list));
-  }
-  RETURN_IF_ERROR(report_dependents(c, "schema " + name.name, list, cascade));
-  return w.remove(oid);
+  going->push_back(found->oid);
+  return {};
 }
 
 }  // namespace
@@ -161,21 +90,24 @@ std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescri
     const TablePtr owner = catalog.table(s->owner_table);
     if (s->schema == schema.oid && (!owner || owner->schema != schema.oid)) out.push_back(s->oid);
   }
+  for (const auto& [oid, object] : catalog.objects())
+    if (object->parent == schema.oid) out.push_back(oid);
   std::sort(out.begin(), out.end());
   return out;
 }
 
 Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations) {
-  std::vector<Dependent> unused;
-  for (Oid oid : relations) RETURN_IF_ERROR(drop_relation(w, c, oid, relations, &unused));
-  return {};
+  const size_t notices = c.notices.size();
+  Status dropped = drop_with_dependents(w, c, relations, true);
+  c.notices.resize(notices);
+  return dropped;
 }
 
 Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
-  std::vector<Oid> going;
+  std::vector<Oid> going = s.objects;
   for (const auto& name : s.names) {
     if (s.kind == DropKind::kSchema) {
-      RETURN_IF_ERROR(drop_schema(w, c, name, s.if_exists, s.cascade));
+      RETURN_IF_ERROR(find_schema_to_drop(w, c, name, s.if_exists, &going));
       continue;
     }
     if (!name.schema.empty() &&
@@ -192,6 +124,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
     TablePtr of_index = lookup_index(w.data(), c, name, &position);
     const char* found = table ? "table" : sequence ? "sequence" : of_index ? "index" : nullptr;
     if (table && table->view) found = "view";
+    if (table && table->composite) found = "type";
     if (found == nullptr) {
       std::string message =
           std::string(kind_name(s.kind)) + " \"" + display_name(name) + "\" does not exist";
@@ -215,10 +148,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
       going.push_back(sequence->oid);
     }
   }
-  const std::string object = going.size() == 1 ? describe_relation(w.data(), c, going[0]) : "";
-  std::vector<Dependent> list;
-  for (Oid oid : going) RETURN_IF_ERROR(drop_relation(w, c, oid, going, &list));
-  return report_dependents(c, object, list, s.cascade);
+  return drop_with_dependents(w, c, going, s.cascade);
 }
 
 Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
@@ -241,6 +171,10 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
   for (const auto& q : w.data().sequences(oid)) RETURN_IF_ERROR(w.remove(q->oid));
   std::vector<Oid> schemas;
   for (const auto* n : w.data().schemas(oid)) schemas.push_back(n->oid);
+  const std::map<Oid, ObjectPtr> objects = w.data().objects();
+  for (const auto& [id, object] : objects)
+    if (object->parent == oid || std::ranges::count(schemas, object->parent) > 0)
+      RETURN_IF_ERROR(w.remove(id));
   for (Oid n : schemas) RETURN_IF_ERROR(w.remove(n));
   return w.remove(oid);
 }
@@ -298,6 +232,7 @@ Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s) {
     for (auto& column : t.columns)
       if (!column.dropped && column.name == s.old_part) {
         column.name = s.new_name;
+        RETURN_IF_ERROR(check_row_type_change(w.data(), c.database, t));
         RETURN_IF_ERROR(restate_expressions(w, found, &t));
         return w.put(std::move(t));
       }
@@ -370,6 +305,7 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
   Oid schema = table ? table->schema : sequence ? sequence->schema : of_index->schema;
   if (w.data().relation_exists(schema, s.new_name))
     return ddl_error(sqlstate::kDuplicateTable, "relation \"" + s.new_name + "\" already exists");
+  if (table) RETURN_IF_ERROR(check_type_name_free(w.data(), schema, s.new_name));
   if (sequence) {
     SequenceDescriptor d = *sequence;
     d.name = s.new_name;

@@ -4,7 +4,9 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/dependencies.h"
 #include "sql/schema/temporary.h"
+#include "sql/schema/types.h"
 
 namespace quorate::sql {
 
@@ -139,9 +141,12 @@ Status clear_offline(CatalogWriter& w, const std::vector<Oid>& tables) {
 
 // What needs no rows.
 Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
+  const CatalogTypeScope types(&w.data(), c.database, c.search_path);
   if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
   if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
   if (const auto* s = std::get_if<CreateView>(&ddl)) return create_view(w, c, *s);
+  if (const auto* s = std::get_if<CreateType>(&ddl)) return create_type(w, c, *s);
+  if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s).status();
   if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return create_table(w, c, *s);
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
@@ -168,8 +173,10 @@ Status note_numbers(CatalogWriter& w, const BackfillJob& job, uint64_t rows) {
 }
 
 // Within one transaction, rows and all: nobody else has the table.
-Task<Status> apply_alter(const AlterTable* s, CatalogWriter* w, DdlContext* c) {
-  auto change = alter_table(*w, *c, *s);
+Task<Status> apply_alter(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
+  const auto* type = std::get_if<AlterType>(ddl);
+  auto change =
+      type != nullptr ? alter_type(*w, *c, *type) : alter_table(*w, *c, std::get<AlterTable>(*ddl));
   if (!change.ok()) co_return change.status();
   for (size_t i = 0; i < change->jobs.size(); ++i) {
     auto job = change->jobs[i];
@@ -196,7 +203,7 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
     co_await txn->rollback();
     co_return Status();
   }
-  if (status.ok()) status = co_await apply_alter(&std::get<AlterTable>(*ddl), &writer, c);
+  if (status.ok()) status = co_await apply_alter(ddl, &writer, c);
   if (status.ok()) status = clear_offline(writer, c->offline);
   if (status.ok()) status = writer.seal();
   if (!status.ok()) {
@@ -281,6 +288,7 @@ Task<Status> advance_index(DdlContext* c, Oid table, Oid index, uint64_t version
 // Adds the index to the descriptor; 0 in *index where IF NOT EXISTS found one.
 Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
                    Oid* table, Oid* index) {
+  const CatalogTypeScope types(&w.data(), c.database, c.search_path);
   ASSIGN_OR_RETURN(TablePtr old, require_table(w.data(), c, s.table));
   *table = old->oid;
   *index = 0;
@@ -420,6 +428,17 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   };
   if (const auto* s = std::get_if<CreateTable>(&ddl)) {
     add_parents(s->foreign_keys);
+  } else if (const auto* s = std::get_if<AlterType>(&ddl)) {
+    out = tables_to_prove(data, c, *s);
+  } else if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->cascade) {
+    out = s->objects;
+    for (const ObjectName& n : s->names) {
+      if (s->kind != DropKind::kSchema)
+        add(n);
+      else if (const SchemaDescriptor* schema = data.schema(c.database, n.name))
+        out.push_back(schema->oid);
+    }
+    out = tables_losing_parts(data, c, out);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     for (const auto& n : s->names) add(n);
     // Tables may refer to themselves and to each other.
@@ -485,7 +504,8 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       if (!done.ok()) break;
     }
     bool missing = false;
-    if (std::holds_alternative<AlterTable>(*ddl)) {
+    if (std::holds_alternative<AlterTable>(*ddl) ||
+        (std::holds_alternative<AlterType>(*ddl) && !c->offline.empty())) {
       done = co_await alter_alone(ddl, c, &missing);
     } else {
       Step step = [ddl, c, &missing](CatalogWriter& w) -> Status {
@@ -497,9 +517,10 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       auto version = co_await publish(c, step);
       done = version.status();
       const auto* view = std::get_if<CreateView>(ddl);
-      const bool takes_away = (view != nullptr && view->replace) ||
-                              std::holds_alternative<DropObjects>(*ddl) ||
-                              std::holds_alternative<Rename>(*ddl);
+      const bool takes_away =
+          (view != nullptr && view->replace) || std::holds_alternative<CreateType>(*ddl) ||
+          std::holds_alternative<AlterType>(*ddl) || std::holds_alternative<DropObjects>(*ddl) ||
+          std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }
     // Once more from the beginning: what was written stands under ids that are used up.
@@ -549,8 +570,8 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     CO_ASSIGN_OR_RETURN(Oid storage, w->allocate_oid());
     c->reserved.push_back(storage);
   }
-  if (const auto* s = std::get_if<AlterTable>(ddl)) {
-    CO_RETURN_IF_ERROR(co_await apply_alter(s, w, c));
+  if (std::holds_alternative<AlterTable>(*ddl) || std::holds_alternative<AlterType>(*ddl)) {
+    CO_RETURN_IF_ERROR(co_await apply_alter(ddl, w, c));
   } else if (const auto* s = std::get_if<CreateIndex>(ddl)) {
     CO_RETURN_IF_ERROR(co_await create_index_in(s, w, c));
   } else {

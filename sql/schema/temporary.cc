@@ -35,6 +35,7 @@ Status drop_whole_schemas(CatalogWriter& w, DdlContext& c, const std::vector<Oid
 }  // namespace
 
 bool creates_temporary_relation(const Ddl& ddl) {
+  if (const auto* s = std::get_if<CreateType>(&ddl)) return s->name.schema == kTemporaryAlias;
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return s->name.schema == kTemporaryAlias;
   if (const auto* s = std::get_if<CreateView>(&ddl)) return s->name.schema == kTemporaryAlias;
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return s->name.schema == kTemporaryAlias;

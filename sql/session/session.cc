@@ -32,6 +32,8 @@ void SessionImpl::Running::begin_statement() {
       session_.transaction_time_fixed_ ? eval.io.transaction_micros : eval.statement_micros;
   eval.io = settings.io;
   eval.io.catalog = &session_.world_;
+  eval.io.types = &session_.world_.types;
+  session_.world_.types.io = &eval.io;
   eval.io.transaction_micros = transaction_micros;
   stop_timer();
   if (settings.statement_timeout_ms <= 0) return;

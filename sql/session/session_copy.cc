@@ -82,7 +82,11 @@ Status read_fields(const CopyTarget& target, const CopyReader& reader, bool bina
   if (fields.size() != target.columns.size())
     return with_line(wrong_count(fields.size(), target), target, reader, std::nullopt, {}, !binary);
   for (size_t i = 0; i < fields.size(); ++i) {
-    if (!fields[i]) continue;
+    if (!fields[i]) {
+      if (Status s = check_domain(target.types[i].oid, Datum::null(), io); !s.ok())
+        return with_line(s, target, reader, i, {}, false);
+      continue;
+    }
     Result<Datum> v(Status(internal_error("not read")));
     if (binary) {
       v = receive_binary(target.types[i], *fields[i], io);

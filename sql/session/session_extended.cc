@@ -137,8 +137,11 @@ Status SessionImpl::bind(std::string_view portal_name, std::string_view statemen
   portal->empty = prepared.empty;
   portal->prepared = found->second;
   eval_.io.catalog = &world_;
+  eval_.io.types = &world_.types;
+  world_.types.io = &eval_.io;
   for (size_t i = 0; i < params.size(); ++i) {
     if (!params[i].bytes) {
+      RETURN_IF_ERROR(check_domain(types[i].oid, Datum::null(), eval_.io));
       portal->params.emplace_back();
       continue;
     }

@@ -7,6 +7,7 @@
 #include "sql/session/awaited_calls.h"
 #include "sql/session/node_services.h"
 #include "sql/session/notify/session_channels.h"
+#include "sql/session/session_types.h"
 #include "sql/session/settings.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/session_lists.h"
@@ -16,10 +17,13 @@ namespace quorate::sql {
 class SessionWorld final : public SessionFunctions, public SessionLists, public CatalogNames {
  public:
   SessionWorld(NodeServices& node, Settings& settings)
-      : locks(node.advisory_locks),
+      : types(*this, node.catalog),
+        locks(node.advisory_locks),
         channels(node.notifications),
         node_(node),
         settings_(settings) {}
+
+  SessionTypes types;
 
   // --- set by the session ---
   std::string user, database_name;

@@ -147,6 +147,7 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   notices_ = std::move(context.notices);
   *used = std::move(context.used_tables);
   perhaps_fail_check();
+  const TypeScope types(eval_.io);
   ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
   out->params = std::move(context.params);
   out->cacheable = !context.uncacheable && writer_ == nullptr;

@@ -1,6 +1,7 @@
 #include "sql/system/catalog_functions.h"
 
 #include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/types.h"
 #include "sql/system/comments.h"
 #include "sql/system/names.h"
 #include "sql/system/rows.h"
@@ -32,8 +33,12 @@ Result<Datum> table_is_visible(const CatalogReader& r, Args a) {
   std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
   return relation ? flag(r.view().visible(*relation)) : null();
 }
-// Types, functions and operators all stand in pg_catalog, which every search path holds.
-Result<Datum> type_is_visible(const CatalogReader&, Args a) {
+// Built-in types, functions and operators all stand in pg_catalog, which every search path holds.
+Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
+  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type)) {
+    const TypeName name = name_of_type(r.view().catalog(), type);
+    return name.schema == 0 ? null() : flag(format_type(type) == quoted_identifier(name.name));
+  }
   return find_type(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
 Result<Datum> function_is_visible(const CatalogReader&, Args a) {
@@ -85,6 +90,9 @@ Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
     for (const IndexDescriptor& i : t->indexes)
       if (i.constraint && i.oid == oid) return text(key_definition(*t, i));
   }
+  for (const TypePtr& t : enums_and_domains(r.view().catalog(), r.view().database()))
+    for (const CheckDescriptor& c : t->checks)
+      if (c.oid == oid) return text(check_definition(c, style));
   return null();
 }
 
@@ -427,6 +435,7 @@ CatalogReader::CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::
       facts_(std::move(facts)) {}
 
 Result<Datum> CatalogReader::call(Oid, std::string_view name, std::span<const Datum> args) const {
+  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   for (const system::Entry& e : system::kCalls)
     if (e.name == name) return e.call(*this, args);
   return unimplemented(std::string(name) + "()");

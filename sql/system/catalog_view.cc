@@ -1,5 +1,6 @@
 #include "sql/system/catalog_view.h"
 
+#include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
@@ -15,6 +16,7 @@ Relation of_table(const TablePtr& t) {
   r.name = t->name;
   r.table = t;
   if (t->view) r.kind = 'v';
+  if (t->composite) r.kind = 'c';
   return r;
 }
 Relation of_index(const TablePtr& t, const IndexDescriptor& index) {
@@ -178,13 +180,14 @@ std::string CatalogView::shown_expression(std::string_view sql) const {
     out.append(kCast);
     sql.remove_prefix(at + kCast.size());
   }
-  return out.append(sql);
+  return with_type_names(out.append(sql));
 }
 
 std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,
                                     size_t column, Style style) {
   if (column <= index.columns.size())
-    return index_key_text(table, index.columns[column - 1], style == Style::kPretty);
+    return with_type_names(
+        index_key_text(table, index.columns[column - 1], style == Style::kPretty));
   return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
 }
 
@@ -206,7 +209,8 @@ std::string index_definition(const TableDescriptor& table, const IndexDescriptor
   if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
   if (!index.partial()) return out;
   return out + " WHERE " +
-         (style == Style::kPretty ? pretty_expression(index.predicate_sql) : index.predicate_sql);
+         with_type_names(style == Style::kPretty ? pretty_expression(index.predicate_sql)
+                                                 : index.predicate_sql);
 }
 
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index) {
@@ -220,7 +224,7 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
 std::string check_definition(const CheckDescriptor& check, Style style) {
   std::string text = style == Style::kPretty ? pretty_expression(check.expression_sql)
                                              : std::string(check.expression_sql);
-  return "CHECK (" + text + ")" + (check.validated ? "" : " NOT VALID");
+  return "CHECK (" + with_type_names(text) + ")" + (check.validated ? "" : " NOT VALID");
 }
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

@@ -32,6 +32,7 @@ class CatalogView {
 
   const CatalogSnapshot& catalog() const { return catalog_; }
   Oid database() const { return database_; }
+  const std::vector<std::string>& path() const { return path_; }
 
   std::vector<SchemaName> schemas() const;
   std::optional<SchemaName> schema(std::string_view name) const;

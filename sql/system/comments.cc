@@ -1,5 +1,6 @@
 #include "sql/system/comments.h"
 
+#include "sql/catalog/types.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -10,7 +11,10 @@ using CommentVisitor =
     std::function<void(Oid object, Oid catalog, ColumnId column, const std::string& comment)>;
 
 void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
-  visit(t.oid, kRelationClass, 0, t.comment);
+  if (t.composite)
+    visit(row_type_of(t.oid), kTypeClass, 0, t.comment);
+  else
+    visit(t.oid, kRelationClass, 0, t.comment);
   for (const auto& c : t.columns)
     if (!c.dropped) visit(t.oid, kRelationClass, c.id, c.comment);
   for (const auto& i : t.indexes) {
@@ -23,6 +27,10 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
 
 void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {
   for (const auto* s : catalog.schemas(database)) visit(s->oid, kNamespaceClass, 0, s->comment);
+  for (const TypePtr& t : enums_and_domains(catalog, database)) {
+    visit(t->oid, kTypeClass, 0, t->comment);
+    for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);
+  }
   for (const auto& t : catalog.tables(database)) visit_comments(*t, visit);
   for (const auto& s : catalog.sequences(database)) visit(s->oid, kRelationClass, 0, s->comment);
 }

@@ -4,6 +4,7 @@
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
+#include "sql/system/user_types.h"
 #include "sql/system/views.h"
 #include "values/types/btree_classes.h"
 
@@ -80,6 +81,7 @@ struct Constraint {
   const ForeignKeyDescriptor* key = nullptr;
   std::vector<ColumnId> columns;
   std::string_view expression;
+  const TypeDescriptor* domain = nullptr;  // instead of `table`
 };
 
 Oid index_oid(const Source& s, const ForeignKeyDescriptor& key) {
@@ -104,13 +106,13 @@ void add_constraint(const Constraint& c, Rows* out) {
   const Datum operators = k != nullptr ? equality_operators(*c.table, *k) : null();
   out->add({num(c.oid),
             text(c.name),
-            num(c.table->schema),
+            num(c.domain != nullptr ? c.domain->parent : c.table->schema),
             letter(c.type),
             flag(k != nullptr && k->deferrable != Deferrable::kNo),
             flag(k != nullptr && k->deferrable == Deferrable::kInitiallyDeferred),
             flag(c.validated),
-            num(c.table->oid),
-            num(0),
+            num(c.domain != nullptr ? 0 : c.table->oid),
+            num(c.domain != nullptr ? c.domain->oid : 0),
             num(c.index),
             num(0),
             num(k != nullptr ? k->referenced_table : 0),
@@ -156,6 +158,20 @@ std::vector<Constraint> constraints(const Source& s, const TableDescriptor& t) {
 void fill_constraint(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const Constraint& c : constraints(s, *t)) add_constraint(c, out);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    for (const CheckDescriptor& c : t->checks)
+      add_constraint({c.oid,
+                      c.name,
+                      'c',
+                      c.validated,
+                      false,
+                      nullptr,
+                      0,
+                      nullptr,
+                      {},
+                      c.expression_sql,
+                      t.get()},
+                     out);
 }
 
 // --- pg_attrdef ---
@@ -165,14 +181,11 @@ bool has_default(const ColumnDescriptor& c) {
   return !c.dropped && !c.default_sql.empty() && c.identity == Identity::kNone;
 }
 
-// Defaults have no OID of their own in a descriptor; the pair gives one that is unique there.
-Oid default_oid(const TableDescriptor& t, const ColumnDescriptor& c) { return t.oid * 1600 + c.id; }
-
 void fill_attrdef(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const ColumnDescriptor& c : t->columns)
       if (has_default(c))
-        out->add({num(default_oid(*t, c)), num(t->oid), num(c.id),
+        out->add({num(default_oid(t->oid, c.id)), num(t->oid), num(c.id),
                   text(c.generated_sql.empty() ? c.default_sql : c.generated_sql)});
 }
 
@@ -212,13 +225,14 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
 
 void fill_depend(const Source& s, Rows* out) {
   add_extension_members(out);
+  add_type_dependencies(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->view) add_view_dependencies(*t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
-      const Object self{kAttrdefClass, default_oid(*t, c)};
+      const Object self{kAttrdefClass, default_oid(t->oid, c.id)};
       add_dependency(self, {kRelationClass, t->oid, c.id}, 'a', out);
       expression_dependencies(self, c.default_sql, out);
     }

@@ -1,5 +1,7 @@
 // information_schema, from the same descriptors as pg_catalog.
+#include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/types.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
@@ -100,6 +102,88 @@ Precision precision_of(Type type) {
   return p;
 }
 
+// A type as the views name it.
+struct DataType {
+  Datum kind, schema, name;
+  DataType(const Names& names, Oid type) {
+    const TypeName user = name_of_type(names.view.catalog(), type);
+    kind = text(type_info(type).is_array() ? "ARRAY"
+                : is_user_type(type)       ? "USER-DEFINED"
+                                           : format_type(type));
+    schema = is_user_type(type) ? names.schema(user.schema) : text("pg_catalog");
+    name = is_user_type(type) ? text(user.name) : text(type_info(type).name);
+  }
+};
+
+void fill_domains(const Source& s, Rows* out) {
+  const Names names(s);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database)) {
+    if (!is_domain(t->oid)) continue;
+    const DataType base(names, t->base.oid);
+    const Precision p = precision_of(t->base);
+    const Datum initial =
+        t->default_sql.empty() ? null() : text(names.view.shown_expression(t->default_sql));
+    out->add({names.database, names.schema(t->parent),
+              text(t->name),  base.kind,
+              p.length,       p.octets,
+              null(),         null(),
+              null(),         null(),
+              null(),         null(),
+              p.precision,    p.radix,
+              p.scale,        p.datetime,
+              p.interval,     null(),
+              initial,        names.database,
+              base.schema,    base.name,
+              null(),         null(),
+              null(),         null(),
+              text("1")});
+  }
+}
+
+void fill_user_defined_types(const Source& s, Rows* out) {
+  const Names names(s);
+  const Datum no = null();
+  for (const TablePtr& t : s.catalog.tables(s.database))
+    if (t->composite)
+      out->add({names.database,
+                names.schema(t->schema),
+                text(t->name),
+                text("STRUCTURED"),
+                yes_no(true),
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no});
+}
+
+void fill_domain_constraints(const Source& s, Rows* out) {
+  const Names names(s);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    for (const CheckDescriptor& c : t->checks)
+      out->add({names.database, names.schema(t->parent), text(c.name), names.database,
+                names.schema(t->parent), text(t->name), yes_no(false), yes_no(false)});
+}
+
 struct Column {
   const Relation* relation = nullptr;
   std::string_view name;
@@ -114,8 +198,10 @@ struct Column {
 };
 
 void add_column(const Names& names, const Column& c, Rows* out, bool writable = false) {
-  const TypeInfo& t = type_info(c.type.oid);
-  const Precision p = precision_of(c.type);
+  const TypePtr domain =
+      is_domain(c.type.oid) ? type_descriptor(names.view.catalog(), c.type.oid) : nullptr;
+  const DataType type(names, domain ? domain->base.oid : c.type.oid);
+  const Precision p = precision_of(domain ? domain->base : c.type);
   const bool identity = c.identity != Identity::kNone;
   const bool numbered = identity && c.sequence;
   const auto of_sequence = [&](int64_t v) { return text(std::to_string(v)); };
@@ -128,8 +214,8 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             num(c.number),
             c.default_sql.empty() || identity ? null()
                                               : text(names.view.shown_expression(c.default_sql)),
-            yes_no(!c.not_null),
-            text(t.is_array() ? std::string("ARRAY") : format_type(c.type.oid)),
+            yes_no(!c.not_null && !(domain && domain->not_null)),
+            type.kind,
             p.length,
             p.octets,
             p.precision,
@@ -144,12 +230,12 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             other_collation ? names.database : null(),
             other_collation ? text("pg_catalog") : null(),
             other_collation ? text(find_collation(collation)->name()) : null(),
-            null(),
-            null(),
-            null(),
+            domain ? names.database : null(),
+            domain ? names.schema(domain->parent) : null(),
+            domain ? text(domain->name) : null(),
             names.database,
-            text("pg_catalog"),
-            text(t.name),
+            type.schema,
+            type.name,
             null(),
             null(),
             null(),
@@ -164,7 +250,7 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             numbered ? of_sequence(c.sequence->min) : null(),
             yes_no(numbered && c.sequence->cycle),
             text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
-            c.generated_sql.empty() ? null() : text(c.generated_sql),
+            c.generated_sql.empty() ? null() : text(with_type_names(c.generated_sql)),
             yes_no(writable)});
 }
 
@@ -226,9 +312,14 @@ void fill_table_constraints(const Source& s, Rows* out) {
 
 void fill_check_constraints(const Source& s, Rows* out) {
   const Names names(s);
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    for (const CheckDescriptor& c : t->checks)
+      out->add({names.database, names.schema(t->parent), text(c.name),
+                text(with_type_names(c.expression_sql))});
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const CheckDescriptor& c : t->checks)
-      out->add({names.database, names.schema(t->schema), text(c.name), text(c.expression_sql)});
+      out->add({names.database, names.schema(t->schema), text(c.name),
+                text(with_type_names(c.expression_sql))});
     for (const ColumnDescriptor& c : t->columns)
       if (c.not_null && !c.dropped)
         out->add({names.database, names.schema(t->schema),
@@ -374,6 +465,9 @@ void fill_table_privileges(const Source& s, Rows* out) {
 }
 
 constexpr Filler kInformationSchemaFillers[] = {
+    {"user_defined_types", fill_user_defined_types},
+    {"domains", fill_domains},
+    {"domain_constraints", fill_domain_constraints},
     {"information_schema_catalog_name", fill_catalog_name},
     {"enabled_roles", fill_enabled_roles},
     {"schemata", fill_schemata},

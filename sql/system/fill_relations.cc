@@ -47,7 +47,7 @@ ClassFacts class_facts(const Relation& r) {
   if (r.index != nullptr) {
     f.am = kBtreeAm;
     f.columns = r.index->columns.size() + r.index->included.size();
-  } else if (r.table && r.table->view) {
+  } else if (r.table && (r.table->view || r.table->composite)) {
     f.tuples = -1;
     f.columns = r.table->columns.size();
   } else if (r.table) {
@@ -78,7 +78,7 @@ void fill_class(const Source& s, Rows* out) {
     out->add({num(r.oid),
               text(r.name),
               num(r.schema),
-              num(0),
+              num(r.table && r.index == nullptr ? row_type_of(r.oid) : 0),
               num(0),
               num(kSuperuser),
               num(f.am),

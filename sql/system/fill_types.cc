@@ -1,8 +1,10 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
+#include "sql/system/catalog_view.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
 #include "sql/system/system_tables.h"
+#include "sql/system/user_types.h"
 #include "values/functions/registry.h"
 #include "values/types/btree_classes.h"
 #include "values/types/character_set.h"
@@ -19,6 +21,7 @@ Datum io_function(const TypeInfo& t, std::string_view suffix) {
 
 // Arrays take their element's modifier functions.
 Datum modifier_function(const TypeInfo& t, std::string_view suffix) {
+  if (is_user_type(t.oid)) return num(0);
   const TypeInfo& of = t.is_array() && t.element != 0 ? type_info(t.element) : t;
   std::string stem(of.io_stem);
   if (!stem.empty() && stem.back() == '_') stem.pop_back();
@@ -32,40 +35,51 @@ Oid subscript_handler(const TypeInfo& t) {
   return t.oid == oid::kJsonb ? 6098 : 0;
 }
 
-void fill_type(const Source&, Rows* out) {
-  for (const TypeInfo& t : all_types())
-    out->add({num(t.oid),
-              text(t.name),
-              num(kPgCatalog),
-              num(kSuperuser),
-              num(t.len),
-              flag(t.by_value),
-              letter(t.kind),
-              letter(t.category),
-              flag(t.preferred),
-              flag(true),
-              letter(','),
-              num(0),
-              num(subscript_handler(t)),
-              num(t.element),
-              num(t.array),
-              io_function(t, "in"),
-              io_function(t, "out"),
-              io_function(t, "recv"),
-              io_function(t, "send"),
-              modifier_function(t, "typmodin"),
-              modifier_function(t, "typmodout"),
-              num(t.is_array() ? 3816 : 0),
-              letter(t.align),
-              letter(t.storage),
-              flag(false),
-              num(0),
-              num(-1),
-              num(0),
-              num(t.collation),
-              null(),
-              null(),
-              null()});
+void add_type(const Source& s, const TypeInfo& t, Rows* out) {
+  const TypeName name = is_user_type(t.oid) ? name_of_type(s.catalog, t.oid)
+                                            : TypeName{kPgCatalog, std::string(t.name)};
+  const TypePtr domain = is_domain(t.oid) ? type_descriptor(s.catalog, t.oid) : nullptr;
+  const bool has_default = domain && !domain->default_sql.empty();
+  constexpr Oid kDomainIn = 2597, kDomainRecv = 2598;
+  out->add({num(t.oid),
+            text(name.name),
+            num(name.schema),
+            num(kSuperuser),
+            num(t.len),
+            flag(t.by_value),
+            letter(t.kind),
+            letter(type_info(stored_as(t.oid)).category),
+            flag(t.preferred),
+            flag(true),
+            letter(','),
+            num(is_composite(t.oid) ? defining_object(t.oid) : 0),
+            num(subscript_handler(t)),
+            num(t.element),
+            num(t.array),
+            domain ? num(kDomainIn) : io_function(t, "in"),
+            io_function(t, "out"),
+            domain ? num(kDomainRecv) : io_function(t, "recv"),
+            io_function(t, "send"),
+            modifier_function(t, "typmodin"),
+            modifier_function(t, "typmodout"),
+            num(t.is_array() ? 3816 : 0),
+            letter(t.align),
+            letter(t.storage),
+            flag(domain && domain->not_null),
+            num(domain ? domain->base.oid : 0),
+            num(domain ? domain->base.typmod : -1),
+            num(domain && element_type(domain->base.oid) != 0),
+            num(t.collation),
+            has_default ? text(domain->default_sql) : null(),
+            has_default ? text(CatalogView(s.catalog, s.database, s.path())
+                                   .shown_expression(domain->default_sql))
+                        : null(),
+            null()});
+}
+
+void fill_type(const Source& s, Rows* out) {
+  for (const TypeInfo& t : all_types()) add_type(s, t, out);
+  for (Oid type : user_types(s)) add_type(s, type_info(type), out);
 }
 
 // --- pg_proc ---
@@ -234,6 +248,7 @@ constexpr Filler kTypesFillers[] = {
     {"pg_cast", fill_cast},           {"pg_am", fill_am},
     {"pg_opclass", fill_opclass},     {"pg_opfamily", fill_opfamily},
     {"pg_collation", fill_collation}, {"pg_language", fill_language},
+    {"pg_enum", fill_enum},
 };
 
 }  // namespace

@@ -21,6 +21,7 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
     const Type type = c.column == 0       ? c.type
                       : column == nullptr ? Type{oid::kInt8, -1}
                                           : column->type;
+    if (is_user_type(stored_as(type.oid))) break;
     BytesView in = rest;
     Datum value;
     if (!decode_key(type, in, c.descending, c.nulls_first, &value).ok()) break;
@@ -35,7 +36,7 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
 KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
-      if (table->view) continue;
+      if (table->view || table->composite) continue;
       std::string name;
       if (d->oid != database) name = d->name + ".";
       const SchemaDescriptor* schema = catalog.schema(table->schema);

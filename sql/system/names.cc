@@ -1,5 +1,6 @@
 #include "sql/system/names.h"
 
+#include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
@@ -153,6 +154,7 @@ std::string procedure_name(Oid oid) {
 }  // namespace system
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
+  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   if (type == oid::kRegprocedure) return system::resolve_signature(name);
   ASSIGN_OR_RETURN(std::vector<std::string> parts, system::split_name(name));
   switch (type) {
@@ -176,6 +178,7 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
 }
 
 std::string CatalogReader::name_of(Oid type, Oid object) const {
+  const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   switch (type) {
     case oid::kRegclass: {
       std::optional<system::Relation> r = view_.relation(object);

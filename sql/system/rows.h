@@ -19,6 +19,9 @@ inline constexpr Oid kTypeClass = 1247, kAttributeClass = 1249, kProcClass = 125
                      kRelationClass = 1259, kAttrdefClass = 2604, kConstraintClass = 2606,
                      kNamespaceClass = 2615, kDatabaseClass = 1262;
 
+// Defaults have no OID of their own in a descriptor; the pair gives one that is unique there.
+inline Oid default_oid(Oid table, ColumnId column) { return table * 1600 + column; }
+
 using Row = std::vector<Datum>;
 
 class Rows {

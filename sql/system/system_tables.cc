@@ -1,5 +1,6 @@
 #include "sql/system/system_tables.h"
 
+#include "sql/catalog/types.h"
 #include "sql/system/cluster_info.h"
 #include "sql/system/cluster_tables.h"
 #include "sql/system/rows.h"
@@ -29,12 +30,18 @@ class DataTable final : public ShapedTable {
       Status s = co_await cluster_(static_cast<ClusterInfo*>(context.node), context, &out);
       if (!s.ok()) co_return s;
     } else if (fill_ != nullptr) {
-      fill_(source(context), &out);
+      fill(source(context), &out);
     }
     co_return TableRows(out.take());
   }
 
  private:
+  void fill(const Source& s, Rows* out) const {
+    const std::vector<std::string> path = s.path();
+    const CatalogTypeScope types(&s.catalog, s.database, path);
+    fill_(s, out);
+  }
+
   static Source source(const SystemTableContext& context) {
     Source s{*context.catalog, context.database, nullptr, context.eval};
     for (const DatabaseDescriptor* d : context.catalog->databases())

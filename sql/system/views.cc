@@ -74,6 +74,7 @@ void add_view_dependencies(const TableDescriptor& t, Rows* out) {
   add(t.oid, 0, 'i');
   const auto& list = t.view->dependencies;
   for (size_t i = 0; i < list.size(); ++i) {
+    if (is_user_type(list[i].first)) continue;
     // A relation is listed as a whole only if none of its columns is.
     if (list[i].second == 0 && i + 1 < list.size() && list[i + 1].first == list[i].first) continue;
     add(list[i].first, list[i].second, 'n');

@@ -48,3 +48,14 @@ INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
 INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
 INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
   '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
+
+CREATE TYPE cellar.taste AS ENUM ('dry', 'it''s sweet');
+ALTER TYPE cellar.taste ADD VALUE 'medium' AFTER 'dry';
+CREATE DOMAIN score AS integer NOT NULL DEFAULT 50 CHECK (VALUE <= 100);
+CREATE DOMAIN a_taste AS cellar.taste CHECK (VALUE::cellar.taste <> 'medium');
+CREATE TYPE a_verdict AS (taste cellar.taste, points score, grower cellar.grower);
+CREATE TABLE a_tasting (id score PRIMARY KEY, tastes cellar.taste[] DEFAULT '{dry}', verdict a_verdict, liked a_taste);
+CREATE VIEW a_dry AS SELECT id FROM a_tasting WHERE (verdict).taste = 'dry'::cellar.taste;
+COMMENT ON TYPE a_verdict IS 'Of one taster';
+COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
+INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');

@@ -103,8 +103,13 @@ Result<Datum> array_is(EvalContext& ctx, Args a) {
 }
 
 template <class Test>
-Result<Datum> record_is(EvalContext&, Args a) {
-  return refused([&] { return Datum::of_bool(Test::test(record_compare(a[0], a[1]))); });
+Result<Datum> record_is(EvalContext& ctx, Args a) {
+  const bool typed = ctx.arg_types.size() == 2 && ctx.arg_types[0] == ctx.arg_types[1] &&
+                     is_composite(ctx.arg_types[0].oid);
+  return refused([&] {
+    return Datum::of_bool(
+        Test::test(typed ? composite_compare(a[0], a[1]) : record_compare(a[0], a[1])));
+  });
 }
 
 // date, timestamp and timestamptz among each other; what has no zone is read in the session's.
@@ -163,7 +168,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4043, "jsonb_eq", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Eq>},
     {679, "oidvectoreq", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Eq>},
     {744, "array_eq", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Eq>, nullptr, 0, true},
-    {2981, "record_eq", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Eq>},
+    {2981, "record_eq", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Eq>, nullptr, 0, true},
     {2340, "date_eq_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Eq>},
     {2353, "date_eq_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Eq>},
     {2366, "timestamp_eq_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Eq>},
@@ -201,7 +206,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4038, "jsonb_ne", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Ne>},
     {619, "oidvectorne", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Ne>},
     {390, "array_ne", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Ne>, nullptr, 0, true},
-    {2982, "record_ne", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Ne>},
+    {2982, "record_ne", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Ne>, nullptr, 0, true},
     {2343, "date_ne_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Ne>},
     {2356, "date_ne_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Ne>},
     {2369, "timestamp_ne_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Ne>},
@@ -241,7 +246,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4039, "jsonb_lt", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Lt>},
     {677, "oidvectorlt", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Lt>},
     {391, "array_lt", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Lt>, nullptr, 0, true},
-    {2983, "record_lt", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Lt>},
+    {2983, "record_lt", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Lt>, nullptr, 0, true},
     {2338, "date_lt_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Lt>},
     {2351, "date_lt_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Lt>},
     {2364, "timestamp_lt_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Lt>},
@@ -281,7 +286,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4041, "jsonb_le", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Le>},
     {678, "oidvectorle", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Le>},
     {393, "array_le", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Le>, nullptr, 0, true},
-    {2985, "record_le", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Le>},
+    {2985, "record_le", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Le>, nullptr, 0, true},
     {2339, "date_le_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Le>},
     {2352, "date_le_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Le>},
     {2365, "timestamp_le_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Le>},
@@ -321,7 +326,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4040, "jsonb_gt", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Gt>},
     {681, "oidvectorgt", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Gt>},
     {392, "array_gt", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Gt>, nullptr, 0, true},
-    {2984, "record_gt", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Gt>},
+    {2984, "record_gt", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Gt>, nullptr, 0, true},
     {2341, "date_gt_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Gt>},
     {2354, "date_gt_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Gt>},
     {2367, "timestamp_gt_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Gt>},
@@ -361,7 +366,7 @@ constexpr FunctionInfo kComparisonFunctions[] = {
     {4042, "jsonb_ge", 16, {3802, 3802}, Volatility::kImmutable, true, is<Of<oid::kJsonb>, Ge>},
     {680, "oidvectorge", 16, {30, 30}, Volatility::kImmutable, true, is<Of<oid::kOidVector>, Ge>},
     {396, "array_ge", 16, {2277, 2277}, Volatility::kImmutable, true, array_is<Ge>, nullptr, 0, true},
-    {2986, "record_ge", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Ge>},
+    {2986, "record_ge", 16, {2249, 2249}, Volatility::kImmutable, true, record_is<Ge>, nullptr, 0, true},
     {2342, "date_ge_timestamp", 16, {1082, 1114}, Volatility::kImmutable, true, moment_is<Moment::kDate, Moment::kLocal, Ge>},
     {2355, "date_ge_timestamptz", 16, {1082, 1184}, Volatility::kStable, true, moment_is<Moment::kDate, Moment::kUtc, Ge>},
     {2368, "timestamp_ge_date", 16, {1114, 1082}, Volatility::kImmutable, true, moment_is<Moment::kLocal, Moment::kDate, Ge>},

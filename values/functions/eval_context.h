@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "values/types/type.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 
@@ -104,6 +105,7 @@ struct EvalContext {
   // don't look.
   std::span<const Type> arg_types;
   Type result_type;
+  const RowFields* result_fields = nullptr;  // of a function in FROM that returns rows
   // The collation to go by, where it isn't the default one (0); see Expr::input_collation.
   Oid collation = 0;
   CallJournal journal;

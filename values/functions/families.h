@@ -7,6 +7,8 @@ namespace quorate::sql {
 
 std::span<const FunctionInfo> arithmetic_functions();
 std::span<const FunctionInfo> comparison_functions();
+std::span<const FunctionInfo> enum_functions();
+std::span<const FunctionInfo> json_record_functions();
 std::span<const FunctionInfo> string_functions();
 std::span<const FunctionInfo> pattern_functions();
 std::span<const FunctionInfo> regex_functions();

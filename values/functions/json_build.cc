@@ -78,7 +78,7 @@ void put_record(const Datum& v, const IoContext& io, bool lines, Bytes* out) {
 
 }  // namespace
 
-bool is_json_structure(Type type) { return type.oid == oid::kRecord || is_array(type.oid); }
+bool is_json_structure(Type type) { return is_row_type(type.oid) || is_array(stored_as(type.oid)); }
 
 void put_json(Type type, const Datum& v, const IoContext& io, Bytes* out) {
   if (v.is_null()) {
@@ -87,8 +87,11 @@ void put_json(Type type, const Datum& v, const IoContext& io, Bytes* out) {
     *out += v.as_bool() ? "true" : "false";
   } else if (is_json(type.oid)) {
     *out += v.as_bytes();
-  } else if (type.oid == oid::kRecord) {
-    put_record(v, io, false, out);
+  } else if (is_domain(type.oid)) {
+    const TypeScope scope(io);
+    put_json(base_type(type), v, io, out);
+  } else if (is_row_type(type.oid)) {
+    put_record(named_record(type.oid, v, io), io, false, out);
   } else if (is_array(type.oid)) {
     put_array(v, io, false, out);
   } else if (type.oid == oid::kDate || type.oid == oid::kTimestamp ||
@@ -135,7 +138,8 @@ Result<Datum> to_json(EvalContext& ctx, Args a) {
 
 Result<Datum> row_to_json(EvalContext& ctx, Args a) {
   Bytes out;
-  put_record(a[0], ctx.io, a.size() > 1 && a[1].as_bool(), &out);
+  put_record(named_record(ctx.arg_types[0].oid, a[0], ctx.io), ctx.io,
+             a.size() > 1 && a[1].as_bool(), &out);
   return Datum::of_bytes(out);
 }
 Result<Datum> array_to_json(EvalContext& ctx, Args a) {
@@ -223,8 +227,8 @@ constexpr FunctionInfo kJsonBuildFunctions[] = {
     // clang-format off
     {3176, "to_json", 114, {2283}, Volatility::kStable, true, to_json<false>, nullptr, 0, true},
     {3787, "to_jsonb", 3802, {2283}, Volatility::kStable, true, to_json<true>, nullptr, 0, true},
-    {3155, "row_to_json", 114, {2249}, Volatility::kStable, true, row_to_json},
-    {3156, "row_to_json", 114, {2249, 16}, Volatility::kStable, true, row_to_json},
+    {3155, "row_to_json", 114, {2249}, Volatility::kStable, true, row_to_json, nullptr, 0, true},
+    {3156, "row_to_json", 114, {2249, 16}, Volatility::kStable, true, row_to_json, nullptr, 0, true},
     {3153, "array_to_json", 114, {2277}, Volatility::kStable, true, array_to_json},
     {3154, "array_to_json", 114, {2277, 16}, Volatility::kStable, true, array_to_json},
     {3198, "json_build_array", 114, {2276}, Volatility::kStable, false, build_array<false>, nullptr, 2276, true},

@@ -15,11 +15,13 @@ const RegistryIndex& registry_index() {
   static const RegistryIndex index = [] {
     RegistryIndex x;
     for (std::span<const FunctionInfo> family :
-         {arithmetic_functions(), comparison_functions(), string_functions(), pattern_functions(),
-          regex_functions(), encoding_functions(), json_functions(), json_build_functions(),
-          date_time_functions(), date_field_functions(), format_functions(), array_functions(),
-          set_functions(), system_functions(), dump_functions(), notify_functions(),
-          row_address_functions(), hash_functions()}) {
+         {arithmetic_functions(), comparison_functions(),  string_functions(),
+          pattern_functions(),    regex_functions(),       encoding_functions(),
+          json_functions(),       json_build_functions(),  date_time_functions(),
+          date_field_functions(), format_functions(),      array_functions(),
+          set_functions(),        system_functions(),      dump_functions(),
+          notify_functions(),     row_address_functions(), hash_functions(),
+          enum_functions(),       json_record_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);
@@ -109,6 +111,9 @@ const OperatorInfo* comparison_operator(ComparisonKind kind, Oid type) {
     default:
       return nullptr;
   }
+  type = stored_as(type);
+  if (is_enum(type)) type = oid::kAnyEnum;
+  if (is_composite(type)) type = oid::kRecord;
   const TypeInfo* t = find_type(type);
   if (t == nullptr) return nullptr;
   if (type == oid::kVarchar) type = oid::kText;

@@ -20,6 +20,7 @@ struct Candidate {
 
 // What is in it, where it may stand for anyarray; int2vector and oidvector may.
 Oid element_of_array(Oid type) {
+  type = base_type(type);
   const TypeInfo* t = find_type(type);
   const bool array =
       t != nullptr && (t->is_array() || type == oid::kInt2Vector || type == oid::kOidVector);
@@ -38,9 +39,11 @@ bool accepts(Oid param, Oid given) {
       return element_of_array(given) != 0;
     case oid::kAnyNonArray:
     case oid::kAnyCompatibleNonArray:
-      return t != nullptr && !t->is_array();
+      return t != nullptr && !type_info(stored_as(given)).is_array();
+    case oid::kAnyEnum:
+      return is_enum(given);
     case oid::kRecord:
-      return false;
+      return is_row_type(given);
     default:
       return can_cast(given, param, CastContext::kImplicit);
   }
@@ -72,6 +75,7 @@ std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
       case oid::kAnyArray:
         if (element == 0 || !note(&p.element, element)) return std::nullopt;
         break;
+      case oid::kAnyEnum:
       case oid::kAnyNonArray:
       case oid::kAnyElement:
         if (params[i] == oid::kAnyNonArray && element != 0) return std::nullopt;
@@ -89,6 +93,7 @@ std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
         break;
     }
   }
+  if (!is_enum(p.element) && std::ranges::count(params, oid::kAnyEnum) > 0) return std::nullopt;
   if (!compatible.empty()) {
     Result<Oid> common = common_type("", compatible);
     if (!common.ok()) return std::nullopt;
@@ -104,6 +109,7 @@ Oid replace(Oid param, const Polymorphic& p) {
   switch (param) {
     case oid::kAnyElement:
     case oid::kAnyNonArray:
+    case oid::kAnyEnum:
       return p.element;
     case oid::kAnyArray:
       return array_type(p.element);
@@ -140,6 +146,8 @@ Status settle(std::span<const Oid> params, std::span<const Oid> given, Oid decla
             "could not determine polymorphic type because input has type unknown",
             sqlstate::kDatatypeMismatch);
       }
+    } else if (t == oid::kRecord && is_row_type(given[i])) {
+      t = base_type(given[i]);
     } else if (t == oid::kAny) {
       // "any" takes what comes; a literal stays unknown, as in PostgreSQL.
       t = given[i];
@@ -222,6 +230,9 @@ void keep_by_unknown_category(std::vector<Candidate>* list, std::span<const Oid>
 // Leaves one candidate, or several when none is best.
 void choose(std::vector<Candidate>* list, std::span<const Oid> given) {
   if (list->size() < 2) return;
+  Types bases;
+  for (Oid t : given) bases.push_back(base_type(t));
+  given = bases;
   keep_best(list, [&](const Candidate& c) {
     int n = 0;
     for (size_t i = 0; i < given.size(); ++i)
@@ -409,6 +420,7 @@ Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid r
   Types assumed = given;
   if (!prefix && left == oid::kUnknown && right != oid::kUnknown) assumed[0] = right;
   if (!prefix && right == oid::kUnknown && left != oid::kUnknown) assumed[1] = left;
+  for (Oid& t : assumed) t = base_type(t);
   std::vector<Candidate> chosen;
   if (const Candidate* c = exact(list, assumed)) {
     chosen = {*c};
@@ -465,11 +477,19 @@ Result<ResolvedAggregate> resolve_aggregate(std::string_view name, std::span<con
 }
 
 Result<Oid> common_type(std::string_view what, std::span<const Oid> types) {
+  if (!types.empty() && is_domain(types[0]) &&
+      std::ranges::count(types, types[0]) == std::ssize(types))
+    return types[0];
   Oid chosen = oid::kUnknown;
   for (Oid t : types) {
+    t = base_type(t);
     if (t == oid::kUnknown || t == chosen) continue;
     if (chosen == oid::kUnknown) {
       chosen = t;
+      continue;
+    }
+    if (is_row_type(t) && is_row_type(chosen)) {
+      if (chosen == oid::kRecord) chosen = t;
       continue;
     }
     if (category(t) != category(chosen)) {

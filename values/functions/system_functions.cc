@@ -81,7 +81,8 @@ Result<Datum> set_config(EvalContext& ctx, Args a) {
 Result<Datum> type_of(EvalContext& ctx, Args) {
   return Datum::of_int(ctx.arg_types.empty() ? oid::kUnknown : ctx.arg_types[0].oid);
 }
-Result<Datum> format_type_of(EvalContext&, Args a) {
+Result<Datum> format_type_of(EvalContext& ctx, Args a) {
+  const TypeScope scope(ctx.io);
   if (a[0].is_null()) return Datum::null();
   auto type = static_cast<Oid>(a[0].as_int());
   // Without a modifier argument bpchar is called by its SQL name; with -1 by its own.

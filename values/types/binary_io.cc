@@ -13,6 +13,7 @@
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -183,6 +184,7 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
     default:
       break;
   }
+  if (is_user_type(type.oid)) return user_type_receive(type.oid, in, io);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
     return array_receive(type.oid, type.typmod, in, io);
@@ -239,6 +241,7 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     default:
       break;
   }
+  if (is_user_type(type.oid)) return user_type_send(type.oid, v, io, out);
   const TypeInfo& t = type_info(type.oid);
   if (t.category == 'A') return array_send(type.oid, v, io, out);
   if (t.rep == Rep::kInt) {

@@ -51,6 +51,9 @@ const BtreeClass* find_btree_class(Oid oid) {
 }
 
 const BtreeClass* btree_class_of(Oid type) {
+  type = stored_as(type);
+  if (is_enum(type)) type = oid::kAnyEnum;
+  if (is_composite(type)) type = oid::kRecord;
   const TypeInfo* info = find_type(type);
   if (info == nullptr) return nullptr;
   if (type == oid::kVarchar) type = oid::kText;

@@ -12,6 +12,7 @@
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
 #include "values/types/time_zone.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -433,6 +434,8 @@ std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'b', nullptr}};
   if (source == oid::kUnknown)
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', from_literal}};
+  if (is_domain(source) || is_domain(target)) return find_domain_cast(source, target, context);
+  if (is_row_type(source) && is_row_type(target)) return find_row_cast(source, target);
   if (const CastInfo* c = listed_cast(source, target)) {
     if (c->context > context) return std::nullopt;
     return CastPath{*c};
@@ -516,7 +519,11 @@ Result<Datum> length_coercion(const IoContext& io, Type target, bool is_explicit
 
 Result<Datum> cast_value(const IoContext& io, Type source, Type target, bool is_explicit,
                          const Datum& v) {
-  if (v.is_null()) return v;
+  if (v.is_null()) {
+    if (source.oid != target.oid) RETURN_IF_ERROR(check_domain(target.oid, v, io));
+    return v;
+  }
+  const TypeScope scope(io);
   std::optional<CastPath> path = find_cast(source.oid, target.oid, CastContext::kExplicit);
   CHECK(path.has_value());
   Datum out = v;

@@ -90,6 +90,8 @@ struct Order {
 };
 
 Order order_of(Oid type) {
+  type = stored_as(type);
+  if (is_composite(type)) return {composite_compare, record_hash};
   switch (type) {
     case oid::kJson:
     case oid::kXml:
@@ -151,6 +153,7 @@ void refuse_comparison(Oid type) {
 
 int compare(Oid type, const Collation* order, const Datum& a, const Datum& b) {
   if (order != nullptr) {
+    type = stored_as(type);
     switch (type) {
       case oid::kText:
       case oid::kVarchar:

@@ -11,6 +11,7 @@ namespace quorate::sql {
 
 using Oid = uint32_t;
 class TimeZone;
+class TypeCatalog;
 
 enum class DateStyle : uint8_t { kIso, kPostgres, kSql, kGerman };
 enum class DateOrder : uint8_t { kMdy, kDmy, kYmd };
@@ -41,6 +42,7 @@ struct IoContext {
       0;  // the transaction's timestamp, microseconds since 2000-01-01 UTC: 'now', 'today'
   const CatalogNames* catalog =
       nullptr;  // not owned; null: reg* types are read and written as numbers
+  const TypeCatalog* types = nullptr;  // not owned; null: only a TypeScope knows user types
 };
 
 }  // namespace quorate::sql

@@ -9,6 +9,8 @@
 #include "values/types/interval.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
+#include "values/types/record.h"
+#include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -17,6 +19,7 @@ namespace {
 constexpr char kNullFirst = 0, kValue = 1, kNullLast = 2;
 // In a list of array elements; the elements' own tags are kValue and kNullLast.
 constexpr char kListEnd = 0;
+constexpr char kRowEnd = 3;  // stands for any number of nulls
 
 Status damaged() { return corruption("invalid key encoding"); }
 
@@ -87,7 +90,20 @@ void put_array(const Datum& v, Bytes& out) {
   }
 }
 
+void put_row_key(const Datum& v, Bytes& out) {
+  std::vector<RecordField> fields = open_record(v);
+  while (!fields.empty() && fields.back().value.is_null()) fields.pop_back();
+  for (const RecordField& f : fields) {
+    out.push_back(f.value.is_null() ? kNullLast : kValue);
+    if (f.value.is_null()) continue;
+    put_ordered_u32(f.type, out);
+    put_ascending(f.type, f.value, out);
+  }
+  out.push_back(kRowEnd);
+}
+
 void put_ascending(Oid type, const Datum& v, Bytes& out) {
+  type = stored_as(type);
   const TypeInfo& t = type_info(type);
   switch (t.rep) {
     case Rep::kBool:
@@ -113,6 +129,7 @@ void put_ascending(Oid type, const Datum& v, Bytes& out) {
     default:
       break;
   }
+  if (is_row_type(type)) return put_row_key(v, out);
   if (t.category == 'A') return put_array(v, out);
   put_ordered_bytes(v.as_bytes(), out);
 }
@@ -151,7 +168,32 @@ bool take_array(Oid type, BytesView& in, bool descending, Datum* out) {
   return true;
 }
 
+bool take_value(Oid type, BytesView& in, bool descending, Datum* out);
+
+bool take_row_key(BytesView& in, bool descending, Datum* out) {
+  Bytes plain(in);
+  if (descending) invert_from(0, plain);
+  std::vector<Oid> types;
+  std::vector<Datum> values;
+  BytesView rest = plain;
+  for (uint8_t tag = 0; take_ordered_u8(rest, tag);) {
+    if (tag == kRowEnd) {
+      in.remove_prefix(in.size() - rest.size());
+      *out = make_record(types, values);
+      return true;
+    }
+    Oid& type = types.emplace_back(oid::kUnknown);
+    Datum& value = values.emplace_back();
+    if (tag == kNullLast) continue;
+    if (!take_ordered_u32(rest, type) || find_type(type) == nullptr ||
+        !take_value(type, rest, false, &value))
+      break;
+  }
+  return false;
+}
+
 bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
+  type = stored_as(type);
   const TypeInfo& t = type_info(type);
   switch (t.rep) {
     case Rep::kBool: {
@@ -187,6 +229,7 @@ bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
     default:
       break;
   }
+  if (is_row_type(type)) return take_row_key(in, descending, out);
   if (t.category == 'A') return take_array(type, in, descending, out);
   Bytes bytes;
   if (!take_ordered_bytes(in, bytes, descending)) return false;
@@ -198,6 +241,13 @@ bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
 }  // namespace
 
 bool can_be_key(Oid type) {
+  // The OID of a domain over an array of a user type does not tell the elements' type.
+  if (is_domain(type)) return !is_user_array(stored_as(type)) && can_be_key(base_type(type));
+  if (is_composite(type)) {
+    const Result<RowFields> fields = composite_fields(type);
+    return fields.ok() &&
+           std::ranges::all_of(*fields, [](const RowField& f) { return can_be_key(f.type.oid); });
+  }
   const TypeInfo* t = find_type(type);
   if (t == nullptr || t->is_pseudo() || type == oid::kJsonb || type == oid::kAclItem) return false;
   if (t->category == 'A') return can_be_key(t->element);
@@ -205,6 +255,8 @@ bool can_be_key(Oid type) {
 }
 
 bool key_is_exact(Oid type) {
+  type = stored_as(type);
+  if (is_row_type(type)) return false;
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&

@@ -12,6 +12,8 @@
 //                 days and hours
 //     numeric     canonical (1.0 and 1.00 are one key), see key_encoding.cc
 //     arrays      element by element, each with its tag, in a list closed by 00; then dimensions
+//     rows        field by field: 02 for null, else 01, u32 type and the value; without the nulls
+//                 at the end, closed by 03
 //
 // **Decoding gives a value that is equal, not always identical**: a numeric with the smallest scale
 // that holds it, a bpchar without padding (`length_coercion` of cast.h pads it again), an interval

@@ -105,8 +105,7 @@ Status record_send(const Datum& v, const IoContext& io, Bytes& out) {
   return {};
 }
 
-int record_compare(const Datum& a, const Datum& b) {
-  std::vector<RecordField> x = open_record(a), y = open_record(b);
+static int compare_fields(const std::vector<RecordField>& x, const std::vector<RecordField>& y) {
   for (size_t i = 0; i < std::min(x.size(), y.size()); ++i) {
     if (x[i].type != y[i].type) {
       throw Refusal(invalid_argument("cannot compare dissimilar column types " +
@@ -129,11 +128,22 @@ int record_compare(const Datum& a, const Datum& b) {
   return 0;
 }
 
+int record_compare(const Datum& a, const Datum& b) {
+  return compare_fields(open_record(a), open_record(b));
+}
+
+int composite_compare(const Datum& a, const Datum& b) {
+  std::vector<RecordField> x = open_record(a), y = open_record(b);
+  while (x.size() < y.size()) x.push_back({y[x.size()].type, {}});
+  while (y.size() < x.size()) y.push_back({x[y.size()].type, {}});
+  return compare_fields(x, y);
+}
+
 uint64_t record_hash(const Datum& v) {
   uint64_t h = 0;
   for (const RecordField& f : open_record(v)) {
     HashFn fn = hash_fn(f.type);
-    h = hash_combine(h, f.value.is_null() || fn == nullptr ? 0 : fn(f.value));
+    if (!f.value.is_null() && fn != nullptr) h = hash_combine(h, fn(f.value));
   }
   return h;
 }

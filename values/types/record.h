@@ -1,6 +1,6 @@
 // record: a row value, as ROW(...), whole-row references and sub-selects make them.
 //
-// In a Datum (never on disk): varint count, then for each field varint type OID, varint 0 for null
+// In a Datum (frozen: composite columns hold it): varint count, then for each field varint type OID, varint 0 for null
 // or 1 + size, and the bytes of value_encoding.h. Names may follow, each a varint size and bytes.
 #pragma once
 
@@ -27,6 +27,8 @@ void record_output(const Datum& v, const IoContext& io, Bytes& out);
 Status record_send(const Datum& v, const IoContext& io, Bytes& out);
 // Field by field, nulls last. Different field counts: the shorter first.
 int record_compare(const Datum& a, const Datum& b);
+// Two values of one composite type: fields that one of them lacks are null.
+int composite_compare(const Datum& a, const Datum& b);
 uint64_t record_hash(const Datum& v);
 
 }  // namespace quorate::sql

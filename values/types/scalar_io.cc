@@ -5,6 +5,7 @@
 
 #include "fmt/format.h"
 #include "values/types/scan.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -268,6 +269,7 @@ Result<Datum> reg_input(Oid type, std::string_view text, const IoContext& io) {
   for (char c : text) number = number && is_digit(c);
   if (number) return oid_input(oid::kOid, text);
   if (type == oid::kRegtype) {
+    const TypeScope scope(io);
     ASSIGN_OR_RETURN(Type t, parse_type_name(text));
     return Datum::of_int(t.oid);
   }
@@ -282,7 +284,9 @@ void reg_output(Oid type, Oid value, const IoContext& io, Bytes& out) {
   if (value == 0) {
     name = "-";
   } else if (type == oid::kRegtype) {
-    if (find_type(value) != nullptr) name = format_type(value);
+    const TypeScope scope(io);
+    name = format_type(value);
+    if (name == "???") name.clear();
   } else if (io.catalog != nullptr) {
     name = io.catalog->name_of(type, value);
   }

@@ -9,6 +9,7 @@
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -125,6 +126,10 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     default:
       break;
   }
+  if (is_user_type(type.oid)) return user_type_input(type.oid, text, io);
+  if (type.oid == oid::kRecord)
+    return invalid_argument("input of anonymous composite types is not implemented",
+                            sqlstate::kFeatureNotSupported);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
     return array_input(type.oid, type.typmod, text, io);
@@ -190,6 +195,7 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     default:
       break;
   }
+  if (is_user_type(type.oid)) return user_type_output(type.oid, v, io, out);
   if (type_info(type.oid).category == 'A') return array_output(type.oid, v, io, out);
   out += v.as_bytes();
 }

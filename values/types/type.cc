@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "fmt/format.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -223,6 +224,7 @@ bool is_polymorphic(Oid oid) {
 
 std::string format_type(Type type) {
   if (type.oid == oid::kInvalid) return "-";
+  if (is_user_type(type.oid)) return user_type_name(type.oid);
   const TypeInfo* t = find_type(type.oid);
   if (t == nullptr) return "???";
   if (t->is_array()) return format_type(Type{t->element, type.typmod}) + "[]";
@@ -258,8 +260,10 @@ Result<int32_t> make_typmod(Oid oid, std::span<const int32_t> args) {
       if (args.size() != 2) return invalid_argument("invalid INTERVAL type modifier");
       return static_cast<int32_t>(args[0] << 16 | fraction_digits(args[1]));
     default:
-      return invalid_argument(fmt::format("type modifier is not allowed for type \"{}\"", t.name),
-                              sqlstate::kSyntaxError);
+      return invalid_argument(
+          fmt::format("type modifier is not allowed for type \"{}\"",
+                      is_user_type(oid) ? format_type(oid) : std::string(t.name)),
+          sqlstate::kSyntaxError);
   }
 }
 
@@ -268,15 +272,11 @@ Result<Type> parse_type_name(std::string_view text) {
   bool quoted = false;
   std::string name = p.word(&quoted);
   if (name.empty()) return bad_type_name(text);
-  std::string shown = name;
+  std::string shown = name, schema;
   if (p.take('.')) {
-    std::string schema = name;
+    schema = name;
     name = p.word(&quoted);
     shown = schema + "." + name;
-    if (schema != "pg_catalog") {
-      return not_found(fmt::format("type \"{}\" does not exist", shown),
-                       sqlstate::kUndefinedObject);
-    }
     quoted = true;  // a qualified name is a typname
   }
   std::vector<int32_t> args;
@@ -302,6 +302,9 @@ Result<Type> parse_type_name(std::string_view text) {
   }
   // Unquoted CHAR is SQL's character; the internal one-byte type must be quoted.
   const TypeInfo* t = !quoted && name == "char" ? find_type(oid::kBpchar) : find_type_by_name(name);
+  if (!schema.empty() && schema != "pg_catalog") t = nullptr;
+  if (t == nullptr && TypeScope::current() != nullptr)
+    t = find_type(TypeScope::current()->find(schema, name));
   if (t == nullptr) {
     return not_found(fmt::format("type \"{}\" does not exist", shown), sqlstate::kUndefinedObject);
   }

@@ -18,6 +18,7 @@
 //   void                           null
 //
 // The table is immutable and shared by all threads; pointers to its rows live for ever.
+// For a user type find_type() gives what its OID tells, without a name; see user_type.h.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,7 @@
 #include "base/status.h"
 #include "values/types/datum.h"
 #include "values/types/io_context.h"
+#include "values/types/user_oid.h"
 
 namespace quorate::sql {
 
@@ -121,6 +123,18 @@ Oid element_type(Oid array);
 // The array type over an element type, or 0.
 Oid array_type(Oid element);
 bool is_polymorphic(Oid oid);
+// A type that is stored, compared and hashed like this one, and is no domain.
+constexpr Oid stored_as(Oid type) {
+  if (!is_domain(type)) return type;
+  const Oid storage = type >> 1 & 0x1fff;
+  if (storage == oid::kRecord) return row_type_of(0);
+  if (storage == oid::kAnyEnum) return enum_type_of(0);
+  return storage == oid::kAnyArray ? enum_type_of(0) + 1 : storage;
+}
+// record, a composite type, or a domain over one.
+constexpr bool is_row_type(Oid type) {
+  return type == oid::kRecord || is_composite(stored_as(type));
+}
 
 // PostgreSQL's format_type(): "integer", "character varying(5)", "numeric(4,2)[]", "timestamp(3)
 // without time zone".

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "values/types/type.h"
+#include "values/types/user_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -125,6 +126,7 @@ static_assert(std::size(kTypes) < 255);
 }  // namespace
 
 const TypeInfo* find_type(Oid oid) {
+  if (is_user_type(oid)) return user_type_info(oid);
   return oid < kOidMax && kRowOf[oid] != 0 ? &kTypes[kRowOf[oid] - 1] : nullptr;
 }
 

@@ -51,7 +51,8 @@ Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index
 Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   AlterTable out;
   const bool of_view = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
-  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !of_view)
+  const bool of_type = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE;
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !of_view && !of_type)
     return unimplemented(parsed_.tag());
   out.name = name_of(*s.relation);
   out.if_exists = s.missing_ok != 0;
@@ -68,6 +69,11 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
     return out;
   }
   const TablePtr before = table;
+  if (of_type && !table->composite)
+    return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is not a composite type");
+  if (!of_type && table->composite)
+    return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is a composite type")
+        .with_hint("Use ALTER TYPE instead.");
   if (of_view && !table->view)
     return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is not a view");
   for (size_t i = 0; i < s.n_cmds; ++i) {

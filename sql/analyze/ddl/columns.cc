@@ -45,6 +45,7 @@ Result<std::string> DdlAnalyzer::bound_text(const Node* n, const TablePtr& table
       if (std::find(used->begin(), used->end(), name) == used->end()) used->push_back(name);
     });
   return deparse(written ? *written : *e, [&](uint32_t, uint32_t index) {
+    if (table->name.empty()) return std::string("VALUE");  // domain_row()
     return quoted_identifier(table->columns[index].name);
   });
 }

@@ -8,6 +8,7 @@ extern "C" {
 namespace quorate::sql {
 
 Result<std::optional<Ddl>> DdlAnalyzer::run() {
+  if (auto of_type = type_statement(); !of_type.ok() || *of_type) return of_type;
   const Node& n = *parsed_.node();
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:

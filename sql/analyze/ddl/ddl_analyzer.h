@@ -129,6 +129,10 @@ class DdlAnalyzer {
   // --- create_view.cc ---
   Result<CreateView> create_view(const PgQuery__ViewStmt& s);
 
+  // --- types.cc ---
+  friend class TypeDdlAnalyzer;
+  Result<std::optional<Ddl>> type_statement();
+
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);
 

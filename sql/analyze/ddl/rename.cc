@@ -26,6 +26,7 @@ Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
       out.kind = Kind::kSequence;
       break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ATTRIBUTE:
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
       out.kind = Kind::kColumn;
       out.old_part = text_of(s.subname);

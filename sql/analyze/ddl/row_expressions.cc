@@ -26,7 +26,9 @@ Result<ExprPtr> DdlAnalyzer::row_expression(const Node* n, const TablePtr& table
 Result<std::string> DdlAnalyzer::storable(const Expr& e, const TablePtr& table) {
   // The text of a row value would lose the names of its fields.
   bool rows = false;
-  walk(e, [&](const Expr& x) { rows |= x.type.oid == oid::kRecord; });
+  walk(e, [&](const Expr& x) {
+    rows |= x.type.oid == oid::kRecord || (x.kind == ExprKind::kRow && x.fields);
+  });
   std::string text = stored_text(e, *table);
   if (rows || !bind_stored(text, table, a_.context().catalog).ok())
     return a_.unsupported("this expression in the definition of a table or an index", e.location);

@@ -1,0 +1,62 @@
+// Names of user-defined types, and casts to and from domains.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/stored_names.h"
+#include "sql/catalog/temporary_schema.h"
+
+namespace quorate::sql {
+namespace {
+
+ExprPtr domain_cast_node(ExprPtr e, Type target) {
+  auto out = std::make_unique<Expr>();
+  out->kind = ExprKind::kCast;
+  out->type = target;
+  out->location = e->location;
+  out->cast = find_domain_cast(e->type.oid, target.oid, CastContext::kImplicit)->cast;
+  out->args.push_back(std::move(e));
+  return out;
+}
+
+}  // namespace
+
+ExprPtr as_base_type(ExprPtr e) {
+  if (!is_domain(e->type.oid)) return e;
+  const Type base = base_type(e->type);
+  return domain_cast_node(std::move(e), base);
+}
+
+Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
+  const std::string name = string_of(t.names[t.n_names - 1]);
+  const std::string schema = t.n_names > 1 ? string_of(t.names[t.n_names - 2]) : "";
+  if (stored_ && schema == kStoredTypeSchema) return stored_type_oid(name);
+  if (!open_views_.empty()) {
+    const auto& constants = open_views_.back()->view->constants;
+    if (const auto bound = constants.find(t.location); bound != constants.end())
+      return bound->second.type;
+  }
+  if (context_.catalog == nullptr) return oid::kInvalid;
+  if (!schema.empty() && !is_system_schema(schema) && schema != kTemporaryAlias &&
+      context_.catalog->schema(context_.database, schema) == nullptr)
+    return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
+                t.location);
+  const Oid type = types_.find(schema, name);
+  if (type != 0 && new_view_ != nullptr) {
+    new_view_->constants[t.location] = {type, ""};
+    note_dependency(type, 0);
+  }
+  return type;
+}
+
+Result<ExprPtr> Analyzer::coerce_domain(ExprPtr e, Type target, CastContext how) {
+  if (e->type.oid == target.oid) return e;
+  ASSIGN_OR_RETURN(e, coerce(as_base_type(std::move(e)), base_type(target), how));
+  if (!e) return e;
+  if (is_domain(target.oid)) e = domain_cast_node(std::move(e), target);
+  if (how == CastContext::kExplicit) e->is_explicit = true;
+  return e;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,75 @@
+#include "sql/catalog/dependency_graph.h"
+
+#include <algorithm>
+
+#include "sql/catalog/stored_names.h"
+#include "sql/catalog/types.h"
+
+namespace quorate::sql {
+namespace {
+
+struct DependencyList {
+  using Kind = ObjectPart::Kind;
+  std::vector<Dependency> list;
+
+  void add_text(ObjectPart part, std::string_view sql) {
+    for (Oid on : stored_references(sql)) list.push_back({part, on});
+  }
+
+  void add_table(const TableDescriptor& t) {
+    list.push_back({{t.oid}, t.schema});
+    if (t.view)
+      for (const auto& [on, column] : t.view->dependencies) list.push_back({{t.oid}, on, column});
+    for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
+      if (c->dropped) continue;
+      const ObjectPart column =
+          t.view ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
+      if (is_user_type(c->type.oid)) list.push_back({column, c->type.oid});
+      add_text(column, c->generated_sql);
+    }
+    for (const ColumnDescriptor& c : t.columns)
+      add_text({t.oid, Kind::kDefault, c.id}, c.default_sql);
+    for (const CheckDescriptor& c : t.checks)
+      add_text({t.oid, Kind::kCheck, c.oid}, c.expression_sql);
+    for (const ForeignKeyDescriptor& k : t.foreign_keys)
+      list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
+    for (const IndexDescriptor& i : t.indexes) {
+      add_text({t.oid, Kind::kIndex, i.oid}, i.predicate_sql);
+      for (const IndexColumn& c : i.columns)
+        add_text({t.oid, Kind::kIndex, i.oid}, c.expression_sql);
+    }
+  }
+
+  void add_object(const ObjectPtr& o) {
+    list.push_back({{o->oid}, o->parent});
+    for (Oid on : o->depends_on) list.push_back({{o->oid}, on});
+    if (const TypePtr t = object_as<TypeDescriptor>(o)) {
+      add_text({t->oid}, t->default_sql);
+      for (const CheckDescriptor& c : t->checks)
+        add_text({t->oid, Kind::kCheck, c.oid}, c.expression_sql);
+    }
+  }
+};
+
+}  // namespace
+
+std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database) {
+  DependencyList out;
+  for (const TablePtr& t : catalog.tables(database)) out.add_table(*t);
+  for (const SequencePtr& s : catalog.sequences(database)) {
+    out.list.push_back({{s->oid}, s->schema});
+    if (s->owner_table != 0) out.list.push_back({{s->oid}, s->owner_table, s->owner_column, true});
+  }
+  for (const auto& [oid, object] : catalog.objects()) {
+    const SchemaDescriptor* schema = catalog.schema(object->parent);
+    if ((schema != nullptr ? schema->database : object->parent) == database) out.add_object(object);
+  }
+  std::ranges::stable_sort(out.list, {}, [&](const Dependency& d) {
+    const ObjectPart& p = d.dependent;
+    if (p.kind >= ObjectPart::Kind::kCheck) return p.id;
+    return is_user_type(p.object) ? type_descriptor(catalog, p.object)->created : p.object;
+  });
+  return std::move(out.list);
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,29 @@
+// What depends on what in a database. It is computed from the descriptors, not stored.
+#pragma once
+
+#include <compare>
+
+#include "sql/catalog/catalog.h"
+
+namespace quorate::sql {
+
+// An object, or a part of one that can be dropped alone.
+struct ObjectPart {
+  enum class Kind : uint8_t { kWhole, kColumn, kDefault, kCheck, kForeignKey, kIndex };
+  Oid object = 0;  // a schema, table, view, composite type, sequence or ObjectDescriptor
+  Kind kind = Kind::kWhole;
+  uint32_t id = 0;  // the column's id, or the OID of the constraint or index
+  friend auto operator<=>(const ObjectPart&, const ObjectPart&) = default;
+};
+
+struct Dependency {
+  ObjectPart dependent;
+  Oid on = 0;              // an object or a user type; see defining_object()
+  ColumnId column = 0;     // of `on`; 0: all of it
+  bool automatic = false;  // it goes without CASCADE
+};
+
+// Older dependents first.
+std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database);
+
+}  // namespace quorate::sql

@@ -1,0 +1,106 @@
+#include "sql/catalog/types.h"
+
+#include "sql/catalog/temporary_schema.h"
+#include "values/functions/quote.h"
+#include "values/types/scalar_io.h"
+
+namespace quorate::sql {
+
+std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid database) {
+  std::vector<TypePtr> out;
+  for (const auto& [oid, object] : catalog.objects()) {
+    const SchemaDescriptor* schema = catalog.schema(object->parent);
+    if (TypePtr t = object_as<TypeDescriptor>(object); t && schema && schema->database == database)
+      out.push_back(std::move(t));
+  }
+  return out;
+}
+
+Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name) {
+  if (const TablePtr t = catalog.table(schema, name)) return row_type_of(t->oid);
+  const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kType, schema, name);
+  return found.empty() ? 0 : found[0]->oid;
+}
+
+TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
+  TypeName out;
+  if (!is_user_type(type)) return out;
+  if (const TablePtr t = catalog.table(defining_object(type))) out = {t->schema, t->name};
+  if (const ObjectPtr t = catalog.object(defining_object(type))) out = {t->parent, t->name};
+  if (!is_user_array(type)) return out;
+  do {
+    out.name.insert(out.name.begin(), '_');
+  } while (type_in_schema(catalog, out.schema, out.name) != 0);
+  const Result<Datum> clipped = name_input(out.name);
+  out.name = clipped->as_bytes();
+  return out;
+}
+
+Type base_type(const CatalogSnapshot& catalog, Type type) {
+  while (is_domain(type.oid)) {
+    const TypePtr domain = type_descriptor(catalog, type.oid);
+    type = domain ? domain->base : Type{stored_as(type.oid)};
+  }
+  return type;
+}
+
+TablePtr domain_row(Type base) {
+  auto table = std::make_shared<TableDescriptor>();
+  ColumnDescriptor& column = table->columns.emplace_back();
+  column.id = 1;
+  column.name = "value";
+  column.type = base;
+  return table;
+}
+
+std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescriptor& column) {
+  if (!is_domain(column.type.oid) || !column.default_sql.empty() || !column.generated_sql.empty())
+    return column.default_sql;
+  const TypePtr domain = type_descriptor(catalog, column.type.oid);
+  return domain && !domain->default_sql.empty() ? domain->default_sql : "NULL";
+}
+
+Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
+  const CatalogPtr c = catalog();
+  std::vector<std::string> schemas = path();
+  if (!schema.empty()) schemas = {std::string(resolve_schema_name(schemas, schema))};
+  for (const std::string& s : schemas) {
+    const SchemaDescriptor* d = c->schema(database(), s);
+    if (d == nullptr) continue;
+    if (const Oid type = type_in_schema(*c, d->oid, name)) return type;
+    if (!name.starts_with('_')) continue;
+    if (const Oid element = type_in_schema(*c, d->oid, name.substr(1))) return array_type(element);
+  }
+  return 0;
+}
+
+std::string CatalogTypes::name(Oid type) const {
+  const CatalogPtr c = catalog();
+  const TypeName n = name_of_type(*c, type);
+  const SchemaDescriptor* schema = c->schema(n.schema);
+  if (schema == nullptr) return {};
+  if (find_type_by_name(n.name) == nullptr && find("", n.name) == type)
+    return quoted_identifier(n.name);
+  return quoted_identifier(schema->name) + "." + quoted_identifier(n.name);
+}
+
+EnumLabels CatalogTypes::labels_in(const CatalogSnapshot& catalog, Oid type) {
+  const TypePtr t = type_descriptor(catalog, type);
+  return t ? EnumLabels(t, &t->labels) : nullptr;
+}
+
+std::optional<RowFields> CatalogTypes::fields(Oid type) const {
+  const TablePtr t = catalog()->table(defining_object(type));
+  if (!t) return std::nullopt;
+  RowFields out;
+  out.reserve(t->columns.size());
+  for (const ColumnDescriptor& c : t->columns)
+    if (!c.dropped) out.push_back({c.name, c.type});
+  return out;
+}
+
+std::optional<Type> CatalogTypes::base(Oid domain) const {
+  return base_type(*catalog(), Type{domain});
+}
+
+}  // namespace quorate::sql

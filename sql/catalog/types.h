@@ -1,0 +1,80 @@
+// User-defined types in the catalog. Enums and domains have a descriptor of their own; a composite
+// type is a TableDescriptor without rows. Array types are implied.
+#pragma once
+
+#include "sql/catalog/catalog.h"
+#include "values/types/user_type.h"
+
+namespace quorate::sql {
+
+struct TypeDescriptor : ObjectOf<TypeDescriptor, ObjectKind::kType> {
+  Oid created = 0;  // an ordinary OID, for the order among other objects
+  std::vector<EnumLabel> labels;
+  // Of a domain:
+  Type base;
+  bool not_null = false;
+  std::string default_sql;
+  std::vector<CheckDescriptor> checks;  // over domain_row(); sorted by name
+  template <class A>
+  void serialize(A& a) {
+    serialize_object(a);
+    a(created, labels, base, not_null, default_sql, checks);
+    for (auto& c : checks) a(c.comment);
+  }
+};
+using TypePtr = std::shared_ptr<const TypeDescriptor>;
+
+inline TypePtr type_descriptor(const CatalogSnapshot& catalog, Oid type) {
+  return object_as<TypeDescriptor>(catalog.object(type));
+}
+std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid database);
+// Array types are not found. 0: there is none.
+Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name);
+
+struct TypeName {
+  Oid schema = 0;  // 0: there is no such user type
+  std::string name;
+};
+TypeName name_of_type(const CatalogSnapshot& catalog, Oid type);
+
+// The type below all domains.
+Type base_type(const CatalogSnapshot& catalog, Type type);
+// A table whose only column is VALUE.
+TablePtr domain_row(Type base);
+// The column's default, or its domain's. For a domain it is never empty: null must be checked too.
+std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescriptor& column);
+
+class CatalogTypes : public TypeCatalog {
+ public:
+  Oid find(std::string_view schema, std::string_view name) const override;
+  std::string name(Oid type) const override;
+  EnumLabels labels(Oid type) const override { return labels_in(*catalog(), type); }
+  std::optional<RowFields> fields(Oid type) const override;
+  std::optional<Type> base(Oid domain) const override;
+
+ protected:
+  static EnumLabels labels_in(const CatalogSnapshot& catalog, Oid type);
+  virtual CatalogPtr catalog() const = 0;
+  virtual Oid database() const = 0;
+  virtual std::vector<std::string> path() const = 0;
+};
+
+// A TypeScope over a catalog and a search path that outlive it.
+class CatalogTypeScope final : public CatalogTypes {
+ public:
+  CatalogTypeScope(const CatalogSnapshot* catalog, Oid database,
+                   const std::vector<std::string>& path)
+      : catalog_(catalog), database_(database), path_(path), scope_(catalog ? this : nullptr) {}
+
+ private:
+  CatalogPtr catalog() const override { return CatalogPtr(CatalogPtr(), catalog_); }
+  Oid database() const override { return database_; }
+  std::vector<std::string> path() const override { return path_; }
+
+  const CatalogSnapshot* catalog_;
+  Oid database_;
+  const std::vector<std::string>& path_;
+  TypeScope scope_;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,193 @@
+// The columns and types that hold values of a type.
+#include "fmt/format.h"
+#include "sql/analyze/query_walk.h"
+#include "sql/analyze/stored_expr.h"
+#include "sql/catalog/dependency_graph.h"
+#include "sql/schema/types.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql {
+namespace {
+
+// Input, output and comparison recurse over nested types.
+constexpr size_t kTypeNestingMax = 32;
+
+// The objects that define a type and the types around it, or inside it.
+struct NestedTypes {
+  enum Direction { kAround, kInside };
+  std::set<Oid> objects;
+  size_t levels = 0;
+
+  NestedTypes(const CatalogData& data, Oid database, Oid type, Direction direction) {
+    std::map<Oid, std::set<Oid>> next;
+    const auto add = [&](Oid outer, Oid member) {
+      if (!is_user_type(member)) return;
+      if (direction == kAround) next[defining_object(member)].insert(outer);
+      if (direction == kInside) next[outer].insert(defining_object(member));
+    };
+    for (const TablePtr& t : data.tables(database))
+      for (const ColumnDescriptor& c : t->columns)
+        if (!c.dropped) add(t->oid, c.type.oid);
+    for (const TypePtr& t : enums_and_domains(data, database)) add(t->oid, t->base.oid);
+    for (std::set<Oid> level{defining_object(type)}; !level.empty() && levels <= kTypeNestingMax;
+         ++levels) {
+      objects.insert(level.begin(), level.end());
+      for (Oid object : std::exchange(level, {}))
+        level.insert(next[object].begin(), next[object].end());
+    }
+  }
+  bool contains(Oid type) const {
+    return is_user_type(type) && objects.contains(defining_object(type));
+  }
+};
+
+struct StoredColumn {
+  TablePtr table;
+  uint32_t at = 0;
+  std::string name() const { return table->name + "." + table->columns[at].name; }
+};
+
+std::vector<StoredColumn> columns_holding(const CatalogData& data, Oid database, Oid type) {
+  const NestedTypes around(data, database, type, NestedTypes::kAround);
+  std::vector<StoredColumn> out;
+  for (const TablePtr& t : data.tables(database))
+    for (uint32_t i = 0; !t->view && !t->composite && i < t->columns.size(); ++i)
+      if (!t->columns[i].dropped && around.contains(t->columns[i].type.oid)) out.push_back({t, i});
+  return out;
+}
+
+Status type_is_stored(const std::string& name, const StoredColumn& column) {
+  return ddl_error(
+      sqlstate::kFeatureNotSupported,
+      fmt::format("cannot alter type \"{}\" because column \"{}\" uses it", name, column.name()));
+}
+
+// Whether a stored text may select the field by its name.
+bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor& row,
+                    const ColumnDescriptor& field) {
+  const NestedTypes around(data, database, row_type_of(row.oid), NestedTypes::kAround);
+  const std::string selection = ")." + quoted_identifier(field.name);
+  bool named = false;
+  const auto look = [&](const std::string& sql) { named |= sql.find(selection) != sql.npos; };
+  for (const Dependency& d : all_dependencies(data, database)) {
+    const TablePtr t = data.table(d.dependent.object);
+    if (t && t->view) {
+      const bool in_from = std::ranges::any_of(
+          t->view->sources, [&](const auto& s) { return s.second.oid == row.oid; });
+      named |= d.on == row.oid && d.column == field.id && !in_from;
+    }
+    if (!around.contains(d.on)) continue;
+    if (const TypePtr domain = type_descriptor(data, d.dependent.object))
+      for (const CheckDescriptor& c : domain->checks) look(c.expression_sql);
+    if (!t) continue;
+    for (const CheckDescriptor& c : t->checks) look(c.expression_sql);
+    for (const ColumnDescriptor& c : t->columns) look(c.generated_sql + c.default_sql);
+    for (const IndexDescriptor& i : t->indexes)
+      for (const IndexColumn& c : i.columns) look(c.expression_sql + i.predicate_sql);
+  }
+  return named;
+}
+
+// Whether a stored text may hold a constant of the type.
+bool type_is_in_expression(const CatalogData& data, Oid database, Oid type) {
+  const NestedTypes around(data, database, type, NestedTypes::kAround);
+  return std::ranges::any_of(all_dependencies(data, database), [&](const Dependency& d) {
+    if (!around.contains(d.on) || d.dependent.kind == ObjectPart::Kind::kColumn) return false;
+    if (d.dependent.kind != ObjectPart::Kind::kWhole || data.table(d.dependent.object)) return true;
+    const TypePtr domain = type_descriptor(data, d.dependent.object);
+    return domain && !domain->default_sql.empty();
+  });
+}
+
+}  // namespace
+
+std::vector<Oid> tables_to_prove(const CatalogData& data, const DdlContext& c, const AlterType& s) {
+  using Action = AlterType::Action;
+  std::vector<Oid> out;
+  if (is_composite(s.type) && data.table(defining_object(s.type)))
+    out.push_back(defining_object(s.type));
+  if (s.action == Action::kSetNotNull || s.action == Action::kValidateCheck ||
+      (s.action == Action::kAddCheck && !s.lenient))
+    for (const StoredColumn& column : columns_holding(data, c.database, s.type))
+      out.push_back(column.table->oid);
+  return out;
+}
+
+Result<Change> prove_domain(CatalogWriter& w, DdlContext& c, const TypeDescriptor& domain,
+                            const CheckDescriptor* check) {
+  Change out;
+  for (const StoredColumn& column : columns_holding(w.data(), c.database, domain.oid)) {
+    const ColumnDescriptor& d = column.table->columns[column.at];
+    for (Oid type = d.type.oid; type != domain.oid;
+         type = type_descriptor(w.data(), type)->base.oid)
+      if (!is_domain(type)) return type_is_stored(domain.name, column);
+    ASSIGN_OR_RETURN(const ExprPtr e, bind_stored(check != nullptr ? check->expression_sql
+                                                                   : "value IS DISTINCT FROM NULL",
+                                                  domain_row(domain.base), w.snapshot()));
+    visit_expr(*e, [&](Expr& x, uint32_t) {
+      if (x.kind == ExprKind::kColumn) x.index = column.at;
+    });
+    auto job = std::make_shared<BackfillJob>();
+    job->from = job->to = column.table;
+    job->schema = w.data().schema(column.table->schema)->name;
+    job->eval = c.eval;
+    job->await_missing = c.await_missing;
+    ASSIGN_OR_RETURN(job->checks.emplace_back().second, compile_over_row(*e));
+    job->violation =
+        ddl_error(check != nullptr ? sqlstate::kCheckViolation : sqlstate::kNotNullViolation,
+                  fmt::format(
+                      "column \"{}\" of table \"{}\" contains {}", d.name, column.table->name,
+                      check != nullptr ? "values that violate the new constraint" : "null values"))
+            .with_table(job->schema, column.table->name)
+            .with_column(d.name);
+    out.jobs.push_back(std::move(job));
+  }
+  return out;
+}
+
+Status check_member_type(const CatalogData& data, Oid database, Oid container, Oid member) {
+  if (!is_user_type(member)) return {};
+  if (name_of_type(data, member).schema == 0)
+    return ddl_error(sqlstate::kUndefinedObject, "the type was dropped concurrently");
+  const NestedTypes inside(data, database, member, NestedTypes::kInside);
+  if (inside.contains(container))
+    return ddl_error(sqlstate::kInvalidTableDefinition, "composite type " + format_type(container) +
+                                                            " cannot be made a member of itself");
+  if (inside.levels + NestedTypes(data, database, container, NestedTypes::kAround).levels <=
+      kTypeNestingMax)
+    return {};
+  return ddl_error(sqlstate::kProgramLimitExceeded,
+                   fmt::format("types can be nested at most {} deep", kTypeNestingMax));
+}
+
+Status check_row_type_change(const CatalogData& data, Oid database,
+                             const TableDescriptor& changed) {
+  const TableDescriptor& old = *data.table(changed.oid);
+  const Oid type = row_type_of(old.oid);
+  for (const ColumnDescriptor& now : changed.columns) {
+    const ColumnDescriptor* before = old.column(now.id);
+    const bool reshaped = before != nullptr
+                              ? before->type != now.type || before->dropped != now.dropped
+                              : !now.default_sql.empty();
+    if (!now.dropped && reshaped)
+      RETURN_IF_ERROR(check_member_type(data, database, type, now.type.oid));
+    if (const auto stored =
+            reshaped ? columns_holding(data, database, type) : std::vector<StoredColumn>();
+        !stored.empty())
+      return old.composite
+                 ? type_is_stored(old.name, stored[0])
+                 : ddl_error(
+                       sqlstate::kFeatureNotSupported,
+                       fmt::format(
+                           "cannot alter table \"{}\" because column \"{}\" uses its row type",
+                           old.name, stored[0].name()));
+    if (before == nullptr || (!reshaped && before->name == now.name)) continue;
+    if (field_is_named(data, database, old, *before) ||
+        (reshaped && type_is_in_expression(data, database, type)))
+      return unimplemented(
+          "changing a field of a row type that a view or a stored expression uses");
+  }
+  return {};
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,64 @@
+#include "sql/system/user_types.h"
+
+#include "sql/catalog/dependency_graph.h"
+#include "sql/system/views.h"
+
+namespace quorate::sql::system {
+
+std::vector<Oid> user_types(const Source& s) {
+  std::vector<Oid> out;
+  const auto add = [&](Oid type) {
+    out.push_back(type);
+    out.push_back(array_type(type));
+  };
+  for (const TablePtr& t : s.catalog.tables(s.database)) add(row_type_of(t->oid));
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database)) add(t->oid);
+  return out;
+}
+
+void fill_enum(const Source& s, Rows* out) {
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
+    for (const EnumLabel& l : t->labels)
+      out->add({num(l.oid), num(t->oid), real(static_cast<float>(l.position) / EnumLabel::kStep),
+                text(l.name)});
+}
+
+void add_type_dependencies(const Source& s, Rows* depend) {
+  const auto add = [&](Oid cls, Oid object, ColumnId column, Oid on, char kind) {
+    const Oid on_class = is_user_type(on)       ? kTypeClass
+                         : s.catalog.schema(on) ? kNamespaceClass
+                         : s.catalog.object(on) ? kProcClass
+                                                : kRelationClass;
+    depend->add({num(cls), num(object), num(column), num(on_class), num(on), num(0), letter(kind)});
+  };
+  for (Oid type : user_types(s)) {
+    const TablePtr t = s.catalog.table(defining_object(type));
+    if (is_user_array(type)) {
+      add(kTypeClass, type, 0, element_type(type), 'i');
+    } else if (!t) {
+      for (const CheckDescriptor& c : type_descriptor(s.catalog, type)->checks)
+        add(kConstraintClass, c.oid, 0, type, 'a');
+    } else if (t->composite) {
+      add(kRelationClass, t->oid, 0, type, 'i');
+      add(kTypeClass, type, 0, t->schema, 'n');
+    } else {
+      add(kTypeClass, type, 0, t->oid, 'i');
+    }
+  }
+  using Kind = ObjectPart::Kind;
+  for (const Dependency& d : all_dependencies(s.catalog, s.database)) {
+    const auto& [object, kind, id] = d.dependent;
+    if (!is_user_type(d.on) && !is_user_type(object)) continue;
+    if (kind == Kind::kCheck || kind == Kind::kIndex)
+      add(kind == Kind::kCheck ? kConstraintClass : kRelationClass, id, 0, d.on, 'n');
+    else if (kind == Kind::kDefault)
+      add(kAttrdefClass, default_oid(object, id), 0, d.on, 'n');
+    else
+      add(is_user_type(object)      ? kTypeClass
+          : s.catalog.table(object) ? kRelationClass
+                                    : kProcClass,
+          object, id, d.on, 'n');
+  }
+}
+
+}  // namespace quorate::sql::system

@@ -1,0 +1,61 @@
+-- Domains: constraints on every way in, changes, and domains over other user types.
+create domain positive as int check (value > 0);
+create domain small as positive default 7 constraint below check (value < 10);
+create domain code as varchar(3) not null;
+create domain bad as anyelement;
+create domain bad as int unique;
+create table item (id positive primary key, size small, tag code, more positive[]);
+insert into item (id, tag) values (1, 'a'), (2, 'b');
+insert into item (id) values (3);
+insert into item values (0, 1, 'a');
+insert into item values (3, -1, 'a');
+insert into item values (3, 1, 'long');
+insert into item values (3, 1, 'c', '{1,0}');
+insert into item values (3, 1, 'c', array[1, 0]);
+insert into item select 3, null, 'c', array[4, 5];
+update item set size = size + 5;
+copy item (id, tag) from stdin;
+-4	d
+\.
+select *, pg_typeof(size), pg_typeof(size + 1), pg_typeof(coalesce(size, size)), more[1] from item order by id;
+select sum(size), max(tag), json_agg(size order by id), 'long'::code from item where id in (1, 3) and tag like '_';
+select id, tag, more from item \gdesc
+select null::code;
+alter domain small add check (value < 5);
+alter domain small add check (value < 5) not valid;
+alter domain small validate constraint small_check;
+alter domain small set not null;
+alter domain positive add check (value < 100);
+update item set size = 4;
+begin;
+alter domain small validate constraint small_check;
+alter domain small set not null;
+alter domain small set default 2;
+alter domain small rename constraint below to digit;
+commit;
+alter table item add column other small;
+alter table item add column needed code;
+select id, other from item order by 1;
+\dD
+select domain_name, data_type, character_maximum_length, domain_default from information_schema.domains where domain_schema = 'public' order by 1;
+alter domain small drop constraint small_check;
+alter domain small drop constraint if exists small_check;
+select 6::small;
+create table part (item positive references item on delete cascade, plain int references item);
+insert into part values (1, 2);
+insert into part values (9, 2);
+select tag from part join item on id = item;
+drop table part;
+create domain pair as int[] check (cardinality(value) = 2);
+select ('{1,2}'::pair)[2], 1 = any (array[1, 2]::pair), array[1, 2]::pair || 3, unnest('{3,4}'::pair);
+select array[1]::pair;
+create type span as (low int, high positive);
+create domain ordered as span check ((value).low <= (value).high);
+select (row(1, 2)::ordered).*, to_json('(3,4)'::ordered), array[(1, 2)]::ordered[];
+select row(3, 2)::ordered;
+select '(-2,-1)'::ordered;
+drop domain positive;
+drop table item;
+drop domain positive cascade;
+drop type span cascade;
+drop domain pair, code;

@@ -1,0 +1,35 @@
+// The OID of a user-defined type says how its values are stored, so that they can be encoded,
+// compared and hashed without a catalog. Frozen: on disk.
+//
+//   010 <27 bits: the table's OID>             0 a    the row type of a table, view or composite type
+//   010 <27 bits: a new OID>                   1 a    an enum
+//   011 <15 bits: a number> <13 bits: storage>   a    a domain
+//
+// Bit a is set for the array type. A domain's storage is the built-in type below it, or anyenum,
+// record or anyarray for a user-defined one.
+#pragma once
+
+#include "values/types/io_context.h"
+
+namespace quorate::sql {
+
+inline constexpr Oid kUserTypeBits = 0x4000'0000, kDomainBits = 0x6000'0000;
+inline constexpr Oid kObjectOidMax = (1 << 27) - 1, kDomainNumbers = 1 << 15;
+
+constexpr bool is_user_type(Oid type) { return (type & 0xc000'0000) == kUserTypeBits; }
+constexpr bool is_user_array(Oid type) { return is_user_type(type) && (type & 1) != 0; }
+constexpr bool is_composite(Oid type) { return (type & 0xe000'0003) == kUserTypeBits; }
+constexpr bool is_enum(Oid type) { return (type & 0xe000'0003) == (kUserTypeBits | 2); }
+constexpr bool is_domain(Oid type) { return (type & 0xe000'0001) == kDomainBits; }
+
+constexpr Oid row_type_of(Oid table) { return kUserTypeBits | table << 2; }
+constexpr Oid enum_type_of(Oid number) { return row_type_of(number) | 2; }
+
+// The catalog object that defines a user type or its elements. Other OIDs stay as they are.
+constexpr Oid defining_object(Oid type) {
+  if (!is_user_type(type)) return type;
+  type &= ~Oid{1};
+  return is_composite(type) ? (type & ~kUserTypeBits) >> 2 : type;
+}
+
+}  // namespace quorate::sql
