@@ -42,13 +42,6 @@ COMMENT ON INDEX parcel_label IS 'Outer ones';
 COMMENT ON CONSTRAINT parcel_pkey ON parcel IS 'The key';
 COMMENT ON VIEW a_stock IS 'By grower';
 
-INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
-INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
-INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
-INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
-INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
-  '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
-
 CREATE TYPE cellar.taste AS ENUM ('dry', 'it''s sweet');
 ALTER TYPE cellar.taste ADD VALUE 'medium' AFTER 'dry';
 CREATE DOMAIN score AS integer NOT NULL DEFAULT 50 CHECK (VALUE <= 100);
@@ -58,4 +51,11 @@ CREATE TABLE a_tasting (id score PRIMARY KEY, tastes cellar.taste[] DEFAULT '{dr
 CREATE VIEW a_dry AS SELECT id FROM a_tasting WHERE (verdict).taste = 'dry'::cellar.taste;
 COMMENT ON TYPE a_verdict IS 'Of one taster';
 COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
+
+INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
+INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
+INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
+INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
+INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
+  '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
 INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');
