@@ -88,8 +88,11 @@ Result<ExprPtr> Analyzer::constant(const PgQuery__AConst& c) {
       case PG_QUERY__A__CONST__VAL_SVAL:
         value = Datum::of_bytes(c.sval->sval);
         break;
-      case PG_QUERY__A__CONST__VAL_BSVAL:
-        return unsupported("the type bit", c.location);
+      case PG_QUERY__A__CONST__VAL_BSVAL: {
+        ExprPtr e = make_const(Type{oid::kUnknown, -1}, Datum::of_bytes(c.bsval->bsval));
+        e->location = c.location;
+        return coerce_unknown(std::move(e), Type{oid::kBit, -1});
+      }
       default:
         return internal_error("a constant without value");
     }
@@ -479,7 +482,8 @@ Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element) {
 
 // a[1][2] is one access of two dimensions. With a slice in any of them, [n] means [1:n].
 Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n) {
-  const Oid element = element_type(array->type.oid);
+  const bool shape = type_info(array->type.oid).category == 'G';
+  const Oid element = shape ? type_info(array->type.oid).element : element_type(array->type.oid);
   if (element == 0)
     return fail(sqlstate::kDatatypeMismatch,
                 "cannot subscript type " + format_type(array->type.oid) +
@@ -493,6 +497,8 @@ Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n
   for (size_t i = 0; i < n; ++i) {
     out->slice |= steps[i]->a_indices->is_slice != 0;
   }
+  if (out->slice && shape)
+    return fail(sqlstate::kFeatureNotSupported, "slices of fixed-length arrays not implemented");
   if (out->slice) out->type.oid = array_type(element);
   out->args.push_back(std::move(array));
   const auto add = [&](const Node* given, int32_t otherwise) -> Status {

@@ -6,6 +6,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
 #include "values/types/collation.h"
+#include "values/types/extended/ranges.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -31,6 +32,7 @@ bool depends_on_session(Oid type) {
     case oid::kRegrole:
       return true;
     default:
+      if (range_subtype(type) != 0 && depends_on_session(range_subtype(type))) return true;
       return is_user_type(type) ||
              (element_type(type) != 0 && depends_on_session(element_type(type)));
   }

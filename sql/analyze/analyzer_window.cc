@@ -75,6 +75,7 @@ Oid range_offset_type(Oid key) {
       return oid::kNumeric;
     case oid::kDate:
     case oid::kTime:
+    case oid::kTimetz:
     case oid::kTimestamp:
     case oid::kTimestamptz:
     case oid::kInterval:

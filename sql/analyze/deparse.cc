@@ -15,6 +15,8 @@ std::string type_text(Type type) {
   if (is_user_type(type.oid)) return stored_type_name(type.oid);
   if (type.oid == oid::kBpchar && type.typmod < 0) return "bpchar";
   if (element_type(type.oid) == oid::kBpchar && type.typmod < 0) return "bpchar[]";
+  if (type == Type{oid::kBit}) return "\"bit\"";
+  if (type == Type{oid::kBitArray}) return "\"bit\"[]";
   return format_type(type);
 }
 

@@ -23,6 +23,7 @@ bool is_immutable_cast(Oid from, Oid to) {
   if (is_string(from) == is_string(to)) return true;
   // The text of these types depends on settings, the clock or the catalog.
   const Oid other = is_string(from) ? to : from;
+  if (type_info(other).category == 'R') return false;
   return other != oid::kDate && other != oid::kTimestamp && other != oid::kInterval &&
          other != oid::kRecord && !is_user_type(other) && to != oid::kTime &&
          !type_info(other).is_array() && !type_info(other).name.starts_with("reg");

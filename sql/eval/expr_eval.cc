@@ -4,6 +4,7 @@
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"
+#include "values/types/extended/shapes.h"
 #include "values/types/record.h"
 
 namespace quorate::sql {
@@ -662,6 +663,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
       return true;
     case ExprKind::kSubscript:
       n.run = e.slice ? &eval_subscript<array_slice_at> : &eval_subscript<array_element_at>;
+      if (type_info(e.args[0]->type.oid).category == 'G') n.run = &eval_subscript<shape_element_at>;
       return true;
     case ExprKind::kInList: {
       n.function = e.function;

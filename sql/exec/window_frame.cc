@@ -34,7 +34,7 @@ Status FrameFinder::set_offset(bool end, Datum offset, Oid type) {
   if (type == oid::kInterval) {
     const Oid key = order_[0].type.oid;
     // A time of day ignores days and months, and does not wrap around.
-    if (key == oid::kTime)
+    if (key == oid::kTime || key == oid::kTimetz)
       offset = Datum::of_int(Interval::from_datum(offset).micros);
     else
       edges_[end].shift =
@@ -54,6 +54,14 @@ Result<int> FrameFinder::compare_to_edge(bool end, const Datum& value, const Dat
   const Edge& edge = edges_[end];
   const Oid type = order_[0].type.oid;
   const int sign = subtracts(end) ? -1 : 1;
+  if (type == oid::kTimetz) {
+    int64_t micros = 0;  // a timetz begins with these
+    Bytes moved(current.as_bytes());
+    std::memcpy(&micros, moved.data(), sizeof micros);
+    micros += sign * std::min(edge.offset.as_int(), 3 * kMicrosPerDay);  // reaches every value
+    std::memcpy(moved.data(), &micros, sizeof micros);
+    return compare(type, value, Datum::of_bytes(moved));
+  }
   if (edge.offset.holds_int()) {
     const __int128 bound = static_cast<__int128>(edge.offset.as_int()) * sign + current.as_int();
     return value.as_int() < bound ? -1 : value.as_int() > bound ? 1 : 0;

@@ -5,6 +5,7 @@
 
 #include "sql/analyze/stored_expr.h"
 #include "values/types/collation.h"
+#include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 namespace {
@@ -26,6 +27,12 @@ int key_class(Oid type) {
     case oid::kVarchar:
     case oid::kName:
       return 3;
+    case oid::kInet:
+    case oid::kCidr:
+      return 4;
+    case oid::kBit:
+    case oid::kVarbit:
+      return 5;
     default:
       return static_cast<int>(type) + 1000;
   }

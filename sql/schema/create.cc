@@ -3,6 +3,8 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
+#include "values/types/cast.h"
+#include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 namespace {
@@ -78,6 +80,10 @@ bool same_key_form(Oid a, Oid b) {
   b = base_type(b);
   auto is_int = [](Oid t) { return t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8; };
   auto is_text = [](Oid t) { return t == oid::kText || t == oid::kVarchar; };
+  if (find_type_ops(a) != nullptr && find_type_ops(b) != nullptr) {
+    const auto path = find_cast(a, b, CastContext::kImplicit);
+    return path && path->binary();
+  }
   return a == b || (is_int(a) && is_int(b)) || (is_text(a) && is_text(b));
 }
 

@@ -11,6 +11,8 @@
 #include "sql/session/txn_status.h"
 #include "values/types/array.h"
 #include "values/types/date_time.h"
+#include "values/types/extended/type_ops.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {
@@ -361,6 +363,12 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
     case 3036:  // pg_notify
     case 3296:  // pg_notification_queue_usage
       return channel_function(name, args);
+    case 2196: {  // inet_client_addr
+      std::string host = client_addr;
+      std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+      const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
+      return address.ok() ? *address : Datum::null();
+    }
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:

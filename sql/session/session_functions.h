@@ -35,6 +35,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   CatalogWriter* writer = nullptr;
   // The session's open transaction, where it has one.
   const std::unique_ptr<txn::Transaction>* txn = nullptr;
+  std::string client_addr;
   int32_t client_port = 0;
   std::function<std::vector<PreparedRow>()> list_prepared;
   std::function<std::vector<CursorRow>()> list_cursors;

@@ -8,6 +8,7 @@
 #include "values/functions/registry.h"
 #include "values/types/btree_classes.h"
 #include "values/types/character_set.h"
+#include "values/types/extended/ranges.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -51,7 +52,7 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
             letter(type_info(stored_as(t.oid)).category),
             flag(t.preferred),
             flag(true),
-            letter(','),
+            letter(array_delimiter(t.is_array() ? t.element : t.oid)),
             num(is_composite(t.oid) ? defining_object(t.oid) : 0),
             num(subscript_handler(t)),
             num(t.element),
@@ -80,6 +81,12 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
 void fill_type(const Source& s, Rows* out) {
   for (const TypeInfo& t : all_types()) add_type(s, t, out);
   for (Oid type : user_types(s)) add_type(s, type_info(type), out);
+}
+
+void fill_range(const Source&, Rows* out) {
+  for (const RangeType& t : range_types())
+    out->add({num(t.range), num(t.subtype), num(t.multirange), num(0),
+              num(btree_class_of(t.subtype)->oid), num(t.canonical), num(t.difference)});
 }
 
 // --- pg_proc ---
@@ -248,7 +255,7 @@ constexpr Filler kTypesFillers[] = {
     {"pg_cast", fill_cast},           {"pg_am", fill_am},
     {"pg_opclass", fill_opclass},     {"pg_opfamily", fill_opfamily},
     {"pg_collation", fill_collation}, {"pg_language", fill_language},
-    {"pg_enum", fill_enum},
+    {"pg_enum", fill_enum},           {"pg_range", fill_range},
 };
 
 }  // namespace

@@ -20,6 +20,7 @@ COLUMNS = {
     "d": ("date", DAYS, SPANS),
     "z": ("timestamptz", DAYS, SPANS),
     "c": ("time", ["00:30", "02:00", "04:00", "23:00"], SPANS),
+    "t": ("timetz", ["00:30+00", "02:00+00", "03:00+01", "04:00+00", "23:00-08"], SPANS),
     "v": ("interval", ["1 day", "3 hours", "2 days", "1 mon"], SPANS),
     "s": ("text", ["a", "b", "c" * 30], []),
 }

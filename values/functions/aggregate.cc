@@ -3,6 +3,7 @@
 #include <cmath>
 #include <new>
 
+#include "values/functions/extended/aggregates.h"
 #include "values/functions/families.h"
 #include "values/functions/json_build.h"
 #include "values/functions/ordered_set.h"
@@ -425,6 +426,22 @@ const AggregateInfo kAggregates[] = {
     simple(6164, "bit_xor", oid::kInt2, {oid::kInt2}, ops<Bits<BitOp::kXor>>()),
     simple(6165, "bit_xor", oid::kInt4, {oid::kInt4}, ops<Bits<BitOp::kXor>>()),
     simple(6166, "bit_xor", oid::kInt8, {oid::kInt8}, ops<Bits<BitOp::kXor>>()),
+    simple(2242, "bit_and", oid::kBit, {oid::kBit}, ops<FoldState<1673>>()),
+    simple(2243, "bit_or", oid::kBit, {oid::kBit}, ops<FoldState<1674>>()),
+    simple(6167, "bit_xor", oid::kBit, {oid::kBit}, ops<FoldState<1675>>()),
+    extreme<oid::kMoney, true>(2125),
+    extreme<oid::kTid, true>(2797),
+    extreme<oid::kInet, true>(3564),
+    extreme<oid::kPgLsn, true>(4189),
+    extreme<oid::kMoney, false>(2141),
+    extreme<oid::kTid, false>(2798),
+    extreme<oid::kInet, false>(3565),
+    extreme<oid::kPgLsn, false>(4190),
+    simple(4301, "range_agg", oid::kAnyMultirange, {oid::kAnyRange}, ops<RangeUnionState>()),
+    simple(6227, "range_agg", oid::kAnyMultirange, {oid::kAnyMultirange}, ops<RangeUnionState>()),
+    simple(4389, "range_intersect_agg", oid::kAnyMultirange, {oid::kAnyMultirange}, ops<FoldState<3868>>()),
+    simple(4450, "range_intersect_agg", oid::kAnyRange, {oid::kAnyRange}, ops<FoldState<3868>>()),
+    simple(2112, "sum", oid::kMoney, {oid::kMoney}, ops<FoldState<894>>()),
     simple(2517, "bool_and", oid::kBool, {oid::kBool}, ops<Truth<true>>()),
     simple(2518, "bool_or", oid::kBool, {oid::kBool}, ops<Truth<false>>()),
     simple(2147, "count", oid::kInt8, {oid::kAny}, ops<Count>()),

@@ -4,8 +4,10 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "values/functions/date_fields.h"
+#include "values/functions/extended/families.h"
 #include "values/functions/families.h"
 #include "values/functions/registry_index.h"
+#include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 
@@ -21,7 +23,9 @@ const RegistryIndex& registry_index() {
           date_field_functions(), format_functions(),      array_functions(),
           set_functions(),        system_functions(),      dump_functions(),
           notify_functions(),     row_address_functions(), hash_functions(),
-          enum_functions(),       json_record_functions()}) {
+          enum_functions(),       json_record_functions(), bit_functions(),
+          network_functions(),    quantity_functions(),    range_functions(),
+          shape_functions(),      ordering_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);
@@ -35,6 +39,7 @@ const RegistryIndex& registry_index() {
       // is.
       if (x.function_by_oid.contains(o.function)) x.operators.push_back(o);
     }
+    for (const OperatorInfo& o : extended_operator_table()) x.operators.push_back(o);
     for (const OperatorInfo& o : x.operators) {
       x.operator_by_oid.emplace(o.oid, &o);
       x.operators_by_name[o.name].push_back(&o);
@@ -120,6 +125,8 @@ const OperatorInfo* comparison_operator(ComparisonKind kind, Oid type) {
   if (t->is_array()) type = oid::kAnyArray;
   // The reg* types and int2vector's like share the comparison of what they are made of.
   if (type != oid::kOid && t->category == 'N' && t->name.starts_with("reg")) type = oid::kOid;
+  if (t->category == 'G') return nullptr;  // their = and < compare sizes
+  type = compared_as(type);
   return find_operator(name, type, type);
 }
 

@@ -5,6 +5,7 @@
 #include "fmt/format.h"
 #include "values/functions/registry.h"
 #include "values/functions/registry_index.h"
+#include "values/types/extended/ranges.h"
 
 namespace quorate::sql {
 namespace {
@@ -42,6 +43,12 @@ bool accepts(Oid param, Oid given) {
       return t != nullptr && !type_info(stored_as(given)).is_array();
     case oid::kAnyEnum:
       return is_enum(given);
+    case oid::kAnyRange:
+    case oid::kAnyCompatibleRange:
+      return t != nullptr && type_info(stored_as(given)).kind == 'r';
+    case oid::kAnyMultirange:
+    case oid::kAnyCompatibleMultirange:
+      return t != nullptr && type_info(stored_as(given)).kind == 'm';
     case oid::kRecord:
       return is_row_type(given);
     default:
@@ -54,8 +61,9 @@ bool implicit(Oid from, Oid to) { return from == to || can_cast(from, to, CastCo
 // --- polymorphic parameters ---
 
 struct Polymorphic {
-  Oid element = 0;     // what anyelement and anyarray's elements are
-  Oid compatible = 0;  // what anycompatible is
+  Oid element = 0;                        // what anyelement and anyarray's elements are
+  RangeType range{}, compatible_range{};  // known only from a range or multirange argument
+  Oid compatible = 0;                     // what anycompatible is
 };
 
 bool note(Oid* slot, Oid type) {
@@ -81,6 +89,17 @@ std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
         if (params[i] == oid::kAnyNonArray && element != 0) return std::nullopt;
         if (!note(&p.element, given[i])) return std::nullopt;
         break;
+      case oid::kAnyRange:
+      case oid::kAnyMultirange:
+        p.range = range_type_by(&RangeType::subtype, range_subtype(given[i]));
+        if (!note(&p.element, p.range.subtype)) return std::nullopt;
+        break;
+      case oid::kAnyCompatibleRange:
+      case oid::kAnyCompatibleMultirange:
+        compatible.push_back(range_subtype(given[i]));
+        if (!note(&p.compatible_range.subtype, compatible.back())) return std::nullopt;
+        p.compatible_range = range_type_by(&RangeType::subtype, compatible.back());
+        break;
       case oid::kAnyCompatibleArray:
         if (element == 0) return std::nullopt;
         compatible.push_back(element);
@@ -98,6 +117,7 @@ std::optional<Polymorphic> bind_polymorphic(std::span<const Oid> params,
     Result<Oid> common = common_type("", compatible);
     if (!common.ok()) return std::nullopt;
     p.compatible = *common;
+    if (!note(&p.compatible_range.subtype, p.compatible)) return std::nullopt;
     for (Oid t : compatible) {
       if (!implicit(t, p.compatible)) return std::nullopt;
     }
@@ -118,6 +138,14 @@ Oid replace(Oid param, const Polymorphic& p) {
       return p.compatible;
     case oid::kAnyCompatibleArray:
       return array_type(p.compatible);
+    case oid::kAnyRange:
+      return p.range.range;
+    case oid::kAnyMultirange:
+      return p.range.multirange;
+    case oid::kAnyCompatibleRange:
+      return p.compatible_range.range;
+    case oid::kAnyCompatibleMultirange:
+      return p.compatible_range.multirange;
     default:
       return param;
   }
@@ -282,10 +310,13 @@ std::vector<Candidate> applicable(const std::vector<Candidate>& list, std::span<
 }
 
 const Candidate* exact(const std::vector<Candidate>& list, std::span<const Oid> given) {
+  const Candidate* found = nullptr;
   for (const Candidate& c : list) {
-    if (std::equal(c.params.begin(), c.params.end(), given.begin(), given.end())) return &c;
+    if (!std::ranges::equal(c.params, given)) continue;
+    found = &c;
+    if (c.variadic_from < 0) break;
   }
-  return nullptr;
+  return found;
 }
 
 // --- functions ---
@@ -330,7 +361,7 @@ Status ambiguous_function(std::string_view name, std::span<const Oid> args) {
           "Could not choose a best candidate function. You might need to add explicit type casts.");
 }
 
-// f(x) with f a type: only where no function would do, and only casts that keep or read the value.
+// f(x) with f a type: only for a literal, or where no function would do.
 std::optional<Oid> cast_by_name(std::string_view name, Oid given) {
   const TypeInfo* t = find_type_by_name(name);
   if (t == nullptr || t->is_pseudo() || t->name != name) return std::nullopt;
@@ -379,7 +410,7 @@ Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const
     chosen = {*c};
   } else {
     chosen = applicable(list, args);
-    if (chosen.empty() && args.size() == 1 && !variadic_call) {
+    if (args.size() == 1 && !variadic_call && (chosen.empty() || args[0] == oid::kUnknown)) {
       if (std::optional<Oid> target = cast_by_name(name, args[0])) {
         ResolvedFunction r;
         r.args = {args[0]};

@@ -88,6 +88,7 @@ Result<Datum> format_type_of(EvalContext& ctx, Args a) {
   // Without a modifier argument bpchar is called by its SQL name; with -1 by its own.
   if (!a[1].is_null() && a[1].as_int() < 0 && type == oid::kBpchar)
     return Datum::of_bytes("bpchar");
+  if (!a[1].is_null() && a[1].as_int() < 0 && type == oid::kBit) return Datum::of_bytes("\"bit\"");
   return Datum::of_bytes(
       format_type(Type{type, a[1].is_null() ? -1 : static_cast<int32_t>(a[1].as_int())}));
 }
@@ -215,6 +216,7 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {1925, "has_table_privilege", 16, {26, 26, 25}, Volatility::kStable, true, from_catalog<1925>},
     {1926, "has_table_privilege", 16, {25, 25}, Volatility::kStable, true, from_catalog<1926>},
     {1927, "has_table_privilege", 16, {26, 25}, Volatility::kStable, true, from_catalog<1927>},
+    {2196, "inet_client_addr", 869, {}, Volatility::kStable, false, from_catalog<2196>},
     {2197, "inet_client_port", 23, {}, Volatility::kStable, false, from_catalog<2197>},
     {2199, "inet_server_port", 23, {}, Volatility::kStable, false, from_catalog<2199>},
     {1215, "obj_description", 25, {26, 19}, Volatility::kStable, true, from_catalog<1215>},

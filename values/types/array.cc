@@ -3,6 +3,7 @@
 #include "fmt/format.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/hash.h"
 #include "values/types/scan.h"
 #include "values/types/text_io.h"
@@ -37,10 +38,10 @@ Header take_header(BytesView& in) {
 
 bool is_vector(Oid type) { return type == oid::kInt2Vector || type == oid::kOidVector; }
 
-bool needs_quotes(std::string_view s) {
+bool needs_quotes(std::string_view s, char delimiter) {
   if (s.empty() || equals_ignoring_case(s, "null")) return true;
   for (char c : s) {
-    if (c == '"' || c == '\\' || c == '{' || c == '}' || c == ',' || is_blank(c)) return true;
+    if (c == '"' || c == '\\' || c == '{' || c == '}' || c == delimiter || is_blank(c)) return true;
   }
   return false;
 }
@@ -180,7 +181,7 @@ class ArrayParser {
       skip_blanks();
       if (at_ >= text_.size()) return malformed(text_, "Unexpected end of input.");
       if (text_[at_] == '}') break;
-      if (text_[at_] != ',')
+      if (text_[at_] != array_delimiter(element_.oid))
         return malformed(text_, fmt::format("Unexpected \"{}\" character.", text_[at_]));
       ++at_;
       skip_blanks();
@@ -216,7 +217,8 @@ class ArrayParser {
       ++at_;
     } else {
       size_t keep = 0;  // an escaped blank at the end stays
-      while (at_ < text_.size() && text_[at_] != ',' && text_[at_] != '}') {
+      while (at_ < text_.size() && text_[at_] != array_delimiter(element_.oid) &&
+             text_[at_] != '}') {
         char c = text_[at_];
         if (c == '{' || c == '"')
           return malformed(text_,
@@ -371,7 +373,7 @@ void array_output(Oid type, const Datum& v, const IoContext& io, Bytes& out) {
         static_cast<size_t>(a.dimensions[i].length) * (i + 1 < stride.size() ? stride[i + 1] : 1);
   }
   for (size_t i = 0; i < a.values.size(); ++i) {
-    if (i > 0) out.push_back(',');
+    if (i > 0) out.push_back(array_delimiter(a.element));
     for (size_t s : stride) {
       if (i % s == 0) out.push_back('{');
     }
@@ -380,7 +382,7 @@ void array_output(Oid type, const Datum& v, const IoContext& io, Bytes& out) {
     } else {
       item.clear();
       output_text(Type{a.element}, a.values[i], io, item);
-      needs_quotes(item) ? quote_element(item, out) : void(out += item);
+      needs_quotes(item, array_delimiter(a.element)) ? quote_element(item, out) : void(out += item);
     }
     for (size_t s : stride) {
       if ((i + 1) % s == 0) out.push_back('}');

@@ -7,6 +7,7 @@
 #include "values/types/array.h"
 #include "values/types/cast.h"
 #include "values/types/date_time.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
@@ -185,6 +186,7 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
       break;
   }
   if (is_user_type(type.oid)) return user_type_receive(type.oid, in, io);
+  if (const TypeOps* ops = find_type_ops(type.oid)) return receive_whole(*ops, type, in, io);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
     return array_receive(type.oid, type.typmod, in, io);
@@ -257,6 +259,8 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
         return {};
     }
   }
+  if (const TypeOps* ops = find_type_ops(type.oid); ops != nullptr && ops->send != nullptr)
+    return ops->send(type.oid, v, io, out);
   out += v.as_bytes();
   return {};
 }

@@ -1,5 +1,7 @@
 #include "values/types/btree_classes.h"
 
+#include "values/types/extended/type_ops.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -34,6 +36,14 @@ constexpr BtreeClass kClasses[] = {
     {10069, "enum_ops", 3522, 3500, 3516, "enum_ops"},
     {10088, "jsonb_ops", 4033, 3802, 3240, "jsonb_ops"},
     {10053, "xid8_ops", 5067, 5069, 5068, "xid8_ops"},
+    {10026, "macaddr8_ops", 3371, 774, 3362, "macaddr8_ops"},
+    {10047, "money_ops", 2099, 790, 900, "money_ops"},
+    {10024, "macaddr_ops", 1984, 829, 1220, "macaddr_ops"},
+    {10015, "inet_ops", 1974, 869, 1201, "network_ops"},
+    {10067, "pg_lsn_ops", 3253, 3220, 3222, "pg_lsn_ops"},
+    {10076, "range_ops", 3901, 3831, 3882, "range_ops"},
+    {10080, "multirange_ops", 4199, 4537, 2860, "multirange_ops"},
+    {10009, "cidr_ops", 1974, 869, 1201, "network_ops", false},
     {10044, "varchar_ops", 1994, 25, 98, "text_ops", false},
     {4217, "text_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},
     {4218, "varchar_pattern_ops", 2095, 25, 98, "text_pattern_ops", false},
@@ -57,6 +67,7 @@ const BtreeClass* btree_class_of(Oid type) {
   const TypeInfo* info = find_type(type);
   if (info == nullptr) return nullptr;
   if (type == oid::kVarchar) type = oid::kText;
+  type = compared_as(type);
   if (info->is_array()) type = oid::kAnyArray;
   for (const BtreeClass& c : kClasses)
     if (c.type == type && c.is_default) return &c;

@@ -7,6 +7,8 @@
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/date_time.h"
+#include "values/types/extended/bits.h"
+#include "values/types/extended/casts.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
 #include "values/types/scalar_io.h"
@@ -251,6 +253,8 @@ constexpr CastInfo kCasts[] = {
     {10037, 20, 26, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>oid
     {10002, 20, 700, 652, CastContext::kImplicit, 'f', int_to_double},  // int8>float4
     {10003, 20, 701, 482, CastContext::kImplicit, 'f', int_to_double},  // int8>float8
+    {10033, 20, 790, 3812, CastContext::kAssignment, 'f', number_to_money},  // int8>money
+    {10185, 20, 1560, 2075, CastContext::kExplicit, 'f', int_to_bits},  // int8>bit
     {10004, 20, 1700, 1781, CastContext::kImplicit, 'f', int_to_numeric},  // int8>numeric
     {10053, 20, 2202, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regprocedure
     {10060, 20, 2203, 1287, CastContext::kImplicit, 'f', int_to_oid},  // int8>regoper
@@ -281,6 +285,8 @@ constexpr CastInfo kCasts[] = {
     {10039, 23, 26, 0, CastContext::kImplicit, 'b', nullptr},  // int4>oid
     {10012, 23, 700, 318, CastContext::kImplicit, 'f', int_to_double},  // int4>float4
     {10013, 23, 701, 316, CastContext::kImplicit, 'f', int_to_double},  // int4>float8
+    {10032, 23, 790, 3811, CastContext::kAssignment, 'f', number_to_money},  // int4>money
+    {10186, 23, 1560, 1683, CastContext::kExplicit, 'f', int_to_bits},  // int4>bit
     {10014, 23, 1700, 1740, CastContext::kImplicit, 'f', int_to_numeric},  // int4>numeric
     {10055, 23, 2202, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regprocedure
     {10062, 23, 2203, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regoper
@@ -313,6 +319,21 @@ constexpr CastInfo kCasts[] = {
     {10202, 142, 1042, 0, CastContext::kAssignment, 'b', nullptr},  // xml>bpchar
     {10197, 142, 1043, 0, CastContext::kAssignment, 'b', nullptr},  // xml>varchar
     {10145, 194, 25, 0, CastContext::kImplicit, 'b', nullptr},  // pg_node_tree>text
+    {10165, 600, 603, 4091, CastContext::kAssignment, 'f', shape_to_shape},  // point>box
+    {10166, 601, 600, 1532, CastContext::kExplicit, 'f', shape_to_shape},  // lseg>point
+    {10167, 602, 604, 1449, CastContext::kAssignment, 'f', shape_to_shape},  // path>polygon
+    {10168, 603, 600, 1534, CastContext::kExplicit, 'f', shape_to_shape},  // box>point
+    {10169, 603, 601, 1541, CastContext::kExplicit, 'f', shape_to_shape},  // box>lseg
+    {10170, 603, 604, 1448, CastContext::kAssignment, 'f', shape_to_shape},  // box>polygon
+    {10171, 603, 718, 1479, CastContext::kExplicit, 'f', shape_to_shape},  // box>circle
+    {10172, 604, 600, 1540, CastContext::kExplicit, 'f', shape_to_shape},  // polygon>point
+    {10173, 604, 602, 1447, CastContext::kAssignment, 'f', shape_to_shape},  // polygon>path
+    {10174, 604, 603, 1446, CastContext::kExplicit, 'f', shape_to_shape},  // polygon>box
+    {10175, 604, 718, 1474, CastContext::kExplicit, 'f', shape_to_shape},  // polygon>circle
+    {10189, 650, 25, 730, CastContext::kAssignment, 'f', inet_to_text},  // cidr>text
+    {10181, 650, 869, 0, CastContext::kImplicit, 'b', nullptr},  // cidr>inet
+    {10199, 650, 1042, 730, CastContext::kAssignment, 'f', inet_to_text},  // cidr>bpchar
+    {10194, 650, 1043, 730, CastContext::kAssignment, 'f', inet_to_text},  // cidr>varchar
     {10015, 700, 20, 653, CastContext::kAssignment, 'f', double_to_int},  // float4>int8
     {10016, 700, 21, 238, CastContext::kAssignment, 'f', double_to_int},  // float4>int2
     {10017, 700, 23, 319, CastContext::kAssignment, 'f', double_to_int},  // float4>int4
@@ -323,6 +344,16 @@ constexpr CastInfo kCasts[] = {
     {10022, 701, 23, 317, CastContext::kAssignment, 'f', double_to_int},  // float8>int4
     {10023, 701, 700, 312, CastContext::kAssignment, 'f', double_to_double},  // float8>float4
     {10024, 701, 1700, 1743, CastContext::kAssignment, 'f', double_to_numeric},  // float8>numeric
+    {10176, 718, 600, 1416, CastContext::kExplicit, 'f', shape_to_shape},  // circle>point
+    {10177, 718, 603, 1480, CastContext::kExplicit, 'f', shape_to_shape},  // circle>box
+    {10178, 718, 604, 1544, CastContext::kExplicit, 'f', shape_to_shape},  // circle>polygon
+    {10180, 774, 829, 4124, CastContext::kImplicit, 'f', macaddr_to_macaddr},  // macaddr8>macaddr
+    {10030, 790, 1700, 3823, CastContext::kAssignment, 'f', money_to_numeric},  // money>numeric
+    {10179, 829, 774, 4123, CastContext::kImplicit, 'f', macaddr_to_macaddr},  // macaddr>macaddr8
+    {10190, 869, 25, 730, CastContext::kAssignment, 'f', inet_to_text},  // inet>text
+    {10182, 869, 650, 1715, CastContext::kAssignment, 'f', inet_to_cidr},  // inet>cidr
+    {10200, 869, 1042, 730, CastContext::kAssignment, 'f', inet_to_text},  // inet>bpchar
+    {10195, 869, 1043, 730, CastContext::kAssignment, 'f', inet_to_text},  // inet>varchar
     {10138, 1042, 18, 944, CastContext::kAssignment, 'f', text_to_char},  // bpchar>char
     {10141, 1042, 19, 409, CastContext::kImplicit, 'f', to_name},  // bpchar>name
     {10127, 1042, 25, 401, CastContext::kImplicit, 'f', bpchar_to_text},  // bpchar>text
@@ -345,11 +376,16 @@ constexpr CastInfo kCasts[] = {
     {10162, 1184, 1266, 1388, CastContext::kAssignment, 'f', timestamptz_to_timetz},  // timestamptz>timetz
     {10163, 1186, 1083, 1419, CastContext::kAssignment, 'f', interval_to_time},  // interval>time
     {10164, 1266, 1083, 2046, CastContext::kAssignment, 'f', timetz_to_time},  // timetz>time
+    {10187, 1560, 20, 2076, CastContext::kExplicit, 'f', bits_to_int},  // bit>int8
+    {10188, 1560, 23, 1684, CastContext::kExplicit, 'f', bits_to_int},  // bit>int4
+    {10183, 1560, 1562, 0, CastContext::kImplicit, 'b', nullptr},  // bit>varbit
+    {10184, 1562, 1560, 0, CastContext::kImplicit, 'b', nullptr},  // varbit>bit
     {10025, 1700, 20, 1779, CastContext::kAssignment, 'f', numeric_to_int},  // numeric>int8
     {10026, 1700, 21, 1783, CastContext::kAssignment, 'f', numeric_to_int},  // numeric>int2
     {10027, 1700, 23, 1744, CastContext::kAssignment, 'f', numeric_to_int},  // numeric>int4
     {10028, 1700, 700, 1745, CastContext::kImplicit, 'f', numeric_to_double},  // numeric>float4
     {10029, 1700, 701, 1746, CastContext::kImplicit, 'f', numeric_to_double},  // numeric>float8
+    {10031, 1700, 790, 3824, CastContext::kAssignment, 'f', number_to_money},  // numeric>money
     {10056, 2202, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regprocedure>int8
     {10057, 2202, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regprocedure>int4
     {10050, 2202, 24, 0, CastContext::kImplicit, 'b', nullptr},  // regprocedure>regproc
@@ -376,6 +412,12 @@ constexpr CastInfo kCasts[] = {
     {10221, 3802, 700, 3453, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>float4
     {10222, 3802, 701, 2580, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>float8
     {10217, 3802, 1700, 3449, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>numeric
+    {10223, 3904, 4451, 4281, CastContext::kExplicit, 'f', same_bytes},  // int4range>int4multirange
+    {10225, 3906, 4532, 4284, CastContext::kExplicit, 'f', same_bytes},  // numrange>nummultirange
+    {10227, 3908, 4533, 4287, CastContext::kExplicit, 'f', same_bytes},  // tsrange>tsmultirange
+    {10228, 3910, 4534, 4290, CastContext::kExplicit, 'f', same_bytes},  // tstzrange>tstzmultirange
+    {10226, 3912, 4535, 4293, CastContext::kExplicit, 'f', same_bytes},  // daterange>datemultirange
+    {10224, 3926, 4536, 4296, CastContext::kExplicit, 'f', same_bytes},  // int8range>int8multirange
     {10123, 4089, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regnamespace>int8
     {10124, 4089, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regnamespace>int4
     {10119, 4089, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regnamespace>oid
@@ -472,6 +514,8 @@ bool needs_length_coercion(Type source, Type target) {
     case oid::kTimetz:
     case oid::kTimestamp:
     case oid::kTimestamptz:
+    case oid::kBit:
+    case oid::kVarbit:
     case oid::kInterval:
       return true;
     default:
@@ -485,6 +529,9 @@ Result<Datum> length_coercion(const IoContext& io, Type target, bool is_explicit
     case oid::kVarchar:
     case oid::kBpchar:
       return fit_string(target, is_explicit, std::move(v));
+    case oid::kBit:
+    case oid::kVarbit:
+      return fit_bits(target, is_explicit, std::move(v));
     case oid::kNumeric:
       return numeric_fit(std::move(v), target.typmod);
     case oid::kTime:

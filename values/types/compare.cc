@@ -5,6 +5,7 @@
 #include "base/defect.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/hash.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
@@ -135,6 +136,9 @@ Order order_of(Oid type) {
     case Rep::kDouble:
       return {compare_double, hash_of_double};
     case Rep::kBytes:
+      if (const TypeOps* ops = find_type_ops(type);
+          ops != nullptr && (!ops->ordered || ops->compare != nullptr))
+        return {ops->compare, ops->hash};
       return {compare_bytes, hash_of_bytes};
   }
   return {};

@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
+#include "values/types/extended/ranges.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
@@ -131,6 +132,8 @@ void put_ascending(Oid type, const Datum& v, Bytes& out) {
   }
   if (is_row_type(type)) return put_row_key(v, out);
   if (t.category == 'A') return put_array(v, out);
+  if (const TypeOps* ops = find_type_ops(type); ops != nullptr && ops->to_key != nullptr)
+    return put_ordered_bytes(ops->to_key(v), out);
   put_ordered_bytes(v.as_bytes(), out);
 }
 
@@ -233,6 +236,8 @@ bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
   if (t.category == 'A') return take_array(type, in, descending, out);
   Bytes bytes;
   if (!take_ordered_bytes(in, bytes, descending)) return false;
+  if (const TypeOps* ops = find_type_ops(type); ops != nullptr && ops->from_key != nullptr)
+    return ops->from_key(type, bytes, out);
   if (size_t width = fixed_value_width(type); width != 0 && bytes.size() != width) return false;
   *out = Datum::of_bytes(bytes);
   return true;
@@ -259,6 +264,7 @@ bool key_is_exact(Oid type) {
   if (is_row_type(type)) return false;
   const TypeInfo& t = type_info(type);
   if (t.category == 'A') return key_is_exact(t.element);
+  if (range_subtype(type) == oid::kNumeric) return false;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
          t.rep != Rep::kDouble;
 }

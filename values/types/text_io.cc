@@ -4,6 +4,7 @@
 #include "values/types/array.h"
 #include "values/types/cast.h"
 #include "values/types/date_time.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
@@ -130,6 +131,7 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
   if (type.oid == oid::kRecord)
     return invalid_argument("input of anonymous composite types is not implemented",
                             sqlstate::kFeatureNotSupported);
+  if (const TypeOps* ops = find_type_ops(type.oid)) return ops->input(type, text, io);
   const TypeInfo* t = find_type(type.oid);
   if (t != nullptr && t->category == 'A' && !t->is_pseudo())
     return array_input(type.oid, type.typmod, text, io);
@@ -162,6 +164,11 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
       return float_output(type.oid, v.as_double(), io.extra_float_digits, out);
     case oid::kNumeric:
       return numeric_output(v, out);
+    case oid::kText:
+    case oid::kVarchar:
+    case oid::kBpchar:
+      out += v.as_bytes();
+      return;
     case oid::kChar:
       return char_output(v.as_bytes(), out);
     case oid::kBytea:
@@ -197,6 +204,7 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
   }
   if (is_user_type(type.oid)) return user_type_output(type.oid, v, io, out);
   if (type_info(type.oid).category == 'A') return array_output(type.oid, v, io, out);
+  if (const TypeOps* ops = find_type_ops(type.oid)) return ops->output(type.oid, v, io, out);
   out += v.as_bytes();
 }
 

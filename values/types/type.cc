@@ -6,6 +6,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "fmt/format.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -212,6 +213,10 @@ bool is_polymorphic(Oid oid) {
     case oid::kAnyElement:
     case oid::kAnyArray:
     case oid::kAnyNonArray:
+    case oid::kAnyRange:
+    case oid::kAnyMultirange:
+    case oid::kAnyCompatibleRange:
+    case oid::kAnyCompatibleMultirange:
     case oid::kAnyEnum:
     case oid::kAnyCompatible:
     case oid::kAnyCompatibleArray:
