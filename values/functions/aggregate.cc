@@ -137,7 +137,7 @@ struct AverageNumeric : NumericSum {
 template <bool kSingle>
 struct SumFloat : NoHeap {
   bool any = false;
-  double sum = 0;
+  double sum = -0.0;  // keeps the sign of a first zero
   Status step(EvalContext&, Args a) {
     any = true;
     double v = a[0].as_double();
@@ -156,11 +156,15 @@ struct FloatMoments : NoHeap {
   double n = 0, sum = 0, squares = 0;
   Status step(EvalContext&, Args a) {
     double v = a[0].as_double();
+    const bool finite = !std::isinf(sum) && !std::isinf(v);
     n += 1;
     sum += v;
     if (n > 1) {
       double t = v * n - sum;
       squares += t * t / (n * (n - 1));
+      if (finite && (std::isinf(sum) || std::isinf(squares)))
+        return invalid_argument("value out of range: overflow", sqlstate::kNumericValueOutOfRange);
+      if (!finite) squares = std::nan("");
     } else if (std::isnan(v) || std::isinf(v)) {
       squares = std::nan("");
     }
@@ -203,7 +207,15 @@ struct SpreadNumeric {
     ASSIGN_OR_RETURN(Datum bottom, numeric_multiply(count, divisor));
     ASSIGN_OR_RETURN(Datum v, numeric_divide(top, bottom));
     if (!kRoot) return v;
-    return numeric_sqrt(v);
+    Numeric root = Numeric::from_datum(v);
+    if (!root.is_finite()) return v;
+    // The root has the scale of the variance, and is rounded once, from one more digit.
+    const int scale = root.scale();
+    root.round(2 * (scale + 1));
+    mpz_sqrt(root.coefficient(), root.coefficient());
+    root.set_scale(scale + 1);
+    root.round(scale);
+    return root.to_datum();
   }
   size_t memory() const { return sum.heap_bytes() + squares.heap_bytes(); }
   Status merge(EvalContext&, const SpreadNumeric& o) {

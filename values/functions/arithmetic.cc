@@ -153,8 +153,11 @@ double floor_of(double v) { return std::floor(v); }
 double round_of(double v) { return std::rint(v); }
 double trunc_of(double v) { return std::trunc(v); }
 double cbrt_of(double v) { return std::cbrt(v); }
-double degrees_of(double v) { return v / (M_PI / 180); }
-double radians_of(double v) { return v * (M_PI / 180); }
+template <ScalarFn kScale>
+Result<Datum> by_one_degree(EvalContext& ctx, Args a) {
+  const Datum args[] = {a[0], Datum::of_double(M_PI / 180)};
+  return kScale(ctx, args);
+}
 double atan_of(double v) { return std::atan(v); }
 
 // Functions with a domain: `kFn` outside of it gives NaN for a number.
@@ -393,8 +396,8 @@ constexpr FunctionInfo kArithmeticFunctions[] = {
     {2310, "sign", 701, {701}, Volatility::kImmutable, true, float_apply<sign_of>},
     {231, "dcbrt", 701, {701}, Volatility::kImmutable, true, float_apply<cbrt_of>},
     {1345, "cbrt", 701, {701}, Volatility::kImmutable, true, float_apply<cbrt_of>},
-    {1608, "degrees", 701, {701}, Volatility::kImmutable, true, float_apply<degrees_of>},
-    {1609, "radians", 701, {701}, Volatility::kImmutable, true, float_apply<radians_of>},
+    {1608, "degrees", 701, {701}, Volatility::kImmutable, true, by_one_degree<float_divide<double>>},
+    {1609, "radians", 701, {701}, Volatility::kImmutable, true, by_one_degree<float_multiply<double>>},
     {1602, "atan", 701, {701}, Volatility::kImmutable, true, float_apply<atan_of>},
     {1604, "sin", 701, {701}, Volatility::kImmutable, true, float_domain<sin_of>},
     {1605, "cos", 701, {701}, Volatility::kImmutable, true, float_domain<cos_of>},

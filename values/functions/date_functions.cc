@@ -8,6 +8,7 @@
 #include "values/types/date_time.h"
 #include "values/types/interval.h"
 #include "values/types/letters.h"
+#include "values/types/text_io.h"
 #include "values/types/zone_text.h"
 
 namespace quorate::sql {
@@ -317,8 +318,11 @@ Result<int64_t> clock_of(const Datum& hour, const Datum& minute, const Datum& se
   const int64_t clock =
       fits ? h * kMicrosPerHour + m * kMicrosPerMinute + static_cast<int64_t>(micros) : 0;
   if (!fits || clock > kMicrosPerDay) {
-    return invalid_argument(fmt::format("time field value out of range: {}:{:02}:{:02g}", h, m, s),
-                            sqlstate::kDatetimeFieldOverflow);
+    const std::string seconds =
+        std::isfinite(s) ? fmt::format("{:02g}", s) : to_text(Type{oid::kFloat8}, second, {});
+    return invalid_argument(
+        fmt::format("time field value out of range: {}:{:02}:{}", h, m, seconds),
+        sqlstate::kDatetimeFieldOverflow);
   }
   return clock;
 }

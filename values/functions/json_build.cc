@@ -207,7 +207,7 @@ Result<Datum> object_of_texts(EvalContext&, Args a) {
   Bytes out = "{";
   if (a.size() > 1) {
     const Array values = Array::open(a[1]);
-    if (keys.dimensions.size() > 1 || values.dimensions.size() > 1)
+    if (keys.dimensions.size() > 1 || values.dimensions.size() != keys.dimensions.size())
       return bad_shape("wrong number of array subscripts");
     if (keys.values.size() != values.values.size()) return bad_shape("mismatched array dimensions");
     for (size_t i = 0; i < keys.values.size(); ++i)

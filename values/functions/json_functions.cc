@@ -316,7 +316,10 @@ Result<Datum> delete_name(EvalContext&, Args a) {
   return without_names(a[0].as_bytes(), a.subspan(1, 1));
 }
 Result<Datum> delete_names(EvalContext&, Args a) {
-  return without_names(a[0].as_bytes(), Array::open(a[1]).values);
+  const Array names = Array::open(a[1]);
+  if (names.dimensions.size() > 1)
+    return invalid_argument("wrong number of array subscripts", sqlstate::kArraySubscriptError);
+  return without_names(a[0].as_bytes(), names.values);
 }
 Result<Datum> delete_element(EvalContext&, Args a) {
   const BytesView v = a[0].as_bytes();

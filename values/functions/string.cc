@@ -36,8 +36,11 @@ Result<Datum> concatenate(EvalContext&, Args a) {
 // text || anynonarray and the other way round.
 Result<Datum> concatenate_any(EvalContext& ctx, Args a) {
   Bytes out;
-  output_text(ctx.arg_types[0], a[0], ctx.io, out);
-  output_text(ctx.arg_types[1], a[1], ctx.io, out);
+  for (size_t i = 0; i < 2; ++i) {
+    ASSIGN_OR_RETURN(Datum text,
+                     cast_value(ctx.io, ctx.arg_types[i], Type{oid::kText}, true, a[i]));
+    out += text.as_bytes();
+  }
   return Datum::of_bytes(out);
 }
 
@@ -213,6 +216,10 @@ Result<Datum> position(EvalContext&, Args a) {
   size_t at = v.find(a[1].as_bytes());
   return Datum::of_int(
       at == BytesView::npos ? 0 : static_cast<int64_t>(utf8_length(v.substr(0, at))) + 1);
+}
+Result<Datum> byte_position(EvalContext&, Args a) {
+  const size_t at = a[0].as_bytes().find(a[1].as_bytes());
+  return Datum::of_int(at == BytesView::npos ? 0 : static_cast<int64_t>(at) + 1);
 }
 Result<Datum> starts_with(EvalContext&, Args a) {
   return Datum::of_bool(a[0].as_bytes().starts_with(a[1].as_bytes()));
@@ -527,11 +534,11 @@ Result<Datum> quote_ident(EvalContext&, Args a) {
   return Datum::of_bytes(quoted_identifier(a[0].as_bytes()));
 }
 Result<Datum> quote_literal(EvalContext& ctx, Args a) {
-  Bytes text;
   if (ctx.arg_types.size() == 1 && ctx.arg_types[0].oid != oid::kText &&
       ctx.arg_types[0].oid != oid::kUnknown) {
-    output_text(ctx.arg_types[0], a[0], ctx.io, text);
-    return Datum::of_bytes(quoted_literal(text));
+    ASSIGN_OR_RETURN(Datum text,
+                     cast_value(ctx.io, ctx.arg_types[0], Type{oid::kText}, true, a[0]));
+    return Datum::of_bytes(quoted_literal(text.as_bytes()));
   }
   return Datum::of_bytes(quoted_literal(a[0].as_bytes()));
 }
@@ -685,7 +692,7 @@ constexpr FunctionInfo kStringFunctions[] = {
     {878, "translate", 25, {25, 25, 25}, Volatility::kImmutable, true, translate},
     {849, "position", 23, {25, 25}, Volatility::kImmutable, true, position},
     {868, "strpos", 23, {25, 25}, Volatility::kImmutable, true, position},
-    {2014, "position", 23, {17, 17}, Volatility::kImmutable, true, position},
+    {2014, "position", 23, {17, 17}, Volatility::kImmutable, true, byte_position},
     {3696, "starts_with", 16, {25, 25}, Volatility::kImmutable, true, starts_with},
     {2088, "split_part", 25, {25, 25, 23}, Volatility::kImmutable, true, split_part},
     {394, "string_to_array", 1009, {25, 25}, Volatility::kImmutable, false, string_to_array},

@@ -281,22 +281,22 @@ constexpr CastInfo kCasts[] = {
     {10144, 23, 18, 78, CastContext::kExplicit, 'f', int_to_char},  // int4>char
     {10010, 23, 20, 481, CastContext::kImplicit, 'f', int_to_int},  // int4>int8
     {10011, 23, 21, 314, CastContext::kAssignment, 'f', int_to_int},  // int4>int2
-    {10046, 23, 24, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regproc
-    {10039, 23, 26, 0, CastContext::kImplicit, 'b', nullptr},  // int4>oid
+    {10046, 23, 24, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regproc
+    {10039, 23, 26, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>oid
     {10012, 23, 700, 318, CastContext::kImplicit, 'f', int_to_double},  // int4>float4
     {10013, 23, 701, 316, CastContext::kImplicit, 'f', int_to_double},  // int4>float8
     {10032, 23, 790, 3811, CastContext::kAssignment, 'f', number_to_money},  // int4>money
     {10186, 23, 1560, 1683, CastContext::kExplicit, 'f', int_to_bits},  // int4>bit
     {10014, 23, 1700, 1740, CastContext::kImplicit, 'f', int_to_numeric},  // int4>numeric
-    {10055, 23, 2202, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regprocedure
-    {10062, 23, 2203, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regoper
-    {10071, 23, 2204, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regoperator
-    {10078, 23, 2205, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regclass
-    {10092, 23, 2206, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regtype
-    {10122, 23, 4089, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regnamespace
-    {10115, 23, 4096, 0, CastContext::kImplicit, 'b', nullptr},  // int4>regrole
+    {10055, 23, 2202, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regprocedure
+    {10062, 23, 2203, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regoper
+    {10071, 23, 2204, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regoperator
+    {10078, 23, 2205, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regclass
+    {10092, 23, 2206, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regtype
+    {10122, 23, 4089, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regnamespace
+    {10115, 23, 4096, 0, CastContext::kImplicit, 'b', int_to_oid},  // int4>regrole
     {10047, 24, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regproc>int8
-    {10048, 24, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regproc>int4
+    {10048, 24, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regproc>int4
     {10043, 24, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regproc>oid
     {10049, 24, 2202, 0, CastContext::kImplicit, 'b', nullptr},  // regproc>regprocedure
     {10137, 25, 18, 944, CastContext::kAssignment, 'f', text_to_char},  // text>char
@@ -305,7 +305,7 @@ constexpr CastInfo kCasts[] = {
     {10126, 25, 1043, 0, CastContext::kImplicit, 'b', nullptr},  // text>varchar
     {10109, 25, 2205, 1079, CastContext::kImplicit, 'f', text_to_regclass},  // text>regclass
     {10040, 26, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // oid>int8
-    {10041, 26, 23, 0, CastContext::kAssignment, 'b', nullptr},  // oid>int4
+    {10041, 26, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // oid>int4
     {10042, 26, 24, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regproc
     {10051, 26, 2202, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regprocedure
     {10058, 26, 2203, 0, CastContext::kImplicit, 'b', nullptr},  // oid>regoper
@@ -387,22 +387,22 @@ constexpr CastInfo kCasts[] = {
     {10029, 1700, 701, 1746, CastContext::kImplicit, 'f', numeric_to_double},  // numeric>float8
     {10031, 1700, 790, 3824, CastContext::kAssignment, 'f', number_to_money},  // numeric>money
     {10056, 2202, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regprocedure>int8
-    {10057, 2202, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regprocedure>int4
+    {10057, 2202, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regprocedure>int4
     {10050, 2202, 24, 0, CastContext::kImplicit, 'b', nullptr},  // regprocedure>regproc
     {10052, 2202, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regprocedure>oid
     {10063, 2203, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regoper>int8
-    {10064, 2203, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regoper>int4
+    {10064, 2203, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regoper>int4
     {10059, 2203, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regoper>oid
     {10065, 2203, 2204, 0, CastContext::kImplicit, 'b', nullptr},  // regoper>regoperator
     {10072, 2204, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regoperator>int8
-    {10073, 2204, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regoperator>int4
+    {10073, 2204, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regoperator>int4
     {10068, 2204, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regoperator>oid
     {10066, 2204, 2203, 0, CastContext::kImplicit, 'b', nullptr},  // regoperator>regoper
     {10079, 2205, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regclass>int8
-    {10080, 2205, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regclass>int4
+    {10080, 2205, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regclass>int4
     {10075, 2205, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regclass>oid
     {10093, 2206, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regtype>int8
-    {10094, 2206, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regtype>int4
+    {10094, 2206, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regtype>int4
     {10089, 2206, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regtype>oid
     {10216, 3802, 16, 3556, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>bool
     {10220, 3802, 20, 3452, CastContext::kExplicit, 'f', jsonb_to_scalar},  // jsonb>int8
@@ -419,10 +419,10 @@ constexpr CastInfo kCasts[] = {
     {10226, 3912, 4535, 4293, CastContext::kExplicit, 'f', same_bytes},  // daterange>datemultirange
     {10224, 3926, 4536, 4296, CastContext::kExplicit, 'f', same_bytes},  // int8range>int8multirange
     {10123, 4089, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regnamespace>int8
-    {10124, 4089, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regnamespace>int4
+    {10124, 4089, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regnamespace>int4
     {10119, 4089, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regnamespace>oid
     {10116, 4096, 20, 1288, CastContext::kAssignment, 'f', oid_to_int},  // regrole>int8
-    {10117, 4096, 23, 0, CastContext::kAssignment, 'b', nullptr},  // regrole>int4
+    {10117, 4096, 23, 0, CastContext::kAssignment, 'b', oid_to_int},  // regrole>int4
     {10112, 4096, 26, 0, CastContext::kImplicit, 'b', nullptr},  // regrole>oid
     {10036, 5069, 28, 5071, CastContext::kExplicit, 'f', oid_to_int},  // xid8>xid
     // clang-format on

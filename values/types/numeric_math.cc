@@ -466,6 +466,7 @@ Result<Datum> numeric_ln(const Datum& a) {
 Result<Datum> numeric_log(const Datum& base, const Datum& a) {
   Numeric b = Numeric::from_datum(base), n = Numeric::from_datum(a);
   if (b.is_nan() || n.is_nan()) return nan_datum();
+  if (n.is_infinite() && n.sign() < 0) return bad_logarithm(n);
   if (b.sign() <= 0) return bad_logarithm(b);
   if (n.sign() <= 0) return bad_logarithm(n);
   if (b.is_infinite() || n.is_infinite()) {
