@@ -119,6 +119,7 @@ constexpr PlantedName kPlanted[] = {
     {"past_by_present", &PlantedBugs::past_by_present},
     {"use_failed_block", &PlantedBugs::use_failed_block},
     {"commit_after_lost_lock", &PlantedBugs::commit_after_lost_lock},
+    {"notify_skips_late_commit", &PlantedBugs::notify_skips_late_commit},
     {"unknown_as_failed", &PlantedBugs::unknown_as_failed},
     {"autocommit_unchecked", &PlantedBugs::autocommit_unchecked},
     {"rows_sent_twice", &PlantedBugs::rows_sent_twice},
