@@ -233,6 +233,8 @@ Status Analyzer::place_aggregate(Expr* call) {
   Scope* const here = scope_;
   for (uint32_t i = 0; i < call->levels_up; ++i) scope_ = scope_->parent;
   placed = check_aggregate_place(call->location);
+  if (placed.ok() && scope_->query->command == Command::kValues)
+    placed = unsupported("an aggregate in ORDER BY of VALUES", call->location);
   scope_->query->has_aggregates = true;
   scope_ = here;
   return placed;

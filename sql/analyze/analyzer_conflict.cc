@@ -5,13 +5,15 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/stored_expr.h"
+#include "values/types/btree_classes.h"
 
 namespace quorate::sql {
 namespace {
 
 // Whether the index has these keys and no others, in any order.
 Result<bool> has_keys(const TablePtr& table, const IndexDescriptor& index,
-                      const std::vector<ExprPtr>& wanted, const ExprMatcher& matcher,
+                      const std::vector<ExprPtr>& wanted,
+                      const std::vector<const BtreeClass*>& classes, const ExprMatcher& matcher,
                       const CatalogPtr& catalog) {
   std::set<size_t> found;
   for (const IndexColumn& key : index.columns) {
@@ -25,7 +27,12 @@ Result<bool> has_keys(const TablePtr& table, const IndexDescriptor& index,
       const bool same = stored ? matcher.same(e, *stored)
                                : e.kind == ExprKind::kColumn && e.index < table->columns.size() &&
                                      table->columns[e.index].id == key.column;
-      if (same) found.insert(i);
+      const BtreeClass* own = key.operator_class != 0 ? find_btree_class(key.operator_class)
+                                                      : btree_class_of(e.type.oid);
+      const bool fits =
+          classes[i] == nullptr ||
+          (own != nullptr && own->family == classes[i]->family && own->type == classes[i]->type);
+      if (same && fits) found.insert(i);
       named |= same;
     }
     if (!named) return false;
@@ -47,6 +54,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
                 "constraint \"" + name + "\" for table \"" + table->name + "\" does not exist");
   }
   std::vector<ExprPtr> keys(infer.n_index_elems);
+  std::vector<const BtreeClass*> classes(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
     const PgQuery__IndexElem& e = *infer.index_elems[i]->index_elem;
     if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT)
@@ -55,8 +63,15 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
     if (e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT)
       return fail(sqlstate::kInvalidColumnReference,
                   "NULLS FIRST/LAST is not allowed in ON CONFLICT clause", infer.location);
-    if (e.n_collation > 0 || e.n_opclass > 0)
-      return unsupported("a collation or operator class in ON CONFLICT", infer.location);
+    if (e.n_collation > 0) return unsupported("a collation in ON CONFLICT", infer.location);
+    if (e.n_opclass > 0) {
+      const std::string name = string_of(e.opclass[e.n_opclass - 1]);
+      for (const BtreeClass& known : btree_classes())
+        if (known.name == name) classes[i] = &known;
+      if (classes[i] == nullptr)
+        return fail(sqlstate::kUndefinedObject,
+                    "operator class \"" + name + "\" does not exist for access method \"btree\"");
+    }
     if (e.expr != nullptr) {
       ASSIGN_OR_RETURN(keys[i], expr_in(e.expr, Place::kIndexExpression));
       RETURN_IF_ERROR(settle_collations(q, keys[i].get()));
@@ -83,7 +98,8 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
                        bind_stored(index.predicate_sql, table, context_.catalog));
       if (!where || !matcher.implies({where.get()}, *predicate)) continue;
     }
-    ASSIGN_OR_RETURN(const bool fits, has_keys(table, index, keys, matcher, context_.catalog));
+    ASSIGN_OR_RETURN(const bool fits,
+                     has_keys(table, index, keys, classes, matcher, context_.catalog));
     if (fits) out.push_back(i);
   }
   if (!out.empty()) return out;

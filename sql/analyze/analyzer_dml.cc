@@ -17,6 +17,24 @@ const PgQuery__SelectStmt* plain_values(const Node* n) {
   return plain ? s : nullptr;
 }
 
+// A column of a sub-query that must run once for all its columns. It gives them as one row, and its
+// copies are equal by a number made from their place in the text.
+ExprPtr field_of_query(std::unique_ptr<Query> q, uint32_t column, int32_t location) {
+  q = wrap_query(std::move(q));
+  const Oid type = q->targets[column].expr->type.oid;
+  ExprPtr row = make_expr(ExprKind::kRow, oid::kRecord);
+  for (Target& t : q->targets) row->args.push_back(std::move(t.expr));
+  q->targets.resize(1);
+  q->targets[0].expr = std::move(row);
+  ExprPtr whole = make_expr(ExprKind::kScalarSubquery, oid::kRecord);
+  whole->subquery = std::move(q);
+  whole->index = ~static_cast<uint32_t>(location);
+  ExprPtr field = make_expr(ExprKind::kField, type, std::move(whole));
+  field->index = column;
+  field->location = location;
+  return field;
+}
+
 // A generated column takes no value but DEFAULT.
 Status check_not_generated(const ColumnDescriptor& c, Command command) {
   if (c.generated_sql.empty()) return {};
@@ -403,6 +421,12 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
     return fail(sqlstate::kSyntaxError, "number of columns does not match number of values",
                 link.location);
 
+  bool varies = false;
+  visit_query(**q, [&](Expr& x, uint32_t) {
+    varies |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
+  });
+  if (varies && columns.size() > 1)
+    return field_of_query(std::move(*q), static_cast<uint32_t>(m.colno - 1), link.location);
   for (size_t i = 0; i < columns.size(); ++i) {
     columns[i]->hidden = i + 1 != static_cast<size_t>(m.colno);
   }

@@ -157,6 +157,16 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
         ASSIGN_OR_RETURN(auto right, row_items(right_row->args, right_row->n_args));
         return row_compare(name, std::move(left), std::move(right), e.location);
       }
+      if (left_row != nullptr && e.rexpr->node_case == PG_QUERY__NODE__NODE_SUB_LINK &&
+          e.rexpr->sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
+        PgQuery__SubLink link = *e.rexpr->sub_link;
+        link.sub_link_type = PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
+        link.testexpr = e.lexpr;
+        link.oper_name = e.name;
+        link.n_oper_name = e.n_name;
+        link.location = e.location;
+        return sublink(link);
+      }
       ExprPtr left;
       if (e.lexpr != nullptr) {
         ASSIGN_OR_RETURN(left, expr(e.lexpr));

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/query_walk.h"
 
 namespace quorate::sql {
 namespace {
@@ -15,6 +16,18 @@ ExprPtr with_query(ExprKind kind, Type type, std::unique_ptr<Query> q, int32_t l
   e->location = location;
   e->subquery = std::move(q);
   return e;
+}
+
+Status move_into_subquery(Expr& e) {
+  bool movable = true;
+  visit_expr(e, [&](Expr& x, uint32_t depth) {
+    if ((x.kind == ExprKind::kColumn || x.kind == ExprKind::kAggregate) && x.levels_up >= depth)
+      ++x.levels_up;
+    if (depth == 0 && (x.kind == ExprKind::kWindow || x.kind == ExprKind::kSetReturning))
+      movable = false;
+  });
+  if (movable) return {};
+  return unimplemented("a window or set-returning function in a row compared with a sub-query");
 }
 
 std::vector<const Target*> shown_targets(const Query& q) {
@@ -86,9 +99,10 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     }
     case PG_QUERY__SUB_LINK_TYPE__ANY_SUBLINK:
     case PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK:
+    case PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK:
       break;
     default:
-      return unsupported("a row compared with a sub-query", s.location);
+      return unsupported("this sub-query", s.location);
   }
   if (left.size() < columns.size())
     return fail(sqlstate::kSyntaxError, "subquery has too many columns", s.location);
@@ -96,13 +110,29 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     return fail(sqlstate::kSyntaxError, "subquery has too few columns", s.location);
   bool all = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK;
   std::string name = s.n_oper_name > 0 ? string_of(s.oper_name[s.n_oper_name - 1]) : "=";
-  if ((name == "=" && !all) || (name == "<>" && all)) {
+  const bool one_row = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
+  if ((name == "=" && !all && !one_row) || (name == "<>" && all)) {
     compare_keys_for_ctid(&left, q.get());
     ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
     in->negated = all;
     return in;
   }
-  if (left.size() != 1) return unsupported("a row compared with ANY or ALL rows", s.location);
+  if (one_row || left.size() != 1) {
+    // The comparison moves into the sub-query.
+    q = wrap_query(std::move(q));
+    std::vector<ExprPtr> right;
+    for (Target& t : q->targets) right.push_back(std::move(t.expr));
+    for (ExprPtr& e : left) RETURN_IF_ERROR(at(move_into_subquery(*e), s.location));
+    q->targets.resize(1);
+    ASSIGN_OR_RETURN(q->targets[0].expr,
+                     row_compare(name, std::move(left), std::move(right), s.location));
+    const Type truth{oid::kBool, -1};
+    if (one_row) return with_query(ExprKind::kScalarSubquery, truth, std::move(q), s.location);
+    ExprPtr results = with_query(ExprKind::kArraySubquery, Type{array_type(truth.oid), -1},
+                                 std::move(q), s.location);
+    return any_all("=", make_const(truth, Datum::of_bool(true)), std::move(results), all,
+                   s.location);
+  }
   // x < ANY (SELECT ...) is x < ANY (ARRAY(SELECT ...)).
   Oid array = array_type(columns[0]->expr->type.oid);
   if (array == 0) return unsupported("ANY or ALL over values of this type", s.location);

@@ -89,7 +89,7 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
                   make_const(Type{oid::kOid, -1}, Datum::null()));
   }
   shift_levels(*e, levels);
-  e->location = location;
+  visit_expr(*e, [location](Expr& x, uint32_t) { x.location = location; });
   return e;
 }
 

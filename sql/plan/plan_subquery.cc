@@ -33,6 +33,17 @@ std::map<const Expr*, const Expr*> case_guards(const std::vector<const Expr*>& e
   return guards;
 }
 
+// Lets a sub-query that runs once use the value of an equal one.
+bool shares_init_plan(const Expr* e, PlanState& state) {
+  if (e->index <= INT32_MAX) return false;  // only those of SET (a, b) = (SELECT ...)
+  for (const auto& [known, number] : state.init_numbers) {
+    if (!same_expr(*known, *e)) continue;
+    state.init_numbers.emplace(e, number);
+    return true;
+  }
+  return false;
+}
+
 SubqueryKind kind_of(ExprKind k) {
   switch (k) {
     case ExprKind::kExists:
@@ -95,7 +106,7 @@ Status QueryPlanner::plan_closed_subqueries(const std::vector<const Expr*>& expr
     bool closed = e->kind != ExprKind::kInSubquery && !state_.init_numbers.contains(e);
     for (uint32_t up = 0; up <= parents_.size() && closed; ++up)
       for_each_column(*e, up, [&](uint32_t, uint32_t) { closed = false; });
-    if (!closed) continue;
+    if (!closed || shares_init_plan(e, state_)) continue;
     bool correlated = false;
     ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, Planned(), &correlated));
     state_.init_numbers[e] = static_cast<uint32_t>(state_.init_plans.size());
@@ -116,6 +127,8 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
   std::vector<const Expr*> appended;
   for (const Expr* e : found) {
     if (state_.init_numbers.contains(e) || input->layout.computed(*e)) continue;
+    const auto equal = [e](const Expr* other) { return same_expr(*other, *e); };
+    if (std::ranges::any_of(appended, equal)) continue;
     bool correlated = false;
     ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, *input, &correlated));
     if (!correlated && sub.kind != SubqueryKind::kIn) {

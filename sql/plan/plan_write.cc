@@ -360,6 +360,7 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   }
   std::vector<const Expr*> exprs;
   for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());
+  RETURN_IF_ERROR(plan_closed_subqueries(exprs));
   RETURN_IF_ERROR(plan_subqueries(exprs, &p));
   for (const Assignment& a : query_.assignments) {
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*a.expr, p.layout));

@@ -31,6 +31,14 @@ SELECT ARRAY(SELECT ARRAY[a, b] FROM edges ORDER BY 1), ARRAY(SELECT ARRAY[1] WH
 SELECT ARRAY(VALUES (ARRAY[1]), (ARRAY[1, 2]));
 SELECT u.*, x.b FROM edges x JOIN edges y USING (a) AS u WHERE u.a = 3;
 SELECT a FROM edges ORDER BY a USING <=;
+SELECT id, (id, 3) = (SELECT * FROM edges WHERE a = 2), (id, 2) > ALL (SELECT * FROM edges WHERE a < 9) FROM jobs ORDER BY 1;
+SELECT (min(id), count(*)) = (SELECT 1, 6), (1, 1) < (SELECT 1, 2 WHERE false), (1, NULL) < ANY (SELECT 1, 2) FROM jobs;
+INSERT INTO jobs VALUES ('k1', 1) ON CONFLICT (id int4_ops, kind) DO NOTHING;
+INSERT INTO jobs VALUES ('k1', 1) ON CONFLICT (id, kind text_pattern_ops) DO NOTHING;
+BEGIN;
+UPDATE edges SET (a, b) = (SELECT i, i FROM many ORDER BY random() LIMIT 1) RETURNING a = b;
+UPDATE edges SET (a, b) = (SELECT i, i FROM many WHERE i <> a ORDER BY random() LIMIT 1) RETURNING a = b;
+ROLLBACK;
 UPDATE jobs SET (id, n) = (SELECT 60, n + 1 UNION SELECT 60, n + 1) WHERE id = 6 RETURNING *;
 
 WITH RECURSIVE r (v) AS (SELECT 1 UNION ALL SELECT b FROM r JOIN edges ON a = v)
