@@ -24,6 +24,7 @@ struct NodeOptions {
   std::string sql_listen;   // where clients connect
   std::string http_listen;  // empty: no HTTP
   sql::StatementSpace space;
+  sql::AuthConfig auth;
 };
 
 class Node {

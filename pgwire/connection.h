@@ -63,6 +63,10 @@ class Connection final : private sql::ResultSink {
   Status startup_options(const StartupPacket& packet, sql::SessionOptions* out,
                          std::vector<std::string_view>* unknown);
 
+  // --- connection_password.cc ---
+  runtime::Task<Result<bool>> ask_password(const sql::scram::Verifier* verifier, bool cleartext);
+  runtime::Task<Result<Bytes>> password_response();
+
   // --- messages (connection.cc) ---
   runtime::Task<Result<bool>> more_input();
   bool dispatch_now(const Frame& frame);
@@ -114,6 +118,7 @@ class Connection final : private sql::ResultSink {
   CancelRegistry* const cancels_;
   const ConnectionOptions options_;
   CancelKey key_;
+  sql::ChannelSecurity channel_;
   std::unique_ptr<sql::Session> session_;
 
   Bytes in_;

@@ -96,8 +96,8 @@ Task<bool> Connection::start_up() {
       if (!s.ok()) break;
       continue;
     }
-    opened = co_await open_session(std::move(*packet));
     in_at_ += frame->bytes;
+    opened = co_await open_session(std::move(*packet));
     break;
   }
   env_.executor->cancel_timer(timer);
@@ -125,6 +125,10 @@ Task<bool> Connection::open_session(StartupPacket packet) {
     options.client_addr = peer.substr(0, colon);
     std::from_chars(peer.data() + colon + 1, peer.data() + peer.size(), options.client_port);
   }
+  options.channel = channel_;
+  options.ask_password = [this](const sql::scram::Verifier* verifier, bool cleartext) {
+    return ask_password(verifier, cleartext);
+  };
   options.terminate = [this] { shut_down(); };
   options.notified = [this] { ahead_done_.wake_all(); };
   options.watch_client = [this](const sql::ClientWatch& watch) {

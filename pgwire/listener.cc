@@ -19,6 +19,7 @@ PgListener::PgListener(runtime::Env& env, SessionFactory factory, size_t connect
                                     "Client connections refused at the connection limit")),
       scope_(*env.executor) {
   (void)runtime::defect_counter(env);
+  (void)sql::failed_logins(env);
 }
 
 PgListener::PgListener(runtime::Env& env, SessionFactory factory)

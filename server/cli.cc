@@ -8,6 +8,7 @@
 
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
+#include "server/auth_files.h"
 #include "server/demo.h"
 #include "server/node_thread.h"
 
@@ -39,6 +40,8 @@ std::string check_address(const std::string& address) {
 struct StartFlags {
   std::string data, sql = "127.0.0.1:26257", rpc = "127.0.0.1:26357", http, log_level = "info";
   std::vector<std::string> join;
+  std::string hba, password_file;
+  bool audit = false;
   bool single = false, insecure = false;
   uint32_t replace_after = 300;  // seconds
   uint64_t sql_memory = runtime::machine_memory() / 4;
@@ -59,10 +62,12 @@ int start(const StartFlags& flags) {
   // Whoever speaks to a node as another node may do as much as a client.
   for (const auto& [flag, listens] : {std::pair("--sql", flags.sql), {"--rpc", flags.rpc}}) {
     if (flags.insecure || is_loopback(listens)) continue;
+    if (!flags.hba.empty() && std::string_view(flag) == "--sql") continue;
     fmt::print(
         stderr,
         "quorate: {} {} is reachable from other machines, and there is no authentication yet.\n"
-        "hint: listen on 127.0.0.1, or add --insecure if everyone who can reach it may do "
+        "hint: listen on 127.0.0.1, give --hba for SQL clients, or add --insecure if everyone who "
+        "can reach it may do "
         "everything.\n",
         flag, listens);
     return 2;
@@ -84,11 +89,23 @@ int start(const StartFlags& flags) {
   kv.join = flags.join;
   kv.single = flags.single;
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
+  const Result<sql::AuthConfig> auth = load_auth_files(flags.hba, flags.password_file);
+  if (!auth.ok()) return fail(auth.status());
+  options.node.auth = *auth;
+  options.node.auth.audit = flags.audit;
+  const auto reload = [&auth] {
+    const Status loaded = auth->reload();
+    fmt::print(stderr, "quorate: {}\n",
+               loaded.ok() ? "--hba reloaded" : "--hba not reloaded: " + loaded.message());
+  };
+
   NodeThread node(options);
-  runtime::Signals signals([&node](int count) {
-    if (count > 1) std::_Exit(1);
-    node.request_stop(true);
-  });
+  runtime::Signals signals(
+      [&node](int count) {
+        if (count > 1) std::_Exit(1);
+        node.request_stop(true);
+      },
+      auth->reload ? reload : std::function<void()>());
   if (Status opened = node.open(); !opened.ok())
     return opened.code() == StatusCode::kCancelled ? 0 : fail(opened);
   auto started = node.started();
@@ -174,6 +191,16 @@ int run_command_line(int argc, char** argv) {
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
       ->delimiter(',')
       ->check(address);
+  CLI::Option* hba =
+      start_command
+          ->add_option("--hba", flags.hba,
+                       "rules for client authentication, as in pg_hba.conf; reloaded on SIGHUP")
+          ->check(CLI::ExistingFile);
+  start_command
+      ->add_option("--password-file", flags.password_file,
+                   "file with the password of postgres, used until ALTER ROLE sets one")
+      ->needs(hba);
+  start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without authentication");
   start_command

@@ -16,6 +16,7 @@ void mask_signals(int how) {
   sigset_t set;
   sigemptyset(&set);
   for (int signal : kWatchedSignals) sigaddset(&set, signal);
+  sigaddset(&set, SIGHUP);
   pthread_sigmask(how, &set, nullptr);
 }
 
@@ -23,24 +24,31 @@ void mask_signals(int how) {
 
 struct Signals::Parts {
   void wait() {
-    set.async_wait([this](boost::system::error_code error, int) {
+    set.async_wait([this](boost::system::error_code error, int signal) {
       if (error) return;
-      on_signal(++count);
+      if (signal == SIGHUP)
+        on_reload();
+      else
+        on_signal(++count);
       wait();
     });
   }
   boost::asio::io_context context{1};
   boost::asio::signal_set set{context};
   std::function<void(int)> on_signal;
+  std::function<void()> on_reload;
   int count = 0;
   std::thread thread;
 };
 
-Signals::Signals(std::function<void(int)> on_signal) : parts_(std::make_unique<Parts>()) {
+Signals::Signals(std::function<void(int)> on_signal, std::function<void()> on_reload)
+    : parts_(std::make_unique<Parts>()) {
   std::signal(SIGPIPE, SIG_IGN);
   // Only our thread takes them, so that no other has a system call interrupted.
   mask_signals(SIG_BLOCK);
   for (int signal : kWatchedSignals) parts_->set.add(signal);
+  if (on_reload) parts_->set.add(SIGHUP);
+  parts_->on_reload = std::move(on_reload);
   parts_->on_signal = std::move(on_signal);
   parts_->wait();
   parts_->thread = std::thread([this] {

@@ -10,7 +10,8 @@ namespace quorate::runtime {
 class Signals {
  public:
   // `on_signal` runs on a thread of its own: 1 at the first signal, 2 at the second, ...
-  explicit Signals(std::function<void(int count)> on_signal);
+  // `on_reload` runs there at SIGHUP; without it, SIGHUP is left alone.
+  explicit Signals(std::function<void(int count)> on_signal, std::function<void()> on_reload = {});
   ~Signals();
   Signals(const Signals&) = delete;
   // What a child process must restore before it runs another program.

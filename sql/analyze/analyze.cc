@@ -59,6 +59,7 @@ Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
   ScopeGuard scope(a, &q);
   RETURN_IF_ERROR(a.open_table(q, std::move(table)));
   ASSIGN_OR_RETURN(ExprPtr e, a.expr_in(s.target_list[0]->res_target->val, Place::kReturning));
+  trust_identity_default(*q.relations[0].table, sql, e.get());
   if (type) {
     ASSIGN_OR_RETURN(e, a.assign(std::move(e), *type, ""));
   }

@@ -25,6 +25,8 @@ struct AnalyzeContext {
   std::vector<std::string> search_path;  // as set, with "$user" replaced; pg_catalog comes first
                                          // where it isn't named
   std::string user;
+  Oid role = kPostgresRole, session_role = kPostgresRole;
+  CatalogPtr present;  // whose privileges count if `catalog` is of the past; else null
   // The table that CREATE TABLE AS fills: the search path does not find it.
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none

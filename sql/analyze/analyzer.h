@@ -32,6 +32,7 @@
 #include <string>
 #include <vector>
 
+#include "sql/analyze/access/access_list.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/types.h"
@@ -63,6 +64,7 @@ struct PgQuery__CaseExpr;
 struct PgQuery__OnConflictClause;
 struct PgQuery__SQLValueFunction;
 struct PgQuery__ResTarget;
+struct PgQuery__MultiAssignRef;
 struct PgQuery__CollateClause;
 
 namespace quorate::sql {
@@ -75,6 +77,7 @@ struct ScopeColumn {
   ExprPtr expr;  // a column of the scope's query, or what USING merged
   Oid table_oid = 0;
   int16_t number = 0;
+  AccessList::Entry access = 0;
 };
 
 // A name of FROM and its columns.
@@ -151,6 +154,7 @@ struct Scope {
   Scope* parent = nullptr;
   Query* query = nullptr;
   std::unique_ptr<ViewTarget> view_target;  // where the query writes through a view
+  AccessList::Entry target_access = 0;
   std::vector<ScopeItem> items;
   std::vector<Cte> ctes;
   const Cte* defining = nullptr;  // which of them is being analyzed
@@ -196,6 +200,7 @@ class Analyzer {
   // The text comes from a descriptor (sql/catalog/stored_names.h).
   void read_stored_names() { stored_ = true; }
   AnalyzeContext& context() { return context_; }
+  AccessList access;  // checked by finish_params()
   void push(Scope* scope) {
     scope->parent = scope_;
     scope_ = scope;
@@ -377,6 +382,10 @@ class Analyzer {
   Result<uint32_t> view_column(const std::string& name, int32_t location);
   void view_insert_columns();
   Status add_view_conditions();
+
+  // privileges on the target; `position` is in its table's columns
+  void need_target_column(uint32_t privilege, uint32_t position);
+  void need_written_columns();
 
   // DML
   Result<std::unique_ptr<Query>> insert(const PgQuery__InsertStmt& s);

@@ -70,6 +70,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
   const SchemaDescriptor* s = context_.catalog->schema(table->schema);
   std::string schema = s != nullptr ? s->name : "", name = table->name;
+  scope_->target_access = access.add(table, nullptr, open_views_, 0);
   if (table->view) {
     ASSIGN_OR_RETURN(ViewTarget target, view_target(table, scope_->query->command));
     table = target.table;
@@ -79,9 +80,16 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   r.kind = Relation::Kind::kTable;
   for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
   r.table = std::move(table);
+  r.access = scope_->target_access;
   ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), v.alias, name, schema, &items));
   scope_->query->target = *leaf->relation;
+  const Command command = scope_->query->command;
+  access.need(scope_->target_access, command == Command::kInsert   ? privilege::kInsert
+                                     : command == Command::kUpdate ? privilege::kUpdate
+                                     : command == Command::kDelete ? privilege::kDelete
+                                                                   : 0);
   show_view_columns(&items[0]);
+  for (ScopeColumn& column : items[0].columns) column.access = scope_->target_access;
   items[0].table_visible = items[0].columns_visible = visible;
   scope_->items.push_back(std::move(items[0]));
   if (visible) scope_->query->from = std::move(leaf);
@@ -313,6 +321,7 @@ Result<std::unique_ptr<Query>> Analyzer::insert(const PgQuery__InsertStmt& s) {
   RETURN_IF_ERROR(add_checks());
   scope->items[0].table_visible = scope->items[0].columns_visible = true;
   if (s.on_conflict_clause != nullptr) RETURN_IF_ERROR(on_conflict(*s.on_conflict_clause));
+  need_written_columns();
   RETURN_IF_ERROR(add_view_conditions());
   RETURN_IF_ERROR(
       target_list(s.returning_list, s.n_returning_list, &q->targets, Place::kReturning));
@@ -343,9 +352,11 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
     r.columns.push_back({col.dropped ? "" : col.name, col.type});
   r.table = table;
   std::vector<ScopeItem> items;
+  r.access = scope_->target_access;
   ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), nullptr, "excluded", "", &items));
   out.excluded = *leaf->relation;
   show_view_columns(&items[0]);
+  for (ScopeColumn& column : items[0].columns) column.access = scope_->target_access;
   // Its columns need their qualifier.
   items[0].columns_visible = false;
   scope_->items.push_back(std::move(items[0]));
@@ -447,6 +458,7 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
       if (a.column == column)
         return fail(sqlstate::kSyntaxError,
                     "multiple assignments to same column \"" + std::string(r.name) + "\"");
+    need_target_column(privilege::kUpdate, column);
     const Node* value = r.val;
     if (value->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
       const PgQuery__MultiAssignRef& m = *value->multi_assign_ref;
@@ -556,6 +568,7 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
       if (!r.columns[i].name.empty() && !generated(i)) list.push_back(i);
   if (from) {
     q->insert_columns = std::move(list);
+    need_written_columns();
     RETURN_IF_ERROR(add_defaults());
     RETURN_IF_ERROR(add_checks());
     if (where != nullptr) {
@@ -565,6 +578,7 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     return q;
   }
   for (uint32_t i : list) {
+    access.need(r.access, privilege::kSelect, i + 1);
     Target t;
     t.expr = make_column(0, i, r.columns[i].type);
     t.name = r.columns[i].name;

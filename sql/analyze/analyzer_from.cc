@@ -53,7 +53,7 @@ Status check_outer_column_list(const PgQuery__RangeFunction& f, bool also_inside
 }
 
 ScopeColumn copy_column(const ScopeColumn& c) {
-  return {c.name, clone(*c.expr), c.table_oid, c.number};
+  return {c.name, clone(*c.expr), c.table_oid, c.number, c.access};
 }
 
 }  // namespace
@@ -122,6 +122,7 @@ Result<TablePtr> Analyzer::table_of(const PgQuery__RangeVar& v) {
                 v.location);
   if (is_other_temporary_schema(context_.search_path, schema))
     return fail(sqlstate::kFeatureNotSupported, "cannot access temporary tables of other sessions");
+  RETURN_IF_ERROR(at(require_schema_usage(context_, schema), v.location));
   TablePtr t = find_table(context_, schema, name);
   if (t && t->composite)
     return fail(sqlstate::kWrongObjectType, "\"" + name + "\" is a composite type", v.location);
@@ -217,6 +218,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
   if (SequencePtr sequence = find_sequence(context_, schema, name);
       sequence != nullptr && find_table(context_, schema, name) == nullptr) {
     if (new_view_ != nullptr) return unsupported("a view that reads a sequence", v.location);
+    RETURN_IF_ERROR(at(require_schema_usage(context_, schema), v.location));
     return add_relation(sequence_relation(*sequence), v.alias, name,
                         context_.catalog->schema(sequence->schema)->name, items);
   }
@@ -385,6 +387,7 @@ Status Analyzer::join_using(const PgQuery__JoinExpr& j, std::vector<ScopeItem>& 
     used_right.push_back(r);
     note_dependency(l->table_oid, l->number);
     note_dependency(r->table_oid, r->number);
+    for (const ScopeColumn* c : {l, r}) access.need(c->access, privilege::kSelect, c->number);
     ASSIGN_OR_RETURN(ExprPtr same, operation("=", clone(*l->expr), clone(*r->expr), -1));
     conditions.push_back(std::move(same));
     ExprPtr a = clone(*l->expr), b = clone(*r->expr);

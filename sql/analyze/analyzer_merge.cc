@@ -22,6 +22,7 @@ Status Analyzer::merge_insert(const PgQuery__MergeWhenClause& when, MergeAction*
   const size_t width = q.insert_columns.size();
   const int32_t extra = given.size() > width && given[width] ? given[width]->location : -1;
   RETURN_IF_ERROR(check_insert_width(given.size(), when.n_target_list > 0, locations, extra));
+  need_written_columns();
   const std::vector<uint32_t> columns = std::exchange(q.insert_columns, {});
   for (size_t i = 0; i < given.size(); ++i) {
     const ColumnDescriptor& c = target_table().columns[columns[i]];
@@ -50,12 +51,14 @@ Result<MergeAction> Analyzer::merge_action(const PgQuery__MergeWhenClause& when)
   }
   if (when.command_type == PG_QUERY__CMD_TYPE__CMD_INSERT) {
     action.command = Command::kInsert;
+    access.need(scope_->target_access, privilege::kInsert);
     RETURN_IF_ERROR(merge_insert(when, &action));
   } else if (when.command_type == PG_QUERY__CMD_TYPE__CMD_UPDATE) {
     action.command = Command::kUpdate;
     RETURN_IF_ERROR(set_clause(when.target_list, when.n_target_list, &action.assignments));
   } else if (when.command_type == PG_QUERY__CMD_TYPE__CMD_DELETE) {
     action.command = Command::kDelete;
+    access.need(scope_->target_access, privilege::kDelete);
   }
   return action;
 }

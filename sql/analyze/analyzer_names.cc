@@ -46,6 +46,7 @@ std::string string_of(const Node* n) {
 
 ExprPtr Analyzer::use_column(const ScopeColumn& c, uint32_t levels, int32_t location) {
   note_dependency(c.table_oid, c.number);
+  access.need(c.access, privilege::kSelect, c.number);
   ExprPtr e = clone(*c.expr);
   shift_levels(*e, levels);
   e->location = location;

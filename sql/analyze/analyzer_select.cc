@@ -210,6 +210,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
     for (uint32_t r : lock.relations)
       if (const auto& inner = q.relations[r].subquery)
         RETURN_IF_ERROR(check_lockable(*inner, name, true));
+    for (uint32_t r : lock.relations) access.need_lock(q.relations[r]);
     q.locks.push_back(std::move(lock));
   }
   return {};

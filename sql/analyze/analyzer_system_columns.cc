@@ -76,6 +76,7 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
   for (Place stored : {Place::kCheck, Place::kDefault, Place::kGenerated, Place::kIndexExpression,
                        Place::kIndexPredicate, Place::kTransform})
     if (s->place == stored) return unsupported("a system column in a table's definition", location);
+  access.need(q.relations[*item.relation].access, privilege::kSelect, kRowidColumn);
   ExprPtr e = make_const(Type{oid::kOid, -1}, Datum::of_int(table->oid));
   if (name == "ctid") {
     if (inserts && table->hidden_rowid)

@@ -273,6 +273,7 @@ Result<Type> Analyzer::unify(std::string_view what, std::vector<ExprPtr*> list) 
 }
 
 Status Analyzer::finish_params(Query* q) {
+  RETURN_IF_ERROR(access.check(context_));
   Status error;
   auto settle = [&](Expr& e, uint32_t) {
     if (e.kind != ExprKind::kParam || !error.ok()) return;

@@ -42,6 +42,7 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
       context_.catalog->schema(context_.database, schema) == nullptr)
     return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
                 t.location);
+  RETURN_IF_ERROR(at(require_schema_usage(context_, schema), t.location));
   const Oid type = types_.find(schema, name);
   if (type != 0 && new_view_ != nullptr) {
     new_view_->constants[t.location] = {type, ""};

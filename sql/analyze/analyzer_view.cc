@@ -97,6 +97,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
   Relation r;
   std::string_view schema;
   const Oid id = system != nullptr ? system->oid() : table->oid;
+  const AccessList::Entry entry = access.add(table, system, open_views_, privilege::kSelect);
   if (system != nullptr) {
     r.kind = Relation::Kind::kSystemTable;
     r.system_table = system;
@@ -108,6 +109,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
     if (table->view) {
       r.kind = Relation::Kind::kSubquery;
       ASSIGN_OR_RETURN(r.subquery, view_query(table));
+      access.expanded(entry, *r.subquery);
       r.view = std::move(table);
     } else {
       r.table = std::move(table);
@@ -124,7 +126,10 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
     for (size_t i = 0; i < r.columns.size(); ++i)
       r.columns[i].name = i < source.columns.size() ? source.columns[i] : "";
   }
-  return add_relation(std::move(r), v.alias, v.relname, schema, items);
+  r.access = entry;
+  ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), v.alias, v.relname, schema, items));
+  for (ScopeColumn& c : items->back().columns) c.access = entry;
+  return leaf;
 }
 
 void Analyzer::note_dependency(Oid relation, ColumnId column) {

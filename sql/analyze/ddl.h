@@ -123,9 +123,12 @@ struct Truncate {
 struct CreateSchema {
   std::string name;
   bool if_not_exists = false;
+  Oid owner = kPostgresRole;
 };
 struct CreateDatabase {
   std::string name;
+  Oid owner = kPostgresRole;
+  int32_t connection_limit = -1;
 };
 struct DropDatabase {
   std::string name;
@@ -193,11 +196,14 @@ struct DropExpression {
   std::string column;
   bool if_exists = false;
 };
-// SET (fillfactor = ...), OWNER TO, CLUSTER ON and the like: checked, nothing to do.
+struct SetOwner {
+  Oid owner = 0;
+};
+// SET (fillfactor = ...), CLUSTER ON and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
                                  DropConstraint, ValidateConstraint, AlterConstraint, SetColumnType,
-                                 AlterIdentity, DropExpression, AlterNothing>;
+                                 AlterIdentity, DropExpression, SetOwner, AlterNothing>;
 struct AlterTable {
   ObjectName name;
   bool if_exists = false;
@@ -262,6 +268,12 @@ struct AlterType {
   bool lenient = false;  // IF [NOT] EXISTS, NOT VALID
 };
 
+// Roles, owners and privileges: access/access_statement.h.
+struct AccessStatement;
+struct AccessChange {
+  std::shared_ptr<const AccessStatement> statement;
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -293,6 +305,6 @@ struct DropTemporary {};
 using Ddl =
     std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
                  DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, SplitAt,
-                 CreateView, Comment, DropTemporary, CreateType, AlterType>;
+                 CreateView, Comment, DropTemporary, AccessChange, CreateType, AlterType>;
 
 }  // namespace quorate::sql

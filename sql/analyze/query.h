@@ -41,6 +41,7 @@ struct Relation {
   TablePtr table;
   const SystemTable* system_table = nullptr;
   TablePtr view;                    // kSubquery, during analysis: the view that it stands for
+  uint32_t access = 0;              // during analysis: its entry in the AccessList
   std::unique_ptr<Query> subquery;  // kSubquery, and kCte's own copy
   ExprPtr function;                 // kFunction: a set-returning (or any) call
   bool rows_from = false;           // kFunction: `function` is a kRow of several calls

@@ -6,6 +6,7 @@ extern "C" {
 #include <algorithm>
 #include <charconv>
 
+#include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/parse/command_tag.h"
@@ -285,6 +286,12 @@ Result<StatementBody> lock_table(Analyzer& a, const PgQuery__LockStmt& s) {
   for (size_t i = 0; i < s.n_relations; ++i) {
     ASSIGN_OR_RETURN(TablePtr t, a.table_of(*s.relations[i]->range_var));
     if (t->view) return unimplemented("LOCK TABLE of a view");
+    constexpr int kAccessShare = 1, kRowExclusive = 3;
+    const uint32_t changes = privilege::kUpdate | privilege::kDelete | privilege::kTruncate;
+    RETURN_IF_ERROR(require_privilege(a.context(), t->oid,
+                                      s.mode == kAccessShare    ? privilege::kSelect
+                                      : s.mode == kRowExclusive ? changes | privilege::kInsert
+                                                                : changes));
     out.tables.push_back(std::move(t));
   }
   return StatementBody(std::move(out));
@@ -324,6 +331,7 @@ class CopyBuilder {
       if (!target.ok())
         return s_.where_clause != nullptr ? target.status() : without_position(target.status());
       out_.query = std::move(*target);
+      RETURN_IF_ERROR(analyzer_.access.check(analyzer_.context()));
     } else {
       ParsedStatement inner = parsed.inner(s_.query);
       if (!inner.is_query()) return unimplemented("COPY of this statement");
@@ -529,42 +537,11 @@ class CopyBuilder {
   std::vector<Given> given_;
 };
 
-// OWNER TO, as dumps have it for every object. The one role owns everything already.
-Result<StatementBody> keep_owner(const PgQuery__RoleSpec& role, const AnalyzeContext& context) {
-  const std::string name = role.roletype == PG_QUERY__ROLE_SPEC_TYPE__ROLESPEC_PUBLIC
-                               ? "public"
-                               : text_of(role.rolename);
-  if (!name.empty() && name != context.user) return unimplemented("OWNER TO another role");
-  return StatementBody(NothingStatement{});
-}
-
-Result<StatementBody> alter_owner(const ParsedStatement& parsed, const AnalyzeContext& context) {
-  const PgQuery__AlterOwnerStmt& s = *parsed.node()->alter_owner_stmt;
-  const std::string name = string_of(s.object);
-  if (s.object_type == PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA) {
-    if (context.catalog->schema(context.database, name) == nullptr && !is_system_schema(name))
-      return not_found("schema \"" + name + "\" does not exist", sqlstate::kInvalidSchemaName);
-  } else if (s.object_type != PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE) {
-    return unimplemented(parsed.tag());
-  } else if (context.catalog->database(name) == nullptr) {
-    return not_found("database \"" + name + "\" does not exist", sqlstate::kInvalidCatalogName);
-  }
-  return keep_owner(*s.newowner, context);
-}
-
-// The role of ALTER TABLE or ALTER SEQUENCE ... OWNER TO on a sequence; else null.
-const PgQuery__RoleSpec* new_sequence_owner(const PgQuery__AlterTableStmt& s,
-                                            const AnalyzeContext& context) {
-  const std::string schema = text_of(s.relation->schemaname), name = text_of(s.relation->relname);
-  const bool fits = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TABLE ||
-                    s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE;
-  if (!fits || s.n_cmds != 1 || find_sequence(context, schema, name) == nullptr) return nullptr;
-  return s.cmds[0]->alter_table_cmd->newowner;
-}
-
 Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& context) {
   const Node& n = *parsed.node();
   Analyzer a(parsed, context);
+  ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
+  if (access) return StatementBody(std::move(*access));
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_TRANSACTION_STMT:
       return transaction(*n.transaction_stmt);
@@ -609,13 +586,8 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return vacuum(a, *n.vacuum_stmt);
     case PG_QUERY__NODE__NODE_LOCK_STMT:
       return lock_table(a, *n.lock_stmt);
-    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
-      return alter_owner(parsed, context);
-    case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
-      if (const auto* role = new_sequence_owner(*n.alter_table_stmt, context))
-        return keep_owner(*role, context);
-      break;
     case PG_QUERY__NODE__NODE_CHECK_POINT_STMT:
+      RETURN_IF_ERROR(require_checkpoint_role(context));
       return StatementBody(NothingStatement{});
     case PG_QUERY__NODE__NODE_LISTEN_STMT:
       return StatementBody(ChannelStatement{ChannelStatement::Kind::kListen,

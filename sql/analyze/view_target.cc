@@ -86,7 +86,9 @@ const char* why_not_updatable(const Query& q, const ViewDefinition& view) {
 }
 
 Result<ViewTarget> Analyzer::view_target(const TablePtr& view, Command command) {
+  const AccessList::Entry entry = access.last();
   ASSIGN_OR_RETURN(std::unique_ptr<Query> q, view_query(view));
+  access.expanded(entry, *q);
   size_t nodes = 0;
   return reduce_view(view, *q, command, false, &nodes);
 }

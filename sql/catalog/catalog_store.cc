@@ -2,6 +2,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/role.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql::catalog_store {
@@ -157,6 +158,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
   switch (static_cast<ObjectKind>(kind)) {
     case ObjectKind::kType:
       return decode_into<TypeDescriptor>(value, into);
+    case ObjectKind::kRole:
+      return decode_into<RoleDescriptor>(value, into);
     default:
       return corruption("a descriptor of unknown kind");
   }
@@ -176,6 +179,7 @@ Status bootstrap(txn::Transaction* txn) {
   template_schema.database = kTemplate1Database;
   schema.name = template_schema.name = "public";
   schema.comment = template_schema.comment = "standard public schema";
+  schema.ownership = template_schema.ownership = public_schema_ownership();
   CatalogHead head;
   head.version = 1;
   auto put = [&](Oid oid, const Bytes& value) {

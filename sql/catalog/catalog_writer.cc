@@ -1,6 +1,7 @@
 #include "sql/catalog/catalog_writer.h"
 
 #include "base/sqlstate.h"
+#include "sql/catalog/privileges.h"
 
 namespace quorate::sql {
 
@@ -151,15 +152,28 @@ Status CatalogWriter::write(D d) {
 
 Status CatalogWriter::put(TableDescriptor d) {
   d.version = new_version();
+  if (!data_->table(d.oid))
+    d.ownership =
+        new_ownership(*data_, d.schema, d.composite ? AclKind::kType : AclKind::kTable, creator_);
   return write(std::move(d));
 }
-Status CatalogWriter::put(SequenceDescriptor d) { return write(std::move(d)); }
+Status CatalogWriter::put(SequenceDescriptor d) {
+  if (!data_->sequence(d.oid)) {
+    const TablePtr table = data_->table(d.owner_table);
+    d.ownership = new_ownership(*data_, d.schema, AclKind::kSequence,
+                                table ? table->ownership.owner : creator_);
+  }
+  return write(std::move(d));
+}
 Status CatalogWriter::put(SchemaDescriptor d) { return write(std::move(d)); }
 Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
-  Bytes encoded = catalog_store::encode_descriptor(d);
+  const std::unique_ptr<ObjectDescriptor> owned = d.clone();
+  if (d.parent != 0 && !data_->object(d.oid))
+    owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), creator_);
+  Bytes encoded = catalog_store::encode_descriptor(*owned);
   RETURN_IF_ERROR(
       txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
   changes_.push_back({d.oid, std::move(encoded)});

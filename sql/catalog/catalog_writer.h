@@ -40,6 +40,8 @@ class CatalogWriter {
   uint64_t new_version() const { return head_.version + 1; }
 
   Result<Oid> allocate_oid();
+  // New relations, types and routines get this owner and its default privileges.
+  void set_creator(Oid role) { creator_ = role; }
   Status put(TableDescriptor d);  // raises its version
   Status put(SequenceDescriptor d);
   Status put(SchemaDescriptor d);
@@ -73,6 +75,7 @@ class CatalogWriter {
   txn::Transaction* txn_;
   txn::Client& client_;
   const Lock lock_;
+  Oid creator_ = kPostgresRole;
   bool locked_ = false, begun_ = false;
   std::map<Oid, uint64_t> expected_;
   CatalogHead head_;

@@ -36,6 +36,7 @@ struct ColumnDescriptor {
   std::string collation;   // its name; empty: the default one. Stored by the table, since format 3
   std::string generated_sql;  // GENERATED ALWAYS AS (...) STORED. Stored like `collation`
   std::string comment;
+  std::vector<Grant> acl;
   template <class A>
   void serialize(A& a) {
     a(id, name, type, not_null, dropped, default_sql, missing_sql, identity, owned_sequence);
@@ -165,6 +166,7 @@ struct ViewDefinition {
   std::vector<std::pair<Oid, ColumnId>> dependencies;  // sorted; column 0: the relation
   CheckOption check_option = CheckOption::kNone;
   Oid rule = 0;  // pg_rewrite.oid
+  bool security_invoker = false;  // stored by the table
   template <class A>
   void serialize(A& a) {
     a(sql, sources, constants, stars, output_names, dependencies, check_option, rule);
@@ -200,6 +202,7 @@ struct TableDescriptor {
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::string comment;
+  Ownership ownership;
   template <class A>
   void serialize(A& a) {
     a(format, oid, storage, schema, name, version, columns, indexes, checks, foreign_keys,
@@ -221,6 +224,11 @@ struct TableDescriptor {
       for (auto& k : foreign_keys) a(k.comment);
     }
     if (format >= 4) a(composite);
+    if (format >= 4) {
+      a(ownership);
+      for (auto& c : columns) a(c.acl);
+      if (view) a(view->security_invoker);
+    }
   }
   const ColumnDescriptor* column(ColumnId id) const {
     for (const auto& c : columns)
@@ -237,7 +245,7 @@ inline constexpr ColumnId kRowidColumn = 0x7fff'ffff;
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 
 struct SequenceDescriptor {
-  static constexpr uint8_t kFormat = 2;  // 1: without comment
+  static constexpr uint8_t kFormat = 3;
   uint8_t format = kFormat;
   Oid oid = 0;
   Oid schema = 0;
@@ -248,39 +256,51 @@ struct SequenceDescriptor {
   Oid owner_table = 0;
   ColumnId owner_column = 0;
   std::string comment;
+  Ownership ownership;
   template <class A>
   void serialize(A& a) {
     a(format, oid, schema, name, type, start, increment, min, max, cache, cycle, owner_table,
       owner_column);
     if (format >= 2) a(comment);
+    if (format >= 3) a(ownership);
   }
 };
 using SequencePtr = std::shared_ptr<const SequenceDescriptor>;
 
 struct SchemaDescriptor {
-  static constexpr uint8_t kFormat = 2;  // 1: without comment and temporary_on
+  static constexpr uint8_t kFormat = 3;
   uint8_t format = kFormat;
   Oid oid = 0, database = 0;
   std::string name;
   std::string comment;
   NodeId temporary_on;  // of a temporary schema: the node of its session
+  Ownership ownership;
   template <class A>
   void serialize(A& a) {
     a(format, oid, database, name);
     if (format >= 2) a(comment, temporary_on);
+    if (format >= 3) a(ownership);
+    if constexpr (A::kDecoding) {
+      if (format < 3 && name == "public") ownership = public_schema_ownership();
+    }
   }
 };
 
 struct DatabaseDescriptor {
-  static constexpr uint8_t kFormat = 2;  // 1: without comment
+  static constexpr uint8_t kFormat = 3;
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
   std::string comment;
+  Ownership ownership;
+  StoredSettings settings;
+  int32_t connection_limit = -1;
+  bool allow_connections = true;
   template <class A>
   void serialize(A& a) {
     a(format, oid, name);
     if (format >= 2) a(comment);
+    if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
   }
 };
 

@@ -7,11 +7,12 @@
 #include <vector>
 
 #include "base/archive.h"
+#include "values/types/acl_item.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
 
-inline constexpr Oid kPostgresRole = 10;
+inline constexpr Oid kPostgresRole = 10, kDatabaseOwnerRole = 6171;
 
 // One entry of an access control list. The bits are PostgreSQL's.
 struct Grant {
@@ -35,6 +36,16 @@ struct Ownership {
   }
 };
 
+// Of the schema public in a new database: USAGE for all, and CREATE for the database's owner.
+inline Ownership public_schema_ownership() {
+  return {kDatabaseOwnerRole, std::vector<Grant>{{kDatabaseOwnerRole, kDatabaseOwnerRole,
+                                                  privilege::kUsage | privilege::kCreate, 0},
+                                                 {0, kDatabaseOwnerRole, privilege::kUsage, 0}}};
+}
+
+// Names and values that a session starts with.
+using StoredSettings = std::vector<std::pair<std::string, std::string>>;
+
 // The first byte of a stored descriptor. Frozen: on disk. 'd', 'n', 'r' and 'S' are taken.
 enum class ObjectKind : char {
   kType = 't',
@@ -52,6 +63,7 @@ struct ObjectDescriptor {
   virtual Bytes encoded() const = 0;
   // As messages name it: "function f(integer)". `shown` is its name as SQL writes it.
   virtual std::string description(const std::string& shown) const { return shown; }
+  virtual std::unique_ptr<ObjectDescriptor> clone() const = 0;
 
   uint8_t format = 1;
   Oid oid = 0;
@@ -74,6 +86,9 @@ struct ObjectOf : ObjectDescriptor {
   static constexpr ObjectKind kKind = K;
   ObjectKind kind() const final { return K; }
   Bytes encoded() const final { return encode(static_cast<const D&>(*this)); }
+  std::unique_ptr<ObjectDescriptor> clone() const final {
+    return std::make_unique<D>(static_cast<const D&>(*this));
+  }
 };
 
 // Null if the object is null or of another kind.

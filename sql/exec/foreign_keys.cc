@@ -1,5 +1,6 @@
 #include "sql/exec/foreign_keys.h"
 
+#include "sql/catalog/privileges.h"
 #include "sql/exec/index_span.h"
 #include "values/types/text_io.h"
 
@@ -11,6 +12,7 @@ std::string foreign_key_text(const TableDescriptor& table, const std::vector<uin
   std::string names, texts;
   for (size_t i = 0; i < columns.size(); ++i) {
     const ColumnDescriptor& c = table.columns[columns[i]];
+    if (!may_show(io, table, c.id)) return "Key";
     names += (i > 0 ? ", " : "") + c.name;
     texts += (i > 0 ? ", " : "") + to_text(c.type, values[i], io);
   }

@@ -23,10 +23,9 @@ void StatementMemory::settle() {
 
 Status StatementMemory::refusal() const {
   Status refused(StatusCode::kResourceExhausted, sqlstate::kOutOfMemory, "out of memory");
-  if (used_ > limits::kStatementBytesMax) {
-    return std::move(refused).with_detail(
-        fmt::format("The statement needs more than {} MB for sorting, hashing and results.",
-                    limits::kStatementBytesMax >> 20));
+  if (used_ > limit_) {
+    return std::move(refused).with_detail(fmt::format(
+        "The statement needs more than {} MB for sorting, hashing and results.", limit_ >> 20));
   }
   return std::move(refused)
       .with_detail(fmt::format("Statements on this node have used all {} MB of shared SQL memory.",

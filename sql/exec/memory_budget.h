@@ -74,10 +74,12 @@ class StatementMemory {
     if (taken_ - used_ > 2 * limits::kMemoryStep) settle();
   }
   size_t used() const { return used_; }
-  // The node's memory is used up, or the statement's own bound is reached.
-  bool is_short() const {
-    return used_ > limits::kStatementBytesMax || (budget_ != nullptr && budget_->exceeded());
+  // A role's lower limit; 0: none.
+  void restrict_to(size_t bytes) {
+    if (bytes != 0 && bytes < limit_) limit_ = bytes;
   }
+  // The node's memory is used up, or the statement's own bound is reached.
+  bool is_short() const { return used_ > limit_ || (budget_ != nullptr && budget_->exceeded()); }
   // 53200 where it is short.
   Status check() const { return is_short() ? refusal() : Status(); }
 
@@ -87,6 +89,7 @@ class StatementMemory {
 
   MemoryBudget* budget_ = nullptr;
   size_t used_ = 0, taken_ = 0;
+  size_t limit_ = limits::kStatementBytesMax;
 };
 
 class HeldMemory {

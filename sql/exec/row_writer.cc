@@ -3,6 +3,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "range/keys.h"
+#include "sql/catalog/privileges.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/foreign_keys.h"
 #include "values/types/text_io.h"
@@ -54,16 +55,22 @@ bool RowWriter::same(size_t column, const Datum& a, const Datum& b) const {
 
 std::string RowWriter::failing_row(std::span<const Datum> row) const {
   constexpr size_t kTextMax = 64;
-  std::string out = "Failing row contains (";
-  bool first = true;
+  std::string out, names;
+  bool first = true, all = true;
   for (size_t i = 0; i < write_.table->columns.size(); ++i) {
     if (write_.table->columns[i].dropped) continue;
+    if (!may_show(context_.eval->io, *write_.table, write_.table->columns[i].id)) {
+      all = false;
+      continue;
+    }
+    names += (first ? "" : ", ") + write_.table->columns[i].name;
     std::string text = text_of(write_.table->columns[i].type, row[i], context_.eval->io);
     if (text.size() > kTextMax) text = text.substr(0, kTextMax) + "...";
     out += (first ? "" : ", ") + text;
     first = false;
   }
-  return out + ").";
+  if (first && !all) return "";
+  return std::string("Failing row contains (") + (all ? "" : names + ") = (") + out + ").";
 }
 
 Status RowWriter::check_row(std::span<const Datum> row) const {
@@ -199,10 +206,14 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
 
 Status RowWriter::unique_violation(size_t index, BytesView key, BytesView value) const {
   const std::string& name = write_.table->indexes[index].name;
+  bool shown = true;
+  for (const IndexColumn& c : write_.table->indexes[index].columns)
+    shown &= may_show(context_.eval->io, *write_.table, c.column);
   return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
                 "duplicate key value violates unique constraint \"" + name + "\"")
-      .with_detail(write_.codec->describe_key(index, key, value, context_.eval->io) +
-                   " already exists.")
+      .with_detail(shown ? write_.codec->describe_key(index, key, value, context_.eval->io) +
+                               " already exists."
+                         : "")
       .with_table(write_.schema, write_.table->name)
       .with_constraint(name);
 }

@@ -220,6 +220,12 @@ std::string_view command_tag(const PgQuery__Node& n) {
     case PG_QUERY__NODE__NODE_ALTER_ROLE_STMT:
     case PG_QUERY__NODE__NODE_ALTER_ROLE_SET_STMT:
       return "ALTER ROLE";
+    case PG_QUERY__NODE__NODE_ALTER_DEFAULT_PRIVILEGES_STMT:
+      return "ALTER DEFAULT PRIVILEGES";
+    case PG_QUERY__NODE__NODE_DROP_OWNED_STMT:
+      return "DROP OWNED";
+    case PG_QUERY__NODE__NODE_REASSIGN_OWNED_STMT:
+      return "REASSIGN OWNED";
     case PG_QUERY__NODE__NODE_DROP_ROLE_STMT:
       return "DROP ROLE";
     case PG_QUERY__NODE__NODE_CREATE_FUNCTION_STMT:

@@ -1,5 +1,6 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/catalog/stored_names.h"
+#include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/types.h"
@@ -132,6 +133,7 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
+  Status run(const SetOwner& a) { return change_table_owner(w_, c_, a.owner, &t_); }
 
   Status run(const AddColumn& a) {
     if (t_.column(std::string_view(a.column.name)) != nullptr) {

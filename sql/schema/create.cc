@@ -1,5 +1,6 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
+#include "sql/catalog/privileges.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
@@ -466,6 +467,7 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   d.schema = old->schema;
   d.name = old->name;
   d.comment = old->comment;
+  d.ownership = old->ownership;
   d.owner_table = o.owned_by_none ? 0 : old->owner_table;
   d.owner_column = o.owned_by_none ? 0 : old->owner_column;
   if (o.owned_by_table) {
@@ -495,6 +497,7 @@ Status create_schema(CatalogWriter& w, DdlContext& c, const CreateSchema& s) {
   }
   SchemaDescriptor d;
   d.database = c.database;
+  d.ownership = new_ownership(w.data(), c.database, AclKind::kSchema, s.owner);
   d.name = s.name;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   return w.put(std::move(d));
@@ -505,11 +508,14 @@ Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s)
   if (w.data().database(s.name) != nullptr)
     return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + s.name + "\" already exists");
   DatabaseDescriptor d;
+  d.ownership.owner = s.owner;
+  d.connection_limit = s.connection_limit;
   d.name = s.name;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   SchemaDescriptor schema;
   schema.database = d.oid;
   schema.name = "public";
+  schema.ownership = public_schema_ownership();
   schema.comment = "standard public schema";
   ASSIGN_OR_RETURN(schema.oid, w.allocate_oid());
   RETURN_IF_ERROR(w.put(std::move(d)));

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/temporary.h"
@@ -142,6 +143,8 @@ Status clear_offline(CatalogWriter& w, const std::vector<Oid>& tables) {
 // What needs no rows.
 Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
+  RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
+  if (const auto* s = std::get_if<AccessChange>(&ddl)) return change_access(w, c, *s->statement);
   if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
   if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
   if (const auto* s = std::get_if<CreateView>(&ddl)) return create_view(w, c, *s);
@@ -203,6 +206,7 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
     co_await txn->rollback();
     co_return Status();
   }
+  if (status.ok()) status = authorize_ddl(writer, *c, *ddl);
   if (status.ok()) status = co_await apply_alter(ddl, &writer, c);
   if (status.ok()) status = clear_offline(writer, c->offline);
   if (status.ok()) status = writer.seal();
@@ -289,6 +293,7 @@ Task<Status> advance_index(DdlContext* c, Oid table, Oid index, uint64_t version
 Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
                    Oid* table, Oid* index) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
+  RETURN_IF_ERROR(authorize_ddl(w, c, s));
   ASSIGN_OR_RETURN(TablePtr old, require_table(w.data(), c, s.table));
   *table = old->oid;
   *index = 0;
@@ -419,6 +424,7 @@ Task<Status> take_offline_in(std::vector<Oid> tables, CatalogWriter* w, DdlConte
 }  // namespace
 
 std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
+  if (const auto* s = std::get_if<AccessChange>(&ddl)) return tables_cut_by(data, c, *s->statement);
   std::vector<Oid> out;
   auto add = [&](const ObjectName& name) {
     if (TablePtr t = lookup_table(data, c, name)) out.push_back(t->oid);
@@ -497,6 +503,8 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
         done = unavailable("the schema lease has expired");
         break;
       }
+      done = authorize_ddl(static_cast<const CatalogData&>(*now), *c, *ddl);
+      if (!done.ok()) break;
       tables = tables_of(static_cast<const CatalogData&>(*now), *c, *ddl);
     }
     if (!tables.empty()) {
@@ -518,9 +526,9 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       done = version.status();
       const auto* view = std::get_if<CreateView>(ddl);
       const bool takes_away =
-          (view != nullptr && view->replace) || std::holds_alternative<CreateType>(*ddl) ||
-          std::holds_alternative<AlterType>(*ddl) || std::holds_alternative<DropObjects>(*ddl) ||
-          std::holds_alternative<Rename>(*ddl);
+          (view != nullptr && view->replace) || std::holds_alternative<AccessChange>(*ddl) ||
+          std::holds_alternative<CreateType>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
+          std::holds_alternative<DropObjects>(*ddl) || std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }
     // Once more from the beginning: what was written stands under ids that are used up.
@@ -558,7 +566,10 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     if (!version.ok()) co_return version.status();
     CO_RETURN_IF_ERROR(co_await w->begin());
   }
+  CO_RETURN_IF_ERROR(authorize_ddl(*w, *c, *ddl));
   std::vector<Oid> tables = tables_of(w->data(), *c, *ddl);
+  if (const auto* s = std::get_if<AccessChange>(ddl))
+    for (Oid oid : tables_of_access(w->data(), *c, *s->statement)) tables.push_back(oid);
   if (const auto* s = std::get_if<CreateIndex>(ddl))
     if (TablePtr t = lookup_table(w->data(), *c, s->table)) tables.push_back(t->oid);
   add_neighbours(w->data(), *c, *ddl, &tables);

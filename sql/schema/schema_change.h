@@ -33,6 +33,11 @@ struct DdlContext {
   std::string database_name;
   std::vector<std::string> search_path;
   std::string user;
+  Oid role = kPostgresRole, session_role = kPostgresRole;
+  // The name and value to store for a setting; without values, its current one.
+  std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
+                                                            const std::vector<std::string>& values)>
+      check_setting;
   const IoContext* io = nullptr;
   // For defaults that are evaluated for each row: the session's functions, and its way to await
   // what one of them found missing (sql/exec/execution.h).

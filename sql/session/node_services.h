@@ -10,6 +10,7 @@
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
 #include "sql/session/advisory/node_locks.h"
+#include "sql/session/auth/login.h"
 #include "sql/session/notify/node_queue.h"
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
@@ -62,6 +63,7 @@ struct NodeServices {
   };
   // Those that are open, in the order in which they were opened.
   std::vector<Session*> sessions;
+  AuthConfig auth;
   PlanCache plans;
   SequenceCache sequences;
   advisory::NodeLocks advisory_locks;

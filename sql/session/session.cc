@@ -96,19 +96,19 @@ SessionImpl::~SessionImpl() {
 }
 
 Task<Result<std::unique_ptr<Session>>> Session::open(NodeServices* node, SessionOptions options) {
+  CO_ASSIGN_OR_RETURN(const Oid role, co_await authenticate(&node->catalog, &node->auth, &options));
   auto session = std::make_unique<SessionImpl>(node, options);
-  Status s = co_await session->start(std::move(options));
+  Status s = co_await session->start(std::move(options), role);
   if (!s.ok()) co_return s;
   co_return std::unique_ptr<Session>(std::move(session));
 }
 
-Task<Status> SessionImpl::start(SessionOptions options) {
-  // The one role there is.
-  if (options.user != "postgres") {
-    co_return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidAuthorizationSpecification,
-                     "role \"" + options.user + "\" does not exist");
-  }
-  settings_.force("session_authorization", options.user);
+Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
+  about_.role = role;
+  Status s = co_await need_catalog();
+  if (s.ok()) s = admit();
+  audit("login", "", s);
+  CO_RETURN_IF_ERROR(s);
   for (const auto& [name, value] : options.settings) {
     CO_RETURN_IF_ERROR(settings_.set(name, value, false));
     settings_.make_default(name);
@@ -117,7 +117,6 @@ Task<Status> SessionImpl::start(SessionOptions options) {
   show_modes();
   (void)settings_.take_reports();
   watch_client();
-  Status s = co_await need_catalog();
   drop_catalog();
   co_return s;
 }
@@ -231,12 +230,12 @@ void SessionImpl::log_statement(std::string_view tag) {
     return std::any_of(words.begin(), words.end(),
                        [tag](std::string_view w) { return tag.starts_with(w); });
   };
-  const int level = is({"CREATE", "ALTER", "DROP"})                                   ? 1
+  const int level = is({"CREATE", "ALTER", "DROP", "GRANT", "REVOKE"})                ? 1
                     : is({"INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "COPY"}) ? 2
                                                                                       : 3;
   if (query_logged_ || level > settings_.typed().log_statements) return;
   query_logged_ = true;
-  node_.client.env().log.info("session {}: statement: {}", world_.pid, query_);
+  node_.client.env().log.info("session {}: statement: {}", world_.pid, without_password(query_));
 }
 
 // log_duration and log_min_duration_statement.
@@ -249,7 +248,7 @@ void SessionImpl::log_end() {
   const bool with_text = slow && !query_logged_;
   node_.client.env().log.info("session {}: duration: {:.3f} ms{}{}", world_.pid,
                               static_cast<double>(micros) / 1000, with_text ? "  statement: " : "",
-                              with_text ? query_ : std::string());
+                              with_text ? without_password(query_) : std::string());
 }
 
 SessionRow SessionImpl::activity() const {
@@ -261,7 +260,7 @@ SessionRow SessionImpl::activity() const {
     row.state = "idle in transaction (aborted)";
   else
     row.state = block_ == Block::kExplicit ? "idle in transaction" : "idle";
-  row.query = query_;
+  row.query = without_password(query_);
   row.query_start = query_start_;
   row.state_change = state_change_;
   if (transaction_time_fixed_)

@@ -48,6 +48,9 @@ struct SessionOptions {
   // Where the client is; empty: not over TCP.
   std::string client_addr;
   int32_t client_port = 0;
+  ChannelSecurity channel;
+  // Whether the client knows the password. Needed where the node has rules for authentication.
+  std::function<runtime::Task<Result<bool>>(const scram::Verifier*, bool cleartext)> ask_password;
   // Ends the connection after what runs (57P01): pg_terminate_backend(). Empty: it cannot be ended.
   std::function<void()> terminate;
   // Told when the session is open, and when its settings change that. Empty: nobody watches.

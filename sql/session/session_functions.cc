@@ -38,7 +38,11 @@ bool is_advisory(std::string_view function) { return function.find("_advisory_")
 std::vector<std::string> SessionWorld::search_path() const {
   std::vector<std::string> path = settings_.typed().search_path;
   for (std::string& s : path)
-    if (s == "$user") s = user;
+    if (s == "$user") s = role_name(*present(), roles.current());
+  std::erase_if(path, [this](const std::string& s) {
+    const SchemaDescriptor* d = (catalog != nullptr ? catalog : present())->schema(database, s);
+    return d != nullptr && !require(d->oid, privilege::kUsage).ok();
+  });
   std::erase_if(path, [](const std::string& s) { return is_temporary_schema(s); });
   if (!temporary_schema.empty()) {
     const auto named = std::find(path.begin(), path.end(), kTemporaryAlias);
@@ -97,6 +101,11 @@ Result<SequencePtr> SessionWorld::sequence(Oid oid) const {
 void SessionWorld::note(Oid sequence, int64_t value) { current_[sequence] = value; }
 
 Result<int64_t> SessionWorld::nextval(Oid oid) {
+  RETURN_IF_ERROR(require(oid, privilege::kUsage | privilege::kUpdate));
+  return next_value(oid);
+}
+
+Result<int64_t> SessionWorld::next_value(Oid oid) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(check_writable(txn, "nextval"));
   std::optional<int64_t> v;
@@ -117,6 +126,7 @@ Result<int64_t> SessionWorld::nextval(Oid oid) {
 
 Result<int64_t> SessionWorld::currval(Oid oid) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(require(oid, privilege::kUsage | privilege::kSelect));
   auto it = current_.find(oid);
   if (it == current_.end())
     return failed_precondition("currval of sequence \"" + s->name +
@@ -127,6 +137,7 @@ Result<int64_t> SessionWorld::currval(Oid oid) {
 Result<int64_t> SessionWorld::lastval() {
   if (!last_ || !sequence(last_->first).ok())
     return failed_precondition("lastval is not yet defined in this session");
+  RETURN_IF_ERROR(require(last_->first, privilege::kUsage | privilege::kSelect));
   // As in PostgreSQL: currval's value, where setval has changed it since.
   auto it = current_.find(last_->first);
   return it != current_.end() ? it->second : last_->second;
@@ -140,6 +151,7 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
     return value;
   }
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(require(oid, privilege::kUpdate));
   RETURN_IF_ERROR(check_writable(txn, "setval"));
   wanted_ = Wanted{.sequence = s, .set = true, .is_called = is_called, .value = value};
   return missing();
@@ -148,15 +160,18 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
 // pg_sequence_last_value() and quorate.sequence_state().
 runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call) {
   CO_ASSIGN_OR_RETURN(const SequencePtr s, sequence(static_cast<Oid>(call.args[0])));
+  const bool by_function = call.function == "pg_sequence_last_value";
+  CO_RETURN_IF_ERROR(require(s->oid, privilege::kSelect | (by_function ? privilege::kUsage : 0)));
   txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
   CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
   const Datum last = Datum::of_int(state.last_value);
-  if (call.function == "pg_sequence_last_value") co_return state.is_called ? last : Datum::null();
+  if (by_function) co_return state.is_called ? last : Datum::null();
   std::vector<Datum> fields{last, Datum::of_int(state.is_called)};
   co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
 }
 
 Status SessionWorld::transfer_lease(int64_t range, int64_t node) {
+  if (!rights().superuser()) return denied("permission denied for function transfer_lease");
   if (!node_.transfer_lease) return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || node <= 0) return invalid_argument("range and node IDs must be positive");
   if (lease_move_ && lease_move_->done && lease_move_->range == range &&
@@ -204,9 +219,10 @@ Status SessionWorld::record_commit() {
   return n == nullptr ? Status() : sql::record_commit(txn->get(), n->xid);
 }
 
-Datum SessionWorld::stop_backend(int64_t other, bool terminates) {
+Result<Datum> SessionWorld::stop_backend(int64_t other, bool terminates) {
   for (Session* s : node_.sessions) {
     if (s->activity().pid != other) continue;
+    RETURN_IF_ERROR(may_signal(s->activity().role, terminates));
     if (terminates) return Datum::of_bool(s->terminate());
     s->cancel(cancelled());
     return Datum::of_bool(true);
@@ -322,6 +338,7 @@ std::vector<SettingRow> SessionWorld::all_settings() {
     r.unit = kUnits[static_cast<size_t>(i.unit)];
     r.description = i.description;
     r.context = kContexts[static_cast<size_t>(i.context)];
+    if (r.context == "user" && is_superuser_setting(i.name)) r.context = "superuser";
     r.type = kTypes[static_cast<size_t>(i.kind)];
     r.boot_value = r.reset_value = i.initial;
     out.push_back(std::move(r));
@@ -332,7 +349,8 @@ std::vector<SettingRow> SessionWorld::all_settings() {
 // --- names ---
 
 CatalogReader SessionWorld::reader() const {
-  return CatalogReader(catalog, database, search_path(), {.user = user, .index_bytes = {}});
+  return CatalogReader(catalog, database, search_path(),
+                       {.role = roles.current(), .index_bytes = {}});
 }
 
 Result<Oid> SessionWorld::resolve(Oid type, std::string_view name) const {
@@ -369,6 +387,14 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
       return address.ok() ? *address : Datum::null();
     }
+    case 1574: {  // nextval, as the default of an identity column
+      ASSIGN_OR_RETURN(const int64_t value, next_value(static_cast<Oid>(args[0].as_int())));
+      return Datum::of_int(value);
+    }
+    case 2621:  // pg_reload_conf
+      if (!rights().superuser()) return denied("permission denied for function pg_reload_conf");
+      if (node_.auth.reload) RETURN_IF_ERROR(node_.auth.reload());
+      return Datum::of_bool(true);
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:

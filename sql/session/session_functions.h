@@ -4,6 +4,7 @@
 #include "runtime/random.h"
 #include "sql/catalog/catalog_writer.h"
 #include "sql/session/advisory/session_locks.h"
+#include "sql/session/auth/session_roles.h"
 #include "sql/session/awaited_calls.h"
 #include "sql/session/node_services.h"
 #include "sql/session/notify/session_channels.h"
@@ -14,12 +15,16 @@
 
 namespace quorate::sql {
 
-class SessionWorld final : public SessionFunctions, public SessionLists, public CatalogNames {
+class SessionWorld final : public SessionFunctions,
+                           public SessionLists,
+                           public CatalogNames,
+                           public RightsSource {
  public:
   SessionWorld(NodeServices& node, Settings& settings)
       : types(*this, node.catalog),
         locks(node.advisory_locks),
         channels(node.notifications),
+        roles(*this, settings),
         node_(node),
         settings_(settings) {}
 
@@ -53,6 +58,14 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   bool lock_taken = false, session_locks_changed = false;
   notify::SessionChannels channels;
 
+  SessionRoles roles;
+  bool in_past = false;  // `catalog` is that of AS OF SYSTEM TIME
+  // The catalog whose roles and privileges count. Never null.
+  CatalogPtr present() const;
+  Rights rights() const override;
+  // 42501 unless the current role holds one of the privileges.
+  Status require(Oid object, uint32_t privileges) const;
+
   // The open transaction has ended, or gone back to a savepoint.
   void forget_own() { own_.clear(); }
   // Before COMMIT: of a transaction that has asked for its number.
@@ -70,8 +83,8 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   void set_seed(double seed) override;
   double random_double() override;
   std::string current_database() override { return database_name; }
-  std::string current_user() override { return user; }
-  std::string session_user() override { return user; }
+  std::string current_user() override { return role_name(*present(), roles.current()); }
+  std::string session_user() override { return role_name(*present(), roles.session()); }
   std::vector<std::string> current_schemas(bool implicit) override;
   int32_t backend_pid() override { return pid; }
   Result<int64_t> nextval(Oid sequence) override;
@@ -94,6 +107,7 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   // --- SessionLists ---
   std::vector<PreparedRow> prepared_statements() const override { return list_prepared(); }
   std::vector<CursorRow> cursors() const override { return list_cursors(); }
+  std::vector<HbaRow> hba_rules() const override;
   runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const override;
 
   // --- CatalogNames ---
@@ -122,7 +136,9 @@ class SessionWorld final : public SessionFunctions, public SessionLists, public 
   const Number* own_number() const;
   Result<Datum> txn_number();
   Result<Datum> txn_status_of(uint64_t xid);
-  Datum stop_backend(int64_t pid, bool terminates);
+  Status may_signal(Oid role, bool terminates) const;
+  Result<int64_t> next_value(Oid sequence);
+  Result<Datum> stop_backend(int64_t pid, bool terminates);
   Datum not_locked(std::string_view mode);
   Result<Datum> channel_function(std::string_view name, std::span<const Datum> args);
   runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);

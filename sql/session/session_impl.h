@@ -92,7 +92,7 @@ class SessionImpl final : public Session {
  public:
   SessionImpl(NodeServices* node, SessionOptions options);
   ~SessionImpl() override;
-  runtime::Task<Status> start(SessionOptions options);
+  runtime::Task<Status> start(SessionOptions options, Oid role);
 
   runtime::Task<Status> run_query(std::string_view text, ResultSink* sink) override;
   runtime::Task<Status> parse(std::string_view name, std::string_view text, std::vector<Oid> types,
@@ -255,6 +255,12 @@ class SessionImpl final : public Session {
 
   // --- session_notify.cc ---
   runtime::Task<Status> channel_statement(const ChannelStatement* s, Invocation r);
+  // --- auth/session_roles.cc ---
+  // CONNECT and the limits on connections; then the session takes its role.
+  Status admit();
+  void audit(std::string_view event, std::string_view text, const Status& outcome);
+  Result<std::pair<std::string, std::string>> check_stored_setting(
+      const std::string& name, const std::vector<std::string>& values);
 
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
@@ -364,6 +370,7 @@ class SessionImpl final : public Session {
 
   std::string prefix_, prefix_fingerprint_;
   uint64_t prefix_version_ = 0;
+  Oid prefix_role_ = 0;
   std::string key_;  // used again for each look-up
   NormalizedText normalized_;
   std::vector<Datum> params_;  // of a simple query's lifted literals

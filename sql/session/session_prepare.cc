@@ -31,6 +31,7 @@ Task<Status> SessionImpl::need_catalog() {
     Result<CatalogPtr> past = co_await past_catalog();
     if (!past.ok()) co_return past.status();
     catalog_ = *past;
+    world_.in_past = true;
   } else if (catalog_ == nullptr) {
     catalog_ = node_.catalog.snapshot();
     if (catalog_ == nullptr) {
@@ -58,15 +59,20 @@ void SessionImpl::perhaps_fail_check() const {
 void SessionImpl::drop_catalog() {
   catalog_.reset();
   world_.catalog.reset();
+  world_.in_past = false;
 }
 
 const std::string& SessionImpl::cache_prefix() {
   const std::string& settings = settings_.plan_fingerprint();
-  const uint64_t version = node_.client.planted.stale_plans ? 0 : catalog_->version();
-  if (prefix_.empty() || prefix_version_ != version || prefix_fingerprint_ != settings) {
+  uint64_t version = node_.client.planted.stale_plans ? 0 : catalog_->version();
+  // A plan over the past rests on today's privileges.
+  if (world_.in_past) version += world_.present()->version() << 32;
+  if (prefix_.empty() || prefix_version_ != version || prefix_role_ != world_.roles.current() ||
+      prefix_fingerprint_ != settings) {
+    prefix_role_ = world_.roles.current();
     prefix_version_ = version;
     prefix_fingerprint_ = settings;
-    std::string who = settings + world_.user;
+    std::string who = settings + std::to_string(prefix_role_);
     who.push_back('\0');
     who += std::to_string(world_.database);
     who += world_.temporary_schema;
@@ -85,6 +91,9 @@ AnalyzeContext SessionImpl::analyze_context() {
   c.database_name = world_.database_name;
   c.search_path = world_.search_path();
   c.user = world_.user;
+  c.role = world_.roles.current();
+  c.session_role = world_.roles.session();
+  if (world_.in_past) c.present = world_.present();
   c.io = &eval_.io;
   c.current_row = [this](const std::string& cursor, const TableDescriptor& table) {
     return current_row(cursor, table);

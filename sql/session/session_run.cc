@@ -24,6 +24,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->client = &node_.client;
   const Settings::Typed& settings = settings_.typed();
   exec->memory.use(&node_.memory);
+  exec->memory.restrict_to(settings.statement_memory);
   exec->sort_share = std::min(settings.work_mem, node_.space.share_max);
   exec->hash_share = std::min(settings.hash_mem(), node_.space.share_max);
   exec->files = node_.files.get();

@@ -51,7 +51,14 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   }
   if (!bound.ok()) co_return bound.status();
   Statement body = std::move(*bound);
-  co_return co_await run_body(&body, r);
+  const auto* set = std::get_if<SetStatement>(&body.body);
+  const bool audited =
+      std::holds_alternative<Ddl>(body.body) ||
+      std::holds_alternative<CreateTableAsStatement>(body.body) ||
+      (set != nullptr && (set->name == "role" || set->name == "session_authorization"));
+  const Status outcome = co_await run_body(&body, r);
+  if (audited) audit("statement", statement.parsed.text(), outcome);
+  co_return outcome;
 }
 
 Task<Status> SessionImpl::run_body(Statement* statement, Invocation r) {
@@ -213,6 +220,7 @@ Task<Status> SessionImpl::discard(const DiscardStatement* s, Invocation r) {
     co_await world_.locks.await_releases(world_.cancel);
     prepared_.clear();
     settings_.reset_all();
+    CO_RETURN_IF_ERROR(settings_.reset("session_authorization", false));
     CO_RETURN_IF_ERROR(settings_.reset("role", false));
   }
   if (s->what == What::kAll || s->what == What::kSequences) world_.discard_sequences();
@@ -413,6 +421,11 @@ void SessionImpl::fill_ddl_context() {
   ddl_context_.database_name = world_.database_name;
   ddl_context_.search_path = world_.search_path();
   ddl_context_.user = world_.user;
+  ddl_context_.role = world_.roles.current();
+  ddl_context_.session_role = world_.roles.session();
+  ddl_context_.check_setting = [this](const auto& name, const auto& values) {
+    return check_stored_setting(name, values);
+  };
   ddl_context_.io = &eval_.io;
   ddl_context_.eval = &eval_;
   ddl_context_.await_missing = [this] { return world_.await_missing(); };
@@ -449,7 +462,8 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   }
   std::vector<Status> notices = std::move(ddl_context_.notices);
   ddl_context_.notices.clear();
-  for (const Status& n : notices) notice(r.sink, "NOTICE", n);
+  for (const Status& n : notices)
+    notice(r.sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
   CO_RETURN_IF_ERROR(s);
   if (alone) {
     ddl_context_.offline.clear();
@@ -498,6 +512,7 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
 
 Task<Status> SessionImpl::split_ranges(const SplitAt* s, Invocation r) {
   if (!node_.split_at) co_return unimplemented("SPLIT AT on this server");
+  CO_RETURN_IF_ERROR(world_.rights().require_owner(*world_.present(), s->table->oid));
   Result<std::vector<Bytes>> keys = split_keys(*s);
   if (!keys.ok()) co_return keys.status();
   CO_RETURN_IF_ERROR(co_await node_.split_at(std::move(*keys)));

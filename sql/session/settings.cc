@@ -116,10 +116,8 @@ Status Settings::set(std::string_view name, std::span<const std::string> values,
     const SettingInfo& info = all_settings()[*at];
     ASSIGN_OR_RETURN(v, canonical_setting(info, values, values_[*at].current));
     if (!is_done_here(info, v)) return unimplemented(std::string(info.name) + " = " + v);
-    if ((info.name == "role" && v != "none" && v != *find("session_authorization")) ||
-        (info.name == "session_authorization" && v != values_[*at].current && v != "default"))
-      return invalid_argument("role \"" + v + "\" does not exist");
-    if (info.name == "session_authorization") return Status();
+    if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(info.name, &v));
+    if (info.name == "session_authorization") change(*index("role"), "none", local);
   } else {
     for (const std::string& one : values) v += (v.empty() ? "" : ", ") + one;
   }
@@ -131,6 +129,8 @@ Status Settings::reset(std::string_view name, bool local) {
   std::optional<size_t> at = index(name);
   if (!at) return unknown(name);
   RETURN_IF_ERROR(check_changeable(*at));
+  if (guard != nullptr) RETURN_IF_ERROR(guard->check_setting(name_of(*at), nullptr));
+  if (name_of(*at) == "session_authorization") change(*index("role"), "none", local);
   change(*at, values_[*at].initial, local);
   return Status();
 }
@@ -225,6 +225,8 @@ void Settings::apply(size_t at) {
   if (at >= all_settings().size()) return;
   apply_typed(all_settings()[at].name, values_[at].current);
   if (all_settings()[at].in_plans) make_fingerprint();
+  if (guard != nullptr && (name_of(at) == "role" || name_of(at) == "session_authorization"))
+    guard->roles_changed();
 }
 
 void Settings::apply_typed(std::string_view name, const std::string& v) {
@@ -246,8 +248,12 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.io.time_zone = zone_.get();
   } else if (name == "search_path") {
     t.search_path = split_identifiers(v).value_or(std::vector<std::string>());
-  } else if (name == "statement_timeout") {
-    t.statement_timeout_ms = milliseconds(v);
+  } else if (name == "statement_timeout" || name == "quorate.max_statement_time") {
+    const int64_t own = milliseconds(*find("statement_timeout")),
+                  most = milliseconds(*find("quorate.max_statement_time"));
+    t.statement_timeout_ms = own == 0 || most == 0 ? own + most : std::min(own, most);
+  } else if (name == "quorate.max_statement_memory") {
+    t.statement_memory = bytes_of(v);
   } else if (name == "lock_timeout") {
     t.lock_timeout_ms = milliseconds(v);
   } else if (name == "idle_in_transaction_session_timeout") {

@@ -46,9 +46,20 @@ struct SettingInfo {
 
 std::span<const SettingInfo> all_settings();
 
+// Decides who may change what.
+class SettingGuard {
+ public:
+  virtual ~SettingGuard() = default;
+  // `value` is null for RESET.
+  virtual Status check_setting(std::string_view name, const std::string* value) = 0;
+  // After "role" or "session_authorization" has changed, also by a rollback.
+  virtual void roles_changed() = 0;
+};
+
 class Settings {
  public:
   Settings();
+  SettingGuard* guard = nullptr;  // null: everything is allowed
 
   // 42704, 22023, 55P02 with PostgreSQL's messages. `values` are joined as a list. `local` needs a
   // transaction.
@@ -99,6 +110,7 @@ class Settings {
     bool default_read_only = false, default_deferrable = false;
     runtime::KeepAlive keep_alive;
     int64_t client_check_ms = 0;
+    size_t statement_memory = 0;  // bytes; 0: no limit of its own
     bool foreign_keys = true;  // checked and followed
     int log_statements = 0;    // 1 ddl, 2 mod, 3 all
     int64_t log_min_duration_ms = -1;

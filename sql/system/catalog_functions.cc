@@ -2,6 +2,7 @@
 
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
+#include "sql/system/access/access.h"
 #include "sql/system/comments.h"
 #include "sql/system/names.h"
 #include "sql/system/rows.h"
@@ -128,10 +129,9 @@ Result<Datum> function_result(const CatalogReader&, Args a) {
   return text((f->returns_set ? "SETOF " : "") + format_type(f->result));
 }
 
-Result<Datum> user_by_id(const CatalogReader&, Args a) {
+Result<Datum> user_by_id(const CatalogReader& r, Args a) {
   const Oid oid = oid_of(a[0]);
-  if (oid == kSuperuser) return text("postgres");
-  if (oid == kDatabaseOwner) return text("pg_database_owner");
+  if (const RolePtr role = find_role(r.view().catalog(), oid)) return text(role->name);
   return text("unknown (OID=" + std::to_string(oid) + ")");
 }
 
@@ -161,74 +161,6 @@ Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
   if (!relation || !relation->table) return null();
   const IndexDescriptor& primary = relation->table->indexes.front();
   return primary.oid != 0 ? num(primary.oid) : null();
-}
-
-// --- privileges: of the one role that there is, which may do everything ---
-
-constexpr std::string_view kPrivileges[] = {
-    "SELECT",  "INSERT", "UPDATE", "DELETE",  "TRUNCATE",  "REFERENCES", "TRIGGER",
-    "EXECUTE", "USAGE",  "CREATE", "CONNECT", "TEMPORARY", "TEMP",       "MEMBER"};
-
-// "SELECT, INSERT WITH GRANT OPTION": every word must be a privilege.
-Status check_privileges(std::string_view list) {
-  while (!list.empty()) {
-    size_t comma = std::min(list.find(','), list.size());
-    std::string word(list.substr(0, comma));
-    list.remove_prefix(std::min(comma + 1, list.size()));
-    for (char& c : word) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-    std::string_view w = word;
-    while (w.starts_with(' ')) w.remove_prefix(1);
-    while (w.ends_with(' ')) w.remove_suffix(1);
-    for (std::string_view option : {" WITH GRANT OPTION", " WITH ADMIN OPTION"})
-      if (w.ends_with(option)) w.remove_suffix(option.size());
-    if (std::find(std::begin(kPrivileges), std::end(kPrivileges), w) == std::end(kPrivileges))
-      return invalid_argument("unrecognized privilege type: \"" + std::string(w) + "\"",
-                              sqlstate::kInvalidParameterValue);
-  }
-  return Status();
-}
-
-// The arguments are [role,] object, privilege; names are looked up, OIDs of nothing give null.
-template <Oid kKind>
-Result<Datum> has_privilege(const CatalogReader& r, Args a) {
-  RETURN_IF_ERROR(check_privileges(a.back().as_bytes()));
-  if (a.size() > 2 && !a[0].holds_int())
-    RETURN_IF_ERROR(r.resolve(oid::kRegrole, quoted_identifier(a[0].as_bytes())).status());
-  const Datum& object = a[a.size() - 2];
-  if (!object.holds_int())
-    RETURN_IF_ERROR(r.resolve(kKind, object.as_bytes()).status());
-  else if (r.name_of(kKind, oid_of(object)).empty())
-    return null();
-  return flag(true);
-}
-
-Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
-  RETURN_IF_ERROR(check_privileges(a.back().as_bytes()));
-  const Datum& table = a[a.size() - 3];
-  Oid oid = table.holds_int() ? oid_of(table) : 0;
-  if (!table.holds_int()) {
-    ASSIGN_OR_RETURN(oid, r.resolve(oid::kRegclass, table.as_bytes()));
-  }
-  return r.view().relation(oid) ? flag(true) : null();
-}
-
-Result<Datum> has_database_privilege(const CatalogReader& r, Args a) {
-  RETURN_IF_ERROR(check_privileges(a.back().as_bytes()));
-  const Datum& database = a[a.size() - 2];
-  for (const DatabaseDescriptor* d : r.view().catalog().databases())
-    if (database.holds_int() ? d->oid == oid_of(database) : d->name == database.as_bytes())
-      return flag(true);
-  if (database.holds_int()) return null();
-  return invalid_argument("database \"" + std::string(database.as_bytes()) + "\" does not exist",
-                          sqlstate::kInvalidCatalogName);
-}
-
-Result<Datum> has_role(const CatalogReader& r, Args a) {
-  RETURN_IF_ERROR(check_privileges(a.back().as_bytes()));
-  for (const Datum& role : a.first(a.size() - 1))
-    if (!role.holds_int())
-      RETURN_IF_ERROR(r.resolve(oid::kRegrole, quoted_identifier(role.as_bytes())).status());
-  return flag(true);
 }
 
 // --- sizes ---
@@ -330,12 +262,6 @@ struct Entry {
 // By name: overloads differ in how they name the object, which the values tell.
 constexpr Entry kCalls[] = {
     {"col_description", column_description},
-    {"has_any_column_privilege", has_privilege<oid::kRegclass>},
-    {"has_column_privilege", has_column_privilege},
-    {"has_database_privilege", has_database_privilege},
-    {"has_schema_privilege", has_privilege<oid::kRegnamespace>},
-    {"has_sequence_privilege", has_privilege<oid::kRegclass>},
-    {"has_table_privilege", has_privilege<oid::kRegclass>},
     {"obj_description", object_description},
     {"pg_collation_is_visible", collation_is_visible},
     {"pg_database_size", database_size},
@@ -354,7 +280,6 @@ constexpr Entry kCalls[] = {
     {"pg_get_triggerdef", always_null},
     {"pg_get_userbyid", user_by_id},
     {"pg_get_viewdef", view_definition_of},
-    {"pg_has_role", has_role},
     {"pg_indexes_size", relation_size<Part::kIndexes>},
     {"pg_is_in_recovery", always_false},
     {"pg_is_other_temp_schema", other_temporary_schema},
@@ -382,6 +307,7 @@ constexpr Entry kCalls[] = {
     {"to_regclass", to_reg<oid::kRegclass>},
     {"to_regnamespace", to_reg<oid::kRegnamespace>},
     {"to_regproc", to_reg<oid::kRegproc>},
+    {"to_regrole", to_reg<oid::kRegrole>},
     {"to_regtype", to_regtype},
 };
 
@@ -438,6 +364,7 @@ Result<Datum> CatalogReader::call(Oid, std::string_view name, std::span<const Da
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
   for (const system::Entry& e : system::kCalls)
     if (e.name == name) return e.call(*this, args);
+  if (auto result = system::call_access_function(*this, name, args)) return *result;
   return unimplemented(std::string(name) + "()");
 }
 

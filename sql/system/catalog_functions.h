@@ -11,7 +11,7 @@ namespace quorate::sql {
 
 // What the functions know besides the catalog. Callbacks may be empty: then PostgreSQL's null.
 struct CatalogFacts {
-  std::string user = "postgres";
+  Oid role = kPostgresRole;  // the current one
   // An estimate of the bytes that a table's index takes; pg_relation_size() and its family.
   std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
 };

@@ -61,6 +61,7 @@ struct ChecksumRow {
 
 struct SessionRow {
   int32_t pid = 0;
+  uint32_t role = 0;  // that logged in
   std::string user, database, application_name, client_addr;
   int32_t client_port = 0;
   std::string state, query;  // pg_stat_activity's words

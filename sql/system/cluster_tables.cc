@@ -1,5 +1,6 @@
 #include "sql/system/cluster_tables.h"
 
+#include "sql/system/access/access.h"
 #include "sql/system/key_text.h"
 #include "sql/system/session_lists.h"
 
@@ -75,13 +76,21 @@ runtime::Task<Status> fill_checksums(ClusterInfo* info, SystemTableContext, Rows
 runtime::Task<Status> fill_activity(ClusterInfo* info, SystemTableContext context, Rows* out) {
   auto sessions = co_await info->sessions();
   if (!sessions.ok()) co_return sessions.status();
-  for (const SessionRow& s : *sessions) {
+  const Rights rights = rights_of(context.eval);
+  for (SessionRow& s : *sessions) {
+    if (!rights.acts_as(s.role) && !rights.acts_as(kReadAllStatsRole))
+      s = SessionRow{.pid = s.pid,
+                     .role = s.role,
+                     .user = s.user,
+                     .database = s.database,
+                     .application_name = s.application_name,
+                     .query = "<insufficient privilege>"};
     const DatabaseDescriptor* database = context.catalog->database(s.database);
     out->add({database != nullptr ? num(database->oid) : null(),
               text_or_null(s.database),
               num(s.pid),
               null(),
-              num(kSuperuser),
+              num(s.role),
               text_or_null(s.user),
               text(s.application_name),
               text_or_null(s.client_addr),

@@ -1,6 +1,7 @@
 #include "sql/system/comments.h"
 
 #include "sql/catalog/types.h"
+#include "sql/system/access/access.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -60,6 +61,8 @@ void fill_description(const Source& s, Rows* out) {
 }
 
 void fill_shared_description(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    if (!r->comment.empty()) out->add({num(r->oid), num(kRoleClass), text(r->comment)});
   for (const DatabaseDescriptor* d : s.catalog.databases())
     if (!d->comment.empty()) out->add({num(d->oid), num(kDatabaseClass), text(d->comment)});
 }
@@ -77,6 +80,9 @@ Result<Datum> column_description(const CatalogReader& r, std::span<const Datum> 
 }
 
 Result<Datum> shared_description(const CatalogReader& r, std::span<const Datum> args) {
+  const RolePtr role = find_role(r.view().catalog(), static_cast<Oid>(args[0].as_int()));
+  if (role && args[1].as_bytes() == "pg_authid" && !role->comment.empty())
+    return text(role->comment);
   for (const DatabaseDescriptor* d : r.view().catalog().databases())
     if (d->oid == args[0].as_int() && args[1].as_bytes() == "pg_database" && !d->comment.empty())
       return text(d->comment);

@@ -2,6 +2,7 @@
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
+#include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
@@ -20,20 +21,20 @@ struct Names {
 };
 
 void fill_catalog_name(const Source& s, Rows* out) { out->add({text(s.database_name())}); }
-void fill_enabled_roles(const Source&, Rows* out) { out->add({text("postgres")}); }
-
 void fill_schemata(const Source& s, Rows* out) {
   const Names names(s);
   for (const SchemaName& n : names.view.schemas())
-    out->add({names.database, text(n.name),
-              text(n.name == "public" ? "pg_database_owner" : "postgres"), null(), null(), null(),
-              null()});
+    if (is_listed(s, n.oid))
+      out->add({names.database, text(n.name),
+                text(role_name(s.catalog, ownership_of(s.catalog, n.oid).owner)), null(), null(),
+                null(), null()});
 }
 
 void fill_tables(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations())
-    if ((r.kind == 'r' || r.kind == 'v') && !names.view.is_other_temporary(r.schema))
+    if ((r.kind == 'r' || r.kind == 'v') && !names.view.is_other_temporary(r.schema) &&
+        is_listed(s, r.oid))
       out->add({names.database, names.schema(r.schema), text(r.name),
                 text(is_temporary_schema(s.catalog, r.schema) ? "LOCAL TEMPORARY"
                      : r.kind == 'r'                          ? "BASE TABLE"
@@ -262,7 +263,7 @@ void fill_columns(const Source& s, Rows* out) {
     if (r.table) {
       const std::vector<bool> writable = writable_columns(s, r);
       for (const ColumnDescriptor& c : r.table->columns)
-        if (!c.dropped)
+        if (!c.dropped && is_listed(s, r.oid, c.id))
           add_column(names,
                      {&r, c.name, c.type, c.id, c.not_null, c.default_sql, c.identity,
                       s.catalog.sequence(c.owned_sequence), c.collation, c.generated_sql},
@@ -436,6 +437,7 @@ void fill_constraint_table_usage(const Source& s, Rows* out) {
 void fill_sequences(const Source& s, Rows* out) {
   const Names names(s);
   for (const SequencePtr& q : s.catalog.sequences(s.database)) {
+    if (!is_listed(s, q->oid)) continue;
     const Precision p = precision_of(Type{q->type, -1});
     const auto number = [](int64_t v) { return text(std::to_string(v)); };
     out->add({names.database, names.schema(q->schema), text(q->name), text(format_type(q->type)),
@@ -447,7 +449,7 @@ void fill_sequences(const Source& s, Rows* out) {
 void fill_views(const Source& s, Rows* out) {
   const Names names(s);
   for (const Relation& r : names.view.relations()) {
-    if (r.kind != 'v' || names.view.is_other_temporary(r.schema)) continue;
+    if (r.kind != 'v' || names.view.is_other_temporary(r.schema) || !is_listed(s, r.oid)) continue;
     const Datum writable = yes_no(is_writable(s, r));
     out->add({names.database, names.schema(r.schema), text(r.name), view_definition(names.view, r),
               text(check_option_name(r)), writable, writable, yes_no(false), yes_no(false),
@@ -455,21 +457,11 @@ void fill_views(const Source& s, Rows* out) {
   }
 }
 
-void fill_table_privileges(const Source& s, Rows* out) {
-  const Names names(s);
-  for (const TablePtr& t : s.catalog.tables(s.database))
-    for (std::string_view privilege :
-         {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"})
-      out->add({text("postgres"), text("postgres"), names.database, names.schema(t->schema),
-                text(t->name), text(privilege), yes_no(true), yes_no(privilege == "SELECT")});
-}
-
 constexpr Filler kInformationSchemaFillers[] = {
     {"user_defined_types", fill_user_defined_types},
     {"domains", fill_domains},
     {"domain_constraints", fill_domain_constraints},
     {"information_schema_catalog_name", fill_catalog_name},
-    {"enabled_roles", fill_enabled_roles},
     {"schemata", fill_schemata},
     {"tables", fill_tables},
     {"columns", fill_columns},
@@ -481,7 +473,7 @@ constexpr Filler kInformationSchemaFillers[] = {
     {"constraint_table_usage", fill_constraint_table_usage},
     {"sequences", fill_sequences},
     {"views", fill_views},
-    {"table_privileges", fill_table_privileges},
+
 };
 
 }  // namespace

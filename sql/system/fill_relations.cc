@@ -1,5 +1,6 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
 #include "sql/catalog/temporary_schema.h"
+#include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/comments.h"
 #include "sql/system/rows.h"
@@ -13,22 +14,19 @@ CatalogView view_of(const Source& s) { return CatalogView(s.catalog, s.database)
 
 void fill_namespace(const Source& s, Rows* out) {
   out->add({num(99), text("pg_toast"), num(kSuperuser), null()});
-  // With other privileges on public than PostgreSQL's initial ones, pg_dump writes a REVOKE.
-  const Array initial = Array::of(oid::kAclItem, {text("pg_database_owner=UC/pg_database_owner"),
-                                                  text("=U/pg_database_owner")});
   for (const SchemaName& n : view_of(s).schemas()) {
-    const bool is_public = n.name == "public";
-    out->add({num(n.oid), text(n.name), num(is_public ? kDatabaseOwner : kSuperuser),
-              is_public ? initial.to_datum() : null()});
+    const Ownership o = ownership_of(s.catalog, n.oid);
+    out->add({num(n.oid), text(n.name), num(o.owner), acl_datum(s.catalog, o.acl)});
   }
 }
 
 void fill_database(const Source& s, Rows* out) {
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
     const bool is_template = d->name == "template1" || d->name == "template0";
-    out->add({num(d->oid), text(d->name), num(kSuperuser), num(6), letter('c'), flag(is_template),
-              flag(d->name != "template0"), num(-1), num(0), num(0), num(kDefaultTablespace),
-              text("C"), text("C"), null(), null(), null()});
+    out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
+              flag(is_template), flag(d->allow_connections), num(d->connection_limit), num(0),
+              num(0), num(kDefaultTablespace), text("C"), text("C"), null(), null(),
+              acl_datum(s.catalog, d->ownership.acl)});
   }
 }
 
@@ -80,7 +78,7 @@ void fill_class(const Source& s, Rows* out) {
               num(r.schema),
               num(r.table && r.index == nullptr ? row_type_of(r.oid) : 0),
               num(0),
-              num(kSuperuser),
+              num(ownership_of(r).owner),
               num(f.am),
               num(r.kind == 'v' || r.system != nullptr ? 0 : r.oid),
               num(0),
@@ -105,7 +103,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               num(0),
               num(0),
-              null(),
+              acl_datum(s.catalog, ownership_of(r).acl),
               view_options(r),
               null()});
   }
@@ -122,6 +120,7 @@ struct Attribute {
   Identity identity = Identity::kNone;
   std::string_view collation = {};
   bool generated = false;
+  Datum acl = null();
 };
 
 void add_attribute(const Attribute& a, Rows* out) {
@@ -149,7 +148,7 @@ void add_attribute(const Attribute& a, Rows* out) {
             flag(true),
             num(0),
             num(collation_of(a.type.oid, a.collation)),
-            null(),
+            a.acl,
             null(),
             null(),
             null()});
@@ -159,12 +158,13 @@ std::string dropped_name(ColumnId id) {
   return "........pg.dropped." + std::to_string(id) + "........";
 }
 
-void table_attributes(const Relation& r, Rows* out) {
+void table_attributes(const Source& s, const Relation& r, Rows* out) {
   for (const ColumnDescriptor& c : r.table->columns) {
     const std::string name = c.dropped ? dropped_name(c.id) : c.name;
     add_attribute({r.oid, name, c.type, c.id, c.not_null && !c.dropped,
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
-                   !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty()},
+                   !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty(),
+                   c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl)},
                   out);
   }
 }
@@ -189,7 +189,7 @@ void fill_attribute(const Source& s, Rows* out) {
     if (r.index != nullptr) {
       index_attributes(r, out);
     } else if (r.table) {
-      table_attributes(r, out);
+      table_attributes(s, r, out);
     } else if (r.sequence) {
       add_attribute({r.oid, "last_value", {oid::kInt8, -1}, 1, true}, out);
       add_attribute({r.oid, "log_cnt", {oid::kInt8, -1}, 2, true}, out);
@@ -211,8 +211,9 @@ void fill_pg_tables(const Source& s, Rows* out) {
   for (const Relation& r : view.relations()) {
     if (r.kind != 'r') continue;
     const ClassFacts f = class_facts(r);
-    out->add({text(view.schema_name(r.schema)), text(r.name), text("postgres"), null(),
-              flag(f.has_index), flag(false), flag(f.triggers), flag(false)});
+    out->add({text(view.schema_name(r.schema)), text(r.name),
+              text(role_name(s.catalog, ownership_of(r).owner)), null(), flag(f.has_index),
+              flag(false), flag(f.triggers), flag(false)});
   }
 }
 
@@ -220,8 +221,8 @@ void fill_pg_views(const Source& s, Rows* out) {
   const CatalogView view(s.catalog, s.database, s.path());
   for (const Relation& r : view.relations())
     if (r.kind == 'v')
-      out->add({text(view.schema_name(r.schema)), text(r.name), text("postgres"),
-                view_definition(view, r)});
+      out->add({text(view.schema_name(r.schema)), text(r.name),
+                text(role_name(s.catalog, ownership_of(r).owner)), view_definition(view, r)});
 }
 
 void fill_indexes(const Source& s, Rows* out) {
@@ -244,9 +245,9 @@ void fill_sequence(const Source& s, Rows* out) {
 void fill_pg_sequences(const Source& s, Rows* out) {
   const CatalogView view = view_of(s);
   for (const SequencePtr& q : s.catalog.sequences(s.database))
-    out->add({text(view.schema_name(q->schema)), text(q->name), text("postgres"), num(q->type),
-              num(q->start), num(q->min), num(q->max), num(q->increment), flag(q->cycle),
-              num(q->cache), null()});
+    out->add({text(view.schema_name(q->schema)), text(q->name),
+              text(role_name(s.catalog, q->ownership.owner)), num(q->type), num(q->start),
+              num(q->min), num(q->max), num(q->increment), flag(q->cycle), num(q->cache), null()});
 }
 
 constexpr Filler kRelationsFillers[] = {

@@ -1,4 +1,4 @@
-// Roles, tablespaces, settings: what belongs to the server rather than to a database.
+// Tablespaces and settings: what belongs to the server rather than to a database.
 #include "base/zone_files.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
@@ -9,33 +9,6 @@
 
 namespace quorate::sql::system {
 namespace {
-
-// The one role that there is, until roles can be made.
-constexpr std::string_view kRole = "postgres";
-// Owns the schema public; nobody can log in as it.
-constexpr std::string_view kOwnerRole = "pg_database_owner";
-
-void fill_authid(const Source&, Rows* out) {
-  out->add({num(kSuperuser), text(kRole), flag(true), flag(true), flag(true), flag(true),
-            flag(true), flag(true), flag(true), num(-1), null(), null()});
-  out->add({num(kDatabaseOwner), text(kOwnerRole), flag(false), flag(true), flag(false),
-            flag(false), flag(false), flag(false), flag(false), num(-1), null(), null()});
-}
-void fill_roles(const Source&, Rows* out) {
-  out->add({text(kRole), flag(true), flag(true), flag(true), flag(true), flag(true), flag(true),
-            num(-1), text("********"), null(), flag(true), null(), num(kSuperuser)});
-  out->add({text(kOwnerRole), flag(false), flag(true), flag(false), flag(false), flag(false),
-            flag(false), num(-1), text("********"), null(), flag(false), null(),
-            num(kDatabaseOwner)});
-}
-void fill_user(const Source&, Rows* out) {
-  out->add({text(kRole), num(kSuperuser), flag(true), flag(true), flag(true), flag(true),
-            text("********"), null(), null()});
-}
-void fill_shadow(const Source&, Rows* out) {
-  out->add({text(kRole), num(kSuperuser), flag(true), flag(true), flag(true), flag(true), null(),
-            null(), null()});
-}
 
 void fill_tablespace(const Source&, Rows* out) {
   out->add({num(kDefaultTablespace), text("pg_default"), num(kSuperuser), null(), null()});
@@ -94,10 +67,6 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
 }
 
 constexpr Filler kServerFillers[] = {
-    {"pg_authid", fill_authid},
-    {"pg_roles", fill_roles},
-    {"pg_user", fill_user},
-    {"pg_shadow", fill_shadow},
     {"pg_tablespace", fill_tablespace},
     {"pg_extension", fill_extension},
     {"pg_settings", fill_settings},

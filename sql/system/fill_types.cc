@@ -1,5 +1,6 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
+#include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
@@ -42,10 +43,11 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
   const TypePtr domain = is_domain(t.oid) ? type_descriptor(s.catalog, t.oid) : nullptr;
   const bool has_default = domain && !domain->default_sql.empty();
   constexpr Oid kDomainIn = 2597, kDomainRecv = 2598;
+  const Ownership ownership = type_ownership(s.catalog, t.oid);
   out->add({num(t.oid),
             text(name.name),
             num(name.schema),
-            num(kSuperuser),
+            num(ownership.owner),
             num(t.len),
             flag(t.by_value),
             letter(t.kind),
@@ -75,7 +77,7 @@ void add_type(const Source& s, const TypeInfo& t, Rows* out) {
             has_default ? text(CatalogView(s.catalog, s.database, s.path())
                                    .shown_expression(domain->default_sql))
                         : null(),
-            null()});
+            acl_datum(s.catalog, ownership.acl)});
 }
 
 void fill_type(const Source& s, Rows* out) {

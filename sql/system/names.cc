@@ -1,5 +1,6 @@
 #include "sql/system/names.h"
 
+#include "sql/catalog/role.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/io_functions.h"
@@ -169,9 +170,7 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
                     "schema \"" + parts[0] + "\" does not exist");
     case oid::kRegrole:
       if (parts.size() > 1) return system::syntax_error();
-      if (parts[0] == "postgres" || parts[0] == facts_.user) return Oid{system::kSuperuser};
-      return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
-                    "role \"" + parts[0] + "\" does not exist");
+      return role_named(*catalog_, parts[0]);
     default:
       return unimplemented("names of type " + format_type(type));
   }
@@ -197,7 +196,8 @@ std::string CatalogReader::name_of(Oid type, Oid object) const {
                  ? std::string()
                  : quoted_identifier(view_.schema_name(object));
     case oid::kRegrole:
-      return object == system::kSuperuser ? "postgres" : std::string();
+      return find_role(*catalog_, object) ? quoted_identifier(role_name(*catalog_, object))
+                                          : std::string();
     default:
       return {};
   }

@@ -12,7 +12,7 @@ namespace quorate::sql::system {
 
 // Fixed OIDs of objects that every database has (PostgreSQL's where it has them).
 inline constexpr Oid kPgCatalog = 11, kInformationSchema = 13100, kQuorateSchema = 13101;
-inline constexpr Oid kSuperuser = 10, kDatabaseOwner = 6171;
+inline constexpr Oid kSuperuser = 10;
 inline constexpr Oid kHeapAm = 2, kBtreeAm = 403, kDefaultTablespace = 1663;
 // pg_class's OIDs of the catalogs that OIDs are explained with (pg_depend, pg_description).
 inline constexpr Oid kTypeClass = 1247, kAttributeClass = 1249, kProcClass = 1255,

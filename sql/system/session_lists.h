@@ -33,11 +33,18 @@ struct AdvisoryLockRow {
   int64_t since = 0;
 };
 
+struct HbaRow {
+  int32_t line = 0;
+  std::string type, address, netmask, method;
+  std::vector<std::string> databases, users, options;
+};
+
 class SessionLists {
  public:
   virtual ~SessionLists() = default;
   virtual std::vector<PreparedRow> prepared_statements() const = 0;
   virtual std::vector<CursorRow> cursors() const = 0;
+  virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const = 0;
 };

@@ -28,9 +28,13 @@ Datum view_definition(const CatalogView& catalog, const Relation& r) {
 
 Datum view_options(const Relation& r) {
   const CheckOption option = check_option_of(r);
-  if (option == CheckOption::kNone) return null();
-  std::vector<Datum> options{
-      text(option == CheckOption::kLocal ? "check_option=local" : "check_option=cascaded")};
+  std::vector<Datum> options;
+  if (r.table && r.table->view && r.table->view->security_invoker)
+    options.push_back(text("security_invoker=true"));
+  if (option != CheckOption::kNone)
+    options.push_back(
+        text(option == CheckOption::kLocal ? "check_option=local" : "check_option=cascaded"));
+  if (options.empty()) return null();
   return Array::of(oid::kText, std::move(options)).to_datum();
 }
 

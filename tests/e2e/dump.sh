@@ -27,6 +27,9 @@ done
 same "$ours" original
 same "$ours" original --create --clean --if-exists --column-inserts
 same "$ours" original --schema-only --table 'cellar.b*'
+globals() { pg_dumpall -p "$1" --globals-only | grep -vE '^\\(un)?restrict'; }
+diff -u <(globals "$pg_port") <(globals "$ours") || fail "pg_dumpall --globals-only"
+pg_dumpall -p "$ours" >/dev/null || fail "pg_dumpall"
 
 # move FROM TO
 move() {

@@ -1,37 +1,10 @@
 // Functions that pg_dump's queries need.
-#include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
 namespace {
-
-struct DefaultPrivileges {
-  std::string_view kind, of_public, of_owner;
-};
-constexpr DefaultPrivileges kDefaultPrivileges[] = {
-    {"c", "", ""},   {"r", "", "arwdDxt"}, {"s", "", "rwU"}, {"d", "Tc", "CTc"}, {"f", "X", "X"},
-    {"l", "U", "U"}, {"L", "", "rw"},      {"n", "", "UC"},  {"p", "", "sA"},    {"t", "", "C"},
-    {"F", "", "U"},  {"S", "", "U"},       {"T", "U", "U"},
-};
-
-Result<Datum> acldefault(EvalContext&, std::span<const Datum> a) {
-  const int64_t role = a[1].as_int();
-  const std::string owner = role == 10     ? "postgres"
-                            : role == 6171 ? "pg_database_owner"
-                                           : std::to_string(role);
-  for (const DefaultPrivileges& p : kDefaultPrivileges) {
-    if (p.kind != a[0].as_bytes()) continue;
-    std::vector<Datum> items;
-    if (!p.of_public.empty())
-      items.push_back(Datum::of_bytes(fmt::format("={}/{}", p.of_public, owner)));
-    if (!p.of_owner.empty())
-      items.push_back(Datum::of_bytes(fmt::format("{0}={1}/{0}", owner, p.of_owner)));
-    return Array::of(oid::kAclItem, std::move(items)).to_datum();
-  }
-  return invalid_argument("unrecognized object type abbreviation");
-}
 
 Result<std::unique_ptr<RowGenerator>> options_to_table(EvalContext&, std::span<const Datum> a) {
   const Array options = Array::open(a[0]);
@@ -76,7 +49,6 @@ constexpr OutColumn kSequenceColumns[] = {{"last_value", 20}, {"log_cnt", 20}, {
 
 constexpr FunctionInfo kDumpFunctions[] = {
     // clang-format off
-    {3943, "acldefault", 1034, {18, 26}, Volatility::kImmutable, true, acldefault},
     {3809, "pg_export_snapshot", 25, {}, Volatility::kVolatile, true, export_snapshot},
     {2289, "pg_options_to_table", 2249, {1009}, Volatility::kStable, true, nullptr, options_to_table, 0, false, 0, kOptionColumns},
     {13960, "quorate.name_byte", 18, {19, 23}, Volatility::kImmutable, true, name_byte},

@@ -23,6 +23,7 @@ std::span<const FunctionInfo> system_functions();
 std::span<const FunctionInfo> dump_functions();
 std::span<const FunctionInfo> notify_functions();
 std::span<const FunctionInfo> row_address_functions();
+std::span<const FunctionInfo> acl_functions();
 std::span<const FunctionInfo> hash_functions();
 std::span<const OperatorInfo> operator_table();
 std::span<const AggregateInfo> aggregate_table();

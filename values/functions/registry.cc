@@ -25,7 +25,7 @@ const RegistryIndex& registry_index() {
           notify_functions(),     row_address_functions(), hash_functions(),
           enum_functions(),       json_record_functions(), bit_functions(),
           network_functions(),    quantity_functions(),    range_functions(),
-          shape_functions(),      ordering_functions()}) {
+          shape_functions(),      ordering_functions(),    acl_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);

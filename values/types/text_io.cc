@@ -1,6 +1,7 @@
 #include "values/types/text_io.h"
 
 #include "fmt/format.h"
+#include "values/types/acl_item.h"
 #include "values/types/array.h"
 #include "values/types/cast.h"
 #include "values/types/date_time.h"
@@ -122,6 +123,10 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     case oid::kRegnamespace:
     case oid::kRegrole:
       return reg_input(type.oid, text, io);
+    case oid::kAclItem: {
+      ASSIGN_OR_RETURN(const AclItem item, parse_acl_item(text, io.catalog));
+      return Datum::of_bytes(item.text());
+    }
     case oid::kVoid:
       return Datum::of_bytes("");
     default:

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "values/types/collation.h"
 
@@ -151,10 +152,10 @@ Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const Ta
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
       return AlterAction(AlterNothing{});
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
-      if (c.newowner != nullptr && text_of(c.newowner->rolename) == a_.context().user)
-        return AlterAction(AlterNothing{});
-      return a_.unsupported("OWNER TO another role");
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner: {
+      ASSIGN_OR_RETURN(const Oid owner, resolve_role(a_.context(), *c.newowner));
+      return AlterAction(SetOwner{owner});
+    }
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
       return set_column_type(c, table);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterConstraint:

@@ -6,6 +6,7 @@ extern "C" {
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/temporary_schema.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {
@@ -19,8 +20,8 @@ Result<CheckOption> view_check_option(const PgQuery__ViewStmt& s) {
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     const std::string name = text_of(d.defname);
-    if (name == "security_barrier" || name == "security_invoker")
-      return unimplemented("the view option " + name);
+    if (name == "security_invoker") continue;
+    if (name == "security_barrier") return unimplemented("the view option " + name);
     if (name != "check_option") return invalid_argument("unrecognized parameter \"" + name + "\"");
     if (out != CheckOption::kNone)
       return invalid_argument("parameter \"check_option\" specified more than once");
@@ -33,6 +34,22 @@ Result<CheckOption> view_check_option(const PgQuery__ViewStmt& s) {
     out = value == "local" ? CheckOption::kLocal : CheckOption::kCascaded;
   }
   return out;
+}
+
+Result<bool> view_security_invoker(const PgQuery__ViewStmt& s) {
+  for (size_t i = 0; i < s.n_options; ++i) {
+    if (text_of(s.options[i]->def_elem->defname) != "security_invoker") continue;
+    const Node* arg = s.options[i]->def_elem->arg;
+    if (arg == nullptr) return true;
+    if (arg->node_case == PG_QUERY__NODE__NODE_TYPE_NAME) arg = arg->type_name->names[0];
+    const std::string text = arg->node_case == PG_QUERY__NODE__NODE_INTEGER
+                                 ? std::to_string(arg->integer->ival)
+                                 : string_of(arg);
+    const Result<Datum> value = input_text(Type{oid::kBool, -1}, text, IoContext());
+    if (value.ok()) return value->as_bool();
+    return invalid_argument("invalid value for boolean option \"security_invoker\": " + text);
+  }
+  return false;
 }
 
 Status check_view_statement(const PgQuery__ViewStmt& s) {
@@ -82,6 +99,7 @@ Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   RETURN_IF_ERROR(check_view_statement(s));
   // First as part of the statement, for the positions of errors.
   ASSIGN_OR_RETURN(std::unique_ptr<Query> q, a_.query(s.query));
+  a_.access.clear();  // checked when the view is used
   RETURN_IF_ERROR(a_.finish_params(q.get()));
   CreateView out;
   out.name = name_of(*s.view);
@@ -92,6 +110,7 @@ Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   view.sql = view_query_text(parsed_);
   ASSIGN_OR_RETURN(q, a_.bind_view(&view));
   ASSIGN_OR_RETURN(view.check_option, view_check_option(s));
+  ASSIGN_OR_RETURN(view.security_invoker, view_security_invoker(s));
   if (view.check_option != CheckOption::kNone)
     if (const char* why = why_not_updatable(*q, view))
       return a_

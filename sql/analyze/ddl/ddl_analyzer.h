@@ -104,7 +104,6 @@ class DdlAnalyzer {
   Result<Truncate> truncate(const PgQuery__TruncateStmt& s);
 
   // --- database.cc ---
-  Status check_role(const std::string& name);
   Result<CreateSchema> create_schema(const PgQuery__CreateSchemaStmt& s);
   Result<CreateDatabase> create_database(const PgQuery__CreatedbStmt& s);
 

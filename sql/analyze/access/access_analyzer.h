@@ -1,0 +1,14 @@
+// Inside the analyzer: statements on roles, owners and privileges.
+#pragma once
+
+#include "sql/analyze/analyzer.h"
+
+struct PgQuery__RoleSpec;
+
+namespace quorate::sql {
+
+// nullopt for other statements.
+Result<std::optional<Ddl>> analyze_access(const ParsedStatement& parsed, Analyzer& analyzer);
+Result<Oid> resolve_role(const AnalyzeContext& context, const PgQuery__RoleSpec& role);
+
+}  // namespace quorate::sql

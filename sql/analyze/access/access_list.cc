@@ -1,0 +1,121 @@
+#include "sql/analyze/access/access_list.h"
+
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/privileges.h"
+
+namespace quorate::sql {
+namespace {
+
+const CatalogSnapshot& present_catalog(const AnalyzeContext& context) {
+  return context.present ? *context.present : *context.catalog;
+}
+
+constexpr Oid kNextval = 1574;
+Result<Datum> identity_value(EvalContext& ctx, std::span<const Datum> args) {
+  return ctx.session->catalog_function(kNextval, "nextval", args);
+}
+// Not in the registry, so no statement can name it.
+constexpr FunctionInfo kIdentityValue{
+    kNextval, "nextval", oid::kInt8, {oid::kRegclass}, Volatility::kVolatile, true, identity_value};
+
+}  // namespace
+
+AccessList::Entry AccessList::add(TablePtr table, const SystemTable* system,
+                                  const std::vector<TablePtr>& views, uint32_t privileges) {
+  const bool as_owner = !views.empty() && !views.back()->view->security_invoker;
+  entries_.push_back(
+      {std::move(table), system, as_owner ? views.back()->ownership.owner : 0, {}, {}});
+  entries_.back().needs[0] = privileges;
+  return last();
+}
+
+void AccessList::expanded(Entry view, const Query& query) {
+  if (view == 0) return;
+  for (const Target& t : query.targets)
+    entries_[view - 1].base_columns.push_back(t.expr->kind == ExprKind::kColumn ? t.expr->index + 1
+                                                                                : kRowidColumn);
+}
+
+void AccessList::need(Entry entry, uint32_t privilege, ColumnId column) {
+  for (; entry != 0 && entry <= entries_.size(); ++entry) {
+    Use& use = entries_[entry - 1];
+    use.needs[column] |= privilege;
+    if (privilege == privilege::kSelect || !use.table || !use.table->view) return;
+    if (column != 0)
+      column = column <= use.base_columns.size() ? use.base_columns[column - 1] : kRowidColumn;
+  }
+}
+
+void AccessList::need_lock(const Relation& r) {
+  if (r.access != 0) entries_[r.access - 1].needs[0] |= privilege::kUpdate;
+  if (r.kind == Relation::Kind::kSubquery && r.subquery)
+    for (const Relation& inner : r.subquery->relations) need_lock(inner);
+}
+
+Status AccessList::check(const AnalyzeContext& context) const {
+  for (const Use& use : entries_) {
+    const CatalogSnapshot& catalog = present_catalog(context);
+    const Rights rights(catalog, context.database, use.role != 0 ? use.role : context.role);
+    if (rights.superuser()) continue;
+    const TablePtr table = use.table ? catalog.table(use.table->oid) : nullptr;
+    if (use.table && !table) return denied("permission denied for table " + use.table->name);
+    const Securable object = table ? *find_securable(catalog, table->oid)
+                                   : system_securable(use.system->schema(), use.system->name());
+    const uint32_t held = rights.held(object);
+    for (const auto& [column, needed] : use.needs) {
+      uint32_t missing = needed & ~held;
+      if (missing != 0 && table)
+        missing &= ~(column == 0 ? rights.held_on_any_column(*table) : rights.held(*table, column));
+      if (missing != 0) return denied_for(object);
+    }
+  }
+  return {};
+}
+
+Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges) {
+  if (context.role == kPostgresRole) return {};
+  const CatalogSnapshot& catalog = present_catalog(context);
+  return Rights(catalog, context.database, context.role).require(catalog, object, privileges);
+}
+
+Status require_schema_usage(const AnalyzeContext& context, std::string_view schema) {
+  if (context.role == kPostgresRole) return {};
+  const SchemaDescriptor* d = context.catalog->schema(context.database, schema);
+  return d != nullptr ? require_privilege(context, d->oid, privilege::kUsage) : Status();
+}
+
+Status require_checkpoint_role(const AnalyzeContext& context) {
+  if (Rights(*context.catalog, context.database, context.role).acts_as(kCheckpointRole)) return {};
+  return denied("must be superuser or have privileges of pg_checkpoint to do CHECKPOINT");
+}
+
+void trust_identity_default(const TableDescriptor& table, std::string_view sql, Expr* e) {
+  for (const ColumnDescriptor& c : table.columns)
+    if (c.identity != Identity::kNone && c.default_sql == sql && e->function != nullptr &&
+        e->function->oid == kNextval)
+      e->function = &kIdentityValue;
+}
+
+void Analyzer::need_target_column(uint32_t privilege, uint32_t position) {
+  ColumnId column = target_table().columns[position].id;
+  if (const ViewTarget* view = scope_->view_target.get()) {
+    column = kRowidColumn;
+    for (size_t i = view->columns.size(); i-- > 0;)
+      if (view->columns[i]->kind == ExprKind::kColumn && view->columns[i]->index == position)
+        column = static_cast<ColumnId>(i + 1);
+  }
+  access.need(scope_->target_access, privilege, column);
+}
+
+void Analyzer::need_written_columns() {
+  const Query& q = *scope_->query;
+  for (uint32_t c : q.insert_columns) need_target_column(privilege::kInsert, c);
+  if (!q.on_conflict) return;
+  // A conflict tells that a key exists.
+  for (uint32_t index : q.on_conflict->arbiters)
+    for (const IndexColumn& key : target_table().indexes[index].columns)
+      if (target_table().column(key.column) != nullptr)
+        need_target_column(privilege::kSelect, key.column - 1);
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,46 @@
+// The privileges on relations that a statement needs. They are gathered during its analysis and
+// checked at the end of it. A plan is kept for one role and one version of the catalog, so running
+// it needs no further check.
+#pragma once
+
+#include "sql/analyze/analyze.h"
+#include "values/types/acl_item.h"
+
+namespace quorate::sql {
+
+class AccessList {
+ public:
+  using Entry = uint32_t;  // one mention of a relation; 0: none
+
+  // One of `table` and `system` is set. `views`: those being expanded, outermost first.
+  Entry add(TablePtr table, const SystemTable* system, const std::vector<TablePtr>& views,
+            uint32_t privileges);
+  // After a view's query was analyzed: the next entry is the relation that writes go to.
+  void expanded(Entry view, const Query& query);
+  Entry last() const { return static_cast<Entry>(entries_.size()); }
+  // Column 0: any column will do. Any other number that is no column's: the whole relation.
+  void need(Entry entry, uint32_t privilege, ColumnId column = 0);
+  void need_lock(const Relation& r);
+  void clear() { entries_.clear(); }
+  Status check(const AnalyzeContext& context) const;
+
+ private:
+  struct Use {
+    TablePtr table;
+    const SystemTable* system = nullptr;
+    Oid role = 0;  // a view's owner; 0: the current role
+    std::map<ColumnId, uint32_t> needs;
+    std::vector<ColumnId> base_columns;  // of a view
+  };
+  std::vector<Use> entries_;
+};
+
+// 42501 unless the current role holds one of the privileges on the object.
+Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges);
+// USAGE, if there is such a schema.
+Status require_schema_usage(const AnalyzeContext& context, std::string_view schema);
+Status require_checkpoint_role(const AnalyzeContext& context);
+// The default of an identity column needs no privilege on its sequence.
+void trust_identity_default(const TableDescriptor& table, std::string_view sql, Expr* e);
+
+}  // namespace quorate::sql

@@ -1,0 +1,206 @@
+#include "sql/catalog/privileges.h"
+
+#include <algorithm>
+
+namespace quorate::sql {
+namespace {
+
+Securable table_securable(const TableDescriptor& t) {
+  if (t.composite) return {t.oid, AclKind::kType, "type", t.name, t.schema, t.ownership};
+  return {t.oid, AclKind::kTable, t.view ? "view" : "table", t.name, t.schema, t.ownership};
+}
+
+}  // namespace
+
+Acl Securable::acl() const {
+  return ownership.acl ? *ownership.acl : default_acl(kind, ownership.owner);
+}
+
+std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid) {
+  if (const TablePtr t = catalog.table(oid)) return table_securable(*t);
+  if (const SequencePtr s = catalog.sequence(oid))
+    return Securable{oid, AclKind::kSequence, "sequence", s->name, s->schema, s->ownership};
+  if (const SchemaDescriptor* s = catalog.schema(oid))
+    return Securable{oid, AclKind::kSchema, "schema", s->name, 0, s->ownership};
+  if (const ObjectPtr o = catalog.object(oid); o && o->parent != 0) {
+    if (o->kind() == ObjectKind::kRoutine)
+      return Securable{oid, AclKind::kRoutine, "function", o->name, o->parent, o->ownership};
+    if (o->kind() == ObjectKind::kType)
+      return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
+    return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};
+  }
+  if (const DatabaseDescriptor* d = database_by_oid(catalog, oid))
+    return Securable{oid, AclKind::kDatabase, "database", d->name, 0, d->ownership};
+  return std::nullopt;
+}
+
+std::vector<Securable> securables_in(const CatalogSnapshot& catalog, Oid database) {
+  std::vector<Oid> oids;
+  for (const auto* s : catalog.schemas(database)) oids.push_back(s->oid);
+  for (const auto& t : catalog.tables(database)) oids.push_back(t->oid);
+  for (const auto& s : catalog.sequences(database)) oids.push_back(s->oid);
+  for (const auto& [oid, o] : catalog.objects()) {
+    const SchemaDescriptor* s = catalog.schema(o->parent);
+    if (o->parent != 0 && (s != nullptr ? s->database : o->parent) == database) oids.push_back(oid);
+  }
+  std::sort(oids.begin(), oids.end());
+  std::vector<Securable> out;
+  for (Oid oid : oids) out.push_back(*find_securable(catalog, oid));
+  return out;
+}
+
+Securable system_securable(std::string_view schema, std::string_view name) {
+  Securable out{0, AclKind::kTable, "view", std::string(name), 0, {}, true};
+  Oid reader = schema == "quorate" && name != "nodes" ? kMonitorRole : 0;
+  for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_file_settings", "pg_config"})
+    if (name == view) reader = kPostgresRole;
+  for (std::string_view table : {"pg_authid", "pg_statistic", "pg_statistic_ext_data",
+                                 "pg_user_mapping", "pg_largeobject"}) {
+    if (name != table) continue;
+    reader = kPostgresRole;
+    out.noun = "table";
+  }
+  out.ownership.acl = Acl{{reader, kPostgresRole, privilege::kSelect, 0}};
+  return out;
+}
+
+uint32_t all_privileges(AclKind kind) {
+  using namespace privilege;
+  switch (kind) {
+    case AclKind::kTable:
+      return kOfTable;
+    case AclKind::kColumn:
+      return kOfColumn;
+    case AclKind::kSequence:
+      return kOfSequence;
+    case AclKind::kSchema:
+      return kUsage | kCreate;
+    case AclKind::kDatabase:
+      return kCreate | kTemporary | kConnect;
+    case AclKind::kRoutine:
+      return kExecute;
+    case AclKind::kTablespace:
+      return kCreate;
+    default:
+      return kUsage;
+  }
+}
+
+Acl default_acl(AclKind kind, Oid owner) {
+  Acl out;
+  if (kind == AclKind::kDatabase || kind == AclKind::kRoutine || kind == AclKind::kType ||
+      kind == AclKind::kLanguage)
+    out.push_back({0, owner, all_privileges(kind) & ~privilege::kCreate, 0});
+  if (kind != AclKind::kColumn) out.push_back({owner, owner, all_privileges(kind), 0});
+  return out;
+}
+
+void sort_acl(Acl* acl) {
+  std::sort(acl->begin(), acl->end(), [](const Grant& a, const Grant& b) {
+    return std::pair(a.grantee, a.grantor) < std::pair(b.grantee, b.grantor);
+  });
+}
+
+void add_grant(Acl* acl, const Grant& grant) {
+  for (Grant& g : *acl) {
+    if (g.grantee != grant.grantee || g.grantor != grant.grantor) continue;
+    g.privileges |= grant.privileges;
+    g.grant_options |= grant.grant_options;
+    return;
+  }
+  if (grant.privileges != 0) acl->push_back(grant);
+}
+
+Ownership new_ownership(const CatalogSnapshot& catalog, Oid parent, AclKind kind, Oid owner) {
+  Ownership out{owner, std::nullopt};
+  const RolePtr role = find_role(catalog, owner);
+  if (!role) return out;
+  const SchemaDescriptor* schema = catalog.schema(parent);
+  Acl acl = default_acl(kind, owner), added;
+  for (const DefaultAcl& d : role->default_acls) {
+    if (d.kind != kind || d.database != (schema != nullptr ? schema->database : parent)) continue;
+    if (d.schema == 0) acl = d.acl;
+    if (d.schema == parent) added = d.acl;
+  }
+  for (const Grant& g : added) add_grant(&acl, g);
+  sort_acl(&acl);
+  if (acl != default_acl(kind, owner)) out.acl = std::move(acl);
+  return out;
+}
+
+Status denied(std::string message) {
+  return failed_precondition(std::move(message), sqlstate::kInsufficientPrivilege);
+}
+
+Status denied_for(const Securable& object) {
+  return denied("permission denied for " + object.noun + " " + object.name);
+}
+
+Rights::Rights(const CatalogSnapshot& catalog, Oid database, Oid role) : role_(role) {
+  if (role == kPostgresRole) return;  // it cannot lose the attribute
+  const RolePtr r = find_role(catalog, role);
+  superuser_ = r && r->superuser;
+  if (r && !superuser_) roles_ = roles_of(catalog, database, role, true);
+}
+
+bool Rights::acts_as(Oid role) const {
+  return superuser_ || std::find(roles_.begin(), roles_.end(), role) != roles_.end();
+}
+
+uint32_t Rights::held(const Acl& acl, bool options) const {
+  uint32_t out = 0;
+  for (const Grant& g : acl)
+    if (g.grantee == 0 || acts_as(g.grantee)) out |= options ? g.grant_options : g.privileges;
+  return superuser_ ? ~0u : out;
+}
+
+uint32_t Rights::held(const Securable& object, bool options) const {
+  using namespace privilege;
+  if (superuser_ || (options && acts_as(object.ownership.owner))) return ~0u;
+  uint32_t out = held(object.acl(), options);
+  if (options) return out;
+  const bool reads = acts_as(kReadAllDataRole), writes = acts_as(kWriteAllDataRole);
+  if (object.kind == AclKind::kSchema && (reads || writes)) out |= kUsage;
+  if (reads) out |= kSelect;
+  if (writes && !object.system) out |= kInsert | kUpdate | kDelete;
+  return out & all_privileges(object.kind);
+}
+
+uint32_t Rights::held_on_any_column(const TableDescriptor& table, bool options) const {
+  uint32_t out = 0;
+  for (const ColumnDescriptor& c : table.columns)
+    if (!c.dropped) out |= held(c.acl, options);
+  return out;
+}
+
+uint32_t Rights::held(const TableDescriptor& table, ColumnId column) const {
+  const ColumnDescriptor* c = table.column(column);
+  return held(table_securable(table)) | (c != nullptr ? held(c->acl) : 0);
+}
+
+Status Rights::require(const CatalogSnapshot& catalog, Oid object, uint32_t privileges) const {
+  if (superuser_) return {};
+  // A session can name no temporary schema but its own.
+  if (const auto* s = catalog.schema(object); s != nullptr && s->temporary_on != NodeId())
+    return privileges & privilege::kUsage ? Status()
+                                          : require(catalog, s->database, privilege::kTemporary);
+  const std::optional<Securable> found = find_securable(catalog, object);
+  return !found || (held(*found) & privileges) ? Status() : denied_for(*found);
+}
+
+Status Rights::require_owner(const CatalogSnapshot& catalog, Oid object) const {
+  const std::optional<Securable> found = find_securable(catalog, object);
+  if (!found || acts_as(found->ownership.owner)) return {};
+  return denied("must be owner of " + found->noun + " " + found->name);
+}
+
+bool may_show(const IoContext& io, const TableDescriptor& table, ColumnId column) {
+  return current_rights(io).held(table, column) & privilege::kSelect;
+}
+
+Rights current_rights(const IoContext& io) {
+  const auto* source = dynamic_cast<const RightsSource*>(io.catalog);
+  return source != nullptr ? source->rights() : Rights();
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,29 @@
+// Who may run which DDL, and the statements on roles, owners and privileges.
+#pragma once
+
+#include "sql/catalog/privileges.h"
+#include "sql/schema/schema_change.h"
+
+namespace quorate::sql {
+
+inline Rights rights_in(const CatalogSnapshot& catalog, const DdlContext& c) {
+  return Rights(catalog, c.database, c.role);
+}
+
+// 42501 unless the current role may run the statement. A statement that has no rule in
+// authorize.cc is for superusers only. Names that lead nowhere pass: the statement reports them.
+Status authorize_ddl(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
+// The same inside the change's transaction. What `w` then creates belongs to the current role.
+Status authorize_ddl(CatalogWriter& w, const DdlContext& c, const Ddl& ddl);
+
+Status change_access(CatalogWriter& w, DdlContext& c, const AccessStatement& s);
+// The tables whose descriptors it may write.
+std::vector<Oid> tables_of_access(const CatalogData& data, const DdlContext& c,
+                                  const AccessStatement& s);
+// The tables that lose a column or an index by DROP OWNED ... CASCADE.
+std::vector<Oid> tables_cut_by(const CatalogData& data, const DdlContext& c,
+                               const AccessStatement& s);
+// OWNER TO as one of several actions of ALTER TABLE.
+Status change_table_owner(CatalogWriter& w, const DdlContext& c, Oid owner, TableDescriptor* t);
+
+}  // namespace quorate::sql

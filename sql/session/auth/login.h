@@ -1,0 +1,44 @@
+// Who may connect: what a node is configured with, and the check of one client.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "runtime/env.h"
+#include "sql/session/auth/hba.h"
+#include "values/types/password.h"
+
+namespace quorate::sql {
+
+class CatalogManager;
+struct SessionOptions;
+
+// The functions may be called from any thread.
+struct AuthConfig {
+  // Empty: every client is trusted.
+  std::function<std::shared_ptr<const std::vector<HbaRule>>()> rules;
+  std::function<Status()> reload;
+  // For the first superuser, while the catalog has no password for it. Empty: none.
+  std::string first_verifier;
+  Bytes secret;  // random
+  bool audit = false;
+};
+
+// What TLS tells of a connection.
+struct ChannelSecurity {
+  bool encrypted = false;
+  Bytes binding;                           // tls-server-end-point (RFC 5929); empty: none
+  std::optional<std::string> client_name;  // the common name of a verified client certificate
+};
+
+// The role that the client has proved to be. A refusal is counted, logged and delayed.
+runtime::Task<Result<Oid>> authenticate(CatalogManager* catalog, const AuthConfig* config,
+                                        const SessionOptions* client);
+Counter& failed_logins(runtime::Env& env);
+
+// Quoted and escaped, so that it can't break a line of the log.
+std::string logged_text(std::string_view text);
+// Cuts the text of statements where a role's password may begin.
+std::string without_password(std::string text);
+
+}  // namespace quorate::sql

@@ -1,0 +1,150 @@
+#include "sql/session/auth/session_roles.h"
+
+#include "sql/session/session_impl.h"
+
+namespace quorate::sql {
+
+void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& database) {
+  login_ = role.oid;
+  session_names_[role.name] = {role.oid, role.superuser};
+  settings_.force("session_authorization", role.name);
+  settings_.guard = this;
+  roles_changed();
+
+  StoredSettings stored = database.settings;
+  for (Oid where : {Oid{0}, database.oid})
+    if (const auto at = role.settings.find(where); at != role.settings.end())
+      stored.insert(stored.end(), at->second.begin(), at->second.end());
+  applying_stored_ = true;
+  // One that has become invalid must not lock the role out.
+  for (const auto& [name, value] : stored)
+    if (settings_.set(name, value, false).ok()) settings_.make_default(name);
+  applying_stored_ = false;
+}
+
+Status SessionRoles::check_setting(std::string_view setting, const std::string* value) {
+  const bool of_role = setting == "role";
+  if (!of_role && setting != "session_authorization") {
+    if (applying_stored_ || !is_superuser_setting(setting) || world_.rights().superuser())
+      return {};
+    return denied(fmt::format("permission denied to set parameter \"{}\"", setting));
+  }
+  if (definer_ != 0)
+    return denied(
+        fmt::format("cannot set parameter \"{}\" within security-definer function", setting));
+  if (value == nullptr || (of_role && *value == "none")) return {};
+  const CatalogPtr catalog = world_.present();
+  const RolePtr role = find_role(*catalog, *value);
+  if (!role) return invalid_argument("role \"" + *value + "\" does not exist");
+  if (of_role && !is_role_member(*catalog, world_.database, session_, role->oid))
+    return denied("permission denied to set role \"" + *value + "\"");
+  if (!of_role && role->oid != login_ && !Rights(*catalog, 0, login_).superuser())
+    return denied("permission denied to set session authorization \"" + *value + "\"");
+  (of_role ? role_names_ : session_names_)[*value] = {role->oid, role->superuser};
+  return {};
+}
+
+void SessionRoles::roles_changed() {
+  const Named session = session_names_[*settings_.find("session_authorization")];
+  const std::string role = *settings_.find("role");
+  const Named outer = role == "none" ? session : role_names_[role];
+  session_ = session.oid;
+  outer_ = outer.oid;
+  settings_.force("is_superuser", outer.superuser ? "on" : "off");
+}
+
+// --- SessionWorld ---
+
+CatalogPtr SessionWorld::present() const {
+  return catalog != nullptr && !in_past ? catalog : node_.catalog.last_known();
+}
+
+Rights SessionWorld::rights() const {
+  return roles.current() == kPostgresRole ? Rights()
+                                          : Rights(*present(), database, roles.current());
+}
+
+Status SessionWorld::require(Oid object, uint32_t privileges) const {
+  return roles.current() == kPostgresRole ? Status()
+                                          : rights().require(*present(), object, privileges);
+}
+
+std::vector<HbaRow> SessionWorld::hba_rules() const {
+  std::vector<HbaRow> out;
+  if (const auto rules = node_.auth.rules ? node_.auth.rules() : nullptr)
+    for (const HbaRule& rule : *rules) out.push_back(rule.row);
+  return out;
+}
+
+Status SessionWorld::may_signal(Oid role, bool terminates) const {
+  const Rights own = rights();
+  if (!own.superuser() && Rights(*present(), database, role).superuser())
+    return denied(terminates ? "must be a superuser to terminate superuser process"
+                             : "must be a superuser to cancel superuser query");
+  if (own.acts_as(role) || own.acts_as(kSignalBackendRole)) return {};
+  return denied(
+      fmt::format("must be a member of the role whose {} or member of pg_signal_backend",
+                  terminates ? "process is being terminated" : "query is being canceled"));
+}
+
+// --- SessionImpl ---
+
+Status SessionImpl::admit() {
+  const RolePtr role = find_role(*catalog_, about_.role);
+  if (!role)
+    return invalid_argument("role \"" + about_.user + "\" does not exist",
+                            sqlstate::kInvalidAuthorizationSpecification);
+  const DatabaseDescriptor& database = *catalog_->database(world_.database_name);
+  if (!database.allow_connections)
+    return failed_precondition("database \"" + database.name +
+                               "\" is not currently accepting connections");
+  if (!Rights(*catalog_, database.oid, role->oid)
+           .require(*catalog_, database.oid, privilege::kConnect)
+           .ok())
+    return denied("permission denied for database \"" + database.name + "\"")
+        .with_detail("User does not have CONNECT privilege.");
+  if (!role->superuser && (role->connection_limit >= 0 || database.connection_limit >= 0)) {
+    int32_t of_role = 0, of_database = 0;
+    for (const Session* s : node_.sessions) {
+      const SessionRow row = s->activity();
+      of_role += row.role == role->oid;
+      of_database += row.database == database.name;
+    }
+    if (role->connection_limit >= 0 && of_role > role->connection_limit)
+      return resource_exhausted("too many connections for role \"" + role->name + "\"",
+                                sqlstate::kTooManyConnections);
+    if (database.connection_limit >= 0 && of_database > database.connection_limit)
+      return resource_exhausted("too many connections for database \"" + database.name + "\"",
+                                sqlstate::kTooManyConnections);
+  }
+  world_.roles.log_in(*role, database);
+  return {};
+}
+
+void SessionImpl::audit(std::string_view event, std::string_view text, const Status& outcome) {
+  if (!node_.auth.audit) return;
+  const SqlState state = outcome.sqlstate();
+  node_.client.env().log.info(
+      "audit: {} session={} user={} database={} from={} sqlstate={}{}", event, world_.pid,
+      logged_text(about_.user), logged_text(about_.database), about_.client_addr, state.view(),
+      text.empty() ? ""
+                   : fmt::format(" role={} statement={}", logged_text(world_.current_user()),
+                                 logged_text(without_password(std::string(text)))));
+}
+
+Result<std::pair<std::string, std::string>> SessionImpl::check_stored_setting(
+    const std::string& name, const std::vector<std::string>& values) {
+  Settings trial = settings_;
+  trial.guard = nullptr;
+  if (!values.empty())
+    RETURN_IF_ERROR(trial.set(name, values, false));
+  else if (!trial.find(name))
+    RETURN_IF_ERROR(trial.set(name, "", false));
+  ASSIGN_OR_RETURN(const Settings::Shown shown, trial.show(name));
+  if (shown.name == "session_authorization") return unimplemented("a stored session authorization");
+  // PostgreSQL keeps a value as it was written.
+  const bool as_given = values.size() == 1 && shown.name != "search_path";
+  return std::pair(std::string(shown.name), as_given ? values[0] : shown.value);
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,60 @@
+// The roles of a session: who logged in, SET SESSION AUTHORIZATION, SET ROLE, SECURITY DEFINER.
+//
+// The settings "session_authorization" and "role" hold the names, so that transactions undo them.
+// This class checks their changes and follows them.
+#pragma once
+
+#include <map>
+
+#include "sql/catalog/privileges.h"
+#include "sql/session/settings.h"
+
+namespace quorate::sql {
+
+class SessionWorld;
+
+class SessionRoles final : public SettingGuard {
+ public:
+  SessionRoles(const SessionWorld& world, Settings& settings)
+      : world_(world), settings_(settings) {}
+  SessionRoles(const SessionRoles&) = delete;
+
+  // Also applies the settings that are stored for the role and the database.
+  void log_in(const RoleDescriptor& role, const DatabaseDescriptor& database);
+
+  Oid session() const { return session_; }
+  // Whose privileges count. Whatever keeps a plan must keep it for this role alone.
+  Oid current() const { return definer_ != 0 ? definer_ : outer_; }
+
+  // Makes a role the current one while it lives, and forbids SET ROLE. Role 0 changes nothing.
+  class Switch {
+   public:
+    Switch(SessionRoles& roles, Oid role) : roles_(roles), before_(roles.definer_) {
+      if (role != 0) roles.definer_ = role;
+    }
+    ~Switch() { roles_.definer_ = before_; }
+    Switch(const Switch&) = delete;
+
+   private:
+    SessionRoles& roles_;
+    const Oid before_;
+  };
+
+  Status check_setting(std::string_view name, const std::string* value) override;
+  void roles_changed() override;
+
+ private:
+  struct Named {
+    Oid oid = 0;
+    bool superuser = false;
+  };
+
+  const SessionWorld& world_;
+  Settings& settings_;
+  Oid login_ = kPostgresRole, session_ = kPostgresRole, outer_ = kPostgresRole, definer_ = 0;
+  // What each name meant when it was set.
+  std::map<std::string, Named> session_names_, role_names_;
+  bool applying_stored_ = false;
+};
+
+}  // namespace quorate::sql

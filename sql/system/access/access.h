@@ -1,0 +1,30 @@
+// Roles and privileges in the system catalogs and their functions.
+#pragma once
+
+#include "sql/catalog/privileges.h"
+#include "sql/system/catalog_functions.h"
+#include "sql/system/rows.h"
+
+namespace quorate::sql::system {
+
+inline constexpr Oid kRoleClass = 1260;
+
+// --- fill_access.cc ---
+std::span<const Filler> access_fillers();
+std::span<const Filler> access_information_fillers();
+// An aclitem[]; null for the default.
+Datum acl_datum(const CatalogSnapshot& catalog, const std::optional<Acl>& acl);
+// Of a stored object; that of a built-in one for other oids.
+Ownership ownership_of(const CatalogSnapshot& catalog, Oid object);
+Ownership ownership_of(const Relation& r);
+Ownership type_ownership(const CatalogSnapshot& catalog, Oid type);
+Rights rights_of(const EvalContext* eval);
+// Whether information_schema lists the object: the role owns it or has a privilege on it.
+bool is_listed(const Source& s, Oid object, ColumnId column = 0);
+
+// --- privilege_functions.cc ---
+// has_*_privilege() and its like; nullopt for other functions.
+std::optional<Result<Datum>> call_access_function(const CatalogReader& r, std::string_view name,
+                                                  std::span<const Datum> args);
+
+}  // namespace quorate::sql::system

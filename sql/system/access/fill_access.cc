@@ -1,0 +1,241 @@
+// The catalogs of roles and privileges.
+#include "sql/system/access/access.h"
+#include "sql/system/session_lists.h"
+#include "values/types/user_oid.h"
+
+namespace quorate::sql::system {
+namespace {
+
+Datum yes_or_no(bool v) { return text(v ? "YES" : "NO"); }
+Datum unless_empty(const std::string& v) { return v.empty() ? null() : text(v); }
+Datum valid_until(const RoleDescriptor& r) { return r.valid_until ? num(*r.valid_until) : null(); }
+
+Datum text_list(const std::vector<std::string>& list) {
+  std::vector<Datum> values;
+  for (const std::string& v : list) values.push_back(text(v));
+  return list.empty() ? null() : Array::of(oid::kText, std::move(values)).to_datum();
+}
+
+Datum config(const StoredSettings& settings) {
+  std::vector<std::string> list;
+  for (const auto& [name, value] : settings) list.push_back(name + "=" + value);
+  return text_list(list);
+}
+
+Datum config(const RoleDescriptor& r) {
+  return r.settings.contains(0) ? config(r.settings.at(0)) : null();
+}
+
+void fill_authid(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    out->add({num(r->oid), text(r->name), flag(r->superuser), flag(r->inherit),
+              flag(r->create_role), flag(r->create_database), flag(r->login), flag(r->replication),
+              flag(r->bypass_rls), num(r->connection_limit), unless_empty(r->verifier),
+              valid_until(*r)});
+}
+
+void fill_roles(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    out->add({text(r->name), flag(r->superuser), flag(r->inherit), flag(r->create_role),
+              flag(r->create_database), flag(r->login), flag(r->replication),
+              num(r->connection_limit), text("********"), valid_until(*r), flag(r->bypass_rls),
+              config(*r), num(r->oid)});
+}
+
+template <bool kShadow>
+void fill_users(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    if (r->login)
+      out->add({text(r->name), num(r->oid), flag(r->create_database), flag(r->superuser),
+                flag(r->replication), flag(r->bypass_rls),
+                kShadow ? unless_empty(r->verifier) : text("********"), valid_until(*r),
+                config(*r)});
+}
+
+void fill_groups(const Source& s, Rows* out) {
+  std::map<Oid, std::vector<Oid>> members;
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const RoleMembership& m : r->member_of) members[m.role].push_back(r->oid);
+  for (const RolePtr& r : all_roles(s.catalog))
+    if (!r->login) out->add({text(r->name), num(r->oid), number_array(oid::kOid, members[r->oid])});
+}
+
+void fill_members(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const RoleMembership& m : r->member_of)
+      out->add({num(m.role), num(r->oid), num(m.grantor), flag(m.admin)});
+}
+
+void fill_stored_settings(const Source& s, Rows* out) {
+  for (const DatabaseDescriptor* d : s.catalog.databases())
+    if (!d->settings.empty()) out->add({num(d->oid), num(0), config(d->settings)});
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const auto& [database, settings] : r->settings)
+      if (database == 0 || database_by_oid(s.catalog, database))
+        out->add({num(database), num(r->oid), config(settings)});
+}
+
+void fill_default_acls(const Source& s, Rows* out) {
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const DefaultAcl& d : r->default_acls)
+      if (d.database == s.database && d.applies(s.catalog))
+        out->add({num(d.oid), num(r->oid), num(d.schema),
+                  letter(d.kind == AclKind::kSequence ? 'S' : static_cast<char>(d.kind)),
+                  acl_datum(s.catalog, d.acl)});
+}
+
+void fill_hba_rules(const Source& s, Rows* out) {
+  const auto* session =
+      s.eval != nullptr ? dynamic_cast<const SessionLists*>(s.eval->session) : nullptr;
+  if (session == nullptr) return;
+  for (const HbaRow& r : session->hba_rules())
+    out->add({num(r.line), text(r.type), text_list(r.databases), text_list(r.users),
+              unless_empty(r.address), unless_empty(r.netmask), text(r.method),
+              text_list(r.options), null()});
+}
+
+// --- information_schema ---
+
+void fill_enabled_roles(const Source& s, Rows* out) {
+  const Rights rights = rights_of(s.eval);
+  for (const RolePtr& r : all_roles(s.catalog))
+    if (rights.acts_as(r->oid)) out->add({text(r->name)});
+}
+
+void fill_applicable_roles(const Source& s, Rows* out) {
+  const Rights rights = rights_of(s.eval);
+  for (const RolePtr& r : all_roles(s.catalog)) {
+    if (!rights.acts_as(r->oid)) continue;
+    for (const RoleMembership& m : r->member_of)
+      out->add({text(r->name), text(role_name(s.catalog, m.role)), yes_or_no(m.admin)});
+    if (s.database_row != nullptr && s.database_row->ownership.owner == r->oid)
+      out->add({text(r->name), text("pg_database_owner"), yes_or_no(false)});
+  }
+}
+
+struct Granted {
+  Datum grantor, grantee, database, schema, name, privilege, grantable;
+};
+
+// Each of the privileges in `mask` that the current role gave or got.
+std::vector<Granted> granted(const Source& s, const Securable& o, const Acl& acl, uint32_t mask) {
+  const Rights rights = rights_of(s.eval);
+  std::vector<Granted> out;
+  for (const Grant& g : acl) {
+    if (g.grantee != 0 && !rights.acts_as(g.grantee) && !rights.acts_as(g.grantor)) continue;
+    const bool owner = Rights(s.catalog, s.database, g.grantee).acts_as(o.ownership.owner);
+    for (uint32_t bit = 1; bit < privilege::kEnd; bit <<= 1)
+      if (g.privileges & mask & bit)
+        out.push_back({text(role_name(s.catalog, g.grantor)),
+                       text(g.grantee == 0 ? "PUBLIC" : role_name(s.catalog, g.grantee)),
+                       text(s.database_name()), text(s.catalog.schema(o.schema)->name),
+                       text(o.name), text(privilege_name(bit)),
+                       yes_or_no(owner || (g.grant_options & bit))});
+  }
+  return out;
+}
+
+template <AclKind kKind>
+void fill_privileges(const Source& s, Rows* out) {
+  for (const Securable& o : securables_in(s.catalog, s.database)) {
+    if (o.kind != kKind) continue;
+    for (const Granted& g :
+         granted(s, o, o.acl(), kKind == AclKind::kSequence ? privilege::kUsage : ~0u)) {
+      if (kKind == AclKind::kTable)
+        out->add({g.grantor, g.grantee, g.database, g.schema, g.name, g.privilege, g.grantable,
+                  yes_or_no(g.privilege.as_bytes() == "SELECT")});
+      else if (kKind == AclKind::kSequence)
+        out->add({g.grantor, g.grantee, g.database, g.schema, g.name, text("SEQUENCE"), g.privilege,
+                  g.grantable});
+      else
+        out->add({g.grantor, g.grantee, g.database, g.schema,
+                  text(o.name + "_" + std::to_string(o.oid)), g.database, g.schema, g.name,
+                  g.privilege, g.grantable});
+    }
+  }
+}
+
+void fill_column_privileges(const Source& s, Rows* out) {
+  for (const TablePtr& t : s.catalog.tables(s.database)) {
+    const Securable o = *find_securable(s.catalog, t->oid);
+    for (const ColumnDescriptor& c : t->columns) {
+      if (c.dropped) continue;
+      Acl acl = o.acl();
+      for (const Grant& g : c.acl) add_grant(&acl, g);
+      for (const Granted& g : granted(s, o, acl, privilege::kOfColumn))
+        out->add({g.grantor, g.grantee, g.database, g.schema, g.name, text(c.name), g.privilege,
+                  g.grantable});
+    }
+  }
+}
+
+constexpr Filler kAccessFillers[] = {
+    {"pg_authid", fill_authid},
+    {"pg_roles", fill_roles},
+    {"pg_user", fill_users<false>},
+    {"pg_shadow", fill_users<true>},
+    {"pg_group", fill_groups},
+    {"pg_auth_members", fill_members},
+    {"pg_db_role_setting", fill_stored_settings},
+    {"pg_default_acl", fill_default_acls},
+    {"pg_hba_file_rules", fill_hba_rules},
+};
+constexpr Filler kAccessInformationFillers[] = {
+    {"enabled_roles", fill_enabled_roles},
+    {"applicable_roles", fill_applicable_roles},
+    {"table_privileges", fill_privileges<AclKind::kTable>},
+    {"role_table_grants", fill_privileges<AclKind::kTable>},
+    {"usage_privileges", fill_privileges<AclKind::kSequence>},
+    {"routine_privileges", fill_privileges<AclKind::kRoutine>},
+    {"column_privileges", fill_column_privileges},
+};
+
+}  // namespace
+
+std::span<const Filler> access_fillers() { return kAccessFillers; }
+std::span<const Filler> access_information_fillers() { return kAccessInformationFillers; }
+
+Datum acl_datum(const CatalogSnapshot& catalog, const std::optional<Acl>& acl) {
+  if (!acl) return null();
+  std::vector<Datum> items;
+  for (const Grant& g : *acl)
+    items.push_back(text(AclItem{g.grantee == 0 ? "" : role_name(catalog, g.grantee),
+                                 role_name(catalog, g.grantor), g.privileges, g.grant_options}
+                             .text()));
+  return Array::of(oid::kAclItem, std::move(items)).to_datum();
+}
+
+Ownership ownership_of(const CatalogSnapshot& catalog, Oid object) {
+  const std::optional<Securable> found = find_securable(catalog, object);
+  return found ? found->ownership : Ownership();
+}
+
+Ownership ownership_of(const Relation& r) {
+  if (r.index != nullptr || (r.table && r.table->composite))
+    return {r.table->ownership.owner, std::nullopt};
+  return r.table ? r.table->ownership : r.sequence ? r.sequence->ownership : Ownership();
+}
+
+Ownership type_ownership(const CatalogSnapshot& catalog, Oid type) {
+  if (!is_user_type(type)) return {};
+  const std::optional<Securable> found = find_securable(catalog, defining_object(type));
+  if (!found) return {};
+  return {found->ownership.owner, found->kind == AclKind::kType && !is_user_array(type)
+                                      ? found->ownership.acl
+                                      : std::nullopt};
+}
+
+Rights rights_of(const EvalContext* eval) {
+  return eval != nullptr ? current_rights(eval->io) : Rights();
+}
+
+bool is_listed(const Source& s, Oid object, ColumnId column) {
+  const Rights rights = rights_of(s.eval);
+  if (rights.superuser() || rights.require_owner(s.catalog, object).ok() ||
+      rights.require(s.catalog, object, ~0u).ok())
+    return true;
+  const TablePtr t = s.catalog.table(object);
+  return t && (column == 0 ? rights.held_on_any_column(*t) : rights.held(*t, column)) != 0;
+}
+
+}  // namespace quorate::sql::system

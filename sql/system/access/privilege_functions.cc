@@ -1,0 +1,210 @@
+// has_*_privilege(), pg_has_role() and the functions that make an aclitem.
+#include "sql/system/access/access.h"
+#include "values/functions/quote.h"
+#include "values/types/date_time_fields.h"
+#include "values/types/text_io.h"
+#include "values/types/user_oid.h"
+
+namespace quorate::sql::system {
+namespace {
+
+using Args = std::span<const Datum>;
+
+Oid as_oid(const Datum& v) { return static_cast<Oid>(v.as_int()); }
+
+struct Asked {
+  uint32_t privileges = 0, options = 0;
+};
+constexpr uint32_t kMember = privilege::kEnd;
+
+// "SELECT, INSERT WITH GRANT OPTION"
+Result<Asked> asked_for(std::string_view list, uint32_t valid) {
+  Asked out;
+  for (size_t at = 0; at <= list.size();) {
+    std::string_view given = list.substr(at, list.find(',', at) - at);
+    at += given.size() + 1;
+    while (given.starts_with(' ')) given.remove_prefix(1);
+    while (given.ends_with(' ')) given.remove_suffix(1);
+    std::string word = ascii_upper(given);
+    const bool option = word.ends_with(" WITH GRANT OPTION") ||
+                        ((valid & kMember) && word.ends_with(" WITH ADMIN OPTION"));
+    if (option) word.resize(word.rfind(" WITH "));
+    if (word == "RULE" && valid == privilege::kOfTable) continue;
+    const uint32_t bit = valid & (word == "MEMBER" ? kMember : privilege_named(word));
+    if (bit == 0)
+      return invalid_argument(std::string("unrecognized privilege type: \"").append(given) + "\"");
+    (option ? out.options : out.privileges) |= bit;
+  }
+  return out;
+}
+
+Result<Oid> role_argument(const CatalogReader& r, const Datum& v) {
+  if (v.holds_int()) return as_oid(v);
+  return role_named(r.view().catalog(), v.as_bytes());
+}
+
+// Of the role in front of `others` arguments, or of the current one.
+Result<Rights> subject(const CatalogReader& r, Args a, size_t others) {
+  Oid role = a.size() > others ? 0 : r.facts().role;
+  if (a.size() > others && (a[0].holds_int() || a[0].as_bytes() != "public")) {
+    ASSIGN_OR_RETURN(role, role_argument(r, a[0]));
+  }
+  return Rights(r.view().catalog(), r.view().database(), role);
+}
+
+Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string& name) {
+  switch (kind) {
+    case AclKind::kSchema:
+      return r.resolve(oid::kRegnamespace, quoted_identifier(name));
+    case AclKind::kRoutine:
+      return r.resolve(oid::kRegprocedure, name);
+    case AclKind::kType: {
+      IoContext io;
+      io.catalog = &r;
+      ASSIGN_OR_RETURN(const Datum type, input_text(Type{oid::kRegtype, -1}, name, io));
+      return as_oid(type);
+    }
+    case AclKind::kDatabase:
+      if (const auto* d = r.view().catalog().database(name)) return d->oid;
+      return not_found("database \"" + name + "\" does not exist", sqlstate::kInvalidCatalogName);
+    case AclKind::kLanguage:
+      if (name == "sql" || name == "plpgsql" || name == "c" || name == "internal") return Oid{0};
+      return not_found("language \"" + name + "\" does not exist");
+    case AclKind::kTablespace:
+      if (name == "pg_default" || name == "pg_global") return Oid{0};
+      return not_found("tablespace \"" + name + "\" does not exist");
+    default:
+      return r.resolve(oid::kRegclass, name);
+  }
+}
+
+// nullopt for an oid that is no such object's.
+Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind kind,
+                                                 const Datum& v) {
+  ASSIGN_OR_RETURN(Oid id, v.holds_int() ? Result<Oid>(as_oid(v))
+                                         : object_named(r, kind, std::string(v.as_bytes())));
+
+  std::optional<Securable> out = find_securable(r.view().catalog(), defining_object(id));
+  if (out && out->kind == kind) return out;
+  out = Securable{id, kind, "", "", 0, {}};
+  if (kind == AclKind::kTable || kind == AclKind::kSequence) {
+    const std::optional<Relation> relation = r.view().relation(id);
+    if (!relation) return std::optional<Securable>();
+    out->name = relation->name;
+    if (kind == AclKind::kSequence)
+      return invalid_argument("\"" + out->name + "\" is not a sequence",
+                              sqlstate::kWrongObjectType);
+    out->ownership = ownership_of(*relation);
+    if (relation->system != nullptr)
+      out = system_securable(relation->system->schema(), relation->name);
+    out->oid = id;
+  }
+  if (kind == AclKind::kSchema) out->ownership.acl = Acl{{0, kPostgresRole, privilege::kUsage, 0}};
+  if (kind == AclKind::kDatabase || (kind == AclKind::kType && find_type(id) == nullptr) ||
+      (kind == AclKind::kSchema && r.name_of(oid::kRegnamespace, id).empty()) ||
+      (kind == AclKind::kRoutine && r.name_of(oid::kRegprocedure, id).empty()))
+    out.reset();
+  return out;
+}
+
+bool holds(const Rights& rights, const auto& on, const Asked& asked) {
+  return (rights.held(on, false) & asked.privileges) || (rights.held(on, true) & asked.options);
+}
+
+// [role,] object, privileges. kColumn: on a table or any of its columns.
+Result<Datum> has_privilege(const CatalogReader& r, AclKind kind, Args a) {
+  ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
+  ASSIGN_OR_RETURN(
+      const auto object,
+      object_argument(r, kind == AclKind::kColumn ? AclKind::kTable : kind, a[a.size() - 2]));
+  ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), all_privileges(kind)));
+  if (!object) return null();
+  if (const TablePtr t = r.view().catalog().table(object->oid); t && kind == AclKind::kColumn)
+    for (const ColumnDescriptor& c : t->columns)
+      if (!c.dropped && holds(rights, c.acl, asked)) return flag(true);
+  return flag(holds(rights, *object, asked));
+}
+
+Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 3));
+  ASSIGN_OR_RETURN(const auto object, object_argument(r, AclKind::kTable, a[a.size() - 3]));
+  ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), privilege::kOfColumn));
+  if (!object) return null();
+  const Datum& column = a[a.size() - 2];
+  const auto is = [&](std::string_view name, int64_t number) {
+    return column.holds_int() ? column.as_int() == number : column.as_bytes() == name;
+  };
+  const bool whole = holds(rights, *object, asked);
+  int64_t number = 0;
+  for (std::string_view name : {"ctid", "xmin", "cmin", "xmax", "cmax", "tableoid"})
+    if (is(name, --number)) return flag(whole);
+  if (const TablePtr t = r.view().catalog().table(object->oid)) {
+    for (const ColumnDescriptor& c : t->columns)
+      if (!c.dropped && is(c.name, c.id)) return flag(whole || holds(rights, c.acl, asked));
+  } else if (const ShapedTable* system = find_system_table(object->oid)) {
+    number = 0;
+    for (const SystemColumn& c : system->columns())
+      if (is(c.name, ++number)) return flag(whole);
+  } else {
+    return flag(whole);
+  }
+  if (column.holds_int() || column.as_bytes().starts_with("........pg.dropped.")) return null();
+  return not_found(std::string("column \"").append(column.as_bytes()) + "\" of relation \"" +
+                       object->name + "\" does not exist",
+                   sqlstate::kUndefinedColumn);
+}
+
+Result<Datum> has_role(const CatalogReader& r, Args a) {
+  const CatalogSnapshot& catalog = r.view().catalog();
+  ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
+  ASSIGN_OR_RETURN(const Oid role, role_argument(r, a[a.size() - 2]));
+  ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), privilege::kUsage | kMember));
+  return flag((asked.options != 0 && is_role_admin(catalog, rights.role(), role)) ||
+              ((asked.privileges & kMember) &&
+               is_role_member(catalog, r.view().database(), rights.role(), role)) ||
+              ((asked.privileges & privilege::kUsage) && rights.acts_as(role)));
+}
+
+Result<Datum> acl_default(const CatalogReader& r, Args a) {
+  const std::string_view kind = a[0].as_bytes();
+  if (kind.size() != 1 || kind.find_first_of("crsdflLnptFST") != 0)
+    return invalid_argument("unrecognized object type abbreviation");
+  Acl acl = default_acl(static_cast<AclKind>(kind[0]), as_oid(a[1]));
+  if (kind == "L") acl[0].privileges = privilege::kSelect | privilege::kUpdate;
+  if (kind == "p") acl[0].privileges = privilege_named("SET") | privilege_named("ALTER SYSTEM");
+  return acl_datum(r.view().catalog(), acl);
+}
+
+Result<Datum> make_acl_item(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Asked asked, asked_for(a[2].as_bytes(), privilege::kEnd - 1));
+  const Datum list = acl_datum(
+      r.view().catalog(),
+      Acl{{as_oid(a[0]), as_oid(a[1]), asked.privileges, a[3].as_bool() ? asked.privileges : 0}});
+  return text(Array::open(list).values[0].as_bytes());
+}
+
+constexpr std::pair<std::string_view, AclKind> kInquiries[] = {
+    {"has_table_privilege", AclKind::kTable},
+    {"has_any_column_privilege", AclKind::kColumn},
+    {"has_sequence_privilege", AclKind::kSequence},
+    {"has_schema_privilege", AclKind::kSchema},
+    {"has_database_privilege", AclKind::kDatabase},
+    {"has_function_privilege", AclKind::kRoutine},
+    {"has_type_privilege", AclKind::kType},
+    {"has_language_privilege", AclKind::kLanguage},
+    {"has_tablespace_privilege", AclKind::kTablespace}};
+
+}  // namespace
+
+std::optional<Result<Datum>> call_access_function(const CatalogReader& r, std::string_view name,
+                                                  Args args) {
+  for (const auto& [function, kind] : kInquiries)
+    if (function == name) return has_privilege(r, kind, args);
+  if (name == "has_column_privilege") return has_column_privilege(r, args);
+  if (name == "pg_has_role") return has_role(r, args);
+  if (name == "acldefault") return acl_default(r, args);
+  if (name == "makeaclitem") return make_acl_item(r, args);
+  return std::nullopt;
+}
+
+}  // namespace quorate::sql::system

@@ -1,0 +1,153 @@
+"""Run by authentication.sh: PORT DIRECTORY PID POSTGRES_PORT POSTGRES_DATA."""
+import os
+import signal
+import socket
+import struct
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import psycopg2
+
+OURS, DIRECTORY, PID, THEIRS, PG_DATA = sys.argv[1:]
+HBA, LOG = Path(DIRECTORY, "hba"), Path(DIRECTORY, "n1.log")
+SETUP = [
+    "CREATE ROLE team PASSWORD 'secret'",
+    "CREATE USER ann PASSWORD 'secret' IN ROLE team",
+    "CREATE USER wide PASSWORD '\uff53e\u00adcret'",  # SASLprep makes it "secret"
+    "CREATE USER late PASSWORD 'secret' VALID UNTIL '2001-01-01'",
+    "CREATE USER bare",
+    "CREATE USER many PASSWORD 'secret' CONNECTION LIMIT 0",
+    "CREATE DATABASE ann",
+    "CREATE DATABASE team",
+    "REVOKE CONNECT ON DATABASE team FROM PUBLIC",
+]
+RULES = [
+    "host all all all trust",
+    "host all all 127.0.0.1/32 scram-sha-256",
+    "host all all 127.0.0.0 255.0.0.0 password",
+    "local all all peer\nhostssl all all all trust\nhostnossl all +team all md5 # members",
+    "host sameuser all all trust\nhost samerole all all reject\nhost postgres wide, \\\n bare all trust",
+    'host all all 127.0.0.2/31 trust\nhost all all ::/0 trust\nhost "all" all all trust\nhost all "ann" all trust',
+]
+CLIENTS = [(user, "secret", "postgres") for user in ("team", "ann", "wide", "late", "bare", "many", "nobody")]
+CLIENTS += [("ann", "wrong", "postgres")] + [("ann", "secret", name) for name in ("ann", "team", "nowhere")]
+
+
+def connect(port, user="postgres", password="first-secret", database="postgres"):
+    connection = psycopg2.connect(host="127.0.0.1", port=port, user=user, password=password, dbname=database,
+                                  sslmode="disable", gssencmode="disable")
+    connection.autocommit = True
+    return connection
+
+
+def run(connection, text):
+    """The rows, or the SQLSTATE."""
+    try:
+        with connection.cursor() as cursor:
+            cursor.execute(text)
+            return cursor.fetchall() if cursor.description else []
+    except psycopg2.Error as error:
+        return error.pgcode
+
+
+def verdict(*client):
+    try:
+        connect(*client).close()
+        return "ok"
+    except psycopg2.OperationalError as error:
+        return str(error).split("FATAL:")[1].strip()
+
+
+def same(got, expected):
+    assert got == expected, f"expected {expected!r}, got {got!r}"
+
+
+def until(condition):
+    for _ in range(2000):
+        if condition():
+            return
+        time.sleep(0.01)
+    raise AssertionError("timed out")
+
+
+def matrix(ours, theirs):
+    for text in SETUP:
+        same(run(ours, text), run(theirs, text))
+    for rules in RULES:
+        HBA.write_text(rules + "\n")
+        Path(PG_DATA, "pg_hba.conf").write_text(rules + "\n")
+        loaded = run(theirs, "SELECT pg_conf_load_time()")
+        same(run(ours, "SELECT pg_reload_conf()"), run(theirs, "SELECT pg_reload_conf()"))
+        until(lambda: run(theirs, "SELECT pg_conf_load_time()") != loaded)
+        listed = "SELECT line_number, type, database, user_name, address, netmask, auth_method FROM pg_hba_file_rules"
+        same(run(ours, listed), run(theirs, listed))
+        with ThreadPoolExecutor(len(CLIENTS)) as pool:
+            list(pool.map(lambda c: same((rules, c, verdict(OURS, *c)), (rules, c, verdict(THEIRS, *c))), CLIENTS))
+
+
+def reloads(admin):
+    HBA.write_text("host all all all scram-sha-256\n")
+    os.kill(int(PID), signal.SIGHUP)
+    until(lambda: "--hba reloaded" in LOG.read_text())
+    for wrong in ("", "host all all all ldap", "host all all 127.0.0.1/33 trust", "host all all all cert", "host all"):
+        HBA.write_text(wrong)
+        same(run(admin, "SELECT pg_reload_conf()"), "F0000")
+    same(verdict(OURS), "ok")
+
+
+def passwords(admin, theirs):
+    [(verifier,)] = run(theirs, "SELECT rolpassword FROM pg_authid WHERE rolname = 'ann'")
+    run(admin, f"ALTER ROLE postgres PASSWORD '{verifier}'")
+    same(verdict(OURS, "postgres", "secret"), "ok")
+    same(verdict(OURS), 'password authentication failed for user "postgres"')
+    run(admin, "ALTER ROLE wide SET log_statement = 'all'")
+    wide = connect(OURS, "wide", "secret")
+    same(run(wide, "ALTER USER wide PASSWORD 'new-secret'"), [])
+    same(run(admin, f"SELECT query FROM pg_stat_activity WHERE pid = {wide.get_backend_pid()}"),
+         [("ALTER USER wide PASSWORD ********",)])
+    same(verdict(OURS, "wide", "new-secret"), "ok")
+    verdict(OURS, "two\nlines")
+    log = LOG.read_text()
+    assert "secret" not in log and verifier not in log and "two\nlines" not in log
+    assert "audit: login refused" in log and 'statement="CREATE DATABASE ann"' in log
+
+
+def bad_messages():
+    start = b"\0\3\0\0user\0ann\0\0"
+    for message in (b"p\0\1\0\0", b"Q\0\0\0\5\0", b"p\0\0\0\4", b"p\0\0\0\x12SCRAM-SHA-256\0"):
+        with socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) as client:
+            client.sendall(struct.pack("!i", len(start) + 4) + start + message)
+            assert b"C08P01" in client.makefile("rb").read(), message
+
+
+def limits(admin):
+    run(admin, "ALTER ROLE ann IN DATABASE ann SET quorate.max_statement_time = '50ms'")
+    same(run(connect(OURS, "ann", "secret", "ann"), "SET statement_timeout = 0; SELECT pg_sleep(60)"), "57014")
+    run(admin, "ALTER ROLE ann SET quorate.max_statement_memory = '1MB'")
+    ann = connect(OURS, "ann", "secret")
+    same(run(ann, "SELECT length(string_agg(repeat('x', 10000), '')) FROM generate_series(1, 3000)"), "53200")
+    run(admin, "CREATE TABLE t (a int PRIMARY KEY); GRANT SELECT ON t TO ann")
+    past = f"SELECT a FROM t AS OF SYSTEM TIME '{run(admin, 'SELECT now()')[0][0]}'"
+    same(run(ann, past), [])
+    run(admin, "REVOKE SELECT ON t FROM ann")
+    for text in (past, "SET quorate.max_statement_memory = 0", "ALTER ROLE ann RESET quorate.max_statement_memory",
+                 "TABLE quorate.ranges", "TABLE quorate.locks", "SELECT quorate.transfer_lease(1, 1)",
+                 "ALTER TABLE t SPLIT AT VALUES (1)", "SELECT pg_reload_conf()", "TABLE pg_hba_file_rules",
+                 "SET SESSION AUTHORIZATION postgres", f"SELECT pg_terminate_backend({admin.get_backend_pid()})"):
+        same((text, run(ann, text)), (text, "42501"))
+    same(run(ann, "SELECT DISTINCT query FROM pg_stat_activity WHERE usename = 'postgres'"),
+         [("<insufficient privilege>",)])
+
+
+def main():
+    ours, theirs = connect(OURS), connect(THEIRS)
+    matrix(ours, theirs)
+    reloads(ours)
+    passwords(ours, theirs)
+    bad_messages()
+    limits(ours)
+
+
+main()

@@ -1,0 +1,111 @@
+// Functions on aclitem, and the entries of those that ask the session about privileges.
+#include "values/functions/families.h"
+#include "values/functions/quote.h"
+#include "values/functions/row_list.h"
+#include "values/types/acl_item.h"
+#include "values/types/array.h"
+
+namespace quorate::sql {
+namespace acl_calls {
+namespace {
+
+using Args = std::span<const Datum>;
+
+template <Oid kOid>
+Result<Datum> ask(EvalContext& ctx, Args a) {
+  if (ctx.session == nullptr) return unavailable("a session's function");
+  return ctx.session->catalog_function(kOid, find_function(kOid)->name, a);
+}
+
+Result<std::vector<AclItem>> items_of(const Datum& acl) {
+  const Array array = Array::open(acl);
+  if (array.dimensions.size() > 1) return invalid_argument("ACL arrays must be one-dimensional");
+  std::vector<AclItem> out;
+  for (const Datum& v : array.values) {
+    if (v.is_null())
+      return invalid_argument("ACL arrays must not contain null values",
+                              sqlstate::kNullValueNotAllowed);
+    ASSIGN_OR_RETURN(out.emplace_back(), parse_acl_item(v.as_bytes()));
+  }
+  return out;
+}
+
+Result<Datum> equal(EvalContext&, Args a) {
+  return Datum::of_bool(a[0].as_bytes() == a[1].as_bytes());
+}
+
+Result<Datum> contains(EvalContext&, Args a) {
+  ASSIGN_OR_RETURN(const auto items, items_of(a[0]));
+  ASSIGN_OR_RETURN(const AclItem part, parse_acl_item(a[1].as_bytes()));
+  for (const AclItem& i : items)
+    if (i.grantee == part.grantee && i.grantor == part.grantor &&
+        !(part.privileges & ~i.privileges) && !(part.grant_options & ~i.grant_options))
+      return Datum::of_bool(true);
+  return Datum::of_bool(false);
+}
+
+Result<Oid> role_of(EvalContext& ctx, const std::string& name) {
+  if (name.empty() || ctx.io.catalog == nullptr) return Oid{0};
+  return ctx.io.catalog->resolve(oid::kRegrole, quoted_identifier(name));
+}
+
+Result<std::unique_ptr<RowGenerator>> explode(EvalContext& ctx, Args a) {
+  ASSIGN_OR_RETURN(const auto items, items_of(a[0]));
+  std::vector<Datum> values;
+  for (const AclItem& i : items) {
+    ASSIGN_OR_RETURN(const Oid grantor, role_of(ctx, i.grantor));
+    ASSIGN_OR_RETURN(const Oid grantee, role_of(ctx, i.grantee));
+    for (uint32_t bit = 1; bit < privilege::kEnd; bit <<= 1)
+      if (i.privileges & bit)
+        values.insert(values.end(), {Datum::of_int(grantor), Datum::of_int(grantee),
+                                     Datum::of_bytes(privilege_name(bit)),
+                                     Datum::of_bool(i.grant_options & bit)});
+  }
+  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(values), 4));
+}
+
+constexpr OutColumn kExploded[] = {
+    {"grantor", 26}, {"grantee", 26}, {"privilege_type", 25}, {"is_grantable", 16}};
+
+constexpr FunctionInfo kFunctions[] = {
+    // clang-format off
+    {1037, "aclcontains", 16, {1034, 1033}, Volatility::kImmutable, true, contains},
+    {3943, "acldefault", 1034, {18, 26}, Volatility::kStable, true, ask<3943>},
+    {1689, "aclexplode", 2249, {1034}, Volatility::kStable, true, nullptr, explode, 0, false, 0, kExploded},
+    {1062, "aclitemeq", 16, {1033, 1033}, Volatility::kImmutable, true, equal},
+    {1365, "makeaclitem", 1033, {26, 26, 25, 16}, Volatility::kStable, true, ask<1365>},
+    {2621, "pg_reload_conf", 16, {}, Volatility::kVolatile, true, ask<2621>},
+    {4093, "to_regrole", 4096, {25}, Volatility::kStable, true, ask<4093>},
+    {2256, "has_function_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2256>},
+    {2257, "has_function_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2257>},
+    {2258, "has_function_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2258>},
+    {2259, "has_function_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2259>},
+    {2260, "has_function_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2260>},
+    {2261, "has_function_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2261>},
+    {2262, "has_language_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2262>},
+    {2263, "has_language_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2263>},
+    {2264, "has_language_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2264>},
+    {2265, "has_language_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2265>},
+    {2266, "has_language_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2266>},
+    {2267, "has_language_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2267>},
+    {2390, "has_tablespace_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2390>},
+    {2391, "has_tablespace_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2391>},
+    {2392, "has_tablespace_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2392>},
+    {2393, "has_tablespace_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2393>},
+    {2394, "has_tablespace_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2394>},
+    {2395, "has_tablespace_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2395>},
+    {3138, "has_type_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<3138>},
+    {3139, "has_type_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<3139>},
+    {3140, "has_type_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<3140>},
+    {3141, "has_type_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<3141>},
+    {3142, "has_type_privilege", 16, {25, 25}, Volatility::kStable, true, ask<3142>},
+    {3143, "has_type_privilege", 16, {26, 25}, Volatility::kStable, true, ask<3143>},
+    // clang-format on
+};
+
+}  // namespace
+}  // namespace acl_calls
+
+std::span<const FunctionInfo> acl_functions() { return acl_calls::kFunctions; }
+
+}  // namespace quorate::sql
