@@ -52,14 +52,6 @@ CREATE VIEW a_dry AS SELECT id FROM a_tasting WHERE (verdict).taste = 'dry'::cel
 COMMENT ON TYPE a_verdict IS 'Of one taster';
 COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
 
-INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
-INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
-INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
-INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
-INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
-  '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
-INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');
-
 CREATE ROLE keeper;
 CREATE USER guest IN ROLE keeper CONNECTION LIMIT 3 VALID UNTIL '2100-01-01' PASSWORD
   'SCRAM-SHA-256$4096:AAAAAAAAAAAAAAAAAAAAAA==$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=';
@@ -72,3 +64,11 @@ ALTER TABLE cellar.bottle OWNER TO keeper;
 GRANT USAGE ON ALL SEQUENCES IN SCHEMA cellar TO guest;
 GRANT SELECT, UPDATE (label) ON parcel TO guest WITH GRANT OPTION;
 ALTER DEFAULT PRIVILEGES FOR ROLE keeper IN SCHEMA cellar GRANT SELECT ON TABLES TO guest;
+
+INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
+INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
+INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);
+INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
+INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
+  '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
+INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');
