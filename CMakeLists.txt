@@ -13,6 +13,7 @@ set(QUORATE_SANITIZE "" CACHE STRING "address (with undefined), thread, or fuzze
 
 include(cmake/toolchain.cmake)
 include(cmake/rooms.cmake)
+include(cmake/protobuf.cmake)
 enable_testing()
 
 # The house, bottom to top. A room links only what its line names, and tests/house/layering_test
@@ -23,7 +24,7 @@ quorate_room(runtime ROOMS base PARTS real sim)
 target_link_libraries(runtime_real PUBLIC Boost::boost OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 quorate_room(storage ROOMS runtime PARTS sim PRIVATE_DEPS lmdb)
 quorate_room(raft ROOMS storage)
-quorate_room(range ROOMS raft)
+quorate_room(range ROOMS raft PRIVATE_DEPS cluster_proto)
 quorate_room(txn ROOMS range)
 quorate_room(values ROOMS base DEPS absl::btree absl::inlined_vector
              PRIVATE_DEPS ICU::uc ICU::i18n re2::re2 gmp OpenSSL::Crypto)
@@ -33,7 +34,7 @@ quorate_room(node ROOMS pgwire)
 quorate_room(check ROOMS pgwire PRIVATE_DEPS CLI11::CLI11)
 quorate_room(sim ROOMS node check DEPS storage_sim runtime_sim PRIVATE_DEPS CLI11::CLI11)
 quorate_room(bench ROOMS base PARTS floor PRIVATE_DEPS PkgConfig::libpq Threads::Threads CLI11::CLI11)
-quorate_room(server ROOMS node DEPS runtime_real PRIVATE_DEPS CLI11::CLI11)
+quorate_room(server ROOMS node DEPS runtime_real PRIVATE_DEPS CLI11::CLI11 contract)
 
 # The timeline's page is part of the program.
 set(timeline_page ${CMAKE_BINARY_DIR}/timeline_page.cc)

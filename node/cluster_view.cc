@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/archive.h"
+#include "base/proto.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
 
@@ -28,8 +28,8 @@ ClusterView::ClusterView(KvNode& node, std::function<std::vector<sql::SessionRow
 }
 
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
-  if (method == kStatusMethod) co_return encode(node_.store().status());
-  co_return encode(own_locks());
+  if (method == kStatusMethod) co_return proto::encode(node_.store().status());
+  co_return proto::encode(own_locks());
 }
 
 runtime::Task<Result<Bytes>> ClusterView::ask(NodeId id, runtime::RpcMethod method) {
@@ -56,7 +56,7 @@ runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
   std::vector<range::RangeStatus> all;
   for (Bytes& answer : co_await ask_all(kStatusMethod)) {
     std::vector<range::RangeStatus> part;
-    if (!decode(answer, part).ok()) continue;
+    if (!proto::decode(answer, part).ok()) continue;
     for (auto& s : part) all.push_back(std::move(s));
   }
   co_return all;
@@ -114,6 +114,25 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
   co_return std::move(rows);
 }
 
+std::vector<sql::VersionRow> ClusterView::version_rows(
+    const std::map<NodeId, range::NodeInfo>& nodes, bool held) {
+  const range::Cluster& cluster = node_.cluster();
+  std::vector<sql::VersionRow> rows;
+  for (const auto& [id, info] : nodes) {
+    if (cluster.displaced(id)) continue;
+    const range::Versions& v = info.versions;
+    rows.push_back({id.value, info.address, info.version, version_number(v.oldest),
+                    version_number(v.newest), version_number(v.promised), version_number(v.active),
+                    cluster.alive(id) && cluster.reachable(id), held});
+  }
+  return rows;
+}
+
+runtime::Task<Result<std::vector<sql::VersionRow>>> ClusterView::versions() {
+  CO_ASSIGN_OR_RETURN(range::ClusterVersion::Report now, co_await node_.cluster_version().report());
+  co_return version_rows(now.nodes, now.held);
+}
+
 std::vector<sql::LockRow> ClusterView::own_locks() {
   std::vector<sql::LockRow> rows;
   for (const auto& [range, replica] : node_.store().replicas()) {
@@ -142,7 +161,7 @@ runtime::Task<Result<std::vector<sql::LockRow>>> ClusterView::locks() {
   std::vector<sql::LockRow> rows;
   for (Bytes& answer : co_await ask_all(kLocksMethod)) {
     std::vector<sql::LockRow> part;
-    if (!decode(answer, part).ok()) continue;
+    if (!proto::decode(answer, part).ok()) continue;
     for (auto& row : part) rows.push_back(std::move(row));
   }
   std::stable_sort(rows.begin(), rows.end(), [](const sql::LockRow& a, const sql::LockRow& b) {
@@ -153,10 +172,10 @@ runtime::Task<Result<std::vector<sql::LockRow>>> ClusterView::locks() {
 
 runtime::Task<Result<Bytes>> ClusterView::on_checksum(Bytes request) {
   RangeId range;
-  CO_RETURN_IF_ERROR(decode(request, range));
+  CO_RETURN_IF_ERROR(proto::decode(request, range));
   auto made = co_await range::replica_checksum(&node_.store(), range);
   if (!made.ok()) co_return made.status();
-  co_return encode(*made);
+  co_return proto::encode(*made);
 }
 
 runtime::Task<Result<range::ReplicaChecksum>> ClusterView::ask_checksum(NodeId node,
@@ -165,10 +184,10 @@ runtime::Task<Result<range::ReplicaChecksum>> ClusterView::ask_checksum(NodeId n
   const runtime::Instant deadline = node_.env().executor->now() + kChecksumPatience;
   const runtime::PeerId peer = node_.cluster().peer(node);
   if (peer == 0) co_return unavailable("the node's address is not known");
-  auto answer = co_await node_.rpc().call(peer, kChecksumMethod, encode(range), deadline);
+  auto answer = co_await node_.rpc().call(peer, kChecksumMethod, proto::encode(range), deadline);
   if (!answer.ok()) co_return answer.status();
   range::ReplicaChecksum made;
-  CO_RETURN_IF_ERROR(decode(*answer, made));
+  CO_RETURN_IF_ERROR(proto::decode(*answer, made));
   co_return made;
 }
 

@@ -16,10 +16,16 @@ class ClusterView : public sql::ClusterInfo {
 
   runtime::Task<Result<std::vector<sql::RangeRow>>> ranges() override;
   runtime::Task<Result<std::vector<sql::NodeRow>>> nodes() override;
+  runtime::Task<Result<std::vector<sql::VersionRow>>> versions() override;
   runtime::Task<Result<std::vector<sql::LockRow>>> locks() override;
   runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums() override;
   runtime::Task<Result<std::vector<sql::SessionRow>>> sessions() override;
   runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node) override;
+
+  // Every node's replicas.
+  runtime::Task<std::vector<range::RangeStatus>> statuses();
+  std::vector<sql::VersionRow> version_rows(const std::map<NodeId, range::NodeInfo>& nodes,
+                                            bool held);
 
   // ALTER TABLE ... SPLIT AT: ranges begin at each of the keys when it returns.
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
@@ -32,8 +38,6 @@ class ClusterView : public sql::ClusterInfo {
   static constexpr runtime::RpcMethod kChecksumMethod = 21;
 
  private:
-  // Every node's replicas.
-  runtime::Task<std::vector<range::RangeStatus>> statuses();
   runtime::Task<std::vector<Bytes>> ask_all(runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> own(runtime::RpcMethod method);

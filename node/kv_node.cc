@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "base/archive.h"
 #include "base/mark.h"
+#include "base/proto.h"
 #include "range/concurrency/deadlock.h"
 #include "runtime/sync.h"
 #include "storage/damage.h"
@@ -29,12 +29,17 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
       options_(std::move(options)),
       clock_(*env.clock, options_.max_clock_offset_micros, env.executor),
       rpc_(env),
+      version_(env, rpc_,
+               {options_.version, options_.newest, options_.engine.directory, options_.planted}),
       clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
       membership_(env, rpc_),
       scope_(*env.executor) {
   if (options_.planted.trust_wall_clock) clock_.on_doubt = [this](auto) { clock_.trust(); };
   clock_watch_.on_out = [this](bool out) { leave_leases(out); };
   clock_watch_.on_failure = [this](Status why) { report_failure(std::move(why)); };
+  version_.on_refused = [this](Status why) {
+    if (!departing_) report_failure(std::move(why));
+  };
   rpc_.handle(kLocksMethod, [this](runtime::PeerId, Bytes) { return on_locks(); });
   rpc_.handle(kOpenMethod, [this](runtime::PeerId, Bytes request) { return on_open(request); });
 }
@@ -47,6 +52,7 @@ KvNode::~KvNode() {
   rpc_.on_loss = nullptr;
   scope_.cancel_all();
   txn_.reset();
+  cluster_version_.reset();
   full_stores_.reset();
   upkeep_.reset();
   store_.reset();
@@ -63,11 +69,12 @@ range::NodeInfo KvNode::self_info() const {
   info.sql_address = options_.sql_address;
   info.http_address = options_.http_address;
   info.version = options_.version;
+  info.versions = version_.versions();
   return info;
 }
 
-Task<Result<range::Membership::Joined>> KvNode::find_place(runtime::CancelToken token) {
-  CO_ASSIGN_OR_RETURN(std::optional<range::Identity> known, co_await membership_.load());
+Task<Result<range::Membership::Joined>> KvNode::find_place(std::optional<range::Identity> known,
+                                                           runtime::CancelToken token) {
   range::Membership::Joined place;
   if (known) {
     CO_ASSIGN_OR_RETURN(std::string damage,
@@ -84,8 +91,17 @@ Task<Result<range::Membership::Joined>> KvNode::find_place(runtime::CancelToken 
     CO_ASSIGN_OR_RETURN(place, co_await membership_.join(options_.join, self, token));
   }
   place.identity.peers = options_.join;
-  CO_RETURN_IF_ERROR(co_await membership_.save(place.identity));
+  CO_RETURN_IF_ERROR(co_await save_place(&place));
   co_return std::move(place);
+}
+
+// The version first: an identity without it is taken for a directory of release 0.1.
+Task<Status> KvNode::save_place(const range::Membership::Joined* place) {
+  const Version active = place->first ? options_.newest : place->active;
+  const range::Identity& identity = place->identity;
+  CO_RETURN_IF_ERROR(
+      co_await version_.enter(identity.cluster, identity.node, active, place->promised));
+  co_return co_await membership_.save(identity);
 }
 
 // The store is damaged as a whole, and what it had promised is not known any more: nobody may speak
@@ -117,7 +133,7 @@ Task<Result<range::Membership::Joined>> KvNode::begin_anew(range::Identity old, 
   }
   place.identity.homes = std::move(old.homes);
   place.identity.homes.push_back({old.node, options_.address});
-  CO_RETURN_IF_ERROR(co_await membership_.save(place.identity));
+  CO_RETURN_IF_ERROR(co_await save_place(&place));
   if (options_.remove_checkpoint) options_.remove_checkpoint();
   CO_RETURN_IF_ERROR(co_await storage::remove_damaged_store(env_, options_.engine.directory));
   env_.log.warning("rejoined as node {}, replacing node {}", place.identity.node.value,
@@ -126,9 +142,12 @@ Task<Result<range::Membership::Joined>> KvNode::begin_anew(range::Identity old, 
 }
 
 Task<Status> KvNode::start(runtime::CancelToken token) {
+  CO_ASSIGN_OR_RETURN(std::optional<range::Identity> known, co_await membership_.load());
+  if (known) CO_RETURN_IF_ERROR(co_await version_.load(known->cluster, known->node));
   const std::string& listen = options_.listen.empty() ? options_.address : options_.listen;
   CO_RETURN_IF_ERROR(env_.network->listen(listen, options_.address));
-  CO_ASSIGN_OR_RETURN(range::Membership::Joined place, co_await find_place(token));
+  CO_ASSIGN_OR_RETURN(range::Membership::Joined place,
+                      co_await find_place(std::move(known), token));
   CO_RETURN_IF_ERROR(co_await open(std::move(place), token));
   started_ = true;
   co_return Status();
@@ -140,8 +159,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
     auto& peers = identity_.peers;
     if (std::find(peers.begin(), peers.end(), address) == peers.end()) peers.push_back(address);
   }
-  cluster_ =
-      std::make_unique<range::Cluster>(env_, clock_, identity_, self_info(), options_.planted);
+  cluster_ = std::make_unique<range::Cluster>(env_, clock_, version_, identity_, self_info(),
+                                              options_.planted);
   rpc_.on_loss = [this](runtime::PeerId peer, bool refused) { cluster_->lost(peer, refused); };
   for (const range::NodeInfo& node : place.nodes) cluster_->add(node);
   if (place.root) cluster_->learn_root(*place.root);
@@ -171,6 +190,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   CO_ASSIGN_OR_RETURN(std::unique_ptr<storage::CheckpointStore> checkpoint,
                       co_await options_.open_checkpoint(env_));
   CO_RETURN_IF_ERROR(co_await store_->open(std::move(checkpoint), *pusher_));
+  CO_RETURN_IF_ERROR(co_await version_.store_opened());
   // The store's epoch is durable and greater in each life.
   const uint64_t incarnation = store_->liveness().epoch().value;
   cluster_->mutable_self().incarnation = incarnation;
@@ -189,12 +209,15 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   txn_options.incarnation = incarnation;
   txn_options.bugs = options_.planted;
   txn_ = std::make_unique<txn::NodeClient>(*router_, clock_, env_, txn_options);
+  txn_->gate = &version_.gate();
   upkeep_ =
       std::make_unique<range::Upkeep>(env_, clock_, *cluster_, *store_, *router_, options_.upkeep);
   full_stores_ = std::make_unique<range::FullStores>(env_, *cluster_, *store_);
   router_->start();
   upkeep_->start();
-  membership_.serve(*cluster_, router_->system());
+  cluster_version_ =
+      std::make_unique<range::ClusterVersion>(*store_, system(), options_.finalize_after);
+  membership_.serve(*cluster_, *cluster_version_);
   if (!options_.join.empty() && place.nodes.empty() && !place.first)
     scope_.spawn(confirm_cluster());
   scope_.spawn(detect_deadlocks());
@@ -238,6 +261,31 @@ Task<Status> KvNode::drain(runtime::Instant deadline) {
   co_return co_await store_->drain(deadline);
 }
 
+RangeId KvNode::needed_for_quorum() {
+  for (const auto& [range, replica] : store_->replicas()) {
+    const range::RangeDescriptor& d = replica->descriptor();
+    const auto voters =
+        std::ranges::count(d.replicas, range::ReplicaRole::kVoter, &range::ReplicaDescriptor::role);
+    if (voters >= 3 && cluster_->has_quorum(d) && !cluster_->has_quorum(d, id())) return range;
+  }
+  return {};
+}
+
+Task<Status> KvNode::leave() {
+  departing_ = true;
+  Status removed = co_await cluster_version_->remove(id());
+  departing_ = version_.removed(id());
+  if (!departing_) co_return removed;
+  scope_.spawn(stop_soon());
+  co_return co_await version_.save();
+}
+
+// After the answer to the operator has left.
+Task<void> KvNode::stop_soon() {
+  (void)co_await runtime::sleep_for(*env_.executor, kHandOverTime);
+  report_failure(cancelled("the node was decommissioned"));
+}
+
 // --- deadlocks
 // ------------------------------------------------------------------------------------
 
@@ -255,7 +303,7 @@ std::vector<LockInfo> KvNode::local_locks() {
   return out;
 }
 
-Task<Result<Bytes>> KvNode::on_locks() { co_return encode(local_locks()); }
+Task<Result<Bytes>> KvNode::on_locks() { co_return proto::encode(local_locks()); }
 
 // Only while something waits here: the victim of a circle waits at some node, and that node finds
 // the same circle as all others and ends the wait.
@@ -319,18 +367,18 @@ Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<Txn
   runtime::PeerId peer = cluster_->peer(coordinator);
   if (peer == 0 || !cluster_->alive(coordinator)) co_return ended;  // its locks are orphans by that
   const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
-  Result<Bytes> answer = co_await rpc_.call(peer, kOpenMethod, encode(txns), deadline);
-  if (!answer.ok() || !decode(*answer, ended).ok()) ended.clear();
+  Result<Bytes> answer = co_await rpc_.call(peer, kOpenMethod, proto::encode(txns), deadline);
+  if (!answer.ok() || !proto::decode(*answer, ended).ok()) ended.clear();
   co_return std::move(ended);
 }
 
 // Answers with those of the asked that are not open here.
 Task<Result<Bytes>> KvNode::on_open(Bytes request) {
   std::vector<TxnId> txns;
-  CO_RETURN_IF_ERROR(decode(request, txns));
+  CO_RETURN_IF_ERROR(proto::decode(request, txns));
   if (txn_ == nullptr) co_return unavailable("this node is starting");
   std::erase_if(txns, [this](const TxnId& txn) { return txn_->is_open(txn); });
-  co_return encode(txns);
+  co_return proto::encode(txns);
 }
 
 Task<std::vector<LockInfo>> KvNode::collect_locks() {
@@ -345,7 +393,7 @@ Task<std::vector<LockInfo>> KvNode::collect_locks() {
   std::vector<LockInfo> locks = local_locks();
   for (const Result<Bytes>& answer : answers) {
     std::vector<LockInfo> theirs;
-    if (answer.ok() && decode(*answer, theirs).ok())
+    if (answer.ok() && proto::decode(*answer, theirs).ok())
       locks.insert(locks.end(), theirs.begin(), theirs.end());
   }
   co_return std::move(locks);

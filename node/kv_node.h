@@ -38,8 +38,10 @@ struct KvNodeOptions {
   std::string address;  // where other nodes reach this one, "host:port"
   std::string listen;   // where it listens for them; empty: at `address`
   std::string sql_address, http_address, version;
-  std::vector<std::string> join;  // nodes to ask for a place in their cluster
-  bool single = false;            // makes a cluster of its own without being told
+  std::vector<std::string> join;    // nodes to ask for a place in their cluster
+  bool single = false;              // makes a cluster of its own without being told
+  Version newest = kNewestVersion;  // tests: behaves as the binary whose newest version this is
+  runtime::Duration finalize_after = std::chrono::hours(24);
   int64_t max_clock_offset_micros = 500'000;
   runtime::Duration clock_patience = std::chrono::seconds(60);  // with one that is beyond that
   storage::EngineOptions engine;
@@ -74,6 +76,10 @@ class KvNode {
 
   // Hands over leases and lets the ends of transactions finish; then the node may go.
   runtime::Task<Status> drain(runtime::Instant deadline);
+  // A range of three or more replicas that has a quorum only with this node; zero: none.
+  RangeId needed_for_quorum();
+  // Removes this node from the cluster. Then on_failure is called with kCancelled.
+  runtime::Task<Status> leave();
 
   // How many clients have sessions here; decides where log syncs run. Null: none.
   std::function<size_t()> clients;
@@ -85,6 +91,7 @@ class KvNode {
   const runtime::Hlc& clock() const { return clock_; }
   runtime::Rpc& rpc() { return rpc_; }
   range::Cluster& cluster() { return *cluster_; }
+  range::ClusterVersion& cluster_version() { return *cluster_version_; }
   range::Store& store() { return *store_; }
   range::RangeRouter& router() { return *router_; }
   range::SystemKv& system() { return router_->system(); }
@@ -98,7 +105,10 @@ class KvNode {
 
  private:
   range::NodeInfo self_info() const;
-  runtime::Task<Result<range::Membership::Joined>> find_place(runtime::CancelToken token);
+  runtime::Task<Result<range::Membership::Joined>> find_place(std::optional<range::Identity> known,
+                                                              runtime::CancelToken token);
+  runtime::Task<Status> save_place(const range::Membership::Joined* place);
+  runtime::Task<void> stop_soon();
   runtime::Task<Result<range::Membership::Joined>> begin_anew(range::Identity old,
                                                               std::string damage,
                                                               runtime::CancelToken token);
@@ -119,11 +129,13 @@ class KvNode {
   const KvNodeOptions options_;
   runtime::Hlc clock_;
   runtime::Rpc rpc_;
+  range::NodeVersion version_;
   range::ClockWatch clock_watch_;
   range::Membership membership_;
   range::Identity identity_;
   bool started_ = false;
   bool failed_ = false;
+  bool departing_ = false;
   bool leaves_leases_ = false;  // told as draining, since its clock is out
   std::set<TxnId> blockers_;    // held what others waited for when last looked
   // In the order in which each needs the ones before; the destructor says how they go.
@@ -133,6 +145,7 @@ class KvNode {
   std::unique_ptr<range::Pusher> pusher_;
   std::unique_ptr<range::Upkeep> upkeep_;
   std::unique_ptr<range::FullStores> full_stores_;
+  std::unique_ptr<range::ClusterVersion> cluster_version_;
   std::unique_ptr<txn::NodeClient> txn_;
   runtime::TaskScope scope_;
 };

@@ -2,6 +2,7 @@
 
 #include "runtime/contain.h"
 #include "runtime/sync.h"
+#include "sql/catalog/released_format.h"
 #include "sql/schema/backfill.h"
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
@@ -13,6 +14,9 @@ namespace quorate::node {
 namespace {
 constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
 constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
+constexpr runtime::Duration kDrainPoll = std::chrono::milliseconds(100);
+constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
+constexpr runtime::Duration kLeaveLimit = std::chrono::seconds(30);
 
 // Apart from other garbage, since it waits for open transactions as any schema change does.
 runtime::Task<void> drop_orphans(runtime::Env* env, sql::CatalogManager* catalog) {
@@ -37,11 +41,14 @@ Node::Node(runtime::Env& env, NodeOptions options)
     : env_(env), options_(std::move(options)), kv_(env, options_.kv), scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
   kv_.rpc().handle(kDrainMethod, [this](runtime::PeerId, Bytes) { return on_drain(); });
+  kv_.rpc().handle(Admin::kMethod,
+                   [this](runtime::PeerId, Bytes r) { return on_admin(std::move(r)); });
 }
 
 // From the outside in: clients first, then what serves them.
 Node::~Node() {
   scope_.cancel_all();
+  kv_.rpc().stop();
   http_.reset();
   listener_.reset();
   services_.reset();
@@ -56,7 +63,8 @@ Status Node::health() const {
 
 runtime::Task<Status> Node::start(runtime::CancelToken token) {
   if (!options_.http_listen.empty()) {
-    http_ = std::make_unique<HttpServer>(env_, [this] { return health(); });
+    http_ = std::make_unique<HttpServer>(
+        env_, [this] { return stopping_ ? unavailable("draining") : health(); });
     http_->notices = [this] {
       const storage::Space space = kv_.store().engine().space();
       return space == storage::Space::kPlenty
@@ -73,6 +81,11 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     for (const sql::Session* s : services_->sessions) rows.push_back(s->activity());
     return rows;
   });
+  admin_ = std::make_unique<Admin>(kv_, *view_);
+  admin_->leave = [this] { return leave(); };
+  if (const sql::CatalogPtr now = catalog_->snapshot();
+      now != nullptr && !kv_.txn().active(Version::kFullCatalog) && sql::has_later_formats(*now))
+    kv_.cluster_version().finalize_soon();
   // Temporary files end where the store would begin to spare its disk.
   sql::StatementSpace space = options_.space;
   const storage::EngineOptions& engine = options_.kv.engine;
@@ -123,15 +136,44 @@ runtime::Task<void> Node::collect_garbage() {
   }
 }
 
+runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {
+  for (RangeId told; env_.executor->now() < deadline;) {
+    const RangeId range = kv_.needed_for_quorum();
+    if (!range) co_return;
+    if (std::exchange(told, range) != range)
+      env_.log.warning(
+          "drain: range {} would lose its quorum; waiting for another node (signal again to stop "
+          "now)",
+          range.value);
+    (void)co_await runtime::sleep_for(*env_.executor, kDrainPoll);
+  }
+}
+
 runtime::Task<Status> Node::drain(runtime::Duration limit) {
-  const runtime::Instant deadline = env_.executor->now() + limit;
-  kv_.cluster().mutable_self().draining = true;
+  runtime::Executor& executor = *env_.executor;
+  const runtime::Instant deadline = executor.now() + options_.drain_wait + limit;
+  const runtime::Duration for_leases = std::min(limit / 2, kLeaseDrainLimit);
+  stopping_ = kv_.cluster().mutable_self().draining = true;
+  CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, options_.drain_wait));
+  if (options_.keep_quorum) co_await wait_until_dispensable(deadline);
   // Leases first, while clients are still served: they follow to the other nodes without an outage.
-  Status drained = co_await kv_.drain(env_.executor->now() + limit / 2);
-  if (!drained.ok()) env_.log.info("drain: {}", drained.message());
+  Status drained = co_await kv_.drain(executor.now() + for_leases);
   if (listener_ != nullptr)
-    co_await listener_->drain(std::max(runtime::Duration(0), deadline - env_.executor->now()));
+    co_await listener_->drain(std::max(runtime::Duration(0), deadline - executor.now()));
+  // Again, for what their last commits left to do.
+  if (drained.ok()) drained = co_await kv_.drain(executor.now() + for_leases);
+  if (!drained.ok()) env_.log.info("drain: {}", drained.message());
   co_return co_await kv_.store().engine().checkpoint_now();
+}
+
+runtime::Task<Status> Node::leave() {
+  CO_RETURN_IF_ERROR(co_await drain(kLeaveLimit));
+  co_return co_await kv_.leave();
+}
+
+runtime::Task<Result<Bytes>> Node::on_admin(Bytes request) {
+  if (!serving()) co_return unavailable("the node is not serving yet");
+  co_return co_await admin_->serve(std::move(request));
 }
 
 runtime::Task<Result<Bytes>> Node::on_drain() {

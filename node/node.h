@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "node/admin.h"
 #include "node/cluster_view.h"
 #include "node/http.h"
 #include "node/kv_node.h"
@@ -24,6 +25,8 @@ struct NodeOptions {
   std::string sql_listen;   // where clients connect
   std::string http_listen;  // empty: no HTTP
   sql::StatementSpace space;
+  runtime::Duration drain_wait{0};  // for load balancers to notice that /health fails
+  bool keep_quorum = false;         // a drain waits while a range needs this node
   sql::AuthConfig auth;
 };
 
@@ -53,6 +56,9 @@ class Node {
 
  private:
   runtime::Task<Result<Bytes>> on_drain();
+  runtime::Task<Result<Bytes>> on_admin(Bytes request);
+  runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
+  runtime::Task<Status> leave();
   runtime::Task<void> collect_garbage();
 
   runtime::Env& env_;
@@ -60,6 +66,8 @@ class Node {
   KvNode kv_;
   std::unique_ptr<sql::CatalogManager> catalog_;
   std::unique_ptr<ClusterView> view_;
+  std::unique_ptr<Admin> admin_;
+  bool stopping_ = false;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<pgwire::PgListener> listener_;
   std::unique_ptr<HttpServer> http_;

@@ -140,6 +140,13 @@ void Connection::shut_down() {
   if (waiting_ || session_ == nullptr) leave_.cancel(shutdown_);
 }
 
+void Connection::drain() {
+  draining_ = true;
+  if (session_ == nullptr ||
+      (messages_ == messages_at_ready_ && session_->transaction_status() == 'I'))
+    shut_down();
+}
+
 // --- input ---
 
 Task<void> Connection::read_ahead() {
@@ -173,6 +180,7 @@ Task<Result<bool>> Connection::more_input() {
     Status s = co_await write_out();
     if (!s.ok()) co_return false;
   }
+  if (ending_) co_return false;
   in_.erase(0, in_at_);
   in_at_ = 0;
   if (in_.empty() && in_.capacity() > kKeptBytesMax) in_.shrink_to_fit();
@@ -433,6 +441,8 @@ void Connection::ready() {
   put_notifications();
   put_ready_for_query(out_, session_->transaction_status());
   flush_wanted_ = true;
+  messages_at_ready_ = messages_;
+  if (draining_) drain();
 }
 
 // Whether the message after the one being worked on (the first of pending()) is a Sync.

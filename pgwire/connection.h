@@ -50,6 +50,8 @@ class Connection final : private sql::ResultSink {
   void tick();
   // The server stops: idle clients go at once, others after their statement. 57P01.
   void shut_down();
+  // The same, but not before the open transaction has ended.
+  void drain();
 
  private:
   runtime::Task<void> serve();
@@ -132,6 +134,7 @@ class Connection final : private sql::ResultSink {
   bool lost_sync_ = false;
   bool skipping_ = false;  // to the next Sync, after an error
   bool copying_ = false;
+  bool draining_ = false;
   bool ending_ = false;   // no further message is taken
   Status shutdown_;       // why, where the server wants it
   bool waiting_ = false;  // for the client's next message
@@ -147,7 +150,7 @@ class Connection final : private sql::ResultSink {
   Status ahead_error_;
   bool reading_ahead_ = false;
   runtime::WaitList ahead_done_;
-  uint64_t messages_ = 0, messages_at_tick_ = 0;
+  uint64_t messages_ = 0, messages_at_tick_ = 0, messages_at_ready_ = 0;
   int64_t ticks_in_message_ = 0;
   runtime::CancelSource leave_;  // ends waits for the client: shutdown
   runtime::TaskScope scope_;

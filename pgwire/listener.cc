@@ -70,7 +70,13 @@ Task<void> PgListener::tick() {
 
 Task<void> PgListener::drain(runtime::Duration limit) {
   if (listener_ != nullptr) listener_->close();
+  for (Connection* c : connections_) c->drain();
+  co_await wait_for_clients(limit);
   for (Connection* c : connections_) c->shut_down();
+  co_await wait_for_clients(Connection::kTick);
+}
+
+Task<void> PgListener::wait_for_clients(runtime::Duration limit) {
   runtime::Instant deadline = env_.executor->now() + limit;
   while (!connections_.empty()) {
     Status s = co_await gone_.wait(runtime::CancelToken(), deadline);

@@ -27,7 +27,7 @@ class PgListener {
   std::string local_address() const { return listener_->local_address(); }
   size_t connections() const { return connections_.size(); }
 
-  // No new clients; idle ones are told 57P01, others after their statement. Returns when all have
+  // No new clients; idle ones are told 57P01, others after their transaction. Returns when all have
   // gone or the time is over.
   runtime::Task<void> drain(runtime::Duration limit);
 
@@ -35,6 +35,7 @@ class PgListener {
   runtime::Task<void> accept_all();
   runtime::Task<void> serve(std::unique_ptr<runtime::Stream> stream);
   runtime::Task<void> tick();
+  runtime::Task<void> wait_for_clients(runtime::Duration limit);
 
   runtime::Env& env_;
   SessionFactory factory_;

@@ -7,6 +7,7 @@
 #include "range/eval/evaluation.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
+#include "range/wire/messages.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -23,17 +24,6 @@ constexpr runtime::Duration kResolutionRetry = std::chrono::milliseconds(50);
 // Intents that a sweep looks at, and transactions that are found out about beside each other for
 // it.
 constexpr size_t kSweepMax = 1'000, kSweptMax = 64;
-constexpr size_t kHandOverFormat = 1;
-
-struct HandOver {
-  uint64_t format = kHandOverFormat;
-  Timestamp clock;
-  std::vector<LockTable::Exported> locks;
-  template <class A>
-  void serialize(A& a) {
-    a(format, clock, locks);
-  }
-};
 
 // One batch on its way. Lives in serve()'s frame.
 struct ServedBatch {
@@ -778,14 +768,12 @@ Bytes LeaseholderImpl::export_locks() {
   HandOver blob;
   blob.clock = context_.clock().now();
   blob.locks = state_.locks.export_held();
-  return encode(blob);
+  return proto::encode(blob);
 }
 
 Status LeaseholderImpl::import_locks(BytesView bytes) {
   HandOver blob;
-  RETURN_IF_ERROR(decode(bytes, blob));
-  if (blob.format != kHandOverFormat)
-    return corruption("lease transfer data has an unknown format");
+  RETURN_IF_ERROR(proto::decode(bytes, blob));
   // At or above every read that was served there.
   context_.clock().forward(blob.clock);
   if (!planted_.forget_reads) state_.reads.raise_low_water(blob.clock);

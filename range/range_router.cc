@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "base/proto.h"
 #include "range/keys.h"
 #include "runtime/fault_points.h"
 
@@ -20,8 +21,6 @@ constexpr uint64_t kLookUpPatienceMs = 500;
 // end tells that it waited in vain; and for telling the client that nobody serves. At most an
 // eighth of it.
 constexpr runtime::Duration kAnswerTime = std::chrono::milliseconds(500);
-// Room for most requests at once.
-constexpr size_t kRequestBytesUsual = 512;
 
 bool has_effects(const BatchRequest& request) {
   for (const Request& r : request.requests) {
@@ -212,17 +211,14 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
   } unregister{calls_, registered};
   runtime::CancelHook forward;
   forward.hook(token, [](void* c) { static_cast<Call*>(c)->cancel.cancel(cancelled()); }, &call);
-  Bytes encoded;
-  encoded.reserve(kRequestBytesUsual);
-  Encoder encoder(encoded);
-  encoder(*request);
+  Bytes encoded = proto::encode(*request);
   auto answer = co_await rpc_.call(peer, Store::kBatchMethod, std::move(encoded), deadline,
                                    call.cancel.token());
   if (!answer.ok()) {
     response.error = token.cancelled() ? token.status() : answer.status();
     co_return response;
   }
-  Status decoded = decode(*answer, response);
+  Status decoded = proto::decode(*answer, response);
   if (!decoded.ok()) {
     response.outcome = Outcome::kError;
     response.error = decoded;

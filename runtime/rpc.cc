@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/proto.h"
 #include "runtime/rpc_frames.h"
 
 namespace quorate::runtime {
@@ -49,8 +50,9 @@ Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instan
     ~Registration() { map.erase(id); }
   } registration{pending_, id};
   pending_[id] = &pending;
-  env_.network->send(to, Channel::kRpcRequest,
-                     encode(RpcRequestFrame{id, method, std::move(request)}));
+  env_.network->send(
+      to, Channel::kRpcRequest,
+      proto::encode(RpcRequestFrame{id, method, std::move(request), version_number(announced)}));
   Status waited = co_await pending.answer.wait(token, deadline);
   if (!waited.ok()) co_return waited;
   co_return pending.answer.take();
@@ -58,34 +60,42 @@ Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instan
 
 void Rpc::on_request(PeerId from, BytesView frame) {
   RpcRequestFrame header;
-  if (!decode(frame, header).ok()) {
-    env_.log.warning("malformed request from {}", env_.network->address(from));
+  if (Status read = proto::decode(frame, header, newest); !read.ok()) {
+    ++unreadable_;
+    env_.log.warning("request from {} refused: {}", env_.network->address(from), read.message());
     return;
   }
-  serving_.spawn_now(serve(from, header.id, header.method, std::move(header.body)));
+  serving_.spawn_now(serve(from, std::move(header)));
 }
 
-Task<void> Rpc::serve(PeerId from, uint64_t id, RpcMethod method, Bytes request) {
-  RpcReplyFrame reply{id, {}, {}};
+Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
+  const RpcMethod method = request.method;
+  RpcReplyFrame reply{request.id, {}, {}};
   auto found = handlers_.find(method);
   if (found == handlers_.end()) {
     reply.status = unavailable("unknown request type " + std::to_string(method));
   } else if (serving_.size() > inflight_max_) {
     reply.status = unavailable("too many requests in progress", sqlstate::kTooManyConnections);
   } else {
-    Result<Bytes> result = co_await found->second(from, std::move(request));
+    Result<Bytes> result = co_await found->second(from, std::move(request.body));
     if (result.ok()) {
       reply.body = std::move(result).value();
     } else {
       reply.status = result.status();
+      if (reply.status.code() == StatusCode::kCorruption) {
+        env_.log.warning("request {} from {} (cluster version {}): {}", method,
+                         env_.network->address(from),
+                         std::max(request.cluster_version, version_number(Version::kProtobuf)),
+                         reply.status.message());
+      }
     }
   }
-  env_.network->send(from, Channel::kRpcReply, encode(reply));
+  env_.network->send(from, Channel::kRpcReply, proto::encode(reply));
 }
 
 void Rpc::on_reply(PeerId from, BytesView frame) {
   RpcReplyFrame reply;
-  if (!decode(frame, reply).ok()) {
+  if (!proto::decode(frame, reply).ok()) {
     env_.log.warning("malformed reply from {}", env_.network->address(from));
     return;
   }

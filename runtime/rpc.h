@@ -12,6 +12,7 @@
 #include <functional>
 #include <string>
 
+#include "base/version.h"
 #include "runtime/env.h"
 #include "runtime/sync.h"
 
@@ -19,6 +20,8 @@ namespace quorate::runtime {
 
 using RpcMethod = uint16_t;
 using RpcHandler = std::function<Task<Result<Bytes>>(PeerId from, Bytes request)>;
+
+struct RpcRequestFrame;
 
 class Rpc {
  public:
@@ -37,16 +40,20 @@ class Rpc {
                            CancelToken token = {});
   size_t serving() const { return serving_.size(); }  // requests in progress here
 
+  Version newest = kNewestVersion;     // requests with fields of a later version are refused
+  Version announced = Version::kNone;  // sent with each request
+  uint64_t unreadable() const { return unreadable_; }  // requests refused so far
+
  private:
   struct Pending;
   void on_request(PeerId from, BytesView frame);
   void on_reply(PeerId from, BytesView frame);
   void lost(PeerId peer, bool refused);
-  Task<void> serve(PeerId from, uint64_t id, RpcMethod method, Bytes request);
+  Task<void> serve(PeerId from, RpcRequestFrame request);
 
   Env& env_;
   const size_t inflight_max_;
-  uint64_t next_id_ = 1;
+  uint64_t next_id_ = 1, unreadable_ = 0;
   absl::flat_hash_map<uint64_t, Pending*> pending_;
   std::map<RpcMethod, RpcHandler> handlers_;
   TaskScope serving_;

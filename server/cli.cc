@@ -5,11 +5,14 @@
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
+#include <iostream>
 
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
+#include "server/admin_client.h"
 #include "server/auth_files.h"
 #include "server/demo.h"
+#include "server/inspect.h"
 #include "server/node_thread.h"
 
 namespace quorate::server {
@@ -43,7 +46,9 @@ struct StartFlags {
   std::string hba, password_file;
   bool audit = false;
   bool single = false, insecure = false;
-  uint32_t replace_after = 300;  // seconds
+  uint32_t replace_after = 300;                                           // seconds
+  uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
+  uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
 };
 
@@ -89,6 +94,11 @@ int start(const StartFlags& flags) {
   kv.join = flags.join;
   kv.single = flags.single;
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
+  kv.newest = Version(flags.newest);
+  kv.finalize_after = std::chrono::seconds(flags.finalize_after);
+  options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
+  options.node.keep_quorum = true;
+  options.drain = std::chrono::seconds(flags.drain_limit);
   const Result<sql::AuthConfig> auth = load_auth_files(flags.hba, flags.password_file);
   if (!auth.ok()) return fail(auth.status());
   options.node.auth = *auth;
@@ -162,7 +172,120 @@ struct ClientCall {
       *out = unavailable("no node answers at " + address);
     real->stop();
   }
+  static runtime::Task<void> run(runtime::Task<Status> task, Status* out, runtime::RealEnv* real) {
+    *out = co_await task;
+    real->stop();
+  }
 };
+
+void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
+  start
+      ->add_option("--drain-wait", flags.drain_wait,
+                   "seconds that /health fails after SIGTERM before sessions are closed")
+      ->capture_default_str();
+  start
+      ->add_option(
+          "--drain-limit", flags.drain_limit,
+          "seconds that a stopping node waits for open transactions and for a quorum without it")
+      ->capture_default_str();
+  start
+      ->add_option("--finalize-after", flags.finalize_after,
+                   "seconds that all nodes run a new release before the upgrade becomes final")
+      ->capture_default_str();
+  start
+      ->add_option("--newest", flags.newest,
+                   "for tests: act as a binary that knows no later cluster version")
+      ->check(CLI::Range(version_number(kOldestVersion), version_number(kNewestVersion)));
+}
+
+struct AdminFlags {
+  std::optional<node::AdminCommand> command;
+  std::string rpc = StartFlags().rpc;
+  uint64_t node = 0;
+  uint32_t timeout = 0;  // seconds; 0: the command's default
+  bool hold = false, finalize = false;
+};
+
+void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& address,
+                        AdminFlags& flags) {
+  using Command = node::AdminCommand;
+  const auto add = [&](CLI::App* parent, const char* name, Command command, uint32_t timeout,
+                       const char* help) {
+    CLI::App* sub = parent->add_subcommand(name, help);
+    CLI::Option* rpc =
+        sub->add_option("--rpc", flags.rpc, "RPC address of any node")->check(address);
+    if (command == Command::kDecommission)
+      rpc->required()->description("RPC address of the node");
+    else
+      rpc->capture_default_str();
+    sub->add_option("--timeout", flags.timeout, fmt::format("seconds to wait; default {}", timeout))
+        ->check(CLI::PositiveNumber);
+    sub->callback([&flags, command, timeout] {
+      flags.command = flags.hold ? Command::kHold : flags.finalize ? Command::kFinalize : command;
+      if (flags.timeout == 0) flags.timeout = timeout;
+    });
+    return sub;
+  };
+  add(nodes, "status", Command::kStatus, 10, "list the nodes of the cluster");
+  add(nodes, "wait", Command::kWait, 300,
+      "wait until every range has all its replicas, up to date");
+  add(nodes, "decommission", Command::kDecommission, 24 * 3600,
+      "move all replicas away from a node, then remove and stop it");
+  add(nodes, "remove", Command::kRemove, 30, "remove a dead node for good")
+      ->add_option("node", flags.node, "its id")
+      ->required();
+  CLI::App* cluster = app.add_subcommand("cluster", "manage a running cluster");
+  cluster->require_subcommand(1);
+  CLI::App* version =
+      add(cluster, "version", Command::kVersion, 60, "show, hold or finalize the cluster version");
+  CLI::Option* hold = version->add_flag("--hold", flags.hold, "keep the version until --finalize");
+  version->add_flag("--finalize", flags.finalize, "raise the version now; this cannot be undone")
+      ->excludes(hold);
+}
+
+int administer(const AdminFlags& flags) {
+  const node::AdminRequest request{*flags.command, NodeId(flags.node)};
+  const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
+  return as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
+    return ClientCall::run(run_admin(&env, &rpc, flags.rpc, request, timeout), out, real);
+  });
+}
+
+struct InspectFlags {
+  std::string data, type, hex;
+  bool stored = false, list = false;
+};
+
+CLI::App* add_inspect_command(CLI::App& app, InspectFlags& flags) {
+  CLI::App* sub = app.add_subcommand("inspect", "print a message or a stored record as text");
+  CLI::Option* type = sub->add_option("type", flags.type, "a message of the .proto files");
+  sub->add_option("hex", flags.hex, "its bytes in hex; default: raw bytes from standard input");
+  sub->add_flag("--stored", flags.stored, "the bytes are a record as the store keeps it")
+      ->needs(type);
+  CLI::Option* data =
+      sub->add_option("--data", flags.data, "print identity and versions of a data directory")
+          ->excludes(type);
+  sub->add_flag("--list", flags.list, "print all messages with their fields")->excludes(type, data);
+  return sub->require_option();
+}
+
+Result<std::string> inspection(const InspectFlags& flags) {
+  if (flags.list) return list_contract();
+  if (flags.type.empty()) return inspect_directory(flags.data);
+  Bytes bytes;
+  if (flags.hex.empty())
+    bytes.assign(std::istreambuf_iterator<char>(std::cin), {});
+  else if (!from_hex(flags.hex, bytes))
+    return invalid_argument("the bytes are not valid hex");
+  return inspect_message(flags.type, bytes, flags.stored);
+}
+
+int inspect(const InspectFlags& flags) {
+  const Result<std::string> text = inspection(flags);
+  if (!text.ok()) return fail(text.status());
+  fmt::print("{}", *text);
+  return 0;
+}
 
 }  // namespace
 
@@ -219,6 +342,7 @@ int run_command_line(int argc, char** argv) {
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
+  add_upgrade_flags(start_command, flags);
 
   std::string target;
   CLI::App* init_command =
@@ -248,6 +372,10 @@ int run_command_line(int argc, char** argv) {
       node_command->add_subcommand("drain", "move all leases away from a node");
   drain_command->add_option("--rpc", target, "RPC address of the node")->required()->check(address);
 
+  AdminFlags admin_flags;
+  add_admin_commands(app, node_command, address, admin_flags);
+  InspectFlags inspect_flags;
+  CLI::App* inspect_command = add_inspect_command(app, inspect_flags);
   CLI::App* version_command = app.add_subcommand("version", "print the version");
 
   CLI11_PARSE(app, argc, argv);
@@ -256,6 +384,8 @@ int run_command_line(int argc, char** argv) {
     return 0;
   }
   if (start_command->parsed()) return start(flags);
+  if (admin_flags.command) return administer(admin_flags);
+  if (inspect_command->parsed()) return inspect(inspect_flags);
   if (init_command->parsed()) {
     const int code =
         as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {

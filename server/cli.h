@@ -1,4 +1,4 @@
-// The command line: `quorate start | init | demo | node drain | version`. A command gives the
+// The command line: `quorate start | init | demo | node | cluster | inspect | version`. A command gives the
 // process's exit code: 0, 1 for a failure that was told on stderr, and the parser's own code for a
 // wrong command line.
 #pragma once

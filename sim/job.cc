@@ -125,6 +125,10 @@ constexpr PlantedName kPlanted[] = {
     {"rows_sent_twice", &PlantedBugs::rows_sent_twice},
     {"failed_block_commits", &PlantedBugs::failed_block_commits},
     {"copy_fail_ends", &PlantedBugs::copy_fail_ends},
+    {"finalize_without_promise", &PlantedBugs::finalize_without_promise},
+    {"join_unfenced", &PlantedBugs::join_unfenced},
+    {"gate_below_raft", &PlantedBugs::gate_below_raft},
+    {"ungated_field", &PlantedBugs::ungated_field},
 };
 #endif
 

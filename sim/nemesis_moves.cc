@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/archive.h"
+#include "base/proto.h"
 #include "range/keys.h"
 #include "range/store/retirement.h"
 #include "runtime/sync.h"
@@ -216,7 +216,7 @@ Task<void> tell_left(KvNode* node, NodeId left, range::RangeDescriptor after) {
     if (peer == 0) co_return;
     const runtime::Instant deadline = node->env().executor->now() + std::chrono::seconds(1);
     auto answer = co_await node->store().rpc().call(peer, range::Retirement::kDescriptorMethod,
-                                                    encode(after), deadline);
+                                                    proto::encode(after), deadline);
     if (answer.ok()) co_return;
     Status slept =
         co_await runtime::sleep_for(*node->env().executor, std::chrono::milliseconds(20));

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/archive.h"
 #include "range/cluster/membership.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
@@ -18,11 +17,12 @@ using runtime::Task;
 // What a second copy of the node's request to join does.
 Task<Status> join_again(KvNode* node, std::string at) {
   range::NodeInfo self;
+  self.versions = node->cluster().version().versions();
   self.address = node->cluster().find(node->id())->address;
   const runtime::Instant deadline = node->env().executor->now() + std::chrono::seconds(5);
   const runtime::PeerId peer = node->env().network->peer(at);
   auto answer = co_await node->store().rpc().call(peer, range::Membership::kJoinMethod,
-                                                  encode(self), deadline);
+                                                  range::Membership::join_request(self), deadline);
   co_return answer.status();
 }
 

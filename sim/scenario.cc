@@ -9,6 +9,7 @@
 #include "sim/sim_cluster.h"
 #include "sim/sql_node.h"
 #include "sim/timeline/replica_sampler.h"
+#include "sim/upgrader.h"
 #include "sim/workloads/kv_workload.h"
 
 namespace quorate::sim {
@@ -109,6 +110,10 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   if (o.nodes == 3 && patience.chance(0.5)) n.upkeep.replace_after = ms(600'000);
   n.txn.run_bytes = 100 + bulk.below(2'000);
   n.txn.load_bytes_max = 200 + bulk.below(4'000);
+  if (options.workload.name == Upgrader::kWorkload) {
+    n.newest = kOldestVersion;
+    n.finalize_after = ms(random.below(10'000));
+  }
   return o;
 }
 
@@ -126,6 +131,8 @@ class Scenario {
         watch_(cluster_),
         served_(cluster_.size()) {
     draw_points();
+    if (options.workload.name == Upgrader::kWorkload)
+      upgrader_.emplace(cluster_, random_.fork("upgrader"));
     if (profile_.wild_clocks) workload_->forgive_real_time();
     if (options.log != nullptr) {
       options.log->open(world_, cluster_.hosts());
@@ -178,9 +185,12 @@ class Scenario {
   std::string final_check();
   void look();
   void serve();
+  const std::string& violation() const {
+    return upgrade_violation_.empty() ? watch_.violation() : upgrade_violation_;
+  }
   // Until `done`, or a violation, or the limit.
   bool run_until(const std::function<bool()>& done, runtime::Duration limit) {
-    return world_.run_until([&] { return !watch_.violation().empty() || done(); }, limit);
+    return world_.run_until([&] { return !violation().empty() || done(); }, limit);
   }
   template <class T>
   static Task<void> keep_result(Task<T> task, std::optional<T>* out) {
@@ -202,6 +212,8 @@ class Scenario {
   const Nemesis::Profile profile_;
   Nemesis nemesis_;
   Watch watch_;
+  std::optional<Upgrader> upgrader_;
+  std::string upgrade_violation_;
   std::unique_ptr<ReplicaSampler> sampler_;
   std::vector<uint64_t> served_;  // by node: the life that has sessions
   bool serving_ = false;
@@ -222,6 +234,7 @@ void Scenario::draw_points() {
 
 void Scenario::look() {
   watch_.look();
+  if (upgrader_ && upgrade_violation_.empty()) upgrade_violation_ = upgrader_->look();
   watch_.look_for_damage(nemesis_.rotten());
   if (sampler_ != nullptr) sampler_->look();
   world_.after(kLookEvery, [this, alive = alive_] {
@@ -279,8 +292,8 @@ std::string Scenario::judge() {
   run_until([] { return false; }, ms(2'000));
   wrong = break_and_heal();
   if (options_.record != nullptr) return {};
-  if (wrong.empty()) wrong = final_check();
-  return watch_.violation().empty() ? wrong : watch_.violation();
+  if (wrong.empty() && violation().empty()) wrong = final_check();
+  return violation().empty() ? wrong : violation();
 }
 
 std::string Scenario::break_and_heal() {
@@ -288,12 +301,18 @@ std::string Scenario::break_and_heal() {
   serving_ = true;
   serve();
   nemesis_.start();
+  if (upgrader_) upgrader_->start();
   const runtime::Duration faults = ms(8'000 + random_.below(22'000));
   run_until([] { return false; }, std::min(faults, options_.until));
   if (options_.record != nullptr) return {};
   phase("everything heals");
   nemesis_.heal();
   points_.stop();
+  if (upgrader_) {
+    upgrader_->finish();
+    if (!run_until([&] { return upgrader_->done(); }, kHealLimit))
+      return "the healed cluster does not finalize its version";
+  }
   // The healed cluster must serve again, not only end what it had.
   const uint64_t before = workload_->counts().committed;
   run_until([] { return false; }, ms(1'000 + random_.below(4'000)));

@@ -37,6 +37,7 @@ SimCluster::SimCluster(runtime::SimWorld& world, Options options)
   for (size_t i = 0; i < options_.nodes; ++i) {
     auto slot = std::make_unique<Slot>();
     slot->host = "n" + std::to_string(i + 1);
+    slot->binary = options_.node.newest;
     slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
     if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();
     slots_.push_back(std::move(slot));
@@ -73,6 +74,7 @@ void SimCluster::start(size_t i) {
   slot.env = std::make_unique<SimNodeEnv>(world_, slot.host);
   node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
+  options.newest = slot.binary;
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
   options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb](runtime::Env& env) {
     return lmdb == nullptr ? open_map(&env, disk) : storage::LmdbCheckpointDisk::open(&env, lmdb);
@@ -103,6 +105,7 @@ Task<void> SimCluster::run_start(SimCluster* cluster, size_t i, SimNode* node) {
 // Called from inside the node: it goes in an event of its own.
 void SimCluster::failed(size_t i, const Status& why, bool starts) {
   world_.line(fmt::format("{} has failed: {}", host(i), why.to_string()));
+  if (range::is_wrong_binary(why)) binary(i) = kNewestVersion;
   const uint64_t failed_incarnation = incarnation(i);
   const bool damaged =
       starts && why.code() == StatusCode::kCorruption && slots_[i]->replaced_if_damaged;

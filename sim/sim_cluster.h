@@ -51,6 +51,8 @@ class SimCluster {
 
   void start(size_t i);  // nothing where it is up
   void start_all();
+  // The newest cluster version of the binary that it starts with. One that is refused is replaced.
+  Version& binary(size_t i) { return slots_[i]->binary; }
   void kill(size_t i, runtime::SimCrash how);
   // Kills it and takes its disks away: what starts there next is a new node at the old address.
   void wipe(size_t i);
@@ -99,6 +101,7 @@ class SimCluster {
  private:
   struct Slot {
     std::string host;
+    Version binary = kNewestVersion;
     std::shared_ptr<storage::MapCheckpointDisk> checkpoint;
     std::shared_ptr<storage::LmdbCheckpointDisk> lmdb;  // null: the model is used
     bool replaced_if_damaged = false;

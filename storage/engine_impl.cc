@@ -8,13 +8,12 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "storage/engine_format.h"
+#include "storage/format_file.h"
 #include "storage/run_body.h"
 
 namespace quorate::storage {
 namespace {
 
-constexpr std::string_view kFormatFile = "FORMAT";
-constexpr std::string_view kFormatText = "quorate store, format ";
 // Of the memtable where the disk is short of space. Each may change a page of its own.
 constexpr size_t kRowsWithoutSpaceMax = 4'096;
 // LMDB's free space is asked for at most this often.
@@ -87,11 +86,11 @@ runtime::Task<Status> EngineImpl::check_format(bool fresh) {
       good = std::from_chars(digits, text.data() + text.size(), number).ec == std::errc();
     }
     if (!good) co_return corruption(fmt::format("\"{}\" is damaged", path));
-    if (number > kStoreFormat) {
+    if (number > kNewestFileFormat) {
       co_return failed_precondition(
           fmt::format("the store in \"{}\" has format {}, this version of the server knows formats "
                       "up to {}",
-                      options_.directory, number, kStoreFormat));
+                      options_.directory, number, kNewestFileFormat));
     }
     if (fresh) {
       co_return corruption(

@@ -2,7 +2,7 @@
 //
 // Nothing here knows a clock, a disk or a socket. Everything that is stored or sent has `serialize`
 // (base/archive.h). What is stored is framed, numbered and checksummed by its keeper (storage);
-// what is sent is guarded by the handshake between nodes.
+// what is sent is described by raft/raft.proto.
 #pragma once
 
 #include <map>

@@ -1,5 +1,6 @@
 #include "raft/driver/multi_raft.h"
 
+#include "base/archive.h"
 #include "base/mark.h"
 #include "raft/driver/raft_frame.h"
 #include "runtime/sync.h"
@@ -193,7 +194,7 @@ void MultiRaft::mark(Group& group) {
 
 void MultiRaft::receive(BytesView bytes) {
   RaftFrame frame;
-  if (!decode(bytes, frame).ok()) {
+  if (!proto::decode(bytes, frame).ok()) {
     env_.log.warning("malformed raft frame of {} bytes", bytes.size());
     return;
   }
@@ -224,7 +225,7 @@ void MultiRaft::receive(BytesView bytes) {
 void MultiRaft::send_stray(StoreId to, Message message) {
   if (failed_) return;
   message.clock = clock_.now();
-  send_(to, encode(RaftFrame{options_.store, to, {std::move(message)}}));
+  send_(to, proto::encode(RaftFrame{options_.store, to, {std::move(message)}}));
 }
 
 void MultiRaft::wake_all() {
@@ -357,12 +358,12 @@ bool MultiRaft::flush_outbox() {
       for (const Entry& e : m.entries) bytes += e.bytes();
       frame.messages.push_back(std::move(m));
       if (bytes >= kFrameEntryBytes) {
-        send_(to, encode(frame));
+        send_(to, proto::encode(frame));
         frame.messages.clear();
         bytes = 0;
       }
     }
-    if (!frame.messages.empty()) send_(to, encode(frame));
+    if (!frame.messages.empty()) send_(to, proto::encode(frame));
   }
   return true;
 }

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "base/archive.h"
 #include "base/mark.h"
+#include "base/proto.h"
 
 namespace quorate::range {
 namespace {
@@ -114,12 +114,12 @@ void ClockWatch::ask_all() {
 
 runtime::Task<void> ClockWatch::ask(runtime::PeerId peer) {
   const int64_t asked = steady();
-  Bytes question = encode(clock_.wall_micros());
+  Bytes question = proto::encode(clock_.wall_micros());
   const runtime::Instant deadline = env_.executor->now() + kAnswerTime;
   auto answer = co_await rpc_.call(peer, kClockMethod, std::move(question), deadline);
   const int64_t came = steady();
   uint64_t theirs = 0;
-  if (!answer.ok() || !decode(*answer, theirs).ok()) co_return;
+  if (!answer.ok() || !proto::decode(*answer, theirs).ok()) co_return;
   auto known = peers_.find(peer);
   if (known == peers_.end()) co_return;
   known->second.silent_since.reset();
@@ -137,14 +137,14 @@ runtime::Task<void> ClockWatch::ask(runtime::PeerId peer) {
 // it.
 runtime::Task<Result<Bytes>> ClockWatch::on_question(Bytes request) {
   uint64_t theirs = 0;
-  CO_RETURN_IF_ERROR(decode(request, theirs));
+  CO_RETURN_IF_ERROR(proto::decode(request, theirs));
   const uint64_t own = clock_.wall_micros();
   if (std::abs(static_cast<int64_t>(own - theirs)) > clock_.max_offset_micros()) {
     MARK("range: who asks for the time has another");
     watch_until_ = steady() + kWatchOn;
     begin();
   }
-  co_return encode(own);
+  co_return proto::encode(own);
 }
 
 void ClockWatch::judge() {

@@ -3,25 +3,16 @@
 #include <algorithm>
 
 #include "base/archive.h"
+#include "range/cluster/gossip_codec.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
 
-struct Cluster::Gossip {
-  std::string cluster;
-  Timestamp clock;
-  std::vector<NodeInfo> nodes;
-  std::optional<RangeDescriptor> root;
-  template <class A>
-  void serialize(A& a) {
-    a(cluster, clock, nodes, root);
-  }
-};
-
-Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, Identity identity, NodeInfo self,
-                 PlantedBugs planted)
+Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, Identity identity,
+                 NodeInfo self, PlantedBugs planted)
     : env_(env),
       clock_(clock),
+      version_(version),
       identity_(std::move(identity)),
       self_(std::move(self)),
       made_(env.executor->now()),
@@ -52,9 +43,11 @@ runtime::PeerId Cluster::peer(NodeId id) const {
 
 std::vector<runtime::PeerId> Cluster::others() const {
   std::set<std::string> addresses;
-  for (const Identity::Home& home : identity_.homes) addresses.insert(home.address);
+  for (const Identity::Home& home : identity_.homes) {
+    if (!version_.removed(home.node)) addresses.insert(home.address);
+  }
   for (const auto& [id, node] : nodes_) {
-    if (node.incarnation != 0) addresses.insert(node.address);
+    if (node.incarnation != 0 && !version_.removed(id)) addresses.insert(node.address);
   }
   addresses.erase(self_.address);
   addresses.erase(std::string());
@@ -69,6 +62,16 @@ bool Cluster::alive(NodeId id) const {
   if (id == self_.id) return true;
   auto it = heard_.find(id);
   return it != heard_.end() && !displaced(id) && env_.executor->now() - it->second < kSilence;
+}
+
+bool Cluster::has_quorum(const RangeDescriptor& range, NodeId without) const {
+  size_t voters = 0, living = 0;
+  for (const ReplicaDescriptor& r : range.replicas) {
+    if (r.role == ReplicaRole::kLearner) continue;
+    ++voters;
+    if (r.node != without && alive(r.node) && reachable(r.node)) ++living;
+  }
+  return living * 2 > voters;
 }
 
 runtime::Duration Cluster::silence(NodeId id) const {
@@ -131,28 +134,30 @@ void Cluster::settle_address(const NodeInfo& node) {
 }
 
 void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
-  Gossip g;
-  if (!decode(frame, g).ok()) {
+  pb::Gossip g;
+  if (!parse(frame, &g).ok()) {
     env_.log.warning("malformed gossip");
     return;
   }
-  if (g.cluster != identity_.cluster) return;  // a stray node of another cluster
-  if (Status s = clock_.update(g.clock); !s.ok()) {
+  if (g.cluster() != identity_.cluster) return;  // a stray node of another cluster
+  if (Status s = clock_.update(Timestamp(g.clock())); !s.ok()) {
     env_.log.warning("gossip refused: {}", s.message());
     return;
   }
-  for (const NodeInfo& node : g.nodes) merge(node);
+  for (const pb::NodeInfo& node : g.nodes()) merge(from_message(node));
+  version_.learn(g.version());
   std::erase_if(unreachable_, [&](NodeId id) { return peer(id) == from; });
-  if (g.root) learn_root(*g.root);
+  if (const auto root = root_of(g)) learn_root(*root);
 }
 
 runtime::Task<void> Cluster::loop() {
   for (;;) {
     ++self_.beat;
+    self_.versions = version_.versions();
     nodes_[self_.id] = self_;
-    Gossip g{identity_.cluster, clock_.now(), {}, root_};
-    for (const auto& [id, node] : nodes_) g.nodes.push_back(node);
-    Bytes frame = encode(g);
+    pb::Gossip g = gossip_of(*this);
+    g.set_clock(clock_.now().packed);
+    const Bytes frame = g.SerializeAsString();
     std::set<std::string> told{self_.address};
     for (const auto& [id, node] : nodes_) {
       if (id == self_.id || !told.insert(node.address).second) continue;
@@ -164,6 +169,8 @@ runtime::Task<void> Cluster::loop() {
       env_.network->send(env_.network->peer(address), runtime::Channel::kGossip, frame);
     }
     co_await keep_identity();
+    Status saved = co_await version_.save();
+    if (!saved.ok()) env_.log.info("could not save the cluster version: {}", saved.message());
     Status slept = co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(500));
     if (!slept.ok()) co_return;
   }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/planted.h"
+#include "range/cluster/node_version.h"
 #include "range/descriptor.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
@@ -31,11 +32,9 @@ struct NodeInfo {
   uint64_t ranges = 0, leases = 0;
   Timestamp oldest_read;  // of its open transactions; zero: none. What they read is kept
   uint8_t space = 0;      // of its store's device: storage::Space
-  template <class A>
-  void serialize(A& a) {
-    a(id, address, sql_address, http_address, version, incarnation, beat, started, draining, ranges,
-      leases, oldest_read, space);
-  }
+  Versions versions;
+  bool leaving = false;  // being decommissioned
+  Bytes unknown;         // fields of a later release, passed on as they came
 };
 
 // What is kept beside the store. Cluster and node never change once given.
@@ -68,12 +67,13 @@ class Cluster {
   static constexpr const char* kIdentityFile = "identity";
   static constexpr size_t kAddressesMax = 1000;  // and homes, remembered for the next start
 
-  Cluster(runtime::Env& env, runtime::Hlc& clock, Identity identity, NodeInfo self,
-          PlantedBugs planted = {});
+  Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, Identity identity,
+          NodeInfo self, PlantedBugs planted = {});
   ~Cluster();
 
   void start();  // begins to gossip
   const Identity& identity() const { return identity_; }
+  NodeVersion& version() const { return version_; }
   NodeId self() const { return self_.id; }
   NodeInfo& mutable_self() { return self_; }
   const std::map<NodeId, NodeInfo>& nodes() const { return nodes_; }  // this one included
@@ -91,8 +91,10 @@ class Cluster {
   // How long nobody has heard of it; zero for this node itself.
   runtime::Duration silence(NodeId id) const;
   // Another node listens at its address now: it never comes back under this id, unless elsewhere.
-  // So is an id that was given to a node which took another.
-  bool displaced(NodeId id) const { return displaced_.contains(id); }
+  // So is an id that was given to a node which took another, and one that was removed.
+  bool displaced(NodeId id) const { return displaced_.contains(id) || version_.removed(id); }
+  // Whether a majority of the range's voters lives, not counting `without`.
+  bool has_quorum(const RangeDescriptor& range, NodeId without = {}) const;
   // Rpc::on_loss.
   void lost(runtime::PeerId peer, bool refused);
   // False only when it is known that this life of the coordinator has ended (or has been silent for
@@ -105,7 +107,6 @@ class Cluster {
   void learn_root(const RangeDescriptor& root);
 
  private:
-  struct Gossip;
   runtime::Task<void> loop();
   void on_gossip(runtime::PeerId from, BytesView frame);
   void merge(const NodeInfo& node);
@@ -116,6 +117,7 @@ class Cluster {
 
   runtime::Env& env_;
   runtime::Hlc& clock_;
+  NodeVersion& version_;
   Identity identity_;
   NodeInfo self_;
   std::map<NodeId, NodeInfo> nodes_;

@@ -2,6 +2,7 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
+#include "range/wire/messages.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -20,20 +21,7 @@ constexpr BytesView kOutdatedKey = "outdated";  // this disk is an old copy: nev
 constexpr BytesView kPeersKey =
     "supported";  // the stores with a promise_key, since local keys can't be listed
 
-enum class Kind : uint8_t { kAsk = 1, kGranted = 2, kClosed = 3, kOutdated = 4 };
-
 }  // namespace
-
-struct Liveness::Frame {
-  Kind kind = Kind::kAsk;
-  StoreId from, to;
-  StoreEpoch epoch;
-  Timestamp until, clock;
-  template <class A>
-  void serialize(A& a) {
-    a(kind, from, to, epoch, until, clock);
-  }
-};
 
 Liveness::Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& clock, Options options,
                    Send send)
@@ -176,13 +164,13 @@ void Liveness::ask(StoreId peer) {
   StoreEpoch& epoch = asked_with_[peer];
   if (epoch < epoch_) epoch = epoch_;
   const Timestamp now = clock_.now();
-  send_(peer, encode(Frame{Kind::kAsk, options_.store, peer, epoch,
-                           now.add_micros(micros(options_.support)), now}));
+  send_(peer, proto::encode(SupportFrame{SupportKind::kAsk, options_.store, peer, epoch,
+                                         now.add_micros(micros(options_.support)), now}));
 }
 
 void Liveness::receive(BytesView bytes) {
-  Frame frame;
-  if (!decode(bytes, frame).ok()) {
+  SupportFrame frame;
+  if (!proto::decode(bytes, frame).ok()) {
     env_.log.warning("malformed liveness frame");
     return;
   }
@@ -196,10 +184,10 @@ void Liveness::receive(BytesView bytes) {
     return;
   }
   switch (frame.kind) {
-    case Kind::kAsk:
+    case SupportKind::kAsk:
       scope_.spawn_now(grant(frame.from, frame.epoch, frame.until));
       break;
-    case Kind::kGranted: {
+    case SupportKind::kGranted: {
       if (frame.epoch != asked_with_[frame.from]) {
         MARK("range: a promise of an earlier epoch");
         break;
@@ -209,7 +197,7 @@ void Liveness::receive(BytesView bytes) {
       if (lapsed_.erase(frame.from) > 0 || first) on_change();
       break;
     }
-    case Kind::kOutdated:
+    case SupportKind::kOutdated:
       // Of an earlier life: late. Of this one: it was lived before, and what was promised then is
       // not on this disk.
       if (frame.epoch.value >> kIncarnationShift != epoch_.value >> kIncarnationShift) {
@@ -220,7 +208,7 @@ void Liveness::receive(BytesView bytes) {
       env_.log.error("s{} has seen a later incarnation of this store", frame.from.value);
       scope_.spawn(give_up());
       break;
-    case Kind::kClosed:
+    case SupportKind::kClosed:
       if (frame.epoch < asked_with_[frame.from]) break;
       MARK("range: support was withdrawn and is asked for anew");
       asked_with_[frame.from] = frame.epoch.next();
@@ -256,7 +244,8 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
     // Late, or from a store that has lost a life it had lived: an old copy of its disk. The asker
     // knows which (safety: damaged-replica).
     MARK("range: support is asked for in an earlier life");
-    send_(from, encode(Frame{Kind::kOutdated, options_.store, from, epoch, {}, clock_.now()}));
+    send_(from, proto::encode(SupportFrame{
+                    SupportKind::kOutdated, options_.store, from, epoch, {}, clock_.now()}));
     co_return;
   }
   if (!promise.withdrawn &&
@@ -266,8 +255,8 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   }
   if (epoch < promise.epoch ||
       (epoch == promise.epoch && promise.withdrawn && !options_.planted.regrant_closed_epoch)) {
-    send_(from,
-          encode(Frame{Kind::kClosed, options_.store, from, promise.epoch, {}, clock_.now()}));
+    send_(from, proto::encode(SupportFrame{
+                    SupportKind::kClosed, options_.store, from, promise.epoch, {}, clock_.now()}));
     co_return;
   }
   const bool new_epoch = epoch != promise.epoch || promise.withdrawn;
@@ -289,8 +278,8 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
     view_.set_supports(from, epoch);
     on_change();
   }
-  send_(from,
-        encode(Frame{Kind::kGranted, options_.store, from, epoch, promise.until, clock_.now()}));
+  send_(from, proto::encode(SupportFrame{SupportKind::kGranted, options_.store, from, epoch,
+                                         promise.until, clock_.now()}));
 }
 
 runtime::Task<void> Liveness::withdraw_expired() {

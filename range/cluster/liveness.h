@@ -72,7 +72,6 @@ class Liveness {
       a(epoch, until, withdrawn);
     }
   };
-  struct Frame;
   runtime::Task<void> loop();
   runtime::Task<void> renew();
   runtime::Task<void> withdraw_expired();

@@ -1,21 +1,10 @@
 #include "range/cluster/membership.h"
 
 #include "base/archive.h"
-#include "range/keys.h"
+#include "range/cluster/gossip_codec.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
-
-struct Membership::JoinAnswer {
-  std::string cluster;
-  NodeId node;
-  std::vector<NodeInfo> nodes;
-  std::optional<RangeDescriptor> root;
-  template <class A>
-  void serialize(A& a) {
-    a(cluster, node, nodes, root);
-  }
-};
 
 Membership::Membership(runtime::Env& env, runtime::Rpc& rpc) : env_(env), rpc_(rpc) {
   rpc_.handle(kJoinMethod,
@@ -65,19 +54,23 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
     const std::string& address = addresses[turn % addresses.size()];
     if (address != self.address) {
       const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(5);
-      auto answer = co_await rpc_.call(env_.network->peer(address), kJoinMethod, encode(self),
+      auto answer = co_await rpc_.call(env_.network->peer(address), kJoinMethod, join_request(self),
                                        deadline, token);
       if (answer.ok()) {
-        JoinAnswer a;
-        CO_RETURN_IF_ERROR(decode(*answer, a));
+        pb::JoinAnswer a;
+        CO_RETURN_IF_ERROR(parse(*answer, &a));
+        const pb::Gossip& known = a.cluster();
         Joined joined;
-        joined.identity.cluster = a.cluster;
-        joined.identity.node = a.node;
+        joined.identity.cluster = known.cluster();
+        joined.identity.node = NodeId(a.node());
         joined.identity.peers = addresses;
-        joined.nodes = a.nodes;
-        joined.root = a.root;
+        for (const pb::NodeInfo& node : known.nodes()) joined.nodes.push_back(from_message(node));
+        joined.root = root_of(known);
+        joined.active = Version(known.version().active());
+        joined.promised = Version(known.version().promised());
         co_return joined;
       }
+      if (is_wrong_binary(answer.status())) co_return answer.status();
       if (turn % (addresses.size() * 20) == 0) {
         env_.log.info("not in a cluster yet: {} says: {}", address, answer.status().message());
       }
@@ -89,28 +82,29 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
   }
 }
 
-void Membership::serve(Cluster& cluster, SystemKv& system) {
+Bytes Membership::join_request(const NodeInfo& self) {
+  return to_message(self).SerializeAsString();
+}
+
+void Membership::serve(Cluster& cluster, ClusterVersion& version) {
   cluster_ = &cluster;
-  system_ = &system;
+  version_ = &version;
 }
 
 runtime::Task<Result<Bytes>> Membership::on_join(Bytes request) {
-  NodeInfo node;
-  CO_RETURN_IF_ERROR(decode(request, node));
+  pb::NodeInfo asked;
+  CO_RETURN_IF_ERROR(parse(request, &asked));
+  NodeInfo node = from_message(asked);
   if (cluster_ == nullptr)
     co_return unavailable("the cluster is not initialized: run `quorate init` on one node");
-  // A node that asks again because the answer was lost gets a further number; the first stays
-  // unused.
-  CO_ASSIGN_OR_RETURN(uint64_t id, co_await system_->take(keys::system_key("next_node"), 1, 2));
-  node.id = NodeId(id);
+  CO_ASSIGN_OR_RETURN(Version promised, co_await version_->admit(&node));
   cluster_->add(node);
-  env_.log.info("node {} at {} joins", id, node.address);
-  JoinAnswer answer;
-  answer.cluster = cluster_->identity().cluster;
-  answer.node = node.id;
-  for (const auto& [other, info] : cluster_->nodes()) answer.nodes.push_back(info);
-  answer.root = cluster_->root();
-  co_return encode(answer);
+  env_.log.info("node {} at {} joins", node.id.value, node.address);
+  pb::JoinAnswer answer;
+  answer.set_node(node.id.value);
+  *answer.mutable_cluster() = gossip_of(*cluster_);
+  answer.mutable_cluster()->mutable_version()->set_promised(version_number(promised));
+  co_return answer.SerializeAsString();
 }
 
 runtime::Task<Result<Bytes>> Membership::on_init() {
@@ -123,7 +117,9 @@ runtime::Task<Result<Bytes>> Membership::on_init() {
 
 runtime::Task<Result<Bytes>> Membership::on_cluster() {
   if (cluster_ == nullptr) co_return unavailable("this node has not joined a cluster yet");
-  co_return Bytes(cluster_->identity().cluster);
+  pb::Greeting own;
+  own.set_cluster(cluster_->identity().cluster);
+  co_return own.SerializeAsString();
 }
 
 runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
@@ -135,12 +131,17 @@ runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
     for (const std::string& address : addresses) {
       if (address == own_address) continue;
       const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
-      auto answer =
-          co_await rpc_.call(env_.network->peer(address), kClusterMethod, Bytes(), deadline);
-      if (!answer.ok()) continue;
-      if (*answer == own) co_return Status();
+      const runtime::PeerId peer = env_.network->peer(address);
+      std::string theirs = cluster_->version().other_cluster(peer);
+      if (theirs.empty()) {
+        auto answer = co_await rpc_.call(peer, kClusterMethod, Bytes(), deadline);
+        pb::Greeting greeting;
+        if (!answer.ok() || !parse(*answer, &greeting).ok()) continue;
+        theirs = greeting.cluster();
+      }
+      if (theirs == own) co_return Status();
       stranger = failed_precondition("the data directory belongs to another cluster (" + own +
-                                     ") than the node at " + address + " (" + *answer + ")");
+                                     ") than the node at " + address + " (" + theirs + ")");
     }
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(500)));
   }

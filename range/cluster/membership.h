@@ -12,7 +12,7 @@
 #include <functional>
 
 #include "range/cluster/cluster.h"
-#include "range/system_kv.h"
+#include "range/cluster/cluster_version.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
@@ -31,21 +31,23 @@ class Membership {
 
   // Waits until this node is told to be the first (true), or was let in by one of `addresses`
   // (false); the identity and what is known of the others are then in place. A node that had an
-  // identity asks for another place in its cluster, and is never the first.
+  // identity asks for another place in its cluster, and is never the first. Fails if its binary does not fit the cluster's version.
   struct Joined {
     Identity identity;
     bool first = false;
     std::vector<NodeInfo> nodes;
     std::optional<RangeDescriptor> root;
+    Version active = Version::kNone, promised = Version::kNone;  // the cluster's; none if first
   };
   runtime::Task<Result<Joined>> join(std::vector<std::string> addresses, NodeInfo self,
                                      runtime::CancelToken token);
+  static Bytes join_request(const NodeInfo& self);
   Joined make_first() const;
   // What `quorate init` does: a join() that waits makes this node the first.
   void tell_to_be_first() { told_to_be_first_ = true; }
 
   // From now on this node lets others in. Both outlive this.
-  void serve(Cluster& cluster, SystemKv& system);
+  void serve(Cluster& cluster, ClusterVersion& version);
 
   // For a node that had an identity: whether those at `addresses` belong to the same cluster. Ok as
   // soon as one does, or when nobody has said otherwise for some rounds; an error names what
@@ -56,7 +58,6 @@ class Membership {
   static runtime::Task<Status> init(runtime::Env& env, runtime::Rpc& rpc, std::string address);
 
  private:
-  struct JoinAnswer;
   runtime::Task<Result<Bytes>> on_join(Bytes request);
   runtime::Task<Result<Bytes>> on_init();
   runtime::Task<Result<Bytes>> on_cluster();
@@ -64,7 +65,7 @@ class Membership {
   runtime::Env& env_;
   runtime::Rpc& rpc_;
   Cluster* cluster_ = nullptr;
-  SystemKv* system_ = nullptr;
+  ClusterVersion* version_ = nullptr;
   bool told_to_be_first_ = false;
   bool has_identity_ = false;
 };

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/archive.h"
 #include "base/mark.h"
 #include "raft/core/quorum.h"
+#include "range/wire/messages.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -25,22 +25,6 @@ bool lives(const Cluster& cluster, NodeId node) {
 }
 
 }  // namespace
-
-struct FullStores::Sizes {
-  struct Size {
-    RangeId range;
-    uint64_t bytes = 0;
-    template <class A>
-    void serialize(A& a) {
-      a(range, bytes);
-    }
-  };
-  std::vector<Size> sizes;
-  template <class A>
-  void serialize(A& a) {
-    a(sizes);
-  }
-};
 
 Space space_at(const Cluster& cluster, NodeId node) {
   const NodeInfo* info = cluster.find(node);
@@ -150,31 +134,31 @@ std::set<ReplicaId> FullStores::held_back(const Replica& replica) {
 }
 
 runtime::Task<void> FullStores::ask(NodeId node, std::set<RangeId> ranges) {
-  Sizes ours;
+  std::vector<RangeSize> ours;
   for (RangeId range : ranges) {
     const Replica* replica = store_.find(range);
     if (replica == nullptr || replica->leaseholder() == nullptr) continue;
-    ours.sizes.push_back({range, store_.engine().span_stats(replica->descriptor().span).bytes});
-    if (ours.sizes.size() % kSizesAStep == 0) co_await runtime::yield(*env_.executor);
+    ours.push_back({range, store_.engine().span_stats(replica->descriptor().span).bytes});
+    if (ours.size() % kSizesAStep == 0) co_await runtime::yield(*env_.executor);
   }
-  if (ours.sizes.empty()) co_return;
+  if (ours.empty()) co_return;
   const runtime::Instant deadline = env_.executor->now() + kRoomPatience;
-  auto answer =
-      co_await store_.rpc().call(cluster_.peer(node), kShrinksMethod, encode(ours), deadline);
+  auto answer = co_await store_.rpc().call(cluster_.peer(node), kShrinksMethod, proto::encode(ours),
+                                           deadline);
   std::vector<RangeId> smaller;
-  if (!answer.ok() || !decode(*answer, smaller).ok()) smaller.clear();
+  if (!answer.ok() || !proto::decode(*answer, smaller).ok()) smaller.clear();
   MARK_IF(!smaller.empty(), "range: a full store gets what makes it emptier");
   shrinking_[node] = std::set<RangeId>(smaller.begin(), smaller.end());
 }
 
 // Which of the replicas here hold more than their ranges do by now.
 runtime::Task<Result<Bytes>> FullStores::on_shrinks(Bytes request) {
-  Sizes theirs;
-  CO_RETURN_IF_ERROR(decode(request, theirs));
+  std::vector<RangeSize> theirs;
+  CO_RETURN_IF_ERROR(proto::decode(request, theirs));
   std::vector<RangeId> smaller;
-  for (size_t i = 0; i < theirs.sizes.size(); ++i) {
+  for (size_t i = 0; i < theirs.size(); ++i) {
     if (i % kSizesAStep == kSizesAStep - 1) co_await runtime::yield(*env_.executor);
-    const auto [range, bytes] = theirs.sizes[i];
+    const auto [range, bytes] = theirs[i];
     const Replica* replica = store_.find(range);
     if (replica == nullptr || !replica->started()) continue;
     // Sizes are estimates, and what comes takes room before it gives any back.
@@ -182,7 +166,7 @@ runtime::Task<Result<Bytes>> FullStores::on_shrinks(Bytes request) {
     const uint64_t own = store_.engine().span_stats(replica->descriptor().span).bytes;
     if (own > bytes + clearly + kSizeNoise) smaller.push_back(range);
   }
-  co_return encode(smaller);
+  co_return proto::encode(smaller);
 }
 
 }  // namespace quorate::range

@@ -34,7 +34,6 @@ class FullStores {
   static constexpr runtime::RpcMethod kShrinksMethod = 18;
 
  private:
-  struct Sizes;
   std::set<ReplicaId> held_back(const Replica& replica);
   runtime::Task<void> ask(NodeId node, std::set<RangeId> ranges);
   runtime::Task<Result<Bytes>> on_shrinks(Bytes request);

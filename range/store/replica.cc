@@ -29,8 +29,17 @@ Result<CommandView> view_command(BytesView encoded) {
   uint64_t size = 0;
   d.varint(size);
   if (!d.ok() || d.rest().size() != size) return corruption("malformed command");
+  if (c.format != Command().format) return corruption("a command of a later release");
   v.operations = d.rest();
   return v;
+}
+
+// Planted bug gate_below_raft: an effect that the entry does not ask for.
+std::shared_ptr<const Bytes> with_stamp(RangeId range, LogIndex index, BytesView operations) {
+  storage::WriteBatch batch;
+  batch.put(storage::Keyspace::kRange,
+            keys::range_record_key(range, keys::RangeRecord::kGc) + index.to_string(), "applied");
+  return std::make_shared<const Bytes>(Bytes(operations) + batch.bytes());
 }
 
 }  // namespace
@@ -291,7 +300,7 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
   CommandView v;
   if (!encoded.empty()) {
     auto viewed = view_command(encoded);
-    CHECK_MSG(viewed.ok(), "an applied command can't be read");
+    CHECK_MSG(viewed.ok(), "an applied command is damaged or needs a newer release");
     v = std::move(*viewed);
     clock().forward(v.command.clock);
     if (v.command.lease_term != entry.term && conf == nullptr) {
@@ -301,7 +310,11 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
       return;
     }
   }
-  if (conf == nullptr) {
+  if (conf == nullptr && store_.options().planted.gate_below_raft &&
+      store_.cluster().version().gate().active(kNewestVersion)) {
+    const auto stamped = with_stamp(range(), entry.index, v.operations);
+    engine().apply(range(), entry.index, stamped, *stamped);
+  } else if (conf == nullptr) {
     engine().apply(range(), entry.index, payload, v.operations);
   } else {
     storage::WriteBatch batch;

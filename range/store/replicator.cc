@@ -46,9 +46,14 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
   for (size_t i = 0; i < descriptor.replicas.size(); ++i) {
     const ReplicaDescriptor& r = descriptor.replicas[i];
     const bool damaged = retirement_.damaged(descriptor.id, r.replica);
+    const NodeInfo* node = cluster_.find(r.node);
     std::string why;
     if (damaged) {
       why = "it is damaged";
+    } else if (cluster_.version().removed(r.node)) {
+      why = "its node was removed";
+    } else if (node != nullptr && node->leaving && r.node != cluster_.self()) {
+      why = "its node is being decommissioned";
     } else if (cluster_.displaced(r.node)) {
       why = "another node is at its address";
     } else if (cluster_.silence(r.node) >= options_.replace_after) {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/archive.h"
 #include "base/mark.h"
+#include "range/wire/messages.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -19,15 +19,6 @@ constexpr auto kReportEvery = std::chrono::seconds(5);
 constexpr size_t kDamagedMax = 10'000;
 
 }  // namespace
-
-struct Retirement::Damage {
-  RangeId range;
-  ReplicaId replica;
-  template <class A>
-  void serialize(A& a) {
-    a(range, replica);
-  }
-};
 
 Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store)
     : env_(env), cluster_(cluster), store_(store) {
@@ -49,26 +40,26 @@ bool Retirement::damaged(RangeId range, ReplicaId replica) const {
 
 runtime::Task<Result<Bytes>> Retirement::on_describe(Bytes request) {
   RangeId range;
-  CO_RETURN_IF_ERROR(decode(request, range));
+  CO_RETURN_IF_ERROR(proto::decode(request, range));
   Replica* replica = store_.find(range);
   if (replica == nullptr || !replica->started())
     co_return not_found("no replica of range " + range.to_string() + " on this node");
   if (replica->conf().joint())
     co_return unavailable("range " + range.to_string() + " is changing its replicas");
-  co_return encode(replica->descriptor());
+  co_return proto::encode(replica->descriptor());
 }
 
 runtime::Task<Result<Bytes>> Retirement::on_descriptor(Bytes request) {
   RangeDescriptor now;
-  CO_RETURN_IF_ERROR(decode(request, now));
+  CO_RETURN_IF_ERROR(proto::decode(request, now));
   CO_RETURN_IF_ERROR(co_await end_if_removed(std::move(now)));
   co_return Bytes();
 }
 
 runtime::Task<Result<Bytes>> Retirement::on_damaged(Bytes request) {
-  std::vector<Damage> told;
-  CO_RETURN_IF_ERROR(decode(request, told));
-  for (const Damage& d : told) {
+  std::vector<DamagedReplica> told;
+  CO_RETURN_IF_ERROR(proto::decode(request, told));
+  for (const DamagedReplica& d : told) {
     if (store_.local_leaseholder(d.range) == nullptr) continue;
     if (damaged_.size() >= kDamagedMax) damaged_.clear();  // they say it again
     damaged_[d.range] = d.replica;
@@ -93,7 +84,7 @@ runtime::Task<void> Retirement::tell(NodeId node, RangeDescriptor after) {
   runtime::PeerId peer = cluster_.peer(node);
   if (peer == 0 || !cluster_.alive(node)) co_return;
   const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-  (void)co_await store_.rpc().call(peer, kDescriptorMethod, encode(after), deadline);
+  (void)co_await store_.rpc().call(peer, kDescriptorMethod, proto::encode(after), deadline);
 }
 
 // --- what this store's own replicas do
@@ -116,9 +107,10 @@ runtime::Task<bool> Retirement::is_known(RangeDescriptor now, ReplicaId own) {
     runtime::PeerId peer = cluster_.peer(r.node);
     if (peer == 0 || !cluster_.alive(r.node)) continue;
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-    auto answer = co_await store_.rpc().call(peer, kDescribeMethod, encode(now.id), deadline);
+    auto answer =
+        co_await store_.rpc().call(peer, kDescribeMethod, proto::encode(now.id), deadline);
     RangeDescriptor theirs;
-    if (!answer.ok() || !decode(*answer, theirs).ok() || theirs.id != now.id ||
+    if (!answer.ok() || !proto::decode(*answer, theirs).ok() || theirs.id != now.id ||
         theirs.generation < now.generation || !removes(theirs, own)) {
       MARK("range: a removed replica stays until others know");
       co_return false;
@@ -199,9 +191,9 @@ runtime::Task<void> Retirement::ask_about(RangeId range, std::vector<NodeId> nod
     runtime::PeerId peer = cluster_.peer(node);
     if (node == cluster_.self() || peer == 0 || !cluster_.alive(node)) continue;
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-    auto answer = co_await store_.rpc().call(peer, kDescribeMethod, encode(range), deadline);
+    auto answer = co_await store_.rpc().call(peer, kDescribeMethod, proto::encode(range), deadline);
     RangeDescriptor now;
-    if (!answer.ok() || !decode(*answer, now).ok() || now.id != range) continue;
+    if (!answer.ok() || !proto::decode(*answer, now).ok() || now.id != range) continue;
     Status ended = co_await end_if_removed(std::move(now));
     if (!ended.ok()) env_.log.debug("r{}: {}", range.value, ended.message());
     if (!store_.replica_id(range)) co_return;
@@ -209,12 +201,12 @@ runtime::Task<void> Retirement::ask_about(RangeId range, std::vector<NodeId> nod
 }
 
 runtime::Task<void> Retirement::report_damaged() {
-  std::vector<Damage> damages;
+  std::vector<DamagedReplica> damages;
   for (const auto& [range, replica] : store_.damaged_replicas())
     damages.push_back({range, replica});
   if (damages.empty()) co_return;
   MARK("range: damaged replicas are reported");
-  const Bytes report = encode(damages);
+  const Bytes report = proto::encode(damages);
   std::vector<NodeId> nodes;
   for (const auto& [id, node] : cluster_.nodes()) {
     if (id != cluster_.self() && cluster_.alive(id)) nodes.push_back(id);
@@ -225,7 +217,7 @@ runtime::Task<void> Retirement::report_damaged() {
     if (peer != 0) (void)co_await store_.rpc().call(peer, kDamagedMethod, report, deadline);
   }
   // Those that were removed meanwhile and did not hear of it.
-  for (const Damage& d : damages) co_await ask_about(d.range, nodes);
+  for (const DamagedReplica& d : damages) co_await ask_about(d.range, nodes);
 }
 
 }  // namespace quorate::range

@@ -42,7 +42,6 @@ class Retirement {
   static constexpr runtime::RpcMethod kDamagedMethod = 9;
 
  private:
-  struct Damage;
   runtime::Task<Result<Bytes>> on_describe(Bytes request);
   runtime::Task<Result<Bytes>> on_descriptor(Bytes request);
   runtime::Task<Result<Bytes>> on_damaged(Bytes request);

@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
+#include "range/wire/messages.h"
 #include "runtime/fault_points.h"
 
 namespace quorate::range {
@@ -61,11 +62,11 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
 
 runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
   auto request = std::make_shared<BatchRequest>();
-  CO_RETURN_IF_ERROR(decode(encoded, *request));
+  CO_RETURN_IF_ERROR(proto::decode(encoded, *request));
   if (raft_ == nullptr) co_return unavailable("the store is not open yet");
   BatchResponse response;
   if (!serve_in_place(*request, &response)) response = co_await serve(std::move(request), {});
-  co_return encode(response);
+  co_return proto::encode(response);
 }
 
 // One read that nothing stands in the way of (docs/decisions/0012).
@@ -354,6 +355,7 @@ std::vector<RangeStatus> Store::status() {
     storage::SpanStats stats = engine_->span_stats(s.descriptor.span);
     s.bytes = stats.bytes;
     s.rows = stats.rows;
+    s.node = options_.node;
     out.push_back(std::move(s));
   }
   return out;
@@ -464,22 +466,6 @@ runtime::Task<void> Store::start_child(RangeId range, raft::HardState hard_state
 
 // --- snapshots ---
 
-struct Store::SnapshotChunk {
-  StoreId to;
-  RangeId range;
-  RangeDescriptor descriptor;
-  uint64_t stream = 0;
-  uint64_t number = 0;
-  bool last = false;
-  StoreId from;
-  raft::Message message;  // with the last chunk: stepped when the state lies ready
-  Bytes bytes;
-  template <class A>
-  void serialize(A& a) {
-    a(to, range, descriptor, stream, number, last, from, message, bytes);
-  }
-};
-
 void Store::send_snapshot(RangeId range, raft::Message message) {
   if (!streaming_.insert({range, message.to}).second) return;
   scope_.spawn(stream_snapshot(range, std::move(message)));
@@ -542,7 +528,7 @@ runtime::Task<void> Store::stream_snapshot(RangeId range, raft::Message message)
       chunk.message.clock = clock_.now();
     }
     const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(30);
-    auto answer = co_await rpc_.call(peer, kSnapshotMethod, encode(chunk), deadline);
+    auto answer = co_await rpc_.call(peer, kSnapshotMethod, proto::encode(chunk), deadline);
     if (!answer.ok()) {
       MARK("range: a snapshot breaks off");
       outcome = answer.status();
@@ -568,7 +554,7 @@ runtime::Task<void> Store::rest_after_snapshot(std::pair<RangeId, ReplicaId> wha
 
 runtime::Task<Result<Bytes>> Store::on_snapshot_chunk(runtime::PeerId, Bytes request) {
   SnapshotChunk chunk;
-  CO_RETURN_IF_ERROR(decode(request, chunk));
+  CO_RETURN_IF_ERROR(proto::decode(request, chunk));
   if (raft_ == nullptr) co_return unavailable("the store is not open yet");
   // The store that was meant may have been at this address before.
   if (chunk.to != options_.id) {

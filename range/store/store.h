@@ -47,11 +47,14 @@ struct RangeStatus {
   Term term;
   LogIndex applied, commit, last;
   uint64_t bytes = 0, rows = 0;
+  NodeId node;  // of the replica that reports
   template <class A>
   void serialize(A& a) {
-    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows);
+    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node);
   }
 };
+
+struct SnapshotChunk;
 
 class Store {
  public:
@@ -147,7 +150,6 @@ class Store {
 
  private:
   struct IncomingSnapshot;
-  struct SnapshotChunk;
   runtime::Task<Status> start_replica(RangeId range);
   Status check_records(RangeId range);
   runtime::Task<void> stop_damaged(Status why);

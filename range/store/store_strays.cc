@@ -2,6 +2,7 @@
 // a candidate finds a voter.
 #include "base/mark.h"
 #include "range/store/store_internal.h"
+#include "range/wire/messages.h"
 
 namespace quorate::range {
 namespace {
@@ -10,25 +11,6 @@ constexpr auto kStrayPatience = std::chrono::milliseconds(500);
 constexpr size_t kStraysMax = 1000;
 constexpr auto kStrayAskPatience = std::chrono::seconds(2);
 constexpr size_t kBecomingMax = 16;
-
-// What a store that is asked for a vote asks the candidate's store.
-struct VoterQuery {
-  RangeId range;
-  StoreId store;      // who asks
-  ReplicaId replica;  // as which it was asked for its vote
-  template <class A>
-  void serialize(A& a) {
-    a(range, store, replica);
-  }
-};
-struct VoterAnswer {
-  RangeDescriptor descriptor;
-  raft::LeaderBinding binding;  // to the last leader that the candidate's replica followed
-  template <class A>
-  void serialize(A& a) {
-    a(descriptor, binding);
-  }
-};
 
 }  // namespace
 
@@ -74,12 +56,12 @@ void Store::on_stray(StoreId from, raft::Message message) {
 // What a voter needs to know that has nothing of the range but its name.
 runtime::Task<Result<Bytes>> Store::on_voter_query(Bytes request) {
   VoterQuery query;
-  CO_RETURN_IF_ERROR(decode(request, query));
+  CO_RETURN_IF_ERROR(proto::decode(request, query));
   Replica* replica = raft_ == nullptr ? nullptr : find(query.range);
   if (replica == nullptr || !replica->started() ||
       own_replica(replica->descriptor(), query.store) != query.replica)
     co_return unavailable("the requester is not a known member of this range");
-  co_return encode(
+  co_return proto::encode(
       VoterAnswer{replica->descriptor(), replica->group().core().hard_state().binding});
 }
 
@@ -96,12 +78,12 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
   const runtime::Instant deadline = env_.executor->now() + kStrayAskPatience;
   Result<Bytes> answer = unavailable("the requesting node is unknown");
   if (peer != 0) {
-    answer = co_await rpc_.call(peer, kVoterMethod, encode(VoterQuery{range, options_.id, self}),
-                                deadline);
+    answer = co_await rpc_.call(peer, kVoterMethod,
+                                proto::encode(VoterQuery{range, options_.id, self}), deadline);
   }
   becoming_voters_.erase(range);
   VoterAnswer known;
-  if (!answer.ok() || !decode(*answer, known).ok() || known.descriptor.id != range ||
+  if (!answer.ok() || !proto::decode(*answer, known).ok() || known.descriptor.id != range ||
       own_replica(known.descriptor, options_.id) != self) {
     MARK("range: who asks for a vote can't tell the range");
     co_return;

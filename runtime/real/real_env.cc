@@ -134,7 +134,6 @@ RealEnv::~RealEnv() = default;
 void RealEnv::adopt() { parts_->reactor.adopt(); }
 void RealEnv::run() { parts_->reactor.run(); }
 void RealEnv::stop() { parts_->reactor.stop(); }
-void RealEnv::set_cluster_id(std::string id) { parts_->network.set_cluster_id(std::move(id)); }
 std::string RealEnv::message_address() const { return parts_->network.local_address(); }
 void RealEnv::disconnect(PeerId peer) { parts_->network.disconnect(peer); }
 

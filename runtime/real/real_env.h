@@ -45,8 +45,6 @@ class RealEnv {
   // Runs the reactor on the calling thread until stop().
   void run();
   void stop();  // from any thread
-  // Nodes of another cluster are refused from now on.
-  void set_cluster_id(std::string id);
   // Where messages arrive, with the port that was given for ":0"; after listen().
   std::string message_address() const;
   // Closes the connections to a peer: for tests.

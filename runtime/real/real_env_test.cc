@@ -295,9 +295,12 @@ TEST(TcpNetwork, a_peer_that_comes_back_is_found_again) {
 }
 
 TEST(TcpNetwork, strangers_and_other_clusters_are_turned_away) {
+  struct Unfriendly : Greeter {
+    std::shared_ptr<const Bytes> greeting() const override { return std::make_shared<Bytes>(); }
+    bool welcome(PeerId, BytesView) override { return false; }
+  } unfriendly;
   Node a, b;
-  a.call([&] { a.real().set_cluster_id("one"); });
-  b.call([&] { b.real().set_cluster_id("two"); });
+  b.call([&] { b.env().network->greeter = &unfriendly; });
   a.start_rpc();
   b.start_rpc();
   EXPECT_FALSE(a.ask(b.address(), "x", milliseconds(100)).ok());

@@ -7,9 +7,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "base/archive.h"
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "runtime/rpc_frames.h"
 
 namespace quorate::runtime {
 namespace {
@@ -38,14 +38,6 @@ uint32_t get_u32(const char* in) {
     v |= static_cast<uint32_t>(static_cast<unsigned char>(in[i])) << 8 * i;
   return v;
 }
-
-struct Hello {
-  std::string address, cluster_id;
-  template <class A>
-  void serialize(A& a) {
-    a(address, cluster_id);
-  }
-};
 
 }  // namespace
 
@@ -171,22 +163,26 @@ class TcpNetwork::Connection final : public IoHandler {
   size_t parse_hello(BytesView in) {
     if (in.size() < kHelloHeaderBytes) return 0;
     uint32_t length = get_u32(in.data() + 8);
-    if (std::memcmp(in.data(), kMagic, 4) != 0 || get_u32(in.data() + 4) != kProtocolVersion ||
-        length > kHelloBytesMax) {
-      network_.broke(this, failed_precondition("peer uses an incompatible protocol version"));
+    if (std::memcmp(in.data(), kMagic, 4) != 0 || length > kHelloBytesMax) {
+      network_.broke(this, failed_precondition("the peer is not a Quorate node"));
+      return 0;
+    }
+    if (const uint32_t protocol = get_u32(in.data() + 4); protocol != kProtocolVersion) {
+      network_.broke(
+          this, failed_precondition(fmt::format("the peer speaks protocol {}, this node {}: stop "
+                                                "all nodes and start them with one release",
+                                                protocol, kProtocolVersion)));
       return 0;
     }
     if (in.size() < kHelloHeaderBytes + length) return 0;
     Hello hello;
-    Status decoded = decode(in.substr(kHelloHeaderBytes, length), hello);
-    bool other_cluster = !hello.cluster_id.empty() && !network_.cluster_id_.empty() &&
-                         hello.cluster_id != network_.cluster_id_;
-    if (!decoded.ok() || hello.address.empty() || other_cluster) {
-      network_.broke(this, failed_precondition(other_cluster ? "peer belongs to another cluster"
-                                                             : "malformed handshake"));
+    Status decoded = proto::decode(in.substr(kHelloHeaderBytes, length), hello);
+    if (!decoded.ok() || hello.address.empty()) {
+      network_.broke(this, failed_precondition("malformed handshake"));
       return 0;
     }
     network_.on_hello(this, hello.address);
+    welcome_ = network_.greeter == nullptr || network_.greeter->welcome(from, hello.greeting);
     return kHelloHeaderBytes + length;
   }
 
@@ -204,7 +200,8 @@ class TcpNetwork::Connection final : public IoHandler {
       network_.broke(this, corruption("frame checksum mismatch"));
       return 0;
     }
-    network_.on_frame(from, static_cast<Channel>(channel), body.substr(1));
+    if (welcome_ || static_cast<Channel>(channel) == Channel::kRefusal)
+      network_.on_frame(from, static_cast<Channel>(channel), body.substr(1));
     return kFrameHeaderBytes - 1 + length;
   }
 
@@ -213,6 +210,7 @@ class TcpNetwork::Connection final : public IoHandler {
   std::unique_ptr<IoWatch> watch_;
   bool writable_ = true;
   bool hung_up_ = false;
+  bool welcome_ = false;
   Bytes in_;  // bounded by one frame and one read
 };
 
@@ -360,7 +358,8 @@ void TcpNetwork::drop_queue(Peer& peer) {
 }
 
 Bytes TcpNetwork::hello() const {
-  Bytes body = encode(Hello{advertised_, cluster_id_});
+  Bytes body =
+      proto::encode(Hello{advertised_, greeter == nullptr ? Bytes() : *greeter->greeting()});
   Bytes out(kHelloHeaderBytes, '\0');
   std::memcpy(out.data(), kMagic, 4);
   put_u32(out.data() + 4, kProtocolVersion);
@@ -418,7 +417,7 @@ void TcpNetwork::broke(Connection* connection, const Status& why) {
   connection->close();
   broken_.push_back(std::move(found->second));
   connections_.erase(found);
-  // Accepted and then turned away: another cluster, another version.
+  // Accepted and then turned away: another protocol.
   if (connection->dialled != 0 && connection->from == 0) back_off(*peers_[connection->dialled - 1]);
   if (Peer* peer = std::exchange(connection->sender, nullptr)) {
     log_.info("connection to {} broke: {}", peer->address, why.message());

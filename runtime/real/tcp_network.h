@@ -5,11 +5,11 @@
 // dial at the same moment two stay, and each side keeps to one of them, which is what keeps the
 // order.
 //
-//   hello   4 magic "QRT1"   4 protocol version   4 length n   n bytes of Hello (base/archive.h)
+//   hello   4 magic "QRT1"   4 protocol version   4 length n   n bytes of Hello (rpc.proto)
 //   frame   4 length n       4 crc32c             1 channel    n - 1 bytes of payload
 //
 // Numbers are little-endian; the checksum covers channel and payload. A frame that is too long or
-// damaged, or a hello of another version or cluster, costs the connection.
+// damaged, or a hello of another protocol, costs the connection.
 //
 // A connection that breaks takes what was queued for it along. The next send dials again, with
 // pauses that grow from 50 ms to 1 s; frames wait meanwhile, up to limits::kPeerQueueBytesMax.
@@ -30,7 +30,7 @@ namespace quorate::runtime {
 
 class TcpNetwork : public Network {
  public:
-  static constexpr uint32_t kProtocolVersion = 3;
+  static constexpr uint32_t kProtocolVersion = 4;
 
   TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random);
   ~TcpNetwork() override;
@@ -45,8 +45,6 @@ class TcpNetwork : public Network {
   Task<Result<std::unique_ptr<Stream>>> connect_stream(std::string address,
                                                        CancelToken token) override;
 
-  // Connections to nodes of another cluster are refused from now on; empty: not known yet.
-  void set_cluster_id(std::string id) { cluster_id_ = std::move(id); }
   // Where messages arrive: with the port that was given for ":0".
   std::string local_address() const { return local_address_; }
   // Closes all connections to the peer, as a broken cable would: for tests.
@@ -77,7 +75,7 @@ class TcpNetwork : public Network {
   SocketCounters counters_;
   Counter &frames_sent_, &frames_received_, &frames_dropped_, &dials_;
 
-  std::string cluster_id_, advertised_, local_address_;
+  std::string advertised_, local_address_;
   std::unique_ptr<Acceptor> acceptor_;
   MessageHandler handlers_[kChannels];
   LossHandler loss_handler_;

@@ -92,7 +92,8 @@ Instant SimNetwork::draw_arrival(const HostPair& hosts, size_t bytes) {
   return leaves + draw_delay(f);
 }
 
-bool SimNetwork::send(std::string from, std::string to, Channel channel, Bytes payload) {
+bool SimNetwork::send(std::string from, std::string to, Channel channel, Bytes payload,
+                      Greeting greeting) {
   HostPair hosts{sim_host_of(from), sim_host_of(to)};
   const SimLinkFaults& f = faults(hosts);
   Link& l = link(hosts);
@@ -115,8 +116,8 @@ bool SimNetwork::send(std::string from, std::string to, Channel channel, Bytes p
     tell(told, SimObserver::Fate::kLost);
     return true;
   }
-  auto message = std::make_shared<Message>(
-      Message{std::move(from), std::move(to), channel, std::move(payload), &l, told});
+  auto message = std::make_shared<Message>(Message{
+      std::move(from), std::move(to), channel, std::move(payload), &l, told, std::move(greeting)});
   Instant when = draw_arrival(hosts, message->payload.size());
   if (!own && random_.chance(f.reorder)) {
     when = when + Duration(random_.between(0, f.reorder_max.count()));
@@ -165,8 +166,8 @@ void SimNetwork::arrive(std::shared_ptr<Message> message) {
   ++delivered_;
   world_.mix(delivered_);
   tell(message->told, SimObserver::Fate::kDelivered);
-  found->second->arrived(
-      {std::move(message->from), message->channel, std::move(message->payload), message->link});
+  found->second->arrived({std::move(message->from), message->channel, std::move(message->payload),
+                          message->link, std::move(message->greeting)});
 }
 
 void SimNetwork::refuse(std::string from, std::string to) {
@@ -238,7 +239,9 @@ void SimEndpoint::send(PeerId to, Channel channel, Bytes payload) {
   if (!attached_) return;
   CHECK_MSG(!advertised_.empty(), "send() before listen()");
   CHECK(payload.size() <= limits::kFrameBytesMax);
-  if (!network_.send(advertised_, address(to), channel, std::move(payload))) dropped_.add();
+  SimNetwork::Greeting greeting = greeter == nullptr ? nullptr : greeter->greeting();
+  if (!network_.send(advertised_, address(to), channel, std::move(payload), std::move(greeting)))
+    dropped_.add();
 }
 
 void SimEndpoint::receive(Channel channel, MessageHandler handler) {
@@ -258,6 +261,11 @@ void SimEndpoint::handle_one() {
   inbox_.pop_front();
   message.link->queued_bytes -= message.payload.size();
   PeerId from = peer(message.from);
+  if (greeter != nullptr && message.channel != Channel::kRefusal &&
+      welcomed_[from] != message.greeting) {
+    if (!greeter->welcome(from, message.greeting ? *message.greeting : Bytes())) return;
+    welcomed_[from] = message.greeting;
+  }
   if (const auto& handler = handlers_[static_cast<size_t>(message.channel)]) {
     handler(from, message.payload);
   }

@@ -62,6 +62,8 @@ class SimNetwork {
   friend class SimEndpoint;
   friend class SimListener;
   friend class SimStream;
+  // There are no connections: each message carries its sender's greeting. Null: an empty one.
+  using Greeting = std::shared_ptr<const Bytes>;
   struct Link {
     Instant last;        // the latest delivery that later messages must not overtake
     Instant busy_until;  // bandwidth
@@ -74,6 +76,7 @@ class SimNetwork {
     Bytes payload;
     Link* link;
     uint64_t told = 0;  // the observer's number
+    Greeting greeting;
   };
   using HostPair = std::pair<std::string, std::string>;
   const SimLinkFaults& faults(const HostPair& hosts) const;
@@ -83,7 +86,7 @@ class SimNetwork {
   }
   // When `bytes` more, sent now over the pair's link, arrive.
   Instant draw_arrival(const HostPair& hosts, size_t bytes);
-  bool send(std::string from, std::string to, Channel channel, Bytes payload);
+  bool send(std::string from, std::string to, Channel channel, Bytes payload, Greeting greeting);
   void schedule(std::shared_ptr<Message> message, Instant when);
   void tell(uint64_t told, SimObserver::Fate fate);
   void arrive(std::shared_ptr<Message> message);
@@ -143,6 +146,7 @@ class SimEndpoint : public Network {
     Channel channel;
     Bytes payload;
     SimNetwork::Link* link;
+    SimNetwork::Greeting greeting;
   };
   void arrived(Arrived message);
   void handle_one();
@@ -158,6 +162,7 @@ class SimEndpoint : public Network {
   std::vector<std::string> peer_addresses_;
   MessageHandler handlers_[kChannels];
   LossHandler loss_handler_;
+  std::map<PeerId, SimNetwork::Greeting> welcomed_;
   std::deque<Arrived> inbox_;               // bounded by its links' queued_bytes
   std::map<uint64_t, SimStream*> streams_;  // alive, by number
   std::map<uint64_t, SimListener*> listeners_;

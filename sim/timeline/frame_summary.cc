@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/proto.h"
 #include "node/kv_node.h"
 #include "raft/driver/raft_frame.h"
 #include "range/api.h"
@@ -106,6 +107,7 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Retirement::kDescribeMethod) return "describe range";
   if (method == range::Retirement::kDescriptorMethod) return "descriptor?";
   if (method == range::Retirement::kDamagedMethod) return "damaged?";
+  if (method == range::ClusterVersion::kPromiseMethod) return "version promise";
   return "request";
 }
 
@@ -183,7 +185,7 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
 FrameSummary FrameReader::read_raft(BytesView payload) const {
   raft::RaftFrame frame;
   FrameSummary out;
-  if (!decode(payload, frame).ok()) return out;
+  if (!proto::decode(payload, frame).ok()) return out;
   int most = -1;
   size_t told = 0;
   for (const raft::Message& m : frame.messages) {
@@ -206,10 +208,10 @@ FrameSummary FrameReader::read_raft(BytesView payload) const {
 FrameSummary FrameReader::read_request(BytesView payload) {
   runtime::RpcRequestFrame request;
   FrameSummary out{FrameKind::kRequest, {}, ""};
-  if (!decode(payload, request).ok()) return out;
+  if (!proto::decode(payload, request).ok()) return out;
   out.text = method_name(request.method);
   range::BatchRequest batch;
-  if (request.method == range::Store::kBatchMethod && decode(request.body, batch).ok()) {
+  if (request.method == range::Store::kBatchMethod && proto::decode(request.body, batch).ok()) {
     out.ranges.push_back(static_cast<uint32_t>(batch.range.value));
     out.text = fmt::format("r{}", batch.range.value);
     size_t told = 0;
@@ -227,7 +229,7 @@ FrameSummary FrameReader::read_request(BytesView payload) {
 FrameSummary FrameReader::read_reply(BytesView payload) {
   runtime::RpcReplyFrame reply;
   FrameSummary out{FrameKind::kReply, {}, "answer"};
-  if (!decode(payload, reply).ok()) return out;
+  if (!proto::decode(payload, reply).ok()) return out;
   if (auto known = asked_.find(reply.id); known != asked_.end()) {
     out.ranges = known->second.ranges;
     out.text = "answer to " + known->second.text;
@@ -235,7 +237,7 @@ FrameSummary FrameReader::read_reply(BytesView payload) {
   range::BatchResponse batch;
   if (!reply.status.ok()) {
     out.text += ": " + reply.status.to_string();
-  } else if (!out.ranges.empty() && decode(reply.body, batch).ok()) {
+  } else if (!out.ranges.empty() && proto::decode(reply.body, batch).ok()) {
     out.text += tell_outcome(batch);
   }
   return out;

@@ -148,11 +148,10 @@ Task<bool> try_again(txn::Transaction* txn, Status failure) {
 }
 
 namespace {
-constexpr WorkloadKind kKinds[] = {{"bank", check::make_workload<Bank>},
-                                   {"register", check::make_workload<Register>},
-                                   {"append", check::make_workload<Append>},
-                                   {"load", check::make_workload<Load>},
-                                   {"overwrite", check::make_workload<Overwrite>}};
+constexpr WorkloadKind kKinds[] = {
+    {"bank", check::make_workload<Bank>},           {"register", check::make_workload<Register>},
+    {"append", check::make_workload<Append>},       {"load", check::make_workload<Load>},
+    {"overwrite", check::make_workload<Overwrite>}, {"upgrade", check::make_workload<Append>}};
 }  // namespace
 
 std::span<const WorkloadKind> kv_workload_kinds() { return kKinds; }

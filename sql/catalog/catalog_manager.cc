@@ -32,7 +32,7 @@ Task<Status> bootstrap_once(txn::Client* client) {
     co_await txn->rollback();
     co_return Status();
   }
-  CO_RETURN_IF_ERROR(catalog_store::bootstrap(txn.get()));
+  CO_RETURN_IF_ERROR(catalog_store::bootstrap(txn.get(), !client->active(Version::kFullCatalog)));
   co_return co_await txn->commit();
 }
 

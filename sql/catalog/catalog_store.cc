@@ -165,7 +165,7 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
   }
 }
 
-Status bootstrap(txn::Transaction* txn) {
+Status bootstrap(txn::Transaction* txn, bool released_format) {
   constexpr Oid kTemplatePublic = 2199;
   DatabaseDescriptor postgres, template1;
   postgres.oid = kPostgresDatabase;
@@ -179,6 +179,8 @@ Status bootstrap(txn::Transaction* txn) {
   template_schema.database = kTemplate1Database;
   schema.name = template_schema.name = "public";
   schema.comment = template_schema.comment = "standard public schema";
+  if (released_format)
+    postgres.format = template1.format = schema.format = template_schema.format = 1;
   schema.ownership = template_schema.ownership = public_schema_ownership();
   CatalogHead head;
   head.version = 1;

@@ -97,7 +97,7 @@ Bytes encode_descriptor(const ObjectDescriptor& d);
 Status decode_descriptor(BytesView value, CatalogData* into);
 
 // The rows of a new cluster: databases postgres and template1, their schemas public.
-Status bootstrap(txn::Transaction* txn);
+Status bootstrap(txn::Transaction* txn, bool released_format = false);
 
 }  // namespace catalog_store
 }  // namespace quorate::sql

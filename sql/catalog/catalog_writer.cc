@@ -2,6 +2,7 @@
 
 #include "base/sqlstate.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/released_format.h"
 
 namespace quorate::sql {
 
@@ -30,6 +31,10 @@ runtime::Task<Result<Newest>> read_newest(txn::Client* client) {
   out.data = std::move(data).value();
   CO_RETURN_IF_ERROR(co_await reader->commit());
   co_return out;
+}
+
+bool keeps_way_back(const txn::Client& client, const CatalogData& published) {
+  return !client.active(Version::kFullCatalog) && !has_later_formats(published);
 }
 
 }  // namespace
@@ -141,6 +146,11 @@ template <class D>
 Status CatalogWriter::write(D d) {
   CHECK(begun_);
   d.format = D::kFormat;
+  if (keeps_way_back(client_, published_data_)) {
+    RETURN_IF_ERROR(use_released_format(d));
+    if constexpr (std::is_same_v<D, TableDescriptor>)
+      RETURN_IF_ERROR(check_released_features(d, data_->table(d.oid).get()));
+  }
   Bytes encoded = catalog_store::encode_descriptor(d);
   RETURN_IF_ERROR(
       txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
@@ -170,6 +180,7 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
+  if (keeps_way_back(client_, published_data_)) return needs_full_catalog(d.name);
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
   if (d.parent != 0 && !data_->object(d.oid))
     owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), creator_);

@@ -35,6 +35,17 @@ runtime::Task<Status> fill_nodes(ClusterInfo* info, SystemTableContext, Rows* ou
   co_return Status();
 }
 
+runtime::Task<Status> fill_versions(ClusterInfo* info, SystemTableContext, Rows* out) {
+  auto nodes = co_await info->versions();
+  if (!nodes.ok()) co_return nodes.status();
+  const auto known = [](int64_t version) { return version == 0 ? null() : num(version); };
+  for (const VersionRow& n : *nodes)
+    out->add({num(static_cast<int64_t>(n.node_id)), text_or_null(n.address),
+              text_or_null(n.release), flag(n.alive), known(n.oldest), known(n.newest),
+              known(n.promised), known(n.active), flag(n.held)});
+  co_return Status();
+}
+
 runtime::Task<Status> fill_locks(ClusterInfo* info, SystemTableContext context, Rows* out) {
   auto locks = co_await info->locks();
   if (!locks.ok()) co_return locks.status();
@@ -118,6 +129,7 @@ ClusterFill cluster_fill(std::string_view schema, std::string_view name) {
   if (schema == "quorate") {
     if (name == "ranges") return fill_ranges;
     if (name == "nodes") return fill_nodes;
+    if (name == "versions") return fill_versions;
     if (name == "locks") return fill_locks;
     if (name == "replica_checksums") return fill_checksums;
   }

@@ -17,6 +17,9 @@ constexpr Shape kQuorateShapes[] = {
     {13903, "replica_checksums", 'v',
      "range_id int8, node_id int8, replica_id int8, applied_index int8, row_count int8, "
      "checksum text"},
+    {13910, "versions", 'v',
+     "node_id int8, address text, release text, is_live bool, oldest_version int8, "
+     "newest_version int8, promised_version int8, active_version int8, is_held bool"},
 };
 
 }  // namespace

@@ -51,7 +51,10 @@ for n in 1 2 3; do
   start $n
   eventually curl -fsS "http://$(documented "--data n$n " | sed -E 's/.*--http ([^ ]+).*/\1/')/health"
   expect "$(insist $n "SELECT count(*) FROM t")" 2 "after the restart of node $n"
+  run "node wait" >/dev/null || fail "node wait"
 done
+expect "$(run "node status" | grep -c 127.0.0.1)" 3 "node status"
+expect "$(run "cluster version" | grep -c '^cluster version')" 3 "cluster version"
 
 lost=$(sql 1 "SELECT node_id FROM quorate.nodes WHERE address = '127.0.0.1:$(rpc_port 3)'")
 node_kill 3

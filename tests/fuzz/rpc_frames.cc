@@ -2,6 +2,7 @@
 // or answers another call than its own.
 #include "runtime/rpc_frames.h"
 
+#include "base/proto.h"
 #include "runtime/sim/sim_env.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input_reader.h"
@@ -35,12 +36,12 @@ FUZZ_TARGET(rpc_frames) {
   bool answered = false;
   peer.env().network->receive(Channel::kRpcRequest, [&](PeerId, BytesView frame) {
     RpcRequestFrame request;
-    CHECK(decode(frame, request).ok() && request.body == "question");
+    CHECK(proto::decode(frame, request).ok() && request.body == "question");
     asked = request.id;
   });
   peer.env().network->receive(Channel::kRpcReply, [&](PeerId, BytesView frame) {
     RpcReplyFrame reply;
-    CHECK(decode(frame, reply).ok());
+    CHECK(proto::decode(frame, reply).ok());
   });
   std::optional<Result<Bytes>> result;
   TaskScope scope(node.executor());
@@ -52,10 +53,8 @@ FUZZ_TARGET(rpc_frames) {
     const Channel channel = (head & 1) != 0 ? Channel::kRpcReply : Channel::kRpcRequest;
     if (RpcReplyFrame reply; channel == Channel::kRpcReply && (head & 2) != 0) {
       // Now and then the right number before whatever follows.
-      Bytes number;
-      Encoder(number).varint(asked);
-      frame = number + frame;
-      answered |= decode(frame, reply).ok();
+      frame = proto::encode(RpcReplyFrame{asked, {}, {}}) + frame;
+      answered |= proto::decode(frame, reply).ok();
     }
     peer.env().network->send(to_node, channel, std::move(frame));
   }
@@ -69,12 +68,12 @@ FUZZ_SEEDS(rpc_frames) {
   auto put = [](char head, const Bytes& frame) {
     return Bytes{head, static_cast<char>(frame.size())} + frame;
   };
-  const Bytes request = encode(RpcRequestFrame{7, 1, "hello"});
-  const Bytes unknown = encode(RpcRequestFrame{8, 99, ""});
-  const Bytes good = encode(RpcReplyFrame{1, {}, "answer"}).substr(1);
-  const Bytes bad = encode(RpcReplyFrame{1, aborted("no").with_hint("again"), ""}).substr(1);
+  const Bytes request = proto::encode(RpcRequestFrame{7, 1, "hello"});
+  const Bytes unknown = proto::encode(RpcRequestFrame{8, 99, ""});
+  const Bytes good = proto::encode(RpcReplyFrame{1, {}, "answer"}).substr(2);
+  const Bytes bad = proto::encode(RpcReplyFrame{1, aborted("no").with_hint("again"), ""}).substr(2);
   return {put(0, request) + put(0, unknown) + put(3, good), put(3, bad) + put(3, good),
-          put(1, encode(RpcReplyFrame{5, {}, "stray"})), put(0, "short") + put(2, request)};
+          put(1, proto::encode(RpcReplyFrame{5, {}, "stray"})), put(0, "short") + put(2, request)};
 }
 
 }  // namespace quorate::runtime

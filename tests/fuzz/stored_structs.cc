@@ -1,4 +1,4 @@
-// Everything that base/archive.h decodes from disk or from peers: descriptors, commands, log and
+// Everything that base/archive.h and base/proto.h decode from disk or from peers: descriptors, commands, log and
 // catalog records, batches of requests, frames of Raft and of calls. What could go wrong: decoding
 // reads past the end, allocates what is merely announced, or gives something that, written again,
 // is read as something else.
@@ -9,6 +9,7 @@
 #include "range/command.h"
 #include "range/eval/records.h"
 #include "range/store/store.h"
+#include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/descriptor.h"
@@ -37,6 +38,16 @@ void run_struct(BytesView bytes) {
   T again{};
   CHECK(decode(once, again).ok());
   CHECK(encode(again) == once);
+}
+
+template <class T>
+void run_message(BytesView bytes) {
+  T value{}, again{};
+  const Status s = proto::decode(bytes, value);
+  CHECK(s.ok() || s.code() == StatusCode::kCorruption);
+  if (!s.ok()) return;
+  const Bytes once = proto::encode(value);
+  CHECK(proto::decode(once, again).ok() && proto::encode(again) == once);
 }
 
 void run_write_batch(BytesView bytes) {
@@ -87,14 +98,14 @@ void run_run_body(BytesView bytes) {
 
 // A frame of a call carries a payload of its own.
 void run_request(BytesView bytes) {
-  run_struct<runtime::RpcRequestFrame>(bytes);
+  run_message<runtime::RpcRequestFrame>(bytes);
   runtime::RpcRequestFrame frame;
-  if (decode(bytes, frame).ok()) run_struct<range::BatchRequest>(frame.body);
+  if (proto::decode(bytes, frame).ok()) run_message<range::BatchRequest>(frame.body);
 }
 void run_reply(BytesView bytes) {
-  run_struct<runtime::RpcReplyFrame>(bytes);
+  run_message<runtime::RpcReplyFrame>(bytes);
   runtime::RpcReplyFrame frame;
-  if (decode(bytes, frame).ok()) run_struct<range::BatchResponse>(frame.body);
+  if (proto::decode(bytes, frame).ok()) run_message<range::BatchResponse>(frame.body);
 }
 
 // Appended to only: kept inputs begin with a number of this list.
@@ -111,11 +122,11 @@ constexpr void (*kReaders[])(BytesView) = {run_struct<sql::TableDescriptor>,
                                            run_struct<range::Intent>,
                                            run_struct<range::RunRecord>,
                                            run_struct<range::TxnRecord>,
-                                           run_struct<range::BatchRequest>,
-                                           run_struct<range::BatchResponse>,
-                                           run_struct<range::NodeInfo>,
-                                           run_struct<range::RangeStatus>,
-                                           run_struct<raft::RaftFrame>,
+                                           run_message<range::BatchRequest>,
+                                           run_message<range::BatchResponse>,
+                                           run_message<range::SnapshotChunk>,
+                                           run_message<std::vector<range::RangeStatus>>,
+                                           run_message<raft::RaftFrame>,
                                            run_struct<raft::ConfChange>,
                                            run_struct<raft::HardState>,
                                            run_struct<raft::SnapshotMeta>,
@@ -209,8 +220,8 @@ FUZZ_SEEDS(stored_structs) {
   add(10, encode(range::Intent()));
   add(11, encode(range::RunRecord()));
   add(12, encode(range::TxnRecord()));
-  add(15, encode(range::NodeInfo()));
-  add(16, encode(range::RangeStatus{sample_range()}));
+  add(15, proto::encode(range::SnapshotChunk()));
+  add(16, proto::encode(std::vector{range::RangeStatus{sample_range()}}));
   add(19, encode(raft::HardState{Term(1), ReplicaId(2), LogIndex(3), {}}));
   add(21, encode(storage::LogGroupMeta{ReplicaId(1), "hard", LogIndex(5), Term(2), ReplicaId(0)}));
   add(0, encode(sample_table()));
@@ -235,14 +246,14 @@ FUZZ_SEEDS(stored_structs) {
   add(9, encode(birth));
   range::BatchRequest request;
   add_all(request);
-  add(13, encode(request));
-  add(25, encode(runtime::RpcRequestFrame{1, 2, encode(request)}));
+  add(13, proto::encode(request));
+  add(25, proto::encode(runtime::RpcRequestFrame{1, 2, proto::encode(request)}));
   range::BatchResponse response;
   add_all(response);
   response.error = invalid_argument("no").with_detail("detail");
   response.descriptors = {sample_range()};
-  add(14, encode(response));
-  add(26, encode(runtime::RpcReplyFrame{1, aborted("again"), encode(response)}));
+  add(14, proto::encode(response));
+  add(26, proto::encode(runtime::RpcReplyFrame{1, aborted("again"), proto::encode(response)}));
   raft::RaftFrame frame{StoreId(1), StoreId(2), {}};
   raft::Message append;
   append.entries = {
@@ -251,7 +262,7 @@ FUZZ_SEEDS(stored_structs) {
   append.snapshot = std::make_shared<const raft::SnapshotMeta>(
       raft::SnapshotMeta{LogIndex(1), Term(1), sample_conf()});
   frame.messages = {append, {}};
-  add(17, encode(frame));
+  add(17, proto::encode(frame));
   raft::ConfChange change;
   change.steps = {{raft::ConfChangeOp::kAddVoter, ReplicaId(3), StoreId(3)}};
   add(18, encode(change));

@@ -1,0 +1,7 @@
+#include "raft/driver/raft_frame.h"
+
+#include "base/proto_codec.h"
+
+namespace quorate {
+QUORATE_MESSAGE(raft::RaftFrame);
+}  // namespace quorate

@@ -1,0 +1,64 @@
+// The replicated cluster version, and how it is raised (docs/versions.md).
+//
+//   row `version`: promised V    from here on older binaries cannot join
+//   every node                   writes its promise, and names the nodes of its ranges
+//   row `version`: active V      gossip and greetings spread it, gates open
+//
+// The row is written conditionally, and any node carries on what another has begun.
+#pragma once
+
+#include "range/cluster/cluster.h"
+#include "range/system_kv.h"
+
+namespace quorate::range {
+
+class Store;
+
+class ClusterVersion {
+ public:
+  static constexpr runtime::RpcMethod kPromiseMethod = 40;
+
+  // Finalizes by itself when all nodes have known a newer version for `finalize_after`.
+  ClusterVersion(Store& store, SystemKv& system, runtime::Duration finalize_after);
+  void finalize_soon() { finalize_after_ = runtime::Duration(0); }
+
+  struct Report {
+    Version active = Version::kNone, promised = Version::kNone;
+    bool held = false;
+    std::map<NodeId, NodeInfo> nodes;  // all that were let in or are named, and are not removed
+  };
+  runtime::Task<Result<Report>> report();
+
+  // Raises the version to this binary's newest, held or not. An error names who is in the way.
+  runtime::Task<Status> finalize() { return raise(true); }
+  // Keeps the version until finalize(). Fails once promises are being collected.
+  runtime::Task<Status> hold();
+  // The node is refused from now on, its replicas are replaced, and no version waits for it.
+  runtime::Task<Status> remove(NodeId node);
+  // Records a node that asks to join under a new id, and gives the version it has to promise.
+  runtime::Task<Result<Version>> admit(NodeInfo* node);
+
+ private:
+  struct Row;
+  runtime::Task<Result<Row>> read();
+  runtime::Task<Status> update(std::function<Status(pb::ClusterVersion&)> change);
+  runtime::Task<Result<Version>> check_newcomer(const NodeInfo* node);
+  std::set<NodeId> named_here() const;
+  Status check_ready(const std::map<NodeId, NodeInfo>& nodes) const;
+  runtime::Task<Status> raise(bool by_operator);
+  runtime::Task<Status> collect_promises(Version version);
+  runtime::Task<Result<Bytes>> ask(std::string address, Version version);
+  runtime::Task<void> announce();
+  runtime::Task<Result<Bytes>> on_promise(Bytes request);
+  runtime::Task<void> loop();
+
+  Store& store_;
+  runtime::Env& env_;
+  Cluster& cluster_;
+  NodeVersion& own_;
+  SystemKv& system_;
+  runtime::Duration finalize_after_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::range

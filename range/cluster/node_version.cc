@@ -1,0 +1,200 @@
+#include "range/cluster/node_version.h"
+
+#include "base/mark.h"
+#include "range/cluster/gossip_codec.h"
+#include "storage/format_file.h"
+
+namespace quorate::range {
+namespace {
+
+Status removed_error(NodeId node) {
+  return failed_precondition(fmt::format("node {} was removed from the cluster", node.value))
+      .with_hint("To add the machine again, start it with an empty data directory.");
+}
+
+}  // namespace
+
+Status check_binary(std::string_view release, const Versions& binary, Version version) {
+  if (version >= binary.oldest && version <= binary.newest) return Status();
+  return failed_precondition(
+      fmt::format(
+          "the binary (release {}) knows cluster versions {} to {}, the cluster is at {}: {}",
+          release, version_number(binary.oldest), version_number(binary.newest),
+          version_number(version),
+          version > binary.newest ? "start a newer release"
+                                  : "upgrade to the release in between and finalize it first"),
+      sqlstate::kFeatureNotSupported);
+}
+
+NodeVersion::NodeVersion(runtime::Env& env, runtime::Rpc& rpc, Options options)
+    : env_(env), rpc_(rpc), options_(std::move(options)), writing_(*env.executor, 1) {
+  rpc_.newest = options_.newest;
+  changed();
+  env_.network->greeter = this;
+  env_.network->receive(runtime::Channel::kRefusal,
+                        [this](runtime::PeerId from, BytesView frame) { on_refusal(from, frame); });
+}
+
+NodeVersion::~NodeVersion() {
+  env_.network->greeter = nullptr;
+  env_.network->receive(runtime::Channel::kRefusal, nullptr);
+}
+
+Status NodeVersion::check(Version version) const {
+  return check_binary(options_.release, versions(), version);
+}
+
+runtime::Task<Status> NodeVersion::load(std::string cluster, NodeId node) {
+  pb::ClusterVersion file;
+  auto kept = co_await env_.disk->read_file(kFile);
+  if (kept.status().code() == StatusCode::kNotFound) {
+    // Written by release 0.1, whose stored data is that of version 2.
+    file.set_active(version_number(Version::kProtobuf));
+    file.set_promised(file.active());
+  } else {
+    CO_RETURN_IF_ERROR(kept.status());
+    if (!parse(*kept, &file).ok() || file.active() == 0 || file.promised() < file.active())
+      co_return corruption("the file \"version\" in the data directory is damaged");
+  }
+  CO_RETURN_IF_ERROR(check(Version(file.promised())));
+  CO_RETURN_IF_ERROR(check(Version(file.active())));
+  saved_ = file.SerializeAsString();
+  cluster_ = std::move(cluster);
+  node_ = node;
+  promised_ = Version(file.promised());
+  gate_.raise(Version(file.active()));
+  for (uint64_t id : file.removed()) removed_.insert(NodeId(id));
+  changed();
+  if (removed(node_)) co_return removed_error(node_);
+  co_return Status();
+}
+
+runtime::Task<Status> NodeVersion::enter(std::string cluster, NodeId node, Version active,
+                                         Version promised) {
+  CO_RETURN_IF_ERROR(check(active));
+  cluster_ = std::move(cluster);
+  node_ = node;
+  gate_.raise(active);
+  changed();
+  co_return co_await promise(promised);
+}
+
+runtime::Task<Status> NodeVersion::store_opened() {
+  store_open_ = true;
+  return save();
+}
+
+runtime::Task<Status> NodeVersion::promise(Version version) {
+  CO_RETURN_IF_ERROR(co_await writing_.acquire(1));
+  const auto release = [](runtime::Semaphore* s) { s->release(1); };
+  const std::unique_ptr<runtime::Semaphore, void (*)(runtime::Semaphore*)> turn(&writing_, release);
+  version = std::max(std::max(version, promised_), gate_.version());
+  CO_RETURN_IF_ERROR(check(version));
+  pb::ClusterVersion file;
+  tell(&file);
+  file.set_promised(version_number(version));
+  Bytes content = file.SerializeAsString();
+  if (content != saved_) {
+    CO_RETURN_IF_ERROR(co_await env_.disk->write_file(kFile, content));
+    saved_ = std::move(content);
+  }
+  promised_ = version;
+  if (store_open_ && !store_fenced_ && version > Version::kProtobuf) {
+    CO_RETURN_IF_ERROR(co_await storage::raise_format_file(&env_, options_.store_directory));
+    store_fenced_ = true;
+  }
+  co_return Status();
+}
+
+void NodeVersion::activate(Version version) {
+  if (gate_.active(version)) return;
+  if (Status known = check(version); !known.ok()) return on_refused(known);
+  MARK("range: a cluster version becomes active");
+  env_.log.info("cluster version {} is active", version_number(version));
+  gate_.raise(version);
+  changed();
+}
+
+void NodeVersion::learn(const pb::ClusterVersion& known) {
+  activate(Version(known.active()));
+  for (uint64_t id : known.removed()) {
+    if (removed_.insert(NodeId(id)).second && NodeId(id) == node_) on_refused(removed_error(node_));
+  }
+}
+
+void NodeVersion::tell(pb::ClusterVersion* out) const {
+  out->set_active(version_number(gate_.version()));
+  for (NodeId id : removed_) out->add_removed(id.value);
+}
+
+void NodeVersion::changed() {
+  greeting_ = std::make_shared<const Bytes>(own_greeting().SerializeAsString());
+  const bool ungated = options_.planted.ungated_field && options_.newest >= Version::kFullCatalog;
+  if (gate_.active(Version::kFullCatalog) || ungated) rpc_.announced = gate_.version();
+}
+
+pb::Greeting NodeVersion::own_greeting() const {
+  pb::Greeting own;
+  own.set_cluster(cluster_);
+  own.set_node(node_.value);
+  own.set_release(options_.release);
+  *own.mutable_versions() = to_message(versions());
+  return own;
+}
+
+Status NodeVersion::judge(const pb::Greeting& theirs) const {
+  if (theirs.cluster() != cluster_) {
+    return failed_precondition(
+        fmt::format("the node belongs to another cluster ({}, not {}): check --join and --data",
+                    theirs.cluster(), cluster_));
+  }
+  if (removed(NodeId(theirs.node()))) return removed_error(NodeId(theirs.node()));
+  const Versions binary = from_message(theirs.versions());
+  return check_binary(theirs.release(), binary, std::max(binary.active, gate_.version()));
+}
+
+bool NodeVersion::welcome(runtime::PeerId from, BytesView greeting) {
+  pb::Greeting theirs;
+  Status verdict = parse(greeting, &theirs);
+  strangers_.erase(from);
+  if (verdict.ok()) {
+    // A node without a cluster is judged when it asks to join.
+    if (cluster_.empty() || theirs.cluster().empty()) return true;
+    if (theirs.cluster() != cluster_) strangers_[from] = theirs.cluster();
+    verdict = judge(theirs);
+  }
+  if (verdict.ok()) {
+    const Version active = Version(theirs.versions().active());
+    activate(active);
+    return gate_.active(active);
+  }
+  env_.log.warning("refusing {}: {}", env_.network->address(from), verdict.message());
+  pb::Refusal refusal;
+  refusal.set_message(verdict.message());
+  *refusal.mutable_sender() = own_greeting();
+  if (removed(NodeId(theirs.node()))) refusal.set_removed(theirs.node());
+  env_.network->send(from, runtime::Channel::kRefusal, refusal.SerializeAsString());
+  return false;
+}
+
+// It may be meant for an earlier process at this address, so only its facts count.
+void NodeVersion::on_refusal(runtime::PeerId from, BytesView frame) {
+  pb::Refusal refusal;
+  if (!parse(frame, &refusal).ok() || cluster_.empty()) return;
+  env_.log.warning("refused by {}: {}", env_.network->address(from), refusal.message());
+  if (refusal.sender().cluster() != cluster_) {
+    strangers_[from] = refusal.sender().cluster();
+    return;
+  }
+  pb::ClusterVersion known;
+  known.set_active(refusal.sender().versions().active());
+  if (refusal.removed() != 0) known.add_removed(refusal.removed());
+  learn(known);
+}
+
+std::string NodeVersion::other_cluster(runtime::PeerId peer) const {
+  const auto found = strangers_.find(peer);
+  return found == strangers_.end() ? std::string() : found->second;
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,98 @@
+// What stores send each other besides batches and Raft frames (range/store.proto).
+#pragma once
+
+#include "base/proto.h"
+#include "raft/driver/raft_frame.h"
+#include "range/api.h"
+#include "range/concurrency/lock_table.h"
+
+namespace quorate::range {
+
+enum class SupportKind : uint8_t { kAsk = 1, kGranted = 2, kClosed = 3, kOutdated = 4 };
+
+struct SupportFrame {
+  SupportKind kind = SupportKind::kAsk;
+  StoreId from, to;
+  StoreEpoch epoch;
+  Timestamp until, clock;
+  template <class A>
+  void serialize(A& a) {
+    a(kind, from, to, epoch, until, clock);
+  }
+};
+
+// Goes with a lease to its next holder.
+struct HandOver {
+  Timestamp clock;
+  std::vector<LockTable::Exported> locks;
+  template <class A>
+  void serialize(A& a) {
+    a(clock, locks);
+  }
+};
+
+struct RangeSize {
+  RangeId range;
+  uint64_t bytes = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(range, bytes);
+  }
+};
+
+struct DamagedReplica {
+  RangeId range;
+  ReplicaId replica;
+  template <class A>
+  void serialize(A& a) {
+    a(range, replica);
+  }
+};
+
+struct SnapshotChunk {
+  StoreId to;
+  RangeId range;
+  RangeDescriptor descriptor;
+  uint64_t stream = 0;
+  uint64_t number = 0;
+  bool last = false;
+  StoreId from;
+  raft::Message message;  // with the last chunk: stepped when the state lies ready
+  Bytes bytes;
+  template <class A>
+  void serialize(A& a) {
+    a(to, range, descriptor, stream, number, last, from, message, bytes);
+  }
+};
+
+// What a store that is asked for a vote asks the candidate's store.
+struct VoterQuery {
+  RangeId range;
+  StoreId store;      // who asks
+  ReplicaId replica;  // as which it was asked for its vote
+  template <class A>
+  void serialize(A& a) {
+    a(range, store, replica);
+  }
+};
+
+struct VoterAnswer {
+  RangeDescriptor descriptor;
+  raft::LeaderBinding binding;  // to the last leader that the candidate's replica followed
+  template <class A>
+  void serialize(A& a) {
+    a(descriptor, binding);
+  }
+};
+
+// Higher values are refused by proto::decode.
+constexpr SupportKind last_value(SupportKind) { return SupportKind::kOutdated; }
+constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kVoterOutgoing; }
+constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
+constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
+constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPass; }
+constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }
+constexpr CommitKind last_value(CommitKind) { return CommitKind::kStage; }
+constexpr Outcome last_value(Outcome) { return Outcome::kNeedTimestamp; }
+
+}  // namespace quorate::range

@@ -1,0 +1,39 @@
+#include "server/admin_client.h"
+
+#include <fmt/format.h>
+
+#include "base/proto.h"
+
+namespace quorate::server {
+namespace {
+constexpr auto kAdminPoll = std::chrono::milliseconds(100);
+}
+
+runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::string address,
+                                node::AdminRequest request, runtime::Duration timeout) {
+  const runtime::Instant deadline = env->executor->now() + timeout;
+  const runtime::PeerId peer = env->network->peer(address);
+  const Bytes encoded = proto::encode(request);
+  std::string missing = "no answer from " + address;
+  while (env->executor->now() < deadline) {
+    auto answer = co_await rpc->call(peer, node::Admin::kMethod, encoded, deadline);
+    node::AdminReply reply{answer.status().message(), true};
+    if (answer.ok()) {
+      CO_RETURN_IF_ERROR(proto::decode(*answer, reply));
+    } else if (env->executor->now() >= deadline) {
+      break;
+    } else if (request.command != node::AdminCommand::kWait) {  // which waits for the start too
+      co_return answer.status();
+    }
+    if (!reply.pending) {
+      fmt::print("{}\n", reply.text);
+      co_return Status();
+    }
+    if (reply.text != missing) fmt::print(stderr, "waiting: {}\n", reply.text);
+    missing = std::move(reply.text);
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env->executor, kAdminPoll));
+  }
+  co_return deadline_exceeded("timed out: " + missing);
+}
+
+}  // namespace quorate::server

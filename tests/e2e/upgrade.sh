@@ -1,0 +1,110 @@
+#!/bin/bash
+# upgrade.sh [ROUNDS [OLD_BINARY]]
+# Three nodes under load go up and back ROUNDS times, one at a time, then up and final; then the old binary is refused.
+# Without OLD_BINARY the old one is this build with `--newest 2`. Release 0.1 cannot run beside a later one: with it,
+# all nodes are restarted together, without load. STATEMENT_LIMIT=2 fails on a statement slower than that.
+set -u
+rounds=${1:-1} old=${2:+$(realpath "$2")}
+/usr/bin/python3 -c 'import psycopg2' 2>/dev/null || { echo "skipped: no psycopg2"; exit 77; }
+cd "$(dirname "$0")" && source ./cluster.bash
+new=$quorate old_flags= rolling=true
+[ -n "$old" ] || old=$new old_flags="--newest 2"
+"$old" start --help | grep -q finalize-after || rolling=false
+
+start_old() { quorate=$old node_flags=$old_flags node_start "$1"; }
+start_new() { node_start "$1"; }
+admin() { "$new" "${@:2}" --rpc "127.0.0.1:$(rpc_port "$1")" --timeout "$(within 60)" 2>&1; }
+says() { case "$1" in *"$2"*) ;; *) fail "expected \"$2\", got \"$1\"" ;; esac; }
+ends_with() { # NODE CODE [TEXT]
+  timeout "$(within 60)" tail -s 0.02 --pid "${node_pid[$1]}" -f /dev/null || fail "node $1 does not stop"
+  wait "${node_pid[$1]}"
+  expect $? "$2" "exit code of node $1"
+  says "$(tail -3 "$cluster_dir/n$1.log")" "${3:-}"
+}
+stop() { kill -TERM "${node_pid[$1]}"; ends_with "$1" 0; }
+roll() {
+  local n
+  if $rolling; then
+    for n in 1 2 3; do stop $n; "start_$1" $n; says "$(admin $n node wait)" "up to date"; done
+  else
+    for n in 1 2 3; do node_kill $n; done
+    for n in 1 2 3; do "start_$1" $n; done
+    for n in 1 2 3; do wait_sql $n; done
+  fi
+}
+check_until_stopped() {
+  until [ -e "$cluster_dir/stop" ]; do
+    "$new" check --url "127.0.0.1:$(sql_port 1),127.0.0.1:$(sql_port 2),127.0.0.1:$(sql_port 3)" \
+      --workload sql-append --sessions 2 --duration 4 || return 1
+  done
+}
+
+quorate=$old node_flags=$old_flags cluster_start
+wait_replicated
+sql 1 "CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account SELECT generate_series(0, 199), 0" &&
+  sql 1 "ALTER TABLE account SPLIT AT VALUES (100)" >/dev/null || fail "set-up"
+if $rolling; then
+  /usr/bin/python3 upgrade_load.py "${STATEMENT_LIMIT:-inf}" "$(sql_port 1)" "$(sql_port 2)" "$(sql_port 3)" &
+  node_pid[load]=$!
+  check_until_stopped >"$cluster_dir/check.log" 2>&1 &
+  node_pid[check]=$!
+  sleep 1
+  stop 1; start_new 1
+  says "$(admin 1 node wait)" "up to date"
+  for n in 1 2; do says "$(admin $n cluster version --finalize)" "knows cluster versions only up to 2"; done
+fi
+
+for round in $(seq "$rounds"); do
+  roll new
+  says "$(admin 2 cluster version --hold)" "cluster version 2 (held)"
+  sql 1 "CREATE TABLE t$round (id serial PRIMARY KEY, a varchar(9) UNIQUE CHECK (length(a) > 0), b timestamptz DEFAULT now());
+         INSERT INTO t$round (a) VALUES ('new')" || fail "a table that both releases know"
+  for statement in "CREATE VIEW v AS SELECT 1" "COMMENT ON TABLE t$round IS 'c'" "CREATE TABLE u (a varbit)" \
+    "CREATE INDEX ON t$round (lower(a))" "CREATE TABLE u (a jsonb DEFAULT to_jsonb(random()))"; do
+    says "$(sql 2 "$statement")" "needs cluster version 3"
+  done
+  roll old
+  expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
+done
+roll new
+says "$(admin 3 cluster version --finalize)" "cluster version 3"
+expect "$(sql 1 "CREATE VIEW v AS SELECT sum(n) FROM account")$(sql 1 "TABLE v")" 0 "a view after finalizing"
+expect "$(sql 2 "SELECT count(*) FROM quorate.versions WHERE newest_version = 3 AND NOT is_held")" 3 quorate.versions
+if $rolling; then
+  touch "$cluster_dir/stop"
+  kill -TERM "${node_pid[load]}"
+  wait "${node_pid[load]}" || fail "the clients noticed"
+  wait "${node_pid[check]}" || fail "quorate check"
+fi
+
+says "$("$new" inspect --data "$cluster_dir/n3")" "promised: 3"
+stop 3; start_old 3
+if $rolling; then
+  ends_with 3 1 "the cluster is at 3: start a newer release"
+  start_old 4
+  ends_with 4 1 "the cluster is at 3: start a newer release"
+else
+  ends_with 3 1 "has format 2"
+fi
+start_new 3
+says "$(admin 3 node wait)" "up to date"
+
+# Node 4 takes over from node 1, then node 2 dies.
+says "$(admin 1 node decommission)" "Add a node first"
+start_new 4
+says "$(admin 4 node wait)" "up to date"
+says "$(admin 1 node decommission)" "node 1 decommissioned"
+ends_with 1 0
+expect "$(sql 4 "SELECT count(*) FROM quorate.ranges WHERE 1 = ANY (replicas) OR cardinality(replicas) <> 3")" 0 "moved"
+start_new 1
+ends_with 1 1 "was removed from the cluster"
+id=$(sql 4 "SELECT node_id FROM quorate.nodes WHERE address = '127.0.0.1:$(rpc_port 2)'")
+says "$(admin 4 node remove "$id")" "is live"
+says "$(admin 4 node remove 99)" "does not exist"
+stop 2
+for _ in $(seq 100); do admin 4 node status | grep -q down && break; sleep 0.1; done
+says "$(admin 4 node remove "$id")" "node $id removed"
+start_new 2
+ends_with 2 1 "was removed from the cluster"
+expect "$(insist 4 "TABLE v")" 0 "in the end"
+echo "upgrade: passed"
