@@ -269,6 +269,15 @@ class Analyzer {
   Result<ExprPtr> case_expr(const PgQuery__CaseExpr& c);
   Result<ExprPtr> array_expr(const Node* n, Oid element);
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
+  // In analyzer_special_calls.cc.
+  Result<ExprPtr> jsonb_subscript(const Node* step, int32_t location);
+  Status assign_subscripts(const Node* target, uint32_t column, std::vector<Assignment>* out);
+  Result<ResolvedAggregate> resolve_hypothetical(const PgQuery__FuncCall& f,
+                                                 const std::string& name,
+                                                 std::vector<ExprPtr>* args);
+  bool calls_extension(const std::string& schema, const std::string& name,
+                       const std::vector<ExprPtr>& args, int32_t location);
+
   Result<ExprPtr> indirection(const Node* n);
   Result<ExprPtr> list_expr(ExprKind kind, std::string_view what, Node* const* nodes, size_t n,
                             int32_t location);

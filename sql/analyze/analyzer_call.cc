@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
 namespace {
@@ -102,8 +103,14 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
   auto f = resolve_function(name, types, variadic);
   if (!f.ok()) return at(f.status(), location);
   if (f->is_cast) return explicit_cast(std::move(args[0]), Type{f->result, -1}, location);
-  if (variadic && f->function->variadic == oid::kAny)
-    return unsupported("VARIADIC with an array for arguments of any type", location);
+  if (variadic && f->function->variadic == oid::kAny) {
+    if (element_type(args.back()->type.oid) == 0)
+      return fail(sqlstate::kDatatypeMismatch, "VARIADIC argument must be an array",
+                  args.back()->location);
+    f->function = spreading_function(*f->function);
+    if (f->function == nullptr)
+      return unsupported("VARIADIC with an array for arguments of any type", location);
+  }
   auto e = std::make_unique<Expr>();
   e->location = location;
   e->function = f->function;
@@ -155,9 +162,11 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   }
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);
-  auto r = resolve_aggregate(name, types, f.agg_star != 0);
+  const bool hypothetical = hypothetical_aggregate(name) != nullptr;
+  auto r = hypothetical ? resolve_hypothetical(f, name, &args)
+                        : resolve_aggregate(name, types, f.agg_star != 0);
   if (!r.ok()) return at(r.status(), f.location);
-  if (r->aggregate->ordered_set != (f.agg_within_group != 0))
+  if (!hypothetical && r->aggregate->ordered_set != (f.agg_within_group != 0))
     return fail(sqlstate::kWrongObjectType,
                 f.agg_within_group
                     ? name + " is not an ordered-set aggregate, so it cannot have WITHIN GROUP"
@@ -167,7 +176,7 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
       find_type(array_type(types.back())) == nullptr)
     return fail(sqlstate::kUndefinedObject,
                 "could not find array type for data type " + format_type(types.back()));
-  if (f.agg_within_group && f.n_agg_order > 1)
+  if (!hypothetical && f.agg_within_group && f.n_agg_order > 1)
     return unsupported("WITHIN GROUP with several columns", f.location);
   auto e = std::make_unique<Expr>();
   e->kind = ExprKind::kAggregate;
@@ -188,7 +197,7 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   // min and max of a column keep its modifier's type, not the modifier, as in PostgreSQL.
   e->args = std::move(args);
   Place before = std::exchange(scope_->place, Place::kAggregateArgument);
-  for (size_t i = 0; i < f.n_agg_order; ++i) {
+  for (size_t i = 0; i < f.n_agg_order && !hypothetical; ++i) {
     // WITHIN GROUP sorts by the last argument: its key holds only the type.
     const PgQuery__SortBy& s = *f.agg_order[i]->sort_by;
     ASSIGN_OR_RETURN(ExprPtr key, f.agg_within_group ? Result<ExprPtr>(make_const(
@@ -244,12 +253,12 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   std::string name = string_of(f.funcname[f.n_funcname - 1]);
   std::string schema = f.n_funcname > 1 ? string_of(f.funcname[f.n_funcname - 2]) : "";
   const bool builtin = schema.empty() || schema == "pg_catalog";
-  const bool aggregate = builtin && f.over == nullptr && is_aggregate_name(name);
+  const bool aggregate =
+      builtin && f.over == nullptr &&
+      (is_aggregate_name(name) || (f.agg_within_group && hypothetical_aggregate(name) != nullptr));
   if (f.agg_within_group && f.over != nullptr)
     return fail(sqlstate::kFeatureNotSupported,
                 "OVER is not supported for ordered-set aggregate " + name, f.location);
-  if (f.agg_within_group && is_window_function_name(name))
-    return unsupported("a hypothetical-set aggregate", f.location);
   if (f.func_variadic && aggregate) return unsupported("VARIADIC in an aggregate", f.location);
 
   Place before = scope_->place;
@@ -264,7 +273,7 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
     args.push_back(std::move(e).value());
   }
   scope_->place = before;
-  if (builtin && (f.over != nullptr || is_window_function_name(name)))
+  if (builtin && !aggregate && (f.over != nullptr || is_window_function_name(name)))
     return window_call(f, name, std::move(args));
   if (f.over != nullptr && is_function_name(schema + "." + name))
     return window_call(f, schema + "." + name, std::move(args));
@@ -279,6 +288,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
                   std::string(what) + " specified, but " + name + " is not an aggregate function",
                   f.location);
   }
+  if (calls_extension(schema, name, args, f.location))
+    return call("public." + name, std::move(args), f.location, f.func_variadic != 0);
   if (schema == "quorate" && is_function_name("quorate." + name))
     return call("quorate." + name, std::move(args), f.location, f.func_variadic != 0);
   if (!schema.empty() && schema != "pg_catalog") {

@@ -453,7 +453,11 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
     ASSIGN_OR_RETURN(uint32_t column, target_column(r.name, r.location));
-    if (r.n_indirection > 0) return unsupported("assignment to a part of a column", r.location);
+    if (r.n_indirection > 0) {
+      RETURN_IF_ERROR(check_not_generated(target_table().columns[column], Command::kUpdate));
+      RETURN_IF_ERROR(assign_subscripts(nodes[i], column, out));
+      continue;
+    }
     for (const auto& a : *out)
       if (a.column == column)
         return fail(sqlstate::kSyntaxError,

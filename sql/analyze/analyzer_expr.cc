@@ -558,16 +558,7 @@ Result<ExprPtr> Analyzer::indirection(const Node* n) {
       ASSIGN_OR_RETURN(e, subscripts(std::move(e), x.indirection + first, i + 1 - first));
       continue;
     }
-    if (step->a_indices->is_slice)
-      return fail(sqlstate::kDatatypeMismatch, "jsonb subscript does not support slices",
-                  e->location);
-    ASSIGN_OR_RETURN(ExprPtr key, expr(step->a_indices->uidx));
-    if (!can_coerce(*key, oid::kInt4, CastContext::kImplicit) &&
-        !can_coerce(*key, oid::kText, CastContext::kImplicit))
-      return fail(sqlstate::kDatatypeMismatch,
-                  "subscript type " + format_type(key->type.oid) + " is not supported",
-                  key->location)
-          .with_hint("jsonb subscript must be coercible to either integer or text.");
+    ASSIGN_OR_RETURN(ExprPtr key, jsonb_subscript(step, e->location));
     ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{oid::kText, -1}, CastContext::kAssignment));
     const int32_t location = e->location;
     // A step of a path: the value decides whether it is a key or an index.

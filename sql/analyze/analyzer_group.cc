@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "values/functions/library/special_calls.h"
 
 namespace quorate::sql {
 namespace {
@@ -240,6 +241,9 @@ class GroupCheck {
  private:
   const Expr* in_aggregate(Expr& e) {
     if (e.aggregate->info->ordered_set && e.args.size() > 1) return find(*e.args[0], 0);
+    if (hypothetical_aggregate(e.aggregate->info->name) != nullptr)
+      for (size_t i = 0; i < e.args.size() / 2; ++i)
+        if (const Expr* ungrouped = find(*e.args[i], 0)) return ungrouped;
     if (e.aggregate->info != grouping_function()) return nullptr;
     for (const ExprPtr& a : e.args) {
       in_grouping = std::none_of(q_.group_by.begin(), q_.group_by.end(),

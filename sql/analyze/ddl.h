@@ -274,6 +274,14 @@ struct AccessChange {
   std::shared_ptr<const AccessStatement> statement;
 };
 
+struct ChangeExtension {
+  enum class Kind : uint8_t { kCreate, kDrop, kComment } kind = Kind::kCreate;
+  std::vector<std::string> names;
+  std::string schema, version, comment;
+  bool may_skip = false;  // IF [NOT] EXISTS
+  bool cascade = false;
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -302,9 +310,9 @@ struct Comment {
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
-using Ddl =
-    std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema, CreateDatabase,
-                 DropDatabase, CreateSequence, AlterSequence, AlterTable, Rename, SplitAt,
-                 CreateView, Comment, DropTemporary, AccessChange, CreateType, AlterType>;
+using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
+                         CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
+                         Rename, SplitAt, CreateView, Comment, DropTemporary, AccessChange,
+                         CreateType, AlterType, ChangeExtension>;
 
 }  // namespace quorate::sql

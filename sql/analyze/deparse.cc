@@ -2,6 +2,7 @@
 // in parentheses, constants with their type where reading them again would not give it.
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
@@ -118,9 +119,12 @@ std::string Deparser::call(const Expr& e) const {
   std::string args;
   for (size_t i = 0; i < e.args.size(); ++i) {
     if (i > 0) args += ", ";
+    if (i + 1 == e.args.size() && e.function->variadic != 0 && e.function->variadic != oid::kAny)
+      args += "VARIADIC ";
     const bool declared = e.function->variadic == 0 && i < e.function->args.size();
     args += declared ? argument(*e.args[i], e.function->args[i]) : text(*e.args[i]);
   }
+  if (extension_of(e.function) != nullptr) return std::string(name) + "(" + args + ")";
   return quoted_identifier(name) + "(" + args + ")";
 }
 

@@ -7,6 +7,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/view_text.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/parse/tokens.h"
 #include "values/functions/quote.h"
@@ -146,6 +147,7 @@ class ViewPrinter {
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
+    if (constant.type == kExtensionCall && kind(at + 1) != '.') words_[at] = constant.text;
     if (kind(at) != PG_QUERY__TOKEN__SCONST) return;
     std::string text;
     if (constant.type == oid::kRegclass)

@@ -2,6 +2,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/types.h"
 
@@ -160,6 +161,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<TypeDescriptor>(value, into);
     case ObjectKind::kRole:
       return decode_into<RoleDescriptor>(value, into);
+    case ObjectKind::kExtension:
+      return decode_into<ExtensionDescriptor>(value, into);
     default:
       return corruption("a descriptor of unknown kind");
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
 
@@ -11,15 +12,21 @@ namespace {
 struct DependencyList {
   using Kind = ObjectPart::Kind;
   std::vector<Dependency> list;
+  std::vector<std::pair<const ExtensionInfo*, Oid>> extensions;
 
   void add_text(ObjectPart part, std::string_view sql) {
     for (Oid on : stored_references(sql)) list.push_back({part, on});
+    for (const auto& [info, on] : extensions)
+      if (called_function(*info, sql) != nullptr) list.push_back({part, on});
   }
 
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
     if (t.view)
       for (const auto& [on, column] : t.view->dependencies) list.push_back({{t.oid}, on, column});
+    if (t.view)
+      for (const auto& [location, constant] : t.view->constants)
+        if (constant.type == kExtensionCall) add_text({t.oid}, constant.text + "()");
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
       const ObjectPart column =
@@ -55,6 +62,9 @@ struct DependencyList {
 
 std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database) {
   DependencyList out;
+  for (const ExtensionInfo& e : available_extensions())
+    if (const ObjectPtr d = installed_extension(catalog, database, e.name))
+      out.extensions.emplace_back(&e, d->oid);
   for (const TablePtr& t : catalog.tables(database)) out.add_table(*t);
   for (const SequencePtr& s : catalog.sequences(database)) {
     out.list.push_back({{s->oid}, s->schema});

@@ -3,6 +3,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/extension.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 #include "values/functions/quote.h"
@@ -274,6 +275,8 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
     if (w.data().schema(c.database, s.new_name) != nullptr)
       return ddl_error(sqlstate::kDuplicateSchema, "schema \"" + s.new_name + "\" already exists");
     if (is_temporary_schema(d->name)) return unimplemented("renaming a temporary schema");
+    if (!extensions_in(w.data(), d->oid).empty())
+      return unimplemented("renaming a schema that holds an extension");
     if (s.new_name.starts_with("pg_"))
       return ddl_error(sqlstate::kReservedName, "unacceptable schema name \"" + s.new_name + "\"")
           .with_detail("The prefix \"pg_\" is reserved for system schemas.");

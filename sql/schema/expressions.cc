@@ -9,7 +9,6 @@ namespace {
 
 Status check_key_type(Oid type) {
   if (can_be_key(type)) return {};
-  if (type == oid::kJsonb) return unimplemented("an index key of type jsonb");
   return ddl_error(sqlstate::kUndefinedObject,
                    "data type " + format_type(type) +
                        " has no default operator class for access method \"btree\"")

@@ -3,9 +3,11 @@
 #include "base/mark.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/catalog/extension.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/extension.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 
@@ -155,6 +157,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
+  if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
@@ -444,6 +447,10 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
       else if (const SchemaDescriptor* schema = data.schema(c.database, n.name))
         out.push_back(schema->oid);
     }
+    out = tables_losing_parts(data, c, out);
+  } else if (const auto* s = std::get_if<ChangeExtension>(&ddl); s != nullptr && s->cascade) {
+    for (const std::string& name : s->names)
+      if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
     out = tables_losing_parts(data, c, out);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
     for (const auto& n : s->names) add(n);

@@ -2,6 +2,7 @@
 
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/system/extensions.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
@@ -180,7 +181,8 @@ std::string CatalogView::shown_expression(std::string_view sql) const {
     out.append(kCast);
     sql.remove_prefix(at + kCast.size());
   }
-  return with_type_names(out.append(sql));
+  out = with_type_names(out.append(sql));
+  return std::ranges::count(path_, "public") > 0 ? without_extension_schema(out) : out;
 }
 
 std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,

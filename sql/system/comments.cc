@@ -2,6 +2,7 @@
 
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
+#include "sql/system/extensions.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -27,6 +28,8 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
 }
 
 void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {
+  for (const InstalledExtension& e : installed_extensions(catalog, database))
+    visit(e.oid, kExtensionClass, 0, e.comment);
   for (const auto* s : catalog.schemas(database)) visit(s->oid, kNamespaceClass, 0, s->comment);
   for (const TypePtr& t : enums_and_domains(catalog, database)) {
     visit(t->oid, kTypeClass, 0, t->comment);

@@ -224,7 +224,7 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
 }
 
 void fill_depend(const Source& s, Rows* out) {
-  add_extension_members(out);
+  add_extension_members(s, out);
   add_type_dependencies(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};

@@ -1,5 +1,6 @@
 // Tablespaces and settings: what belongs to the server rather than to a database.
 #include "base/zone_files.h"
+#include "sql/system/extensions.h"
 #include "sql/system/rows.h"
 #include "sql/system/session_lists.h"
 #include "values/types/date_time_fields.h"
@@ -69,6 +70,8 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
 constexpr Filler kServerFillers[] = {
     {"pg_tablespace", fill_tablespace},
     {"pg_extension", fill_extension},
+    {"pg_available_extensions", fill_available_extensions},
+    {"pg_available_extension_versions", fill_extension_versions},
     {"pg_settings", fill_settings},
     {"pg_prepared_statements", fill_prepared_statements},
     {"pg_cursors", fill_cursors},

@@ -2,6 +2,7 @@
 // registry that the analyzer itself goes by.
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/extensions.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
 #include "sql/system/system_tables.h"
@@ -111,13 +112,13 @@ Datum variadic_modes(size_t count) {
   return Array::of(oid::kChar, std::move(modes)).to_datum();
 }
 
-void add_procedure(const Procedure& p, Rows* out) {
+void add_procedure(const Procedure& p, Rows* out, Oid schema = kPgCatalog) {
   const bool variadic = p.variadic != 0;
   constexpr std::string_view kOwn = "quorate.";
   const bool own = p.name.starts_with(kOwn);
   out->add({num(p.oid),
             text(own ? p.name.substr(kOwn.size()) : p.name),
-            num(own ? system_schema_oid("quorate") : kPgCatalog),
+            num(own ? system_schema_oid("quorate") : schema),
             num(kSuperuser),
             num(12),
             real(1),
@@ -159,9 +160,15 @@ char volatility_letter(Volatility v) {
   return 'v';
 }
 
-void fill_proc(const Source&, Rows* out) {
+void fill_proc(const Source& s, Rows* out) {
+  for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
+    for (const FunctionInfo& f : e.info->functions)
+      add_procedure({f.oid, f.name.substr(kExtensionPrefix.size()), f.result, &f.args, 'f',
+                     volatility_letter(f.volatility)},
+                    out, e.schema);
   for (const IoFunction& f : io_functions())
-    add_procedure({f.oid, f.name, f.result, &f.args, 'f', f.volatility}, out);
+    if (find_function(f.oid) == nullptr)
+      add_procedure({f.oid, f.name, f.result, &f.args, 'f', f.volatility}, out);
   for (const FunctionInfo* f : all_functions())
     add_procedure({f->oid, f->name, f->result, &f->args, 'f', volatility_letter(f->volatility),
                    f->strict, f->returns_set(), f->variadic, f->defaults},

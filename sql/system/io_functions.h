@@ -1,5 +1,5 @@
 // The functions that read and write the types' values. They are rows of pg_proc (clients tell array
-// types by typinput = 'array_in'); the work is done by values/types, and none can be called by name.
+// types by typinput = 'array_in'); the work is done by values/types, and only those in the registry can be called.
 #pragma once
 
 #include <span>

@@ -33,7 +33,7 @@ std::optional<ProcedureRef> find_procedure(Oid oid) {
 std::vector<ProcedureRef> find_procedures(std::string_view name) {
   std::vector<ProcedureRef> out;
   for (const IoFunction& f : io_functions())
-    if (f.name == name) out.push_back(of(f));
+    if (f.name == name && find_function(f.oid) == nullptr) out.push_back(of(f));
   for (const FunctionInfo* f : all_functions())
     if (f->name == name) out.push_back(of(*f));
   for (const AggregateInfo& a : all_aggregates())

@@ -66,7 +66,7 @@ std::span<const Filler> information_schema_fillers();  // fill_information_schem
 
 // fill_extension.cc: the rows of pg_extension, and those of pg_depend for its members.
 void fill_extension(const Source& source, Rows* out);
-void add_extension_members(Rows* depend);
+void add_extension_members(const Source& source, Rows* depend);
 
 inline Datum text(std::string_view v) { return Datum::of_bytes(v); }
 inline Datum num(int64_t v) { return Datum::of_int(v); }

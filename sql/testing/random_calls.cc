@@ -61,6 +61,8 @@ const std::map<std::string_view, Texts>& texts() {
        {"0", "1 mon -1 day", "1.5 hours", "-00:00:00.000001", "178000000 years", "-178000000 years",
         "2147483647 days", "2562047788 hours"}},
       {"json", {"null", "[]", "{}", "{\"a\": [1, {\"b\": null}], \"a\": 2}", "\"x\"", "1e400"}},
+      {"jsonpath",
+       {"$", "strict $.a[last]", "$.** ? (@ > 1)", "-$.*.double() / 0", "$.datetime()"}},
       {"jsonb", {"null", "[]", "{}", "{\"a\": [1, {\"b\": null}], \"c\": 2}", "\"x\"", "-0.0"}},
       {"uuid", {"00000000-0000-0000-0000-000000000000", "ffffffff-ffff-ffff-ffff-ffffffffffff"}},
 

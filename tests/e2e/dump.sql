@@ -52,6 +52,9 @@ CREATE VIEW a_dry AS SELECT id FROM a_tasting WHERE (verdict).taste = 'dry'::cel
 COMMENT ON TYPE a_verdict IS 'Of one taster';
 COMMENT ON CONSTRAINT score_check ON DOMAIN score IS 'Percent';
 
+CREATE EXTENSION "uuid-ossp";
+CREATE TABLE label (id uuid DEFAULT uuid_generate_v4(), facts jsonb UNIQUE, path jsonpath);
+
 CREATE ROLE keeper;
 CREATE USER guest IN ROLE keeper CONNECTION LIMIT 3 VALID UNTIL '2100-01-01' PASSWORD
   'SCRAM-SHA-256$4096:AAAAAAAAAAAAAAAAAAAAAA==$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=';
@@ -72,3 +75,4 @@ INSERT INTO sale (bottle_id) VALUES (1), (2), (NULL);
 INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-03-15 BC', '23:59:59.99', 'infinity', '2026-01-01 10:00+00',
   '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
 INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');
+INSERT INTO label VALUES (uuid_nil(), '{"a": 1.0}', '$.a ? (@ > 0)');

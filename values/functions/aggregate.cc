@@ -1,11 +1,12 @@
 // Aggregates. A state is a plain object with `step` and `finish`; `ops<State>()` makes it a row of
 // the table.
 #include <cmath>
-#include <new>
 
+#include "values/functions/aggregate_ops.h"
 #include "values/functions/extended/aggregates.h"
 #include "values/functions/families.h"
 #include "values/functions/json_build.h"
+#include "values/functions/library/aggregate_states.h"
 #include "values/functions/ordered_set.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
@@ -17,28 +18,6 @@ namespace quorate::sql {
 namespace {
 
 using Args = std::span<const Datum>;
-
-template <class State>
-constexpr AggregateOps ops() {
-  static_assert(alignof(State) <= 16);
-  AggregateOps o;
-  o.size = sizeof(State);
-  o.init = [](void* s) { new (s) State(); };
-  o.step = [](EvalContext& ctx, void* s, Args a) -> Status {
-    return static_cast<State*>(s)->step(ctx, a);
-  };
-  o.finish = [](EvalContext& ctx, void* s) -> Result<Datum> {
-    return static_cast<State*>(s)->finish(ctx);
-  };
-  if constexpr (requires { &State::merge; }) {
-    o.merge = [](EvalContext& ctx, void* s, const void* later) -> Status {
-      return static_cast<State*>(s)->merge(ctx, *static_cast<const State*>(later));
-    };
-  }
-  o.destroy = [](void* s) { static_cast<State*>(s)->~State(); };
-  o.memory = [](const void* s) -> size_t { return static_cast<const State*>(s)->memory(); };
-  return o;
-}
 
 struct NoHeap {
   size_t memory() const { return 0; }
@@ -422,6 +401,19 @@ constexpr AggregateInfo star(AggregateInfo a) {
 const AggregateInfo kAggregates[] = {
     // clang-format off
     collection(simple(2335, "array_agg", oid::kAnyArray, {oid::kAnyNonArray}, ops<ArrayAgg>()), true),
+    collection(simple(4053, "array_agg", oid::kAnyArray, {oid::kAnyArray}, ops<ArrayOfArraysState>()), true),
+    simple(2818, "regr_count", oid::kInt8, {oid::kFloat8, oid::kFloat8}, ops<Count>()),
+    simple(2829, "corr", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kCorr>>()),
+    simple(2827, "covar_pop", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kCovarPop>>()),
+    simple(2828, "covar_samp", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kCovarSamp>>()),
+    simple(2822, "regr_avgx", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kAvgx>>()),
+    simple(2823, "regr_avgy", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kAvgy>>()),
+    simple(2826, "regr_intercept", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kIntercept>>()),
+    simple(2824, "regr_r2", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kR2>>()),
+    simple(2825, "regr_slope", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kSlope>>()),
+    simple(2819, "regr_sxx", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kSxx>>()),
+    simple(2821, "regr_sxy", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kSxy>>()),
+    simple(2820, "regr_syy", oid::kFloat8, {oid::kFloat8, oid::kFloat8}, ops<RegressionState<Statistic::kSyy>>()),
     simple(2100, "avg", oid::kNumeric, {oid::kInt8}, ops<AverageInt>()),
     simple(2101, "avg", oid::kNumeric, {oid::kInt4}, ops<AverageInt>()),
     simple(2102, "avg", oid::kNumeric, {oid::kInt2}, ops<AverageInt>()),

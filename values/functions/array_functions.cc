@@ -1,6 +1,7 @@
 // Functions of arrays.
 #include "fmt/format.h"
 #include "values/functions/families.h"
+#include "values/functions/library/array_shapes.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
 #include "values/types/text_io.h"
@@ -68,11 +69,7 @@ Result<Datum> array_cat(EvalContext&, Args a) {
   if (a[0].is_null() || a[1].is_null()) return a[0].is_null() ? a[1] : a[0];
   Array x = Array::open(a[0]), y = Array::open(a[1]);
   if (x.values.empty() || y.values.empty()) return x.values.empty() ? a[1] : a[0];
-  if (x.dimensions.size() != 1 || y.dimensions.size() != 1)
-    return unimplemented("array_cat() of multidimensional arrays");
-  int32_t lower = x.dimensions[0].lower;
-  x.values.insert(x.values.end(), y.values.begin(), y.values.end());
-  return Array::of(x.element, std::move(x.values), lower).to_datum();
+  return concatenate_arrays(std::move(x), y);
 }
 
 Result<CompareFn> order_of(Oid element) {

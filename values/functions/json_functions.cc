@@ -447,6 +447,25 @@ Result<Datum> jsonb_set(EvalContext&, Args a) {
   const bool create = a.size() < 4 || a[3].as_bool();
   return change_path(a, create ? Change::kCreate : Change::kReplace, a[2].as_bytes());
 }
+Result<Datum> jsonb_set_lax(EvalContext& ctx, Args a) {
+  if (a[0].is_null() || a[1].is_null() || (a.size() > 3 && a[3].is_null())) return Datum::null();
+  if (!a[2].is_null() && (a.size() < 5 || !a[4].is_null())) return jsonb_set(ctx, a);
+  const BytesView treatment = a.size() > 4 ? a[4].as_bytes() : "use_json_null";
+  if (treatment == "return_target") return a[0];
+  if (treatment == "delete_key") return delete_path(ctx, a);
+  if (treatment == "use_json_null")
+    return change_path(a, a.size() < 4 || a[3].as_bool() ? Change::kCreate : Change::kReplace,
+                       "null");
+  if (treatment == "raise_exception")
+    return invalid_argument("JSON value must not be null", sqlstate::kNullValueNotAllowed)
+        .with_detail("Exception was raised because null_value_treatment is \"raise_exception\".")
+        .with_hint(
+            "To avoid, either change the null_value_treatment argument or ensure that an SQL NULL "
+            "is not passed.");
+  return invalid_argument(
+      "null_value_treatment must be \"delete_key\", \"return_target\", \"use_json_null\", or "
+      "\"raise_exception\"");
+}
 Result<Datum> jsonb_insert(EvalContext&, Args a) {
   const bool after = a.size() > 3 && a[3].as_bool();
   return change_path(a, after ? Change::kInsertAfter : Change::kInsertBefore, a[2].as_bytes());
@@ -545,6 +564,7 @@ constexpr FunctionInfo kJsonFunctions[] = {
     {3343, "jsonb_delete", 3802, {3802, 1009}, Volatility::kImmutable, true, delete_names, nullptr, 25},
     {3304, "jsonb_delete_path", 3802, {3802, 1009}, Volatility::kImmutable, true, delete_path},
     {3305, "jsonb_set", 3802, {3802, 1009, 3802, 16}, Volatility::kImmutable, true, jsonb_set, nullptr, 0, false, 1},
+    {5054, "jsonb_set_lax", 3802, {3802, 1009, 3802, 16, 25}, Volatility::kImmutable, false, jsonb_set_lax, nullptr, 0, false, 2},
     {3579, "jsonb_insert", 3802, {3802, 1009, 3802, 16}, Volatility::kImmutable, true, jsonb_insert, nullptr, 0, false, 1},
     rows({3955, "json_array_elements", 114, {114}, Volatility::kImmutable, true, nullptr, array_elements<false, false>}, kJsonValue),
     rows({3969, "json_array_elements_text", 25, {114}, Volatility::kImmutable, true, nullptr, array_elements<true, false>}, kTextValue),

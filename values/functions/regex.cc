@@ -8,15 +8,16 @@ namespace {
 constexpr size_t kNone = RegexAutomaton::kNone;
 
 // What is known of a part: its preference, whether preferences differ inside, whether it captures.
-enum : uint8_t { kLonger = 1, kShorter = 2, kMixed = 4, kCaptures = 8 };
+enum : uint8_t { kLonger = 1, kShorter = 2, kMixed = 4, kCaptures = 8, kRefers = 16 };
+constexpr size_t kRegexWorkMax = 100'000'000;
 constexpr uint8_t kPreference = kLonger | kShorter;
 
 // What a part hands on to the one around it.
 uint8_t upwards(uint8_t f) {
   const bool clash = (f & kPreference) == kPreference;
-  return (f & (kMixed | kCaptures)) | (clash ? kMixed : 0);
+  return (f & (kMixed | kCaptures | kRefers)) | (clash ? kMixed : 0);
 }
-bool needs_parts(uint8_t f) { return (f & (kMixed | kCaptures)) != 0; }
+bool needs_parts(uint8_t f) { return (f & (kMixed | kCaptures | kRefers)) != 0; }
 uint8_t combine(uint8_t a, uint8_t b) {
   const uint8_t preference = (a & kPreference) != 0 ? a & kPreference : b & kPreference;
   return upwards(a | b) | preference;
@@ -27,9 +28,10 @@ uint8_t combine(uint8_t a, uint8_t b) {
 // A pattern is taken apart only as far as groups and differing preferences ask for it: the rest is
 // left to automata.
 struct Regex::Part {
-  enum class Kind : uint8_t { kPlain, kPair, kChoice, kRepeat } kind = Kind::kPlain;
+  enum class Kind : uint8_t { kPlain, kPair, kChoice, kRepeat, kReference } kind = Kind::kPlain;
   uint8_t flags = 0;
-  int most = 0;                         // kRepeat: rounds, or RegexNode::kUnlimited
+  uint32_t group = 0;                   // kReference
+  int least = 0, most = 0;              // kRepeat, kReference: rounds, or RegexNode::kUnlimited
   std::vector<uint32_t> captures;       // the groups that are this part
   std::span<const RegexNodePtr> nodes;  // what it matches
   RegexNodePtr own;                     // where that stands nowhere in the pattern
@@ -40,6 +42,8 @@ struct Regex::Part {
 // Follows PostgreSQL's rules for which part decides first, which the manual tells only roughly.
 class Regex::Planner {
  public:
+  bool too_deep = false;
+
   PartPtr choice(const RegexNode& n) {
     if (n.parts.size() == 1) return branch(n.parts[0]->parts);
     auto out = std::make_unique<Part>();
@@ -57,6 +61,9 @@ class Regex::Planner {
   }
 
  private:
+  static constexpr int kDepthMax = 2000;
+  int depth_ = 0;
+
   static PartPtr plain(std::span<const RegexNodePtr> nodes, uint8_t flags) {
     auto out = std::make_unique<Part>();
     out->nodes = nodes;
@@ -71,8 +78,15 @@ class Regex::Planner {
     return out;
   }
 
-  // The atoms of a branch up to the first that needs parts, that one, and the rest.
   PartPtr branch(std::span<const RegexNodePtr> nodes) {
+    too_deep |= ++depth_ > kDepthMax;
+    PartPtr out = too_deep ? plain(nodes, 0) : split(nodes);
+    --depth_;
+    return out;
+  }
+
+  // The atoms of a branch up to the first that needs parts, that one, and the rest.
+  PartPtr split(std::span<const RegexNodePtr> nodes) {
     uint8_t before = 0;
     for (size_t i = 0; i < nodes.size(); ++i) {
       const RegexNode& n = *nodes[i];
@@ -89,6 +103,14 @@ class Regex::Planner {
           part->captures.push_back(atom->capture);
         }
       }
+      const bool refers = atom->kind == RegexNode::Kind::kReference;
+      if (refers) {
+        part = plain(nodes.subspan(i, 1), kRefers | preference);
+        part->kind = Part::Kind::kReference;
+        part->group = atom->group->capture;
+        part->least = n.min;
+        part->most = n.max;
+      }
       const uint8_t all = before | preference | (part != nullptr ? part->flags : 0);
       if (!needs_parts(upwards(all))) {
         before = all;
@@ -96,7 +118,7 @@ class Regex::Planner {
       }
       if (part == nullptr) part = plain({&atom, 1}, 0);
       const uint8_t here = combine(preference, part->flags);
-      if (repeated) part = rounds(nodes.subspan(i, 1), std::move(part));
+      if (repeated && !refers) part = rounds(nodes.subspan(i, 1), std::move(part));
       const std::span<const RegexNodePtr> rest = nodes.subspan(i + 1), with_rest = nodes.subspan(i);
       if (rest.empty()) {
         if (i == 0) return part;
@@ -124,8 +146,8 @@ class Regex::Planner {
     const uint8_t own = part->flags & (kPreference | kMixed);
     if (n.min == 1 && n.max == 1 && (preference == 0 || own == 0 || preference == own)) return part;
     const uint8_t flags = combine(preference, part->flags);
-    if ((part->flags & kCaptures) == 0) return plain(nodes, flags);
-    if (n.min > 0) {
+    if ((part->flags & (kCaptures | kRefers)) == 0) return plain(nodes, flags);
+    if (n.min > 0 && (flags & kRefers) == 0) {
       // Groups tell of the last round alone: x{m,n} is x{m-1,n-1} and then x.
       auto earlier = std::make_unique<RegexNode>();
       earlier->kind = RegexNode::Kind::kRepeat;
@@ -139,6 +161,7 @@ class Regex::Planner {
     }
     PartPtr out = plain(nodes, flags);
     out->kind = Part::Kind::kRepeat;
+    out->least = n.min;
     out->most = n.max;
     out->parts.push_back(std::move(part));
     return out;
@@ -149,6 +172,9 @@ class Regex::Planner {
     out->kind = n.kind;
     out->set = n.set;
     out->assertion = n.assertion;
+    out->behind = n.behind;
+    out->negated = n.negated;
+    out->group = n.group;
     out->min = n.min;
     out->max = n.max;
     for (const RegexNodePtr& p : n.parts) out->parts.push_back(share(*p));
@@ -156,10 +182,12 @@ class Regex::Planner {
   }
 };
 
-Regex::Regex(RegexTree tree, Alphabet alphabet)
-    : tree_(std::move(tree)), symbols_(tree_.sets, alphabet), search_(&symbols_) {
-  root_ = Planner().choice(*tree_.root);
-  root_->nodes = {&tree_.root, 1};
+Regex::Regex(RegexTree tree, const RegexOptions& options)
+    : options_(options),
+      tree_(std::move(tree)),
+      symbols_(tree_.sets, options.alphabet),
+      search_(&symbols_) {
+  if (!tree_.regular) symbols_.work_max = kRegexWorkMax;
 }
 Regex::~Regex() = default;
 
@@ -167,7 +195,11 @@ Result<std::unique_ptr<Regex>> Regex::compile(std::string_view pattern, RegexOpt
   if (options.literal && (options.expanded || options.newline_stops || options.newline_anchors))
     return invalid_regex("invalid argument to regex function");
   ASSIGN_OR_RETURN(RegexTree tree, parse_regex(pattern, &options));
-  std::unique_ptr<Regex> out(new Regex(std::move(tree), options.alphabet));
+  std::unique_ptr<Regex> out(new Regex(std::move(tree), options));
+  Planner planner;
+  out->root_ = planner.choice(*out->tree_.root);
+  out->root_->nodes = {&out->tree_.root, 1};
+  if (planner.too_deep) return invalid_regex("regular expression is too complex");
   RETURN_IF_ERROR(out->search_.build(out->root_->nodes, true));
   return out;
 }
@@ -183,6 +215,7 @@ RegexAutomaton& Regex::automaton(Part& part) {
 }
 
 bool Regex::matches(std::string_view text) {
+  if ((root_->flags & kRefers) != 0) return find(text, 0, {});
   size_t earliest = 0;
   return search_.first_end(text, 0, &earliest) != kNone;
 }
@@ -191,6 +224,7 @@ bool Regex::find(std::string_view text, size_t from, std::span<RegexSpan> spans)
   size_t begin = from;
   const size_t close = search_.first_end(text, from, &begin);
   if (close == kNone) return false;
+  if ((root_->flags & kRefers) != 0) return find_checked(text, begin, spans);
   if (spans.empty()) return true;
   RegexAutomaton& whole = automaton(*root_);
   for (;; begin = next_character(text, begin)) {
@@ -212,6 +246,7 @@ void Regex::dissect(std::string_view text, Part* part, size_t begin, size_t end,
     for (const uint32_t c : part->captures)
       if (c < spans.size()) spans[c] = {begin, end};
     switch (part->kind) {
+      case Part::Kind::kReference:
       case Part::Kind::kPlain:
         return;
       case Part::Kind::kPair: {
@@ -292,6 +327,102 @@ size_t Regex::last_round(std::string_view text, Part& part, int most, size_t beg
     ends.pop_back();
     hopeless.insert({counted ? ends.size() : 0, after});
   }
+}
+
+// --- back references ---
+
+size_t Regex::next_end(std::string_view text, Part& part, size_t begin, size_t most, size_t after) {
+  RegexAutomaton& a = automaton(part);
+  const bool shorter = (part.flags & kShorter) != 0;
+  if (after == (shorter ? most : begin)) return kNone;
+  if (shorter)
+    return a.shortest(text, begin, after == kNone ? begin : next_character(text, after), most);
+  return a.longest(text, begin, after == kNone ? most : previous_character(text, after));
+}
+
+bool Regex::find_checked(std::string_view text, size_t from, std::span<RegexSpan> spans) {
+  std::vector<RegexSpan> all(std::max(spans.size(), captures() + 1));
+  for (size_t begin = from; begin <= text.size(); begin = next_character(text, begin)) {
+    for (size_t end = kNone; (end = next_end(text, *root_, begin, text.size(), end)) != kNone;) {
+      if (!check(text, *root_, begin, end, all)) continue;
+      all[0] = {begin, end};
+      std::copy_n(all.begin(), spans.size(), spans.begin());
+      return true;
+    }
+  }
+  return false;
+}
+
+void Regex::forget(const Part& part, std::span<RegexSpan> spans) {
+  symbols_.spend(1);
+  for (const uint32_t c : part.captures) spans[c] = {};
+  for (const PartPtr& p : part.parts) forget(*p, spans);
+}
+
+bool Regex::check(std::string_view text, Part& part, size_t begin, size_t end,
+                  std::span<RegexSpan> spans) {
+  forget(part, spans);
+  if ((part.flags & kRefers) == 0) {
+    dissect(text, &part, begin, end, spans);
+    return true;
+  }
+  const auto fits = [&](Part& p, size_t from) {
+    return automaton(p).longest(text, from, end) == end;
+  };
+  bool found = false;
+  if (part.kind == Part::Kind::kReference) {
+    const RegexSpan& group = spans[part.group];
+    found = group.matched() && repeats(part, group.in(text), text.substr(begin, end - begin));
+  } else if (part.kind == Part::Kind::kRepeat) {
+    found = check_rounds(text, part, begin, end, spans);
+  } else if (part.kind == Part::Kind::kChoice) {
+    for (const PartPtr& p : part.parts)
+      found = found || (fits(*p, begin) && check(text, *p, begin, end, spans));
+  } else {
+    Part &left = *part.parts[0], &right = *part.parts[1];
+    for (size_t at = kNone; !found && (at = next_end(text, left, begin, end, at)) != kNone;)
+      found = fits(right, at) && check(text, left, begin, at, spans) &&
+              check(text, right, at, end, spans);
+  }
+  for (const uint32_t c : part.captures) spans[c] = {begin, end};
+  if (!found) forget(part, spans);
+  return found;
+}
+
+// A round is empty only to reach the least number of them.
+bool Regex::check_rounds(std::string_view text, Part& part, size_t begin, size_t end,
+                         std::span<RegexSpan> spans) {
+  Part& round = *part.parts[0];
+  if (begin == end && part.least == 0 && (round.flags & kShorter) != 0) return true;
+  const int least = std::max(part.least, 1);
+  std::vector<size_t> ends = {begin, kNone};
+  while (ends.size() > 1) {
+    const ptrdiff_t count = std::ssize(ends) - 1;
+    const size_t from = ends[ends.size() - 2];
+    const size_t at = ends.back() = next_end(text, round, from, end, ends.back());
+    if (at == kNone) {
+      ends.pop_back();
+    } else if ((at > from || at == end || count < least) && check(text, round, from, at, spans)) {
+      if (at == end && count >= least) return true;
+      if (count != part.most) ends.push_back(kNone);
+    }
+  }
+  return begin == end && part.least == 0;
+}
+
+bool Regex::repeats(const Part& part, std::string_view group, std::string_view text) const {
+  if (group.empty()) return text.empty();
+  const auto take = [this](std::string_view& s) {
+    size_t size = 0;
+    const char32_t c = first_character(s, &size);
+    s.remove_prefix(size);
+    return options_.ignore_case ? lower_character(c, options_.alphabet) : c;
+  };
+  int count = 0;
+  for (; !text.empty(); ++count)
+    for (std::string_view rest = group; !rest.empty();)
+      if (text.empty() || take(rest) != take(text)) return false;
+  return count >= part.least && (part.most == RegexNode::kUnlimited || count <= part.most);
 }
 
 }  // namespace quorate::sql

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/defect.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -18,7 +20,23 @@ LetterSet newline() {
   return s;
 }
 
+size_t reach_of(const RegexNode& n) {
+  constexpr size_t kFar = size_t{1} << 31;
+  if (n.kind == RegexNode::Kind::kLook) return 0;
+  if (n.max == RegexNode::kUnlimited) return kFar;
+  size_t sum = n.kind == RegexNode::Kind::kSet;
+  for (const RegexNodePtr& p : n.parts) sum += reach_of(*p);
+  return std::min(sum * static_cast<size_t>(n.max), kFar);
+}
+
 }  // namespace
+
+void RegexSymbols::spend(size_t amount) {
+  work += amount;
+  if (work > work_max)
+    throw Refusal(resource_exhausted("regular expression needs too much time for this text",
+                                     sqlstate::kProgramLimitExceeded));
+}
 
 RegexSymbols::RegexSymbols(std::vector<LetterSet> sets, Alphabet alphabet)
     : sets_(std::move(sets)), alphabet_(alphabet) {
@@ -71,6 +89,7 @@ uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
     case RegexNode::Kind::kSet:
       return add({Node::Kind::kSet, {}, n.set, next, 0});
     case RegexNode::Kind::kAssertion:
+      if (in_reference_) return add({Node::Kind::kSplit, {}, 0, next, next});
       switch (n.assertion) {
         case RegexAssertion::kTextBegin:
           asked_ |= kText;
@@ -85,6 +104,10 @@ uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
           asked_ |= kWord;
       }
       return add({Node::Kind::kAssertion, n.assertion, 0, next, 0});
+    case RegexNode::Kind::kLook:
+      return in_reference_ ? add({Node::Kind::kSplit, {}, 0, next, next}) : emit_look(n, next);
+    case RegexNode::Kind::kReference:
+      return emit_reference(n, next);
     case RegexNode::Kind::kGroup:
     case RegexNode::Kind::kSequence:
       return emit_sequence(n.parts, next);
@@ -98,6 +121,34 @@ uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
       return emit_repeat(n, next);
   }
   UNREACHABLE("regular expression");
+}
+
+uint32_t RegexAutomaton::emit_look(const RegexNode& n, uint32_t next) {
+  if (nodes_.size() >= kNodesMax) return next;
+  uint32_t i = 0;
+  while (i < looks_.size() && looks_[i].node != &n) ++i;
+  if (i == looks_.size()) {
+    auto inner = std::make_unique<RegexAutomaton>(symbols_);
+    inner->look_count_ = look_count_ + 1;
+    if (look_count_ >= kLooksMax || !inner->build(n.parts, n.behind).ok()) nodes_.resize(kNodesMax);
+    look_count_ = inner->look_count_;
+    looks_.push_back({&n, reach_of(*n.parts[0]), std::move(inner)});
+  }
+  return add({Node::Kind::kLook, {}, i, next, 0});
+}
+
+// Matches all that the group could have matched anywhere; Regex checks the text itself.
+uint32_t RegexAutomaton::emit_reference(const RegexNode& n, uint32_t next) {
+  const uint32_t end = add({Node::Kind::kSplit, {}, 0, next, next});
+  if (in_reference_ || nodes_.size() >= kNodesMax) {
+    const uint32_t any = add({Node::Kind::kSet, {}, n.set, end, 0});
+    nodes_[end].other = any;
+    return end;
+  }
+  in_reference_ = true;
+  next = emit(*n.group, end);
+  in_reference_ = false;
+  return next;
 }
 
 uint32_t RegexAutomaton::emit_repeat(const RegexNode& n, uint32_t next) {
@@ -181,17 +232,18 @@ bool RegexAutomaton::holds(RegexAssertion a, uint8_t before, uint32_t symbol) co
   UNREACHABLE("assertion");
 }
 
-int32_t RegexAutomaton::edge(uint32_t state, uint32_t symbol) {
+int32_t RegexAutomaton::edge(uint32_t state, uint32_t symbol, std::string_view text, size_t place) {
   const std::vector<int32_t>& edges = states_[state].edges;
   if (symbol < edges.size() && edges[symbol] != kUnknown) return edges[symbol];
-  return make_edge(state, symbol);
+  return make_edge(state, symbol, text, place);
 }
 
-int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol) {
+int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol, std::string_view text,
+                                  size_t place) {
   const uint8_t before = states_[state].before;
   const uint64_t flushes = flushes_;
   std::vector<uint32_t> open = states_[state].nodes, reached;
-  bool match = false;
+  bool match = false, looked = false;  // an edge that looked around holds for this place only
   ++mark_;
   const uint32_t followed = mark_;
   while (!open.empty()) {
@@ -199,6 +251,7 @@ int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol) {
     open.pop_back();
     if (marks_[at] == followed) continue;
     marks_[at] = followed;
+    symbols_->spend(8);
     const Node& n = nodes_[at];
     switch (n.kind) {
       case Node::Kind::kMatch:
@@ -210,6 +263,10 @@ int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol) {
         break;
       case Node::Kind::kAssertion:
         if (holds(n.assertion, before, symbol)) open.push_back(n.next);
+        break;
+      case Node::Kind::kLook:
+        looked = true;
+        if (holds(looks_[n.set], text, place)) open.push_back(n.next);
         break;
       case Node::Kind::kSet:
         if (symbol != kEndSymbol && symbols_->in_set(symbol - 1, n.set)) reached.push_back(n.next);
@@ -226,7 +283,7 @@ int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol) {
                                            (symbols_->is_newline(symbol - 1) ? kNewline : 0)));
   }
   const auto out = static_cast<int32_t>(behind << 1 | (match ? 1 : 0));
-  if (flushes_ == flushes) {  // else the state is gone
+  if (flushes_ == flushes && !looked) {  // after a flush the state is gone
     std::vector<int32_t>& edges = states_[state].edges;
     if (edges.size() <= symbol) {
       held_ += (symbol + 1 - edges.size()) * sizeof(int32_t);
@@ -251,11 +308,20 @@ void RegexAutomaton::run(std::string_view text, size_t begin, Visit visit) {
       symbol = 1 + symbols_->of(byte < 0x80 ? byte : first_character(text.substr(at), &size));
     }
     const bool fresh = states_[state].fresh;
-    const int32_t e = edge(state, symbol);
-    if (!visit(at, fresh, (e & 1) != 0) || (e >> 1) == 0) return;
+    const int32_t e = edge(state, symbol, text, at);
+    if (!visit(at, fresh, (e & 1) != 0) || (e >> 1) == 0) return symbols_->spend(20 + at - begin);
     state = static_cast<uint32_t>(e >> 1);
     at += size;
   }
+}
+
+bool RegexAutomaton::holds(const Look& look, std::string_view text, size_t place) {
+  const bool behind = look.node->behind;
+  size_t from = behind && look.reach >= place ? 0 : place;
+  for (size_t i = 0; behind && i < look.reach && from > 0; ++i)
+    from = previous_character(text, from);
+  const size_t end = look.automaton->shortest(text, from, place, behind ? place : text.size());
+  return (end != kNone) != look.node->negated;
 }
 
 size_t RegexAutomaton::longest(std::string_view text, size_t begin, size_t most) {

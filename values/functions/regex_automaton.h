@@ -21,6 +21,10 @@ class RegexSymbols {
   bool is_word(uint32_t symbol) const { return members_[symbol][sets_.size() - 2]; }
   bool is_newline(uint32_t symbol) const { return members_[symbol][sets_.size() - 1]; }
 
+  // The work of all automata of the pattern, in characters read. Throws 54000 as a Refusal.
+  void spend(size_t amount);
+  size_t work = 0, work_max = SIZE_MAX;
+
  private:
   uint32_t of_other(char32_t c);
   uint32_t classify(char32_t c);
@@ -55,7 +59,7 @@ class RegexAutomaton {
 
  private:
   struct Node {
-    enum class Kind : uint8_t { kSet, kSplit, kAssertion, kMatch } kind = Kind::kMatch;
+    enum class Kind : uint8_t { kSet, kSplit, kAssertion, kLook, kMatch } kind = Kind::kMatch;
     RegexAssertion assertion = RegexAssertion::kTextBegin;
     uint32_t set = 0, next = 0, other = 0;
   };
@@ -67,6 +71,13 @@ class RegexAutomaton {
     bool fresh = false;          // no match has begun
     std::vector<int32_t> edges;  // by symbol + 1, 0 the end of the text; see step()
   };
+  // Lookahead or lookbehind; Node::set is its position in looks_.
+  struct Look {
+    const RegexNode* node;
+    size_t reach;  // the most characters that it matches
+    std::unique_ptr<RegexAutomaton> automaton;
+  };
+  static constexpr size_t kLooksMax = 64;
   static constexpr int32_t kUnknown = -1;
   static constexpr size_t kStatesMax = 2'000, kStateBytesMax = 2u << 20;
 
@@ -74,6 +85,8 @@ class RegexAutomaton {
   uint32_t emit(const RegexNode& n, uint32_t next);
   uint32_t emit_sequence(std::span<const RegexNodePtr> parts, uint32_t next);
   uint32_t emit_repeat(const RegexNode& n, uint32_t next);
+  uint32_t emit_look(const RegexNode& n, uint32_t next);
+  uint32_t emit_reference(const RegexNode& n, uint32_t next);
 
   // Calls visit(place, whether no match has begun, whether one ends there) until it gives false or
   // no match can come.
@@ -82,12 +95,16 @@ class RegexAutomaton {
   uint32_t start(std::string_view text, size_t begin);
   uint32_t state_of(std::vector<uint32_t> nodes, uint8_t before);
   // The edge over a symbol: twice the state behind it, and one more where a match ends before it.
-  int32_t edge(uint32_t state, uint32_t symbol);
-  int32_t make_edge(uint32_t state, uint32_t symbol);
+  int32_t edge(uint32_t state, uint32_t symbol, std::string_view text, size_t place);
+  int32_t make_edge(uint32_t state, uint32_t symbol, std::string_view text, size_t place);
+  static bool holds(const Look& look, std::string_view text, size_t place);
   bool holds(RegexAssertion a, uint8_t before, uint32_t symbol) const;
 
   RegexSymbols* symbols_;
   std::vector<Node> nodes_;
+  std::vector<Look> looks_;
+  size_t look_count_ = 0;  // with the nested ones
+  bool in_reference_ = false;
   uint32_t first_ = 0;
   bool anywhere_ = false;
   uint8_t asked_ = 0;          // which of Before matter

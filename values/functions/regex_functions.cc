@@ -18,8 +18,11 @@ RegexCache::~RegexCache() = default;
 Result<Regex*> RegexCache::regex(std::string_view pattern, const RegexOptions& options) {
   auto it = compiled_.find(pattern);
   if (it != compiled_.end()) {
-    for (const Entry& e : it->second)
-      if (e.options == options) return e.regex.get();
+    for (const Entry& e : it->second) {
+      if (e.options != options) continue;
+      e.regex->reset_work();
+      return e.regex.get();
+    }
   }
   ASSIGN_OR_RETURN(std::unique_ptr<Regex> compiled, Regex::compile(pattern, options));
   if (count_ >= kPatternsMax) {
@@ -69,13 +72,13 @@ Result<Flags> flags_of(BytesView text) {
       case 'g':
         f.global = true;
         break;
-      case 'b':
-        return unimplemented("a basic regular expression");
       case 'c':
       case 'i':
         o.ignore_case = c == 'i';
         break;
+      case 'b':
       case 'e':
+        o.basic = c == 'b';
         o.advanced = o.literal = false;
         break;
       case 'm':
@@ -337,49 +340,49 @@ Rows regexp_split_to_table(EvalContext& ctx, Args a) {
 
 constexpr FunctionInfo kRegexFunctions[] = {
     // clang-format off
-    {79, "nameregexeq", 16, {19, 25}, Volatility::kImmutable, true, regex<false, false>},
-    {1254, "textregexeq", 16, {25, 25}, Volatility::kImmutable, true, regex<false, false>},
-    {1658, "bpcharregexeq", 16, {1042, 25}, Volatility::kImmutable, true, regex<false, false>},
-    {1252, "nameregexne", 16, {19, 25}, Volatility::kImmutable, true, regex<false, true>},
-    {1256, "textregexne", 16, {25, 25}, Volatility::kImmutable, true, regex<false, true>},
-    {1659, "bpcharregexne", 16, {1042, 25}, Volatility::kImmutable, true, regex<false, true>},
-    {1238, "texticregexeq", 16, {25, 25}, Volatility::kImmutable, true, regex<true, false>},
-    {1240, "nameicregexeq", 16, {19, 25}, Volatility::kImmutable, true, regex<true, false>},
-    {1656, "bpcharicregexeq", 16, {1042, 25}, Volatility::kImmutable, true, regex<true, false>},
-    {1239, "texticregexne", 16, {25, 25}, Volatility::kImmutable, true, regex<true, true>},
-    {1241, "nameicregexne", 16, {19, 25}, Volatility::kImmutable, true, regex<true, true>},
-    {1657, "bpcharicregexne", 16, {1042, 25}, Volatility::kImmutable, true, regex<true, true>},
-    {2284, "regexp_replace", 25, {25, 25, 25}, Volatility::kImmutable, true, regexp_replace},
-    {2285, "regexp_replace", 25, {25, 25, 25, 25}, Volatility::kImmutable, true, regexp_replace},
-    {6253, "regexp_replace", 25, {25, 25, 25, 23}, Volatility::kImmutable, true, regexp_replace_from},
-    {6252, "regexp_replace", 25, {25, 25, 25, 23, 23}, Volatility::kImmutable, true, regexp_replace_from},
-    {6251, "regexp_replace", 25, {25, 25, 25, 23, 23, 25}, Volatility::kImmutable, true, regexp_replace_from},
-    {6263, "regexp_like", 16, {25, 25}, Volatility::kImmutable, true, regexp_like},
-    {6264, "regexp_like", 16, {25, 25, 25}, Volatility::kImmutable, true, regexp_like},
-    {6254, "regexp_count", 23, {25, 25}, Volatility::kImmutable, true, regexp_count},
-    {6255, "regexp_count", 23, {25, 25, 23}, Volatility::kImmutable, true, regexp_count},
-    {6256, "regexp_count", 23, {25, 25, 23, 25}, Volatility::kImmutable, true, regexp_count},
-    {6257, "regexp_instr", 23, {25, 25}, Volatility::kImmutable, true, regexp_instr},
-    {6258, "regexp_instr", 23, {25, 25, 23}, Volatility::kImmutable, true, regexp_instr},
-    {6259, "regexp_instr", 23, {25, 25, 23, 23}, Volatility::kImmutable, true, regexp_instr},
-    {6260, "regexp_instr", 23, {25, 25, 23, 23, 23}, Volatility::kImmutable, true, regexp_instr},
-    {6261, "regexp_instr", 23, {25, 25, 23, 23, 23, 25}, Volatility::kImmutable, true, regexp_instr},
-    {6262, "regexp_instr", 23, {25, 25, 23, 23, 23, 25, 23}, Volatility::kImmutable, true, regexp_instr},
-    {6265, "regexp_substr", 25, {25, 25}, Volatility::kImmutable, true, regexp_substr},
-    {6266, "regexp_substr", 25, {25, 25, 23}, Volatility::kImmutable, true, regexp_substr},
-    {6267, "regexp_substr", 25, {25, 25, 23, 23}, Volatility::kImmutable, true, regexp_substr},
-    {6268, "regexp_substr", 25, {25, 25, 23, 23, 25}, Volatility::kImmutable, true, regexp_substr},
-    {6269, "regexp_substr", 25, {25, 25, 23, 23, 25, 23}, Volatility::kImmutable, true, regexp_substr},
-    {2073, "substring", 25, {25, 25}, Volatility::kImmutable, true, regexp_substring},
-    {2074, "substring", 25, {25, 25, 25}, Volatility::kImmutable, true, similar_substring},
-    {3396, "regexp_match", 1009, {25, 25}, Volatility::kImmutable, true, regexp_match},
-    {3397, "regexp_match", 1009, {25, 25, 25}, Volatility::kImmutable, true, regexp_match},
-    {2763, "regexp_matches", 1009, {25, 25}, Volatility::kImmutable, true, nullptr, regexp_matches},
-    {2764, "regexp_matches", 1009, {25, 25, 25}, Volatility::kImmutable, true, nullptr, regexp_matches},
-    {2767, "regexp_split_to_array", 1009, {25, 25}, Volatility::kImmutable, true, regexp_split_to_array},
-    {2768, "regexp_split_to_array", 1009, {25, 25, 25}, Volatility::kImmutable, true, regexp_split_to_array},
-    {2765, "regexp_split_to_table", 25, {25, 25}, Volatility::kImmutable, true, nullptr, regexp_split_to_table},
-    {2766, "regexp_split_to_table", 25, {25, 25, 25}, Volatility::kImmutable, true, nullptr, regexp_split_to_table},
+    {79, "nameregexeq", 16, {19, 25}, Volatility::kImmutable, true, catching<regex<false, false>>},
+    {1254, "textregexeq", 16, {25, 25}, Volatility::kImmutable, true, catching<regex<false, false>>},
+    {1658, "bpcharregexeq", 16, {1042, 25}, Volatility::kImmutable, true, catching<regex<false, false>>},
+    {1252, "nameregexne", 16, {19, 25}, Volatility::kImmutable, true, catching<regex<false, true>>},
+    {1256, "textregexne", 16, {25, 25}, Volatility::kImmutable, true, catching<regex<false, true>>},
+    {1659, "bpcharregexne", 16, {1042, 25}, Volatility::kImmutable, true, catching<regex<false, true>>},
+    {1238, "texticregexeq", 16, {25, 25}, Volatility::kImmutable, true, catching<regex<true, false>>},
+    {1240, "nameicregexeq", 16, {19, 25}, Volatility::kImmutable, true, catching<regex<true, false>>},
+    {1656, "bpcharicregexeq", 16, {1042, 25}, Volatility::kImmutable, true, catching<regex<true, false>>},
+    {1239, "texticregexne", 16, {25, 25}, Volatility::kImmutable, true, catching<regex<true, true>>},
+    {1241, "nameicregexne", 16, {19, 25}, Volatility::kImmutable, true, catching<regex<true, true>>},
+    {1657, "bpcharicregexne", 16, {1042, 25}, Volatility::kImmutable, true, catching<regex<true, true>>},
+    {2284, "regexp_replace", 25, {25, 25, 25}, Volatility::kImmutable, true, catching<regexp_replace>},
+    {2285, "regexp_replace", 25, {25, 25, 25, 25}, Volatility::kImmutable, true, catching<regexp_replace>},
+    {6253, "regexp_replace", 25, {25, 25, 25, 23}, Volatility::kImmutable, true, catching<regexp_replace_from>},
+    {6252, "regexp_replace", 25, {25, 25, 25, 23, 23}, Volatility::kImmutable, true, catching<regexp_replace_from>},
+    {6251, "regexp_replace", 25, {25, 25, 25, 23, 23, 25}, Volatility::kImmutable, true, catching<regexp_replace_from>},
+    {6263, "regexp_like", 16, {25, 25}, Volatility::kImmutable, true, catching<regexp_like>},
+    {6264, "regexp_like", 16, {25, 25, 25}, Volatility::kImmutable, true, catching<regexp_like>},
+    {6254, "regexp_count", 23, {25, 25}, Volatility::kImmutable, true, catching<regexp_count>},
+    {6255, "regexp_count", 23, {25, 25, 23}, Volatility::kImmutable, true, catching<regexp_count>},
+    {6256, "regexp_count", 23, {25, 25, 23, 25}, Volatility::kImmutable, true, catching<regexp_count>},
+    {6257, "regexp_instr", 23, {25, 25}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6258, "regexp_instr", 23, {25, 25, 23}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6259, "regexp_instr", 23, {25, 25, 23, 23}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6260, "regexp_instr", 23, {25, 25, 23, 23, 23}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6261, "regexp_instr", 23, {25, 25, 23, 23, 23, 25}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6262, "regexp_instr", 23, {25, 25, 23, 23, 23, 25, 23}, Volatility::kImmutable, true, catching<regexp_instr>},
+    {6265, "regexp_substr", 25, {25, 25}, Volatility::kImmutable, true, catching<regexp_substr>},
+    {6266, "regexp_substr", 25, {25, 25, 23}, Volatility::kImmutable, true, catching<regexp_substr>},
+    {6267, "regexp_substr", 25, {25, 25, 23, 23}, Volatility::kImmutable, true, catching<regexp_substr>},
+    {6268, "regexp_substr", 25, {25, 25, 23, 23, 25}, Volatility::kImmutable, true, catching<regexp_substr>},
+    {6269, "regexp_substr", 25, {25, 25, 23, 23, 25, 23}, Volatility::kImmutable, true, catching<regexp_substr>},
+    {2073, "substring", 25, {25, 25}, Volatility::kImmutable, true, catching<regexp_substring>},
+    {2074, "substring", 25, {25, 25, 25}, Volatility::kImmutable, true, catching<similar_substring>},
+    {3396, "regexp_match", 1009, {25, 25}, Volatility::kImmutable, true, catching<regexp_match>},
+    {3397, "regexp_match", 1009, {25, 25, 25}, Volatility::kImmutable, true, catching<regexp_match>},
+    {2763, "regexp_matches", 1009, {25, 25}, Volatility::kImmutable, true, nullptr, catching<regexp_matches>},
+    {2764, "regexp_matches", 1009, {25, 25, 25}, Volatility::kImmutable, true, nullptr, catching<regexp_matches>},
+    {2767, "regexp_split_to_array", 1009, {25, 25}, Volatility::kImmutable, true, catching<regexp_split_to_array>},
+    {2768, "regexp_split_to_array", 1009, {25, 25, 25}, Volatility::kImmutable, true, catching<regexp_split_to_array>},
+    {2765, "regexp_split_to_table", 25, {25, 25}, Volatility::kImmutable, true, nullptr, catching<regexp_split_to_table>},
+    {2766, "regexp_split_to_table", 25, {25, 25, 25}, Volatility::kImmutable, true, nullptr, catching<regexp_split_to_table>},
     // clang-format on
 };
 

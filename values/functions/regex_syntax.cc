@@ -61,7 +61,7 @@ enum class Token : uint8_t {
   kComma,
   kOpen,  // value: 1 where the group captures
   kClose,
-  kLookaround,
+  kLookaround,  // value: 1 behind, 2 negated
   kDot,
   kAssertion,  // value: RegexAssertion
   kBracket,    // value: 1 for [^
@@ -114,7 +114,7 @@ class Lexer {
       }
       switch (place_) {
         case Place::kPattern:
-          in_pattern(c);
+          options_.basic ? in_basic_pattern(c) : in_pattern(c);
           break;
         case Place::kBound:
           in_bound(c);
@@ -182,6 +182,7 @@ class Lexer {
         return;
       }
       options_.advanced = true;
+      options_.basic = false;
     }
     if (!options_.advanced || !sees(U"(?") || at_ + 2 >= text_.size() ||
         !is_in_class(LetterClass::kAlpha, text_[at_ + 2]))
@@ -195,13 +196,13 @@ class Lexer {
 
   bool embedded_option(char32_t c) {
     switch (c) {
-      case 'b':
-        return fail(unimplemented("a basic regular expression"));
       case 'c':
       case 'i':
         options_.ignore_case = c == 'i';
         return true;
+      case 'b':
       case 'e':
+        options_.basic = c == 'b';
         options_.advanced = options_.literal = false;
         return true;
       case 'm':
@@ -236,7 +237,7 @@ class Lexer {
       set(Token::kDigit, c - '0');
     } else if (c == ',') {
       set(Token::kComma);
-    } else if (c == '}') {
+    } else if (options_.basic ? c == '\\' && take('}') : c == '}') {
       place_ = Place::kPattern;
       quantifier(Token::kBraceEnd);
     } else {
@@ -340,6 +341,24 @@ class Lexer {
     }
   }
 
+  void in_basic_pattern(char32_t c) {
+    const bool first = last_ == Token::kStart || last_ == Token::kOpen;
+    const bool anchored = last_ == Token::kAssertion && at_ >= 2 && text_[at_ - 2] == '^';
+    if (c == '$' && options_.expanded) skip();
+    if (c == '[' || c == '.' || (c == '*' && !first && !anchored) || (c == '^' && first) ||
+        (c == '$' && (done() || sees(U"\\)"))) || (c == '\\' && done()))
+      return in_pattern(c);
+    if (c != '\\') return set(Token::kPlain, c);
+    c = text_[at_++];
+    if (c == '(' || c == ')') return in_pattern(c);
+    if (c == '<') return set(RegexAssertion::kWordBegin);
+    if (c == '>') return set(RegexAssertion::kWordEnd);
+    if (c >= '1' && c <= '9') return set(Token::kBackReference, c - '0');
+    if (c != '{') return set(Token::kPlain, c);
+    place_ = Place::kBound;
+    set(Token::kBrace);
+  }
+
   // After (?
   void special_group() {
     if (take(':')) return set(Token::kOpen, 0);
@@ -350,7 +369,8 @@ class Lexer {
       return;
     }
     const bool behind = take('<');
-    if (take('=') || take('!')) return set(Token::kLookaround, behind ? 1 : 0);
+    if (take('=')) return set(Token::kLookaround, behind ? 1 : 0);
+    if (take('!')) return set(Token::kLookaround, behind ? 3 : 2);
     fail(kBadQuantifier);
   }
 
@@ -519,17 +539,17 @@ class Parser {
     return n;
   }
   // A ) that closes nothing stands for itself in extended expressions.
-  bool ends_group(int depth) const { return depth > 0 || options_.advanced; }
+  bool ends_group(int depth) const { return depth > 0 || options_.advanced || options_.basic; }
 
   NewNode quantified(int depth) {
+    if (sees(Token::kLookaround)) return lookaround(depth);
     if (sees(Token::kAssertion)) {
       auto n = make(Node::Kind::kAssertion);
       n->assertion = static_cast<RegexAssertion>(lexer_.value());
       lexer_.next();
       return n;
     }
-    uint32_t capture = 0;
-    NewNode atom = this->atom(depth, &capture);
+    NewNode atom = this->atom(depth);
     if (!lexer_.error().ok()) return atom;
     auto n = make(Node::Kind::kRepeat);
     switch (lexer_.token()) {
@@ -544,8 +564,6 @@ class Parser {
         break;
       case Token::kBrace:
         if (!counts(n.get())) return n;
-        // {0} makes as if the group had never been.
-        if (n->max == 0 && capture != 0) closed_[capture] = false;
         n->parts.push_back(std::move(atom));
         return n;
       default:
@@ -584,11 +602,11 @@ class Parser {
     return n;
   }
 
-  NewNode atom(int depth, uint32_t* capture) {
+  NewNode atom(int depth) {
     LetterSet set;
     switch (lexer_.token()) {
       case Token::kOpen:
-        return group(depth, capture);
+        return group(depth);
       case Token::kBracket:
         return bracket();
       case Token::kClose:
@@ -611,16 +629,7 @@ class Parser {
         set.negate();
         break;
       case Token::kBackReference:
-        if (lexer_.value() >= closed_.size() || !closed_[lexer_.value()]) {
-          lexer_.fail("invalid backreference number");
-        } else {
-          lexer_.fail(unimplemented("a back reference in a regular expression"));
-        }
-        return make(Node::Kind::kSequence);
-      case Token::kLookaround:
-        lexer_.fail(unimplemented(lexer_.value() != 0 ? "lookbehind in a regular expression"
-                                                      : "lookahead in a regular expression"));
-        return make(Node::Kind::kSequence);
+        return back_reference();
       default:
         lexer_.fail(kBadQuantifier);
         return make(Node::Kind::kSequence);
@@ -629,10 +638,38 @@ class Parser {
     return set_node(std::move(set));
   }
 
-  NewNode group(int depth, uint32_t* capture) {
+  NewNode back_reference() {
+    const uint32_t number = lexer_.value();
+    if (looking_ > 0 || number >= closed_.size() || closed_[number] == nullptr) {
+      lexer_.fail("invalid backreference number");
+      return make(Node::Kind::kSequence);
+    }
+    LetterSet all;
+    all.negate();
+    NewNode n = set_node(std::move(all));
+    n->kind = Node::Kind::kReference;
+    n->group = closed_[number];
+    tree_.regular = false;
+    lexer_.next();
+    return n;
+  }
+
+  NewNode lookaround(int depth) {
+    const uint32_t how = lexer_.value();
+    ++looking_;
+    NewNode n = group(depth);
+    --looking_;
+    n->kind = Node::Kind::kLook;
+    n->behind = (how & 1) != 0;
+    n->negated = (how & 2) != 0;
+    tree_.regular = false;
+    return n;
+  }
+
+  NewNode group(int depth) {
     auto n = make(Node::Kind::kGroup);
-    if (lexer_.value() != 0) {
-      n->capture = *capture = ++tree_.captures;
+    if (lexer_.value() != 0 && looking_ == 0) {
+      n->capture = ++tree_.captures;
       lexer_.captures = tree_.captures;
       closed_.resize(n->capture + 1);
     }
@@ -643,7 +680,7 @@ class Parser {
       return n;
     }
     lexer_.next();
-    if (n->capture != 0) closed_[n->capture] = true;
+    if (n->capture != 0) closed_[n->capture] = n.get();
     return n;
   }
 
@@ -748,7 +785,8 @@ class Parser {
   RegexTree tree_;
   Lexer lexer_;
   const RegexOptions& options_;
-  std::vector<bool> closed_ = {false};  // groups by number: whether they may be referred to
+  std::vector<const Node*> closed_ = {nullptr};  // by number, the groups that may be referred to
+  int looking_ = 0;                              // inside a lookaround nothing captures
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The regular expressions of PostgreSQL ("advanced" and "extended" ones), read into a tree.
+// The regular expressions of PostgreSQL (advanced, extended and basic ones), read into a tree.
 #pragma once
 
 #include <memory>
@@ -16,6 +16,7 @@ struct RegexOptions {
   bool expanded = false;         // blanks and comments are skipped
   bool literal = false;          // no character is special
   bool advanced = true;          // escapes like \d, non-greedy quantifiers, (?:...)
+  bool basic = false;            // \( \) and \{ \}; no | + ?
   bool newline_stops = false;    // . and [^...] don't match a newline
   bool newline_anchors = false;  // ^ and $ match at newlines
   Alphabet alphabet = Alphabet::kUnicode;
@@ -67,7 +68,16 @@ using RegexNodePtr = std::unique_ptr<const RegexNode>;
 
 struct RegexNode {
   static constexpr int kUnlimited = -1;
-  enum class Kind : uint8_t { kSet, kAssertion, kGroup, kRepeat, kSequence, kChoice };
+  enum class Kind : uint8_t {
+    kSet,
+    kAssertion,
+    kGroup,
+    kRepeat,
+    kSequence,
+    kChoice,
+    kLook,
+    kReference
+  };
 
   Kind kind = Kind::kSequence;
   uint32_t set = 0;  // kSet: position in RegexTree::sets
@@ -75,17 +85,20 @@ struct RegexNode {
   uint32_t capture = 0;                                 // kGroup: its number; 0: captures nothing
   int min = 1, max = 1;                                 // kRepeat
   RegexPreference preference = RegexPreference::kNone;  // kRepeat
-  std::vector<RegexNodePtr> parts;                      // kGroup and kRepeat have one
+  std::vector<RegexNodePtr> parts;                      // kGroup, kRepeat and kLook have one
+  bool behind = false, negated = false;                 // kLook
+  const RegexNode* group = nullptr;  // kReference, whose `set` has all characters
 };
 
 struct RegexTree {
   RegexNodePtr root;
   std::vector<LetterSet> sets;
   uint32_t captures = 0;
+  bool regular = true;  // no back reference, lookahead or lookbehind
 };
 
-// 2201B in PostgreSQL's words for what is no regular expression; 0A000 for back references,
-// lookahead and lookbehind.
+// 2201B in PostgreSQL's words for what is no regular expression; 0A000 for the name of a
+// collating element.
 Result<RegexTree> parse_regex(std::string_view pattern, RegexOptions* options);
 
 // 2201B `invalid regular expression: REASON`.

@@ -56,7 +56,7 @@ TEST(Regex, matches_as_postgresql_does) {
 }
 
 TEST(Regex, what_it_cannot_do_is_refused_by_name) {
-  for (const char* pattern : {"(a)\\1", "a(?=b)", "(?<!a)b", "(?b)a", "[[.hyphen.]]"}) {
+  for (const char* pattern : {"[[.hyphen.]]"}) {
     auto regex = Regex::compile(pattern, {});
     ASSERT_FALSE(regex.ok()) << pattern;
     EXPECT_EQ(regex.status().sqlstate(), sqlstate::kFeatureNotSupported) << pattern;
@@ -65,7 +65,9 @@ TEST(Regex, what_it_cannot_do_is_refused_by_name) {
 
 TEST(Regex, patterns_that_grow_beyond_all_bounds_are_errors) {
   const std::string deep = std::string(100'000, '(') + std::string(100'000, ')');
-  for (const std::string& pattern : {std::string("((a{255}){255}){255}"), deep}) {
+  std::string wide;
+  for (int i = 0; i < 100'000; ++i) wide += "()";
+  for (const std::string& pattern : {std::string("((a{255}){255}){255}"), deep, wide}) {
     auto regex = Regex::compile(pattern, {});
     ASSERT_FALSE(regex.ok());
     EXPECT_EQ(regex.status().message(),

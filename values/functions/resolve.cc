@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "fmt/format.h"
+#include "values/functions/library/special_calls.h"
 #include "values/functions/registry.h"
 #include "values/functions/registry_index.h"
 #include "values/types/extended/ranges.h"
@@ -347,6 +348,7 @@ std::string signature(std::string_view name, std::span<const Oid> args) {
 }
 
 Status no_function(std::string_view name, std::span<const Oid> args) {
+  if (is_unsupported_function(name)) return unimplemented(fmt::format("function {}()", name));
   return not_found(fmt::format("function {} does not exist", signature(name, args)),
                    sqlstate::kUndefinedFunction)
       .with_hint(

@@ -551,7 +551,7 @@ Result<Datum> quote_nullable(EvalContext&, Args a) {
 
 // One % of format(): %[position$][-][width]type.
 struct FormatSpec {
-  int64_t position = 0, width = 0;
+  int64_t position = 0, width = 0, width_position = 0;
   bool left = false, width_from_argument = false;
   char type = 0;
 };
@@ -579,6 +579,12 @@ Result<FormatSpec> take_spec(BytesView f, size_t* at) {
   if (*at < f.size() && f[*at] == '*') {
     ++*at;
     s.width_from_argument = true;
+    if (number(&s.width_position) && *at < f.size()) {
+      if (f[(*at)++] != '$')
+        return invalid_argument("width argument position must be ended by \"$\"");
+      if (s.width_position == 0)
+        return invalid_argument("format specifies argument 0, but arguments are numbered from 1");
+    }
   } else {
     number(&s.width);
   }
@@ -612,6 +618,7 @@ Result<Datum> format(EvalContext& ctx, Args a) {
     }
     ASSIGN_OR_RETURN(FormatSpec spec, take_spec(f, &at));
     if (spec.width_from_argument) {
+      if (spec.width_position > 0) next = static_cast<size_t>(spec.width_position);
       if (next >= a.size()) return invalid_argument("too few arguments for format()");
       if (!a[next].is_null()) {
         if (!a[next].holds_int())

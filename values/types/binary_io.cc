@@ -10,6 +10,7 @@
 #include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
+#include "values/types/json_path.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
@@ -173,6 +174,10 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
       }
       RETURN_IF_ERROR(check_utf8(in.substr(1)));
       return jsonb_input(in.substr(1));
+    case oid::kJsonPath:
+      if (in.empty() || in[0] != 1) return bad_format();
+      RETURN_IF_ERROR(check_utf8(in.substr(1)));
+      return json_path_input(in.substr(1));
     case oid::kText:
     case oid::kVarchar:
     case oid::kBpchar:
@@ -230,6 +235,7 @@ Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
       out.push_back(v.as_bytes().empty() ? '\0' : v.as_bytes()[0]);
       return {};
     case oid::kJsonb:
+    case oid::kJsonPath:
       out.push_back('\1');
       out += v.as_bytes();
       return {};

@@ -9,6 +9,7 @@
 #include "values/types/hash.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
+#include "values/types/json_path.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 
@@ -95,6 +96,7 @@ Order order_of(Oid type) {
   if (is_composite(type)) return {composite_compare, record_hash};
   switch (type) {
     case oid::kJson:
+    case oid::kJsonPath:
     case oid::kXml:
     case oid::kPgNodeTree:
     case oid::kAclItem:

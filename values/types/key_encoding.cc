@@ -8,7 +8,7 @@
 #include "values/types/compare.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/interval.h"
-#include "values/types/json.h"
+#include "values/types/json_key.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/user_type.h"
@@ -121,8 +121,8 @@ void put_ascending(Oid type, const Datum& v, Bytes& out) {
       return put_ordered_bytes(without_trailing_blanks(v.as_bytes()), out);
     case oid::kNumeric:
       return numeric_encode_key(v.as_bytes(), out);
-    case oid::kJsonb:  // equality alone: it can't be in an index
-      return put_ordered_bytes(jsonb_canonical(v.as_bytes()), out);
+    case oid::kJsonb:
+      return jsonb_encode_key(v.as_bytes(), out);
     case oid::kInterval:
       return put_interval(v, out);
     case oid::kTimetz:
@@ -225,6 +225,8 @@ bool take_value(Oid type, BytesView& in, bool descending, Datum* out) {
   switch (type) {
     case oid::kNumeric:
       return numeric_decode_key(in, descending ? 0xff : 0, out);
+    case oid::kJsonb:
+      return jsonb_decode_key(in, descending, out);
     case oid::kInterval:
       return take_interval(in, descending, out);
     case oid::kTimetz:
@@ -254,7 +256,7 @@ bool can_be_key(Oid type) {
            std::ranges::all_of(*fields, [](const RowField& f) { return can_be_key(f.type.oid); });
   }
   const TypeInfo* t = find_type(type);
-  if (t == nullptr || t->is_pseudo() || type == oid::kJsonb || type == oid::kAclItem) return false;
+  if (t == nullptr || t->is_pseudo() || type == oid::kAclItem) return false;
   if (t->category == 'A') return can_be_key(t->element);
   return compare_fn(type) != nullptr;
 }
@@ -266,7 +268,7 @@ bool key_is_exact(Oid type) {
   if (t.category == 'A') return key_is_exact(t.element);
   if (range_subtype(type) == oid::kNumeric) return false;
   return type != oid::kNumeric && type != oid::kBpchar && type != oid::kInterval &&
-         t.rep != Rep::kDouble;
+         type != oid::kJsonb && t.rep != Rep::kDouble;
 }
 
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out) {

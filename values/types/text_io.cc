@@ -8,6 +8,7 @@
 #include "values/types/extended/type_ops.h"
 #include "values/types/interval.h"
 #include "values/types/json.h"
+#include "values/types/json_path.h"
 #include "values/types/numeric.h"
 #include "values/types/record.h"
 #include "values/types/scalar_io.h"
@@ -114,6 +115,8 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     }
     case oid::kJsonb:
       return jsonb_input(text);
+    case oid::kJsonPath:
+      return json_path_input(text);
     case oid::kRegproc:
     case oid::kRegprocedure:
     case oid::kRegoper:

@@ -141,6 +141,8 @@ constexpr TypeInfo kTypes[] = {
     {3913, "_daterange", "daterange[]", 0, 3912, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {3926, "int8range", "int8range", 3927, 0, 'R', false, -1, false, 'd', 'r', 'x', 0, Rep::kBytes, "range_"},
     {3927, "_int8range", "int8range[]", 0, 3926, 'A', false, -1, false, 'd', 'b', 'x', 0, Rep::kBytes, "array_"},
+    {4072, "jsonpath", "jsonpath", 4073, 0, 'U', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "jsonpath_"},
+    {4073, "_jsonpath", "jsonpath[]", 0, 4072, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {4089, "regnamespace", "regnamespace", 4090, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regnamespace"},
     {4090, "_regnamespace", "regnamespace[]", 0, 4089, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {4096, "regrole", "regrole", 4097, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regrole"},

@@ -10,6 +10,7 @@ namespace quorate::sql {
 Result<std::optional<Ddl>> DdlAnalyzer::run() {
   if (auto of_type = type_statement(); !of_type.ok() || *of_type) return of_type;
   const Node& n = *parsed_.node();
+  if (std::optional<Ddl> ddl = extension(n)) return ddl;
   switch (n.node_case) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return wrap(create_table(*n.create_stmt));

@@ -135,6 +135,9 @@ class DdlAnalyzer {
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);
 
+  // --- extension.cc ---
+  static std::optional<Ddl> extension(const Node& n);  // none for other statements
+
   // --- comment.cc ---
   Result<Comment> comment(const PgQuery__CommentStmt& s);
 

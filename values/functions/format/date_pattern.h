@@ -82,6 +82,8 @@ struct ScannedTimestamp {
   int32_t precision = -1;
 };
 // 22007 for text that does not fit the pattern, 22008 and 22009 for fields out of range.
-Result<ScannedTimestamp> scan_timestamp(std::string_view text, std::string_view pattern);
+// `exact`: as the SQL standard has it, literals must match and nothing may be left over.
+Result<ScannedTimestamp> scan_timestamp(std::string_view text, std::string_view pattern,
+                                        bool exact = false);
 
 }  // namespace quorate::sql

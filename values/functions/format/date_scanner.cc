@@ -26,14 +26,22 @@ struct ScannedFields {
 
 class DateScanner {
  public:
-  explicit DateScanner(std::string_view text) : text_(text), rest_(text) {}
+  DateScanner(std::string_view text, bool exact)
+      : text_(text), rest_(text), exact_(exact), fixed_(exact) {}
 
   Result<ScannedFields> scan(const std::vector<DateItem>& items) {
-    for (size_t i = 0; i < items.size() && !rest_.empty(); ++i) {
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (rest_.empty() && exact_)
+        return bad_date_text("input string is too short for datetime format");
+      if (rest_.empty()) break;
       item_ = items[i];
       fixed_ = fixed_ || item_.kind == DateItem::Kind::kFixed;
       if (!fixed_ && (i == 0 || !item_.is_literal())) surplus_ += skip_blanks(rest_);
       if (item_.is_literal()) {
+        if (exact_ && !rest_.starts_with(item_.text))
+          return bad_date_text(fmt::format(
+              "unmatched format {} \"{}\"",
+              item_.kind == DateItem::Kind::kText ? "character" : "separator", item_.text));
         literal();
         continue;
       }
@@ -48,6 +56,8 @@ class DateScanner {
       }
       if (!fixed_) surplus_ = skip_blanks(rest_);
     }
+    if (exact_ && !trim_blanks(rest_).empty())
+      return bad_date_text("trailing characters remain in input string after datetime format");
     return f_;
   }
 
@@ -266,6 +276,7 @@ class DateScanner {
   std::string_view text_, rest_;
   ScannedFields f_;
   DateItem item_;
+  const bool exact_;
   bool fixed_ = false;        // FX was seen
   bool exact_width_ = false;  // digits follow the item directly
   int64_t surplus_ = 0;  // characters skipped since the last field, less the pattern's literals
@@ -326,8 +337,16 @@ Result<int64_t> scanned_days(const ScannedFields& f, std::string_view text) {
 
 }  // namespace
 
-Result<ScannedTimestamp> scan_timestamp(std::string_view text, std::string_view pattern) {
-  ASSIGN_OR_RETURN(const ScannedFields f, DateScanner(text).scan(parse_date_pattern(pattern)));
+Result<ScannedTimestamp> scan_timestamp(std::string_view text, std::string_view pattern,
+                                        bool exact) {
+  for (size_t at = 0, quotes = 0; exact && at < pattern.size(); ++at) {
+    quotes += pattern[at] == '"';
+    const bool allowed = std::string_view("-./,':; \"").find(pattern[at]) != std::string_view::npos;
+    if (quotes % 2 == 0 && !allowed && is_date_separator(pattern[at]))
+      return bad_date_text(fmt::format("invalid datetime format separator: \"{}\"", pattern[at]));
+  }
+  ASSIGN_OR_RETURN(const ScannedFields f,
+                   DateScanner(text, exact).scan(parse_date_pattern(pattern)));
   int64_t hour = f.hour != 0 ? f.hour : f.second_of_day / 3600;
   const int64_t minute = f.minute != 0 ? f.minute : f.second_of_day / 60 % 60;
   const int64_t second = f.second != 0 ? f.second : f.second_of_day % 60;

@@ -1,0 +1,155 @@
+// Assignment to subscripts, hypothetical-set aggregates, and the functions of extensions.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "fmt/format.h"
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/extension.h"
+#include "values/functions/library/special_calls.h"
+
+namespace quorate::sql {
+
+Result<ExprPtr> Analyzer::jsonb_subscript(const Node* step, int32_t location) {
+  if (step->a_indices->is_slice)
+    return fail(sqlstate::kDatatypeMismatch, "jsonb subscript does not support slices", location);
+  ASSIGN_OR_RETURN(ExprPtr key, expr(step->a_indices->uidx));
+  for (const Oid type : {oid::kText, oid::kInt4})
+    if (can_coerce(*key, type, CastContext::kImplicit))
+      return coerce(std::move(key), Type{type}, CastContext::kImplicit);
+  return fail(sqlstate::kDatatypeMismatch,
+              "subscript type " + format_type(key->type.oid) + " is not supported", key->location)
+      .with_hint("jsonb subscript must be coercible to either integer or text.");
+}
+
+// Several assignments to parts of one column are nested, the first one innermost.
+Status Analyzer::assign_subscripts(const Node* target, uint32_t column,
+                                   std::vector<Assignment>* out) {
+  constexpr size_t kPartsMax = 200;
+  const PgQuery__ResTarget& r = *target->res_target;
+  const ColumnDescriptor c = target_table().columns[column];
+  const std::span<Node* const> steps(r.indirection, r.n_indirection);
+  for (const Node* step : steps)
+    if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES)
+      return unsupported("assignment to a field of a column", r.location);
+  if (r.val->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF || c.type.oid == oid::kInt2Vector ||
+      c.type.oid == oid::kOidVector || base_type(c.type).oid != c.type.oid)
+    return unsupported("this assignment to a part of a column", r.location);
+  if (is_set_to_default(r.val))
+    return fail(sqlstate::kFeatureNotSupported, "cannot set an array element to DEFAULT",
+                r.location);
+  auto earlier = std::ranges::find(*out, column, &Assignment::column);
+  ExprPtr whole = make_column(scope_->query->target, column, c.type);
+  whole->location = r.location;
+  size_t parts = 0;
+  if (earlier != out->end()) {
+    whole = std::move(earlier->expr);
+    out->erase(earlier);
+    for (const Expr* e = whole.get();
+         e->function == jsonb_assignment() || e->function == array_assignment(true) ||
+         e->function == array_assignment(false);
+         e = e->args[0].get())
+      ++parts;
+    if (parts == 0)
+      return fail(sqlstate::kSyntaxError, "multiple assignments to same column \"" + c.name + "\"");
+  }
+  if (parts + steps.size() > kPartsMax)
+    return fail(sqlstate::kStatementTooComplex, "statement too complex");
+
+  const Place before = std::exchange(scope_->place, Place::kUpdate);
+  auto e = std::make_unique<Expr>();
+  e->kind = ExprKind::kCall;
+  e->location = r.location;
+  Type part = e->type = c.type;
+  if (c.type.oid == oid::kJsonb) {
+    e->function = jsonb_assignment();
+    e->args.push_back(std::move(whole));
+    for (const Node* step : steps) {
+      ASSIGN_OR_RETURN(ExprPtr key, jsonb_subscript(step, r.location));
+      e->args.push_back(std::move(key));
+    }
+  } else {
+    ASSIGN_OR_RETURN(ExprPtr access, subscripts(std::move(whole), steps.data(), steps.size()));
+    e->function = array_assignment(access->slice);
+    e->args = std::move(access->args);
+    part = access->type;
+  }
+  ASSIGN_OR_RETURN(ExprPtr value, expr(r.val));
+  scope_->place = before;
+  const Oid given = value->type.oid;
+  ASSIGN_OR_RETURN(value, coerce(std::move(value), part, CastContext::kAssignment));
+  if (!value)
+    return fail(
+               sqlstate::kDatatypeMismatch,
+               fmt::format(
+                   "subscripted assignment to \"{}\" requires type {} but expression is of type {}",
+                   c.name, format_type(part.oid), format_type(given)),
+               r.location)
+        .with_hint("You will need to rewrite or cast the expression.");
+  e->args.push_back(std::move(value));
+  out->push_back({column, std::move(e)});
+  return {};
+}
+
+// `args` holds the values and then the sort keys; their directions are added.
+Result<ResolvedAggregate> Analyzer::resolve_hypothetical(const PgQuery__FuncCall& f,
+                                                         const std::string& name,
+                                                         std::vector<ExprPtr>* args) {
+  const size_t n = f.n_agg_order;
+  if (f.n_args != n) {
+    std::string list;
+    for (const ExprPtr& a : *args)
+      list.append(list.empty() ? "" : ", ").append(format_type(a->type.oid));
+    return fail(sqlstate::kUndefinedFunction,
+                fmt::format("function {}({}) does not exist", name, list))
+        .with_hint(fmt::format(
+            "To use the hypothetical-set aggregate {}, the number of hypothetical direct arguments "
+            "(here {}) must match the number of ordering columns (here {}).",
+            name, f.n_args, n));
+  }
+  ResolvedAggregate out;
+  out.aggregate = hypothetical_aggregate(name);
+  out.result = out.aggregate->result;
+  out.args.assign(2 * n + 1, oid::kBytea);
+  Bytes directions;
+  for (size_t i = 0; i < n; ++i) {
+    const Oid types[] = {(*args)[n + i]->type.oid, (*args)[i]->type.oid};
+    ASSIGN_OR_RETURN(const Oid type, common_type("WITHIN GROUP", types));
+    for (const Oid from : types)
+      if (!can_cast(from, type, CastContext::kImplicit))
+        return fail(sqlstate::kCannotCoerce,
+                    fmt::format("WITHIN GROUP could not convert type {} to {}", format_type(from),
+                                format_type(type)));
+    RETURN_IF_ERROR(check_sortable(Type{type}, true, (*args)[n + i]->location));
+    out.args[i] = out.args[n + i] = type;
+    ASSIGN_OR_RETURN(const SortItem item, sort_direction(*f.agg_order[i]->sort_by));
+    directions.push_back(static_cast<char>('0' + item.descending + 2 * item.nulls_first));
+  }
+  args->push_back(make_const(Type{oid::kBytea}, Datum::of_bytes(directions)));
+  return out;
+}
+
+bool Analyzer::calls_extension(const std::string& schema, const std::string& name,
+                               const std::vector<ExprPtr>& args, int32_t location) {
+  if (schema.empty() ? is_function_name(name) : schema != "public") return false;
+  const std::string qualified = std::string(kExtensionPrefix) + name;
+  if (!is_function_name(qualified)) return false;
+  std::vector<Oid> types;
+  for (const ExprPtr& a : args) types.push_back(a->type.oid);
+  const Result<ResolvedFunction> f = resolve_function(qualified, types);
+  if (!f.ok()) return false;
+  // Stored expressions and views were checked when they were made.
+  if (context_.database == 0) return true;
+  if (!open_views_.empty()) {
+    const auto& bound = open_views_.back()->view->constants;
+    return bound.contains(location) && bound.at(location).text == qualified;
+  }
+  if (schema.empty() && std::ranges::count(context_.search_path, "public") == 0) return false;
+  const ObjectPtr extension =
+      installed_extension(*context_.catalog, context_.database, extension_of(f->function)->name);
+  if (extension == nullptr) return false;
+  if (new_view_ != nullptr) new_view_->constants[location] = {kExtensionCall, qualified};
+  return true;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,26 @@
+// An installed extension. Its parent is the schema public; its functions are compiled in.
+#pragma once
+
+#include "sql/catalog/catalog.h"
+#include "values/functions/library/extensions.h"
+
+namespace quorate::sql {
+
+struct ExtensionDescriptor : ObjectOf<ExtensionDescriptor, ObjectKind::kExtension> {
+  std::string description(const std::string&) const override { return "extension " + name; }
+  template <class A>
+  void serialize(A& a) {
+    serialize_object(a);
+  }
+};
+
+// The type of a ViewConstant that holds the qualified name of an extension's function.
+inline constexpr Oid kExtensionCall = oid::kInternal;
+
+ObjectPtr installed_extension(const CatalogSnapshot& catalog, Oid database, std::string_view name);
+// The first of the extension's functions that a stored expression calls, or null.
+const FunctionInfo* called_function(const ExtensionInfo& extension, std::string_view sql);
+// A stored expression for a reader whose search path has the schema public.
+std::string without_extension_schema(std::string_view sql);
+
+}  // namespace quorate::sql

@@ -1,0 +1,32 @@
+// The operations of an aggregate whose state is an object with step, finish and memory.
+#pragma once
+
+#include <new>
+
+#include "values/functions/registry.h"
+
+namespace quorate::sql {
+
+template <class State>
+constexpr AggregateOps ops() {
+  static_assert(alignof(State) <= 16);
+  AggregateOps o;
+  o.size = sizeof(State);
+  o.init = [](void* s) { new (s) State(); };
+  o.step = [](EvalContext& ctx, void* s, std::span<const Datum> a) -> Status {
+    return static_cast<State*>(s)->step(ctx, a);
+  };
+  o.finish = [](EvalContext& ctx, void* s) -> Result<Datum> {
+    return static_cast<State*>(s)->finish(ctx);
+  };
+  if constexpr (requires { &State::merge; }) {
+    o.merge = [](EvalContext& ctx, void* s, const void* later) -> Status {
+      return static_cast<State*>(s)->merge(ctx, *static_cast<const State*>(later));
+    };
+  }
+  o.destroy = [](void* s) { static_cast<State*>(s)->~State(); };
+  o.memory = [](const void* s) -> size_t { return static_cast<const State*>(s)->memory(); };
+  return o;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,23 @@
+// Functions that the analyzer calls for a piece of syntax. No name resolves to them.
+#pragma once
+
+#include "values/functions/registry.h"
+
+namespace quorate::sql {
+
+// f(..., VARIADIC array) for a function that takes VARIADIC "any"; null if there is none.
+const FunctionInfo* spreading_function(const FunctionInfo& f);
+
+// Assignment to subscripts. Arguments: the old value, the subscripts, the new part. A slice has two
+// subscripts a dimension, INT32_MIN and INT32_MAX where they are left out.
+const FunctionInfo* array_assignment(bool slice);
+const FunctionInfo* jsonb_assignment();
+
+// rank(...) WITHIN GROUP and its like, or null. Arguments: the n values, the n sort keys, and a
+// bytea with a digit for each key: 1 for DESC plus 2 for NULLS FIRST.
+const AggregateInfo* hypothetical_aggregate(std::string_view name);
+
+// Whether the name belongs to a family of PostgreSQL's functions that is missing or incomplete.
+bool is_unsupported_function(std::string_view name);
+
+}  // namespace quorate::sql
