@@ -275,6 +275,8 @@ class Analyzer {
   Result<ResolvedAggregate> resolve_hypothetical(const PgQuery__FuncCall& f,
                                                  const std::string& name,
                                                  std::vector<ExprPtr>* args);
+  // Null unless it is a plain call with named arguments that fit the built-in function.
+  Result<ExprPtr> named_builtin_call(const PgQuery__FuncCall& f, const std::string& name);
   bool calls_extension(const std::string& schema, const std::string& name,
                        const std::vector<ExprPtr>& args, int32_t location);
 

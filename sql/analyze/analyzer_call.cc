@@ -256,6 +256,10 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   const bool aggregate =
       builtin && f.over == nullptr &&
       (is_aggregate_name(name) || (f.agg_within_group && hypothetical_aggregate(name) != nullptr));
+  if (builtin) {
+    ASSIGN_OR_RETURN(ExprPtr named, named_builtin_call(f, name));
+    if (named) return named;
+  }
   if (f.agg_within_group && f.over != nullptr)
     return fail(sqlstate::kFeatureNotSupported,
                 "OVER is not supported for ordered-set aggregate " + name, f.location);

@@ -129,6 +129,35 @@ Result<ResolvedAggregate> Analyzer::resolve_hypothetical(const PgQuery__FuncCall
   return out;
 }
 
+Result<ExprPtr> Analyzer::named_builtin_call(const PgQuery__FuncCall& f, const std::string& name) {
+  const auto is_named = [&](size_t i) {
+    return f.args[i]->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR;
+  };
+  if (f.n_args == 0 || !is_named(f.n_args - 1) || f.over != nullptr || f.agg_filter != nullptr ||
+      f.agg_distinct || f.n_agg_order > 0 || f.func_variadic)
+    return ExprPtr();
+  const std::vector<BuiltinParameter> parameters = builtin_parameters(name);
+  std::vector<const Node*> given(parameters.size());
+  for (size_t i = 0; i < f.n_args; ++i) {
+    size_t at = is_named(i) ? 0 : i;
+    while (is_named(i) && at < given.size() &&
+           parameters[at].name != f.args[i]->named_arg_expr->name)
+      ++at;
+    if (at >= given.size() || given[at] != nullptr || (i > 0 && is_named(i - 1) && !is_named(i)))
+      return ExprPtr();
+    given[at] = is_named(i) ? f.args[i]->named_arg_expr->arg : f.args[i];
+  }
+  for (size_t i = 0; i < given.size(); ++i)
+    if (given[i] == nullptr && parameters[i].default_text.empty()) return ExprPtr();
+  std::vector<ExprPtr> args;
+  for (size_t i = 0; i < given.size(); ++i) {
+    args.push_back(make_const(Type{oid::kUnknown}, Datum::of_bytes(parameters[i].default_text)));
+    if (given[i] == nullptr) continue;
+    ASSIGN_OR_RETURN(args[i], expr(given[i]));
+  }
+  return call(name, std::move(args), f.location);
+}
+
 bool Analyzer::calls_extension(const std::string& schema, const std::string& name,
                                const std::vector<ExprPtr>& args, int32_t location) {
   if (schema.empty() ? is_function_name(name) : schema != "public") return false;

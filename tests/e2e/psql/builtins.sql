@@ -14,6 +14,7 @@ SELECT parse_ident('a.');
 SELECT string_to_table('a,,b', ',', '');
 SELECT (date '2020-01-01', interval '2 days') OVERLAPS (date '2020-01-05', date '2020-01-02'), (time '1:00', NULL::time) OVERLAPS (time '2:00', time '3:00');
 SELECT make_interval(1, 2, 3, 4, 5, 6, 7.5), make_interval(), length(timeofday()) > 0, pg_sleep_for('1 ms');
+SELECT make_interval(1, secs => 2, days => 3), jsonb_path_exists('1', 'strict $.a', silent => true);
 SELECT array_fill(7, '{2,2}', '{0,3}'), array_dims('{{1},{2}}'::int[]), trim_array('{{1},{2}}'::int[], 1), '{1,2}'::int[] || '{{3,4}}';
 SELECT '{{1}}'::int[] || '{{3,4}}';
 SELECT concat_ws('-', VARIADIC ARRAY[1, NULL, 2]), format('%s%s', VARIADIC '{a,b}'::text[]), json_build_object(VARIADIC '{a,b}'::text[]), num_nulls(VARIADIC NULL::int[]);

@@ -119,6 +119,30 @@ const AggregateInfo* hypothetical_aggregate(std::string_view name) {
   return nullptr;
 }
 
+std::vector<BuiltinParameter> builtin_parameters(std::string_view function) {
+  if (function.starts_with("jsonb_path_") && is_function_name(function))
+    return {{"target"}, {"path"}, {"vars", "{}"}, {"silent", "false"}};
+  if (function == "jsonb_set")
+    return {{"jsonb_in"}, {"path"}, {"replacement"}, {"create_if_missing", "true"}};
+  if (function == "jsonb_set_lax")
+    return {{"jsonb_in"},
+            {"path"},
+            {"replacement"},
+            {"create_if_missing", "true"},
+            {"null_value_treatment", "use_json_null"}};
+  if (function == "jsonb_insert")
+    return {{"jsonb_in"}, {"path"}, {"replacement"}, {"insert_after", "false"}};
+  if (function == "parse_ident") return {{"str"}, {"strict", "true"}};
+  if (function == "make_date") return {{"year"}, {"month"}, {"day"}};
+  if (function == "make_time") return {{"hour"}, {"min"}, {"sec"}};
+  if (function == "make_timestamp")
+    return {{"year"}, {"month"}, {"mday"}, {"hour"}, {"min"}, {"sec"}};
+  if (function == "make_interval")
+    return {{"years", "0"}, {"months", "0"}, {"weeks", "0"}, {"days", "0"},
+            {"hours", "0"}, {"mins", "0"},   {"secs", "0"}};
+  return {};
+}
+
 bool is_unsupported_function(std::string_view name) {
   static const RE2 names(
       "(pg|pgp|txid|lo|brin|gin|binary_upgrade)_.*|lo(read|write)|"

@@ -17,6 +17,12 @@ const FunctionInfo* jsonb_assignment();
 // bytea with a digit for each key: 1 for DESC plus 2 for NULLS FIRST.
 const AggregateInfo* hypothetical_aggregate(std::string_view name);
 
+// The parameters of a built-in function that names them; empty for other functions.
+struct BuiltinParameter {
+  std::string_view name, default_text = {};  // empty: required
+};
+std::vector<BuiltinParameter> builtin_parameters(std::string_view function);
+
 // Whether the name belongs to a family of PostgreSQL's functions that is missing or incomplete.
 bool is_unsupported_function(std::string_view name);
 
