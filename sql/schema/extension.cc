@@ -30,6 +30,7 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
   ExtensionDescriptor d;
   d.parent = schema->oid;
   d.name = name;
+  d.ownership.owner = c.role;
   d.comment = info->comment;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   return w.put(d);

@@ -534,6 +534,7 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       const auto* view = std::get_if<CreateView>(ddl);
       const bool takes_away =
           (view != nullptr && view->replace) || std::holds_alternative<AccessChange>(*ddl) ||
+          std::holds_alternative<ChangeExtension>(*ddl) ||
           std::holds_alternative<CreateType>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
           std::holds_alternative<DropObjects>(*ddl) || std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);

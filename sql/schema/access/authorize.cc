@@ -1,4 +1,5 @@
 // What each DDL statement asks of a role that is no superuser.
+#include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
@@ -66,6 +67,23 @@ class Authorizer {
       if (const auto* a = std::get_if<AddConstraint>(&action))
         if (const auto* key = std::get_if<ForeignKeyDefinition>(&a->constraint))
           RETURN_IF_ERROR(refer(*key));
+    }
+    return {};
+  }
+
+  // All extensions are trusted: CREATE on the database is enough.
+  Status operator()(const ChangeExtension& s) const {
+    for (const std::string& name : s.names) {
+      const ExtensionInfo* info = find_extension(name);
+      const ObjectPtr installed = installed_extension(data_, c_.database, name);
+      if (s.kind != ChangeExtension::Kind::kCreate) {
+        if (installed && !rights_.acts_as(installed->ownership.owner))
+          return denied("must be owner of extension " + name);
+      } else if (info != nullptr && !info->always_installed() && !installed &&
+                 !need(c_.database, privilege::kCreate).ok()) {
+        return denied("permission denied to create extension \"" + name + "\"")
+            .with_hint("Must have CREATE privilege on current database to create this extension.");
+      }
     }
     return {};
   }
