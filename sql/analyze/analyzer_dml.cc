@@ -453,6 +453,7 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
     ASSIGN_OR_RETURN(uint32_t column, target_column(r.name, r.location));
+    need_target_column(privilege::kUpdate, column);
     if (r.n_indirection > 0) {
       RETURN_IF_ERROR(check_not_generated(target_table().columns[column], Command::kUpdate));
       RETURN_IF_ERROR(assign_subscripts(nodes[i], column, out));
@@ -462,7 +463,6 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
       if (a.column == column)
         return fail(sqlstate::kSyntaxError,
                     "multiple assignments to same column \"" + std::string(r.name) + "\"");
-    need_target_column(privilege::kUpdate, column);
     const Node* value = r.val;
     if (value->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF) {
       const PgQuery__MultiAssignRef& m = *value->multi_assign_ref;
