@@ -447,6 +447,12 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
         StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
         "cannot execute " + std::string(r.statement->tag) + " in a read-only transaction");
   }
+  // The functions of an index run as the table's owner, and leave no setting changed.
+  std::optional<SessionRoles::Switch> as_owner;
+  const size_t settings_mark = settings_.mark();
+  if (const auto* index = std::get_if<CreateIndex>(d))
+    if (const TablePtr t = find_table(analyze_context(), index->table.schema, index->table.name))
+      as_owner.emplace(world_.roles, t->ownership.owner);
   if (alone) {
     drop_catalog();
     CO_RETURN_IF_ERROR(world_.locks.begin_commit());
@@ -460,6 +466,8 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
     s = co_await ddl_in_block(d);
   }
+  if (as_owner) settings_.rollback_to(settings_mark);
+  as_owner.reset();
   std::vector<Status> notices = std::move(ddl_context_.notices);
   ddl_context_.notices.clear();
   for (const Status& n : notices)

@@ -1,4 +1,5 @@
 // The catalogs of roles and privileges.
+#include "sql/catalog/catalog_store.h"
 #include "sql/system/access/access.h"
 #include "sql/system/session_lists.h"
 #include "values/types/user_oid.h"
@@ -82,6 +83,44 @@ void fill_default_acls(const Source& s, Rows* out) {
         out->add({num(d.oid), num(r->oid), num(d.schema),
                   letter(d.kind == AclKind::kSequence ? 'S' : static_cast<char>(d.kind)),
                   acl_datum(s.catalog, d.acl)});
+}
+
+// Built-in roles can't be dropped, so nothing is listed for them.
+void add_role_dependencies(Oid database, Oid catalog, Oid object, ColumnId column,
+                           const Ownership& o, Rows* out) {
+  std::map<Oid, char> roles;
+  for (const Grant& g : o.acl.value_or(Acl())) roles[g.grantee] = roles[g.grantor] = 'a';
+  roles[o.owner] = 'o';
+  if (column != 0) roles.erase(o.owner);
+  for (const auto& [role, kind] : roles)
+    if (role >= kFirstUserOid)
+      out->add({num(database), num(catalog), num(object), num(column), num(kRoleClass), num(role),
+                letter(kind)});
+}
+
+void fill_shared_dependencies(const Source& s, Rows* out) {
+  constexpr Oid kDefaultAclClass = 826;
+  for (const DatabaseDescriptor* d : s.catalog.databases()) {
+    add_role_dependencies(0, kDatabaseClass, d->oid, 0, d->ownership, out);
+    for (const Securable& o : securables_in(s.catalog, d->oid)) {
+      if (o.kind == AclKind::kOther) continue;
+      const TablePtr t = s.catalog.table(o.oid);
+      const Oid catalog = o.kind == AclKind::kSchema    ? kNamespaceClass
+                          : o.kind == AclKind::kType    ? kTypeClass
+                          : o.kind == AclKind::kRoutine ? kProcClass
+                                                        : kRelationClass;
+      add_role_dependencies(d->oid, catalog, t && t->composite ? row_type_of(o.oid) : o.oid, 0,
+                            o.ownership, out);
+      if (!t) continue;
+      for (const ColumnDescriptor& c : t->columns)
+        if (!c.dropped)
+          add_role_dependencies(d->oid, catalog, o.oid, c.id, {o.ownership.owner, c.acl}, out);
+    }
+  }
+  for (const RolePtr& r : all_roles(s.catalog))
+    for (const DefaultAcl& d : r->default_acls)
+      if (d.applies(s.catalog))
+        add_role_dependencies(d.database, kDefaultAclClass, d.oid, 0, {r->oid, d.acl}, out);
 }
 
 void fill_hba_rules(const Source& s, Rows* out) {
@@ -177,6 +216,7 @@ constexpr Filler kAccessFillers[] = {
     {"pg_group", fill_groups},
     {"pg_auth_members", fill_members},
     {"pg_db_role_setting", fill_stored_settings},
+    {"pg_shdepend", fill_shared_dependencies},
     {"pg_default_acl", fill_default_acls},
     {"pg_hba_file_rules", fill_hba_rules},
 };

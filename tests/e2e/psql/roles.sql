@@ -164,6 +164,7 @@ ALTER TYPE pair OWNER TO cat;
 SELECT typname, typowner::regrole, typacl, has_type_privilege('cat', oid, 'usage') FROM pg_type WHERE typname IN ('size', 'pair') ORDER BY 1;
 
 -- Removing roles.
+SELECT classid::regclass, refobjid::regrole, deptype, count(*) FROM pg_shdepend WHERE classid <> 2964 GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
 REVOKE ALL ON later_id_seq FROM bob;
 DROP ROLE bob;
 REASSIGN OWNED BY ann TO cat;
