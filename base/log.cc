@@ -15,7 +15,13 @@ class StderrSink : public LogSink {
   }
   void write(LogLevel level, std::string_view tags, std::string_view text) override {
     static constexpr std::string_view kNames[] = {"DEBUG", "INFO", "WARN", "ERROR"};
-    logger_.info("{} [{}] {}", kNames[static_cast<int>(level)], tags, text);
+    // Further lines are indented, so that a client's text can't pass for an entry.
+    std::string indented;
+    for (char c : text) {
+      indented += c;
+      if (c == '\n' || c == '\r') indented += '\t';
+    }
+    logger_.info("{} [{}] {}", kNames[static_cast<int>(level)], tags, indented);
   }
 
  private:
