@@ -86,6 +86,7 @@ struct ScopeItem {
   std::vector<ScopeColumn> columns;
   std::optional<uint32_t> relation;  // none: a join
   bool table_visible = true, columns_visible = true;
+  bool nullable = false;         // an outer join may find no row of it
   bool lateral_only = false;     // FROM is still being read: only LATERAL may look
   bool lateral_refused = false;  // and not even that: 42P10
 };

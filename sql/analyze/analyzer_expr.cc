@@ -256,7 +256,13 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     std::vector<ExprPtr> parts;
     for (size_t i = 0; i < list.n_items; ++i) {
       const auto* item = as_row(list.items[i]);
-      if (item == nullptr) return unsupported("IN of rows and other values", e.location);
+      if (item == nullptr) {
+        ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
+        ASSIGN_OR_RETURN(ExprPtr right, expr(list.items[i]));
+        ASSIGN_OR_RETURN(parts.emplace_back(),
+                         operation("=", std::move(left), std::move(right), e.location));
+        continue;
+      }
       ASSIGN_OR_RETURN(auto left, row_items(row->args, row->n_args));
       ASSIGN_OR_RETURN(auto right, row_items(item->args, item->n_args));
       ASSIGN_OR_RETURN(ExprPtr part,
@@ -331,8 +337,20 @@ Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr
 }
 
 Result<ExprPtr> Analyzer::distinct(const PgQuery__AExpr& e, bool negated) {
-  if (as_row(e.lexpr) != nullptr && as_row(e.rexpr) != nullptr)
-    return unsupported("IS DISTINCT FROM between rows", e.location);
+  if (as_row(e.lexpr) != nullptr && as_row(e.rexpr) != nullptr) {
+    ASSIGN_OR_RETURN(auto left, row_items(as_row(e.lexpr)->args, as_row(e.lexpr)->n_args));
+    ASSIGN_OR_RETURN(auto right, row_items(as_row(e.rexpr)->args, as_row(e.rexpr)->n_args));
+    if (left.size() != right.size())
+      return fail(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
+                  e.location);
+    if (left.empty()) return make_const(kBoolType, Datum::of_bool(negated));
+    for (size_t i = 0; i < left.size(); ++i) {
+      ASSIGN_OR_RETURN(left[i],
+                       operation("=", std::move(left[i]), std::move(right[i]), e.location));
+      left[i]->kind = negated ? ExprKind::kNotDistinct : ExprKind::kDistinct;
+    }
+    return conjunction(negated ? ExprKind::kAnd : ExprKind::kOr, std::move(left), e.location);
+  }
   ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
   ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
   // With a literal NULL it is a test for null.
@@ -692,6 +710,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
       const PgQuery__NullTest& t = *n->null_test;
       ASSIGN_OR_RETURN(ExprPtr arg, expr(t.arg));
       ASSIGN_OR_RETURN(arg, resolve_unknown(std::move(arg)));
+      if (is_row_type(arg->type.oid)) arg = as_base_type(std::move(arg));
       if (arg->kind == ExprKind::kRow) {
         for (ExprPtr& field : arg->args) {
           ASSIGN_OR_RETURN(field, resolve_unknown(std::move(field)));

@@ -470,6 +470,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::join(const PgQuery__JoinExpr& j,
     if (!e.ok()) return e.status();
     ASSIGN_OR_RETURN(out->condition, coerce_bool(std::move(e).value(), "JOIN/ON"));
   }
+  for (ScopeItem& i : left) i.nullable |= kind == JoinKind::kRight || kind == JoinKind::kFull;
+  for (ScopeItem& i : right) i.nullable |= kind == JoinKind::kLeft || kind == JoinKind::kFull;
   if (j.alias != nullptr) {
     if (!has_using)
       for (auto* side : {&left, &right})

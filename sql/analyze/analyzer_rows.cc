@@ -21,15 +21,6 @@ ExprPtr row_node(ExprKind kind, Type type, int32_t location, ExprPtr arg = nullp
   return e;
 }
 
-// Whether an outer join may give nulls in place of the relation's rows.
-bool is_nullable(const FromNode& n, uint32_t relation, bool nullable) {
-  if (n.relation) return nullable && *n.relation == relation;
-  const bool left = n.join == JoinKind::kRight || n.join == JoinKind::kFull;
-  const bool right = n.join == JoinKind::kLeft || n.join == JoinKind::kFull;
-  return is_nullable(*n.left, relation, nullable || left) ||
-         is_nullable(*n.right, relation, nullable || right);
-}
-
 // A column that is null only where an outer join found no row. It is added if there is none.
 ExprPtr presence_column(Relation& r, uint32_t relation, uint32_t levels) {
   const auto column = [&](size_t i) {
@@ -109,12 +100,19 @@ Result<ExprPtr> Analyzer::whole_row(const ScopeItem& item, uint32_t levels, int3
     fields.push_back({c.name, c.expr->type});
     names.push_back(Datum::of_bytes(c.name));
   }
+  // The row type also has the columns that are newer than the view being read.
+  const TablePtr source = r == nullptr || open_views_.empty() ? nullptr
+                          : r->table                          ? r->table
+                                                              : r->view;
+  for (uint32_t i = 0; source && i < source->columns.size(); ++i)
+    if (r->columns[i].name.empty() && !source->columns[i].dropped)
+      row->args.push_back(make_column(*item.relation, i, r->columns[i].type, levels));
   if (row->type.oid == oid::kRecord)
     row->value = Array::of(oid::kText, std::move(names)).to_datum();
   row->fields = std::make_shared<const RowFields>(std::move(fields));
-  if (r == nullptr || q.from == nullptr || !is_nullable(*q.from, *item.relation, false)) return row;
+  if (!item.nullable) return row;
   // Where an outer join found no row there is none, rather than one of nulls.
-  ExprPtr present = presence_column(*r, *item.relation, levels);
+  ExprPtr present = r != nullptr ? presence_column(*r, *item.relation, levels) : nullptr;
   if (!present) return unsupported("a whole-row reference to this side of an outer join", location);
   ExprPtr out =
       row_node(ExprKind::kCase, row->type, location,
@@ -250,6 +248,9 @@ Status Analyzer::define_columns(Expr& function, Node* const* definitions, size_t
                   "a column definition list is required for functions returning \"record\"",
                   function.location);
     if (!known || (named && function.kind == ExprKind::kSetReturning)) return {};
+    if (const TablePtr t = context_.catalog->table(defining_object(base_type(function.type.oid))))
+      for (const ColumnDescriptor& c : t->columns)
+        if (!c.dropped) note_dependency(t->oid, c.id);
     RowFields fields = *known;
     fields.resize(fields_in_view(fields.size(), function.location));
     function.fields = std::make_shared<const RowFields>(std::move(fields));

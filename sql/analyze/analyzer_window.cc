@@ -192,6 +192,7 @@ Status Analyzer::bind_window(const WindowSource& source, WindowCall* call,
                 d.location);
   if (call->frame.unit == WindowFrame::Unit::kGroups && call->order.empty())
     return fail(sqlstate::kWindowingError, "GROUPS mode requires an ORDER BY clause", d.location);
+  if (call->frame.by_value()) parts->back() = as_base_type(std::move(parts->back()));
   const Oid key = call->order.empty() ? 0 : parts->back()->type.oid;
   for (const Node* n : {d.start_offset, d.end_offset}) {
     if (n == nullptr) continue;

@@ -156,6 +156,7 @@ ExprPtr clone(const Expr& e) {
   out->is_explicit = e.is_explicit;
   out->coerce_length = e.coerce_length;
   out->negated = e.negated;
+  out->untyped = e.untyped;
   out->whole_value = e.whole_value;
   out->fields = e.fields;
   out->slice = e.slice;

@@ -57,7 +57,8 @@ Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s) {
   if (s.kind == Kind::kView)
     return table && table->view ? put_with_comment(w, *table, s.text) : is_not("a view");
   if (s.kind == Kind::kTable)
-    return table && !table->view ? put_with_comment(w, *table, s.text) : is_not("a table");
+    return table && !table->view && !table->composite ? put_with_comment(w, *table, s.text)
+                                                      : is_not("a table");
   if (s.kind == Kind::kIndex) {
     if (!of_index) return is_not("an index");
     TableDescriptor t = *of_index;

@@ -277,7 +277,8 @@ std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& 
                                      const std::vector<Oid>& objects) {
   std::vector<Oid> out;
   for (const Dependency& d : find_dependents(data, c, whole_objects(data, objects)))
-    if (d.dependent.kind == PartKind::kColumn || d.dependent.kind == PartKind::kIndex)
+    if (d.dependent.kind != PartKind::kWhole && d.dependent.kind != PartKind::kForeignKey &&
+        data.table(d.dependent.object))
       out.push_back(d.dependent.object);
   return out;
 }

@@ -20,7 +20,7 @@ std::string describe_object(const CatalogData& data, const DdlContext& c, Oid ob
 // `cascade`, and is 2BP01 without.
 Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& objects,
                             bool cascade);
-// The tables that would lose a column or an index: nobody may use them meanwhile.
+// The tables that would lose a part other than a foreign key: nobody may use them meanwhile.
 std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& c,
                                      const std::vector<Oid>& objects);
 

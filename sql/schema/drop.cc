@@ -303,6 +303,9 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
   SequencePtr sequence = lookup_sequence(w.data(), c, s.name);
   TablePtr of_index = table || sequence ? nullptr : lookup_index(w.data(), c, s.name, &position);
   if (!table && !sequence && !of_index) return no_relation(&c, s.name, s.if_exists);
+  if (table && table->composite)
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is a composite type")
+        .with_hint("Use ALTER TYPE instead.");
   if (s.kind == Kind::kView && !(table && table->view))
     return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a view");
   Oid schema = table ? table->schema : sequence ? sequence->schema : of_index->schema;

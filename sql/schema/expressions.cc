@@ -2,6 +2,7 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/schema/changes.h"
 #include "values/types/btree_classes.h"
+#include "values/types/compare.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -9,6 +10,8 @@ namespace {
 
 Status check_key_type(Oid type) {
   if (can_be_key(type)) return {};
+  if (is_user_type(type) && compare_fn(type) != nullptr)
+    return unimplemented("an index key of type " + format_type(type));
   return ddl_error(sqlstate::kUndefinedObject,
                    "data type " + format_type(type) +
                        " has no default operator class for access method \"btree\"")

@@ -177,6 +177,49 @@ void fill_user_defined_types(const Source& s, Rows* out) {
                 no});
 }
 
+void fill_type_attributes(const Source& s, Rows* out) {
+  const Names names(s);
+  const Datum no = null();
+  for (const TablePtr& t : s.catalog.tables(s.database)) {
+    for (const ColumnDescriptor& c : t->columns) {
+      if (!t->composite || c.dropped) continue;
+      const DataType type(names, c.type.oid);
+      const Precision p = precision_of(base_type(c.type));
+      out->add({names.database,
+                names.schema(t->schema),
+                text(t->name),
+                text(c.name),
+                num(c.id),
+                no,
+                yes_no(true),
+                type.kind,
+                p.length,
+                p.octets,
+                no,
+                no,
+                no,
+                no,
+                no,
+                no,
+                p.precision,
+                p.radix,
+                p.scale,
+                p.datetime,
+                p.interval,
+                no,
+                names.database,
+                type.schema,
+                type.name,
+                no,
+                no,
+                no,
+                no,
+                text(std::to_string(c.id)),
+                yes_no(false)});
+    }
+  }
+}
+
 void fill_domain_constraints(const Source& s, Rows* out) {
   const Names names(s);
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
@@ -458,6 +501,7 @@ void fill_views(const Source& s, Rows* out) {
 }
 
 constexpr Filler kInformationSchemaFillers[] = {
+    {"attributes", fill_type_attributes},
     {"user_defined_types", fill_user_defined_types},
     {"domains", fill_domains},
     {"domain_constraints", fill_domain_constraints},

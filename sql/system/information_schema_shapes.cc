@@ -7,6 +7,16 @@ namespace {
 constexpr Shape kInformationSchemaShapes[] = {
     {13200, "information_schema_catalog_name", 'v', "catalog_name name"},
     {13201, "applicable_roles", 'v', "grantee name, role_name name, is_grantable yesno"},
+    {13260, "attributes", 'v',
+     "udt_catalog name, udt_schema name, udt_name name, attribute_name name, ordinal_position "
+     "int4, attribute_default varchar, is_nullable yesno, data_type varchar, "
+     "character_maximum_length int4, character_octet_length int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, collation_schema "
+     "name, collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type varchar, interval_precision int4, "
+     "attribute_udt_catalog name, attribute_udt_schema name, attribute_udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name, is_derived_reference_attribute yesno"},
     {13202, "character_sets", 'v',
      "character_set_catalog name, character_set_schema name, character_set_name name, "
      "character_repertoire name, form_of_use name, default_collate_catalog name, "

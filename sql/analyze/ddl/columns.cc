@@ -26,7 +26,7 @@ Result<std::string> DdlAnalyzer::bound_text(const Node* n, const TablePtr& table
   ExprPtr written;
   if (type) {
     written = clone(*e);
-    if (e->type.oid == oid::kUnknown) {
+    if (e->type.oid == oid::kUnknown || e->kind == ExprKind::kRow) {
       ASSIGN_OR_RETURN(written, default_value(std::move(written), Type{type->oid, -1}, column));
     }
   }

@@ -26,7 +26,11 @@ SequenceOptions options_like(const SequenceDescriptor& s) {
 }  // namespace
 
 Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* out) {
-  ASSIGN_OR_RETURN(TablePtr source, a_.table_of(*clause.relation));
+  TablePtr source =
+      find_table(a_.context(), text_of(clause.relation->schemaname), clause.relation->relname);
+  if (!source || !source->composite) {
+    ASSIGN_OR_RETURN(source, a_.table_of(*clause.relation));
+  }
   const auto including = [&](uint32_t what) { return (clause.options & what) != 0; };
   for (const ColumnDescriptor& c : source->columns) {
     if (c.dropped) continue;

@@ -16,7 +16,7 @@ Result<ExprPtr> DdlAnalyzer::row_expression(const Node* n, const TablePtr& table
   ScopeGuard scope(a_, &q);
   RETURN_IF_ERROR(a_.open_table(q, table));
   ASSIGN_OR_RETURN(ExprPtr e, a_.expr_in(n, place));
-  if (e->type.oid == oid::kUnknown) {
+  if (e->type.oid == oid::kUnknown || (e->type.oid == oid::kRecord && is_row_type(literal))) {
     ASSIGN_OR_RETURN(e, a_.assign(std::move(e), Type{literal, -1}, ""));
   }
   RETURN_IF_ERROR(a_.settle_collations(q, e.get()));

@@ -20,6 +20,7 @@ copy item (id, tag) from stdin;
 select *, pg_typeof(size), pg_typeof(size + 1), pg_typeof(coalesce(size, size)), more[1] from item order by id;
 select sum(size), max(tag), json_agg(size order by id), 'long'::code from item where id in (1, 3) and tag like '_';
 select id, tag, more from item \gdesc
+select sum(id) over (order by id range 1 preceding) from item;
 select null::code;
 alter domain small add check (value < 5);
 alter domain small add check (value < 5) not valid;
@@ -36,11 +37,11 @@ commit;
 alter table item add column other small;
 alter table item add column needed code;
 select id, other from item order by 1;
-\dD
 select domain_name, data_type, character_maximum_length, domain_default from information_schema.domains where domain_schema = 'public' order by 1;
 alter domain small drop constraint small_check;
 alter domain small drop constraint if exists small_check;
 select 6::small;
+\dD
 create table part (item positive references item on delete cascade, plain int references item);
 insert into part values (1, 2);
 insert into part values (9, 2);
