@@ -4,6 +4,7 @@
 //   analyzer_types.cc     type names, casts, common types
 //   analyzer_user_types.cc   names of user types, domains
 //   analyzer_rows.cc      row values and their fields
+//   analyzer_parts.cc     assignment to fields and subscripts
 //   analyzer_expr.cc      expressions
 //   analyzer_call.cc      function calls, aggregates, SQL's special functions
 //   analyzer_sublink.cc   sub-queries in expressions, row comparisons, IN
@@ -160,6 +161,7 @@ struct Scope {
   std::vector<Cte> ctes;
   const Cte* defining = nullptr;  // which of them is being analyzed
   std::map<std::string, WindowSource> windows;
+  std::map<size_t, Type> inserted_parts;  // entries of an INSERT's list like a.b or a[1]
   bool lateral_active = false;
   Place place = Place::kSelect;
 };
@@ -240,6 +242,15 @@ class Analyzer {
   Status define_columns(Expr& function, Node* const* definitions, size_t n);
   size_t fields_in_view(size_t count, int32_t location);
 
+  // parts of columns
+  friend class PartAssigner;
+  // `whole`: the column's old value. `value` null: DEFAULT.
+  Status assign_part(const PgQuery__ResTarget& target, uint32_t column, ExprPtr whole,
+                     ExprPtr value, std::vector<Assignment>* out);
+  Result<Type> part_type(const PgQuery__ResTarget& target, Type column);
+  // Makes an INSERT's source give whole columns.
+  Status join_inserted_parts(Node* const* targets);
+
   // user types
   Result<Oid> user_type(const PgQuery__TypeName& t);  // 0: there is none
   Result<ExprPtr> coerce_domain(ExprPtr e, Type target, CastContext how);
@@ -272,7 +283,6 @@ class Analyzer {
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
   // In analyzer_special_calls.cc.
   Result<ExprPtr> jsonb_subscript(const Node* step, int32_t location);
-  Status assign_subscripts(const Node* target, uint32_t column, std::vector<Assignment>* out);
   Result<ResolvedAggregate> resolve_hypothetical(const PgQuery__FuncCall& f,
                                                  const std::string& name,
                                                  std::vector<ExprPtr>* args);

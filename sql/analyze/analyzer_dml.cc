@@ -9,6 +9,14 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
+Type inserted_type(const Scope& scope, size_t at) {
+  const Query& q = *scope.query;
+  const auto part = scope.inserted_parts.find(at);
+  return part != scope.inserted_parts.end()
+             ? part->second
+             : q.relations[q.target].columns[q.insert_columns[at]].type;
+}
+
 const PgQuery__SelectStmt* plain_values(const Node* n) {
   if (n == nullptr || n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) return nullptr;
   const PgQuery__SelectStmt* s = n->select_stmt;
@@ -151,9 +159,13 @@ Status Analyzer::insert_target_columns(Node* const* nodes, size_t n,
   for (size_t i = 0; i < n; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
     ASSIGN_OR_RETURN(uint32_t column, target_column(r.name, r.location));
-    if (r.n_indirection > 0) return unsupported("assignment to a part of a column", r.location);
+    if (r.n_indirection > 0) {
+      ASSIGN_OR_RETURN(scope_->inserted_parts[i], part_type(r, t.columns[column].type));
+    }
     auto& list = q.insert_columns;
-    if (std::find(list.begin(), list.end(), column) != list.end())
+    const auto earlier = std::ranges::find(list, column);
+    if (earlier != list.end() &&
+        (r.n_indirection == 0 || nodes[earlier - list.begin()]->res_target->n_indirection == 0))
       return fail(sqlstate::kDuplicateColumn,
                   "column \"" + std::string(r.name) + "\" specified more than once", r.location);
     list.push_back(column);
@@ -215,6 +227,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
   }
   RETURN_IF_ERROR(check_insert_width(width, explicit_columns, locations, -1));
   std::vector<uint32_t> columns = q.insert_columns;
+  const Scope& inserting = *scope_;
   std::vector<ExprPtr> defaults(width);
   const bool overriding_system = overriding_system_;
 
@@ -234,6 +247,11 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
         const ColumnDescriptor& c = table->columns[columns[k]];
         const bool replaced = overriding_user_ && c.identity != Identity::kNone;
         if (is_set_to_default(row.items[k]) || replaced) {
+          if (inserting.inserted_parts.contains(k))
+            return fail(sqlstate::kFeatureNotSupported,
+                        is_row_type(c.type.oid) ? "cannot set a subfield to DEFAULT"
+                                                : "cannot set an array element to DEFAULT",
+                        locations[k]);
           if (!defaults[k]) {
             const std::string sql = effective_default(*context_.catalog, c);
             ASSIGN_OR_RETURN(defaults[k],
@@ -245,12 +263,12 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
         }
         RETURN_IF_ERROR(check_insertable(c, overriding_system));
         ASSIGN_OR_RETURN(ExprPtr e, expr(row.items[k]));
-        ASSIGN_OR_RETURN(e, assign(std::move(e), c.type, c.name));
+        ASSIGN_OR_RETURN(e, assign(std::move(e), inserted_type(inserting, k), c.name));
         out.push_back(std::move(e));
       }
     }
     for (size_t k = 0; k < width; ++k)
-      r.columns.push_back({table->columns[columns[k]].name, table->columns[columns[k]].type});
+      r.columns.push_back({table->columns[columns[k]].name, inserted_type(inserting, k)});
     ASSIGN_OR_RETURN(source->from,
                      add_relation(std::move(r), nullptr, "*VALUES*", "", &scope->items));
     for (const auto& c : scope->items[0].columns) {
@@ -283,12 +301,10 @@ Status Analyzer::insert_select(const Node* n) {
   };
   for (size_t i = 0; i < given; ++i)
     RETURN_IF_ERROR(check_insertable(column(i), overriding_system));
-  auto cast = [&](size_t i, ExprPtr e) {
-    return assign(std::move(e), column(i).type, column(i).name);
-  };
+  const auto type = [inserting = scope_](size_t i) { return inserted_type(*inserting, i); };
+  auto cast = [&](size_t i, ExprPtr e) { return assign(std::move(e), type(i), column(i).name); };
   auto needed = [&](size_t i, const Expr& e) {
-    return e.type.oid != column(i).type.oid ||
-           (column(i).type.typmod >= 0 && e.type.typmod != column(i).type.typmod);
+    return e.type.oid != type(i).oid || (type(i).typmod >= 0 && e.type.typmod != type(i).typmod);
   };
   ASSIGN_OR_RETURN(q.source, coerce_columns(std::move(source), cast, needed));
   return {};
@@ -317,6 +333,7 @@ Result<std::unique_ptr<Query>> Analyzer::insert(const PgQuery__InsertStmt& s) {
       return fail(sqlstate::kSyntaxError, "INSERT has more target columns than expressions",
                   locations[q->insert_columns.size()]);
   }
+  if (!scope->inserted_parts.empty()) RETURN_IF_ERROR(join_inserted_parts(s.cols));
   RETURN_IF_ERROR(add_defaults());
   RETURN_IF_ERROR(add_checks());
   scope->items[0].table_visible = scope->items[0].columns_visible = true;
@@ -456,7 +473,13 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
     need_target_column(privilege::kUpdate, column);
     if (r.n_indirection > 0) {
       RETURN_IF_ERROR(check_not_generated(target_table().columns[column], Command::kUpdate));
-      RETURN_IF_ERROR(assign_subscripts(nodes[i], column, out));
+      if (r.val->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF)
+        return unsupported("this assignment to a part of a column", r.location);
+      ASSIGN_OR_RETURN(ExprPtr part, is_set_to_default(r.val) ? Result<ExprPtr>(ExprPtr())
+                                                              : expr_in(r.val, Place::kUpdate));
+      ExprPtr whole =
+          make_column(scope_->query->target, column, target_table().columns[column].type);
+      RETURN_IF_ERROR(assign_part(r, column, std::move(whole), std::move(part), out));
       continue;
     }
     for (const auto& a : *out)

@@ -14,6 +14,7 @@ Status Analyzer::merge_insert(const PgQuery__MergeWhenClause& when, MergeAction*
   Query& q = *scope_->query;
   std::vector<int32_t> locations;
   RETURN_IF_ERROR(insert_target_columns(when.target_list, when.n_target_list, &locations));
+  if (!scope_->inserted_parts.empty()) return unsupported("inserting a part of a column in MERGE");
   std::vector<ExprPtr> given(when.n_values);
   for (size_t i = 0; i < given.size(); ++i) {
     if (is_set_to_default(when.values[i])) continue;

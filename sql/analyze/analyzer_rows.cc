@@ -104,9 +104,12 @@ Result<ExprPtr> Analyzer::whole_row(const ScopeItem& item, uint32_t levels, int3
   const TablePtr source = r == nullptr || open_views_.empty() ? nullptr
                           : r->table                          ? r->table
                                                               : r->view;
-  for (uint32_t i = 0; source && i < source->columns.size(); ++i)
-    if (r->columns[i].name.empty() && !source->columns[i].dropped)
-      row->args.push_back(make_column(*item.relation, i, r->columns[i].type, levels));
+  for (uint32_t i = 0; source && i < source->columns.size(); ++i) {
+    if (item.columns.empty() || !r->columns[i].name.empty() || source->columns[i].dropped) continue;
+    access.need(item.columns[0].access, privilege::kSelect,
+                static_cast<int16_t>(source->columns[i].id));
+    row->args.push_back(make_column(*item.relation, i, r->columns[i].type, levels));
+  }
   if (row->type.oid == oid::kRecord)
     row->value = Array::of(oid::kText, std::move(names)).to_datum();
   row->fields = std::make_shared<const RowFields>(std::move(fields));

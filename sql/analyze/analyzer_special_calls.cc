@@ -1,4 +1,4 @@
-// Assignment to subscripts, hypothetical-set aggregates, and the functions of extensions.
+// Subscripts of jsonb, hypothetical-set aggregates, and the functions of extensions.
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -20,75 +20,6 @@ Result<ExprPtr> Analyzer::jsonb_subscript(const Node* step, int32_t location) {
   return fail(sqlstate::kDatatypeMismatch,
               "subscript type " + format_type(key->type.oid) + " is not supported", key->location)
       .with_hint("jsonb subscript must be coercible to either integer or text.");
-}
-
-// Several assignments to parts of one column are nested, the first one innermost.
-Status Analyzer::assign_subscripts(const Node* target, uint32_t column,
-                                   std::vector<Assignment>* out) {
-  constexpr size_t kPartsMax = 200;
-  const PgQuery__ResTarget& r = *target->res_target;
-  const ColumnDescriptor c = target_table().columns[column];
-  const std::span<Node* const> steps(r.indirection, r.n_indirection);
-  for (const Node* step : steps)
-    if (step->node_case != PG_QUERY__NODE__NODE_A_INDICES)
-      return unsupported("assignment to a field of a column", r.location);
-  if (r.val->node_case == PG_QUERY__NODE__NODE_MULTI_ASSIGN_REF || c.type.oid == oid::kInt2Vector ||
-      c.type.oid == oid::kOidVector || base_type(c.type).oid != c.type.oid)
-    return unsupported("this assignment to a part of a column", r.location);
-  if (is_set_to_default(r.val))
-    return fail(sqlstate::kFeatureNotSupported, "cannot set an array element to DEFAULT",
-                r.location);
-  auto earlier = std::ranges::find(*out, column, &Assignment::column);
-  ExprPtr whole = make_column(scope_->query->target, column, c.type);
-  whole->location = r.location;
-  size_t parts = 0;
-  if (earlier != out->end()) {
-    whole = std::move(earlier->expr);
-    out->erase(earlier);
-    for (const Expr* e = whole.get();
-         e->function == jsonb_assignment() || e->function == array_assignment(true) ||
-         e->function == array_assignment(false);
-         e = e->args[0].get())
-      ++parts;
-    if (parts == 0)
-      return fail(sqlstate::kSyntaxError, "multiple assignments to same column \"" + c.name + "\"");
-  }
-  if (parts + steps.size() > kPartsMax)
-    return fail(sqlstate::kStatementTooComplex, "statement too complex");
-
-  const Place before = std::exchange(scope_->place, Place::kUpdate);
-  auto e = std::make_unique<Expr>();
-  e->kind = ExprKind::kCall;
-  e->location = r.location;
-  Type part = e->type = c.type;
-  if (c.type.oid == oid::kJsonb) {
-    e->function = jsonb_assignment();
-    e->args.push_back(std::move(whole));
-    for (const Node* step : steps) {
-      ASSIGN_OR_RETURN(ExprPtr key, jsonb_subscript(step, r.location));
-      e->args.push_back(std::move(key));
-    }
-  } else {
-    ASSIGN_OR_RETURN(ExprPtr access, subscripts(std::move(whole), steps.data(), steps.size()));
-    e->function = array_assignment(access->slice);
-    e->args = std::move(access->args);
-    part = access->type;
-  }
-  ASSIGN_OR_RETURN(ExprPtr value, expr(r.val));
-  scope_->place = before;
-  const Oid given = value->type.oid;
-  ASSIGN_OR_RETURN(value, coerce(std::move(value), part, CastContext::kAssignment));
-  if (!value)
-    return fail(
-               sqlstate::kDatatypeMismatch,
-               fmt::format(
-                   "subscripted assignment to \"{}\" requires type {} but expression is of type {}",
-                   c.name, format_type(part.oid), format_type(given)),
-               r.location)
-        .with_hint("You will need to rewrite or cast the expression.");
-  e->args.push_back(std::move(value));
-  out->push_back({column, std::move(e)});
-  return {};
 }
 
 // `args` holds the values and then the sort keys; their directions are added.

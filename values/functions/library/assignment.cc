@@ -1,10 +1,11 @@
-// Assignment to subscripts of arrays and jsonb.
+// Assignment to subscripts of arrays and jsonb, and to fields.
 #include <algorithm>
 
 #include "fmt/format.h"
 #include "values/functions/library/array_shapes.h"
 #include "values/functions/library/special_calls.h"
 #include "values/types/json.h"
+#include "values/types/record.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -147,17 +148,30 @@ Result<Datum> assign_in_jsonb(EvalContext&, Args a) {
   return jsonb_input(out);
 }
 
+Result<Datum> assign_in_row(EvalContext& ctx, std::span<const Datum> a) {
+  const TypeScope scope(ctx.io);
+  ASSIGN_OR_RETURN(const RowFields fields, composite_fields(ctx.result_type.oid));
+  std::vector<Datum> values;
+  if (!a[0].is_null())
+    for (const RecordField& f : open_record(a[0])) values.push_back(f.value);
+  values.resize(fields.size());
+  values.at(static_cast<size_t>(a[1].as_int())) = a[2];
+  return make_composite(fields, values);
+}
+
 constexpr FunctionInfo assignment(std::string_view name, ScalarFn fn) {
   return {0,     name, oid::kAnyElement, {oid::kAny}, Volatility::kImmutable,
           false, fn,   nullptr,          oid::kAny,   true};
 }
 constexpr FunctionInfo kAssignElement = assignment("array_set_element", assign_in_array<false>),
                        kAssignSlice = assignment("array_set_slice", assign_in_array<true>),
+                       kAssignField = assignment("set_field", assign_in_row),
                        kAssignJsonb = assignment("jsonb_set_element", assign_in_jsonb);
 
 }  // namespace
 
 const FunctionInfo* array_assignment(bool slice) { return slice ? &kAssignSlice : &kAssignElement; }
+const FunctionInfo* field_assignment() { return &kAssignField; }
 const FunctionInfo* jsonb_assignment() { return &kAssignJsonb; }
 
 }  // namespace quorate::sql

@@ -12,6 +12,8 @@ const FunctionInfo* spreading_function(const FunctionInfo& f);
 // subscripts a dimension, INT32_MIN and INT32_MAX where they are left out.
 const FunctionInfo* array_assignment(bool slice);
 const FunctionInfo* jsonb_assignment();
+// Arguments: the old composite value, the field's position from 0, its new value.
+const FunctionInfo* field_assignment();
 
 // rank(...) WITHIN GROUP and its like, or null. Arguments: the n values, the n sort keys, and a
 // bytea with a digit for each key: 1 for DESC plus 2 for NULLS FIRST.
