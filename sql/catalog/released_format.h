@@ -19,6 +19,11 @@ Status check_released_features(const TableDescriptor& table, const TableDescript
 // Gives `d` the format of release 0.1, or fails if that would lose anything.
 template <class D>
 Status use_released_format(D& d) {
+  if constexpr (std::is_same_v<D, SchemaDescriptor>) {
+    // A new schema public becomes what release 0.1 would have made of it.
+    if (d.name == "public" && d.comment == "standard public schema") d.comment.clear();
+    if (d.name == "public" && !d.ownership.acl) d.ownership = public_schema_ownership();
+  }
   const Bytes whole = encode(d);
   const uint8_t format = std::exchange(d.format, kReleasedFormat<D>);
   D read;

@@ -59,7 +59,9 @@ for round in $(seq "$rounds"); do
   says "$(admin 2 cluster version --hold)" "cluster version 2 (held)"
   sql 1 "CREATE TABLE t$round (id serial PRIMARY KEY, a varchar(9) UNIQUE CHECK (length(a) > 0), b timestamptz DEFAULT now());
          INSERT INTO t$round (a) VALUES ('new')" || fail "a table that both releases know"
-  for statement in "CREATE VIEW v AS SELECT 1" "COMMENT ON TABLE t$round IS 'c'" "CREATE TABLE u (a varbit)" \
+  sql 1 "CREATE DATABASE d$round" || fail "a database"
+  for statement in "CREATE ROLE r" "CREATE TYPE e AS ENUM ('a')" \
+    "CREATE VIEW v AS SELECT 1" "COMMENT ON TABLE t$round IS 'c'" "CREATE TABLE u (a varbit)" \
     "CREATE INDEX ON t$round (lower(a))" "CREATE TABLE u (a jsonb DEFAULT to_jsonb(random()))"; do
     says "$(sql 2 "$statement")" "needs cluster version 3"
   done
