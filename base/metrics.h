@@ -32,6 +32,9 @@ class Metrics {
     uint64_t value;
   };
   std::vector<Sample> samples() const;  // by name
+  // A registry for another thread, so that hot counters share no cache line. samples() adds its
+  // values to ours.
+  Metrics& add_part();
 
  private:
   struct Entry {
@@ -40,6 +43,7 @@ class Metrics {
   };
   mutable std::mutex mutex_;  // registration and listing only
   std::map<std::string, std::unique_ptr<Entry>> entries_;
+  std::vector<std::unique_ptr<Metrics>> parts_;
 };
 
 }  // namespace quorate

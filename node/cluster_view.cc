@@ -18,7 +18,8 @@ int64_t to_postgres(Timestamp t) { return static_cast<int64_t>(t.micros()) - kPo
 
 }  // namespace
 
-ClusterView::ClusterView(KvNode& node, std::function<std::vector<sql::SessionRow>()> sessions)
+ClusterView::ClusterView(KvNode& node,
+                         std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions)
     : node_(node), sessions_(std::move(sessions)) {
   for (runtime::RpcMethod method : {kStatusMethod, kLocksMethod}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
@@ -220,7 +221,7 @@ runtime::Task<Result<std::vector<sql::ChecksumRow>>> ClusterView::replica_checks
 }
 
 runtime::Task<Result<std::vector<sql::SessionRow>>> ClusterView::sessions() {
-  co_return sessions_();
+  co_return co_await sessions_();
 }
 
 runtime::Task<Status> ClusterView::transfer_lease(uint64_t range, uint64_t node) {
@@ -244,16 +245,20 @@ runtime::Task<Status> ClusterView::transfer_lease(uint64_t range, uint64_t node)
   co_return Status();
 }
 
-double ClusterView::table_rows(const sql::TableDescriptor& table) {
+double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock) {
   constexpr size_t kEstimatesMax = 10'000;
   const runtime::Instant now = node_.env().executor->now();
-  if (estimates_.size() > kEstimatesMax) estimates_.clear();
-  Estimate& e = estimates_[table.storage];
-  if (e.until <= now) {
-    const Bytes prefix = range::keys::index_prefix(table.storage, table.indexes[0].id);
-    e.rows = static_cast<double>(node_.store().engine().span_stats(KeySpan::prefix(prefix)).rows);
-    e.until = now + std::chrono::seconds(5);
-  }
+  Estimate e = (*estimates_.lock())[table.storage];
+  if (now < e.until) return e.rows;
+  const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
+                                    : runtime::StoreLock::Hold();
+  if (!runtime::may_read_store()) return e.rows;
+  const Bytes prefix = range::keys::index_prefix(table.storage, table.indexes[0].id);
+  e.rows = static_cast<double>(node_.store().engine().span_stats(KeySpan::prefix(prefix)).rows);
+  e.until = now + std::chrono::seconds(5);
+  const auto estimates = estimates_.lock();
+  if (estimates->size() > kEstimatesMax) estimates->clear();
+  (*estimates)[table.storage] = e;
   return e.rows;
 }
 

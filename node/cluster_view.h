@@ -12,7 +12,7 @@ namespace quorate::node {
 class ClusterView : public sql::ClusterInfo {
  public:
   // `sessions`: those of this node.
-  ClusterView(KvNode& node, std::function<std::vector<sql::SessionRow>()> sessions);
+  ClusterView(KvNode& node, std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions);
 
   runtime::Task<Result<std::vector<sql::RangeRow>>> ranges() override;
   runtime::Task<Result<std::vector<sql::NodeRow>>> nodes() override;
@@ -31,7 +31,8 @@ class ClusterView : public sql::ClusterInfo {
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
 
   // From this node's own replicas; looked at anew every few seconds.
-  double table_rows(const sql::TableDescriptor& table);
+  // A session reactor may call this one member, and gives the store lock.
+  double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
 
   static constexpr runtime::RpcMethod kStatusMethod = 10;
   static constexpr runtime::RpcMethod kLocksMethod = 20;
@@ -46,12 +47,12 @@ class ClusterView : public sql::ClusterInfo {
   runtime::Task<Result<range::ReplicaChecksum>> ask_checksum(NodeId node, RangeId range);
 
   struct Estimate {
-    double rows = 0;
+    double rows = 1000;  // until the store has been asked
     runtime::Instant until;
   };
   KvNode& node_;
-  std::function<std::vector<sql::SessionRow>()> sessions_;
-  std::map<TableId, Estimate> estimates_;
+  std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions_;
+  Guarded<std::map<TableId, Estimate>> estimates_;
 };
 
 }  // namespace quorate::node

@@ -311,7 +311,9 @@ Task<void> KvNode::detect_deadlocks() {
   for (;;) {
     Status slept = co_await runtime::sleep_for(*env_.executor, options_.deadlock_step);
     if (!slept.ok()) co_return;
-    cluster_->mutable_self().oldest_read = txn_->oldest_read();
+    const Timestamp own = txn_->oldest_read(), other = oldest_read_elsewhere;
+    cluster_->mutable_self().oldest_read =
+        own && other ? std::min(own, other) : std::max(own, other);
     full_stores_->step();
     // A checkpoint may fail where no log write notices.
     if (Status health = store_->health(); !health.ok()) {
@@ -357,12 +359,16 @@ Task<void> KvNode::drop_stray_locks() {
   }
 }
 
+Task<std::vector<TxnId>> KvNode::ended_here(std::vector<TxnId> txns) {
+  std::erase_if(txns, [this](const TxnId& txn) { return txn_->is_open(txn); });
+  if (!ended_elsewhere || txns.empty()) co_return std::move(txns);
+  Task<std::vector<TxnId>> asking = ended_elsewhere(std::move(txns));
+  co_return co_await asking;
+}
+
 Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<TxnId> txns) {
   if (options_.planted.orphan_locks_stay) co_return std::vector<TxnId>();
-  if (coordinator == identity_.node) {
-    std::erase_if(txns, [this](const TxnId& txn) { return txn_->is_open(txn); });
-    co_return std::move(txns);
-  }
+  if (coordinator == identity_.node) co_return co_await ended_here(std::move(txns));
   std::vector<TxnId> ended;
   runtime::PeerId peer = cluster_->peer(coordinator);
   if (peer == 0 || !cluster_->alive(coordinator)) co_return ended;  // its locks are orphans by that
@@ -377,8 +383,8 @@ Task<Result<Bytes>> KvNode::on_open(Bytes request) {
   std::vector<TxnId> txns;
   CO_RETURN_IF_ERROR(proto::decode(request, txns));
   if (txn_ == nullptr) co_return unavailable("this node is starting");
-  std::erase_if(txns, [this](const TxnId& txn) { return txn_->is_open(txn); });
-  co_return proto::encode(txns);
+  const std::vector<TxnId> ended = co_await ended_here(std::move(txns));
+  co_return proto::encode(ended);
 }
 
 Task<std::vector<LockInfo>> KvNode::collect_locks() {

@@ -83,6 +83,10 @@ class KvNode {
 
   // How many clients have sessions here; decides where log syncs run. Null: none.
   std::function<size_t()> clients;
+  // Transactions of session reactors: which of these are open on none (null: there is no such
+  // reactor), and the oldest read among them as last reported.
+  std::function<runtime::Task<std::vector<TxnId>>(std::vector<TxnId>)> ended_elsewhere;
+  Timestamp oldest_read_elsewhere;
   // Called once when the store has failed; the node must be destroyed, in a later step.
   std::function<void(Status)> on_failure;
 
@@ -122,6 +126,7 @@ class KvNode {
   runtime::Task<Result<Bytes>> on_open(Bytes request);
   runtime::Task<void> detect_deadlocks();
   runtime::Task<void> drop_stray_locks();
+  runtime::Task<std::vector<TxnId>> ended_here(std::vector<TxnId> txns);
   runtime::Task<std::vector<TxnId>> ended_among(NodeId coordinator, std::vector<TxnId> txns);
   runtime::Task<std::vector<range::LockInfo>> collect_locks();
 

@@ -35,10 +35,19 @@ runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
   if (!health.ok()) co_return health;
   co_return co_await sql::Session::open(services, std::move(options));
 }
+
+KvNodeOptions kv_options(const NodeOptions& options) {
+  KvNodeOptions kv = options.kv;
+  if (options.cores != nullptr) kv.engine.session_reactors = options.cores->limit();
+  return kv;
+}
 }  // namespace
 
 Node::Node(runtime::Env& env, NodeOptions options)
-    : env_(env), options_(std::move(options)), kv_(env, options_.kv), scope_(*env.executor) {
+    : env_(env),
+      options_(std::move(options)),
+      kv_(env, kv_options(options_)),
+      scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
   kv_.rpc().handle(kDrainMethod, [this](runtime::PeerId, Bytes) { return on_drain(); });
   kv_.rpc().handle(Admin::kMethod,
@@ -50,7 +59,9 @@ Node::~Node() {
   scope_.cancel_all();
   kv_.rpc().stop();
   http_.reset();
+  if (reactors_ != nullptr) reactors_->stop();
   listener_.reset();
+  reactors_.reset();
   services_.reset();
   view_.reset();
   catalog_.reset();
@@ -76,11 +87,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id());
   CO_RETURN_IF_ERROR(co_await catalog_->start(token));
-  view_ = std::make_unique<ClusterView>(kv_, [this] {
-    std::vector<sql::SessionRow> rows;
-    for (const sql::Session* s : services_->sessions) rows.push_back(s->activity());
-    return rows;
-  });
+  view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
   admin_ = std::make_unique<Admin>(kv_, *view_);
   admin_->leave = [this] { return leave(); };
   if (const sql::CatalogPtr now = catalog_->snapshot();
@@ -107,9 +114,19 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   listener->planted = options_.kv.planted;
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
+  if (options_.cores != nullptr)
+    reactors_ =
+        std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
   scope_.spawn(collect_garbage());
   scope_.spawn(drop_orphans(&env_, catalog_.get()));
   co_return Status();
+}
+
+runtime::Task<std::vector<sql::SessionRow>> Node::sessions() {
+  if (reactors_ != nullptr) co_return co_await reactors_->sessions();
+  std::vector<sql::SessionRow> rows;
+  for (const sql::Session* s : services_->sessions) rows.push_back(s->activity());
+  co_return std::move(rows);
 }
 
 // Tables that a lost schema change holds, rows of dropped and truncated ones, and old outcomes of
@@ -158,7 +175,9 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
   if (options_.keep_quorum) co_await wait_until_dispensable(deadline);
   // Leases first, while clients are still served: they follow to the other nodes without an outage.
   Status drained = co_await kv_.drain(executor.now() + for_leases);
-  if (listener_ != nullptr)
+  if (reactors_ != nullptr)
+    co_await reactors_->drain(deadline);
+  else if (listener_ != nullptr)
     co_await listener_->drain(std::max(runtime::Duration(0), deadline - executor.now()));
   // Again, for what their last commits left to do.
   if (drained.ok()) drained = co_await kv_.drain(executor.now() + for_leases);

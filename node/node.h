@@ -4,7 +4,7 @@
 //
 // An object like any other: a process may hold several, each on its own environment
 // (server/demo.h). Everything runs on the environment's executor; start(), drain() and the
-// destructor too.
+// destructor too. Only sessions may spread to further ones (node/session_reactors.h).
 #pragma once
 
 #include <memory>
@@ -14,6 +14,7 @@
 #include "node/cluster_view.h"
 #include "node/http.h"
 #include "node/kv_node.h"
+#include "node/session_reactors.h"
 #include "pgwire/listener.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/session/session.h"
@@ -28,6 +29,7 @@ struct NodeOptions {
   runtime::Duration drain_wait{0};  // for load balancers to notice that /health fails
   bool keep_quorum = false;         // a drain waits while a range needs this node
   sql::AuthConfig auth;
+  runtime::Cores* cores = nullptr;  // null: one reactor
 };
 
 class Node {
@@ -50,6 +52,7 @@ class Node {
   static constexpr runtime::RpcMethod kDrainMethod = 11;
 
   KvNode& kv() { return kv_; }
+  SessionReactors* reactors() { return reactors_.get(); }
   std::string sql_address() const {
     return listener_ == nullptr ? options_.sql_listen : listener_->local_address();
   }
@@ -60,6 +63,7 @@ class Node {
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
   runtime::Task<Status> leave();
   runtime::Task<void> collect_garbage();
+  runtime::Task<std::vector<sql::SessionRow>> sessions();
 
   runtime::Env& env_;
   NodeOptions options_;
@@ -70,6 +74,7 @@ class Node {
   bool stopping_ = false;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<pgwire::PgListener> listener_;
+  std::unique_ptr<SessionReactors> reactors_;
   std::unique_ptr<HttpServer> http_;
   runtime::TaskScope scope_;  // last: its tasks use the rest
 };

@@ -1,4 +1,4 @@
-// Who may cancel what: the keys that clients got in BackendKeyData. One a node, on its executor.
+// Who may cancel what: the keys that clients got in BackendKeyData. One a node, on the store reactor.
 #pragma once
 
 #include <map>
@@ -26,11 +26,17 @@ class CancelRegistry {
   void attach(CancelKey key, sql::Session* session) { entries_[key.pid].session = session; }
   void release(CancelKey key) { entries_.erase(key.pid); }
   // A wrong key changes nothing, and nobody is told.
-  void cancel(CancelKey key) {
+  runtime::Task<void> cancel(CancelKey key) {
     auto it = entries_.find(key.pid);
-    if (it == entries_.end() || it->second.secret != key.secret) return;
-    if (it->second.session != nullptr) it->second.session->cancel(cancelled());
+    if (it == entries_.end() || it->second.secret != key.secret) co_return;
+    if (it->second.session != nullptr)
+      it->second.session->cancel(cancelled());
+    else if (cancel_moved)
+      co_await cancel_moved(static_cast<int32_t>(key.pid));
   }
+  // For a session that has changed reactors. The client's request ends after it, so that it can't
+  // hit a later statement.
+  std::function<runtime::Task<void>(int32_t pid)> cancel_moved;
   size_t size() const { return entries_.size(); }
 
  private:

@@ -59,6 +59,7 @@ Task<void> Connection::run() {
     defect = true;
     tell_defect();
   }
+  if (departure_ != nullptr) co_return;
   // What it holds is given back before the client hears of it.
   if (defect) end_session();
   if (!shutdown_.ok() && !defect) fatal(shutdown_);
@@ -89,8 +90,10 @@ void Connection::tell_defect() {
 }
 
 Task<void> Connection::serve() {
-  bool started = co_await start_up();
+  bool started = session_ != nullptr;
+  if (!started) started = co_await start_up();
   while (started && !ending_) {
+    if (move_due_ && depart()) break;
     Result<std::optional<Frame>> next = next_frame(pending(), limits::kClientMessageBytesMax);
     if (next.ok() && !next->has_value()) {
       Result<bool> more = co_await more_input();
@@ -440,6 +443,7 @@ Task<void> Connection::sync() {
 void Connection::ready() {
   put_notifications();
   put_ready_for_query(out_, session_->transaction_status());
+  move_due_ = options_.seating != nullptr && options_.seating->is_due(round_);
   flush_wanted_ = true;
   messages_at_ready_ = messages_;
   if (draining_) drain();
@@ -468,7 +472,12 @@ Status Connection::add_rows(const sql::ResultShape& shape, const sql::RowBatch& 
   return put_rows(out_, shape, rows, begin, end, io);
 }
 
-void Connection::complete(std::string_view tag) { put_command_complete(out_, tag); }
+void Connection::complete(std::string_view tag) {
+  put_command_complete(out_, tag);
+  // Only this thread writes it.
+  if (options_.finished != nullptr && session_->transaction_status() == 'I' && tag != "ROLLBACK")
+    options_.finished->set(options_.finished->value() + 1);
+}
 void Connection::suspended() { put_empty(out_, 's'); }
 void Connection::empty_query() { put_empty(out_, 'I'); }
 

@@ -20,6 +20,7 @@
 
 #include "pgwire/cancel_registry.h"
 #include "pgwire/codec.h"
+#include "pgwire/seating.h"
 #include "runtime/env.h"
 #include "runtime/sync.h"
 #include "sql/session/session.h"
@@ -34,7 +35,20 @@ struct ConnectionOptions {
   // A client beyond limits::kConnectionsMax: its start-up ends with 53300.
   bool refused = false;
   PlantedBugs planted;
+  Seating* seating = nullptr;   // null: the node has one reactor
+  Counter* finished = nullptr;  // with seating: this reactor's transactions
 };
+
+// A connection between two reactors.
+struct MovedConnection {
+  runtime::CoreId to = runtime::kStoreCore;
+  uint64_t round = 0;  // of the seating
+  std::unique_ptr<runtime::Stream> stream;
+  std::shared_ptr<sql::MovedSession> session;
+  Bytes in, out;
+  sql::ClientWatch watch;
+};
+using Departure = std::unique_ptr<MovedConnection>;  // null: the connection has ended
 
 class Connection final : private sql::ResultSink {
  public:
@@ -43,8 +57,12 @@ class Connection final : private sql::ResultSink {
   ~Connection() override;
   Connection(const Connection&) = delete;
 
-  // Returns when the connection has ended; the stream is closed.
+  // Returns when the connection has ended; the stream is closed. Or when it has set out for another reactor.
   runtime::Task<void> run();
+  // After run().
+  Departure take_departure() { return std::move(departure_); }
+  // Before run(), in the place of the start-up. The constructor was given the stream.
+  void arrive(sql::NodeServices* node, MovedConnection& moved);
   // From the listener, every kTick.
   static constexpr runtime::Duration kTick = std::chrono::milliseconds(500);
   void tick();
@@ -57,6 +75,8 @@ class Connection final : private sql::ResultSink {
   runtime::Task<void> serve();
   void tell_defect();
   void end_session();
+  bool depart();  // connection_move.cc
+  void set_callbacks(sql::SessionOptions& options);
 
   // --- start-up (connection_startup.cc) ---
   runtime::Task<bool> start_up();
@@ -115,7 +135,7 @@ class Connection final : private sql::ResultSink {
   void copy_in_end() override;
 
   runtime::Env& env_;
-  const std::unique_ptr<runtime::Stream> stream_;
+  std::unique_ptr<runtime::Stream> stream_;
   SessionFactory* const factory_;
   CancelRegistry* const cancels_;
   const ConnectionOptions options_;
@@ -144,6 +164,10 @@ class Connection final : private sql::ResultSink {
   sql::ClientWatch watch_;
   runtime::KeepsAlive* const keeps_alive_;  // the stream, where it can
   uint64_t ticks_ = 0;
+
+  uint64_t round_ = 0;     // of the seating
+  bool move_due_ = false;  // just after ReadyForQuery
+  Departure departure_;
 
   // Reading ahead while a statement runs.
   Bytes ahead_;

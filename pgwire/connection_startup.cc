@@ -79,7 +79,7 @@ Task<bool> Connection::start_up() {
     }
     if (packet->kind == StartupPacket::Kind::kCancel) {
       MARK("pgwire: a statement is cancelled");
-      cancels_->cancel(packet->cancel);
+      co_await cancels_->cancel(packet->cancel);
       break;
     }
     if (packet->kind != StartupPacket::Kind::kStartup) {
@@ -129,13 +129,7 @@ Task<bool> Connection::open_session(StartupPacket packet) {
   options.ask_password = [this](const sql::scram::Verifier* verifier, bool cleartext) {
     return ask_password(verifier, cleartext);
   };
-  options.terminate = [this] { shut_down(); };
-  options.notified = [this] { ahead_done_.wake_all(); };
-  options.watch_client = [this](const sql::ClientWatch& watch) {
-    watch_ = watch;
-    // A connection that can't is served all the same.
-    if (keeps_alive_ != nullptr) (void)keeps_alive_->set_keep_alive(watch.keep_alive);
-  };
+  set_callbacks(options);
   Result<std::unique_ptr<sql::Session>> session = co_await (*factory_)(std::move(options));
   if (!session.ok()) {
     fatal(session.status());
@@ -148,6 +142,16 @@ Task<bool> Connection::open_session(StartupPacket packet) {
   put_backend_key_data(out_, key_);
   ready();
   co_return true;
+}
+
+void Connection::set_callbacks(sql::SessionOptions& options) {
+  options.terminate = [this] { shut_down(); };
+  options.notified = [this] { ahead_done_.wake_all(); };
+  options.watch_client = [this](const sql::ClientWatch& watch) {
+    watch_ = watch;
+    // A connection that can't is served all the same.
+    if (keeps_alive_ != nullptr) (void)keeps_alive_->set_keep_alive(watch.keep_alive);
+  };
 }
 
 Status Connection::startup_options(const StartupPacket& packet, sql::SessionOptions* out,

@@ -13,6 +13,7 @@ PgListener::PgListener(runtime::Env& env, SessionFactory factory, size_t connect
       factory_(std::move(factory)),
       connections_max_(connections_max),
       cancels_(env),
+      host_(env),
       gone_(*env.executor),
       accepted_(env.metrics->counter("quorate_client_connections_total", "Clients accepted")),
       refused_(env.metrics->counter("quorate_client_connections_refused_total",
@@ -30,7 +31,8 @@ PgListener::~PgListener() = default;
 Status PgListener::listen(const std::string& address) {
   ASSIGN_OR_RETURN(listener_, env_.network->listen_stream(address));
   scope_.spawn(accept_all());
-  scope_.spawn(tick());
+  host_.options.planted = planted;
+  host_.start();
   return Status();
 }
 
@@ -44,41 +46,42 @@ Task<void> PgListener::accept_all() {
 }
 
 Task<void> PgListener::serve(std::unique_ptr<runtime::Stream> stream) {
-  ConnectionOptions options;
-  options.planted = planted;
-  options.refused = connections_.size() >= connections_max_;
+  ConnectionOptions options = host_.options;
+  options.refused = connections_ >= connections_max_;
   (options.refused ? refused_ : accepted_).add();
   // Told 53300 after its start-up packet; a flood of these is cut off without a word.
-  if (connections_.size() >= 2 * connections_max_) {
+  if (connections_ >= 2 * connections_max_) {
     MARK("pgwire: a flood of clients is cut off");
     co_return;
   }
   Connection connection(env_, std::move(stream), &factory_, &cancels_, options);
-  auto at = connections_.insert(connections_.end(), &connection);
-  co_await connection.run();
-  connections_.erase(at);
-  gone_.wake_all();
-}
-
-Task<void> PgListener::tick() {
-  for (;;) {
-    Status s = co_await runtime::sleep_for(*env_.executor, Connection::kTick);
-    if (!s.ok()) co_return;
-    for (Connection* c : connections_) c->tick();
+  ++connections_;
+  // `connection` keeps the key until the end.
+  Departure moved = co_await host_.run(&connection);
+  while (moved != nullptr) {
+    Task<Departure> running = run_moved(std::move(moved));
+    moved = co_await running;
   }
+  --connections_;
+  gone_.wake_all();
 }
 
 Task<void> PgListener::drain(runtime::Duration limit) {
   if (listener_ != nullptr) listener_->close();
-  for (Connection* c : connections_) c->drain();
+  end_connections(&Connection::drain);
   co_await wait_for_clients(limit);
-  for (Connection* c : connections_) c->shut_down();
+  end_connections(&Connection::shut_down);
   co_await wait_for_clients(Connection::kTick);
+}
+
+void PgListener::end_connections(ConnectionHost::Ending how) {
+  host_.end_all(how);
+  if (end_moved) end_moved(how);
 }
 
 Task<void> PgListener::wait_for_clients(runtime::Duration limit) {
   runtime::Instant deadline = env_.executor->now() + limit;
-  while (!connections_.empty()) {
+  while (connections_ > 0) {
     Status s = co_await gone_.wait(runtime::CancelToken(), deadline);
     if (!s.ok()) co_return;
   }

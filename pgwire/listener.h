@@ -1,4 +1,5 @@
-// Accepts clients on one address and runs a Connection for each, on the node's executor.
+// Accepts clients on one address and runs a Connection for each, at first on the store reactor.
+// One that moves on is still counted here, and keeps its key.
 //
 //   PgListener listener(env, factory);
 //   listener.listen("127.0.0.1:26257");
@@ -8,9 +9,7 @@
 // all connections at once.
 #pragma once
 
-#include <list>
-
-#include "pgwire/connection.h"
+#include "pgwire/connection_host.h"
 
 namespace quorate::pgwire {
 
@@ -25,7 +24,14 @@ class PgListener {
   Status listen(const std::string& address);
   // With the port that was given for ":0".
   std::string local_address() const { return listener_->local_address(); }
-  size_t connections() const { return connections_.size(); }
+  size_t connections() const { return connections_; }
+
+  // For a node with session reactors.
+  ConnectionHost& host() { return host_; }
+  CancelRegistry& cancels() { return cancels_; }
+  // Runs a connection on the reactor that it has set out for.
+  std::function<runtime::Task<Departure>(Departure)> run_moved;
+  std::function<void(ConnectionHost::Ending)> end_moved;  // on the other reactors' hosts
 
   // No new clients; idle ones are told 57P01, others after their transaction. Returns when all have
   // gone or the time is over.
@@ -34,7 +40,7 @@ class PgListener {
  private:
   runtime::Task<void> accept_all();
   runtime::Task<void> serve(std::unique_ptr<runtime::Stream> stream);
-  runtime::Task<void> tick();
+  void end_connections(ConnectionHost::Ending how);
   runtime::Task<void> wait_for_clients(runtime::Duration limit);
 
   runtime::Env& env_;
@@ -42,7 +48,8 @@ class PgListener {
   const size_t connections_max_;
   CancelRegistry cancels_;
   std::unique_ptr<runtime::Listener> listener_;
-  std::list<Connection*> connections_;
+  ConnectionHost host_;
+  size_t connections_ = 0;
   runtime::WaitList gone_;
   Counter& accepted_;
   Counter& refused_;

@@ -8,6 +8,7 @@
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
 #include "range/wire/messages.h"
+#include "runtime/store_lock.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -115,6 +116,7 @@ class LeaseholderImpl final : public Leaseholder {
   bool free_to_read(const KeyOrSpan& rows, Timestamp at) {
     return latches_.free_to_read(LatchSpace::kRows, rows, at) || planted_.read_past_latches;
   }
+  MutexLock join_readers(Evaluation& e, LockMode lock);
   bool open_in_place(Evaluation& e);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
   bool admit(ServedBatch& batch);
@@ -151,6 +153,8 @@ class LeaseholderImpl final : public Leaseholder {
   Latches latches_;
   RangeState state_;
   RangeLoad load_;
+  // Among session reactors: guards the lease's bookkeeping, load_, state_.reads and state_.locks.
+  Mutex readers_;
   bool runs_uncertain_ = false;  // a proposal's fate was unknown
   bool closed_ = false;
   NodeId successor_;
@@ -161,6 +165,7 @@ class LeaseholderImpl final : public Leaseholder {
 
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
+  CHECK(runtime::on_store_core());
   count_request(request->gateway);
   ServedBatch batch(context_, state_, planted_, std::move(request));
   if (!admit(batch)) co_return std::move(batch.out);
@@ -256,11 +261,23 @@ void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
     e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
 }
 
+// Under the store lock rows, intents, latches and the lease stand still. A locking read has the rest
+// to itself; a plain one locks it only to raise maxima, which nobody needs before the store's next
+// step (safety: store-lock).
+MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
+  if (runtime::on_store_core()) return MutexLock(nullptr);
+  CHECK(runtime::holds_store_lock());
+  if (lock != LockMode::kNone) return MutexLock(&readers_);
+  e.reads_mutex = &readers_;
+  return MutexLock(nullptr);
+}
+
 // What admit() and may_serve() look at, for a read that does not wait.
 bool LeaseholderImpl::open_in_place(Evaluation& e) {
   e.read_ts = e.txn.read_ts;
   if (closed_ || runs_uncertain_ || !e.read_ts) return false;
   if (!context_.clock().update(e.read_ts).ok()) return false;
+  const MutexLock lock(e.reads_mutex);
   const LeaseView lease = context_.lease(e.read_ts);
   if (!lease.held) return false;
   if (e.below_gc_threshold(e.read_ts)) return false;
@@ -271,6 +288,7 @@ bool LeaseholderImpl::open_in_place(Evaluation& e) {
 
 bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept {
   Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
+  const MutexLock whole = join_readers(e, get.lock);
   if (!open_in_place(e)) return false;
   const KeySpan& span = context_.descriptor().span;
   const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
@@ -279,6 +297,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
     if (!free_to_read(BytesView(key), at)) return false;
   }
   if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
+  const MutexLock counting(e.reads_mutex);
   count_request(reader.gateway);
   load_.rows_read += out->rows.size();
   return true;
@@ -288,12 +307,14 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                                ScanResponse* out) noexcept {
   if (scan.rows_max == 0 || scan.rows_max > limits::kScanYieldRows) return false;
   Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
+  const MutexLock whole = join_readers(e, scan.lock);
   if (!open_in_place(e) || !context_.descriptor().span.contains(scan.span)) return false;
   const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   if (!free_to_read(scan.span, at)) return false;
   e.may_yield = true;
   Progress progress;
   if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
+  const MutexLock counting(e.reads_mutex);
   count_request(reader.gateway);
   load_.rows_read += out->rows.size();
   return true;

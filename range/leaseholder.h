@@ -64,6 +64,7 @@ class Leaseholder {
   // limits::kScanYieldRows rows) where nothing has to be waited for. False: `out` means nothing,
   // and serve() is to be asked, which waits or tells what is wrong. Locks that were taken on the
   // way stay with the transaction, as they do over a wait.
+  // Session reactors may call these two, beside each other, under the store lock.
   struct Reader {
     const TxnHeader& txn;
     NodeId gateway;

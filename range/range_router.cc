@@ -71,6 +71,7 @@ void RangeRouter::learn(const RangeDescriptor& descriptor) {
   if (!descriptor.id || descriptor.span.empty()) return;
   if (descriptor.span.start.empty()) cluster_.learn_root(descriptor);
   if (cache_.size() >= kCachedRangesMax) {
+    ++cache_version_;
     cache_.clear();
     starts_.clear();
     leaseholders_.clear();
@@ -88,6 +89,8 @@ void RangeRouter::learn(const RangeDescriptor& descriptor) {
       MARK("range: a router is told what it knows to be old");
       return;
     }
+    if (it->second.id != descriptor.id || it->second.generation != descriptor.generation)
+      ++cache_version_;
     starts_.erase(it->second.id);
     it = cache_.erase(it);
   }
@@ -98,11 +101,13 @@ void RangeRouter::learn(const RangeDescriptor& descriptor) {
 void RangeRouter::forget(RangeId range) {
   auto start = starts_.find(range);
   if (start == starts_.end()) return;
+  ++cache_version_;
   cache_.erase(start->second);
   starts_.erase(start);
 }
 
 const RangeDescriptor* RangeRouter::cached(BytesView key) {
+  CHECK_MSG(runtime::may_read_store(), "the store is touched without its lock");
   auto it = cache_.upper_bound(key);
   if (it == cache_.begin()) return nullptr;
   --it;
@@ -227,6 +232,7 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
 }
 
 runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::CancelToken token) {
+  CHECK(runtime::on_store_core());
   auto request = std::make_shared<BatchRequest>(std::move(batch));
   const runtime::Instant deadline =
       env_.executor->now() + std::chrono::milliseconds(request->patience_ms);

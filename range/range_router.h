@@ -2,6 +2,7 @@
 // leaseholders, this node's own without a message.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <set>
 
@@ -30,6 +31,8 @@ class RangeRouter : public Router {
   // Higher generations win; overlapping older ones are dropped.
   void learn(const RangeDescriptor& descriptor);
   void forget(RangeId range);
+  // Grows when a cached descriptor is dropped or replaced. For any reactor.
+  uint64_t cache_version() const { return cache_version_.load(); }
 
  private:
   static constexpr size_t kCachedRangesMax = 20'000;
@@ -70,6 +73,7 @@ class RangeRouter : public Router {
   SystemKv system_;
   std::map<Bytes, RangeDescriptor, std::less<>> cache_;  // by start key
   std::map<RangeId, Bytes> starts_;
+  std::atomic<uint64_t> cache_version_{0};
   std::map<RangeId, NodeId> leaseholders_;
   std::multimap<NodeId, Call*> calls_;  // remote ones in progress
   runtime::TaskScope scope_;

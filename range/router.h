@@ -12,6 +12,7 @@
 
 #include "range/api.h"
 #include "runtime/cancel.h"
+#include "runtime/store_lock.h"
 #include "runtime/task.h"
 
 namespace quorate::range {
@@ -26,11 +27,12 @@ class Router {
   // The cached descriptor, or nullptr; valid until the next wait. For the hot path.
   virtual const RangeDescriptor* cached(BytesView key) = 0;
   // Where that range's lease is held by this node, as far as is known: its leaseholder, which
-  // answers reads in place. Both valid until the next wait.
+  // answers reads in place. Dropped before the next wait, and before the router is asked again.
   struct Local {
     const RangeDescriptor* descriptor = nullptr;
     Leaseholder* leaseholder = nullptr;  // nullptr: elsewhere, or unknown
     StoreId store;
+    runtime::StoreLock::Hold hold;  // on a session reactor
   };
   virtual Local local(BytesView) { return {}; }
   // Outcome is kOk, kError, kRangeMismatch or kNeedTimestamp.

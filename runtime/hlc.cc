@@ -1,8 +1,10 @@
 #include "runtime/hlc.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "base/mark.h"
+#include "runtime/store_lock.h"
 
 namespace quorate::runtime {
 namespace {
@@ -14,31 +16,45 @@ constexpr int kReadsMax = 5;
 constexpr int64_t kReadMicros = 100;
 }  // namespace
 
-Hlc::Hlc(const Clock& clock, int64_t max_offset_micros, const Executor* steady)
+Hlc::Hlc(const Clock& clock, int64_t max_offset_micros, Executor* steady)
     : clock_(clock), max_offset_micros_(max_offset_micros), steady_(steady) {
   if (steady_ != nullptr) ahead_ = wall_ahead_ = wall_ahead_micros();
 }
 
 Timestamp Hlc::peek() const {
   Timestamp physical = Timestamp::from_micros(physical_micros());
-  return physical > last_ ? physical : last_;
+  return std::max(physical, Timestamp(last_.load()));
 }
 
 Timestamp Hlc::now() {
   Timestamp physical = Timestamp::from_micros(physical_micros());
-  last_ = physical > last_ ? physical : last_.next();
-  return last_;
+  for (uint64_t last = last_.load();;) {
+    const uint64_t next = std::max(physical.packed, last + 1);
+    if (last_.compare_exchange_weak(last, next)) return Timestamp(next);
+  }
+}
+
+void Hlc::forward(Timestamp t) {
+  uint64_t last = last_.load();
+  while (last < t.packed && !last_.compare_exchange_weak(last, t.packed)) {
+  }
 }
 
 Status Hlc::update(Timestamp t) {
-  if (t <= last_) return Status();
+  if (t.packed <= last_.load()) return Status();
   int64_t ahead = static_cast<int64_t>(t.micros()) - static_cast<int64_t>(physical_micros());
   if (ahead > max_offset_micros_) {
-    if (on_doubt) on_doubt(Doubt::kFar);
+    const auto doubt = [this] {
+      if (on_doubt) on_doubt(Doubt::kFar);
+    };
+    if (on_store_core())
+      doubt();
+    else
+      steady_->post(doubt);
     return failed_precondition("a timestamp is " + std::to_string(ahead) +
                                " us ahead of this node's clock, more than max_clock_offset allows");
   }
-  last_ = t;
+  forward(t);
   return Status();
 }
 
@@ -68,7 +84,7 @@ void Hlc::look() {
 
 void Hlc::distrust(Status why) {
   trusted_ = false;
-  standing_ = std::move(why);
+  *standing_.lock() = std::move(why);
 }
 
 void Hlc::trust() {
@@ -76,7 +92,7 @@ void Hlc::trust() {
   set_ahead(wall_ahead_);
   follows_ = true;
   trusted_ = true;
-  standing_ = Status();
+  *standing_.lock() = Status();
 }
 
 void Hlc::go_by(int64_t ahead_micros) {
@@ -85,11 +101,10 @@ void Hlc::go_by(int64_t ahead_micros) {
 }
 
 void Hlc::set_ahead(int64_t micros) {
-  if (std::abs(micros - ahead_) > max_offset_micros_) {
+  if (std::abs(micros - ahead_.exchange(micros)) > max_offset_micros_) {
     MARK("runtime: a clock was wrong");
     ++era_;
   }
-  ahead_ = micros;
 }
 
 }  // namespace quorate::runtime

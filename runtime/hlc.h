@@ -12,10 +12,15 @@
 //
 // After a restart the owner calls forward() with the durable upper bound that its store kept
 // (safety: restart-clock), so that no timestamp is given twice over a crash.
+//
+// Any reactor of the node may read and raise it: now() is unique and in one order over all of them.
+// look(), trust(), distrust(), go_by() and on_doubt are the store reactor's.
 #pragma once
 
+#include <atomic>
 #include <functional>
 
+#include "base/shared.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "runtime/clock.h"
@@ -26,7 +31,7 @@ namespace quorate::runtime {
 class Hlc {
  public:
   // Without `steady` physical time is the wall clock, wherever it goes.
-  Hlc(const Clock& clock, int64_t max_offset_micros, const Executor* steady = nullptr);
+  Hlc(const Clock& clock, int64_t max_offset_micros, Executor* steady = nullptr);
 
   Timestamp now();
   // The time now() would exceed, without taking it.
@@ -34,7 +39,7 @@ class Hlc {
   // Raises the clock to `t`, or refuses (kFailedPrecondition) when t is out of bounds.
   Status update(Timestamp t);
   // The same without the check: for times that were checked or made here (own log, own disk).
-  void forward(Timestamp t) { last_.forward(t); }
+  void forward(Timestamp t);
   uint64_t physical_micros() const {
     if (steady_ == nullptr) return clock_.wall_micros();
     return static_cast<uint64_t>(steady_micros() + ahead_);
@@ -52,7 +57,7 @@ class Hlc {
   void look();
   bool trusted() const { return trusted_; }
   // What clients are told; ok while trusted, and while nothing is known yet.
-  const Status& standing() const { return standing_; }
+  Status standing() const { return *standing_.lock(); }
   void distrust(Status why);
   // The wall clock is right: from now on it is followed.
   void trust();
@@ -60,6 +65,7 @@ class Hlc {
   // the time in use is beyond the bound of it.
   void go_by(int64_t ahead_micros);
   // Another number: what was read off this clock before may have been wrong by more than the bound.
+  // Read it before the time that it is to vouch for.
   uint64_t era() const { return era_; }
 
   int64_t steady_micros() const { return steady_->now().since_start.count() / 1'000; }
@@ -71,14 +77,15 @@ class Hlc {
 
   const Clock& clock_;
   const int64_t max_offset_micros_;
-  const Executor* const steady_;
-  Timestamp last_;
+  Executor* const steady_;
+  std::atomic<uint64_t> last_{0};  // a packed Timestamp
   // Ahead of the steady clock: the time in use, and the wall clock when last looked at.
-  int64_t ahead_ = 0, wall_ahead_ = 0;
+  std::atomic<int64_t> ahead_{0};
+  int64_t wall_ahead_ = 0;
   bool follows_ = true;  // the wall clock, as long as it does not jump
-  bool trusted_ = true;
-  Status standing_;
-  uint64_t era_ = 0;
+  std::atomic<bool> trusted_{true};
+  Guarded<Status> standing_;
+  std::atomic<uint64_t> era_{0};
 };
 
 }  // namespace quorate::runtime

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
 #include "server/admin_client.h"
@@ -50,6 +51,8 @@ struct StartFlags {
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
   uint64_t sql_memory = runtime::machine_memory() / 4;
+  uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
+  std::string spread = "auto";
 };
 
 LogLevel parse_level(const std::string& name) {
@@ -82,6 +85,9 @@ int start(const StartFlags& flags) {
   options.env.data_directory = flags.data;
   options.env.log = sink.get();
   options.env.log_least = parse_level(flags.log_level);
+  options.env.cores = flags.cores;
+  if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
+  if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
@@ -339,6 +345,19 @@ int run_command_line(int argc, char** argv) {
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{1} << 20, uint64_t{1} << 50))
       ->type_name("SIZE (512MB)");
+  start_command
+      ->add_option("--cores", flags.cores,
+                   "most threads that sessions spread over; 1: they share the store's thread. "
+                   "Default: the cores that the process may use")
+      ->check(CLI::Range(1u, runtime::kCoresMax))
+      ->envname("QUORATE_CORES");
+  start_command
+      ->add_option("--spread", flags.spread,
+                   "when sessions spread: auto (while that finishes more work), always, or shuffle "
+                   "(for tests: they move after each transaction)")
+      ->check(CLI::IsMember({"auto", "always", "shuffle"}))
+      ->envname("QUORATE_SPREAD")
+      ->capture_default_str();
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();

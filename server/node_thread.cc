@@ -25,6 +25,7 @@ Status NodeThread::open() {
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };
   }
+  options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });
   adopted_.acquire();
   return Status();

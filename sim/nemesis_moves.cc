@@ -397,10 +397,8 @@ void Nemesis::drain_and_restart() {
 }
 
 Task<void> Nemesis::run_drain(SimCluster* cluster, size_t i, runtime::Duration patience) {
-  KvNode* node = cluster->node(i);
-  if (node == nullptr) co_return;
-  const runtime::Instant deadline = node->env().executor->now() + patience;
-  (void)co_await node->drain(deadline);
+  if (cluster->node(i) == nullptr) co_return;
+  (void)co_await cluster->whole_node(i)->drain(patience);
 }
 
 }  // namespace quorate::sim

@@ -26,6 +26,10 @@ class SimNode {
   virtual ~SimNode() = default;
   virtual node::KvNode& kv() = 0;
   virtual runtime::Task<Status> start() = 0;
+  // Before a planned restart.
+  virtual runtime::Task<Status> drain(runtime::Duration patience) {
+    return kv().drain(kv().env().executor->now() + patience);
+  }
 };
 
 class SimCluster {
@@ -44,6 +48,7 @@ class SimCluster {
   ~SimCluster();
 
   size_t size() const { return slots_.size(); }
+  SimNode* whole_node(size_t i) { return slots_[i]->node.get(); }
   const std::string& host(size_t i) const { return slots_[i]->host; }
   std::vector<std::string> hosts() const;
   runtime::SimWorld& world() { return world_; }

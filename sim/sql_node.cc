@@ -1,23 +1,45 @@
 #include "sim/sql_node.h"
 
+#include "runtime/sim/sim_cores.h"
 #include "runtime/sim/sim_temporary.h"
 
 namespace quorate::sim {
 namespace {
 
+// Half of the nodes have one to three session reactors. A stream of its own, as below.
+std::unique_ptr<runtime::SimCores> draw_cores(runtime::Env& env) {
+  runtime::Random copy = *env.random;
+  runtime::Random random = copy.fork("cores");
+  if (random.chance(0.5)) return nullptr;
+  const auto limit = static_cast<uint32_t>(1 + random.below(3));
+  return std::make_unique<runtime::SimCores>(env, limit, random);
+}
+
 class SqlNode : public SimNode {
  public:
   SqlNode(runtime::Env& env, node::NodeOptions options)
-      : files_(env), node_(env, with_files(std::move(options))) {}
+      : files_(env), cores_(draw_cores(env)), node_(env, with_parts(std::move(options))) {}
   node::KvNode& kv() override { return node_.kv(); }
   runtime::Task<Status> start() override { return node_.start({}); }
+  // With session reactors clients are drained too, and no call to the store may get lost in that.
+  runtime::Task<Status> drain(runtime::Duration patience) override {
+    if (cores_ == nullptr || !node_.serving()) co_return co_await SimNode::drain(patience);
+    const Status drained = co_await node_.drain(patience / 3);
+    for (int steps = 0; node_.reactors()->calls_under_way() > 0; ++steps) {
+      CHECK_MSG(steps < 1'000, "a call between reactors was lost at shutdown");
+      co_await runtime::yield(*kv().env().executor);
+    }
+    co_return drained;
+  }
 
  private:
-  node::NodeOptions with_files(node::NodeOptions options) {
+  node::NodeOptions with_parts(node::NodeOptions options) {
     options.space.files = &files_;
+    options.cores = cores_.get();
     return options;
   }
   runtime::SimTemporarySpace files_;
+  std::unique_ptr<runtime::SimCores> cores_;
   node::Node node_;
 };
 

@@ -90,6 +90,7 @@ struct EngineOptions {
   size_t log_retained_bytes = 64u << 20;  // kept for lagging followers at most
   size_t entry_cache_bytes = 32u << 20;
   uint64_t disk_reserve_bytes = 256u << 20;  // less is Space::kLow, less than half of it kOut
+  uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
   PlantedBugs planted;
 };
 

@@ -85,7 +85,7 @@ runtime::Task<Status> EngineImpl::flush() {
   if (frozen_ == nullptr) {
     frozen_ = active_;
     active_ = std::make_shared<Memtable>();
-    now_.reset();
+    for (ViewOfCore& now : now_) now.view.reset();
     room_.wake_all();
   }
   std::shared_ptr<const Memtable> memtable = frozen_;
@@ -106,8 +106,7 @@ runtime::Task<Status> EngineImpl::flush() {
     if (written.code() == StatusCode::kResourceExhausted) co_return written;
     co_return note_failure(written.with_context("the checkpoint"));
   }
-  now_.reset();
-  reader_ = checkpoint_->read();
+  renew_readers();
   buckets_ = std::make_shared<const Buckets>(std::move(output->buckets));
   if (damaged_.empty()) damaged_ = std::move(output->damaged);
   for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
@@ -145,8 +144,7 @@ runtime::Task<Status> EngineImpl::write_extra(
     if (passes) co_return written;
     co_return note_failure(written.with_context("the checkpoint"));
   }
-  now_.reset();
-  reader_ = checkpoint_->read();
+  renew_readers();
   buckets_ = std::make_shared<const Buckets>(editor->take());
   for (auto [range, index] : applied) checkpointed_[range] = index;
   log_->checkpointed(*changes, applied);

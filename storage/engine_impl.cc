@@ -7,6 +7,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/mark.h"
+#include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
 #include "storage/run_body.h"
@@ -34,7 +35,7 @@ EngineImpl::EngineImpl(runtime::Env& env, EngineOptions options,
 EngineImpl::~EngineImpl() {
   scope_.cancel_all();
   log_.reset();
-  now_.reset();
+  now_.clear();
   reader_.reset();  // before the checkpoint store it reads
 }
 
@@ -53,8 +54,7 @@ runtime::Task<Status> EngineImpl::open() {
   // The file first: a newer format's checkpoint need not be readable.
   bool fresh = !reader_->get(kMetaFormat).has_value();
   CO_RETURN_IF_ERROR(co_await check_format(fresh));
-  now_.reset();
-  reader_ = checkpoint_->read();
+  renew_readers();
   CO_RETURN_IF_ERROR(load_checkpoint(*reader_, state));
   applied_ = checkpointed_ = state.log.applied;
   buckets_ = std::make_shared<const Buckets>(std::move(state.buckets));
@@ -193,15 +193,26 @@ Status EngineImpl::publish_run(BytesView key, Timestamp ts) {
 }
 
 std::unique_ptr<ReadView> EngineImpl::view() {
+  CHECK(runtime::on_store_core());
   return std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_});
 }
 
 ReadView& EngineImpl::view_now() {
-  if (now_ == nullptr) {
-    now_ = std::make_unique<View>(ViewSources{{active_, frozen_}, reader_, sequence_});
+  CHECK(runtime::may_read_store());
+  ViewOfCore& now = now_[runtime::this_core()];
+  if (now.view == nullptr) {
+    now.view = std::make_unique<View>(ViewSources{{active_, frozen_}, now.reader, sequence_});
   }
-  now_->advance(sequence_);
-  return *now_;
+  now.view->advance(sequence_);
+  return *now.view;
+}
+
+// All at once: a reader that was opened later could see the next write before the engine does.
+void EngineImpl::renew_readers() {
+  now_.clear();
+  reader_ = checkpoint_->read();
+  now_.push_back({reader_, nullptr});
+  while (now_.size() <= options_.session_reactors) now_.push_back({checkpoint_->read(), nullptr});
 }
 
 void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
@@ -259,7 +270,7 @@ std::optional<SpanStats> count_rows(ReadView& view, const KeySpan& span) {
 SpanStats EngineImpl::span_stats(const KeySpan& span) {
   Bucket stored = sum_buckets(*buckets_, span);
   if (stored.bytes <= kBucketBytes) {
-    if (auto counted = count_rows(*view(), span)) return *counted;
+    if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};
   // Rows in the memtables may replace stored ones; they count as new where they are the more.

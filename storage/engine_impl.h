@@ -54,6 +54,7 @@ class EngineImpl : public Engine {
   runtime::Task<Status> finish_clears(std::vector<std::pair<RangeId, KeySpan>> clears);
   runtime::Task<Status> empty_spool();
 
+  void renew_readers();  // after a write to the checkpoint
   Status publish_run(BytesView key, Timestamp ts);
 
   // engine_checkpoint.cc
@@ -86,8 +87,12 @@ class EngineImpl : public Engine {
   std::shared_ptr<const Memtable> frozen_;
   std::shared_ptr<CheckpointReader> reader_;  // of the latest checkpoint; shared by views
   // Of the three above; dropped where one of them is replaced, since it holds on to them.
-  std::unique_ptr<View> now_;
-  size_t largest_growth_ = 0;  // of the memtable, by one entry
+  struct ViewOfCore {
+    std::shared_ptr<CheckpointReader> reader;  // a reader serves one thread at a time
+    std::unique_ptr<View> view;
+  };
+  std::vector<ViewOfCore> now_;  // by runtime::CoreId
+  size_t largest_growth_ = 0;    // of the memtable, by one entry
   uint64_t sequence_ = 0;
   std::map<RangeId, LogIndex> applied_, checkpointed_;
   GcThresholds thresholds_;

@@ -232,8 +232,7 @@ runtime::Task<Status> EngineImpl::empty_spool() {
     return w.remove_span(start, prefix_successor(start));
   };
   CO_RETURN_IF_ERROR(co_await checkpoint_->write(drop));
-  now_.reset();
-  reader_ = checkpoint_->read();
+  renew_readers();
   co_return Status();
 }
 

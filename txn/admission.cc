@@ -32,6 +32,7 @@ constexpr Duration kAdmissionWaitMax = std::chrono::seconds(1);
 
 void Admission::Ticket::touch() {
   if (admission_ == nullptr) return;
+  const MutexLock lock(admission_->mutex_.get());
   touched_ = admission_->executor_.now();
   if (!counted_) return;  // has thought for so long that others run in its place
   std::list<Ticket*>& running = admission_->running_;
@@ -41,6 +42,7 @@ void Admission::Ticket::touch() {
 void Admission::Ticket::release() {
   if (admission_ == nullptr) return;
   Admission& a = *std::exchange(admission_, nullptr);
+  const MutexLock lock(a.mutex_.get());
   if (!counted_) return;
   counted_ = false;
   a.running_.erase(place_);
@@ -48,9 +50,15 @@ void Admission::Ticket::release() {
 }
 
 Admission::Waiter::~Waiter() {
+  const MutexLock lock(admission.mutex_.get());
   if (!queued) return;
   admission.waiting_.erase(place);
-  if (!admission.waiting_.empty()) admission.waiting_.front()->wake.wake_all();
+  if (!admission.waiting_.empty()) admission.waiting_.front()->wake();
+}
+
+void Admission::Waiter::wake() const {
+  if (core == runtime::this_core()) return woken->wake_all();
+  woken->executor().post([list = woken] { list->wake_all(); });
 }
 
 void Admission::admit(Ticket* ticket) {
@@ -76,46 +84,59 @@ void Admission::let_in() {
     waiting_.pop_front();
     first.queued = false;
     admit(first.ticket);
-    first.wake.wake_all();
+    first.wake();
   }
   // The first one looks for blocks that have gone idle.
-  if (!waiting_.empty()) waiting_.front()->wake.wake_all();
+  if (!waiting_.empty()) waiting_.front()->wake();
 }
 
-Task<Status> Admission::enter(Ticket* ticket, CancelToken token, bool* waited) {
-  *waited = false;
-  if (waiting_.empty() && !full()) {
-    admit(ticket);
-    co_return Status();
-  }
-  MARK("txn: a block waits for others");
-  *waited = true;
-  somebody_waited_ = true;
-  const Instant deadline = executor_.now() + kAdmissionWaitMax;
-  Waiter waiter(*this, ticket);
-  waiter.place = waiting_.insert(waiting_.end(), &waiter);
-  while (waiter.queued) {
-    const bool first = waiting_.front() == &waiter;
-    const Instant until = first ? std::min(deadline, executor_.now() + kIdleCheck) : deadline;
-    Status s = co_await waiter.wake.wait(token, until);
-    if (!waiter.queued) break;
-    if (token.cancelled()) co_return s;
-    if (executor_.now() >= deadline) {
-      MARK("txn: a block has waited long enough");
-      waiting_.erase(waiter.place);
-      waiter.queued = false;
+Task<Status> Admission::enter(Ticket* ticket, CancelToken token, bool* waited,
+                              runtime::Executor* executor) {
+  std::optional<Waiter> waiter;
+  Instant deadline;
+  std::optional<Instant> until;
+  {
+    const MutexLock lock(mutex_.get());
+    *waited = !waiting_.empty() || full();
+    if (!*waited) {
       admit(ticket);
-      if (!waiting_.empty()) waiting_.front()->wake.wake_all();
-      break;
+      co_return Status();
     }
-    if (waiting_.front() != &waiter) continue;
-    drop_idle();
-    if (!full()) let_in();
+    MARK("txn: a block waits for others");
+    somebody_waited_ = true;
+    deadline = executor_.now() + kAdmissionWaitMax;
+    until = waiting_.empty() ? executor_.now() + kIdleCheck : deadline;
+    waiter.emplace(*this, ticket, executor != nullptr ? *executor : executor_);
+    waiter->place = waiting_.insert(waiting_.end(), &*waiter);
+  }
+  while (until) {
+    (void)co_await waiter->woken->wait(token, *until);
+    const MutexLock lock(mutex_.get());
+    if (!waiter->queued) break;
+    if (token.cancelled()) co_return token.status();
+    until = look_again(*waiter, deadline);
   }
   co_return Status();
 }
 
+std::optional<Instant> Admission::look_again(Waiter& waiter, Instant deadline) {
+  if (executor_.now() >= deadline) {
+    MARK("txn: a block has waited long enough");
+    waiting_.erase(waiter.place);
+    waiter.queued = false;
+    admit(waiter.ticket);
+    if (!waiting_.empty()) waiting_.front()->wake();
+    return std::nullopt;
+  }
+  if (waiting_.front() != &waiter) return deadline;
+  drop_idle();
+  if (!full()) let_in();
+  if (!waiter.queued) return std::nullopt;
+  return std::min(deadline, executor_.now() + kIdleCheck);
+}
+
 void Admission::note_end(bool committed) {
+  const MutexLock lock(mutex_.get());
   const Instant now = executor_.now();
   if (skip_ > 0) {
     if (--skip_ == 0) restart_window(now, 0);

@@ -12,13 +12,15 @@
 // before (clients that think, a network that is slow: the node was not busy), it is taken back and
 // not tried again for a while. When few are refused it goes up again and away.
 //
-// A block that has not begun a statement for kAdmissionIdle does not count: its client thinks. All
-// on one executor; virtual time only, so that runs repeat.
+// A block that has not begun a statement for kAdmissionIdle does not count: its client thinks. One
+// for all reactors of a node; virtual time only, so that runs repeat.
 #pragma once
 
 #include <list>
 
+#include "base/shared.h"
 #include "base/status.h"
+#include "runtime/store_lock.h"
 #include "runtime/sync.h"
 
 namespace quorate::txn {
@@ -27,6 +29,8 @@ class Admission {
  public:
   explicit Admission(runtime::Executor& executor) : executor_(executor) {}
   Admission(const Admission&) = delete;
+  // Once, before a second reactor uses it: from then on it locks.
+  void share() { mutex_ = std::make_unique<Mutex>(); }
 
   // A block that runs. Gives its place back when it is destroyed.
   class Ticket {
@@ -48,7 +52,9 @@ class Admission {
   };
 
   // Ok: admitted, and *waited tells whether that took time. Else the token's reason.
-  runtime::Task<Status> enter(Ticket* ticket, runtime::CancelToken token, bool* waited);
+  // `executor`: the caller's, where that is another than the constructor's.
+  runtime::Task<Status> enter(Ticket* ticket, runtime::CancelToken token, bool* waited,
+                              runtime::Executor* executor = nullptr);
   // How a block ended that had been admitted.
   void note_end(bool committed);
 
@@ -58,15 +64,20 @@ class Admission {
 
  private:
   struct Waiter {
-    Waiter(Admission& a, Ticket* t) : admission(a), ticket(t), wake(a.executor_) {}
+    Waiter(Admission& a, Ticket* t, runtime::Executor& executor)
+        : admission(a), ticket(t), woken(std::make_shared<runtime::WaitList>(executor)) {}
     ~Waiter();
+    void wake() const;
     Admission& admission;
     Ticket* ticket;
-    runtime::WaitList wake;
+    const std::shared_ptr<runtime::WaitList> woken;
+    const runtime::CoreId core = runtime::this_core();
     bool queued = true;
     std::list<Waiter*>::iterator place;
   };
   bool full() const { return limit_ != 0 && running_.size() >= limit_; }
+  // Until when the waiter sleeps before it looks again; nullopt: it is admitted.
+  std::optional<runtime::Instant> look_again(Waiter& waiter, runtime::Instant deadline);
   void admit(Ticket* ticket);
   void drop_idle();
   void let_in();
@@ -74,7 +85,8 @@ class Admission {
   void restart_window(runtime::Instant now, size_t skip);
 
   runtime::Executor& executor_;
-  std::list<Ticket*> running_;  // those that count, by their last statement
+  std::unique_ptr<Mutex> mutex_;  // of all below, and of tickets and waiters; null: one reactor
+  std::list<Ticket*> running_;    // those that count, by their last statement
   std::list<Waiter*> waiting_;
   size_t limit_ = 0;
 

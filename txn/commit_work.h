@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/shared.h"
 #include "range/api.h"
 
 namespace quorate::txn {
@@ -14,7 +15,7 @@ namespace quorate::txn {
 struct CommitDeadline {
   Timestamp fixed = Timestamp::max();
   std::shared_ptr<const Timestamp> renewed;  // null: there is none
-  Timestamp now() const { return renewed ? std::min(fixed, *renewed) : fixed; }
+  Timestamp now() const { return renewed ? std::min(fixed, load_shared(*renewed)) : fixed; }
 };
 
 struct CommitWork {

@@ -1,4 +1,4 @@
-// Makes a node's transactions over the cluster's ranges. One a node; the router, the clock and the
+// Makes a node's transactions over the cluster's ranges. One a reactor; the router, the clock and the
 // environment outlive it, and it outlives its transactions. Ends of transactions run on behind
 // their answers, at most limits::kTxnBackgroundMax; destroying the client drops them, which is what
 // a crash does too.
@@ -13,6 +13,15 @@ class NodeClient : public Client {
  public:
   NodeClient(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeOptions options)
       : Client(options.bugs), parts_(router, clock, env, options), env_(env) {}
+  // For a session reactor. `first` is the store reactor's, after its share().
+  NodeClient(range::Router& router, runtime::Env& env, NodeClient& first)
+      : Client(first.planted),
+        parts_(router, first.parts_.sender.clock(), env, first.parts_.options,
+               &first.parts_.admission),
+        env_(env) {
+    gate = first.gate;
+  }
+  void share() { parts_.admission.share(); }
 
   std::unique_ptr<Transaction> begin(TxnOptions options) override;
   bool try_get(std::span<const Bytes> keys, ColumnSet columns, range::RowSet* out) override;

@@ -1,4 +1,4 @@
-// What all transactions of a node share. Owned by NodeClient; outlives them and their background
+// What all transactions of a reactor share. Owned by NodeClient; outlives them and their background
 // work.
 #pragma once
 
@@ -43,19 +43,22 @@ struct NodeCounters {
 };
 
 struct NodeParts {
-  NodeParts(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeOptions o)
+  NodeParts(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeOptions o,
+            Admission* shared = nullptr)
       : sender(router, clock, env, o.node, o.bugs),
         options(o),
         counters(*env.metrics),
         random(env.random->fork("txn")),
-        admission(*env.executor),
+        own_admission(*env.executor),
+        admission(shared != nullptr ? *shared : own_admission),
         resolutions(sender, background),
         background(*env.executor) {}
   RangeSender sender;
   const NodeOptions options;
   NodeCounters counters;
   runtime::Random random;
-  Admission admission;
+  Admission own_admission;
+  Admission& admission;  // the node's: that of the store reactor
   // Attempts whose locks still mean something: what a delayed request locks for any other goes.
   // Their headers live in their transactions.
   std::map<TxnId, const range::TxnHeader*> open;

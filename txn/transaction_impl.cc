@@ -65,8 +65,9 @@ void TransactionImpl::begin_attempt() {
   } while (!h.id);
   node.open.emplace(h.id, &h);
   h.anchor.clear();
+  const uint64_t era = node.sender.clock().era();
   h.read_ts = options_.as_of ? *options_.as_of : node.sender.clock().now();
-  if (const uint64_t era = node.sender.clock().era(); std::exchange(clock_era_, era) != era) {
+  if (std::exchange(clock_era_, era) != era) {
     // What the first attempt took for its real time was wrong.
     h.uncertainty = h.read_ts.add_micros(node.sender.clock().max_offset_micros());
     channel_.forget_observed();
@@ -104,13 +105,14 @@ Task<Status> TransactionImpl::admit(CancelToken token) {
   if (options_.read_only || options_.isolation == Isolation::kReadCommitted) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;
-  Status s = co_await node.admission.enter(&ticket_, std::move(token), &waited);
+  Status s =
+      co_await node.admission.enter(&ticket_, std::move(token), &waited, &node.sender.executor());
   if (!s.ok() || !waited) co_return s;
   // Nothing has been read yet.
   TxnHeader& h = channel_.header;
+  clock_era_ = node.sender.clock().era();
   h.read_ts = node.sender.clock().now();
   h.uncertainty = h.read_ts.add_micros(node.sender.clock().max_offset_micros());
-  clock_era_ = node.sender.clock().era();
   co_return Status();
 }
 
@@ -123,9 +125,9 @@ void TransactionImpl::begin_statement() {
   if (options_.isolation != Isolation::kReadCommitted || options_.as_of) return;
   // Each statement is bound in real time to what was committed before it.
   runtime::Hlc& clock = channel_.node().sender.clock();
+  clock_era_ = clock.era();
   channel_.header.read_ts = clock.now();
   channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
-  clock_era_ = clock.era();
   channel_.forget_observed();
   reads_.clear();
 }

@@ -52,7 +52,10 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
     rows.add_absent(key, version->ts);
     return Verdict::kDone;
   }
-  e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
+  {
+    const MutexLock lock(e.reads_mutex);
+    e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
+  }
   if (version && !version->deleted)
     rows.add(key, version->value, version->ts);
   else

@@ -2,6 +2,7 @@
 
 #include "range/keys.h"
 #include "runtime/fault_points.h"
+#include "runtime/store_lock.h"
 
 namespace quorate::range {
 
@@ -9,7 +10,9 @@ Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* 
   *skipped = false;
   if (!txn.id) return fail(internal_error("only transactions take locks"));
   if (state.locks.try_lock(key, txn, mode)) return Verdict::kDone;
-  if (runtime::fires(context.env().faults, runtime::FaultPoint::kForgetLock)) {
+  // Losing a lock wakes its waiters, which only their own reactor may do.
+  if (runtime::on_store_core() &&
+      runtime::fires(context.env().faults, runtime::FaultPoint::kForgetLock)) {
     state.locks.lose(key);
     if (state.locks.try_lock(key, txn, mode)) return Verdict::kDone;
   }
@@ -36,6 +39,7 @@ Result<std::optional<Intent>> Evaluation::foreign_intent(BytesView key) {
 
 void Evaluation::remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns) {
   if (span.empty()) return;
+  const MutexLock lock(reads_mutex);
   if (is_point(span))
     state.reads.add(BytesView(span.start), ts, used_columns(columns), txn.id);
   else

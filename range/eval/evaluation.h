@@ -17,6 +17,7 @@
 #include <set>
 
 #include "base/planted.h"
+#include "base/shared.h"
 #include "range/api.h"
 #include "range/concurrency/latches.h"
 #include "range/concurrency/lock_table.h"
@@ -92,6 +93,7 @@ struct Evaluation {
   Timestamp uncertainty;  // at or above read_ts; bounded by what was observed of this store
   bool may_yield = false;
   storage::ReadView* view = nullptr;
+  Mutex* reads_mutex = nullptr;  // of state.reads, where a plain read runs beside others
 
   storage::WriteBatch writes;
   Timestamp write_ts;  // no write of the batch lies below it; zero: it writes no version

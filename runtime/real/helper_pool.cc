@@ -78,7 +78,7 @@ void HelperPool::submit(std::shared_ptr<Job> job) {
     std::lock_guard lock(mutex_);
     queue_.push_back(std::move(job));
   }
-  has_work_.notify_one();
+  Reactor::wake_outside_lock([this] { has_work_.notify_one(); });
 }
 
 void HelperPool::abandon(Job& job) {

@@ -46,7 +46,8 @@ class PosixDisk : public Disk, public TemporarySpace {
   HelperPool &helpers_, &background_;
   const std::string root_;
   Counter &syncs_, &syncs_in_place_, &bytes_synced_;
-  std::mutex naming_;  // of temporary files where the file system must have a name first
+  // Of temporary files where the file system must have a name first. Each reactor has a PosixDisk.
+  static inline std::mutex naming_;
   TaskScope closing_;
 };
 

@@ -9,6 +9,9 @@
 namespace quorate::runtime {
 namespace {
 
+// The reactor of this thread while it keeps readers out of an open lock.
+thread_local Reactor* excluding = nullptr;
+
 // A number for this thread; its address is unique while the thread lives.
 uint64_t this_thread_mark() {
   static thread_local char mark;
@@ -53,7 +56,31 @@ void Reactor::post(Callback work) {
     has_remote_.store(true, std::memory_order_seq_cst);
   }
   remote_posts_.add();
-  wake();
+  wake_outside_lock([this] { wake(); });
+}
+
+void Reactor::wake_outside_lock(Callback wake) {
+  if (excluding == nullptr) return wake();
+  excluding->wakes_due_.push_back(std::move(wake));
+}
+
+void Reactor::run_wakes() {
+  for (Callback& wake : wakes_due_) wake();
+  wakes_due_.clear();
+}
+
+void Reactor::hold() {
+  if (holds_) return;
+  lock_.lock();
+  holds_ = true;
+  excluding = this;
+}
+
+void Reactor::let_go() {
+  excluding = nullptr;
+  if (!lock_.is_open()) return;
+  holds_ = false;
+  lock_.unlock();
 }
 
 // The sleeper sets sleeping_ and then looks at has_remote_ and stopping_; we set those and then
@@ -120,12 +147,17 @@ void Reactor::run() {
   }
   // What the last steps sent still leaves.
   if (turn_end_) turn_end_();
+  lock_.set_open(false);
+  hold();
+  let_go();
+  run_wakes();
   stopping_ = false;
 }
 
 void Reactor::turn() {
   if (has_remote_.load(std::memory_order_acquire)) take_remote();
   run_timers();
+  run_wakes();
   run_steps();
   if (turn_end_) turn_end_();
   const uint64_t allocations = allocations_of_thread();
@@ -166,19 +198,21 @@ bool Reactor::poll(Duration timeout) {
   sleeping_.store(false, std::memory_order_relaxed);
   if (!poller_->has_events()) return false;
   Instant since = now();
+  hold();
   poller_->dispatch();
+  let_go();
   check_stall(since, "input from sockets");
   return true;
 }
 
 void Reactor::take_remote() {
-  std::vector<Callback> taken;
   {
     std::lock_guard lock(mutex_);
-    taken.swap(remote_);
+    taken_.swap(remote_);
     has_remote_.store(false, std::memory_order_relaxed);
   }
-  for (Callback& work : taken) ready_.push_back({{}, std::move(work)});
+  for (Callback& work : taken_) ready_.push_back({{}, std::move(work)});
+  taken_.clear();
 }
 
 void Reactor::run_timers() {
@@ -193,7 +227,10 @@ void Reactor::run_timers() {
     if (found == timers_.end()) continue;
     Callback work = std::move(found->second);
     timers_.erase(found);
+    hold();
     work();
+    work = nullptr;
+    let_go();
     steps_.add();
     check_stall(since, "a timer");
   }
@@ -208,16 +245,20 @@ void Reactor::run_steps() {
     running_.swap(ready_);
     for (running_at_ = 0; running_at_ < running_.size();) {
       Step step = std::move(running_[running_at_++]);
+      hold();
       if (step.handle) {
         step.handle.resume();
       } else if (step.work) {
         step.work();
+        step.work = nullptr;
       }
+      let_go();
       ++steps;
       check_stall(since, "a step");
     }
     running_.clear();
     running_at_ = 0;
+    run_wakes();
   }
   steps_.add(steps);
 }

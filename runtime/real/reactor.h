@@ -21,6 +21,7 @@
 #include "base/metrics.h"
 #include "runtime/executor.h"
 #include "runtime/real/poller.h"
+#include "runtime/real/reader_lock.h"
 
 namespace quorate::runtime {
 
@@ -57,6 +58,13 @@ class Reactor : public Executor {
   // Runs at the end of each turn. One only.
   void at_turn_end(Callback hook) { turn_end_ = std::move(hook); }
 
+  // Held during steps, timers and IoHandlers, and outside of run(). While it is open, others may
+  // read this reactor's state in between: so Asio's handlers and the turn-end hook must not change
+  // what they read.
+  ReaderLock& lock() { return lock_; }
+  // Wakes another thread now, or after the present steps where the caller keeps readers out.
+  static void wake_outside_lock(Callback wake);
+
  private:
   struct Step {
     std::coroutine_handle<> handle;  // or
@@ -85,6 +93,9 @@ class Reactor : public Executor {
   void run_steps();
   void check_stall(Instant& since, const char* what);
   void wake();
+  void hold();
+  void let_go();
+  void run_wakes();
 
   Logger log_;
   const ReactorOptions options_;
@@ -100,8 +111,11 @@ class Reactor : public Executor {
   absl::flat_hash_map<TimerId, Callback> timers_;
   TimerId next_timer_ = 1;
   Callback turn_end_;
+  bool holds_ = true;
+  std::vector<Callback> wakes_due_, taken_;
 
   // The only state that other threads touch.
+  ReaderLock lock_;
   std::atomic<uint64_t> owner_{0};
   std::atomic<bool> stopping_{false};
   std::atomic<bool> sleeping_{false};

@@ -3,17 +3,18 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-#include <sys/random.h>
 
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <filesystem>
 
+#include "runtime/real/entropy.h"
 #include "runtime/real/fd.h"
 #include "runtime/real/helper_pool.h"
 #include "runtime/real/posix_disk.h"
 #include "runtime/real/reactor.h"
+#include "runtime/real/real_cores.h"
 #include "runtime/real/tcp_network.h"
 
 namespace quorate::runtime {
@@ -29,42 +30,6 @@ class RealClock : public Clock {
     return std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count();
   }
 };
-
-void fill_random(char* out, size_t bytes) {
-  while (bytes > 0) {
-    ssize_t n = ::getrandom(out, bytes, 0);
-    if (n < 0 && errno == EINTR) continue;
-    CHECK(n > 0);
-    out += n;
-    bytes -= n;
-  }
-}
-
-// Unpredictable bytes in portions: each transaction draws an id, and a system call costs more than
-// all the rest of that. What was handed out is not kept.
-class EntropyPool {
- public:
-  void take(char* out, size_t bytes) {
-    if (bytes > sizeof(pool_) / 4) return fill_random(out, bytes);
-    if (sizeof(pool_) - used_ < bytes) {
-      fill_random(pool_, sizeof(pool_));
-      used_ = 0;
-    }
-    std::memcpy(out, pool_ + used_, bytes);
-    ::explicit_bzero(pool_ + used_, bytes);
-    used_ += bytes;
-  }
-
- private:
-  char pool_[1024];
-  size_t used_ = sizeof(pool_);
-};
-
-uint64_t random_seed() {
-  uint64_t seed;
-  fill_random(reinterpret_cast<char*>(&seed), sizeof seed);
-  return seed;
-}
 
 // The directory's lock is held as long as the descriptor is open, and goes with the process.
 Result<Fd> lock_directory(const std::string& directory) {
@@ -109,13 +74,18 @@ struct RealEnv::Parts {
   HelperPool helpers, background;
   TcpNetwork network;
   PosixDisk disk;
+  std::unique_ptr<RealCores> cores;
 };
 
 Result<std::unique_ptr<RealEnv>> RealEnv::open(RealEnvOptions options) {
   if (options.data_directory.empty()) return invalid_argument("no data directory is given");
   ASSIGN_OR_RETURN(Fd lock, lock_directory(options.data_directory));
   auto parts = std::make_unique<Parts>(options, std::move(lock));
-  return std::unique_ptr<RealEnv>(new RealEnv(std::move(parts)));
+  Parts& p = *parts;
+  std::unique_ptr<RealEnv> made(new RealEnv(std::move(parts)));
+  if (options.cores > 1)
+    p.cores = std::make_unique<RealCores>(made->env(), p.reactor, p.helpers, p.background, options);
+  return made;
 }
 
 RealEnv::RealEnv(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {
@@ -131,6 +101,7 @@ RealEnv::RealEnv(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {
 
 RealEnv::~RealEnv() = default;
 
+Cores* RealEnv::cores() { return parts_->cores.get(); }
 void RealEnv::adopt() { parts_->reactor.adopt(); }
 void RealEnv::run() { parts_->reactor.run(); }
 void RealEnv::stop() { parts_->reactor.stop(); }

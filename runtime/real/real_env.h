@@ -18,8 +18,18 @@
 
 namespace quorate::runtime {
 
+class Cores;
 class Reactor;
 class TcpNetwork;
+
+// Each takes one of LMDB's reader slots.
+inline constexpr uint32_t kCoresMax = 64;
+
+enum class SpreadMode : uint8_t {
+  kAuto,     // while the node finishes more work that way (runtime/real/placement.h)
+  kAlways,   // over all session reactors
+  kShuffle,  // for tests: a session moves after each transaction
+};
 
 struct RealEnvOptions {
   std::string data_directory;  // made when missing; one process at a time may have it
@@ -27,6 +37,8 @@ struct RealEnvOptions {
   LogLevel log_least = LogLevel::kInfo;
   std::string log_tag;  // "n1"
   size_t helper_threads = 4;
+  uint32_t cores = 1;  // threads that sessions may spread over; 1: the store's own
+  SpreadMode spread = SpreadMode::kAuto;
   Duration spin{0};  // how long the reactor polls before it sleeps
   Duration stall_counted = std::chrono::milliseconds(1);
   Duration stall_logged = std::chrono::milliseconds(100);
@@ -41,6 +53,7 @@ class RealEnv {
 
   Env& env() { return env_; }
   Metrics& metrics() { return *env_.metrics; }
+  Cores* cores();  // null with one core
   void adopt();
   // Runs the reactor on the calling thread until stop().
   void run();

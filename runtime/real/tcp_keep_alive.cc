@@ -47,7 +47,7 @@ Status TcpStream::set_keep_alive(const KeepAlive& wanted) {
 Duration TcpStream::silent_for() {
   tcp_info info{};
   socklen_t size = sizeof info;
-  const Instant now = reactor_.now();
+  const Instant now = reactor_->now();
   int queued = 0;  // bytes not sent or not acknowledged
   const bool known = fd_.valid() &&
                      ::getsockopt(fd_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&

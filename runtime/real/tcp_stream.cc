@@ -23,14 +23,14 @@ char* scratch() {
 }  // namespace
 
 TcpStream::TcpStream(Reactor& reactor, SocketCounters& counters, Fd fd, std::string peer_address)
-    : reactor_(reactor),
+    : reactor_(&reactor),
       counters_(counters),
       fd_(std::move(fd)),
       peer_address_(std::move(peer_address)),
-      readers_(reactor),
-      writers_(reactor) {
+      readers_(std::in_place, reactor),
+      writers_(std::in_place, reactor) {
   set_no_delay(fd_.get());
-  watch_ = reactor_.watch(fd_.get(), this);
+  watch_ = reactor_->watch(fd_.get(), this);
 }
 
 TcpStream::~TcpStream() { close(); }
@@ -39,19 +39,30 @@ void TcpStream::close() {
   if (!fd_.valid()) return;
   watch_.reset();
   fd_.reset();
-  readers_.wake_all();
-  writers_.wake_all();
+  readers_->wake_all();
+  writers_->wake_all();
+}
+
+void TcpStream::detach() { watch_.reset(); }
+
+void TcpStream::attach(Env& env) {
+  reactor_ = static_cast<Reactor*>(env.executor);
+  counters_.emplace(*env.metrics);
+  readers_.emplace(*reactor_);
+  writers_.emplace(*reactor_);
+  // What has arrived meanwhile is the new watch's first edge.
+  if (fd_.valid()) watch_ = reactor_->watch(fd_.get(), this);
 }
 
 void TcpStream::on_io(bool readable, bool writable, bool hung_up) {
   hung_up_ |= hung_up;
   if (readable) {
     readable_ = true;
-    readers_.wake_all();
+    readers_->wake_all();
   }
   if (writable) {
     writable_ = true;
-    writers_.wake_all();
+    writers_->wake_all();
   }
 }
 
@@ -62,12 +73,12 @@ Task<Status> TcpStream::read(Bytes& into, size_t limit, CancelToken token) {
     if (readable_) {
       size_t want = std::min(limit, kReadBytesMax);
       ssize_t n = ::recv(fd_.get(), scratch(), want, 0);
-      counters_.recvs.add();
+      counters_->recvs.add();
       if (n > 0) {
         // A short count means drained: the next bytes are a new edge. Not so behind a hang-up,
         // whose edge may have been the last.
         if (static_cast<size_t>(n) < want && !hung_up_) readable_ = false;
-        counters_.received_bytes.add(n);
+        counters_->received_bytes.add(n);
         out->append(scratch(), n);
         co_return Status();
       }
@@ -77,7 +88,7 @@ Task<Status> TcpStream::read(Bytes& into, size_t limit, CancelToken token) {
       readable_ = false;
     }
     watch_->expect_readable();
-    Status s = co_await readers_.wait(token);
+    Status s = co_await readers_->wait(token);
     if (!s.ok()) co_return s;
   }
   co_return stream_closed();
@@ -88,9 +99,9 @@ Task<Status> TcpStream::write(BytesView bytes, CancelToken token) {
     if (!fd_.valid()) co_return stream_closed();
     if (writable_) {
       ssize_t n = ::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      counters_.sends.add();
+      counters_->sends.add();
       if (n >= 0) {
-        counters_.sent_bytes.add(n);
+        counters_->sent_bytes.add(n);
         bytes.remove_prefix(n);
         continue;
       }
@@ -99,7 +110,7 @@ Task<Status> TcpStream::write(BytesView bytes, CancelToken token) {
       writable_ = false;
     }
     watch_->expect_writable();
-    Status s = co_await writers_.wait(token);
+    Status s = co_await writers_->wait(token);
     if (!s.ok()) co_return s;
   }
   co_return Status();

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "runtime/cores.h"
 #include "runtime/keep_alive.h"
 #include "runtime/network.h"
 #include "runtime/real/socket.h"
@@ -22,7 +23,7 @@ struct SocketCounters {
   Counter &recvs, &sends, &received_bytes, &sent_bytes;
 };
 
-class TcpStream : public Stream, public KeepsAlive, private IoHandler {
+class TcpStream : public Stream, public KeepsAlive, public MovableStream, private IoHandler {
  public:
   TcpStream(Reactor& reactor, SocketCounters& counters, Fd fd, std::string peer_address);
   ~TcpStream() override;
@@ -33,12 +34,14 @@ class TcpStream : public Stream, public KeepsAlive, private IoHandler {
   Status set_keep_alive(const KeepAlive& wanted) override;
   KeepAlive keep_alive() const override;
   Duration silent_for() override;
+  void detach() override;
+  void attach(Env& env) override;
 
  private:
   void on_io(bool readable, bool writable, bool hung_up) override;
 
-  Reactor& reactor_;
-  SocketCounters& counters_;
+  Reactor* reactor_;
+  std::optional<SocketCounters> counters_;
   Fd fd_;
   std::unique_ptr<IoWatch> watch_;
   const std::string peer_address_;
@@ -47,7 +50,7 @@ class TcpStream : public Stream, public KeepsAlive, private IoHandler {
   bool readable_ = true;                        // as far as we know: a call may be tried
   bool writable_ = true;
   bool hung_up_ = false;
-  WaitList readers_, writers_;
+  std::optional<WaitList> readers_, writers_;
 };
 
 class TcpListener : public Listener {

@@ -7,12 +7,21 @@
 #include "runtime/sim/sim_observer.h"
 
 namespace quorate::runtime {
+namespace {
+thread_local bool in_step = false;
+}
 
-SimExecutor::SimExecutor(SimWorld& world, const std::string& name)
+SimExecutor::SimExecutor(SimWorld& world, const std::string& name, CoreId core)
     : world_(world),
       random_(world.fork_random("executor " + name)),
       name_(name),
-      tag_(crc32c(name)) {}
+      tag_(crc32c(name)),
+      core_(core) {}
+
+// Another reactor of the node may only post. Events of the world (network, disk) are no reactor's.
+void SimExecutor::check_caller() const {
+  CHECK_MSG(dead_ || !in_step || this_core() == core_, "an executor is used by another reactor");
+}
 
 void SimExecutor::add(Ready ready) {
   if (dead_) return;
@@ -27,7 +36,10 @@ void SimExecutor::arm() {
 
 void SimExecutor::post(Callback work) { add({{}, 0, std::move(work)}); }
 
-void SimExecutor::resume_soon(std::coroutine_handle<> handle) { add({handle, 0, {}}); }
+void SimExecutor::resume_soon(std::coroutine_handle<> handle) {
+  check_caller();
+  add({handle, 0, {}});
+}
 
 void SimExecutor::forget(std::coroutine_handle<> handle) {
   auto found = std::find_if(ready_.begin(), ready_.end(),
@@ -36,6 +48,7 @@ void SimExecutor::forget(std::coroutine_handle<> handle) {
 }
 
 TimerId SimExecutor::schedule_at(Instant when, Callback work) {
+  check_caller();
   TimerId id = next_timer_++;
   if (dead_) return id;
   // At its time a timer becomes ready work like any other: it runs when the executor gets to it.
@@ -105,7 +118,11 @@ void SimExecutor::run_one() {
   // max: what runs may hold the executor for longer itself.
   busy_until_ = std::max(busy_until_, world_.now() + draw_cost());
   ++steps_;
+  const RunningOn running(core_);
+  in_step = true;
   run(std::move(ready));
+  in_step = false;
+  CHECK_MSG(!holds_store_lock(), "the store lock is held across a wait");
   arm();
 }
 
@@ -126,6 +143,7 @@ void SimExecutor::run(Ready ready) {
 void SimExecutor::die() {
   if (dead_) return;
   dead_ = true;
+  if (on_death) on_death();
   world_.cancel(step_event_);
   world_.cancel(resume_event_);
   step_event_ = resume_event_ = 0;

@@ -15,12 +15,13 @@
 #include "runtime/executor.h"
 #include "runtime/random.h"
 #include "runtime/sim/sim_world.h"
+#include "runtime/store_lock.h"
 
 namespace quorate::runtime {
 
 class SimExecutor : public Executor {
  public:
-  SimExecutor(SimWorld& world, const std::string& name);
+  SimExecutor(SimWorld& world, const std::string& name, CoreId core = kStoreCore);
   ~SimExecutor() override { die(); }
   SimExecutor(const SimExecutor&) = delete;
 
@@ -41,6 +42,8 @@ class SimExecutor : public Executor {
   bool dead() const { return dead_; }
   uint64_t steps() const { return steps_; }
   SimWorld& world() { return world_; }
+  const std::string& name() const { return name_; }
+  Callback on_death;
 
  private:
   // Exactly one of the three.
@@ -55,6 +58,7 @@ class SimExecutor : public Executor {
   };
   void add(Ready ready);
   void arm();
+  void check_caller() const;
   void run_one();
   void run(Ready ready);
   Duration draw_cost();
@@ -63,6 +67,7 @@ class SimExecutor : public Executor {
   Random random_;
   const std::string name_;
   const uint64_t tag_;  // tells executors apart in the trace
+  const CoreId core_;
   std::vector<Ready> ready_;
   absl::flat_hash_map<TimerId, Timer> timers_;  // looked up, never walked but to drop all
   TimerId next_timer_ = 1;

@@ -91,8 +91,8 @@ SimStream::SimStream(SimEndpoint& endpoint, std::shared_ptr<SimConnection> conne
       connection_(std::move(connection)),
       side_(side),
       number_(number),
-      readers_(endpoint.executor_),
-      writers_(endpoint.executor_) {
+      readers_(std::in_place, endpoint.executor_),
+      writers_(std::in_place, endpoint.executor_) {
   connection_->side[side] = this;
 }
 
@@ -119,7 +119,7 @@ Task<Status> SimStream::read(Bytes& into, size_t limit, CancelToken token) {
     if (closed_) co_return stream_closed();
     if (!broken_.ok()) co_return broken_;
     if (peer_ended_) co_return not_found("end of stream");
-    Status s = co_await readers_.wait(token);
+    Status s = co_await readers_->wait(token);
     if (!s.ok()) co_return s;
   }
   // As sockets do: fewer bytes than have arrived, now and then.
@@ -140,7 +140,7 @@ Task<Status> SimStream::write(BytesView bytes, CancelToken token) {
     if (!broken_.ok()) co_return broken_;
     size_t room = kWindowBytes - outstanding_;
     if (room == 0) {
-      Status s = co_await writers_.wait(token);
+      Status s = co_await writers_->wait(token);
       if (!s.ok()) co_return s;
       continue;
     }
@@ -157,8 +157,8 @@ void SimStream::close() {
   closed_ = true;
   received_.clear();
   if (broken_.ok()) put_on_wire(SimConnection::Kind::kEnd, {});
-  readers_.wake_all();
-  writers_.wake_all();
+  readers_->wake_all();
+  writers_->wake_all();
 }
 
 void SimStream::die(bool orderly) {
@@ -170,25 +170,25 @@ void SimStream::die(bool orderly) {
 
 void SimStream::arrived(Bytes data) {
   received_ += data;
-  readers_.wake_all();
+  readers_->wake_all();
 }
 
 void SimStream::ended() {
   peer_ended_ = true;
-  readers_.wake_all();
+  readers_->wake_all();
 }
 
 void SimStream::broken(const Status& why) {
   if (!broken_.ok()) return;
   broken_ = why;
-  readers_.wake_all();
-  writers_.wake_all();
+  readers_->wake_all();
+  writers_->wake_all();
 }
 
 void SimStream::credit(size_t bytes) {
   CHECK(outstanding_ >= bytes);
   outstanding_ -= bytes;
-  writers_.wake_all();
+  writers_->wake_all();
 }
 
 SimListener::SimListener(SimEndpoint& endpoint, std::string address, uint64_t number)

@@ -1,6 +1,7 @@
 // Client streams of the simulated network: see sim_network.h.
 #pragma once
 
+#include "runtime/cores.h"
 #include "runtime/sim/sim_network.h"
 #include "runtime/sync.h"
 
@@ -26,7 +27,7 @@ struct SimConnection {
   Pipe pipe[2];
 };
 
-class SimStream : public Stream {
+class SimStream : public Stream, public MovableStream {
  public:
   static constexpr size_t kWindowBytes = 256 * 1024;  // sent and not yet read, a direction
 
@@ -37,6 +38,11 @@ class SimStream : public Stream {
   Task<Status> write(BytesView bytes, CancelToken token) override;
   void close() override;
   std::string peer_address() const override { return connection_->address[1 - side_]; }
+  void detach() override {}
+  void attach(Env& env) override {
+    readers_.emplace(*env.executor);
+    writers_.emplace(*env.executor);
+  }
 
   void die(bool orderly);
 
@@ -59,7 +65,7 @@ class SimStream : public Stream {
   bool closed_ = false;
   bool dead_ = false;
   Status broken_;
-  WaitList readers_, writers_;
+  std::optional<WaitList> readers_, writers_;
 };
 
 class SimListener : public Listener {

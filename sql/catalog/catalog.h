@@ -18,7 +18,7 @@ class CatalogSnapshot {
  public:
   virtual ~CatalogSnapshot() = default;
   virtual uint64_t version() const = 0;
-  // Raised by each renewal while somebody holds this version.
+  // Raised by each renewal while somebody holds this version: read it by load_shared().
   virtual const Timestamp& lease_expiry() const = 0;
 
   virtual const DatabaseDescriptor* database(std::string_view name) const = 0;

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "runtime/contain.h"
+#include "runtime/inbox.h"
 
 namespace quorate::sql {
 
@@ -15,7 +16,41 @@ CatalogManager::CatalogManager(txn::Client& client, NodeId node, CatalogOptions 
       executor_(*client.env().executor),
       scope_(executor_) {}
 
+CatalogManager::CatalogManager(txn::Client& client, CatalogManager& first, runtime::Inbox& inbox)
+    : client_(client),
+      node_(first.node_),
+      began_(first.began_),
+      options_(first.options_),
+      executor_(*client.env().executor),
+      first_(first),
+      inbox_(&inbox),
+      scope_(executor_) {}
+
 CatalogManager::~CatalogManager() = default;
+
+const std::shared_ptr<const CatalogData>& CatalogManager::newest() const {
+  if (inbox_ != nullptr && (!current_ || current_->version() != first_.published_version_.load())) {
+    // With a count of its own, so that statements of different reactors share none.
+    const auto own =
+        std::make_shared<std::shared_ptr<const CatalogData>>(*first_.published_.lock());
+    current_ = std::shared_ptr<const CatalogData>(own, own->get());
+  }
+  return current_;
+}
+
+template <class Work>
+auto CatalogManager::call_first(runtime::CancelToken token, Work work) {
+  return inbox_->call(executor_, std::move(token), [first = &first_, work](runtime::CancelToken t) {
+    return runtime::contained(&first->client_.env(), "the lease on the catalog", work(*first, t));
+  });
+}
+
+void CatalogManager::owe(Oid table, Timestamp until) {
+  if (inbox_ == nullptr)
+    owed_.emplace(table, until);
+  else
+    inbox_->executor().post([first = &first_, table, until] { first->owe(table, until); });
+}
 
 namespace {
 
@@ -50,12 +85,17 @@ Task<Status> CatalogManager::start(runtime::CancelToken token) {
 }
 
 CatalogPtr CatalogManager::snapshot() const {
-  if (client_.planted.lease_outlived) return current_;
-  if (!current_ || client_.now() >= current_->lease_expiry()) return nullptr;
+  if (client_.planted.lease_outlived) return newest();
+  if (!newest() || client_.now() >= load_shared(current_->lease_expiry())) return nullptr;
   return current_;
 }
 
 Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
+  if (inbox_ != nullptr) {
+    auto call =
+        call_first(token, [](CatalogManager& m, runtime::CancelToken t) { return m.acquire(t); });
+    co_return co_await call;
+  }
   runtime::Instant deadline = executor_.now() + std::chrono::seconds(9);
   for (;;) {
     CatalogPtr c = snapshot();
@@ -81,6 +121,11 @@ bool CatalogManager::old_ones_given_back() const {
 
 // Takes or renews: one transaction that reads the head and writes this node's row.
 Task<Status> CatalogManager::lease_once() {
+  if (inbox_ != nullptr) {
+    auto call =
+        call_first({}, [](CatalogManager& m, runtime::CancelToken) { return m.lease_once(); });
+    co_return co_await call;
+  }
   while (leasing_)
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(1)));
   leasing_ = true;
@@ -116,9 +161,13 @@ Task<Status> CatalogManager::lease_once() {
   CO_RETURN_IF_ERROR(
       txn->put(catalog_store::lease_key(node_), encode(lease), range::kAllColumns, std::nullopt));
   CO_RETURN_IF_ERROR(co_await txn->commit());
-  for (Held& h : next) h.term->expiry = expiry;
+  for (Held& h : next) store_shared(h.term->expiry, expiry);
   held_ = std::move(next);
-  if (fresh) current_ = std::move(fresh);
+  if (!fresh) co_return Status();
+  current_ = std::move(fresh);
+  *published_.lock() = current_;
+  published_version_ = current_->version();
+  if (on_new_version) on_new_version();
   co_return Status();
 }
 
@@ -130,7 +179,7 @@ Task<Result<bool>> CatalogManager::head_changed() {
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return row.status();
   co_await txn->rollback();
-  co_return row->present && (!current_ || row->head.version != current_->version());
+  co_return row->present && (!newest() || row->head.version != current_->version());
 }
 
 Task<void> CatalogManager::run() {
@@ -201,6 +250,12 @@ Task<Result<bool>> old_lease_lives(txn::Client* client, uint64_t version) {
 }  // namespace
 
 Task<Status> CatalogManager::wait_for_leases(uint64_t version, runtime::CancelToken token) {
+  if (inbox_ != nullptr) {
+    auto call = call_first(token, [version](CatalogManager& m, runtime::CancelToken t) {
+      return m.wait_for_leases(version, t);
+    });
+    co_return co_await call;
+  }
   runtime::Duration pause = std::chrono::milliseconds(2);
   if (client_.planted.change_waits_for_nobody) co_return Status();
   for (;;) {

@@ -10,14 +10,23 @@
 // transaction that used a snapshot commits before lease_expiry() or not at all. Hence a version
 // whose leases have all been given back or have expired is out of use for ever.
 //
-// One a node, on one executor. Sessions hold a snapshot no longer than their transaction: a held
+// The store reactor's manager holds the node's leases. That of a session reactor follows it: it has
+// the same version at every moment, and has leases taken by a call.
+//
+// Sessions hold a snapshot no longer than their transaction: a held
 // one keeps schema changes waiting, as PostgreSQL's table locks do.
 #pragma once
 
+#include <atomic>
 #include <set>
 
+#include "base/shared.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
+
+namespace quorate::runtime {
+class Inbox;
+}
 
 namespace quorate::sql {
 
@@ -30,6 +39,8 @@ struct CatalogOptions {
 class CatalogManager {
  public:
   CatalogManager(txn::Client& client, NodeId node, CatalogOptions options = {});
+  // A follower of `first`, which runs behind `inbox`. It is not started.
+  CatalogManager(txn::Client& client, CatalogManager& first, runtime::Inbox& inbox);
   ~CatalogManager();
   CatalogManager(const CatalogManager&) = delete;
 
@@ -40,7 +51,9 @@ class CatalogManager {
   // The newest version with a live lease, or null: then acquire() waits for one.
   CatalogPtr snapshot() const;
   // What was read last, whether or not it may be used.
-  CatalogPtr last_known() const { return current_; }
+  CatalogPtr last_known() const { return newest(); }
+  // Then followers should call last_known(), so that an idle one gives the old version back.
+  std::function<void()> on_new_version;
   // Fails with 57P03 where no lease can be had within nine seconds.
   runtime::Task<Result<CatalogPtr>> acquire(runtime::CancelToken token = {});
 
@@ -59,11 +72,13 @@ class CatalogManager {
   runtime::Task<Result<bool>> gone(NodeId node);
   // Tables that a schema change of this node holds until that time and could not give back:
   // free_abandoned() does.
-  void owe(Oid table, Timestamp until) { owed_.emplace(table, until); }
+  void owe(Oid table, Timestamp until);
   std::set<std::pair<Oid, Timestamp>>& owed() { return owed_; }
 
   // The temporary schemas of this node's open sessions, by name.
-  std::set<std::string>& temporary_schemas() { return temporary_schemas_; }
+  Guarded<std::set<std::string>>::Access temporary_schemas() {
+    return first_.temporary_schemas_.lock();
+  }
 
   txn::Client& client() { return client_; }
   NodeId node() const { return node_; }
@@ -76,6 +91,9 @@ class CatalogManager {
     std::shared_ptr<LeaseTerm> term;
     std::weak_ptr<const CatalogData> users;
   };
+  const std::shared_ptr<const CatalogData>& newest() const;
+  template <class Work>
+  auto call_first(runtime::CancelToken token, Work work);
   runtime::Task<void> run();
   runtime::Task<Status> lease_once();
   runtime::Task<Result<bool>> head_changed();
@@ -86,11 +104,16 @@ class CatalogManager {
   const Timestamp began_;
   const CatalogOptions options_;
   runtime::Executor& executor_;
-  std::shared_ptr<const CatalogData> current_;
+  CatalogManager& first_ = *this;
+  runtime::Inbox* const inbox_ = nullptr;  // of a follower: the first one's
+  mutable std::shared_ptr<const CatalogData> current_;
+  // current_ for followers.
+  Guarded<std::shared_ptr<const CatalogData>> published_;
+  std::atomic<uint64_t> published_version_{0};
   std::vector<Held> held_;  // ascending; the last is current_'s
   bool leasing_ = false;    // one lease transaction at a time
   std::set<std::pair<Oid, Timestamp>> owed_;
-  std::set<std::string> temporary_schemas_;
+  Guarded<std::set<std::string>> temporary_schemas_;
   Status failure_;  // why the last renewal failed; ok: it did not
   runtime::TaskScope scope_;
 };

@@ -39,17 +39,19 @@ class MemoryBudget {
   uint64_t bytes() const { return bytes_; }
   uint64_t used() const { return used_; }
   bool exceeded() const { return used_ > bytes_; }
-  void take(uint64_t bytes) { count(used_ + bytes); }
-  void give_back(uint64_t bytes) { count(used_ - bytes); }
+  void take(uint64_t bytes) { count(bytes); }
+  void give_back(uint64_t bytes) { count(-bytes); }
 
  private:
-  void count(uint64_t used) {
-    used_ = used;
-    if (shown_ != nullptr) shown_->set(used);
+  // From any reactor. Sums wrap around.
+  void count(uint64_t more) {
+    if (more == 0) return;
+    used_.fetch_add(more, std::memory_order_relaxed);
+    if (shown_ != nullptr) shown_->add(more);
   }
 
   const uint64_t bytes_;
-  uint64_t used_ = 0;
+  std::atomic<uint64_t> used_{0};
   Counter* shown_ = nullptr;
 };
 

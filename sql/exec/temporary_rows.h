@@ -1,6 +1,6 @@
 // Rows on disk for as long as a statement runs: what outgrows its share of memory.
 //
-//   TemporaryFiles    one a node: opens them and keeps the store's reserve free
+//   TemporaryFiles    one a reactor: opens them and keeps the store's reserve free
 //   TemporaryRows     rows one behind the other, in blocks of whole rows; several may stand in one
 //                     file, which goes with the last of them
 //   TemporaryReader   gives them back, any number of times

@@ -84,7 +84,7 @@ Status check_temporary_reference(const CatalogData& data, const TableDescriptor&
 
 bool session_has_ended(CatalogManager* manager, const SchemaDescriptor& schema) {
   return schema.temporary_on == manager->node() &&
-         !manager->temporary_schemas().contains(schema.name);
+         !manager->temporary_schemas()->contains(schema.name);
 }
 
 runtime::Task<Status> drop_orphaned_schemas(CatalogManager* manager) {

@@ -1,10 +1,14 @@
-// What sessions of one node share. Made by the server; outlives every session. One executor.
+// What the sessions of one reactor share. Made by the node; outlives them.
+//
+// A node has one of these a reactor. What must be one for the whole node is taken from `first` in
+// the constructor, and must be safe for several threads (base/shared.h).
 #pragma once
 
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "runtime/store_lock.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/system_table.h"
 #include "sql/exec/memory_budget.h"
@@ -14,6 +18,7 @@
 #include "sql/session/notify/node_queue.h"
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
+#include "sql/session/session_directory.h"
 #include "sql/system/system_tables.h"
 #include "txn/transaction.h"
 
@@ -30,12 +35,16 @@ struct StatementSpace {
 };
 
 struct NodeServices {
-  NodeServices(txn::Client& client, CatalogManager& catalog, StatementSpace space = {})
+  // `first`: the store reactor's, where this is a session reactor's.
+  NodeServices(txn::Client& client, CatalogManager& catalog, StatementSpace space = {},
+               NodeServices* first = nullptr)
       : client(client),
         catalog(catalog),
         space(space),
-        memory(space.memory, client.env().metrics),
-        sequences(client),
+        memory(first != nullptr ? first->memory
+                                : own_memory.emplace(space.memory, client.env().metrics)),
+        directory(first != nullptr ? first->directory : SessionDirectory()),
+        sequences(client, first != nullptr ? &first->sequences : nullptr),
         advisory_locks(client, catalog.node()) {
     runtime::Env& env = client.env();
     runtime::TemporarySpace* disk = space.files;
@@ -48,7 +57,9 @@ struct NodeServices {
   txn::Client& client;
   CatalogManager& catalog;
   const StatementSpace space;
-  MemoryBudget memory;
+  const runtime::CoreId core = runtime::this_core();
+  std::optional<MemoryBudget> own_memory;
+  MemoryBudget& memory;
   std::unique_ptr<TemporaryFiles> files;
   const SystemTables* system_tables = &sql::system_tables();
   void* system_node = nullptr;  // SystemTableContext::node
@@ -61,7 +72,10 @@ struct NodeServices {
   std::function<double(const TableDescriptor&)> table_rows = [](const TableDescriptor&) {
     return 1000.0;
   };
-  // Those that are open, in the order in which they were opened.
+  // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
+  std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
+  SessionDirectory directory;  // of the whole node
+  // Those of this reactor only.
   std::vector<Session*> sessions;
   AuthConfig auth;
   PlanCache plans;

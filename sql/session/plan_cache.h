@@ -1,5 +1,5 @@
 // Statements that have been parsed, analyzed and planned, kept for the next client that sends the
-// same text. One a node, shared by its sessions; bounded, the least recently used goes first.
+// same text. One a reactor, shared by its sessions; bounded, the least recently used goes first.
 //
 // The key holds everything that the plan depends on: database, role and the settings that matter
 // (interned as one number), the catalog's version, declared parameter types, and the text. Simple

@@ -70,8 +70,9 @@ Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* sta
 }
 
 std::optional<int64_t> SequenceCache::next(const SequenceDescriptor& sequence) {
-  auto it = blocks_.find(sequence.oid);
-  if (it == blocks_.end() || it->second.left == 0) return std::nullopt;
+  const auto blocks = blocks_->lock();
+  auto it = blocks->of.find(sequence.oid);
+  if (it == blocks->of.end() || it->second.left == 0) return std::nullopt;
   Block& b = it->second;
   int64_t v = b.next;
   if (--b.left > 0) b.next += sequence.increment;
@@ -108,19 +109,21 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
 Task<Status> SequenceCache::take_block(SequencePtr sequence) {
   runtime::Executor& executor = *client_.env().executor;
   for (int attempt = 0;; ++attempt) {
-    Block& known = blocks_[sequence->oid];
+    const uint64_t forgotten = blocks_->lock()->forgotten;
+    const Block known = blocks_->lock()->of[sequence->oid];
     if (known.left > 0) co_return Status();  // another session was faster
     bool busy = known.length > 0 && executor.now() - known.taken < std::chrono::seconds(1);
     int64_t wanted = busy ? std::min(known.length * 2, kBlockMax) : 1;
     wanted = std::max(wanted, sequence->cache);
-    const uint64_t before = known.number, forgotten = forgotten_;
+    const uint64_t before = known.number;
     Block fresh;
     Status s = co_await take_once(sequence, wanted, &fresh);
     if (s.ok()) {
-      Block& now = blocks_[sequence->oid];
+      const auto blocks = blocks_->lock();
+      Block& now = blocks->of[sequence->oid];
       // Another session of this node has taken one meanwhile, and it may be a later one, of which a
       // session has had a value: this one is left as a gap.
-      if (now.number != before || forgotten_ != forgotten) {
+      if (now.number != before || blocks->forgotten != forgotten) {
         MARK("sql: a block of a sequence comes too late");
         continue;
       }
@@ -147,8 +150,9 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
       s = co_await txn->commit();
     else
       co_await txn->rollback();
-    blocks_.erase(sequence->oid);
-    ++forgotten_;
+    const auto blocks = blocks_->lock();
+    blocks->of.erase(sequence->oid);
+    ++blocks->forgotten;
     if (s.code() != StatusCode::kAborted || attempt >= kSequenceAttemptsMax) co_return s;
   }
 }
@@ -164,7 +168,8 @@ Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence, txn::Tran
   }
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(within, sequence->oid, txn::LockMode::kNone));
   // Where this node has the newest block, it knows how much of it is unused.
-  if (auto it = blocks_.find(sequence->oid); it != blocks_.end() && sequence->cache == 1) {
+  const auto blocks = blocks_->lock();
+  if (auto it = blocks->of.find(sequence->oid); it != blocks->of.end() && sequence->cache == 1) {
     const Block& b = it->second;
     const __int128 last = __int128{b.next} - sequence->increment;
     if (b.left > 0 && row.state.is_called && last >= sequence->min && last <= sequence->max &&

@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 
+#include "base/shared.h"
 #include "sql/catalog/catalog_store.h"
 #include "txn/transaction.h"
 
@@ -25,7 +26,10 @@ class SequenceCache {
  public:
   static constexpr int64_t kBlockMax = 256;
 
-  explicit SequenceCache(txn::Client& client) : client_(client) {}
+  // `first`: that of another reactor of the node, whose blocks this one uses too.
+  explicit SequenceCache(txn::Client& client, SequenceCache* first = nullptr)
+      : client_(client),
+        blocks_(first != nullptr ? first->blocks_ : std::make_shared<Guarded<Blocks>>()) {}
   SequenceCache(const SequenceCache&) = delete;
 
   // The next reserved value; nullopt: take a block first.
@@ -40,8 +44,9 @@ class SequenceCache {
                                              runtime::CancelToken cancel);
   // After ALTER SEQUENCE, TRUNCATE ... RESTART and the like on this node.
   void forget_all() {
-    blocks_.clear();
-    ++forgotten_;
+    const auto blocks = blocks_->lock();
+    blocks->of.clear();
+    ++blocks->forgotten;
   }
 
   // The same within the transaction that made the sequence: no block, no other node. `state`: the
@@ -59,11 +64,14 @@ class SequenceCache {
     runtime::Instant taken;
     uint64_t number = 0;  // how many of the sequence came before it
   };
+  struct Blocks {
+    std::map<Oid, Block> of;
+    uint64_t forgotten = 0;  // how often blocks were
+  };
   runtime::Task<Status> take_once(SequencePtr sequence, int64_t wanted, Block* out);
 
   txn::Client& client_;
-  std::map<Oid, Block> blocks_;
-  uint64_t forgotten_ = 0;  // how often blocks were
+  const std::shared_ptr<Guarded<Blocks>> blocks_;
 };
 
 }  // namespace quorate::sql

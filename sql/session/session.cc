@@ -15,6 +15,7 @@ constexpr size_t kQueryShownMax = 1023;
 }  // namespace
 
 SessionImpl::Running::Running(SessionImpl& session) : session_(session) {
+  CHECK(session.node_.core == runtime::this_core());
   if (session.cancel_.cancelled()) session.cancel_ = runtime::CancelSource();
   session.running_ = true;
   session.world_.cancel = session.cancel_.token();
@@ -105,6 +106,7 @@ Task<Result<std::unique_ptr<Session>>> Session::open(NodeServices* node, Session
 
 Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   about_.role = role;
+  listing_ = node_.directory.add({options.backend_pid, role, options.database});
   Status s = co_await need_catalog();
   if (s.ok()) s = admit();
   audit("login", "", s);

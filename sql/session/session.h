@@ -4,7 +4,7 @@
 //     opened ──► run_query()                                  simple protocol
 //            └─► parse() bind() execute() close() ... sync()  extended protocol
 //
-// Everything runs on the node's executor, one call at a time; cancel() and abandon() may come while
+// Everything runs on the session's reactor, one call at a time; cancel() and abandon() may come while
 // a call is suspended. A call that fails leaves the error to its caller, which tells the client;
 // the session has then already failed or rolled back the transaction as PostgreSQL does, and in
 // the extended protocol nothing may be called but sync() and run_query() until the client's Sync.
@@ -65,6 +65,9 @@ struct BoundParameter {
   int16_t format = 0;
 };
 
+// What a session takes to another reactor: plain data, which any thread may hold and destroy.
+struct MovedSession;
+
 class Session {
  public:
   virtual ~Session() = default;  // rolls back what is open
@@ -116,6 +119,15 @@ class Session {
   virtual bool is_listening() const = 0;
   // Null: none has arrived, or a transaction is open.
   virtual notify::NotificationPtr next_notification() = 0;
+
+  // --- changing reactors (session_move.cc) ---
+  // Whether it holds nothing that belongs to its reactor.
+  virtual bool can_move() const = 0;
+  // Afterwards it can only be destroyed.
+  virtual std::shared_ptr<MovedSession> depart() = 0;
+  // Of `options` only the callbacks count.
+  static std::unique_ptr<Session> arrive(NodeServices* node, SessionOptions options,
+                                         MovedSession& moved);
 
   // --- from aside ---
   // Cancels what runs now with this reason; nothing when nothing runs.

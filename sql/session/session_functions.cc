@@ -220,14 +220,17 @@ Status SessionWorld::record_commit() {
 }
 
 Result<Datum> SessionWorld::stop_backend(int64_t other, bool terminates) {
+  const std::optional<SessionDirectory::Entry> listed = node_.directory.find(other);
+  if (!listed) return Datum::of_bool(false);
+  RETURN_IF_ERROR(may_signal(listed->role, terminates));
   for (Session* s : node_.sessions) {
     if (s->activity().pid != other) continue;
-    RETURN_IF_ERROR(may_signal(s->activity().role, terminates));
     if (terminates) return Datum::of_bool(s->terminate());
     s->cancel(cancelled());
     return Datum::of_bool(true);
   }
-  return Datum::of_bool(false);
+  node_.stop_elsewhere(listed->pid, terminates);
+  return Datum::of_bool(true);
 }
 
 // PostgreSQL's answer to who gives back an advisory lock that it doesn't hold.

@@ -115,6 +115,7 @@ class SessionWorld final : public SessionFunctions,
   std::string name_of(Oid type, Oid object) const override;
 
  private:
+  friend struct MovedSession;
   struct Wanted {
     SequencePtr sequence;
     bool set = false, is_called = false;

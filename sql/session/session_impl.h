@@ -14,6 +14,7 @@
 //   session_create_as.cc    CREATE TABLE ... AS
 //   session_temporary.cc    the temporary schema, ON COMMIT
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
+//   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
 //
 // State of a transaction:
@@ -116,6 +117,8 @@ class SessionImpl final : public Session {
   bool commit_untold() const override { return commit_untold_; }
   bool is_listening() const override { return !world_.channels.channels().empty(); }
   notify::NotificationPtr next_notification() override;
+  bool can_move() const override;
+  std::shared_ptr<MovedSession> depart() override;
   void cancel(Status reason) override;
   bool is_running() const override { return running_; }
   bool terminate() override;
@@ -125,6 +128,7 @@ class SessionImpl final : public Session {
   void report_settings(ResultSink* sink) const override;
 
  private:
+  friend struct MovedSession;
   enum class Block : uint8_t { kNone, kImplicit, kExplicit, kFailed };
   // One statement to be run.
   struct Invocation {
@@ -385,6 +389,7 @@ class SessionImpl final : public Session {
   bool running_ = false;
   runtime::CancelSource cancel_;
   std::function<void()> terminate_;
+  SessionDirectory::Listing listing_;
   // For pg_stat_activity; times in microseconds since 2000-01-01.
   SessionRow about_;  // what does not change
   std::string query_;

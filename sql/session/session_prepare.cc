@@ -124,7 +124,8 @@ bool SessionImpl::may_be_stale(const Status& failure) const {
 // one, what is missing in this one may exist: that is another error than its absence.
 Task<Result<bool>> SessionImpl::catch_up() {
   const uint64_t before = catalog_->version();
-  if (statements_in_txn_ > 0) deadline_ = std::min(deadline_, catalog_->lease_expiry());
+  if (statements_in_txn_ > 0)
+    deadline_ = std::min(deadline_, load_shared(catalog_->lease_expiry()));
   drop_catalog();
   Status s = co_await node_.catalog.catch_up();
   if (s.ok()) s = co_await need_catalog();

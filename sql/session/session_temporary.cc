@@ -12,13 +12,13 @@ using runtime::Task;
 void SessionImpl::claim_temporary_schema(const Ddl& ddl) {
   if (has_temporary_schema() || !creates_temporary_relation(ddl)) return;
   world_.temporary_schema = std::string(kTemporaryPrefix) + std::to_string(world_.random_u64());
-  node_.catalog.temporary_schemas().insert(world_.temporary_schema);
+  node_.catalog.temporary_schemas()->insert(world_.temporary_schema);
   prefix_.clear();
 }
 
 void SessionImpl::release_temporary_schema() {
   if (!has_temporary_schema()) return;
-  node_.catalog.temporary_schemas().erase(world_.temporary_schema);
+  node_.catalog.temporary_schemas()->erase(world_.temporary_schema);
   world_.temporary_schema.clear();
   temporary_schema_published_ = false;
   prefix_.clear();

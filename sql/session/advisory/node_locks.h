@@ -5,6 +5,7 @@
 // expires the claims are void: other nodes drop them, and this one tells their sessions.
 //
 // A waiter is woken when this node grants its claim, and polls the row for what other nodes do.
+// Each reactor has its own, with its own lease, and is to the others as another node is.
 #pragma once
 
 #include <functional>

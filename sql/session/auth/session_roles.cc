@@ -104,12 +104,10 @@ Status SessionImpl::admit() {
     return denied("permission denied for database \"" + database.name + "\"")
         .with_detail("User does not have CONNECT privilege.");
   if (!role->superuser && (role->connection_limit >= 0 || database.connection_limit >= 0)) {
-    int32_t of_role = 0, of_database = 0;
-    for (const Session* s : node_.sessions) {
-      const SessionRow row = s->activity();
-      of_role += row.role == role->oid;
-      of_database += row.database == database.name;
-    }
+    const int32_t of_role =
+        node_.directory.count([&](const auto& s) { return s.role == role->oid; });
+    const int32_t of_database =
+        node_.directory.count([&](const auto& s) { return s.database == database.name; });
     if (role->connection_limit >= 0 && of_role > role->connection_limit)
       return resource_exhausted("too many connections for role \"" + role->name + "\"",
                                 sqlstate::kTooManyConnections);

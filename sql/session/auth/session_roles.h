@@ -44,6 +44,7 @@ class SessionRoles final : public SettingGuard {
   void roles_changed() override;
 
  private:
+  friend struct MovedSession;
   struct Named {
     Oid oid = 0;
     bool superuser = false;

@@ -1,0 +1,272 @@
+#include "node/session_reactors.h"
+
+#include <algorithm>
+
+#include "node/cluster_view_port.h"
+#include "range/store_port.h"
+
+namespace quorate::node {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kArrivalPoll = std::chrono::milliseconds(1);
+constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
+
+Counter* finished_counter(runtime::Env& env) {
+  return &env.metrics->counter(
+      "quorate_client_transactions_total",
+      "Transaction blocks and statements outside of one that clients completed");
+}
+
+std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
+  std::vector<sql::SessionRow> rows;
+  for (const sql::Session* s : services.sessions) rows.push_back(s->activity());
+  return rows;
+}
+
+bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
+  for (sql::Session* s : services.sessions) {
+    if (s->activity().pid != pid) continue;
+    if (terminates)
+      s->terminate();
+    else
+      s->cancel(cancelled());
+    return true;
+  }
+  return false;
+}
+
+sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpace* files) {
+  space.files = files;
+  return space;
+}
+
+}  // namespace
+
+// Made, used and destroyed on its reactor. Every member of NodeServices is set below or named here,
+// which tests/house/session_move_test.cc checks:
+//
+//   the node's, by its constructor: memory own_memory directory sequences system_tables
+//   the reactor's own: core files sessions plans codecs advisory_locks notifications
+struct SessionReactors::Parts {
+  Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
+      : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
+             node.kv_.options().planted),
+        client(port, env, node.kv_.txn()),
+        catalog(client, node.services_.catalog, node.store_),
+        view(*env.executor, node.view_, node.store_),
+        services(client, catalog, space_with(node.services_.space, files), &node.services_),
+        host(env) {
+    services.system_node = static_cast<sql::ClusterInfo*>(&view);
+    services.split_at = [this](std::vector<Bytes> keys) {
+      return view.call(&ClusterView::split_at, std::move(keys));
+    };
+    services.transfer_lease = [this](uint64_t range, uint64_t to) {
+      return view.transfer_lease(range, to);
+    };
+    services.table_rows = [&node](const sql::TableDescriptor& table) {
+      return node.view_.table_rows(table, &node.cores_.store_lock());
+    };
+    services.auth = node.services_.auth;
+    services.stop_elsewhere = node.services_.stop_elsewhere;
+    host.options = node.listener_.host().options;
+    host.options.finished = finished_counter(env);
+    host.start();
+  }
+  range::StorePort port;
+  txn::NodeClient client;
+  sql::CatalogManager catalog;
+  ClusterViewPort view;
+  sql::NodeServices services;
+  pgwire::ConnectionHost host;
+};
+
+struct SessionReactors::Reactor {
+  explicit Reactor(runtime::Env& env) : inbox(*env.executor), finished(finished_counter(env)) {}
+  runtime::Inbox inbox;
+  const Counter* const finished;
+  std::unique_ptr<Parts> parts;
+};
+
+SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, ClusterView& view,
+                                 sql::NodeServices& services, pgwire::PgListener& listener)
+    : cores_(cores),
+      kv_(kv),
+      view_(view),
+      services_(services),
+      listener_(listener),
+      executor_(*kv.env().executor),
+      in_use_(kv.env().metrics->counter(
+          "quorate_session_reactors",
+          "Threads that sessions are spread over; 0: they share the store's")),
+      moves_(kv.env().metrics->counter("quorate_session_moves_total",
+                                       "Moves of sessions between reactors")),
+      store_(executor_),
+      scope_(executor_) {
+  listener.host().options.seating = &seating_;
+  listener.host().options.finished = finished_counter(kv.env());
+  listener.run_moved = [this](pgwire::Departure moved) { return run_moved(std::move(moved)); };
+  listener.end_moved = [this](auto how) { tell_all([how](Parts& p) { p.host.end_all(how); }); };
+  listener.cancels().cancel_moved = [this](int32_t pid) { return stop_session(pid, false); };
+  services.stop_elsewhere = [this](int32_t pid, bool terminates) {
+    if (!stops_due_.lock()->emplace(pid, terminates).second) return;
+    executor_.post([this, pid, terminates] { scope_.spawn(stop_as_asked(pid, terminates)); });
+  };
+  services.catalog.on_new_version = [this] { tell_all([](Parts& p) { p.catalog.last_known(); }); };
+  kv.ended_elsewhere = [this](std::vector<TxnId> txns) { return ended_among(std::move(txns)); };
+  scope_.spawn(follow_spread());
+}
+
+SessionReactors::~SessionReactors() = default;
+
+// From the outside in: connections, then what they use, then what they had asked of the store.
+void SessionReactors::stop() {
+  scope_.cancel_all();
+  for (runtime::CoreId core = 1; core <= reactors_.size(); ++core) {
+    cores_.stop(core, [reactor = reactors_[core - 1].get()] {
+      reactor->inbox.close();
+      reactor->parts.reset();
+    });
+  }
+  store_.close();
+  kv_.ended_elsewhere = nullptr;
+  services_.catalog.on_new_version = nullptr;
+}
+
+template <class Function>
+auto SessionReactors::ask_all(Function function) {
+  std::vector<Task<std::invoke_result_t<Function, Parts&>>> calls;
+  for (uint32_t i = 0; i < ready_; ++i) {
+    Reactor* r = reactors_[i].get();
+    calls.push_back(r->inbox.ask(executor_, [r, function] { return function(*r->parts); }));
+  }
+  return runtime::when_all(executor_, std::move(calls));
+}
+
+void SessionReactors::tell_all(const std::function<void(Parts&)>& function) {
+  for (uint32_t i = 0; i < ready_; ++i) {
+    Reactor* r = reactors_[i].get();
+    r->inbox.executor().post([r, function] { function(*r->parts); });
+  }
+}
+
+// --- spreading ---
+
+runtime::ClientLoad SessionReactors::load() const {
+  runtime::ClientLoad load{listener_.host().options.finished->value(), listener_.connections()};
+  for (const auto& reactor : reactors_) load.finished += reactor->finished->value();
+  return load;
+}
+
+Task<void> SessionReactors::follow_spread() {
+  for (;;) {
+    Task<runtime::Spread> deciding = cores_.next_spread([this] { return load(); });
+    runtime::Spread spread = co_await deciding;
+    while (ready_ < spread.reactors) {
+      const Status added = co_await add_reactor();
+      if (added.ok()) continue;
+      kv_.env().log.warning("{}", added.message());
+      spread.reactors = ready_;
+    }
+    if (draining_) co_return;
+    seating_.change(spread);
+    in_use_.set(spread.reactors);
+  }
+}
+
+Task<Status> SessionReactors::add_reactor() {
+  CO_ASSIGN_OR_RETURN(const runtime::Cores::Core core, cores_.start());
+  if (reactors_.empty()) {
+    kv_.txn().share();
+    scope_.spawn(report_oldest_reads());
+  }
+  Reactor* r = reactors_.emplace_back(std::make_unique<Reactor>(*core.env)).get();
+  Task<bool> making = r->inbox.ask(executor_, [this, r, core] {
+    r->parts = std::make_unique<Parts>(*this, *core.env, core.files);
+    return true;
+  });
+  co_await making;
+  ++ready_;
+  co_return Status();
+}
+
+Task<pgwire::Departure> SessionReactors::run_moved(pgwire::Departure moved) {
+  moves_.add();
+  if (moved->to == runtime::kStoreCore)
+    return listener_.host().take_in(&services_, std::move(moved));
+  Reactor* r = reactors_[moved->to - 1].get();
+  return r->inbox.call(executor_, {}, [r, moved = std::move(moved)](runtime::CancelToken) mutable {
+    return r->parts->host.take_in(&r->parts->services, std::move(moved));
+  });
+}
+
+// --- sessions of the whole node ---
+
+Task<void> SessionReactors::await_arrivals(const pgwire::Seating::Freeze* freeze) {
+  while (!freeze->is_still()) (void)co_await runtime::sleep_for(executor_, kArrivalPoll);
+}
+
+Task<std::vector<sql::SessionRow>> SessionReactors::sessions() {
+  const pgwire::Seating::Freeze freeze(seating_);
+  co_await await_arrivals(&freeze);
+  std::vector<sql::SessionRow> rows = activity_of(services_);
+  auto asking = ask_all([](Parts& p) { return activity_of(p.services); });
+  const auto answers = co_await asking;
+  for (const auto& more : answers) rows.insert(rows.end(), more.begin(), more.end());
+  std::ranges::sort(rows, {}, &sql::SessionRow::pid);
+  co_return std::move(rows);
+}
+
+Task<void> SessionReactors::stop_session(int32_t pid, bool terminates) {
+  const pgwire::Seating::Freeze freeze(seating_);
+  co_await await_arrivals(&freeze);
+  if (stop_among(services_, pid, terminates)) co_return;
+  auto asking =
+      ask_all([pid, terminates](Parts& p) { return stop_among(p.services, pid, terminates); });
+  co_await asking;
+}
+
+Task<void> SessionReactors::stop_as_asked(int32_t pid, bool terminates) {
+  co_await stop_session(pid, terminates);
+  stops_due_.lock()->erase(std::pair(pid, terminates));
+}
+
+Task<void> SessionReactors::drain(runtime::Instant deadline) {
+  draining_ = true;
+  store_.planted_loss = kv_.options().planted.lose_hop_at_shutdown;
+  co_await listener_.drain(std::max(runtime::Duration(0), deadline - executor_.now()));
+  while (executor_.now() < deadline) {
+    auto asking = ask_all([](Parts& p) { return p.client.background(); });
+    const std::vector<size_t> left = co_await asking;
+    if (std::ranges::all_of(left, [](size_t n) { return n == 0; })) break;
+    (void)co_await runtime::sleep_for(executor_, kBackgroundPoll);
+  }
+}
+
+// --- transactions of the whole node; none ever changes reactors ---
+
+Task<std::vector<TxnId>> SessionReactors::ended_among(std::vector<TxnId> txns) {
+  auto asking = ask_all([txns](Parts& p) {
+    std::vector<TxnId> open = txns;
+    std::erase_if(open, [&p](const TxnId& txn) { return !p.client.is_open(txn); });
+    return open;
+  });
+  const auto answers = co_await asking;
+  for (const std::vector<TxnId>& open : answers)
+    for (const TxnId& txn : open) std::erase(txns, txn);
+  co_return std::move(txns);
+}
+
+Task<void> SessionReactors::report_oldest_reads() {
+  for (;;) {
+    (void)co_await runtime::sleep_for(executor_, kv_.options().deadlock_step);
+    auto asking = ask_all([](Parts& p) { return p.client.oldest_read(); });
+    std::vector<Timestamp> reads = co_await asking;
+    std::erase(reads, Timestamp());
+    kv_.oldest_read_elsewhere = reads.empty() ? Timestamp() : std::ranges::min(reads);
+  }
+}
+
+}  // namespace quorate::node

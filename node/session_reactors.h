@@ -1,0 +1,67 @@
+// A node's further reactors, which run connections, SQL and transaction coordinators
+// (docs/architecture.md, "Threads"). This object belongs to the store reactor: it starts them, sends
+// connections to them, and asks all of them what concerns the whole node.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "node/cluster_view.h"
+#include "pgwire/listener.h"
+#include "runtime/cores.h"
+#include "runtime/inbox.h"
+
+namespace quorate::node {
+
+class SessionReactors {
+ public:
+  // The arguments are the store reactor's; it hooks itself into them.
+  SessionReactors(runtime::Cores& cores, KvNode& kv, ClusterView& view, sql::NodeServices& services,
+                  pgwire::PgListener& listener);
+  ~SessionReactors();
+  SessionReactors(const SessionReactors&) = delete;
+
+  // Of all reactors, the store's too, by pid.
+  runtime::Task<std::vector<sql::SessionRow>> sessions();
+  // As PgListener::drain(), for all reactors; also waits for what runs behind their answers.
+  runtime::Task<void> drain(runtime::Instant deadline);
+  // Ends the reactors and all that runs on them, once the store's executor runs nothing any more.
+  // Then the listener is destroyed, and then this.
+  void stop();
+  uint64_t calls_under_way() const { return store_.under_way(); }
+
+ private:
+  struct Parts;
+  struct Reactor;
+  runtime::Task<void> follow_spread();
+  runtime::Task<Status> add_reactor();
+  runtime::Task<void> report_oldest_reads();
+  runtime::Task<pgwire::Departure> run_moved(pgwire::Departure moved);
+  runtime::Task<void> stop_session(int32_t pid, bool terminates);
+  runtime::Task<void> stop_as_asked(int32_t pid, bool terminates);
+  runtime::Task<std::vector<TxnId>> ended_among(std::vector<TxnId> txns);
+  runtime::Task<void> await_arrivals(const pgwire::Seating::Freeze* freeze);
+  runtime::ClientLoad load() const;
+  // Runs `function` with the Parts of each session reactor, on that reactor.
+  template <class Function>
+  auto ask_all(Function function);
+  void tell_all(const std::function<void(Parts&)>& function);
+
+  runtime::Cores& cores_;
+  KvNode& kv_;
+  ClusterView& view_;
+  sql::NodeServices& services_;
+  pgwire::PgListener& listener_;
+  runtime::Executor& executor_;
+  Counter &in_use_, &moves_;
+  pgwire::Seating seating_;
+  // What pg_cancel_backend() and pg_terminate_backend() have under way: once a session at most.
+  Guarded<std::set<std::pair<int32_t, bool>>> stops_due_;
+  runtime::Inbox store_;
+  std::vector<std::unique_ptr<Reactor>> reactors_;  // by CoreId - 1
+  uint32_t ready_ = 0;                              // how many of them have their Parts
+  bool draining_ = false;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,73 @@
+#include "range/store_port.h"
+
+#include "base/mark.h"
+
+namespace quorate::range {
+
+StorePort::StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& store,
+                     runtime::StoreLock& lock, PlantedBugs planted)
+    : executor_(*env.executor),
+      router_(router),
+      store_(store),
+      lock_(lock),
+      planted_(planted),
+      calls_(env.metrics->counter("quorate_store_calls_total",
+                                  "Batches that session reactors sent to the store reactor")),
+      refusals_(env.metrics->counter("quorate_store_lock_refusals_total",
+                                     "Reads in place that did not get the store lock")) {}
+
+void StorePort::drop_stale_copies() {
+  const uint64_t version = router_.cache_version();
+  if (std::exchange(version_, version) != version) copies_.clear();
+}
+
+const RangeDescriptor* StorePort::cached(BytesView key) {
+  drop_stale_copies();
+  if (auto it = copies_.upper_bound(key);
+      it != copies_.begin() && (--it)->second.span.contains(key))
+    return &it->second;
+  const runtime::StoreLock::Hold hold = lock_.try_hold();
+  const RangeDescriptor* known = hold ? router_.cached(key) : nullptr;
+  return known == nullptr ? nullptr : &(copies_[known->span.start] = *known);
+}
+
+runtime::Task<Result<RangeDescriptor>> StorePort::locate(Bytes key, runtime::CancelToken token) {
+  const uint64_t version = router_.cache_version();
+  auto call = store_.call(executor_, token, [router = &router_, key](runtime::CancelToken t) {
+    return router->locate(key, std::move(t));
+  });
+  Result<RangeDescriptor> found = co_await call;
+  drop_stale_copies();
+  if (found.ok() && version == version_) copies_[found->span.start] = *found;
+  co_return std::move(found);
+}
+
+Router::Local StorePort::local(BytesView key) {
+  if (planted_.touch_from_outside) return router_.local(key);
+  runtime::StoreLock::Hold hold = lock_.try_hold();
+  if (!hold) {
+    MARK("range: the store lock is refused");
+    refusals_.add();
+    return {};
+  }
+  const Local found = router_.local(key);
+  return {found.descriptor, found.leaseholder, found.store, std::move(hold)};
+}
+
+runtime::Task<BatchResponse> StorePort::send(BatchRequest batch, runtime::CancelToken token) {
+  calls_.add();
+  auto call =
+      store_.call(executor_, std::move(token),
+                  [router = &router_, batch = std::move(batch)](runtime::CancelToken t) mutable {
+                    return router->send(std::move(batch), std::move(t));
+                  });
+  if (planted_.lock_across_wait) return await_holding(std::move(call));
+  return call;
+}
+
+runtime::Task<BatchResponse> StorePort::await_holding(runtime::Task<BatchResponse> call) {
+  const runtime::StoreLock::Hold hold = lock_.try_hold();
+  co_return co_await call;
+}
+
+}  // namespace quorate::range

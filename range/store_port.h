@@ -1,0 +1,38 @@
+// The router of a session reactor. Reads that need not wait are made in place under the store
+// lock; all else is a call to the node's router on the store reactor.
+#pragma once
+
+#include <map>
+
+#include "range/range_router.h"
+#include "runtime/inbox.h"
+
+namespace quorate::range {
+
+class StorePort final : public Router {
+ public:
+  // `env` is the session reactor's, `store` the store reactor's.
+  StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& store, runtime::StoreLock& lock,
+            PlantedBugs planted);
+
+  runtime::Task<Result<RangeDescriptor>> locate(Bytes key, runtime::CancelToken token) override;
+  const RangeDescriptor* cached(BytesView key) override;
+  Local local(BytesView key) override;
+  runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
+
+ private:
+  void drop_stale_copies();
+  runtime::Task<BatchResponse> await_holding(runtime::Task<BatchResponse> call);
+
+  runtime::Executor& executor_;
+  RangeRouter& router_;
+  runtime::Inbox& store_;
+  runtime::StoreLock& lock_;
+  const PlantedBugs planted_;
+  Counter &calls_, &refusals_;
+  // Part of the router's cache at that version, by start key.
+  std::map<Bytes, RangeDescriptor, std::less<>> copies_;
+  uint64_t version_ = 0;
+};
+
+}  // namespace quorate::range

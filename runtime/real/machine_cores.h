@@ -1,0 +1,13 @@
+// How many processors this process may count on, and how idle they are.
+#pragma once
+
+#include <cstdint>
+
+namespace quorate::runtime {
+
+// Those of its affinity mask, or the whole ones of its cgroup's quota where that is less. At least 1.
+uint32_t machine_cores();
+// Seconds that the processors of the mask have been idle since boot, together. 0: not known.
+double idle_core_seconds();
+
+}  // namespace quorate::runtime

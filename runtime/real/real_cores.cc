@@ -1,0 +1,151 @@
+#include "runtime/real/real_cores.h"
+
+#include <fmt/format.h>
+#include <pthread.h>
+
+#include <ctime>
+#include <future>
+#include <thread>
+
+#include "runtime/real/entropy.h"
+#include "runtime/real/machine_cores.h"
+#include "runtime/real/posix_disk.h"
+#include "runtime/sync.h"
+
+namespace quorate::runtime {
+namespace {
+
+// After a change, for sessions to move and to plan their statements again.
+constexpr Duration kSettleTime = std::chrono::milliseconds(100);
+// A busy window goes on until it has enough transactions to compare.
+constexpr Duration kWindowStep = std::chrono::milliseconds(300),
+                   kWindowMost = std::chrono::seconds(10);
+constexpr uint64_t kWindowTransactions = 100;
+// In cores: above it, sessions that could not move back are at work.
+constexpr double kStragglersBusy = 0.01;
+
+double cpu_seconds(pthread_t thread) {
+  clockid_t clock;
+  timespec time{};
+  if (::pthread_getcpuclockid(thread, &clock) == 0) ::clock_gettime(clock, &time);
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+}
+
+}  // namespace
+
+struct RealCores::Thread {
+  Thread(RealCores& cores, CoreId core)
+      : metrics(cores.env_.metrics->add_part()),
+        random(random_seed()),
+        reactor(metrics, cores.env_.log,
+                {.stall_counted = cores.options_.stall_counted,
+                 .stall_logged = cores.options_.stall_logged}),
+        files(reactor, cores.helpers_, cores.background_, metrics, cores.options_.data_directory) {
+    env.executor = &reactor;
+    env.clock = cores.env_.clock;
+    env.random = &random;
+    env.metrics = &metrics;
+    env.log = cores.env_.log;
+    env.entropy = [this](char* out, size_t bytes) { entropy.take(out, bytes); };
+    std::future<void> ready = adopted.get_future();
+    thread = std::thread([this, core] { run(core); });
+    ready.wait();
+  }
+  void run(CoreId core) {
+    ::pthread_setname_np(::pthread_self(), fmt::format("sessions-{}", core).c_str());
+    const RunningOn running(core);
+    reactor.adopt();
+    adopted.set_value();
+    reactor.run();
+    last();
+  }
+
+  Metrics& metrics;
+  Random random;
+  EntropyPool entropy;
+  Reactor reactor;
+  PosixDisk files;
+  Env env;
+  std::promise<void> adopted;
+  Callback last;
+  std::thread thread;
+};
+
+RealCores::RealCores(Env& env, Reactor& store, HelperPool& helpers, HelperPool& background,
+                     RealEnvOptions options)
+    : env_(env),
+      store_(store),
+      helpers_(helpers),
+      background_(background),
+      options_(std::move(options)),
+      placement_(options_.cores) {
+  CHECK(options_.cores >= 2 && options_.cores <= kCoresMax);
+}
+
+RealCores::~RealCores() = default;
+
+Result<Cores::Core> RealCores::start() {
+  CHECK(threads_.size() < limit());
+  try {
+    threads_.push_back(std::make_unique<Thread>(*this, static_cast<CoreId>(threads_.size() + 1)));
+  } catch (const std::runtime_error& e) {  // out of threads or descriptors
+    return resource_exhausted(fmt::format("could not start a thread for sessions: {}", e.what()));
+  }
+  return Core{&threads_.back()->env, &threads_.back()->files};
+}
+
+void RealCores::stop(CoreId core, Callback last) {
+  Thread& t = *threads_[core - 1];
+  t.last = std::move(last);
+  t.reactor.stop();
+  t.thread.join();
+}
+
+RealCores::Reading RealCores::read(ClientLoad load) const {
+  Reading r{store_.now(), load, cpu_seconds(::pthread_self())};
+  for (const auto& t : threads_) r.sessions += cpu_seconds(t->thread.native_handle());
+  if (busy_) r.idle = idle_core_seconds();
+  return r;
+}
+
+Task<Placement::Window> RealCores::measure(const std::function<ClientLoad()>* load) {
+  const Reading first = read((*load)());
+  for (;;) {
+    (void)co_await sleep_for(store_, kWindowStep);
+    const Reading now = read((*load)());
+    const double seconds = std::chrono::duration<double>(now.at - first.at).count();
+    const uint64_t finished = now.load.finished - first.load.finished;
+    Placement::Window w;
+    w.end = now.at;
+    w.rate = static_cast<double>(finished) / seconds;
+    w.clients = now.load.clients;
+    w.store_busy = (now.store - first.store) / seconds;
+    w.sessions_busy = (now.sessions - first.sessions) / seconds;
+    // Where the system does not tell, the trial alone decides.
+    w.idle = busy_ && now.idle == 0 ? 1 : (now.idle - first.idle) / seconds;
+    const bool busy = w.store_busy + w.sessions_busy >= Placement::kRoomy;
+    if (busy && finished < kWindowTransactions && now.at - first.at < kWindowMost) continue;
+    busy_ = busy;
+    co_return w;
+  }
+}
+
+Task<Spread> RealCores::next_spread(std::function<ClientLoad()> load) {
+  if (options_.spread != SpreadMode::kAuto) {
+    if (store_.lock().is_open()) (void)co_await sleep_until(store_, Instant::never());
+    store_.lock().set_open(true);
+    co_return Spread{limit(), options_.spread == SpreadMode::kShuffle};
+  }
+  (void)co_await sleep_for(store_, kSettleTime);
+  for (;;) {
+    const Placement::Window w = co_await measure(&load);
+    const char* why = placement_.decide(w);
+    store_.lock().set_open(placement_.reactors() > 0 || w.sessions_busy > kStragglersBusy);
+    if (why == nullptr) continue;
+    env_.log.info("session reactors: {} ({}; {:.0f} transactions/s)", placement_.reactors(), why,
+                  w.rate);
+    co_return Spread{placement_.reactors(), false};
+  }
+}
+
+}  // namespace quorate::runtime

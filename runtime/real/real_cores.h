@@ -1,0 +1,47 @@
+// Session reactors as threads, each started when it is first needed, and the measuring on which
+// runtime/real/placement.h decides.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "runtime/cores.h"
+#include "runtime/real/helper_pool.h"
+#include "runtime/real/placement.h"
+#include "runtime/real/real_env.h"
+
+namespace quorate::runtime {
+
+class RealCores final : public Cores {
+ public:
+  RealCores(Env& env, Reactor& store, HelperPool& helpers, HelperPool& background,
+            RealEnvOptions options);
+  ~RealCores() override;
+
+  uint32_t limit() const override { return options_.cores; }
+  Result<Core> start() override;
+  void stop(CoreId core, Callback last) override;
+  StoreLock& store_lock() override { return store_.lock(); }
+  Task<Spread> next_spread(std::function<ClientLoad()> load) override;
+
+ private:
+  struct Thread;
+  // Totals; times in seconds.
+  struct Reading {
+    Instant at;
+    ClientLoad load;
+    double store = 0, sessions = 0, idle = 0;
+  };
+  Reading read(ClientLoad load) const;
+  Task<Placement::Window> measure(const std::function<ClientLoad()>* load);
+
+  Env& env_;
+  Reactor& store_;
+  HelperPool &helpers_, &background_;
+  const RealEnvOptions options_;
+  Placement placement_;
+  bool busy_ = false;  // in the last window; only then is the machine's idle time read
+  std::vector<std::unique_ptr<Thread>> threads_;
+};
+
+}  // namespace quorate::runtime
