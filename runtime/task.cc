@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/defect.h"
+#include "runtime/fiber.h"
 
 namespace quorate::runtime {
 namespace {
@@ -168,6 +169,7 @@ void TaskScope::spawn(Task<void> task) {
 void TaskScope::spawn_now(Task<void> task) {
   Root root = make_root(std::move(task));
   root.handle.promise().link(this);
+  const Fiber::Outside outside;
   root.handle.resume();
 }
 

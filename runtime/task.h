@@ -77,6 +77,9 @@ struct PromiseBase {
   }
 };
 
+// On a fiber (fiber.h): comes back with true when the task has ended. Elsewhere false, at once.
+bool wait_on_fiber(PromiseBase* awaited);
+
 template <class T>
 struct Promise : PromiseBase {
   std::optional<T> value;
@@ -126,7 +129,7 @@ class [[nodiscard]] Task {
     handle_.resume();
     if (p.stage == Stage::kDone) return false;
     p.stage = Stage::kWaitedFor;
-    return true;
+    return !task_internal::wait_on_fiber(&p);
   }
   T await_resume() {
     if (handle_.promise().failed) [[unlikely]]

@@ -51,7 +51,7 @@ class ReadSet {
   void compact();  // sorts, and merges what overlaps with equal columns
   void coarsen();
 
-  const size_t spans_max_, bytes_max_;
+  size_t spans_max_, bytes_max_;
   std::vector<range::ReadSpan> reads_;
   size_t bytes_ = 0;
   uint64_t additions_ = 0;

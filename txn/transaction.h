@@ -79,6 +79,10 @@ class Transaction {
   // Marks the beginning of a statement: reads from here see writes made before here and none after
   // (safety: buffer-above); at READ COMMITTED the read timestamp moves to now.
   virtual void begin_statement() = 0;
+  // Between these two, other statements may run inside the present one, which then goes on reading
+  // what it read before. With `own_writes`, reads in between see all that was written so far.
+  virtual void suspend_statement(bool own_writes) = 0;
+  virtual void resume_statement() = 0;                      // does nothing where none is suspended
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;
   // Called before a result of this statement leaves for the client: from now on internal retries

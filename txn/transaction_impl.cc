@@ -123,6 +123,9 @@ void TransactionImpl::begin_statement() {
   loading_ = false;
   statement_seen_ = false;
   if (options_.isolation != Isolation::kReadCommitted || options_.as_of) return;
+  if (!suspended_.empty() && !suspended_.back())
+    suspended_.back() = Snapshot{channel_.header.read_ts, channel_.header.uncertainty, clock_era_,
+                                 std::move(reads_), channel_.exchange_observed({})};
   // Each statement is bound in real time to what was committed before it.
   runtime::Hlc& clock = channel_.node().sender.clock();
   clock_era_ = clock.era();
@@ -130,6 +133,28 @@ void TransactionImpl::begin_statement() {
   channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
   channel_.forget_observed();
   reads_.clear();
+}
+
+void TransactionImpl::suspend_statement(bool own_writes) {
+  suspended_.emplace_back();
+  buffer_.suspend_statement(own_writes);
+  channel_.header.own.upto = buffer_.statement();
+}
+
+void TransactionImpl::resume_statement() {
+  if (suspended_.empty()) return;
+  buffer_.resume_statement();
+  channel_.header.own.upto = buffer_.statement();
+  loading_ = false;
+  if (std::optional<Snapshot>& outer = suspended_.back()) {
+    inner_read_ts_ =
+        std::max(inner_read_ts_, std::exchange(channel_.header.read_ts, outer->read_ts));
+    channel_.header.uncertainty = outer->uncertainty;
+    clock_era_ = outer->clock_era;
+    reads_ = std::move(outer->reads);
+    channel_.exchange_observed(std::move(outer->observed));
+  }
+  suspended_.pop_back();
 }
 
 bool TransactionImpl::can_restart(const Status& failure) const {
@@ -299,6 +324,8 @@ Task<void> TransactionImpl::end_behind(Task<void> task) {
 Task<Status> TransactionImpl::commit() {
   Status ready = usable(false);
   if (!ready.ok()) co_return ready;
+  // The commit must come after all that any statement has read.
+  if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
   if (runs_.active() || !runs_.empty() || buffer_.bytes() > channel_.node().options.spill_bytes)
     co_return co_await commit_bulk();
   CommitWork work = commit_work();

@@ -45,6 +45,8 @@ class TransactionImpl : public Transaction {
 
   runtime::Task<Status> admit(runtime::CancelToken token) override;
   void begin_statement() override;
+  void suspend_statement(bool own_writes) override;
+  void resume_statement() override;
   void set_cancel(runtime::CancelToken token) override { channel_.token = std::move(token); }
   void set_lock_timeout_ms(uint64_t ms) override { channel_.lock_timeout_ms = ms; }
   void note_results_seen() override { seen_ = statement_seen_ = true; }
@@ -160,6 +162,15 @@ class TransactionImpl : public Transaction {
   bool statement_seen_ = false;  // results of the present statement
   uint64_t restarts_ = 0;
   uint64_t clock_era_ = 0;  // of the clock that read_ts was taken from
+  // One for each suspended statement. Set at READ COMMITTED, once another has begun inside it.
+  struct Snapshot {
+    Timestamp read_ts, uncertainty;
+    uint64_t clock_era;
+    ReadSet reads;
+    TxnChannel::Observed observed;
+  };
+  std::vector<std::optional<Snapshot>> suspended_;
+  Timestamp inner_read_ts_;  // the newest of such inner statements
   // Used again by reads in place.
   range::GetResponse got_;
   range::ScanRequest scan_;

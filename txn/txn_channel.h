@@ -33,6 +33,9 @@ class TxnChannel {
   void note_in_place(const range::Router::Local& local);
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
+  using Observed = std::vector<std::pair<StoreId, Timestamp>>;
+  // For a statement that is suspended and resumed.
+  Observed exchange_observed(Observed other) { return std::exchange(observed_, std::move(other)); }
   NodeParts& node() { return node_; }
 
  private:

@@ -174,6 +174,7 @@ std::vector<RowWrite> WriteBuffer::writes() const {
 std::vector<uint64_t> WriteBuffer::parts() const {
   std::vector<uint64_t> borders = marks_;
   borders.push_back(statement_);
+  borders.insert(borders.end(), suspended_.begin(), suspended_.end());
   std::sort(borders.begin(), borders.end());
   std::vector<uint64_t> out;
   size_t border = 0;

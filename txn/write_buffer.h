@@ -40,6 +40,16 @@ class WriteBuffer {
   // Writes made from here on are invisible to reads at the returned number.
   uint64_t begin_statement() { return statement_ = sequence_; }
   uint64_t statement() const { return statement_; }
+  // See Transaction::suspend_statement().
+  void suspend_statement(bool own_writes) {
+    suspended_.push_back(statement_);
+    if (own_writes) begin_statement();
+  }
+  void resume_statement() {
+    if (suspended_.empty()) return;
+    statement_ = suspended_.back();
+    suspended_.pop_back();
+  }
 
   uint64_t savepoint();
   // 3B001 for a mark that was released or undone.
@@ -113,6 +123,7 @@ class WriteBuffer {
   std::vector<uint64_t> marks_;  // ascending
   uint64_t sequence_ = 0;        // the last number given; never goes back
   uint64_t statement_ = 0;
+  std::vector<uint64_t> suspended_;  // none above statement_
   size_t bytes_ = 0;
 };
 

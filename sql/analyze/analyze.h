@@ -17,6 +17,8 @@
 
 namespace quorate::sql {
 
+class Variables;  // sql/analyze/routines.h
+
 struct AnalyzeContext {
   CatalogPtr catalog;
   const SystemTables* system_tables = nullptr;  // null: there are none
@@ -34,6 +36,11 @@ struct AnalyzeContext {
   std::function<Result<std::optional<std::vector<Datum>>>(const std::string& cursor,
                                                           const TableDescriptor& table)>
       current_row;
+  Variables* variables = nullptr;  // of the routine that the statement stands in
+  // For a routine's SET clause: the setting's name and value as SHOW gives them.
+  std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
+                                                            const std::vector<std::string>& values)>
+      setting_value;
   // For constants: settings, time, and the catalog's names for regclass literals.
   const IoContext* io = nullptr;
 
@@ -45,6 +52,7 @@ struct AnalyzeContext {
   bool infer_params = false;
   // Out: tables that the statement uses, sorted, each once; for plan invalidation.
   std::vector<Oid> used_tables;
+  std::vector<Oid> used_routines;
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;

@@ -7,6 +7,7 @@
 //   analyzer_parts.cc     assignment to fields and subscripts
 //   analyzer_expr.cc      expressions
 //   analyzer_call.cc      function calls, aggregates, SQL's special functions
+//   analyzer_routines.cc  calls of routines; analyzer_variables.cc: statements inside them
 //   analyzer_sublink.cc   sub-queries in expressions, row comparisons, IN
 //   analyzer_from.cc      FROM
 //   analyzer_select.cc    SELECT, VALUES, set operations
@@ -36,6 +37,7 @@
 #include "sql/analyze/access/access_list.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/analyze/routines.h"
 #include "sql/catalog/types.h"
 
 struct PgQuery__Node;
@@ -133,6 +135,8 @@ enum class Place : uint8_t {
   kTransform,
   kCopyWhere,
   kExecute,
+  kCall,
+  kTriggerWhen,
   kAggregateArgument,
   kFilter
 };
@@ -151,6 +155,8 @@ struct ViewTarget {
 
 // Why a view with this query is not updatable; null if it is.
 const char* why_not_updatable(const Query& q, const ViewDefinition& view);
+
+struct RoutineMatch;  // analyzer_routines.cc
 
 struct Scope {
   Scope* parent = nullptr;
@@ -184,6 +190,9 @@ class Analyzer {
   Result<ExprPtr> expr_in(const Node* n, Place place);
   // PostgreSQL's assignment: 42804 `column "c" is of type ... but expression is of type ...`.
   Result<ExprPtr> assign(ExprPtr e, Type type, std::string_view column);
+  // PL/pgSQL's: by an assignment cast, or else through text.
+  Result<ExprPtr> convert(ExprPtr e, Type target);
+  Result<ExprPtr> trigger_condition(const Node* n, const TablePtr& table);
   Result<TablePtr> table_of(const PgQuery__RangeVar& name);
   // The table of an index of that name, and which of its indexes it is.
   Result<TablePtr> table_of_index(const PgQuery__RangeVar& name, size_t* position);
@@ -305,6 +314,33 @@ class Analyzer {
   Result<ExprPtr> sql_value(const PgQuery__SQLValueFunction& f);
   Status place_aggregate(Expr* call);
   Status check_aggregate_place(int32_t location, const char* what = "aggregate functions") const;
+
+  // routines
+  Status allow_set_function(int32_t location);
+  Result<std::vector<RoutinePtr>> routines_named(const std::string& schema, const std::string& name,
+                                                 int32_t location, bool operators = false);
+  // Null where a built-in function is meant.
+  Result<ExprPtr> routine_call(const PgQuery__FuncCall& f, std::vector<ExprPtr>* args,
+                               bool procedure);
+  Result<ExprPtr> bind_routine(const RoutineMatch& m, std::vector<ExprPtr> args, int32_t location);
+  Result<ExprPtr> user_aggregate(const PgQuery__FuncCall& f, ExprPtr call);
+  void use_routine(Oid oid, int32_t location);
+  // Of an operator or a cast; `left` may be null.
+  Result<ExprPtr> call_implementation(Oid function, ExprPtr left, ExprPtr right, int32_t location);
+  // operation(), or an operator of a user.
+  Result<ExprPtr> any_operation(const PgQuery__AExpr& e, ExprPtr left, ExprPtr right);
+  // column_ref(), or t.f for f(t).
+  Result<ExprPtr> column_or_call(const PgQuery__ColumnRef& ref);
+  Result<ExprPtr> inline_block(const Node* n);
+  Result<std::unique_ptr<Query>> call_statement(const Node* n);
+
+  // variables
+  Variables* variables() const;  // null where none can be named
+  Result<ExprPtr> variable(const std::vector<std::string>& name, int32_t location);
+  Result<ExprPtr> column_or_variable(const PgQuery__ColumnRef& ref);
+  Result<bool> expand_variable(const PgQuery__ColumnRef& ref, std::vector<Target>* out);
+  Result<ExprPtr> replace_part(ExprPtr whole, std::span<Node* const> steps, const Node* value);
+  Result<std::unique_ptr<Query>> part_assignment(const PgQuery__SelectStmt& s);
 
   // windows
   Result<ExprPtr> window_call(const PgQuery__FuncCall& f, const std::string& name,
@@ -495,7 +531,8 @@ bool is_window_function_name(std::string_view name);
 void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
-std::string string_of(const Node* n);  // a String node's text
+const Node* argument_value(const Node* n);  // without its name
+std::string string_of(const Node* n);       // a String node's text
 
 // A string of the parse tree, which may be null.
 inline std::string text_of(const char* s) { return s != nullptr ? s : ""; }

@@ -51,6 +51,10 @@ const char* place_name(Place p) {
       return "COPY FROM WHERE conditions";
     case Place::kExecute:
       return "EXECUTE parameters";
+    case Place::kCall:
+      return "CALL arguments";
+    case Place::kTriggerWhen:
+      return "trigger WHEN conditions";
     case Place::kFilter:
       return "FILTER";
     default:
@@ -139,17 +143,20 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
     }
   }
   e->args = std::move(args);
-  if (f->function->returns_set()) {
-    if (!srf_allowed(scope_->place)) {
-      const char* where = place_name(scope_->place);
-      return fail(sqlstate::kFeatureNotSupported,
-                  std::string("set-returning functions are not allowed in ") +
-                      (where != nullptr ? where : "this context"),
-                  location);
-    }
-    if (scope_->place != Place::kFromFunction) scope_->query->has_set_returning = true;
-  }
+  if (f->function->returns_set()) RETURN_IF_ERROR(allow_set_function(location));
   return e;
+}
+
+Status Analyzer::allow_set_function(int32_t location) {
+  if (!srf_allowed(scope_->place)) {
+    const char* where = place_name(scope_->place);
+    return fail(sqlstate::kFeatureNotSupported,
+                std::string("set-returning functions are not allowed in ") +
+                    (where != nullptr ? where : "this context"),
+                location);
+  }
+  if (scope_->place != Place::kFromFunction) scope_->query->has_set_returning = true;
+  return {};
 }
 
 Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::string& name,
@@ -205,8 +212,12 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
                                                      : expr(s.node));
     ASSIGN_OR_RETURN(key, resolve_unknown(std::move(key)));
     RETURN_IF_ERROR(check_sortable(key->type, true, key->location));
-    if (f.agg_distinct && std::none_of(given.begin(), given.end(),
-                                       [&](const ExprPtr& arg) { return same_expr(*arg, *key); })) {
+    if (f.agg_distinct && std::none_of(given.begin(), given.end(), [&](const ExprPtr& arg) {
+          const auto is_key = [&](const ExprPtr& x) { return same_expr(*x, *key); };
+          // user_aggregate() puts the arguments into a row.
+          return is_key(arg) || (arg->kind == ExprKind::kRow && arg->location < 0 &&
+                                 std::ranges::any_of(arg->args, is_key));
+        })) {
       return fail(
           sqlstate::kInvalidColumnReference,
           "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
@@ -269,7 +280,7 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   if (aggregate) scope_->place = Place::kAggregateArgument;
   std::vector<ExprPtr> args;
   for (size_t i = 0; i < f.n_args; ++i) {
-    auto e = expr(f.args[i]);
+    auto e = expr(argument_value(f.args[i]));
     if (!e.ok()) {
       scope_->place = before;
       return e.status();
@@ -277,6 +288,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
     args.push_back(std::move(e).value());
   }
   scope_->place = before;
+  ASSIGN_OR_RETURN(ExprPtr routine, routine_call(f, &args, false));
+  if (routine) return routine;
   if (builtin && !aggregate && (f.over != nullptr || is_window_function_name(name)))
     return window_call(f, name, std::move(args));
   if (f.over != nullptr && is_function_name(schema + "." + name))
@@ -300,7 +313,6 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
     if (context_.catalog->schema(context_.database, schema) == nullptr && !is_system_schema(schema))
       return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
                   f.location);
-    // There are only built-in functions.
     std::string list;
     for (const auto& a : args) list += (list.empty() ? "" : ", ") + format_type(a->type.oid);
     return fail(sqlstate::kUndefinedFunction,

@@ -66,6 +66,11 @@ Result<uint32_t> Analyzer::target_column(const std::string& name, int32_t locati
 
 // Adds the table as relation 0 and names it; INSERT's is seen by RETURNING and ON CONFLICT only.
 Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible) {
+  if (variables() != nullptr && text_of(v.schemaname).empty() &&
+      variables()->transition_table(v.relname))
+    return fail(
+        sqlstate::kFeatureNotSupported,
+        fmt::format("relation \"{}\" cannot be the target of a modifying statement", v.relname));
   if (context_.system_tables != nullptr) {
     std::string schema = v.schemaname != nullptr ? v.schemaname : "";
     const SystemTable* system =
@@ -79,7 +84,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   const SchemaDescriptor* s = context_.catalog->schema(table->schema);
   std::string schema = s != nullptr ? s->name : "", name = table->name;
   scope_->target_access = access.add(table, nullptr, open_views_, 0);
-  if (table->view) {
+  if (table->view && !has_instead_trigger(*table, scope_->query->command)) {
     ASSIGN_OR_RETURN(ViewTarget target, view_target(table, scope_->query->command));
     table = target.table;
     scope_->view_target = std::make_unique<ViewTarget>(std::move(target));
@@ -87,6 +92,11 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   Relation r;
   r.kind = Relation::Kind::kTable;
   for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
+  // An INSTEAD OF trigger gets the rows that the view's query gives.
+  if (table->view && scope_->query->command != Command::kInsert) {
+    r.kind = Relation::Kind::kSubquery;
+    ASSIGN_OR_RETURN(r.subquery, view_query(table));
+  }
   r.table = std::move(table);
   r.access = scope_->target_access;
   ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), v.alias, name, schema, &items));
@@ -404,12 +414,13 @@ Result<ExprPtr> Analyzer::assigned_value(const Node* n, uint32_t column) {
 
 // WHERE CURRENT OF c: the primary key of the cursor's row.
 Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
-  if (scope_->view_target) return unsupported("WHERE CURRENT OF on a view");
+  if (scope_->view_target || target_table().view) return unsupported("WHERE CURRENT OF on a view");
   if (!context_.current_row) return unsupported("WHERE CURRENT OF");
   const uint32_t target = scope_->query->target;
   const TablePtr table = scope_->query->relations[target].table;
   context_.uncacheable = true;
-  ASSIGN_OR_RETURN(auto key, context_.current_row(cursor, *table));
+  ASSIGN_OR_RETURN(
+      auto key, context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table));
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
     ExprPtr column = std::move(key_columns(*table, target)[i]);
@@ -561,7 +572,8 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
   auto q = std::make_unique<Query>();
   q->command = from ? Command::kInsert : Command::kSelect;
   ScopeGuard scope(*this, q.get());
-  if (TablePtr t = find_table(context_, name.schemaname, name.relname); t && t->view)
+  if (TablePtr t = find_table(context_, name.schemaname, name.relname);
+      t && t->view && !has_instead_trigger(*t, q->command))
     return fail(sqlstate::kWrongObjectType,
                 std::string("cannot copy ") + (from ? "to" : "from") + " view \"" + t->name + "\"")
         .with_hint(from ? "To enable copying to a view, provide an INSTEAD OF INSERT trigger."

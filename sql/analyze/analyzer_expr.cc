@@ -103,6 +103,12 @@ Result<ExprPtr> Analyzer::constant(const PgQuery__AConst& c) {
 }
 
 Result<ExprPtr> Analyzer::param(int32_t number, int32_t location) {
+  if (variables() != nullptr) {
+    ASSIGN_OR_RETURN(ExprPtr own, variable({fmt::format("${}", number)}, location));
+    if (own) return own;
+    return fail(sqlstate::kUndefinedParameter, fmt::format("there is no parameter ${}", number),
+                location);
+  }
   auto index = static_cast<size_t>(number) - 1;
   if (number <= 0 || number > 65'535 || (index >= context_.params.size() && !context_.infer_params))
     return fail(sqlstate::kUndefinedParameter, "there is no parameter $" + std::to_string(number),
@@ -146,7 +152,8 @@ const PgQuery__RowExpr* as_row(const Node* n) {
 
 Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
   std::string name = e.n_name > 0 ? operator_name(e) : "";
-  if (e.n_name > 1 && string_of(e.name[0]) != "pg_catalog")
+  if (e.n_name > 1 && string_of(e.name[0]) != "pg_catalog" &&
+      (e.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || as_row(e.rexpr) != nullptr))
     return fail(sqlstate::kUndefinedFunction,
                 "operator does not exist: " + string_of(e.name[0]) + "." + name, e.location);
   switch (e.kind) {
@@ -173,7 +180,7 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
       }
       ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
       // -5 is a constant, as the grammar makes it where it can.
-      return operation(name, std::move(left), std::move(right), e.location);
+      return any_operation(e, std::move(left), std::move(right));
     }
     case PG_QUERY__A__EXPR__KIND__AEXPR_LIKE:
     case PG_QUERY__A__EXPR__KIND__AEXPR_ILIKE:
@@ -654,7 +661,7 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
       if (scope_->place == Place::kDefault)
         return fail(sqlstate::kFeatureNotSupported,
                     "cannot use column reference in DEFAULT expression", n->column_ref->location);
-      return column_ref(*n->column_ref);
+      return column_or_variable(*n->column_ref);
     case PG_QUERY__NODE__NODE_PARAM_REF:
       return param(n->param_ref->number, n->param_ref->location);
     case PG_QUERY__NODE__NODE_A_EXPR:

@@ -213,6 +213,13 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
     return add_relation(std::move(r), v.alias, name, "", items);
   }
   if (!open_views_.empty()) return view_source(v, items);
+  if (schema.empty() && variables() != nullptr &&
+      (r.system_table = variables()->transition_table(name))) {
+    r.kind = Relation::Kind::kSystemTable;
+    for (const SystemColumn& c : r.system_table->columns())
+      r.columns.push_back({std::string(c.name), c.type});
+    return add_relation(std::move(r), v.alias, name, "", items);
+  }
   if (const SystemTable* t = find_system(context_, schema, name))
     return stored_relation(v, nullptr, t, items);
   if (SequencePtr sequence = find_sequence(context_, schema, name);
@@ -311,6 +318,15 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
     if (function.fields) {
       for (const RowField& c : *function.fields) r.columns.push_back({c.name, c.type});
       continue;
+    }
+    if (const RoutinePtr routine = called_routine(function)
+                                       ? find_routine(*context_.catalog, called_routine(function))
+                                       : nullptr) {
+      const auto output = std::ranges::find_if(routine->parameters, &RoutineParameter::is_output);
+      if (output != routine->parameters.end() && !output->name.empty()) {
+        r.columns.push_back({output->name, function.type});
+        continue;
+      }
     }
     for (const OutColumn& c : out) r.columns.push_back({std::string(c.name), Type{c.type, -1}});
     if (out.empty())

@@ -273,6 +273,8 @@ Status Analyzer::missing_column(const std::string& table, const std::string& col
 }
 
 Status Analyzer::expand_star(const PgQuery__ColumnRef& ref, std::vector<Target>* out) {
+  ASSIGN_OR_RETURN(const bool of_variable, expand_variable(ref, out));
+  if (of_variable) return {};
   auto add = [&](const ScopeItem& item, uint32_t levels) {
     note_star(item, ref.location);
     for (const ScopeColumn& c : item.columns) {

@@ -259,14 +259,16 @@ Status Analyzer::define_columns(Expr& function, Node* const* definitions, size_t
     function.fields = std::make_shared<const RowFields>(std::move(fields));
     return {};
   }
-  if (named || function.type.oid != oid::kRecord)
-    return fail(sqlstate::kSyntaxError,
-                !known
-                    ? "a column definition list is only allowed for functions returning \"record\""
-                : named ? "a column definition list is redundant for a function with OUT parameters"
-                        : "a column definition list is redundant for a function returning a named "
-                          "composite type",
-                definitions[0]->column_def->location);
+  const bool outputs =
+      named || (known && function.type.oid == oid::kRecord && called_routine(function) != 0);
+  if (outputs || function.type.oid != oid::kRecord)
+    return fail(
+        sqlstate::kSyntaxError,
+        !known    ? "a column definition list is only allowed for functions returning \"record\""
+        : outputs ? "a column definition list is redundant for a function with OUT parameters"
+                  : "a column definition list is redundant for a function returning a named "
+                    "composite type",
+        definitions[0]->column_def->location);
   if (n > 1600)
     return fail(sqlstate::kTooManyColumns, "column definition lists can have at most 1600 entries");
   RowFields fields;

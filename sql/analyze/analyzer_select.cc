@@ -56,6 +56,9 @@ range::LockMode lock_mode(PgQuery__LockClauseStrength strength) {
 }  // namespace
 
 Result<std::unique_ptr<Query>> Analyzer::query(const Node* n) {
+  if (statement_.is_call() && n == statement_.node()) return call_statement(n);
+  if (scope_ == nullptr && variables() != nullptr && variables()->assigns_part)
+    return part_assignment(*n->select_stmt);
   switch (n->node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT:
       return select(*n->select_stmt, true);

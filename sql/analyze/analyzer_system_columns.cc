@@ -67,7 +67,7 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
   const Query& q = *s->query;
   const TablePtr& table = q.relations[*item.relation].table;
   const bool inserts = q.command == Command::kInsert, target = *item.relation == q.target;
-  if (!table || (s->view_target && target) || (inserts && !target)) return ExprPtr();
+  if (!table || table->view || (s->view_target && target) || (inserts && !target)) return ExprPtr();
   if (ExprPtr mark = upsert_mark(name, location)) return mark;
   if (name != "tableoid" && s->place == Place::kMergeWhen)
     return fail(sqlstate::kInvalidColumnReference,

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
+#include "sql/catalog/catalog_store.h"
 #include "values/types/collation.h"
 #include "values/types/extended/ranges.h"
 #include "values/types/text_io.h"
@@ -154,6 +155,10 @@ Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
     auto path = find_cast(e->type.oid, target.oid, how);
     if (!path) return ExprPtr();
     cast = path->cast;
+    if (cast.function >= kFirstUserOid && !is_domain(target.oid)) {
+      ASSIGN_OR_RETURN(e, call_implementation(cast.function, nullptr, std::move(e), -1));
+      return coerce(std::move(e), target, how);
+    }
   }
   bool is_explicit = how == CastContext::kExplicit;
   if (e->kind == ExprKind::kConst && !depends_on_session(e->type.oid) &&

@@ -199,11 +199,18 @@ struct DropExpression {
 struct SetOwner {
   Oid owner = 0;
 };
+// ENABLE TRIGGER and DISABLE TRIGGER.
+struct SetTriggerMode {
+  std::string name;  // empty: all
+  TriggerMode mode = TriggerMode::kOrigin;
+  bool foreign_keys = false;  // ALL, not USER
+};
 // SET (fillfactor = ...), CLUSTER ON and the like: checked, nothing to do.
 struct AlterNothing {};
-using AlterAction = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
-                                 DropConstraint, ValidateConstraint, AlterConstraint, SetColumnType,
-                                 AlterIdentity, DropExpression, SetOwner, AlterNothing>;
+using AlterAction =
+    std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
+                 ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
+                 SetTriggerMode, SetOwner, AlterNothing>;
 struct AlterTable {
   ObjectName name;
   bool if_exists = false;
@@ -307,12 +314,17 @@ struct Comment {
   std::string text;  // empty: none
 };
 
+struct RoutineStatement;  // sql/analyze/routine/statement.h
+struct RoutineChange {
+  std::shared_ptr<RoutineStatement> statement;
+};
+
 // DISCARD TEMP in a transaction.
 struct DropTemporary {};
 
 using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
                          Rename, SplitAt, CreateView, Comment, DropTemporary, AccessChange,
-                         CreateType, AlterType, ChangeExtension>;
+                         CreateType, AlterType, ChangeExtension, RoutineChange>;
 
 }  // namespace quorate::sql

@@ -2,6 +2,7 @@
 // in parentheses, constants with their type where reading them again would not give it.
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
+#include "sql/analyze/routines.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/stored_names.h"
 #include "values/functions/quote.h"
@@ -111,6 +112,15 @@ std::string Deparser::operation(const Expr& e) const {
 
 std::string Deparser::call(const Expr& e) const {
   if (e.op != nullptr) return operation(e);
+  if (const Oid routine = called_routine(e)) {
+    std::string out = fmt::format("{}{}(", kStoredRoutinePrefix, routine);
+    for (size_t i = 0; i + 1 < e.args.size(); ++i) {
+      if (i > 0) out += ", ";
+      if (i + 2 == e.args.size() && e.args.back()->index == kVariadicRoutine) out += "VARIADIC ";
+      out += argument(*e.args[i], oid::kAny);
+    }
+    return out + ")";
+  }
   std::string_view name = e.function->name;
   // Functions with a syntax of their own are printed as calls: both forms read back the same.
   if (e.args.empty() && (name == "current_user" || name == "session_user" ||

@@ -47,7 +47,9 @@ Result<ViewTarget> reduce_view(const TablePtr& view, Query& q, Command command, 
   const CheckOption option = view->view->check_option;
   Relation& below = q.relations[0];
   ViewTarget out;
-  if (below.view) {
+  if (below.view && has_instead_trigger(*below.view, command)) {
+    out.table = below.view;
+  } else if (below.view) {
     ASSIGN_OR_RETURN(out, reduce_view(below.view, *below.subquery, command,
                                       cascaded || option == CheckOption::kCascaded, nodes));
     RETURN_IF_ERROR(inline_view_columns(q.where, out.columns, nodes));

@@ -8,6 +8,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/parse/tokens.h"
 #include "values/functions/quote.h"
@@ -138,6 +139,13 @@ class ViewPrinter {
   void edit_constant(int32_t location, const ViewConstant& constant) {
     if (location < 0) return;  // a number of fields
     const size_t at = token_at(location);
+    if (constant.type == oid::kRegproc && stored_routine(constant.text) != 0) {
+      if (kind(at) == PG_QUERY__TOKEN__OPERATOR) return;
+      words_[at] = with_type_names(constant.text + "(");
+      words_[at].pop_back();
+      for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
+      return;
+    }
     if (is_user_type(constant.type)) {
       words_[at] = constant.text.empty()
                        ? format_type(constant.type)

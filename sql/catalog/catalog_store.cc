@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/role.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql::catalog_store {
@@ -157,6 +158,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<SequenceDescriptor>(value, into);
   }
   switch (static_cast<ObjectKind>(kind)) {
+    case ObjectKind::kRoutine:
+      return decode_into<RoutineDescriptor>(value, into);
     case ObjectKind::kType:
       return decode_into<TypeDescriptor>(value, into);
     case ObjectKind::kRole:

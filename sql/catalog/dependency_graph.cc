@@ -40,6 +40,13 @@ struct DependencyList {
       add_text({t.oid, Kind::kCheck, c.oid}, c.expression_sql);
     for (const ForeignKeyDescriptor& k : t.foreign_keys)
       list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
+    for (const TriggerDescriptor& trigger : t.triggers) {
+      const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
+      list.push_back({part, trigger.function});
+      if (trigger.referenced_table != 0) list.push_back({part, trigger.referenced_table, 0, true});
+      for (ColumnId column : trigger.columns_used()) list.push_back({part, t.oid, column});
+      add_text(part, trigger.when_sql);
+    }
     for (const IndexDescriptor& i : t.indexes) {
       add_text({t.oid, Kind::kIndex, i.oid}, i.predicate_sql);
       for (const IndexColumn& c : i.columns)

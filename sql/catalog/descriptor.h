@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/timestamp.h"
 #include "sql/catalog/object.h"
+#include "sql/catalog/trigger.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -165,7 +166,7 @@ struct ViewDefinition {
   std::vector<std::string> output_names;               // that the query itself gives
   std::vector<std::pair<Oid, ColumnId>> dependencies;  // sorted; column 0: the relation
   CheckOption check_option = CheckOption::kNone;
-  Oid rule = 0;  // pg_rewrite.oid
+  Oid rule = 0;                   // pg_rewrite.oid
   bool security_invoker = false;  // stored by the table
   template <class A>
   void serialize(A& a) {
@@ -201,6 +202,8 @@ struct TableDescriptor {
   std::optional<ViewDefinition> view;            // a view has columns and no rows
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
+  std::vector<TriggerDescriptor> triggers;       // by name
+  bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -229,6 +232,7 @@ struct TableDescriptor {
       for (auto& c : columns) a(c.acl);
       if (view) a(view->security_invoker);
     }
+    if (format >= 4) a(triggers, foreign_keys_disabled);
   }
   const ColumnDescriptor* column(ColumnId id) const {
     for (const auto& c : columns)

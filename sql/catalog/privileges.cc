@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/catalog/routine.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -23,8 +25,13 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
   if (const SchemaDescriptor* s = catalog.schema(oid))
     return Securable{oid, AclKind::kSchema, "schema", s->name, 0, s->ownership};
   if (const ObjectPtr o = catalog.object(oid); o && o->parent != 0) {
-    if (o->kind() == ObjectKind::kRoutine)
-      return Securable{oid, AclKind::kRoutine, "function", o->name, o->parent, o->ownership};
+    if (const RoutinePtr r = object_as<RoutineDescriptor>(o))
+      return Securable{oid,
+                       r->is_operator() || r->is_cast() ? AclKind::kOther : AclKind::kRoutine,
+                       r->is_aggregate() ? "function" : r->noun(),
+                       o->name,
+                       o->parent,
+                       o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};

@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "fmt/format.h"
+#include "sql/catalog/routine.h"
+#include "sql/catalog/types.h"
 #include "values/functions/quote.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
@@ -66,7 +68,7 @@ Result<Datum> read_stored_constant(Oid type, std::string_view hex) {
 }
 
 std::vector<Oid> stored_references(std::string_view sql) {
-  std::vector<Oid> out;
+  std::vector<Oid> out = routines_called(sql);
   for (const StoredName& name : scan_stored_names(sql)) out.push_back(name.oid);
   return out;
 }
@@ -86,7 +88,11 @@ std::string with_type_names(std::string_view sql) {
     out.append("::").append(format_type(name.oid));
     done = name.end;
   }
-  return out.append(sql.substr(done));
+  out.append(sql.substr(done));
+  const auto* names = dynamic_cast<const CatalogTypes*>(TypeScope::current());
+  return names != nullptr && out.find(kStoredRoutinePrefix) != out.npos
+             ? names->with_routine_names(out)
+             : out;
 }
 
 }  // namespace quorate::sql

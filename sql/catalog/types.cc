@@ -1,5 +1,6 @@
 #include "sql/catalog/types.h"
 
+#include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "values/functions/quote.h"
 #include "values/types/scalar_io.h"
@@ -101,6 +102,18 @@ std::optional<RowFields> CatalogTypes::fields(Oid type) const {
 
 std::optional<Type> CatalogTypes::base(Oid domain) const {
   return base_type(*catalog(), Type{domain});
+}
+
+std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const {
+  return RoutinePath{*catalog(), database(), path()}.shown(stored_sql);
+}
+
+std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {
+  const RoutinePtr r = find_user_cast(*catalog(), source, target);
+  if (r == nullptr) return std::nullopt;
+  return CastInfo{r->oid,          source,
+                  target,          r->implementation,
+                  r->cast_context, r->implementation != 0 ? 'f' : 'i'};
 }
 
 }  // namespace quorate::sql

@@ -51,6 +51,8 @@ class CatalogTypes : public TypeCatalog {
   EnumLabels labels(Oid type) const override { return labels_in(*catalog(), type); }
   std::optional<RowFields> fields(Oid type) const override;
   std::optional<Type> base(Oid domain) const override;
+  std::optional<CastInfo> cast(Oid source, Oid target) const override;
+  std::string with_routine_names(std::string_view stored_sql) const;
 
  protected:
   static EnumLabels labels_in(const CatalogSnapshot& catalog, Oid type);

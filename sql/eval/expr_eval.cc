@@ -1,5 +1,6 @@
 #include "sql/eval/expr_eval.h"
 
+#include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
@@ -130,8 +131,8 @@ bool eval_resumable(const Node& n, const Frame& f, Datum* out) {
 
 // The two stable ones give the transaction its number at their first call.
 bool has_effect(const FunctionInfo& function) {
-  return function.volatility == Volatility::kVolatile || function.name == "txid_current" ||
-         function.name == "pg_current_xact_id";
+  return function.volatility == Volatility::kVolatile || function.name == kStoredRoutinePrefix ||
+         function.name == "txid_current" || function.name == "pg_current_xact_id";
 }
 
 // A call's result may be a view of an argument that stands in this function's array, short bytes
@@ -507,6 +508,7 @@ struct Compiler {
   const std::function<std::optional<uint32_t>(const Expr&)>& find_init;
   Status error;
   bool effects = false;
+  bool volatile_routine = false;
 
   std::unique_ptr<Node> compile(const Expr& e);
   bool choose(const Expr& e, Node& n);
@@ -560,6 +562,8 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
   if (has_effect(*e.function)) {
     n.run = eval_call<call_once>;
     n.shared = e.index;
+    volatile_routine |=
+        e.function->name == kStoredRoutinePrefix && e.function->volatility == Volatility::kVolatile;
     effects = true;
   }
   const bool comparison = e.op != nullptr && e.op->comparison >= ComparisonKind::kEqual &&
@@ -578,6 +582,9 @@ bool Compiler::choose_call(const Expr& e, Node& n) {
 
 bool Compiler::choose(const Expr& e, Node& n) {
   n.negated = e.negated;
+  compiled_so_far().routine_calls +=
+      e.kind == ExprKind::kConst && e.index != 0;  // see called_routine()
+  compiled_so_far().user_type_values += is_user_type(e.type.oid);
   n.fields = e.fields;
   n.whole_value = e.whole_value;
   switch (e.kind) {
@@ -749,6 +756,7 @@ Result<CompiledExpr> CompiledExpr::compile(
     resumable->args.push_back(std::move(root));
     root = std::move(resumable);
     out.may_wait_ = true;
+    out.needs_single_rows_ = compiler.volatile_routine;
   }
   out.root_ = std::shared_ptr<const Node>(std::move(root));
   return out;
@@ -778,5 +786,10 @@ bool CompiledExpr::is_plain_input() const {
 
 bool CompiledExpr::is_constant() const { return root_->run == eval_const; }
 const Datum* CompiledExpr::constant() const { return is_constant() ? &root_->value : nullptr; }
+
+CompiledCounts& compiled_so_far() {
+  thread_local CompiledCounts counts;
+  return counts;
+}
 
 }  // namespace quorate::sql

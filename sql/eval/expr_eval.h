@@ -42,6 +42,8 @@ class CompiledExpr {
   bool holds(const Frame& frame) const;
   // Whether eval() may fail with kUnavailable, to be repeated after a wait: nextval() and its like.
   bool may_wait() const { return may_wait_; }
+  // Whether it calls a volatile routine, which must see what the statement did for earlier rows.
+  bool needs_single_rows() const { return needs_single_rows_; }
   // The slot where the expression is nothing but a column of the frame's own row.
   std::optional<uint32_t> plain_slot() const;
   bool is_constant() const;
@@ -54,6 +56,14 @@ class CompiledExpr {
  private:
   std::shared_ptr<const Node> root_;
   bool may_wait_ = false;
+  bool needs_single_rows_ = false;
 };
+
+// What this thread has compiled. Expressions come into a plan on many ways: the planner compares
+// the counts before and after its work to know whether the plan can reach a routine.
+struct CompiledCounts {
+  uint64_t routine_calls = 0, user_type_values = 0;
+};
+CompiledCounts& compiled_so_far();
 
 }  // namespace quorate::sql

@@ -2,6 +2,8 @@
 
 #include "runtime/sync.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/routines.h"
+#include "values/types/record.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -56,6 +58,55 @@ Status DeferredChecks::add(const Deferral& deferral, Side side, const TableDescr
   checks_.push_back(std::move(check));
   // A small transaction is not refused because others have filled the node's memory.
   return memory_.used() < limits::kShareLeast ? Status() : memory_.check();
+}
+
+Status DeferredChecks::add_trigger(const TableDescriptor& table, Oid trigger, TriggerEvent event,
+                                   std::span<const Datum> rows) {
+  std::vector<Oid> types;
+  std::vector<Datum> values;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const ColumnDescriptor& c = table.columns[i % table.columns.size()];
+    types.push_back(c.dropped ? oid::kInt4 : c.type.oid);
+    values.push_back(c.dropped ? Datum::null() : rows[i]);
+  }
+  types.push_back(oid::kInt4);
+  values.push_back(Datum::of_int(static_cast<int64_t>(event)));
+  const Datum record = make_record(types, values);
+  checks_.push_back({table.oid, trigger, table.oid, Side::kTrigger, 0, Bytes(record.as_bytes())});
+  memory_.add(checks_.back().bytes());
+  return memory_.used() < limits::kShareLeast ? Status() : memory_.check();
+}
+
+bool DeferredChecks::has_triggers() const {
+  return std::ranges::count(checks_, Side::kTrigger, &Check::side) > 0;
+}
+
+Status DeferredChecks::run_triggers(const std::vector<Oid>& constraints, const CatalogPtr& catalog,
+                                    Routines* routines) {
+  ++round_;
+  for (size_t i = 0; i < checks_.size(); ++i) {
+    Check& c = checks_[i];
+    if (c.side != Side::kTrigger || c.passed_in != 0 ||
+        (!constraints.empty() && std::ranges::count(constraints, c.constraint) == 0))
+      continue;
+    c.passed_in = round_;
+    const TablePtr table = catalog->table(c.child);
+    if (table == nullptr) continue;
+    const auto trigger = std::ranges::find(table->triggers, c.constraint, &TriggerDescriptor::oid);
+    if (trigger == table->triggers.end()) continue;
+    const Datum record = Datum::of_bytes(c.key);
+    std::vector<Datum> values;
+    for (const RecordField& f : open_record(record)) values.push_back(f.value.own());
+    const size_t width = table->columns.size();
+    CHECK(values.size() == 2 * width + 1);  // a table with pending events can't be altered
+    RETURN_IF_ERROR(routines->fire({table.get(),
+                                    &*trigger,
+                                    static_cast<TriggerEvent>(values.back().as_int()),
+                                    {values.data(), width},
+                                    {values.data() + width, width}},
+                                   {}));
+  }
+  return {};
 }
 
 bool DeferredChecks::pending_on(Oid table) const {

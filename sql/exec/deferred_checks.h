@@ -12,7 +12,7 @@ namespace quorate::sql {
 
 class DeferredChecks {
  public:
-  enum class Side : uint8_t { kChild, kParent };  // which was written
+  enum class Side : uint8_t { kChild, kParent, kTrigger };  // which was written
   struct Modes {
     std::optional<bool> all;
     std::map<Oid, bool> named;
@@ -33,6 +33,13 @@ class DeferredChecks {
   // 53200 when the checks outgrow the memory of a statement.
   Status add(const Deferral& deferral, Side side, const TableDescriptor& table,
              std::span<const Datum> row);
+  // A firing of a constraint trigger. `rows`: the old one, then the new one.
+  Status add_trigger(const TableDescriptor& table, Oid trigger, TriggerEvent event,
+                     std::span<const Datum> rows);
+  bool has_triggers() const;
+  // Fires those of `constraints` (empty: all), and those that they add. Before run(), on a fiber.
+  Status run_triggers(const std::vector<Oid>& constraints, const CatalogPtr& catalog,
+                      Routines* routines);
   bool empty() const { return checks_.empty(); }
   // Whether a write to the table has left a check.
   bool pending_on(Oid table) const;

@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/routines.h"
 #include "sql/exec/with_state.h"
 
 namespace quorate::sql {
@@ -81,9 +82,29 @@ class ExecutionImpl : public Execution {
   bool open_ = false, finished_ = false;
 };
 
+// Of a statement that calls routines or runs inside one.
+class NestingExecution final : public ExecutionImpl {
+ public:
+  NestingExecution(const PlanRef& plan, ExecContext& context)
+      : ExecutionImpl(plan, context), active_(std::in_place, *plan, context) {}
+  runtime::Task<Status> next(RowBatch* out) override { return on_fiber(step(out)); }
+
+ private:
+  runtime::Task<Status> step(RowBatch* out) {
+    const Status done = co_await ExecutionImpl::next(out);
+    if (!done.ok() || out->rows() == 0) active_.reset();
+    co_return done;
+  }
+
+  std::optional<ActiveExecution> active_;
+};
+
 }  // namespace
 
 std::unique_ptr<Execution> Execution::create(PlanRef plan, ExecContext& context) {
+  context.calls_routines = plan->calls_routines;
+  if (context.routines != nullptr && (plan->calls_routines || context.routines->depth > 0))
+    return std::make_unique<NestingExecution>(plan, context);
   return std::make_unique<ExecutionImpl>(std::move(plan), context);
 }
 

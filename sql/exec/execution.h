@@ -64,6 +64,7 @@ class RowBatch {
 };
 
 class DeferredChecks;  // sql/exec/deferred_checks.h
+class Routines;        // sql/exec/routines.h
 class TemporaryFiles;  // sql/exec/temporary_rows.h
 struct TemporaryUse;
 struct WithState;  // sql/exec/with_state.h
@@ -91,7 +92,9 @@ struct ExecContext {
   TemporaryFiles* files = nullptr;
   TemporaryUse* temporary_use = nullptr;
   DeferredChecks* deferred = nullptr;  // of the transaction; null: nothing is deferred
-  uint64_t rows_written = 0;           // by the statement itself (PlanNode::counted)
+  Routines* routines = nullptr;
+  bool calls_routines = false;  // as the plan says
+  uint64_t rows_written = 0;    // by the statement itself (PlanNode::counted)
   std::vector<Datum> init_values;
   WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;

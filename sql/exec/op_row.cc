@@ -41,7 +41,7 @@ class Filter : public Operator {
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
         // WHERE pg_try_advisory_lock(id) LIMIT 1 must not lock a whole batch.
-        if (waited) break;
+        if (waited || needs_single_rows(node_.exprs)) break;
       }
     }
     co_return Status();
@@ -75,9 +75,10 @@ class Project : public Operator {
     }
     for (const auto& pin : batch->pins()) out->pin(pin);
     if (batch->rows() > 0) out->pin(batch);
+    const bool single = needs_single_rows(node_.exprs);
     size_t bytes = 0;
     for (; next_ < batch->rows(); ++next_) {
-      if (bytes > limits::kBatchBytesMax) {
+      if (bytes > limits::kBatchBytesMax || (single && out->rows() > 0)) {
         rest_ = std::move(batch);
         break;
       }

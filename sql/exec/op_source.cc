@@ -40,6 +40,7 @@ class ValuesRows : public Operator {
     out->reset(node_.width);
     for (; position_ < node_.value_rows.size() && !out->full(); ++position_) {
       const auto& exprs = node_.value_rows[position_];
+      if (out->rows() > 0 && needs_single_rows(exprs)) break;
       std::span<Datum> row = out->add();
       for (size_t i = 0; i < exprs.size(); ++i) {
         CO_RETURN_IF_ERROR(co_await evaluate(exprs[i], frame({}), &row[i]));

@@ -20,6 +20,7 @@ class WriteOperator : public Operator {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     if (!done_) {
+      CO_RETURN_IF_ERROR(writer_.begin());
       for (RowBatch batch;;) {
         CO_RETURN_IF_ERROR(context_.cancel.status());
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
@@ -57,6 +58,7 @@ class WriteOperator : public Operator {
 
   // RETURNING sees the table's row, then the row that led to it.
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row) {
+    if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
     if (!node_.returning) return Status();
     const size_t columns = node_.write->table->columns.size();
@@ -105,6 +107,22 @@ class Insert : public WriteOperator {
 
  private:
   runtime::Task<Status> write(RowBatch& batch) override {
+    const bool singly = writer_.row_by_row() || needs_single_rows(node_.column_defaults) ||
+                        (context_.calls_routines && node_.conflict != nullptr);
+    return singly ? write_singly(batch) : write_together(batch);
+  }
+
+  runtime::Task<Status> write_singly(RowBatch& batch) {
+    RowBatch one;
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      one.reset(batch.width());
+      std::ranges::copy(batch.row(r), one.add().begin());
+      CO_RETURN_IF_ERROR(co_await write_together(one));
+    }
+    co_return Status();
+  }
+
+  runtime::Task<Status> write_together(RowBatch& batch) {
     std::vector<NewRow> rows(batch.rows());
     for (size_t r = 0; r < batch.rows(); ++r) {
       rows[r].values.resize(node_.write->codec->row_width());
@@ -116,8 +134,14 @@ class Insert : public WriteOperator {
               co_await evaluate(node_.column_defaults[c], frame({}), &rows[r].values[c]));
         }
       }
-      CO_RETURN_IF_ERROR(writer_.prepare(&rows[r]));
+      if (node_.write->table->view) {
+        CO_RETURN_IF_ERROR(writer_.write_view({}, rows[r].values));
+        CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
+      } else {
+        CO_RETURN_IF_ERROR(writer_.prepare(&rows[r]));
+      }
     }
+    if (writer_.skipped() || node_.write->table->view) co_return Status();
     // A statement that has written so many rows is a load.
     if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
       for (NewRow& row : rows) {
@@ -132,6 +156,7 @@ class Insert : public WriteOperator {
       if (node_.conflict != nullptr) {
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
+        if (context_.calls_routines) writer_.first_touch(row.values);
       }
       CO_RETURN_IF_ERROR(writer_.insert(row));
       CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
@@ -179,6 +204,7 @@ class Insert : public WriteOperator {
     const RowCodec& codec = *node_.write->codec;
     txn::ReadOptions options;
     options.lock = txn::LockMode::kExclusive;
+    std::optional<NewestRows> newest(context_.calls_routines ? context_.txn : nullptr);
     Bytes primary = entry.key;
     if (entry.index != 0) {
       std::vector<Bytes> keys{entry.key};
@@ -191,6 +217,7 @@ class Insert : public WriteOperator {
     std::vector<Bytes> keys{primary};
     auto existing = std::make_shared<range::RowSet>();
     CO_ASSIGN_OR_RETURN(*existing, co_await context_.txn->get(std::move(keys), options));
+    newest.reset();
     if (!existing->present(0))
       co_return aborted("could not serialize access due to concurrent update");
     std::vector<uint32_t> all(codec.row_width());
@@ -259,6 +286,7 @@ class Update : public WriteOperator {
       for (const auto& [column, e] : node_.assignments) {
         Frame f = frame(row);
         if (e.eval(f, &updated.values[column])) continue;
+        if (f.error.code() != StatusCode::kUnavailable) co_return f.error;
         CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
       }
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
@@ -291,6 +319,28 @@ class Delete : public WriteOperator {
   const bool once_ = !one_of_several() && gives_rows_once(*node_.children[0]);
 };
 
+// UPDATE and DELETE of a view that has INSTEAD OF triggers.
+class ViewWrite : public WriteOperator {
+ public:
+  using WriteOperator::WriteOperator;
+
+ private:
+  runtime::Task<Status> write(RowBatch& batch) override {
+    const bool update = node_.kind == NodeKind::kUpdate;
+    for (size_t r = 0; r < batch.rows(); ++r) {
+      const Frame f = frame(batch.row(r));
+      std::vector<Datum> old, row;
+      for (uint32_t slot : node_.target_slots) old.push_back(f.row[slot]);
+      if (update) row = old;
+      for (const auto& [column, e] : node_.assignments)
+        CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
+      CO_RETURN_IF_ERROR(writer_.write_view(old, row));
+      CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
+    }
+    co_return Status();
+  }
+};
+
 class Merge : public WriteOperator {
  public:
   using WriteOperator::WriteOperator;
@@ -306,6 +356,8 @@ class Merge : public WriteOperator {
         if (step.condition.valid()) CO_RETURN_IF_ERROR(co_await compute(step.condition, f, &holds));
         if (holds.is_null() || !holds.as_bool()) continue;
         if (step.command) CO_RETURN_IF_ERROR(co_await act(&step, row));
+        if (step.command && writer_.skipped()) --context_.rows_written;
+        if (context_.calls_routines) CO_RETURN_IF_ERROR(co_await insert_gathered());
         break;
       }
     }
@@ -330,7 +382,7 @@ class Merge : public WriteOperator {
     ++context_.rows_written;
     if (!step->matched) {
       CO_RETURN_IF_ERROR(writer_.prepare(&made));
-      gathered_.push_back(std::move(made));
+      if (!writer_.skipped()) gathered_.push_back(std::move(made));
       co_return Status();
     }
     const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
@@ -352,6 +404,8 @@ class Merge : public WriteOperator {
 }  // namespace
 
 OperatorPtr make_write(const PlanNode& node, ExecContext& context, const Frame* outer) {
+  if (node.write->table->view && node.kind != NodeKind::kInsert)
+    return std::make_unique<ViewWrite>(node, context, outer);
   switch (node.kind) {
     case NodeKind::kInsert:
       return std::make_unique<Insert>(node, context, outer);

@@ -35,6 +35,11 @@ class Operator {
     f.init_values = context_.init_values;
     return f;
   }
+  bool needs_single_rows(const std::vector<CompiledExpr>& exprs) const {
+    for (size_t i = 0; context_.calls_routines && i < exprs.size(); ++i)
+      if (exprs[i].needs_single_rows()) return true;
+    return false;
+  }
   // Evaluates what may have to wait for the cluster (sequences); errors come back as a status.
   runtime::Task<Status> evaluate(const CompiledExpr& e, Frame frame, Datum* out);
   // For loops that may go on for long without a wait of their own: counts the rows that they have

@@ -164,6 +164,8 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
 }
 
 Status RowWriter::prepare(NewRow* row) {
+  if (triggers_) RETURN_IF_ERROR(before_row(TriggerEvent::kInsert, {}, row->values));
+  if (skipped_) return Status();
   if (write_.table->hidden_rowid && row->values.back().is_null()) {
     // Ordered by time and never twice on this node: a transaction can't meet its own rows. Should
     // two nodes draw the same, the commit of one is refused and tried again.
@@ -177,6 +179,7 @@ Status RowWriter::prepare(NewRow* row) {
 }
 
 runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
+  const NewestRows newest = see_newest();
   std::vector<Bytes> keys;
   std::vector<IndexEntry*> entries;
   for (NewRow& row : *rows) {
@@ -235,6 +238,7 @@ Status RowWriter::insert(const NewRow& row) {
     RETURN_IF_ERROR(context_.txn->put(e.key, e.value, range::kAllColumns, base));
     if (e.probed || e.index == 0) top().written_.insert(e.key);
   }
+  if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
   return note_parents(row.values, {});
 }
 
@@ -280,6 +284,7 @@ bool RowWriter::first_touch(std::span<const Datum> row) {
 }
 
 runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* removals) {
+  const NewestRows newest = see_newest();
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;
   options.check = true;
@@ -300,6 +305,8 @@ runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* remov
 runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version, NewRow* updated,
                                               const Bytes* origin) {
+  if (triggers_) CO_RETURN_IF_ERROR(before_row(TriggerEvent::kUpdate, old, updated->values));
+  if (skipped_) co_return Status();
   CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
   range::ColumnSet changed = 0;
   std::vector<bool> differs(updated->values.size(), false);
@@ -309,6 +316,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     changed |= range::column_bit(i);
   }
   CO_RETURN_IF_ERROR(check_row(updated->values));
+  if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
   if (changed == 0) co_return Status();
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
@@ -361,7 +369,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
         context_.txn->put(e.key, e.value, stays && !moved ? changed : range::kAllColumns, base));
     if (!stays) top().written_.insert(e.key);
   }
-  if (write_.remembers_rows) {
+  if (write_.remembers_rows && !triggers_) {
     Image& image = images_[origin != nullptr ? *origin : before[0].key];
     image.row.clear();
     for (const Datum& d : updated->values) image.row.push_back(d.own());
@@ -373,6 +381,11 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
 runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version,
                                               const Bytes* origin) {
+  if (triggers_) {
+    CO_RETURN_IF_ERROR(before_row(TriggerEvent::kDelete, old, {}));
+    if (skipped_) co_return Status();
+    CO_RETURN_IF_ERROR(after_row(TriggerEvent::kDelete, old, {}));
+  }
   std::vector<IndexEntry> entries;
   CO_RETURN_IF_ERROR(make_entries(old, true, nullptr, &entries));
   if (std::ranges::any_of(entries, [this](const IndexEntry& e) { return may_be_shared(e); }))
@@ -384,7 +397,8 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
     top().removed_.insert(e.key);
     top().written_.erase(e.key);
   }
-  if (write_.remembers_rows) images_[origin != nullptr ? *origin : entries[0].key].removed = true;
+  if (write_.remembers_rows && !triggers_)
+    images_[origin != nullptr ? *origin : entries[0].key].removed = true;
   co_return note_children(old, nullptr);
 }
 
@@ -441,6 +455,7 @@ Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Da
 }
 
 runtime::Task<Status> RowWriter::check_parents() {
+  const NewestRows newest = see_newest();
   std::map<Bytes, const PendingParent*> wanted;
   std::map<const ParentStep*, std::vector<const PendingParent*>> by_step;
   for (const PendingParent& p : parents_) {
@@ -477,11 +492,18 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
 }
 
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
+  const NewestRows newest = see_newest();
   const ChildStep& step = *pending.step;
   const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;
   std::vector<Bytes> keys, left;
   CO_RETURN_IF_ERROR(co_await referring_rows(&context_, &step, &pending.values, SIZE_MAX, &keys));
   RowWriter* writer = writer_of(step);
+  if (triggers_ && action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict) {
+    const bool removes = pending.deleted && action == ForeignKeyAction::kCascade;
+    CO_RETURN_IF_ERROR(writer->triggers_->begin(
+        static_cast<uint8_t>(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate),
+        step.columns));
+  }
   // What the statement read may be what it has changed since.
   for (Bytes& key : keys) {
     if (writer != nullptr) {
@@ -582,6 +604,7 @@ runtime::Task<Status> RowWriter::finish() {
   known_parents_.clear();
   children_.clear();
   finishing_ = false;
+  if (s.ok() && triggers_ && top_ == nullptr) s = finish_triggers();
   co_return s;
 }
 

@@ -10,6 +10,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "sql/exec/execution.h"
+#include "sql/exec/triggers.h"
 
 namespace quorate::sql {
 
@@ -38,6 +39,15 @@ class RowWriter {
   RowWriter(const TableWrite& write, ExecContext& context) : RowWriter(write, context, nullptr) {}
   RowWriter(const RowWriter&) = delete;
 
+  // Fires the BEFORE STATEMENT triggers.
+  Status begin() { return triggers_ ? triggers_->begin(write_.events, write_.assigned) : Status(); }
+  // Whether a trigger has cancelled the last prepare(), update() or remove().
+  bool skipped() const { return skipped_; }
+  // Whether each new row must be inserted before the next one is prepared.
+  bool row_by_row() const { return triggers_ && triggers_->interrupts_inserts(); }
+  // A write to a view: fires its INSTEAD OF triggers.
+  Status write_view(std::span<const Datum> old, std::span<Datum> row);
+
   // Gives the row its hidden id, checks NOT NULL and CHECK, and makes its entries.
   Status prepare(NewRow* row);
   // Locks and reads the unique keys of all rows at once; marks what is there, rows of this
@@ -48,7 +58,9 @@ class RowWriter {
   // The same for a row of a statement that writes many, and reads none of them: neither probed nor
   // locked, but checked where it goes, by relieve() and finish(). Not where may_load() says no.
   Status load(const NewRow& row);
-  bool may_load() const { return !write_.remembers_rows && top_ == nullptr && !shares_keys_; }
+  bool may_load() const {
+    return !write_.remembers_rows && top_ == nullptr && !shares_keys_ && !triggers_;
+  }
   // Between batches: keeps the statement's memory bounded.
   runtime::Task<Status> relieve();
   Status duplicate_error(const NewRow& row, size_t entry) const;
@@ -100,8 +112,15 @@ class RowWriter {
     std::vector<Datum> row;
     bool removed = false;
   };
-  RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
-      : write_(write), context_(context), top_(top) {}
+  RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top);
+  // Routines may write between any two steps of a statement that calls them (triggers.cc).
+  NewestRows see_newest() { return NewestRows(triggers_ ? forget_keys() : nullptr); }
+  txn::Transaction* forget_keys();
+  Status check_unchanged(TriggerEvent event, std::span<const Datum> old);
+  Status before_row(TriggerEvent event, std::span<const Datum> old, std::span<Datum> row);
+  Status after_row(TriggerEvent event, std::span<const Datum> old, std::span<const Datum> row);
+  Status finish_triggers();
+
   RowWriter& top() { return top_ != nullptr ? *top_ : *this; }
   const RowWriter& top() const { return top_ != nullptr ? *top_ : *this; }
   // The writer of a child's table; null where no action writes it.
@@ -149,6 +168,9 @@ class RowWriter {
   std::map<Bytes, Image> images_;             // where write_.remembers_rows
   bool shares_keys_ = false;
   bool finishing_ = false;
+  bool skipped_ = false;
+  std::unique_ptr<TableTriggers> triggers_;  // where the statement calls routines
+  uint64_t writers_seen_ = 0;                // see Routines::writers
   std::vector<PendingParent> parents_;
   std::vector<PendingChild> children_;
 };

@@ -53,6 +53,12 @@ std::string_view drop_tag(PgQuery__ObjectType type) {
       return "DROP DOMAIN";
     case PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION:
       return "DROP FUNCTION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
+      return "DROP OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_CAST:
+      return "DROP CAST";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE:
+      return "DROP ROUTINE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE:
       return "DROP PROCEDURE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE:
@@ -72,6 +78,18 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
   switch (type) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
       return "ALTER INDEX";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR:
+      return "ALTER OPERATOR";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION:
+      return "ALTER FUNCTION";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE:
+      return "ALTER PROCEDURE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE:
+      return "ALTER ROUTINE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE:
+      return "ALTER AGGREGATE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
+      return "ALTER TRIGGER";
     case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
       return "ALTER SEQUENCE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
@@ -232,6 +250,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return n.create_function_stmt->is_procedure ? "CREATE PROCEDURE" : "CREATE FUNCTION";
     case PG_QUERY__NODE__NODE_CREATE_TRIG_STMT:
       return "CREATE TRIGGER";
+    case PG_QUERY__NODE__NODE_CREATE_CAST_STMT:
+      return "CREATE CAST";
+    case PG_QUERY__NODE__NODE_ALTER_FUNCTION_STMT:
+      return alter_tag(n.alter_function_stmt->objtype);
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return "CREATE EXTENSION";
     case PG_QUERY__NODE__NODE_ALTER_ENUM_STMT:

@@ -201,7 +201,18 @@ bool ParsedStatement::is_transaction_control() const {
   return node_->node_case == PG_QUERY__NODE__NODE_TRANSACTION_STMT;
 }
 
+Status parse_error(std::string_view message, int32_t position) {
+  return invalid_argument(whole_characters(message), sqlstate::kSyntaxError)
+      .with_position(position);
+}
+
+bool ParsedStatement::is_call() const {
+  return node_ != nullptr && (node_->node_case == PG_QUERY__NODE__NODE_CALL_STMT ||
+                              node_->node_case == PG_QUERY__NODE__NODE_DO_STMT);
+}
+
 bool ParsedStatement::is_query() const {
+  if (is_call()) return true;
   switch (node_->node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT:
       return node_->select_stmt->into_clause == nullptr;

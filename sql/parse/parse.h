@@ -54,6 +54,8 @@ class ParsedStatement {
   bool is_transaction_control() const;
   // SELECT, VALUES, INSERT, UPDATE, DELETE: what a plan is made of.
   bool is_query() const;
+  // CALL and DO, which count as queries: their plan is the call.
+  bool is_call() const;
 
  private:
   std::shared_ptr<const ParseTree> owner_;
@@ -72,5 +74,8 @@ Result<ParsedStatement> parse_one(std::string_view sql,
 
 // The position that errors give for a byte offset: 1-based, in characters; 0 for a negative offset.
 int32_t error_position(std::string_view source, int32_t byte_offset);
+
+// 42601 with a message of the scanner.
+Status parse_error(std::string_view message, int32_t position);
 
 }  // namespace quorate::sql

@@ -1,6 +1,8 @@
 #include "sql/parse/tokens.h"
 
 #include <pg_query.h>
+
+#include "sql/parse/parse.h"
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -9,7 +11,7 @@ extern "C" {
 
 namespace quorate::sql {
 
-std::vector<ScannedToken> scan_tokens(std::string_view sql) {
+std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
   PgQueryScanResult raw = pg_query_scan(std::string(sql).c_str());
   std::vector<ScannedToken> out;
   if (raw.error == nullptr && raw.pbuf.len > 0) {
@@ -24,6 +26,8 @@ std::vector<ScannedToken> scan_tokens(std::string_view sql) {
       pg_query__scan_result__free_unpacked(result, nullptr);
     }
   }
+  if (raw.error != nullptr && error != nullptr)
+    *error = parse_error(raw.error->message, raw.error->cursorpos);
   pg_query_free_scan_result(raw);
   return out;
 }

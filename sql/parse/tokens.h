@@ -4,6 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/status.h"
+
 namespace quorate::sql {
 
 struct ScannedToken {
@@ -12,6 +14,6 @@ struct ScannedToken {
 };
 
 // None where the text is empty or can't be cut.
-std::vector<ScannedToken> scan_tokens(std::string_view sql);
+std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error = nullptr);
 
 }  // namespace quorate::sql

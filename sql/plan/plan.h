@@ -167,6 +167,12 @@ struct ChildStep {
   Deferral deferral;
 };
 
+struct TriggerStep {
+  const TriggerDescriptor* trigger = nullptr;
+  CompiledExpr when;              // over the old row, with the new one a level further out
+  std::vector<ColumnId> columns;  // of UPDATE OF, and those that they are generated from
+};
+
 // Everything that writing rows of one table needs.
 struct TableWrite {
   TablePtr table;
@@ -181,6 +187,9 @@ struct TableWrite {
   // What the statement has done to a row may be asked for again before it ends: by an action, or
   // by a foreign key of the table to itself.
   bool remembers_rows = false;
+  std::vector<TriggerStep> triggers;  // that may fire, in order
+  uint8_t events = 0;                 // the statement's own TriggerEvents
+  std::vector<uint32_t> assigned;     // the columns that it updates
 };
 
 struct PlanNode {
@@ -331,6 +340,7 @@ struct Plan {
   bool read_only = true;  // writes nothing and locks nothing
   uint32_t shared_ctes = 0;
   bool writes_in_with = false;
+  bool calls_routines = false;  // which may write, even if it is read_only
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
   // Parameters that, as constants, might let a partial or expression index be used.

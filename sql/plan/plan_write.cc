@@ -124,12 +124,13 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
     write->checks.push_back({view, std::move(c), true});
   }
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
+  RETURN_IF_ERROR(add_statement_triggers(write.get()));
   return write;
 }
 
 // `root`: the statement's own table, which owns the tables that actions write.
 Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
-  if (!state_.context.foreign_keys) return Status();
+  if (!state_.context.foreign_keys || write->table->foreign_keys_disabled) return Status();
   const TablePtr table = write->table;
   const auto find = [&](Oid oid) {
     return oid == table->oid         ? table
@@ -302,6 +303,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
 
 Result<PlanPtr> QueryPlanner::plan_update_delete() {
   const Relation& target = query_.relations[query_.target];
+  if (target.table->view) return plan_view_write();
   const bool update = query_.command == Command::kUpdate;
   const bool merge = query_.command == Command::kMerge;
   lock_relation_ = query_.target;

@@ -1,6 +1,7 @@
 #include "sql/plan/planner.h"
 
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
 #include "sql/plan/planner_impl.h"
@@ -669,9 +670,17 @@ static InPlace in_place(const Plan& plan) {
   return bounded ? InPlace::kRange : InPlace::kNo;
 }
 
+static bool a_domain_calls_routines(const CatalogSnapshot& catalog) {
+  for (auto o = catalog.objects().lower_bound(kDomainBits); o != catalog.objects().end(); ++o)
+    for (const CheckDescriptor& c : object_as<TypeDescriptor>(o->second)->checks)
+      if (!routines_called(c.expression_sql).empty()) return true;
+  return false;
+}
+
 Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written) : nullptr;
   const Query& query = rewritten ? *rewritten : written;
+  const CompiledCounts before = compiled_so_far();
   auto out = std::make_shared<Plan>();
   PlanState state{context, {}, {}, true};
   QueryPlanner planner(state, query, nullptr, {});
@@ -683,7 +692,10 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   out->command = query.command;
   out->init_plans = std::move(state.init_plans);
   out->read_only = reads && state.read_only;
-  out->in_place = in_place(*out);
+  out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
+                        (compiled_so_far().user_type_values != before.user_type_values &&
+                         a_domain_calls_routines(*context.catalog));
+  if (!out->calls_routines) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
   if (reads || !query.targets.empty()) {
     for (const Target& t : query.targets) {

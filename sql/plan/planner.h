@@ -25,4 +25,7 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
 ChildStep child_step(const TableDescriptor& parent, TablePtr child, const ForeignKeyDescriptor& fk,
                      const PlanContext& context);
 
+// The enabled triggers of `write->table` for any of these TriggerEvents.
+Status add_triggers(const PlanContext& context, uint8_t events, TableWrite* write);
+
 }  // namespace quorate::sql

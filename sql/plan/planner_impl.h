@@ -140,6 +140,8 @@ class QueryPlanner {
   // plan_write.cc
   Result<PlanPtr> plan_insert();
   Result<PlanPtr> plan_update_delete();
+  Result<PlanPtr> plan_view_write();
+  Status add_statement_triggers(TableWrite* write) const;
   Result<PlanPtr> add_returning(PlanPtr node, const Layout& input,
                                 const std::vector<Type>& input_types);
   Result<std::unique_ptr<TableWrite>> table_write(const Relation& target);

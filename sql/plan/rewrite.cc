@@ -355,6 +355,8 @@ void rewrite_in_place(Query& q) {
   const bool reads = q.command == Command::kSelect || q.command == Command::kUpdate ||
                      q.command == Command::kDelete;
   if (!reads || q.set_operation != SetOperation::kNone) return;
+  // The view of an INSTEAD OF trigger stays whole.
+  if (q.command != Command::kSelect && q.relations[q.target].subquery) return;
   // A locked row is judged again by WHERE, as it is then.
   if (!q.locks.empty()) q.where = all_of(take_conditions(q));
   strengthen_joins(q);  // what no outer join can null is pulled up whatever it computes

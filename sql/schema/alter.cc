@@ -3,6 +3,7 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
+#include "sql/schema/routines.h"
 #include "sql/schema/types.h"
 #include "values/types/text_io.h"
 
@@ -35,6 +36,7 @@ class Alteration {
 
   Result<Change> finish() {
     RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
+    RETURN_IF_ERROR(settle_triggers(w_.data(), &t_));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
     Change out;
     if (!retyped_.empty()) {
@@ -133,6 +135,7 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
+  Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }
   Status run(const SetOwner& a) { return change_table_owner(w_, c_, a.owner, &t_); }
 
   Status run(const AddColumn& a) {

@@ -49,6 +49,8 @@ std::string describe_part(const CatalogData& data, const DdlContext& c, ObjectPa
       return "constraint " + part_with_oid(t->checks, part.id).name + " on " + whole;
     case PartKind::kForeignKey:
       return "constraint " + part_with_oid(t->foreign_keys, part.id).name + " on " + whole;
+    case PartKind::kTrigger:
+      return "trigger " + part_with_oid(t->triggers, part.id).name + " on " + whole;
     case PartKind::kIndex:
       return "index " + quoted_identifier(part_with_oid(t->indexes, part.id).name);
   }
@@ -160,6 +162,7 @@ Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
   if (part.kind == PartKind::kCheck) std::erase_if(t.checks, is_part);
   if (part.kind == PartKind::kForeignKey) std::erase_if(t.foreign_keys, is_part);
   if (part.kind == PartKind::kIndex) std::erase_if(t.indexes, is_part);
+  if (part.kind == PartKind::kTrigger) std::erase_if(t.triggers, is_part);
   for (ColumnDescriptor& column : t.columns) {
     if (part.kind != PartKind::kDefault || column.id != part.id) continue;
     column.default_sql.clear();

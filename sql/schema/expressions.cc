@@ -1,4 +1,5 @@
 // Keeps the expressions of a table's descriptor in step with its columns.
+#include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/schema/changes.h"
 #include "values/types/btree_classes.h"
@@ -101,6 +102,11 @@ Status check_generated_columns(CatalogWriter& w, const TableDescriptor& t) {
 }
 
 Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescriptor* t) {
+  for (TriggerDescriptor& trigger : t->triggers) {
+    if (trigger.when_sql.empty()) continue;
+    ASSIGN_OR_RETURN(ExprPtr e, bind_trigger_condition(trigger.when_sql, shape, w.snapshot()));
+    trigger.when_sql = trigger_condition_text(std::move(e), *t, &trigger.when_columns);
+  }
   std::vector<std::string*> texts;
   for (ColumnDescriptor& c : t->columns) texts.push_back(&c.generated_sql);
   for (CheckDescriptor& c : t->checks) texts.push_back(&c.expression_sql);

@@ -8,6 +8,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/extension.h"
+#include "sql/schema/routines.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 
@@ -150,6 +151,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
   if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
   if (const auto* s = std::get_if<CreateView>(&ddl)) return create_view(w, c, *s);
+  if (const auto* s = std::get_if<RoutineChange>(&ddl)) return change_routines(w, c, *s->statement);
   if (const auto* s = std::get_if<CreateType>(&ddl)) return create_type(w, c, *s);
   if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s).status();
   if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
@@ -429,6 +431,8 @@ Task<Status> take_offline_in(std::vector<Oid> tables, CatalogWriter* w, DdlConte
 std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<AccessChange>(&ddl)) return tables_cut_by(data, c, *s->statement);
   std::vector<Oid> out;
+  if (const auto* s = std::get_if<RoutineChange>(&ddl))
+    out = tables_of_routine_change(data, c, *s->statement);
   auto add = [&](const ObjectName& name) {
     if (TablePtr t = lookup_table(data, c, name)) out.push_back(t->oid);
   };
@@ -536,7 +540,8 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
           (view != nullptr && view->replace) || std::holds_alternative<AccessChange>(*ddl) ||
           std::holds_alternative<ChangeExtension>(*ddl) ||
           std::holds_alternative<CreateType>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
-          std::holds_alternative<DropObjects>(*ddl) || std::holds_alternative<Rename>(*ddl);
+          std::holds_alternative<DropObjects>(*ddl) ||
+          std::holds_alternative<RoutineChange>(*ddl) || std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }
     // Once more from the beginning: what was written stands under ids that are used up.

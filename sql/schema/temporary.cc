@@ -3,6 +3,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/schema/routines.h"
 
 namespace quorate::sql {
 namespace {
@@ -35,6 +36,7 @@ Status drop_whole_schemas(CatalogWriter& w, DdlContext& c, const std::vector<Oid
 }  // namespace
 
 bool creates_temporary_relation(const Ddl& ddl) {
+  if (creates_temporary_routine(ddl)) return true;
   if (const auto* s = std::get_if<CreateType>(&ddl)) return s->name.schema == kTemporaryAlias;
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return s->name.schema == kTemporaryAlias;
   if (const auto* s = std::get_if<CreateView>(&ddl)) return s->name.schema == kTemporaryAlias;

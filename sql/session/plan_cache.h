@@ -30,6 +30,7 @@ struct CachedStatement {
   std::shared_ptr<const Statement> utility;
   std::vector<Type> params;
   bool cacheable = true;
+  bool reusable = true;  // as long as the catalog snapshot stays, be it a transaction's own
   uint64_t catalog_version = 0;
   // Literals (positions in NormalizedText::literals) that are lifted, one a parameter; and those
   // that belong to the key. Where `plan` and `parsed` are empty this is a signpost.
@@ -37,7 +38,8 @@ struct CachedStatement {
   bool is_signpost = false;
   mutable Bytes description[2];  // ResultShape::description
   bool gives_rows() const {
-    return plan != nullptr && (!plan->columns.empty() || plan->command == Command::kSelect);
+    return plan != nullptr &&
+           (!plan->columns.empty() || (plan->command == Command::kSelect && !parsed.is_call()));
   }
 };
 using StatementRef = std::shared_ptr<const CachedStatement>;

@@ -1,6 +1,7 @@
 #include "sql/session/session.h"
 
 #include "runtime/sync.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_running.h"
 #include "values/types/date_time.h"
 #include "values/types/text_io.h"
@@ -51,6 +52,7 @@ void SessionImpl::Running::stop_timer() {
 
 SessionImpl::Running::~Running() {
   session_.running_ = false;
+  session_.routines_->client = nullptr;
   stop_timer();
 }
 
@@ -78,6 +80,8 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options)
     terminate();
   };
   eval_.session = &world_;
+  routines_ = std::make_unique<RoutineHost>(*this);
+  world_.routines = &routines_->runner;
   about_.pid = options.backend_pid;
   about_.user = options.user;
   about_.database = options.database;
@@ -127,6 +131,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
 
 Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   Running running(*this);
+  routines_->client = sink;
   note_query(text);
   Status s = co_await run_query_inner(text, sink, running);
   if (!s.ok()) co_await failed();

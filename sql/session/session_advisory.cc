@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "sql/session/advisory/lock_store.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "values/types/date_time.h"
 
@@ -75,6 +76,7 @@ Task<Status> SessionImpl::await_missing(ExecContext* exec) {
   world_.before_lock_wait = [this, exec, &copied] {
     const auto* data = dynamic_cast<const CatalogData*>(catalog_.get());
     if (data == nullptr || writer_ != nullptr || modes_.as_of) return;
+    if (routines_->running()) routines_->release_catalog();
     auto copy = std::make_shared<CatalogData>(*data);
     copy->set_lease(std::make_shared<LeaseTerm>());
     exec->system.catalog = world_.catalog = catalog_ = std::move(copy);

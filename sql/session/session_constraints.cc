@@ -1,5 +1,6 @@
 // SET CONSTRAINTS, and running the checks that a transaction has deferred.
 #include "sql/schema/names.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -22,11 +23,15 @@ Status find_deferrable(const AnalyzeContext& context, const ObjectName& name, bo
     }
     bool found = false;
     for (const TablePtr& t : context.catalog->tables(context.database)) {
-      if (t->schema != schema->oid || !constraint_exists(*t, name.name)) continue;
+      const auto trigger = std::ranges::find(t->triggers, name.name, &TriggerDescriptor::name);
+      const bool of_trigger = trigger != t->triggers.end() && trigger->constraint;
+      if (t->schema != schema->oid || !(of_trigger || constraint_exists(*t, name.name))) continue;
       found = true;
       const auto key = std::ranges::find(t->foreign_keys, name.name, &ForeignKeyDescriptor::name);
       if (key != t->foreign_keys.end() && key->deferrable != Deferrable::kNo)
         out->push_back(key->oid);
+      else if (of_trigger && trigger->deferrable)
+        out->push_back(trigger->oid);
       else if (deferred)
         return ddl_error(sqlstate::kWrongObjectType,
                          "constraint \"" + name.name + "\" is not deferrable");
@@ -48,17 +53,24 @@ runtime::Task<Status> SessionImpl::set_constraints(const SetStatement* s) {
   const CachedStatement writes;
   CO_RETURN_IF_ERROR(co_await settle_portals(writes));
   CO_RETURN_IF_ERROR(co_await run_deferred_checks(std::move(constraints)));
-  if (savepoints_.empty()) deferred_.forget_passed();
+  if (savepoints_.empty() && !routines_->running()) deferred_.forget_passed();
   co_return Status();
 }
 
 runtime::Task<Status> SessionImpl::run_deferred_checks(std::vector<Oid> constraints) {
   CO_RETURN_IF_ERROR(co_await need_catalog());
+  if (deferred_.has_triggers())
+    CO_RETURN_IF_ERROR(co_await on_fiber(run_deferred_triggers(&constraints)));
   begin_statement();
   ExecContext exec;
   fill_exec(&exec, {});
   const PlanContext tables = plan_context();
   co_return co_await deferred_.run(std::move(constraints), &tables, &exec);
+}
+
+runtime::Task<Status> SessionImpl::run_deferred_triggers(const std::vector<Oid>* constraints) {
+  begin_statement();
+  co_return deferred_.run_triggers(*constraints, catalog_, &routines_->runner);
 }
 
 Status SessionImpl::check_none_deferred(const Ddl& ddl, std::string_view tag) {

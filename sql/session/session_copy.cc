@@ -5,6 +5,7 @@
 // cannot be asked for again, so a COPY is never run again inside.
 #include "sql/exec/row_writer.h"
 #include "sql/session/copy_format.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"
@@ -64,6 +65,7 @@ Status with_line(Status s, const CopyTarget& target, const CopyReader& reader,
   } else if (text && !reader.line_text().empty()) {
     where += ": \"" + limited(reader.line_text()) + "\"";
   }
+  if (!s.fields().where.empty() && !column) where = s.fields().where + "\n" + where;
   return std::move(s).with_where(std::move(where));
 }
 
@@ -219,8 +221,7 @@ Task<Status> SessionImpl::copy_to(CopyStatement* s, Invocation r) {
 // --- from the client ---
 
 Task<Status> SessionImpl::copy_from(CopyStatement* s, Invocation r) {
-  PlanContext context = plan_context();
-  Result<PlanRef> made = plan(*s->query, context);
+  Result<PlanRef> made = plan(*s->query, plan_context());
   if (!made.ok()) co_return made.status();
   PlanRef plan = *made;
   CHECK(plan->root->kind == NodeKind::kInsert);
@@ -260,7 +261,12 @@ Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocati
   }
   ExecContext exec;
   fill_exec(&exec, r->params);
+  exec.calls_routines = plan->calls_routines;
+  const ActiveExecution active(*plan, exec);
   RowWriter writer(*target.node->write, exec);
+  CO_RETURN_IF_ERROR(writer.begin());
+  const bool singly = writer.row_by_row() || std::ranges::any_of(target.node->column_defaults,
+                                                                 &CompiledExpr::needs_single_rows);
   CO_ASSIGN_OR_RETURN(std::optional<EncodingConverter> decoder, converter_of(s->options));
   std::vector<std::string> names;
   for (uint32_t c : target.columns) names.push_back(table.columns[c].name);
@@ -308,8 +314,12 @@ Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocati
         if (!s.ok()) co_return with_line(s, target, reader, std::nullopt, {}, !binary);
         if (wanted.is_null() || !wanted.as_bool()) continue;
       }
-      Status prepared = writer.prepare(&row);
+      Status prepared = table.view ? writer.write_view({}, row.values) : writer.prepare(&row);
       if (!prepared.ok()) co_return with_line(prepared, target, reader, std::nullopt, {}, !binary);
+      if (writer.skipped() || table.view) {
+        *rows += table.view.has_value();
+        continue;
+      }
       if (loads) {
         CO_RETURN_IF_ERROR(writer.load(row));
         if (++*rows % kBatchRows == 0) CO_RETURN_IF_ERROR(co_await writer.relieve());
@@ -317,7 +327,7 @@ Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocati
       }
       batch.rows.push_back(std::move(row));
       batch.lines.push_back(reader.line());
-      if (batch.rows.size() < kBatchRows) continue;
+      if (batch.rows.size() < kBatchRows && !singly) continue;
       CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &writer, rows));
     }
   }

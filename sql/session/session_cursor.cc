@@ -1,5 +1,6 @@
 // Cursors. A cursor keeps the rows it has given where it may go back to them (it may, unless it was
 // declared NO SCROLL), so these may go to a temporary file.
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -73,22 +74,31 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
   portal->statement = *made;
   portal->params.assign(r.params.begin(), r.params.end());
   if (s->binary) portal->formats = {1};
-  portal->is_cursor = true;
   portal->text = r.statement->parsed.source();
-  portal->made = eval_.statement_micros;
   portal->scroll = !s->no_scroll && !locks;
   portal->hold = s->hold;
+  CO_ASSIGN_OR_RETURN(portal->keyed, plan_with_keys(**made));
+  CO_RETURN_IF_ERROR(co_await start_cursor(portal.get()));
+  portals_[s->name] = std::move(portal);
+  co_return co_await finish(r, r.statement->tag);
+}
+
+Task<Status> SessionImpl::start_cursor(Portal* portal) {
+  portal->is_cursor = true;
+  portal->made = eval_.statement_micros;
   portal->started = true;
   portal->made_at_mark = txn_->savepoint();
   txn_->release(portal->made_at_mark);
   fill_exec(&portal->exec, portal->params);
-  CO_ASSIGN_OR_RETURN(portal->keyed, plan_with_keys(**made));
   portal->execution = Execution::create(portal->keyed, portal->exec);
   portal->rows = std::make_unique<KeptRows>(portal->exec, portal->keyed->root->width);
-  portals_[s->name] = std::move(portal);
   ++statements_in_txn_;
   txn_->note_results_seen();
-  co_return co_await finish(r, r.statement->tag);
+  // Routines may write at any time, which a cursor must not see.
+  if (!routines_->running() && !portal->statement->plan->calls_routines) co_return Status();
+  CO_RETURN_IF_ERROR(co_await cursor_fill(portal, INT64_MAX));
+  portal->execution.reset();
+  co_return Status();
 }
 
 // Reads until `until` rows have been fetched in all, or to the end.
@@ -235,7 +245,8 @@ Task<Status> SessionImpl::close_cursor(const CloseStatement* s, Invocation r) {
     co_return co_await finish(r, "CLOSE CURSOR ALL");
   }
   auto found = portals_.find(s->name);
-  if (found == portals_.end()) co_return no_cursor(s->name);
+  if (found == portals_.end() || (routines_->running() && !found->second->is_cursor))
+    co_return no_cursor(s->name);
   portals_.erase(found);
   co_return co_await finish(r, "CLOSE CURSOR");
 }

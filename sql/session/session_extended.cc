@@ -1,4 +1,5 @@
 // The extended protocol.
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
 #include "values/types/binary_io.h"
@@ -217,6 +218,7 @@ Task<Result<Session::Description>> SessionImpl::describe_portal(std::string_view
 Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool commits,
                                   ResultSink* sink) {
   Running running(*this);
+  routines_->client = sink;
   if (auto found = portals_.find(name); found != portals_.end() && found->second->prepared)
     note_query(found->second->prepared->text);
   Status s = co_await execute_portal(std::string(name), rows_max, commits, sink);
@@ -250,7 +252,8 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
   const CachedStatement& statement = *portal->statement;
   if (block_ == Block::kFailed && statement.utility == nullptr) co_return in_failed_block();
 
-  bool to_end = !portal->started && (rows_max == 0 || statement.plan == nullptr);
+  bool to_end = !portal->started &&
+                (rows_max == 0 || statement.plan == nullptr || statement.parsed.is_call());
   if (to_end) {
     // It runs once, out of the session's list: what it does may end the transaction.
     std::unique_ptr<Portal> own = std::move(found->second);
@@ -285,7 +288,7 @@ Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, Result
     portal->started = true;
     fill_exec(&portal->exec, portal->params);
     portal->execution = Execution::create(statement.plan, portal->exec);
-    if (!statement.plan->read_only) {
+    if (!statement.plan->read_only || statement.plan->calls_routines) {
       // What changes rows runs to its end before it gives the first.
       CO_RETURN_IF_ERROR(co_await keep_rest(&portal->execution, &portal->exec,
                                             statement.plan->root->width, &portal->batch, 0));
@@ -323,6 +326,7 @@ void SessionImpl::close_portal(std::string_view name) {
 
 Task<Status> SessionImpl::sync(ResultSink* sink) {
   Running running(*this);
+  routines_->client = sink;
   Status s;
   if (!in_block()) {
     if (txn_ != nullptr || block_ == Block::kImplicit) s = co_await commit_all();

@@ -398,6 +398,8 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       if (!rights().superuser()) return denied("permission denied for function pg_reload_conf");
       if (node_.auth.reload) RETURN_IF_ERROR(node_.auth.reload());
       return Datum::of_bool(true);
+    case 3163:  // pg_trigger_depth
+      return Datum::of_int(routines->trigger_depth());
     case 2197:  // inet_client_port
       return client_port == 0 ? Datum::null() : Datum::of_int(client_port);
     default:

@@ -16,6 +16,7 @@
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
 //   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
+//   routine_host.cc         statements inside routines
 //
 // State of a transaction:
 //
@@ -155,6 +156,7 @@ class SessionImpl final : public Session {
   bool is_read_only() const { return txn_->read_only() || modes_.read_only.value_or(false); }
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
+  class RoutineHost;
 
   // --- session_prepare.cc ---
   runtime::Task<Status> need_catalog();
@@ -250,6 +252,7 @@ class SessionImpl final : public Session {
   runtime::Task<Status> set_constraints(const SetStatement* s);
   // `constraints` empty: all.
   runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
+  runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
   // 55006 for a change of a table whose writes have left deferred checks.
   Status check_none_deferred(const Ddl& ddl, std::string_view tag);
 
@@ -322,6 +325,7 @@ class SessionImpl final : public Session {
   // --- session_cursor.cc ---
   runtime::Task<Status> declare(DeclareStatement* s, Invocation r);
   Result<PlanRef> plan_with_keys(const CachedStatement& statement);
+  runtime::Task<Status> start_cursor(Portal* portal);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
   runtime::Task<Status> hold_cursors();
   runtime::Task<Status> fetch(const FetchStatement* s, Invocation r);
@@ -347,6 +351,7 @@ class SessionImpl final : public Session {
   Settings settings_;
   SessionWorld world_;
   EvalContext eval_;
+  std::unique_ptr<RoutineHost> routines_;
 
   Block block_ = Block::kNone;
   std::unique_ptr<txn::Transaction> txn_;

@@ -7,7 +7,7 @@
 // Every other data member of SessionImpl, SessionWorld and SessionRoles is named in can_move() or here, which
 // tests/house/session_move_test.cc checks:
 //
-//   made by the constructor: node_ world_ eval_ terminate_ watch_client_ txn list_prepared list_cursors
+//   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn list_prepared list_cursors
 //   of one transaction: modes_ statements_in_txn_ transaction_time_fixed_ savepoints_ deferred_
 //     catalog_ deadline_ writer_ ddl_context_ catalog writer number_ own_ in_past
 //   of one statement: commit_untold_ temporary_use_ described_ utility_columns_ described_formats_

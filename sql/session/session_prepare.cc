@@ -2,6 +2,7 @@
 #include "runtime/fault_points.h"
 #include "sql/parse/lift.h"
 #include "sql/session/literals.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -95,6 +96,10 @@ AnalyzeContext SessionImpl::analyze_context() {
   c.session_role = world_.roles.session();
   if (world_.in_past) c.present = world_.present();
   c.io = &eval_.io;
+  c.variables = routines_->variables;
+  c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
+    return routines_->setting_value(name, values);
+  };
   c.current_row = [this](const std::string& cursor, const TableDescriptor& table) {
     return current_row(cursor, table);
   };
@@ -160,6 +165,7 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   const TypeScope types(eval_.io);
   ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
   out->params = std::move(context.params);
+  out->reusable = !context.uncacheable;
   out->cacheable = !context.uncacheable && writer_ == nullptr;
   return StatementRef(out);
 }
@@ -195,6 +201,7 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
     if (waiting.empty() || node_.client.planted.use_offline_tables) co_return made;
     // The change waits until nobody uses an older version: we may not.
     if (txn_ != nullptr && statements_in_txn_ > 0) {
+      if (routines_->running()) routines_->offline_tables = waiting;
       co_return aborted("could not serialize access due to a concurrent schema change");
     }
     drop_catalog();

@@ -1,6 +1,7 @@
 // Running a plan: rows to the sink, commit, retries.
 #include "base/mark.h"
 #include "runtime/sync.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -31,6 +32,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   temporary_use_.limit = settings.temp_file_limit;
   exec->temporary_use = &temporary_use_;
   exec->deferred = &deferred_;
+  exec->routines = &routines_->runner;
   exec->await_missing = [this, exec] { return await_missing(exec); };
 }
 
@@ -42,7 +44,7 @@ ResultShape SessionImpl::shape_of(const CachedStatement& s,
 std::string SessionImpl::complete_tag(const CachedStatement& statement, std::string_view tag,
                                       uint64_t rows) const {
   std::string out(tag.empty() ? statement.tag : tag);
-  if (statement.plan != nullptr) {
+  if (statement.plan != nullptr && !statement.parsed.is_call()) {
     if (statement.plan->command == Command::kInsert) out += " 0";
     out.push_back(' ');
     out += std::to_string(rows);
@@ -62,6 +64,7 @@ Task<Status> SessionImpl::run(Invocation r) {
 
 Task<Status> SessionImpl::run_plan(Invocation r) {
   const uint64_t mark = r.sink->mark();
+  const size_t settings_mark = settings_.mark();
   const notify::SessionChannels::Mark channels_mark = world_.channels.mark();
   for (int attempt = 0;; ++attempt) {
     world_.warnings.clear();
@@ -97,6 +100,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
       if (writer_ == nullptr) drop_catalog();
     }
     world_.channels.rollback_to(channels_mark);
+    if (r.statement->plan->calls_routines) routines_->undo_settings(settings_mark);
     CO_RETURN_IF_ERROR(co_await start_over(s, attempt, &r));
   }
 }
@@ -116,6 +120,9 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   CO_RETURN_IF_ERROR(check_writes(*r->statement));
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await settle_portals(*r->statement));
   begin_statement();
+  if (r->statement->plan->calls_routines && !routines_->running())
+    routines_->top_level_call =
+        r->statement->parsed.is_call() && (r->extended ? !in_block() : block_ == Block::kNone);
   ExecContext exec;
   fill_exec(&exec, r->params);
   const CachedStatement& statement = *r->statement;
@@ -160,8 +167,9 @@ Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r)
         std::chrono::microseconds(env.random->below(static_cast<uint64_t>(most)) + 100);
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, cancel_.token()));
   }
+  std::vector<Oid> offline = std::exchange(routines_->offline_tables, {});
   if (txn_ != nullptr) {
-    if (txn_->can_restart(failure)) {
+    if (txn_->can_restart(failure) && offline.empty()) {
       MARK("sql: a session runs its transaction again");
       Status s = co_await txn_->restart();
       if (s.ok()) co_return s;
@@ -170,7 +178,11 @@ Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r)
     co_await txn_->rollback();
     txn_.reset();
   }
-  if (catalog_ == nullptr) {
+  if (!offline.empty()) {
+    drop_catalog();
+    CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(offline), cancel_.token()));
+  }
+  if (catalog_ == nullptr || r->statement->plan->calls_routines) {
     CO_RETURN_IF_ERROR(co_await need_catalog());
     if (catalog_->version() != r->statement->catalog_version) {
       MARK("sql: a statement that runs again meets another catalog");
@@ -225,9 +237,11 @@ Task<Status> SessionImpl::fetch_rows(Portal* portal, uint64_t rows_max, ResultSi
 // Open portals see the database as it was when they were opened: what they have not given yet is
 // read now, before a statement that changes something, or moves a READ COMMITTED snapshot.
 Task<Status> SessionImpl::settle_portals(const CachedStatement& next) {
-  if (node_.client.planted.cursor_goes_on) co_return Status();
+  // While a routine runs, all but its caller have been read already.
+  if (node_.client.planted.cursor_goes_on || routines_->running()) co_return Status();
   bool moves = txn_->isolation() == txn::Isolation::kReadCommitted;
-  if (next.plan != nullptr && next.plan->read_only && !moves) co_return Status();
+  if (next.plan != nullptr && next.plan->read_only && !next.plan->calls_routines && !moves)
+    co_return Status();
   for (auto& [name, portal] : portals_) {
     Portal* p = portal.get();
     if (p->execution == nullptr || p->done || p->kept) continue;

@@ -1,4 +1,5 @@
 // Transaction blocks.
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -137,6 +138,7 @@ void SessionImpl::forget_transaction(bool committed) {
   statements_in_txn_ = 0;
   savepoints_.clear();
   deferred_.reset();
+  routines_->offline_tables.clear();
   transaction_time_fixed_ = false;
   deadline_ = Timestamp::max();
   const bool modes_were_set = has_modes();
@@ -361,7 +363,8 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
   }
   world_.locks.unlock_since(s.locks_mark);
   if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
-  if (writer_ != nullptr) {
+  // The statement around an exception handler could not read its sequences again.
+  if (writer_ != nullptr && (!routines_->running() || writer_->mark() != s.catalog_mark)) {
     world_.forget_own();
     CO_RETURN_IF_ERROR(writer_->rollback_to(s.catalog_mark));
     CO_RETURN_IF_ERROR(co_await need_catalog());

@@ -3,6 +3,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/exec/explain.h"
+#include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -51,12 +52,16 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   }
   if (!bound.ok()) co_return bound.status();
   Statement body = std::move(*bound);
+  CO_RETURN_IF_ERROR(routines_->check_body(&body, statement.parsed));
+  const bool calls = routines_->may_be_called(body);
+  Task<Status> work = run_body(&body, r);
+  if (calls) work = on_fiber(std::move(work));
   const auto* set = std::get_if<SetStatement>(&body.body);
   const bool audited =
       std::holds_alternative<Ddl>(body.body) ||
       std::holds_alternative<CreateTableAsStatement>(body.body) ||
       (set != nullptr && (set->name == "role" || set->name == "session_authorization"));
-  const Status outcome = co_await run_body(&body, r);
+  const Status outcome = co_await work;
   if (audited) audit("statement", statement.parsed.text(), outcome);
   co_return outcome;
 }
@@ -439,8 +444,9 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   fill_ddl_context();
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
-  const bool alone =
-      r.commits && !dropped_at_commit && !in_block() && txn_ == nullptr && writer_ == nullptr;
+  const std::vector<TablePtr> triggered = routines_->truncated_with_triggers(*d);
+  const bool alone = r.commits && triggered.empty() && !dropped_at_commit && !in_block() &&
+                     txn_ == nullptr && writer_ == nullptr;
   Status s;
   if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
     co_return Status(
@@ -461,10 +467,13 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     note_temporary_schema();
     ddl_context_.fence = nullptr;
     world_.locks.end_commit(s);
-    node_.sequences.forget_all();
+    if (!std::holds_alternative<RoutineChange>(*d)) node_.sequences.forget_all();
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
-    s = co_await ddl_in_block(d);
+    if (triggered.empty())
+      s = co_await ddl_in_block(d);
+    else
+      s = routines_->truncate(*d, triggered);
   }
   if (as_owner) settings_.rollback_to(settings_mark);
   as_owner.reset();
@@ -487,6 +496,7 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
     CachedStatement writes;
     CO_RETURN_IF_ERROR(co_await settle_portals(writes));
   }
+  CO_RETURN_IF_ERROR(routines_->before_ddl(*d));
   // What earlier statements used must still be so when others are kept from changing it.
   std::map<Oid, uint64_t> used;
   if (writer_ == nullptr && statements_in_txn_ > 0 && catalog_ != nullptr) {

@@ -179,6 +179,19 @@ void Settings::commit() {
   log_.clear();
 }
 
+void Settings::take_back(size_t first, size_t last) {
+  for (size_t i = last; i-- > first;) {
+    const Change c = std::move(log_[i]);
+    const auto rest = log_.erase(log_.begin() + static_cast<ptrdiff_t>(i));
+    if (const auto later = std::ranges::find(rest, log_.end(), c.at, &Change::at);
+        later != log_.end())
+      later->current = c.current;
+    Value& v = values_[c.at];
+    const std::string& restored = v.session == c.session ? c.current : v.session;
+    if (std::exchange(v.current, restored) != restored) apply(c.at);
+  }
+}
+
 void Settings::rollback_to(size_t mark) {
   while (log_.size() > mark) {
     Change& c = log_.back();

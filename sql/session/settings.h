@@ -89,6 +89,8 @@ class Settings {
   void rollback() { rollback_to(0); }
   size_t mark() const { return log_.size(); }
   void rollback_to(size_t mark);
+  // Ends the local changes between two marks. What was set for the session since then stays.
+  void take_back(size_t first, size_t last);
 
   // Reported settings that changed since the last call, in order of the table.
   std::vector<std::pair<std::string_view, std::string>> take_reports();
@@ -111,8 +113,8 @@ class Settings {
     runtime::KeepAlive keep_alive;
     int64_t client_check_ms = 0;
     size_t statement_memory = 0;  // bytes; 0: no limit of its own
-    bool foreign_keys = true;  // checked and followed
-    int log_statements = 0;    // 1 ddl, 2 mod, 3 all
+    bool foreign_keys = true;     // checked and followed
+    int log_statements = 0;       // 1 ddl, 2 mod, 3 all
     int64_t log_min_duration_ms = -1;
     bool log_duration = false;
     bool logs() const { return log_statements > 0 || log_min_duration_ms >= 0 || log_duration; }

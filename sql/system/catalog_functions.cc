@@ -5,6 +5,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/comments.h"
 #include "sql/system/names.h"
+#include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
@@ -43,7 +44,8 @@ Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
   return find_type(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
 Result<Datum> function_is_visible(const CatalogReader&, Args a) {
-  return find_procedure(oid_of(a[0])) ? flag(true) : null();
+  const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
+  return f ? flag(!f->name.starts_with("quorate.")) : null();
 }
 Result<Datum> operator_is_visible(const CatalogReader&, Args a) {
   return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
@@ -86,6 +88,10 @@ Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
   for (const TablePtr& t : r.view().catalog().tables(r.view().database())) {
     for (const CheckDescriptor& c : t->checks)
       if (c.oid == oid) return text(check_definition(c, style));
+    for (const TriggerDescriptor& g : t->triggers)
+      if (g.constraint && g.oid == oid)
+        return text(fmt::format("TRIGGER{}{}", g.deferrable ? " DEFERRABLE" : "",
+                                g.initially_deferred ? " INITIALLY DEFERRED" : ""));
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       if (k.oid == oid) return text(foreign_key_definition(r.view(), *t, k));
     for (const IndexDescriptor& i : t->indexes)
@@ -277,7 +283,6 @@ constexpr Entry kCalls[] = {
     {"pg_get_ruledef", always_null},
     {"pg_get_serial_sequence", serial_sequence},
     {"pg_get_statisticsobjdef_columns", always_null},
-    {"pg_get_triggerdef", always_null},
     {"pg_get_userbyid", user_by_id},
     {"pg_get_viewdef", view_definition_of},
     {"pg_indexes_size", relation_size<Part::kIndexes>},
@@ -307,6 +312,7 @@ constexpr Entry kCalls[] = {
     {"to_regclass", to_reg<oid::kRegclass>},
     {"to_regnamespace", to_reg<oid::kRegnamespace>},
     {"to_regproc", to_reg<oid::kRegproc>},
+    {"to_regprocedure", to_reg<oid::kRegprocedure>},
     {"to_regrole", to_reg<oid::kRegrole>},
     {"to_regtype", to_regtype},
 };
@@ -362,6 +368,7 @@ CatalogReader::CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::
 
 Result<Datum> CatalogReader::call(Oid, std::string_view name, std::span<const Datum> args) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
+  if (auto answer = system::routine_function(*this, name, args)) return *answer;
   for (const system::Entry& e : system::kCalls)
     if (e.name == name) return e.call(*this, args);
   if (auto result = system::call_access_function(*this, name, args)) return *result;

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/routine.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -32,6 +33,7 @@ class CatalogView {
 
   const CatalogSnapshot& catalog() const { return catalog_; }
   Oid database() const { return database_; }
+  RoutinePath routines() const { return {catalog_, database_, path_}; }
   const std::vector<std::string>& path() const { return path_; }
 
   std::vector<SchemaName> schemas() const;

@@ -3,6 +3,7 @@
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/extensions.h"
+#include "sql/system/routines.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -17,6 +18,7 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
     visit(row_type_of(t.oid), kTypeClass, 0, t.comment);
   else
     visit(t.oid, kRelationClass, 0, t.comment);
+  for (const auto& g : t.triggers) visit(g.oid, kTriggerClass, 0, g.comment);
   for (const auto& c : t.columns)
     if (!c.dropped) visit(t.oid, kRelationClass, c.id, c.comment);
   for (const auto& i : t.indexes) {
@@ -36,6 +38,8 @@ void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentV
     for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);
   }
   for (const auto& t : catalog.tables(database)) visit_comments(*t, visit);
+  for (const auto& r : routines_in(catalog, database, 0))
+    visit(r->oid, catalog_of(r), 0, r->comment);
   for (const auto& s : catalog.sequences(database)) visit(s->oid, kRelationClass, 0, s->comment);
 }
 

@@ -101,15 +101,16 @@ Datum equality_operators(const TableDescriptor& table, const ForeignKeyDescripto
   return number_array(oid::kOid, operators);
 }
 
-void add_constraint(const Constraint& c, Rows* out) {
+void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* trigger = nullptr) {
   const ForeignKeyDescriptor* k = c.key;
   const Datum operators = k != nullptr ? equality_operators(*c.table, *k) : null();
   out->add({num(c.oid),
             text(c.name),
             num(c.domain != nullptr ? c.domain->parent : c.table->schema),
             letter(c.type),
-            flag(k != nullptr && k->deferrable != Deferrable::kNo),
-            flag(k != nullptr && k->deferrable == Deferrable::kInitiallyDeferred),
+            flag(trigger ? trigger->deferrable : k != nullptr && k->deferrable != Deferrable::kNo),
+            flag(trigger ? trigger->initially_deferred
+                         : k != nullptr && k->deferrable == Deferrable::kInitiallyDeferred),
             flag(c.validated),
             num(c.domain != nullptr ? 0 : c.table->oid),
             num(c.domain != nullptr ? c.domain->oid : 0),
@@ -156,6 +157,10 @@ std::vector<Constraint> constraints(const Source& s, const TableDescriptor& t) {
 }
 
 void fill_constraint(const Source& s, Rows* out) {
+  for (const TablePtr& t : s.catalog.tables(s.database))
+    for (const TriggerDescriptor& g : t->triggers)
+      if (g.constraint)
+        add_constraint({g.oid, g.name, 't', true, true, t.get(), 0, nullptr, {}, {}}, out, &g);
   for (const TablePtr& t : s.catalog.tables(s.database))
     for (const Constraint& c : constraints(s, *t)) add_constraint(c, out);
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))

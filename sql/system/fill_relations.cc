@@ -55,7 +55,8 @@ ClassFacts class_facts(const Relation& r) {
     f.checks = r.table->checks.size();
     f.has_index = std::any_of(r.table->indexes.begin(), r.table->indexes.end(),
                               [](const IndexDescriptor& i) { return i.oid != 0; });
-    f.triggers = !r.table->foreign_keys.empty() || !r.table->referenced_by.empty();
+    f.triggers = !r.table->triggers.empty() || !r.table->foreign_keys.empty() ||
+                 !r.table->referenced_by.empty();
     f.replica_identity = 'd';
   } else if (r.sequence) {
     f.columns = 3;

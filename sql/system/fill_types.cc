@@ -4,6 +4,7 @@
 #include "sql/system/catalog_view.h"
 #include "sql/system/extensions.h"
 #include "sql/system/io_functions.h"
+#include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/user_types.h"
@@ -166,6 +167,7 @@ void fill_proc(const Source& s, Rows* out) {
       add_procedure({f.oid, f.name.substr(kExtensionPrefix.size()), f.result, &f.args, 'f',
                      volatility_letter(f.volatility)},
                     out, e.schema);
+  add_user_procedures(s, out);
   for (const IoFunction& f : io_functions())
     if (find_function(f.oid) == nullptr)
       add_procedure({f.oid, f.name, f.result, &f.args, 'f', f.volatility}, out);
@@ -177,7 +179,8 @@ void fill_proc(const Source& s, Rows* out) {
     add_procedure({a.oid, a.name, a.result, &a.args, 'a', 'i', false}, out);
 }
 
-void fill_aggregate(const Source&, Rows* out) {
+void fill_aggregate(const Source& s, Rows* out) {
+  add_user_aggregates(s, out);
   for (const AggregateInfo& a : all_aggregates())
     out->add({num(a.oid),  letter('n'), num(0),      num(0), num(0),        num(0),
               num(0),      num(0),      num(0),      num(0), num(0),        flag(false),
@@ -189,7 +192,14 @@ void fill_aggregate(const Source&, Rows* out) {
 
 bool can_merge(const OperatorInfo& o) { return o.comparison == ComparisonKind::kEqual; }
 
-void fill_operator(const Source&, Rows* out) {
+void fill_operator(const Source& s, Rows* out) {
+  for (const RoutinePtr& r : routines_in(s.catalog, s.database, kUserOperatorClass)) {
+    const bool prefix = r->parameters.size() == 1;
+    out->add({num(r->oid), text(r->name), num(r->parent), num(r->ownership.owner),
+              letter(prefix ? 'l' : 'b'), flag(false), flag(false),
+              num(prefix ? 0 : r->parameters[0].type), num(r->parameters.back().type),
+              num(r->result), num(0), num(0), num(r->implementation), num(0), num(0)});
+  }
   for (const OperatorInfo& o : all_operators())
     out->add({num(o.oid), text(o.name), num(kPgCatalog), num(kSuperuser),
               letter(o.left == 0 ? 'l' : 'b'), flag(can_merge(o)), flag(can_merge(o)), num(o.left),
@@ -209,7 +219,10 @@ char context_letter(CastContext c) {
   return 'e';
 }
 
-void fill_cast(const Source&, Rows* out) {
+void fill_cast(const Source& s, Rows* out) {
+  for (const RoutinePtr& r : routines_in(s.catalog, s.database, kUserCastClass))
+    out->add({num(r->oid), num(r->parameters[0].type), num(r->result), num(r->implementation),
+              letter(context_letter(r->cast_context)), letter(r->implementation != 0 ? 'f' : 'i')});
   for (const CastInfo& c : all_casts())
     if (c.oid != 0)
       out->add({num(c.oid), num(c.source), num(c.target), num(c.function),
@@ -256,6 +269,8 @@ void fill_language(const Source&, Rows* out) {
   add(12, "internal", false);
   add(13, "c", false);
   add(14, "sql", true);
+  out->add({num(kPlpgsqlLanguage), text("plpgsql"), num(kSuperuser), flag(true), flag(true), num(0),
+            num(0), num(0), null()});
 }
 
 constexpr Filler kTypesFillers[] = {

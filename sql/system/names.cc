@@ -106,10 +106,17 @@ Result<Oid> resolve_relation(const CatalogView& view, const std::vector<std::str
   return r->oid;
 }
 
-Result<Oid> resolve_procedure(const std::vector<std::string>& parts) {
+std::vector<RoutinePtr> routines_named(const CatalogView& view,
+                                       const std::vector<std::string>& parts) {
+  return view.routines().find(parts.size() > 1 ? parts[parts.size() - 2] : "", parts.back());
+}
+
+Result<Oid> resolve_procedure(const CatalogView& view, const std::vector<std::string>& parts) {
   const bool elsewhere = parts.size() > 1 && parts[parts.size() - 2] != "pg_catalog";
   std::vector<ProcedureRef> found;
   if (!elsewhere) found = find_procedures(parts.back());
+  for (const RoutinePtr& r : routines_named(view, parts))
+    if (parts.size() > 1 || view.routines().is_visible(*r)) found.emplace_back().oid = r->oid;
   if (found.empty())
     return Status(StatusCode::kNotFound, sqlstate::kUndefinedFunction,
                   "function \"" + joined(parts) + "\" does not exist");
@@ -120,7 +127,7 @@ Result<Oid> resolve_procedure(const std::vector<std::string>& parts) {
 }
 
 // name(type, type)
-Result<Oid> resolve_signature(std::string_view text) {
+Result<Oid> resolve_signature(const CatalogView& view, std::string_view text) {
   const Status missing = Status(StatusCode::kNotFound, sqlstate::kUndefinedFunction,
                                 "function \"" + std::string(text) + "\" does not exist");
   const size_t open = text.find('(');
@@ -139,6 +146,9 @@ Result<Oid> resolve_signature(std::string_view text) {
     ASSIGN_OR_RETURN(Type type, parse_type_name(one));
     types.push_back(type.oid);
   }
+  for (const RoutinePtr& r : routines_named(view, parts))
+    if (r->input_types() == types && (parts.size() > 1 || view.routines().is_visible(*r)))
+      return r->oid;
   for (const ProcedureRef& f : find_procedures(parts.back()))
     if (std::equal(f.args->begin(), f.args->end(), types.begin(), types.end())) return f.oid;
   return missing;
@@ -156,13 +166,13 @@ std::string procedure_name(Oid oid) {
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
-  if (type == oid::kRegprocedure) return system::resolve_signature(name);
+  if (type == oid::kRegprocedure) return system::resolve_signature(view_, name);
   ASSIGN_OR_RETURN(std::vector<std::string> parts, system::split_name(name));
   switch (type) {
     case oid::kRegclass:
       return system::resolve_relation(view_, parts);
     case oid::kRegproc:
-      return system::resolve_procedure(parts);
+      return system::resolve_procedure(view_, parts);
     case oid::kRegnamespace:
       if (parts.size() > 1) return system::syntax_error();
       if (std::optional<system::SchemaName> s = view_.schema(parts[0])) return s->oid;
@@ -184,8 +194,17 @@ std::string CatalogReader::name_of(Oid type, Oid object) const {
       return r ? view_.display_name(*r) : std::string();
     }
     case oid::kRegproc:
+      if (const RoutinePtr r = find_routine(view_.catalog(), object)) {
+        const Result<Oid> found = system::resolve_procedure(view_, {r->name});
+        return (found.ok() && *found == object
+                    ? ""
+                    : quoted_identifier(view_.schema_name(r->parent)) + ".") +
+               quoted_identifier(r->name);
+      }
       return system::procedure_name(object);
     case oid::kRegprocedure: {
+      if (const RoutinePtr r = find_routine(view_.catalog(), object))
+        return view_.routines().signature(*r);
       std::optional<system::ProcedureRef> f = system::find_procedure(object);
       return f ? quoted_identifier(f->name) + "(" + system::argument_list(*f, ",") + ")"
                : std::string();

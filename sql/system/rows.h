@@ -31,6 +31,10 @@ class Rows {
     CHECK(values.size() == width_);
     rows_.emplace_back(values);
   }
+  void add_row(Row row) {
+    CHECK(row.size() == width_);
+    rows_.push_back(std::move(row));
+  }
   std::vector<Row> take() { return std::move(rows_); }
 
  private:

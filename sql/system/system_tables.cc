@@ -4,6 +4,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/cluster_info.h"
 #include "sql/system/cluster_tables.h"
+#include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/shapes.h"
 
@@ -86,11 +87,12 @@ class AllTables final : public SystemTables {
  public:
   AllTables() {
     std::map<std::string_view, Fill> own, information;
-    for (auto list : {relation_fillers(), constraint_fillers(), type_fillers(), server_fillers(),
-                      access_fillers()})
+    for (auto list : {relation_fillers(), constraint_fillers(), type_fillers(), routine_fillers(),
+                      server_fillers(), access_fillers()})
       for (const Filler& f : list) own.emplace(f.name, f.fill);
     for (const Filler& f : information_schema_fillers()) information.emplace(f.name, f.fill);
     for (const Filler& f : access_information_fillers()) information.emplace(f.name, f.fill);
+    for (const Filler& f : routine_information_fillers()) information.emplace(f.name, f.fill);
     add("pg_catalog", pg_catalog_shapes(), &own);
     add("information_schema", information_schema_shapes(), &information);
     std::map<std::string_view, Fill> none;

@@ -1,6 +1,7 @@
 #include "sql/system/user_types.h"
 
 #include "sql/catalog/dependency_graph.h"
+#include "sql/system/routines.h"
 #include "sql/system/views.h"
 
 namespace quorate::sql::system {
@@ -27,7 +28,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
   const auto add = [&](Oid cls, Oid object, ColumnId column, Oid on, char kind) {
     const Oid on_class = is_user_type(on)       ? kTypeClass
                          : s.catalog.schema(on) ? kNamespaceClass
-                         : s.catalog.object(on) ? kProcClass
+                         : s.catalog.object(on) ? catalog_of(find_routine(s.catalog, on))
                                                 : kRelationClass;
     depend->add({num(cls), num(object), num(column), num(on_class), num(on), num(0), letter(kind)});
   };
@@ -48,15 +49,20 @@ void add_type_dependencies(const Source& s, Rows* depend) {
   using Kind = ObjectPart::Kind;
   for (const Dependency& d : all_dependencies(s.catalog, s.database)) {
     const auto& [object, kind, id] = d.dependent;
-    if (!is_user_type(d.on) && !is_user_type(object)) continue;
-    if (kind == Kind::kCheck || kind == Kind::kIndex)
+    if (!is_user_type(d.on) && !is_user_type(object) && !find_routine(s.catalog, d.on) &&
+        !find_routine(s.catalog, object))
+      continue;
+    if (d.on == s.database) continue;
+    if (kind == Kind::kTrigger)
+      add(kTriggerClass, id, 0, d.on, 'n');
+    else if (kind == Kind::kCheck || kind == Kind::kIndex)
       add(kind == Kind::kCheck ? kConstraintClass : kRelationClass, id, 0, d.on, 'n');
     else if (kind == Kind::kDefault)
       add(kAttrdefClass, default_oid(object, id), 0, d.on, 'n');
     else
       add(is_user_type(object)      ? kTypeClass
           : s.catalog.table(object) ? kRelationClass
-                                    : kProcClass,
+                                    : catalog_of(find_routine(s.catalog, object)),
           object, id, d.on, 'n');
   }
 }

@@ -68,6 +68,24 @@ GRANT USAGE ON ALL SEQUENCES IN SCHEMA cellar TO guest;
 GRANT SELECT, UPDATE (label) ON parcel TO guest WITH GRANT OPTION;
 ALTER DEFAULT PRIVILEGES FOR ROLE keeper IN SCHEMA cellar GRANT SELECT ON TABLES TO guest;
 
+CREATE FUNCTION cellar.twice(n integer, by integer DEFAULT 2) RETURNS integer LANGUAGE sql IMMUTABLE STRICT RETURN (n * by);
+CREATE TABLE crate (size integer DEFAULT cellar.twice(3, 2) CHECK (cellar.twice(size, 2) > 0));
+CREATE INDEX ON crate (cellar.twice(size, 2));
+CREATE FUNCTION crates() RETURNS SETOF crate LANGUAGE sql SECURITY DEFINER ROWS 5 SET search_path = public, cellar AS 'TABLE crate';
+CREATE PROCEDURE pack(INOUT n integer) LANGUAGE plpgsql AS 'BEGIN INSERT INTO crate VALUES (n); END';
+CREATE FUNCTION grow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.size := NEW.size + 1; RETURN NEW; END';
+CREATE TRIGGER grow BEFORE INSERT OR UPDATE OF size ON crate FOR EACH ROW WHEN (NEW.size > 1) EXECUTE FUNCTION grow('it''s');
+CREATE CONSTRAINT TRIGGER late AFTER UPDATE ON crate DEFERRABLE FOR EACH ROW EXECUTE FUNCTION grow();
+ALTER TABLE crate DISABLE TRIGGER late;
+CREATE AGGREGATE product(integer) (SFUNC = cellar.twice, STYPE = integer, INITCOND = '1');
+CREATE OPERATOR ** (FUNCTION = cellar.twice, LEFTARG = integer, RIGHTARG = integer);
+CREATE CAST (text AS crate) WITH INOUT AS ASSIGNMENT;
+COMMENT ON FUNCTION crates IS 'All of them';
+COMMENT ON TRIGGER grow ON crate IS 'One more';
+ALTER FUNCTION crates OWNER TO keeper;
+REVOKE EXECUTE ON PROCEDURE pack FROM PUBLIC;
+INSERT INTO crate DEFAULT VALUES;
+
 INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
 INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
 INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);

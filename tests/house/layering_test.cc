@@ -60,7 +60,7 @@ const std::vector<Room>& rooms() {
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/descriptor",
            "range/row_view"},
           {"sql/catalog/", "sql/parse/", "sql/analyze/", "sql/eval/", "sql/plan/", "sql/exec/",
-           "sql/schema/", "sql/system/", "sql/session/", "sql/testing/", "sql/"});
+           "sql/schema/", "sql/system/", "sql/routine/", "sql/session/", "sql/testing/", "sql/"});
     Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
                        "txn/",  "values/",  "sql/",     "pgwire/"};
     t.push_back({"node/", product});

@@ -22,6 +22,8 @@ class MapTransaction : public Transaction {
   }
 
   Task<Status> admit(runtime::CancelToken) override { co_return Status(); }
+  void suspend_statement(bool own_writes) override { buffer_.suspend_statement(own_writes); }
+  void resume_statement() override { buffer_.resume_statement(); }
   void begin_statement() override {
     statement_seen_ = false;
     buffer_.begin_statement();

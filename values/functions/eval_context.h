@@ -20,6 +20,19 @@ struct SettingRow {
   std::string boot_value, reset_value;
 };
 
+struct EvalContext;
+class RowGenerator;
+
+// Calls the routines of users (sql/routine). The last argument is the routine's OID.
+class RoutineCalls {
+ public:
+  virtual ~RoutineCalls() = default;
+  virtual Result<Datum> call(const EvalContext& caller, std::span<const Datum> args) = 0;
+  virtual Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
+                                                         std::span<const Datum> args) = 0;
+  virtual int32_t trigger_depth() const = 0;
+};
+
 // What only a session can answer. Implemented by sql/session (and by small fakes in tests); never
 // blocks. Where an answer needs the cluster (a sequence's next value that is not reserved yet) the
 // method returns StatusCode::kUnavailable; the executor then awaits what is missing and evaluates
@@ -27,6 +40,7 @@ struct SettingRow {
 class SessionFunctions {
  public:
   virtual ~SessionFunctions() = default;
+  RoutineCalls* routines = nullptr;
 
   // Microseconds since 2000-01-01 UTC, now: clock_timestamp().
   virtual int64_t clock_micros() = 0;

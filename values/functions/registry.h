@@ -193,4 +193,17 @@ Result<ResolvedAggregate> resolve_aggregate(std::string_view name, std::span<con
 // cannot be matched`.
 Result<Oid> common_type(std::string_view what, std::span<const Oid> types);
 
+// --- the same rules for functions that are not in these tables ---
+
+std::span<const FunctionInfo* const> functions_named(std::string_view name);
+// One for each of so many arguments; none if the function does not take them.
+std::optional<std::vector<Oid>> parameter_types(const FunctionInfo& f, size_t count,
+                                                bool variadic_call);
+// The positions of the best ones. Each signature has one type an argument.
+std::vector<size_t> choose_signature(const std::vector<std::vector<Oid>>& signatures,
+                                     std::span<const Oid> args);
+// Replaces polymorphic types: gives the result's type, and the arguments' in `settled`.
+Result<Oid> settle_signature(std::span<const Oid> signature, std::span<const Oid> args, Oid result,
+                             std::vector<Oid>* settled);
+
 }  // namespace quorate::sql

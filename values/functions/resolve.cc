@@ -536,4 +536,43 @@ Result<Oid> common_type(std::string_view what, std::span<const Oid> types) {
   return chosen == oid::kUnknown ? oid::kText : chosen;
 }
 
+std::span<const FunctionInfo* const> functions_named(std::string_view name) {
+  const auto it = registry_index().functions_by_name.find(name);
+  if (it == registry_index().functions_by_name.end()) return {};
+  return it->second;
+}
+
+std::optional<std::vector<Oid>> parameter_types(const FunctionInfo& f, size_t count,
+                                                bool variadic_call) {
+  std::optional<Candidate> c = lay_out(f, count, variadic_call);
+  if (!c) return std::nullopt;
+  return std::move(c->params);
+}
+
+std::vector<size_t> choose_signature(const std::vector<Types>& signatures,
+                                     std::span<const Oid> args) {
+  std::vector<Candidate> list;
+  for (const Types& s : signatures) list.push_back({&s, s});
+  if (const Candidate* c = exact(list, args)) return {static_cast<size_t>(c - list.data())};
+  list = applicable(list, args);
+  choose(&list, args);
+  std::vector<size_t> out;
+  for (const Candidate& c : list)
+    out.push_back(static_cast<size_t>(static_cast<const Types*>(c.row) - signatures.data()));
+  return out;
+}
+
+Result<Oid> settle_signature(std::span<const Oid> signature, std::span<const Oid> args, Oid result,
+                             Types* settled) {
+  const auto bound =
+      signature.size() == args.size() ? bind_polymorphic(signature, args) : std::nullopt;
+  if (!bound)
+    return invalid_argument("arguments of polymorphic types are not all alike",
+                            sqlstate::kDatatypeMismatch);
+  RETURN_IF_ERROR(settle(signature, args, result, settled, &result));
+  if (result != 0) return result;
+  return not_found("could not find array type for data type " +
+                   format_type(bound->element != 0 ? bound->element : bound->compatible));
+}
+
 }  // namespace quorate::sql

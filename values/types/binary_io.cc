@@ -179,6 +179,7 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
       RETURN_IF_ERROR(check_utf8(in.substr(1)));
       return json_path_input(in.substr(1));
     case oid::kText:
+    case oid::kRefcursor:
     case oid::kVarchar:
     case oid::kBpchar:
     case oid::kName:

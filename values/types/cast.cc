@@ -471,12 +471,23 @@ Result<Datum> fit_string(Type target, bool is_explicit, Datum v) {
 
 std::span<const CastInfo> all_casts() { return kCasts; }
 
+// The analyzer makes such a cast a call, except for the elements of an array.
+static Result<Datum> through_user_function(const IoContext&, Type, Type, bool, const Datum&) {
+  return unimplemented("a user-defined cast function in this place");
+}
+
 std::optional<CastPath> find_cast(Oid source, Oid target, CastContext context) {
   if (source == target)
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'b', nullptr}};
   if (source == oid::kUnknown)
     return CastPath{CastInfo{0, source, target, 0, CastContext::kImplicit, 'i', from_literal}};
   if (is_domain(source) || is_domain(target)) return find_domain_cast(source, target, context);
+  if ((is_user_type(source) || is_user_type(target)) && TypeScope::current() != nullptr) {
+    if (std::optional<CastInfo> own = TypeScope::current()->cast(source, target)) {
+      own->fn = own->function != 0 ? through_user_function : through_text;
+      return own->context <= context ? std::optional(CastPath{*own}) : std::nullopt;
+    }
+  }
   if (is_row_type(source) && is_row_type(target)) return find_row_cast(source, target);
   if (const CastInfo* c = listed_cast(source, target)) {
     if (c->context > context) return std::nullopt;

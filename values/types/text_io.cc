@@ -82,6 +82,7 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
     case oid::kNumeric:
       return numeric_input(text, type.typmod);
     case oid::kText:
+    case oid::kRefcursor:
     case oid::kUnknown:
     case oid::kCstring:
     case oid::kXml:

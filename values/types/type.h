@@ -50,6 +50,7 @@ inline constexpr Oid kRecord = 2249, kCstring = 2275, kAny = 2276, kAnyArray = 2
                      kUuid = 2950, kAnyEnum = 3500, kJsonb = 3802;
 inline constexpr Oid kRegnamespace = 4089, kRegrole = 4096, kXid8 = 5069, kAnyCompatible = 5077,
                      kAnyCompatibleArray = 5078, kAnyCompatibleNonArray = 5079;
+inline constexpr Oid kRefcursor = 1790;
 // Arrays.
 inline constexpr Oid kXmlArray = 143, kJsonArray = 199, kXid8Array = 271, kBoolArray = 1000,
                      kByteaArray = 1001, kCharArray = 1002, kNameArray = 1003, kInt2Array = 1005,

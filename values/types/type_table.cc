@@ -101,6 +101,8 @@ constexpr TypeInfo kTypes[] = {
     {1562, "varbit", "bit varying", 1563, 0, 'V', true, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "varbit_"},
     {1563, "_varbit", "bit varying[]", 0, 1562, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {1700, "numeric", "numeric", 1231, 0, 'N', false, -1, false, 'i', 'b', 'm', 0, Rep::kBytes, "numeric_"},
+    {1790, "refcursor", "refcursor", 2201, 0, 'U', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "text"},
+    {2201, "_refcursor", "refcursor[]", 0, 1790, 'A', false, -1, false, 'i', 'b', 'x', 0, Rep::kBytes, "array_"},
     {2202, "regprocedure", "regprocedure", 2207, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regprocedure"},
     {2203, "regoper", "regoper", 2208, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regoper"},
     {2204, "regoperator", "regoperator", 2209, 0, 'N', false, 4, true, 'i', 'b', 'p', 0, Rep::kInt, "regoperator"},

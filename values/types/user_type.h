@@ -44,6 +44,8 @@ class TypeCatalog {
   virtual std::optional<RowFields> fields(Oid type) const = 0;
   // The type below all domains.
   virtual std::optional<Type> base(Oid domain) const = 0;
+  // One made by CREATE CAST, without its `fn`.
+  virtual std::optional<CastInfo> cast(Oid, Oid) const { return std::nullopt; }
   // A row may hold a label that is newer than the reader's catalog.
   virtual EnumLabels newest_labels(Oid type) const { return labels(type); }
   // The constraints of the domain and of those below it. Only a session can check them.

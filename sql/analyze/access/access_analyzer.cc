@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/analyze/access/access_statement.h"
+#include "sql/analyze/routine/statement.h"
 #include "values/types/text_io.h"
 #include "values/types/user_oid.h"
 
@@ -30,6 +31,8 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION, AclKind::kRoutine, "function"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE, AclKind::kRoutine, "procedure"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE, AclKind::kRoutine, "routine"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR, AclKind::kRoutine, "operator"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TYPE, AclKind::kType, "type"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN, AclKind::kType, "domain"}};
 
@@ -209,8 +212,10 @@ class AccessAnalyzer {
         return database(string_of(&n));
       case AclKind::kType:
         return type(what, n);
-      case AclKind::kRoutine:
-        return unimplemented("changing the owner or privileges of a built-in function");
+      case AclKind::kRoutine: {
+        ASSIGN_OR_RETURN(const RoutinePtr r, analyze_routine_name(n, what.type, a_));
+        return r->oid;
+      }
       default:
         return relation(*n.range_var, what.type);
     }

@@ -1,6 +1,7 @@
 #include "sql/analyze/access/access_list.h"
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/routines.h"
 #include "sql/catalog/privileges.h"
 
 namespace quorate::sql {
@@ -41,6 +42,10 @@ void AccessList::need(Entry entry, uint32_t privilege, ColumnId column) {
     Use& use = entries_[entry - 1];
     use.needs[column] |= privilege;
     if (privilege == privilege::kSelect || !use.table || !use.table->view) return;
+    if (has_instead_trigger(*use.table, privilege == privilege::kInsert   ? Command::kInsert
+                                        : privilege == privilege::kUpdate ? Command::kUpdate
+                                                                          : Command::kDelete))
+      return;
     if (column != 0)
       column = column <= use.base_columns.size() ? use.base_columns[column - 1] : kRowidColumn;
   }

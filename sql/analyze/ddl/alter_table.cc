@@ -114,6 +114,20 @@ TablePtr DdlAnalyzer::with_column(const TableDescriptor& table, const ColumnDefi
 Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const TablePtr& table) {
   bool cascade = c.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
   switch (c.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrig:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigUser:
+      return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kOrigin});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableTrigAll:
+      return AlterAction(SetTriggerMode{"", TriggerMode::kOrigin, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrig:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigUser:
+      return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kDisabled});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableTrigAll:
+      return AlterAction(SetTriggerMode{"", TriggerMode::kDisabled, true});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysTrig:
+      return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kAlways});
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaTrig:
+      return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kReplica});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
       return add_column(c, table);
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/routine/statement.h"
 
 namespace quorate::sql {
 
@@ -66,6 +67,8 @@ std::vector<std::string> DdlAnalyzer::strings(Node* const* items, size_t n) {
 }
 
 Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& analyzer) {
+  if (auto routine = analyze_routine_ddl(parsed, analyzer); !routine.ok() || *routine)
+    return routine;
   return DdlAnalyzer(parsed, analyzer).run();
 }
 

@@ -3,6 +3,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/routines.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {
@@ -20,6 +21,9 @@ class Authorizer {
 
   Status operator()(const AccessChange&) const { return {}; }  // its steps check
   Status operator()(const DropTemporary&) const { return {}; }
+  Status operator()(const RoutineChange& s) const {
+    return authorize_routine_change(data_, c_, *s.statement);
+  }
   Status operator()(const SplitAt& s) const { return own(s.table->oid); }
 
   Status operator()(const CreateTable& s) const {

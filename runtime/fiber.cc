@@ -1,0 +1,164 @@
+#include "runtime/fiber.h"
+
+#include <sys/mman.h>
+#include <ucontext.h>
+
+#include <vector>
+
+#include "base/defect.h"
+
+#if defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/asan_interface.h>
+#elif defined(__SANITIZE_THREAD__)
+#include <sanitizer/tsan_interface.h>
+#endif
+
+namespace quorate::runtime {
+
+struct Fiber::State {
+  struct Side {
+    ucontext_t context;
+    const void* bottom = nullptr;  // these three are for the sanitizers
+    size_t size = 0;
+    void* identity = nullptr;
+  };
+  std::function<void()> body;
+  char* stack = nullptr;
+  Side own, caller;
+  task_internal::PromiseBase* awaited = nullptr;
+  std::exception_ptr thrown;
+  bool done = false, abandoned = false, went_deep = false;
+};
+
+namespace {
+
+constexpr size_t kStackGuardBytes = 256u << 10;
+// A thread keeps a few stacks of which little was used.
+constexpr size_t kSpareStacksMax = 64, kShallowStackBytes = 256u << 10;
+
+struct SpareStacks {
+  std::vector<char*> stacks;
+  ~SpareStacks() {
+    for (char* stack : stacks) munmap(stack, Fiber::kStackBytes);
+  }
+};
+thread_local SpareStacks spare_stacks;
+thread_local Fiber::State* running_fiber = nullptr;
+
+char* take_stack() {
+  if (!spare_stacks.stacks.empty()) {
+    char* stack = spare_stacks.stacks.back();
+    spare_stacks.stacks.pop_back();
+    return stack;
+  }
+  void* stack = mmap(nullptr, Fiber::kStackBytes, PROT_READ | PROT_WRITE,
+                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
+  if (stack == MAP_FAILED) return nullptr;
+  madvise(stack, Fiber::kStackBytes, MADV_NOHUGEPAGE);
+  if (mprotect(stack, kStackGuardBytes, PROT_NONE) == 0) return static_cast<char*>(stack);
+  munmap(stack, Fiber::kStackBytes);
+  return nullptr;
+}
+
+void switch_stack(Fiber::State::Side* from, Fiber::State::Side* to,
+                  [[maybe_unused]] bool for_good = false) {
+#if defined(__SANITIZE_ADDRESS__)
+  __sanitizer_start_switch_fiber(for_good ? nullptr : &from->identity, to->bottom, to->size);
+#elif defined(__SANITIZE_THREAD__)
+  from->identity = __tsan_get_current_fiber();
+  if (to->identity == nullptr) to->identity = __tsan_create_fiber(0);
+  __tsan_switch_to_fiber(to->identity, 0);
+#endif
+  swapcontext(&from->context, &to->context);
+#if defined(__SANITIZE_ADDRESS__)
+  __sanitizer_finish_switch_fiber(from->identity, &to->bottom, &to->size);
+#endif
+}
+
+void fiber_main() {
+  Fiber::State* s = running_fiber;
+#if defined(__SANITIZE_ADDRESS__)
+  __sanitizer_finish_switch_fiber(nullptr, &s->caller.bottom, &s->caller.size);
+#endif
+  try {
+    s->body();
+  } catch (...) {
+    s->thrown = std::current_exception();
+  }
+  s->done = true;
+  switch_stack(&s->own, &s->caller, true);
+}
+
+void enter_fiber(Fiber::State* s) {
+  Fiber::State* const before = std::exchange(running_fiber, s);
+  switch_stack(&s->caller, &s->own);
+  running_fiber = before;
+}
+
+// Apart, because getcontext() counts as returning twice.
+[[gnu::noinline]] void read_context(ucontext_t* context) { getcontext(context); }
+
+}  // namespace
+
+bool task_internal::wait_on_fiber(PromiseBase* awaited) {
+  Fiber::State* const s = running_fiber;
+  if (s == nullptr || s->abandoned) return false;
+  s->awaited = awaited;
+  switch_stack(&s->own, &s->caller);
+  return !s->abandoned;
+}
+
+Fiber::Fiber(std::function<void()> body) : state_(std::make_unique<State>()) {
+  State& s = *state_;
+  s.body = std::move(body);
+  s.stack = take_stack();
+  if (s.stack == nullptr) return;
+  read_context(&s.own.context);
+  s.own.bottom = s.own.context.uc_stack.ss_sp = s.stack;
+  s.own.size = s.own.context.uc_stack.ss_size = kStackBytes;
+  makecontext(&s.own.context, fiber_main, 0);
+}
+
+Fiber::~Fiber() {
+  State& s = *state_;
+  if (s.stack == nullptr) return;
+  // The coroutines on the stack now suspend, and the innermost wait() throws.
+  s.abandoned = true;
+  if (s.awaited != nullptr && !s.done) enter_fiber(&s);
+#if defined(__SANITIZE_ADDRESS__)
+  ASAN_UNPOISON_MEMORY_REGION(s.stack + kStackBytes - kShallowStackBytes, kShallowStackBytes);
+#elif defined(__SANITIZE_THREAD__)
+  if (s.own.identity != nullptr) __tsan_destroy_fiber(s.own.identity);
+#endif
+  if (s.went_deep || spare_stacks.stacks.size() >= kSpareStacksMax)
+    munmap(s.stack, kStackBytes);
+  else
+    spare_stacks.stacks.push_back(s.stack);
+}
+
+bool Fiber::valid() const { return state_->stack != nullptr; }
+
+bool Fiber::run() {
+  enter_fiber(state_.get());
+  if (state_->thrown) std::rethrow_exception(state_->thrown);
+  return state_->done;
+}
+
+Fiber::Ready Fiber::ready() const { return {state_->awaited}; }
+
+bool Fiber::inside() { return running_fiber != nullptr; }
+
+size_t Fiber::stack_left() {
+  const auto left =
+      static_cast<size_t>(static_cast<char*>(__builtin_frame_address(0)) - running_fiber->stack);
+  running_fiber->went_deep |= left < kStackBytes - kShallowStackBytes;
+  return left;
+}
+
+// A Defect is what passes through a statement's coroutines without being handled.
+void Fiber::unwind() { throw Defect(place_of(__FILE__, __LINE__), "a wait has no fiber"); }
+
+Fiber::Outside::Outside() : left_(std::exchange(running_fiber, nullptr)) {}
+Fiber::Outside::~Outside() { running_fiber = left_; }
+
+}  // namespace quorate::runtime

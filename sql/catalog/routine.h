@@ -1,0 +1,134 @@
+// Functions, procedures and aggregates of users, and their operators and casts, which are other
+// ways to call a function. A cast belongs to its database. Frozen: on disk. The letters are pg_proc's.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/object.h"
+#include "values/types/cast.h"
+
+namespace quorate::sql {
+
+enum class RoutineKind : char {
+  kFunction = 'f',
+  kProcedure = 'p',
+  kAggregate = 'a',
+  kOperator = 'o',
+  kCast = 'c'
+};
+enum class Language : char { kSql = 's', kPlpgsql = 'p', kInternal = 'i' };
+enum class ParameterMode : char {
+  kIn = 'i',
+  kOut = 'o',
+  kInOut = 'b',
+  kVariadic = 'v',
+  kTable = 't'
+};
+
+struct RoutineParameter {
+  std::string name;
+  Oid type = 0;
+  ParameterMode mode = ParameterMode::kIn;
+  std::string default_sql;
+
+  bool is_input() const { return mode != ParameterMode::kOut && mode != ParameterMode::kTable; }
+  bool is_output() const { return mode != ParameterMode::kIn && mode != ParameterMode::kVariadic; }
+
+  template <class A>
+  void serialize(A& a) {
+    a(name, type, mode, default_sql);
+  }
+};
+
+struct AggregateDefinition {
+  Oid state_type = 0, transition = 0, final_function = 0, combine = 0;
+  std::optional<std::string> initial;
+  bool final_extra = false;
+
+  template <class A>
+  void serialize(A& a) {
+    a(state_type, transition, final_function, combine, initial, final_extra);
+  }
+};
+
+struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
+  RoutineKind routine_kind = RoutineKind::kFunction;
+  Language language = Language::kSql;
+  std::vector<RoutineParameter> parameters;
+  Oid result = 0;
+  bool returns_set = false;
+  char volatility = 'v', parallel = 'u';
+  bool strict = false, security_definer = false, leakproof = false;
+  std::string cost = "100", rows = "1000";
+  std::vector<std::pair<std::string, std::string>> settings;  // SET clauses
+  // What stands in quotes, behind RETURN, or between BEGIN ATOMIC and END.
+  std::string body;
+  enum class Form : char { kQuoted = 'q', kReturn = 'r', kAtomic = 'a' } form = Form::kQuoted;
+  AggregateDefinition aggregate;
+  Oid implementation = 0;  // the function of an operator or cast; 0: WITH INOUT
+  CastContext cast_context = CastContext::kExplicit;
+
+  bool is_procedure() const { return routine_kind == RoutineKind::kProcedure; }
+  bool is_aggregate() const { return routine_kind == RoutineKind::kAggregate; }
+  bool is_operator() const { return routine_kind == RoutineKind::kOperator; }
+  bool is_cast() const { return routine_kind == RoutineKind::kCast; }
+  std::vector<Oid> input_types() const;
+  const char* noun() const {
+    return is_procedure()   ? "procedure"
+           : is_aggregate() ? "aggregate"
+           : is_operator()  ? "operator"
+           : is_cast()      ? "cast"
+                            : "function";
+  }
+  std::string description(const std::string& shown) const override;
+  // Whether the result is a record of the output parameters.
+  bool returns_outputs() const;
+
+  template <class A>
+  void serialize(A& a) {
+    serialize_object(a);
+    a(routine_kind, language, parameters, result, returns_set, volatility, parallel, strict,
+      security_definer, leakproof, cost, rows, settings, body, form, aggregate, implementation,
+      cast_context);
+  }
+};
+using RoutinePtr = std::shared_ptr<const RoutineDescriptor>;
+
+inline RoutinePtr find_routine(const CatalogSnapshot& catalog, Oid oid) {
+  return object_as<RoutineDescriptor>(catalog.object(oid));
+}
+
+std::string cast_name(Oid source, Oid target);
+// One of its types is a user type. Null: there is none.
+RoutinePtr find_user_cast(const CatalogSnapshot& catalog, Oid source, Oid target);
+
+// Where names are looked up.
+struct RoutinePath {
+  const CatalogSnapshot& catalog;
+  Oid database;
+  const std::vector<std::string>& schemas;
+
+  // In the order of the path. `schema` empty: all of the path but the temporary one.
+  std::vector<RoutinePtr> find(std::string_view schema, std::string_view name,
+                               bool operators = false) const;
+  bool is_visible(const RoutineDescriptor& r) const;
+  // Quoted, and qualified where the path does not find it.
+  std::string name(const RoutineDescriptor& r) const;
+  // "f(integer,text)"
+  std::string signature(const RoutineDescriptor& r) const;
+  // A stored expression with the names of the routines that it calls.
+  std::string shown(std::string_view sql) const;
+};
+
+std::string type_list(std::span<const Oid> types, std::string_view separator);
+
+// Stored expressions call a routine by this prefix and its oid, so they follow a rename and don't
+// depend on the search path.
+inline constexpr std::string_view kStoredRoutinePrefix = "pg_routine_";
+// 0 for other names.
+Oid stored_routine(std::string_view name);
+std::vector<Oid> routines_called(std::string_view stored_sql);
+
+}  // namespace quorate::sql

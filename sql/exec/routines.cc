@@ -1,0 +1,59 @@
+#include "sql/exec/routines.h"
+
+#include <algorithm>
+#include <set>
+
+#include "values/types/user_type.h"
+
+namespace quorate::sql {
+namespace {
+
+// A TypeScope that is open on the fiber is set aside with it.
+bool run_with_types(runtime::Fiber* fiber, const TypeCatalog** types) {
+  const TypeScope scope(*types);
+  const bool done = fiber->run();
+  *types = TypeScope::current();
+  return done;
+}
+
+runtime::Task<Status> on_new_fiber(runtime::Task<Status> task) {
+  Status result;
+  runtime::Fiber fiber([&result, &task] { result = runtime::Fiber::wait(std::move(task)); });
+  if (!fiber.valid()) co_return resource_exhausted("out of memory", sqlstate::kOutOfMemory);
+  const TypeCatalog* types = nullptr;
+  while (!run_with_types(&fiber, &types)) co_await fiber.ready();
+  co_return result;
+}
+
+void add_tables_written(const TableWrite& write, std::set<Oid>* out) {
+  out->insert(write.table->oid);
+  for (const ParentStep& step : write.parents) out->insert(step.parent->oid);
+  for (const ChildStep& step : write.children) out->insert(step.child->oid);
+  for (const auto& other : write.others) add_tables_written(*other, out);
+}
+
+void add_tables_used(const PlanNode& node, std::set<Oid>* out) {
+  if (node.table) out->insert(node.table->oid);
+  if (node.write) add_tables_written(*node.write, out);
+  if (node.cte_plan) add_tables_used(*node.cte_plan, out);
+  for (const PlanPtr& child : node.children) add_tables_used(*child, out);
+  for (const SubPlan& sub : node.subplans) add_tables_used(*sub.plan, out);
+}
+
+}  // namespace
+
+runtime::Task<Status> on_fiber(runtime::Task<Status> task) {
+  if (runtime::Fiber::inside()) return task;
+  return on_new_fiber(std::move(task));
+}
+
+bool Routines::uses_table(Oid table) const {
+  std::set<Oid> used;
+  for (const auto& [plan, context] : executions) {
+    add_tables_used(*plan->root, &used);
+    for (const SubPlan& sub : plan->init_plans) add_tables_used(*sub.plan, &used);
+  }
+  return used.contains(table);
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,68 @@
+// What the executor needs of the routines of users (sql/routine).
+//
+// A routine is called like any function, and may wait in there. So a statement that can reach one
+// runs on a fiber (runtime/fiber.h). Other statements never do.
+#pragma once
+
+#include "runtime/fiber.h"
+#include "sql/exec/execution.h"
+
+namespace quorate::sql {
+
+// Runs the task on the present fiber, or else on a new one.
+runtime::Task<Status> on_fiber(runtime::Task<Status> task);
+
+// Rows have the table's columns, dropped ones included; empty where the event has none.
+struct TriggerCall {
+  using Rows = std::vector<std::vector<Datum>>;
+  const TableDescriptor* table = nullptr;
+  const TriggerDescriptor* trigger = nullptr;
+  TriggerEvent event = TriggerEvent::kInsert;
+  std::span<const Datum> old_row = {}, new_row = {};
+  const Rows *old_rows = nullptr, *new_rows = nullptr;  // transition tables
+};
+
+// One a session.
+class Routines : public RoutineCalls {
+ public:
+  // False if the function returned null. Else its row is put into `result`, if that has room.
+  virtual Result<bool> fire(const TriggerCall& call, std::span<Datum> result) = 0;
+
+  size_t depth = 0;  // calls in progress
+  // How many statements inside routines have written each table.
+  std::map<Oid, uint64_t> writers;
+  // Unfinished executions that call routines or run in one.
+  std::vector<std::pair<const Plan*, ExecContext*>> executions;
+
+  bool uses_table(Oid table) const;
+};
+
+// An entry of Routines::executions.
+class ActiveExecution {
+ public:
+  ActiveExecution(const Plan& plan, ExecContext& context) : entry_(&plan, &context) {
+    context.routines->executions.push_back(entry_);
+  }
+  ~ActiveExecution() { std::erase(entry_.second->routines->executions, entry_); }
+  ActiveExecution(const ActiveExecution&) = delete;
+
+ private:
+  const std::pair<const Plan*, ExecContext*> entry_;
+};
+
+// While it lives, reads see all that the transaction has written so far. Null: does nothing.
+class NewestRows {
+ public:
+  explicit NewestRows(txn::Transaction* txn) : txn_(txn) {
+    if (txn_ != nullptr) txn_->suspend_statement(true);
+  }
+  ~NewestRows() {
+    if (txn_ != nullptr) txn_->resume_statement();
+  }
+  NewestRows(const NewestRows&) = delete;
+
+ private:
+  txn::Transaction* txn_;
+};
+
+}  // namespace quorate::sql

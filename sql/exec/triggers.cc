@@ -1,0 +1,210 @@
+#include "sql/exec/triggers.h"
+
+#include <algorithm>
+
+#include "sql/exec/deferred_checks.h"
+#include "sql/exec/row_writer.h"
+
+namespace quorate::sql {
+
+TableTriggers::TableTriggers(const TableWrite& write, ExecContext& context)
+    : write_(write),
+      context_(context),
+      width_(static_cast<uint32_t>(write.table->columns.size())),
+      queue_(context, 2 * width_ + 2),
+      held_(context.memory) {}
+
+bool TableTriggers::interrupts_inserts() const {
+  return std::ranges::any_of(write_.triggers, [](const TriggerStep& s) {
+    return s.trigger->for_each_row && s.trigger->fires_on(TriggerEvent::kInsert) &&
+           (s.trigger->timing != TriggerTiming::kAfter || s.when.valid());
+  });
+}
+
+Result<bool> TableTriggers::applies(const TriggerStep& step, TriggerEvent event, Row old,
+                                    Row row) const {
+  if (!step.trigger->fires_on(event)) return false;
+  if (event == TriggerEvent::kUpdate && !step.columns.empty() &&
+      std::ranges::none_of(step.columns, [&](ColumnId id) { return assigned_.contains(id); }))
+    return false;
+  if (!step.when.valid()) return true;
+  Frame frame, new_frame;
+  frame.row = old;
+  frame.context = context_.eval;
+  frame.outer = &new_frame;
+  new_frame.row = row;
+  const bool holds = step.when.holds(frame);
+  RETURN_IF_ERROR(frame.error);
+  return holds;
+}
+
+TriggerCall TableTriggers::call(const TriggerStep& step, TriggerEvent event, Row old, Row row) {
+  return {write_.table.get(), step.trigger, event, old, row, &old_rows_[event], &new_rows_[event]};
+}
+
+Status TableTriggers::fire_statement(TriggerTiming timing, TriggerEvent event) {
+  for (const TriggerStep& step : write_.triggers) {
+    if (step.trigger->for_each_row || step.trigger->timing != timing) continue;
+    ASSIGN_OR_RETURN(const bool fires, applies(step, event, {}, {}));
+    if (fires) RETURN_IF_ERROR(context_.routines->fire(call(step, event, {}, {}), {}));
+  }
+  return {};
+}
+
+Status TableTriggers::begin(uint8_t events, const std::vector<uint32_t>& assigned) {
+  using enum TriggerEvent;
+  assigned_.clear();
+  for (uint32_t at : assigned) assigned_.insert(write_.table->columns[at].id);
+  for (const TriggerEvent event : {kInsert, kUpdate, kDelete, kTruncate})
+    if (events & ~begun_ & static_cast<uint8_t>(event))
+      RETURN_IF_ERROR(fire_statement(TriggerTiming::kBefore, event));
+  begun_ |= events;
+  return {};
+}
+
+Result<bool> TableTriggers::before(TriggerEvent event, Row old, std::span<Datum> row) {
+  for (const TriggerStep& step : write_.triggers) {
+    if (!step.trigger->for_each_row || step.trigger->timing == TriggerTiming::kAfter) continue;
+    ASSIGN_OR_RETURN(const bool fires, applies(step, event, old, row));
+    if (!fires) continue;
+    ASSIGN_OR_RETURN(const bool kept, context_.routines->fire(call(step, event, old, row), row));
+    if (!kept) return false;
+  }
+  return true;
+}
+
+Status TableTriggers::keep(Row row, TriggerCall::Rows* rows) {
+  std::vector<Datum>& kept = rows->emplace_back();
+  size_t bytes = sizeof kept;
+  for (size_t i = 0; i < width_; ++i)
+    if (!write_.table->columns[i].dropped)
+      bytes += sizeof(Datum) + kept.emplace_back(row[i].own()).heap_bytes();
+  return held_.need(2 * bytes);  // a scan copies them
+}
+
+Status TableTriggers::after(TriggerEvent event, Row old, Row row) {
+  bool keeps_old = false, keeps_new = false;
+  for (const TriggerStep& step : write_.triggers) {
+    const TriggerDescriptor& t = *step.trigger;
+    if (t.timing != TriggerTiming::kAfter || !t.fires_on(event)) continue;
+    keeps_old |= !t.old_table.empty();
+    keeps_new |= !t.new_table.empty();
+    if (!t.for_each_row) continue;
+    ASSIGN_OR_RETURN(const bool fires, applies(step, event, old, row));
+    if (!fires) continue;
+    std::vector<Datum> entry(2 * width_);
+    if (!old.empty()) std::copy_n(old.begin(), width_, entry.begin());
+    if (!row.empty()) std::copy_n(row.begin(), width_, entry.begin() + width_);
+    const Deferral deferral{
+        t.initially_deferred ? Deferrable::kInitiallyDeferred : Deferrable::kInitiallyImmediate,
+        0,
+        t.oid,
+        {}};
+    if (t.deferrable && context_.deferred->is_deferred(deferral)) {
+      RETURN_IF_ERROR(context_.deferred->add_trigger(*write_.table, t.oid, event, entry));
+      continue;
+    }
+    entry.push_back(Datum::of_int(&step - write_.triggers.data()));
+    entry.push_back(Datum::of_int(static_cast<int64_t>(event)));
+    queue_.add(entry);
+    if (queue_.full()) RETURN_IF_ERROR(runtime::Fiber::wait(queue_.relieve()));
+  }
+  if (keeps_old) RETURN_IF_ERROR(keep(old, &old_rows_[event]));
+  return keeps_new ? keep(row, &new_rows_[event]) : Status();
+}
+
+Status TableTriggers::finish() {
+  using enum TriggerEvent;
+  RowBatch batch;
+  for (uint64_t done = 0; done < queue_.rows(); done += batch.rows()) {
+    batch.reset(2 * width_ + 2);
+    RETURN_IF_ERROR(runtime::Fiber::wait(queue_.read(done, &batch)));
+    for (size_t i = 0; i < batch.rows(); ++i) {
+      const Row entry = batch.row(i);
+      const TriggerStep& step = write_.triggers[static_cast<size_t>(entry[2 * width_].as_int())];
+      const auto event = static_cast<TriggerEvent>(entry.back().as_int());
+      RETURN_IF_ERROR(context_.routines->fire(
+          call(step, event, entry.first(width_), entry.subspan(width_, width_)), {}));
+    }
+  }
+  for (const TriggerEvent event : {kTruncate, kDelete, kUpdate, kInsert})
+    if (begun_ & static_cast<uint8_t>(event))
+      RETURN_IF_ERROR(fire_statement(TriggerTiming::kAfter, event));
+  return {};
+}
+
+// --- RowWriter in a statement that calls routines ---
+
+RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
+    : write_(write), context_(context), top_(top) {
+  Routines* const routines = context.routines;
+  if (routines == nullptr) return;
+  if (routines->depth > 0) ++routines->writers[write.table->oid];
+  if (!context.calls_routines) return;
+  writers_seen_ = routines->writers[write.table->oid];
+  triggers_ = std::make_unique<TableTriggers>(write, context);
+}
+
+// The keys that the statement remembers may have been changed since; its reads tell instead.
+txn::Transaction* RowWriter::forget_keys() {
+  top().written_.clear();
+  top().removed_.clear();
+  return context_.txn;
+}
+
+// Index entries are removed by the old row's values, so these must still be the row's.
+Status RowWriter::check_unchanged(TriggerEvent event, std::span<const Datum> old) {
+  if (event == TriggerEvent::kInsert ||
+      context_.routines->writers[write_.table->oid] == writers_seen_)
+    return {};
+  const NewestRows newest(context_.txn);
+  IndexEntry primary;
+  RETURN_IF_ERROR(make_primary(old, true, &primary));
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kNoKeyExclusive;
+  ASSIGN_OR_RETURN(const range::RowSet found,
+                   runtime::Fiber::wait(context_.txn->get({primary.key}, options)));
+  std::vector<uint32_t> columns;
+  for (uint32_t i = 0; i < write_.table->columns.size(); ++i)
+    if (!write_.table->columns[i].dropped) columns.push_back(i);
+  if (found.present(0)) {
+    std::vector<Datum> now(write_.codec->row_width());
+    RETURN_IF_ERROR(write_.codec->decode_primary(found.key(0), found.value(0), columns, now));
+    if (std::ranges::all_of(columns, [&](uint32_t i) { return same(i, old[i], now[i]); }))
+      return {};
+  }
+  return invalid_argument(fmt::format("tuple to be {} was already modified by an operation "
+                                      "triggered by the current command",
+                                      event == TriggerEvent::kDelete ? "deleted" : "updated"),
+                          sqlstate::kTriggeredDataChangeViolation)
+      .with_hint(
+          "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to "
+          "other rows.");
+}
+
+Status RowWriter::before_row(TriggerEvent event, std::span<const Datum> old, std::span<Datum> row) {
+  ASSIGN_OR_RETURN(const bool kept, triggers_->before(event, old, row));
+  skipped_ = !kept;
+  return {};
+}
+
+Status RowWriter::after_row(TriggerEvent event, std::span<const Datum> old,
+                            std::span<const Datum> row) {
+  RETURN_IF_ERROR(triggers_->after(event, old, row));
+  return check_unchanged(event, old);
+}
+
+Status RowWriter::write_view(std::span<const Datum> old, std::span<Datum> row) {
+  if (triggers_) RETURN_IF_ERROR(before_row(static_cast<TriggerEvent>(write_.events), old, row));
+  return skipped_ || row.empty() ? Status() : check_row(row);
+}
+
+Status RowWriter::finish_triggers() {
+  RETURN_IF_ERROR(triggers_->finish());
+  for (const auto& other : write_.others)
+    if (const auto writer = others_.find(other.get()); writer != others_.end())
+      RETURN_IF_ERROR(writer->second->triggers_->finish());
+  return {};
+}
+
+}  // namespace quorate::sql

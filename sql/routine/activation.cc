@@ -1,0 +1,355 @@
+#include "sql/routine/activation.h"
+
+#include <algorithm>
+
+#include "base/defect.h"
+
+namespace quorate::sql::routine {
+namespace {
+
+using runtime::Fiber;
+
+// A plan reads it for whichever firing of its trigger is the innermost call.
+class TransitionTable final : public SystemTable {
+ public:
+  TransitionTable(const Runner& runner, const TableDescriptor& table, std::string_view name,
+                  bool old)
+      : runner_(runner), name_(name), shape_(Value::table_row(table, {}, false).shape), old_(old) {
+    for (size_t i = 0; i < shape_->names.size(); ++i)
+      columns_.push_back({shape_->names[i], shape_->types[i]});
+  }
+  std::string_view schema() const override { return {}; }
+  std::string_view name() const override { return name_; }
+  Oid oid() const override { return 0; }
+  std::span<const SystemColumn> columns() const override { return columns_; }
+  runtime::Task<Result<TriggerCall::Rows>> rows(SystemTableContext) const override {
+    const TriggerCall& call = *runner_.stack.back()->trigger;
+    co_return *(old_ ? call.old_rows : call.new_rows);
+  }
+
+ private:
+  const Runner& runner_;
+  const std::string name_;
+  const ShapePtr shape_;
+  const bool old_;
+  std::vector<SystemColumn> columns_;
+};
+
+ExprPtr with_fields(ExprPtr e, const Value& record) {
+  if (record.type.oid != oid::kRecord || record.shape == nullptr) return e;
+  RowFields fields;
+  for (size_t i = 0; i < record.fields.size(); ++i)
+    fields.push_back({record.shape->names[i], record.shape->types[i]});
+  e->fields = std::make_shared<const RowFields>(std::move(fields));
+  return e;
+}
+
+const CompiledExpr* simple_expression(const Plan& plan) {
+  const PlanNode& root = *plan.root;
+  const PlanNode& source = root.kind == NodeKind::kProject ? *root.children[0] : root;
+  const bool simple = plan.init_plans.empty() && plan.columns.size() == 1 &&
+                      root.exprs.size() == 1 && source.kind == NodeKind::kResult &&
+                      !source.filter.valid() && (&source == &root || source.exprs.empty());
+  return simple ? &root.exprs[0] : nullptr;
+}
+
+}  // namespace
+
+RowSet::RowSet(Host& host, uint32_t width) : rows_(context_, width) {
+  host.fill_exec(&context_, {});
+  context_.system.catalog = nullptr;
+  batch_.reset(width);
+}
+
+Status RowSet::add(std::span<const Datum> row) {
+  rows_.add(row);
+  return rows_.full() ? Fiber::wait(rows_.relieve()) : Status();
+}
+
+Result<bool> RowSet::next(std::vector<Datum>* row) {
+  if (position_ == rows_.rows()) return false;
+  batch_.reset(batch_.width());
+  RETURN_IF_ERROR(Fiber::wait(rows_.give(position_++, &batch_)));
+  row->clear();
+  for (const Datum& d : batch_.row(0)) row->push_back(d.own());
+  return true;
+}
+
+ShapePtr output_shape(const Program& program) {
+  auto shape = std::make_shared<RowShape>();
+  for (int variable : program.outputs) {
+    const Declaration& d = program.variables[variable];
+    shape->types.push_back(d.type);
+    shape->names.push_back(d.name.empty() ? fmt::format("column{}", shape->types.size()) : d.name);
+  }
+  return shape;
+}
+
+// --- names ---
+
+Activation::Names::Names(Activation& owner, Source source, Prepared* prepared)
+    : owner_(owner), source_(source), prepared_(prepared) {
+  conflict = owner.program_->conflict;
+  assigns_part = source.sql->assigns_part;
+}
+
+Reference Activation::Names::resolve(std::span<const std::string> name) const {
+  size_t used = 0;
+  const Reference r = owner_.program_->resolve(source_.sql->scope, name, &used);
+  return used == name.size() ? r : Reference();
+}
+
+Result<ExprPtr> Activation::Names::find(std::span<const std::string> name) {
+  for (size_t i = 0; source_.arguments != nullptr && i < source_.arguments->size(); ++i)
+    if (const Value& v = (*source_.arguments)[i]; name[0] == fmt::format("${}", i + 1))
+      return with_fields(make_const(v.type, v.datum()), v);
+  const Reference r = resolve(name);
+  if (r.variable == kNone) return ExprPtr();
+  Type type;
+  Datum datum;
+  RETURN_IF_ERROR(owner_.read(r, &type, &datum));
+  ExprPtr e = make_const(type, prepared_ != nullptr ? Datum::null() : datum);
+  if (type.oid == oid::kRecord && fields(name))
+    e = with_fields(std::move(e), owner_.values_[r.variable]);
+  e->collate = owner_.program_->variables[r.variable].collation;
+  if (prepared_ == nullptr) return e;
+  auto& inputs = prepared_->inputs;
+  e->kind = ExprKind::kParam;
+  e->index = static_cast<uint32_t>(std::ranges::find(inputs, std::pair(r, type)) - inputs.begin());
+  if (e->index == inputs.size()) inputs.emplace_back(r, type);
+  return e;
+}
+
+std::optional<std::vector<std::string>> Activation::Names::fields(
+    std::span<const std::string> name) {
+  const Reference r = resolve(name);
+  if (r.variable == kNone || !r.field.empty()) return std::nullopt;
+  const Value& v = owner_.values_[r.variable];
+  if (v.shape == nullptr) return std::nullopt;
+  if (prepared_ != nullptr && v.type.oid == oid::kRecord) prepared_->records[r.variable] = v.shape;
+  return v.shape->names;
+}
+
+std::string Activation::Names::cursor(const std::string& name) {
+  const Reference r = resolve({&name, 1});
+  if (r.variable == kNone) return name;
+  const Value& v = owner_.values_[r.variable];
+  return v.type.oid == oid::kRefcursor && !v.is_null() ? std::string(v.scalar.as_bytes()) : name;
+}
+
+const SystemTable* Activation::Names::transition_table(std::string_view name) {
+  const TriggerCall* call = owner_.trigger;
+  if (call == nullptr || (name != call->trigger->old_table && name != call->trigger->new_table))
+    return nullptr;
+  auto& tables = prepared_ != nullptr ? prepared_->transition_tables : tables_;
+  return tables
+      .emplace_back(std::make_unique<TransitionTable>(owner_.runner_, *call->table, name,
+                                                      name == call->trigger->old_table))
+      .get();
+}
+
+Status Activation::Names::add_output(const Expr& argument, const std::string& parameter) {
+  if (owner_.routine_.language == Language::kSql)
+    return invalid_argument(
+        "calling procedures with output arguments is not supported in SQL functions",
+        sqlstate::kFeatureNotSupported);
+  if (source_.arguments != nullptr || prepared_ == nullptr) return {};
+  if (argument.kind != ExprKind::kParam)
+    return invalid_argument(
+        "procedure parameter " + parameter +
+            " is an output parameter but corresponding argument is not writable",
+        sqlstate::kSyntaxError);
+  const Reference& r = prepared_->outputs.emplace_back(prepared_->inputs[argument.index].first);
+  if (const Declaration& d = owner_.program_->variables[r.variable]; d.constant)
+    return invalid_argument("variable \"" + d.name + "\" is declared CONSTANT",
+                            sqlstate::kErrorInAssignment);
+  return {};
+}
+
+// --- variables ---
+
+Activation::Activation(Runner& runner, std::shared_ptr<Program> program,
+                       std::span<const Datum> args)
+    : runner_(runner),
+      host_(runner.host),
+      program_(std::move(program)),
+      routine_(*program_->routine) {
+  values_.reserve(program_->variables.size());
+  for (size_t i = 0, given = 0; i < program_->variables.size(); ++i) {
+    const bool input = given < args.size() && routine_.parameters[i].is_input();
+    values_.push_back(
+        Value::of(program_->variables[i].type, input ? args[given++] : Datum::null()));
+  }
+  runner_.stack.push_back(this);
+}
+
+Result<size_t> Activation::field_position(const Reference& r) const {
+  const std::string& name = program_->variables[r.variable].name;
+  const RowShape* shape = values_[r.variable].shape.get();
+  if (shape == nullptr)
+    return failed_precondition("record \"" + name + "\" is not assigned yet")
+        .with_detail("The tuple structure of a not-yet-assigned record is indeterminate.");
+  const auto at = std::ranges::find(shape->names, r.field);
+  if (at != shape->names.end()) return static_cast<size_t>(at - shape->names.begin());
+  return invalid_argument("record \"" + name + "\" has no field \"" + r.field + "\"",
+                          sqlstate::kUndefinedColumn);
+}
+
+Status Activation::read(const Reference& r, Type* type, Datum* datum) const {
+  const Value& v = values_[r.variable];
+  if (r.field.empty()) {
+    *type = v.type;
+    *datum = v.datum();
+    return {};
+  }
+  ASSIGN_OR_RETURN(const size_t at, field_position(r));
+  *type = v.shape->types[at];
+  *datum = v.fields[at];
+  return {};
+}
+
+bool Activation::read_inputs(const Prepared& p, std::vector<Datum>* params) const {
+  for (const auto& [variable, shape] : p.records)
+    if (const ShapePtr& now = values_[variable].shape; now != shape && (!now || *now != *shape))
+      return false;
+  params->resize(p.inputs.size());
+  Type type;
+  for (size_t i = 0; i < p.inputs.size(); ++i)
+    if (!read(p.inputs[i].first, &type, &(*params)[i]).ok() || type != p.inputs[i].second)
+      return false;
+  return true;
+}
+
+// --- statements ---
+
+Status Activation::check_volatile(std::string_view tag) const {
+  if (routine_.volatility == 'v') return {};
+  return invalid_argument(fmt::format("{} is not allowed in a non-volatile function", tag),
+                          sqlstate::kFeatureNotSupported);
+}
+
+Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
+                                                          std::vector<Datum>* params) {
+  Sql& sql = *source.sql;
+  std::shared_ptr<const Prepared> p = sql.prepared;
+  if (p == nullptr || !p->cacheable || p->generation != runner_.generation() ||
+      p->key != host_.plan_key() || !read_inputs(*p, params)) {
+    auto made = std::make_shared<Prepared>();
+    Names names(*this, source, made.get());
+    const Result<PlanRef> plan = host_.plan(sql.parsed, &names, &made->cacheable);
+    if (!plan.ok()) {
+      running_ = &sql;
+      return plan.status();
+    }
+    made->plan = *plan;
+    made->generation = runner_.generation();
+    made->key = host_.plan_key();
+    made->simple = simple_expression(**plan);
+    const bool selects = (*plan)->command == Command::kSelect && !sql.parsed.is_call();
+    if (selects || !(*plan)->columns.empty()) made->shape = shape_of((*plan)->columns);
+    p = sql.prepared = std::move(made);
+    read_inputs(*p, params);
+  }
+  if (p->simple != nullptr && !p->simple->may_wait() && !p->plan->calls_routines) return p;
+  const std::string_view tag = sql.parsed.tag();
+  running_ = &sql;
+  if (!p->plan->read_only || sql.parsed.is_call())
+    RETURN_IF_ERROR(
+        check_volatile(tag == "SELECT" && !p->plan->writes_in_with ? "SELECT FOR UPDATE" : tag));
+  // Other functions read with the snapshot of the statement that called them.
+  if (routine_.volatility == 'v') RETURN_IF_ERROR(host_.begin_statement(*p->plan, tag));
+  running_ = nullptr;
+  return p;
+}
+
+Status Activation::compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out) try {
+  for (;;) {
+    Frame frame;
+    frame.params = params;
+    frame.context = &host_.eval();
+    if (e.eval(frame, out)) return {};
+    if (frame.error.code() != StatusCode::kUnavailable) return frame.error;
+    RETURN_IF_ERROR(runner_.check_may_wait());
+    RETURN_IF_ERROR(host_.await_missing());
+  }
+} catch (const Refusal& refusal) {
+  return refusal.status();
+}
+
+Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared& p,
+                                                 std::span<const Datum> params,
+                                                 const RowHandler& handler) {
+  if (p.simple != nullptr) {
+    Datum value;
+    running_ = sql->kind == Sql::Kind::kStatement ? sql : nullptr;
+    RETURN_IF_ERROR(compute(*p.simple, params, &value));
+    running_ = nullptr;
+    RETURN_IF_ERROR(handler(p.shape, {&value, 1}));
+    return Outcome{p.shape, 1};
+  }
+  RETURN_IF_ERROR(runner_.check_may_wait());
+  ExecContext context;
+  host_.fill_exec(&context, params);
+  const std::unique_ptr<Execution> execution = Execution::create(p.plan, context);
+  const bool reads = p.plan->command == Command::kSelect || p.plan->command == Command::kValues;
+  uint64_t rows = 0;
+  bool wanted = true;
+  for (RowBatch batch; (wanted || !reads || p.plan->writes_in_with) && !execution->finished();) {
+    running_ = sql;
+    RETURN_IF_ERROR(Fiber::wait(execution->next(&batch)));
+    running_ = nullptr;
+    for (size_t i = 0; wanted && p.shape != nullptr && i < batch.rows(); ++i, ++rows) {
+      ASSIGN_OR_RETURN(wanted, handler(p.shape, batch.row(i).first(p.shape->types.size())));
+    }
+  }
+  return Outcome{p.shape, reads ? rows : execution->rows_affected()};
+}
+
+Result<Activation::Outcome> Activation::run_utility(Source source, const RowHandler& handler) {
+  running_ = source.sql;
+  RETURN_IF_ERROR(check_volatile(source.sql->parsed.tag()));
+  Names names(*this, source, nullptr);
+  ASSIGN_OR_RETURN(const UtilityResult result, host_.run_utility(source.sql->parsed, &names));
+  running_ = nullptr;
+  const ShapePtr shape = result.columns.empty() ? nullptr : shape_of(result.columns);
+  for (const std::vector<Datum>& row : result.rows) {
+    ASSIGN_OR_RETURN(const bool wanted, handler(shape, row));
+    if (!wanted) break;
+  }
+  return Outcome{shape, shape ? result.rows.size() : result.count};
+}
+
+Result<Activation::Outcome> Activation::execute(Source source, const RowHandler& handler) {
+  if (!source.sql->parsed.is_query()) return run_utility(source, handler);
+  std::vector<Datum> params;
+  ASSIGN_OR_RETURN(const auto p, start(source, &params));
+  return run_plan(source.sql, *p, params, handler);
+}
+
+Result<Value> Activation::evaluate(Sql* expression) {
+  std::vector<Datum> params;
+  ASSIGN_OR_RETURN(const auto p, start({expression}, &params));
+  if (p->shape->types.size() != 1)
+    return invalid_argument(
+        fmt::format("{} returned {} columns",
+                    expression->kind == Sql::Kind::kAssignment ? "assignment source" : "query",
+                    p->shape->types.size()),
+        sqlstate::kSyntaxError);
+  Datum out;
+  if (p->simple != nullptr) {
+    RETURN_IF_ERROR(compute(*p->simple, params, &out));
+    return Value::of(p->shape->types[0], std::move(out));
+  }
+  bool found = false;
+  RETURN_IF_ERROR(run_plan(expression, *p, params,
+                           [&](const ShapePtr&, std::span<const Datum> row) -> Result<bool> {
+                             if (std::exchange(found, true))
+                               return invalid_argument("query returned more than one row",
+                                                       sqlstate::kCardinalityViolation);
+                             out = row[0].own();
+                             return true;
+                           }));
+  return Value::of(p->shape->types[0], std::move(out));
+}
+
+}  // namespace quorate::sql::routine

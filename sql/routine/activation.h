@@ -1,0 +1,126 @@
+// One call of a routine: its variables, and how its SQL statements are planned and run.
+#pragma once
+
+#include "sql/exec/kept_rows.h"
+#include "sql/routine/runner.h"
+
+namespace quorate::sql::routine {
+
+// Rows that are added first and read afterwards. They can go to a temporary file.
+class RowSet final : public RowGenerator {
+ public:
+  RowSet(Host& host, uint32_t width);
+  Status add(std::span<const Datum> row);
+  Result<bool> next(std::vector<Datum>* row) override;
+
+ private:
+  ExecContext context_;
+  KeptRows rows_;
+  RowBatch batch_;
+  uint64_t position_ = 0;
+};
+
+// The plan of an Sql. It holds while catalog, settings and the types of its inputs stay the same.
+struct Prepared {
+  uint64_t generation = 0;
+  std::string key;
+  bool cacheable = true;
+  PlanRef plan;
+  ShapePtr shape;
+  const CompiledExpr* simple = nullptr;            // the plan is nothing but this expression
+  std::vector<std::pair<Reference, Type>> inputs;  // one a parameter
+  std::vector<Reference> outputs;                  // of CALL
+  std::map<int, ShapePtr> records;                 // variables whose whole shape it relies on
+  std::vector<std::unique_ptr<SystemTable>> transition_tables;
+};
+
+class Activation {
+ public:
+  Activation(Runner& runner, std::shared_ptr<Program> program, std::span<const Datum> args);
+  virtual ~Activation() { runner_.stack.pop_back(); }
+  Activation(const Activation&) = delete;
+
+  // Its lines in an error's context.
+  virtual std::string where() const = 0;
+
+  const TriggerCall* trigger = nullptr;
+  bool lets_callee_commit = false;
+
+ protected:
+  // A statement with the values of USING, which it sees in place of the variables.
+  struct Source {
+    Sql* sql = nullptr;
+    const std::vector<Value>* arguments = nullptr;
+  };
+  // False: no more rows are wanted.
+  using RowHandler = std::function<Result<bool>(const ShapePtr&, std::span<const Datum>)>;
+  struct Outcome {
+    ShapePtr shape;  // null: the statement gives no rows
+    uint64_t rows = 0;
+  };
+
+  class Names final : public Variables {
+   public:
+    // `prepared` null: variables become constants.
+    Names(Activation& owner, Source source, Prepared* prepared);
+    Result<ExprPtr> find(std::span<const std::string> name) override;
+    std::optional<std::vector<std::string>> fields(std::span<const std::string> name) override;
+    std::string cursor(const std::string& name) override;
+    const SystemTable* transition_table(std::string_view name) override;
+    Status add_output(const Expr& argument, const std::string& parameter) override;
+
+   private:
+    Reference resolve(std::span<const std::string> name) const;
+
+    Activation& owner_;
+    const Source source_;
+    Prepared* const prepared_;
+    std::vector<std::unique_ptr<SystemTable>> tables_;
+  };
+
+  Result<size_t> field_position(const Reference& r) const;
+  Status read(const Reference& r, Type* type, Datum* datum) const;
+  // Plans the query if need be, gives its parameters, and takes its snapshot.
+  Result<std::shared_ptr<const Prepared>> start(Source source, std::vector<Datum>* params);
+  Result<Outcome> execute(Source source, const RowHandler& handler);
+  Result<Value> evaluate(Sql* expression);
+
+  Runner& runner_;
+  Host& host_;
+  const std::shared_ptr<Program> program_;
+  const RoutineDescriptor& routine_;
+  std::vector<Value> values_;
+  const Sql* running_ = nullptr;
+
+ private:
+  bool read_inputs(const Prepared& p, std::vector<Datum>* params) const;
+  Status check_volatile(std::string_view tag) const;
+  Status compute(const CompiledExpr& e, std::span<const Datum> params, Datum* out);
+  Result<Outcome> run_plan(const Sql* sql, const Prepared& p, std::span<const Datum> params,
+                           const RowHandler& handler);
+  Result<Outcome> run_utility(Source source, const RowHandler& handler);
+};
+
+// LANGUAGE sql: the result is that of the last statement.
+class SqlFunction final : public Activation {
+ public:
+  using Activation::Activation;
+  // `rows`: of a set-returning function, else null.
+  Result<Datum> run(RowSet* rows);
+  Status analyze_body(AnalyzeContext& context);
+  std::string where() const override;
+
+ private:
+  // A null value of the result's type.
+  Value empty_result() const;
+  // Whether the statement's one column is the whole result. 42P13 if its columns don't fit.
+  Result<bool> check_result(const RowShape* given, const Value& wanted) const;
+  Result<Datum> run_statements(RowSet* rows);
+
+  size_t statement_ = 0;
+};
+
+// Of the output parameters.
+ShapePtr output_shape(const Program& program);
+
+}  // namespace quorate::sql::routine

@@ -1,0 +1,66 @@
+// What a running routine needs of its session. Every call is made on a fiber and may wait.
+#pragma once
+
+#include "sql/analyze/routines.h"
+#include "sql/exec/execution.h"
+
+namespace quorate::sql::routine {
+
+// What a statement without a plan gave.
+struct UtilityResult {
+  std::vector<PlanColumn> columns;
+  std::vector<std::vector<Datum>> rows;
+  uint64_t count = 0;  // of its command tag
+};
+
+class Host {
+ public:
+  virtual ~Host() = default;
+
+  virtual EvalContext& eval() = 0;
+  virtual const CatalogPtr& catalog() const = 0;
+  virtual AnalyzeContext analyze_context() = 0;
+  // Plans stay valid as long as this and the catalog are the same.
+  virtual const std::string& plan_key() = 0;
+  virtual std::optional<std::string> setting(std::string_view name) const = 0;
+  virtual Status notice(std::string_view severity, const Status& notice) = 0;
+  // Lets other sessions run, and tells whether the statement is cancelled.
+  virtual Status breathe() = 0;
+  // See ExecContext::await_missing.
+  virtual Status await_missing() = 0;
+
+  // Runs `work` inside the present statement, which goes on with its own snapshot afterwards.
+  virtual Status nested(const std::function<Status()>& work) = 0;
+  // Runs `work` with the routine's SET clauses and role.
+  virtual Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) = 0;
+  // Undoes what `work` did if it fails with an error that can be caught.
+  virtual Status subtransaction(const std::function<Status()>& work) = 0;
+  // Whether the client's statement is a CALL or DO outside a transaction block.
+  virtual bool may_end_transaction() const = 0;
+  virtual Status end_transaction(bool commit, bool chain) = 0;
+
+  virtual Result<PlanRef> plan(const ParsedStatement& parsed, Variables* variables,
+                               bool* cacheable) = 0;
+  // Takes a new snapshot. 25006 if the plan may not run.
+  virtual Status begin_statement(const Plan& plan, std::string_view tag) = 0;
+  virtual void fill_exec(ExecContext* exec, std::span<const Datum> params) = 0;
+  virtual Result<UtilityResult> run_utility(const ParsedStatement& parsed,
+                                            Variables* variables) = 0;
+
+  // Reads all rows at once. An empty name is replaced by a new one.
+  virtual Status open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
+                             PlanRef plan, std::vector<Datum> params, bool scroll) = 0;
+  virtual Result<UtilityResult> fetch(const FetchStatement& fetch) = 0;
+  virtual Status close_cursor(const std::string& name) = 0;
+};
+
+// A conflict between transactions, a cancellation or a failure of the cluster ends the client's
+// statement whatever handlers there are.
+inline bool can_be_caught(const Status& error) {
+  const std::string state(error.sqlstate().view());
+  return error.code() == StatusCode::kInvalidArgument ||
+         (error.code() != StatusCode::kAborted && !state.starts_with("57") &&
+          !state.starts_with("08"));
+}
+
+}  // namespace quorate::sql::routine

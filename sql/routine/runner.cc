@@ -1,0 +1,291 @@
+#include "sql/routine/runner.h"
+
+#include "sql/routine/interpreter.h"
+#include "values/types/array.h"
+#include "values/types/record.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql::routine {
+namespace {
+
+constexpr size_t kCallDepthMax = 1000;
+// What the analysis of one statement may need (sql/parse/nesting.h).
+constexpr size_t kStackReserveBytes = 9u << 20;
+constexpr size_t kCachedMax = 1024;  // programs of a session, and conversions
+
+Result<bool> changes_row(const TriggerCall& call) {
+  const char* needed = call.event != TriggerEvent::kUpdate              ? "on update"
+                       : call.trigger->timing != TriggerTiming::kBefore ? "before update"
+                       : !call.trigger->for_each_row                    ? "for each row"
+                                                                        : nullptr;
+  if (needed != nullptr)
+    return invalid_argument(
+        fmt::format("{}: must be called {}", kSuppressRedundantUpdatesName, needed),
+        sqlstate::kTriggerProtocolViolated);
+  const Datum old = Value::table_row(*call.table, call.old_row, true).datum(),
+              row = Value::table_row(*call.table, call.new_row, true).datum();
+  return old.as_bytes() != row.as_bytes();
+}
+
+}  // namespace
+
+uint64_t Runner::generation() {
+  const CatalogPtr& now = host.catalog();
+  if (catalog_.owner_before(now) || now.owner_before(catalog_)) {
+    catalog_ = now;
+    programs_.clear();
+    conversions_.clear();
+    ++generation_;
+  }
+  return generation_;
+}
+
+std::string Runner::context() const {
+  std::string out;
+  for (auto a = stack.rbegin(); a != stack.rend(); ++a)
+    out.append(out.empty() ? "" : "\n").append((*a)->where());
+  return out;
+}
+
+Status Runner::located(Status error) const {
+  if (error.ok() || !error.fields().where.empty()) return error;
+  return std::move(error).with_position(0).with_where(context());
+}
+
+int32_t Runner::trigger_depth() const {
+  return static_cast<int32_t>(
+      std::ranges::count_if(stack, [](const Activation* a) { return a->trigger != nullptr; }));
+}
+
+Status Runner::check_may_wait() const {
+  if (may_wait) return {};
+  // kAborted, so that no handler takes it for the function's own error.
+  return aborted(
+      "a domain constraint whose function runs queries or long loops is not supported yet for this "
+      "input value",
+      sqlstate::kFeatureNotSupported);
+}
+
+Status Runner::rest() {
+  constexpr uint64_t kTicksWithoutWaiting = 100'000;
+  return may_wait ? host.breathe() : ticks_ > kTicksWithoutWaiting ? check_may_wait() : Status();
+}
+
+Status Runner::enter_without_waiting(const std::function<Status()>& work) {
+  Status done;
+  runtime::Fiber fiber([&] { done = enter(work); });
+  if (!fiber.valid()) return resource_exhausted("out of memory", sqlstate::kOutOfMemory);
+  may_wait = false;
+  ticks_ = 0;
+  const bool ended = fiber.run();
+  CHECK(ended);
+  may_wait = true;
+  return done.code() == StatusCode::kAborted ? failed_precondition(done.message(), done.sqlstate())
+                                             : done;
+}
+
+Status Runner::enter(const std::function<Status()>& work) {
+  if (!runtime::Fiber::inside()) return enter_without_waiting(work);
+  if (depth >= kCallDepthMax || runtime::Fiber::stack_left() < kStackReserveBytes)
+    return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
+  RETURN_IF_ERROR(tick());
+  const TypeScope types(host.eval().io.types);
+  CallJournal journal = std::exchange(host.eval().journal, {});
+  ++depth;
+  const Status done = host.nested(work);
+  --depth;
+  host.eval().journal = std::move(journal);
+  // To the calling expression kUnavailable would mean that it is to be evaluated again.
+  if (done.code() == StatusCode::kUnavailable)
+    return failed_precondition(done.message(), done.sqlstate());
+  return done;
+}
+
+Result<RoutinePtr> Runner::routine(Oid oid) const {
+  if (RoutinePtr r = find_routine(*host.catalog(), oid)) return r;
+  return not_found(fmt::format("function with OID {} does not exist", oid),
+                   sqlstate::kUndefinedFunction);
+}
+
+Result<std::shared_ptr<Program>> Runner::program(const RoutinePtr& r, const std::vector<Oid>& types,
+                                                 Oid trigger) {
+  generation();
+  auto key = std::tuple(r->oid, trigger, types);
+  if (const auto known = programs_.find(key); known != programs_.end()) return known->second;
+  AnalyzeContext context = host.analyze_context();
+  auto made = compile(r, types, context);
+  if (!made.ok()) return Status(made.status()).with_position(0);
+  if (programs_.size() >= kCachedMax) programs_.clear();
+  return programs_[std::move(key)] = *made;
+}
+
+Result<Datum> Runner::call(const EvalContext& caller, std::span<const Datum> args) {
+  return call_from_expression(caller, args, nullptr);
+}
+
+Result<std::unique_ptr<RowGenerator>> Runner::call_set(const EvalContext& caller,
+                                                       std::span<const Datum> args) {
+  auto rows = std::make_unique<RowSet>(host, 1);
+  RETURN_IF_ERROR(call_from_expression(caller, args, rows.get()));
+  return std::unique_ptr<RowGenerator>(std::move(rows));
+}
+
+Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<const Datum> args,
+                                           RowSet* rows) {
+  const auto oid = static_cast<Oid>(args.back().as_int());
+  args = args.first(args.size() - 1);
+  std::vector<Oid> types;
+  for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
+  Datum result;
+  RETURN_IF_ERROR(enter([&]() -> Status {
+    ASSIGN_OR_RETURN(result, oid == kInlineBlock ? run_block(args[0].as_bytes(),
+                                                             static_cast<int32_t>(args[1].as_int()))
+                                                 : invoke(oid, args, types, rows));
+    return {};
+  }));
+  return result;
+}
+
+Result<Datum> Runner::invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
+                             RowSet* rows) {
+  ASSIGN_OR_RETURN(const RoutinePtr r, routine(oid));
+  if (r->is_aggregate()) return aggregate(*r, args[0], std::span(types).subspan(1));
+  if (r->result == oid::kTrigger)
+    return invalid_argument("trigger functions can only be called as triggers",
+                            sqlstate::kFeatureNotSupported);
+  Datum result;
+  RETURN_IF_ERROR(host.as_routine(*r, [&]() -> Status {
+    ASSIGN_OR_RETURN(auto body, program(r, types, 0));
+    ASSIGN_OR_RETURN(result, r->language == Language::kSql
+                                 ? SqlFunction(*this, body, args).run(rows)
+                                 : Interpreter(*this, body, args).run(rows));
+    return {};
+  }));
+  return result;
+}
+
+Result<Datum> Runner::run_block(std::string_view text, int32_t position) {
+  auto r = std::make_shared<RoutineDescriptor>();
+  r->name = "inline_code_block";
+  r->language = Language::kPlpgsql;
+  r->result = oid::kVoid;
+  r->body = text;
+  std::shared_ptr<Program> body;
+  {
+    AnalyzeContext context = host.analyze_context();
+    const auto made = compile(r, {}, context);
+    if (!made.ok()) return from_body(made.status(), position);
+    body = *made;
+  }
+  return Interpreter(*this, body, {}).run(nullptr);
+}
+
+Result<bool> Runner::fire(const TriggerCall& call, std::span<Datum> result) {
+  if (call.trigger->function == kSuppressRedundantUpdates) return changes_row(call);
+  bool kept = false;
+  RETURN_IF_ERROR(enter([&]() -> Status {
+    ASSIGN_OR_RETURN(const RoutinePtr r, routine(call.trigger->function));
+    return host.as_routine(*r, [&]() -> Status {
+      ASSIGN_OR_RETURN(auto body, program(r, {}, call.trigger->oid));
+      ASSIGN_OR_RETURN(kept, Interpreter(*this, body, {}).run_trigger(call, result));
+      return {};
+    });
+  }));
+  return kept;
+}
+
+Result<Datum> Runner::call_support(Oid function, std::span<const Datum> args,
+                                   const std::vector<Oid>& types, Oid result) {
+  RETURN_IF_ERROR(tick());
+  const FunctionInfo* builtin = find_function(function);
+  if (builtin == nullptr) return invoke(function, args, types, nullptr);
+  std::vector<Type> full;
+  for (Oid type : types) full.push_back({type, -1});
+  EvalContext& eval = host.eval();
+  eval.arg_types = full;
+  eval.result_type = Type{result, -1};
+  ASSIGN_OR_RETURN(const Datum value, builtin->fn(eval, args));
+  return value.own();
+}
+
+// `rows`: an array with a record of the arguments for each row of the group.
+Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
+                                std::span<const Oid> arguments) {
+  const AggregateDefinition& a = r.aggregate;
+  const auto is_strict = [&](Oid function) {
+    const RoutinePtr own = find_routine(*host.catalog(), function);
+    const FunctionInfo* builtin = find_function(function);
+    return own ? own->strict : builtin != nullptr && builtin->strict;
+  };
+  ASSIGN_OR_RETURN(const Oid state_type, actual_type(r, arguments, a.state_type));
+  std::vector<Oid> types{state_type};
+  for (Oid type : arguments) types.push_back(type);
+  std::vector<Datum> args(types.size());
+  if (a.initial) {
+    ASSIGN_OR_RETURN(args[0], input_text(Type{state_type, -1}, *a.initial, host.eval().io));
+  }
+  const bool strict = is_strict(a.transition);
+  bool begun = a.initial.has_value();
+  const Array all = rows.is_null() ? Array() : Array::open(rows);
+  for (const Datum& row : all.values) {
+    const std::vector<RecordField> fields = open_record(row);
+    for (size_t i = 1; i < args.size(); ++i) args[i] = fields[i - 1].value.own();
+    if (strict && std::any_of(args.begin() + 1, args.end(), std::mem_fn(&Datum::is_null))) continue;
+    if (strict && !std::exchange(begun, true) && args.size() > 1 &&
+        can_cast(types[1], state_type, CastContext::kImplicit)) {
+      ASSIGN_OR_RETURN(
+          args[0], cast_value(host.eval().io, {types[1], -1}, {state_type, -1}, false, args[1]));
+    } else if (!strict || !args[0].is_null()) {
+      ASSIGN_OR_RETURN(args[0], call_support(a.transition, args, types, state_type));
+    }
+  }
+  if (a.final_function == 0 || (args[0].is_null() && is_strict(a.final_function))) return args[0];
+  if (!a.final_extra) types.resize(1);
+  args.resize(1);
+  args.resize(types.size());
+  ASSIGN_OR_RETURN(const Oid result, actual_type(r, arguments, r.result));
+  return call_support(a.final_function, args, types, result);
+}
+
+Result<Value> Runner::convert(Value value, Type to) {
+  if (to.oid == oid::kRecord) {
+    if (value.shape != nullptr) return value;
+    if (value.is_null()) return Value{to};
+    return invalid_argument("cannot assign non-composite value to a record variable",
+                            sqlstate::kDatatypeMismatch);
+  }
+  if (value.shape != nullptr && value.type.oid != to.oid && is_row_type(to.oid)) {
+    Value row = Value::of(Type{base_type(to.oid), -1}, Datum::null());
+    row.null_row = value.null_row;
+    for (size_t i = 0; !row.null_row && i < row.fields.size(); ++i) {
+      ASSIGN_OR_RETURN(
+          const Value field,
+          convert(i < value.fields.size() ? value.field(i) : Value{Type{oid::kText, -1}},
+                  row.shape->types[i]));
+      row.fields[i] = field.datum();
+    }
+    value = std::move(row);
+  }
+  if (value.type.oid == to.oid && (to.typmod < 0 || to.typmod == value.type.typmod)) {
+    value.type = to;
+    return value;
+  }
+  generation();
+  if (conversions_.size() >= kCachedMax) conversions_.clear();
+  CompiledExpr& known = conversions_[{value.type.oid, to.oid, to.typmod}];
+  if (!known.valid()) {
+    AnalyzeContext context = host.analyze_context();
+    ASSIGN_OR_RETURN(const ExprPtr e, bind_conversion(Type{value.type.oid, -1}, to, context));
+    ASSIGN_OR_RETURN(known, compile_over_row(*e));
+  }
+  const CompiledExpr cast = known;  // a domain's check may call routines, which change the cache
+  const Datum from = value.datum();
+  Frame frame;
+  frame.params = {&from, 1};
+  frame.context = &host.eval();
+  Datum out;
+  if (!cast.eval(frame, &out)) return frame.error;
+  return Value::of(to, std::move(out));
+}
+
+}  // namespace quorate::sql::routine

@@ -1,0 +1,70 @@
+// Calls the routines of one session, and keeps their parsed bodies and plans.
+#pragma once
+
+#include "sql/exec/routines.h"
+#include "sql/routine/host.h"
+#include "sql/routine/program.h"
+#include "sql/routine/value.h"
+
+namespace quorate::sql::routine {
+
+class Activation;
+class RowSet;
+
+class Runner final : public Routines {
+ public:
+  explicit Runner(Host& session) : host(session) {}
+
+  Result<Datum> call(const EvalContext& caller, std::span<const Datum> args) override;
+  Result<std::unique_ptr<RowGenerator>> call_set(const EvalContext& caller,
+                                                 std::span<const Datum> args) override;
+  Result<bool> fire(const TriggerCall& call, std::span<Datum> result) override;
+  int32_t trigger_depth() const override;
+
+  // Changes with the catalog.
+  uint64_t generation();
+  // For each statement, round of a loop and call: lets others run now and then.
+  Status tick() { return ++ticks_ % 512 == 0 ? rest() : Status(); }
+  Status check_may_wait() const;
+  // As PL/pgSQL assigns: by an assignment cast or through text, rows field by field.
+  Result<Value> convert(Value value, Type to);
+  // One line for each call in progress, the innermost first.
+  std::string context() const;
+  // Gives an error its context, unless it has one.
+  Status located(Status error) const;
+
+  Host& host;
+  // False where a domain's constraint calls a function while a literal or a parameter is read: that
+  // happens on no fiber, so the function can only compute.
+  bool may_wait = true;
+  std::vector<const Activation*> stack;
+  std::vector<std::string> loop_cursors;  // of running FOR loops: they outlive a COMMIT
+
+ private:
+  Status rest();
+  Status enter_without_waiting(const std::function<Status()>& work);
+  Status enter(const std::function<Status()>& work);
+  Result<Datum> call_from_expression(const EvalContext& caller, std::span<const Datum> args,
+                                     RowSet* rows);
+  Result<Datum> invoke(Oid oid, std::span<const Datum> args, const std::vector<Oid>& types,
+                       RowSet* rows);
+  Result<Datum> run_block(std::string_view text, int32_t position);
+  Result<Datum> aggregate(const RoutineDescriptor& r, const Datum& rows,
+                          std::span<const Oid> types);
+  Result<Datum> call_support(Oid function, std::span<const Datum> args,
+                             const std::vector<Oid>& types, Oid result);
+  Result<RoutinePtr> routine(Oid oid) const;
+  Result<std::shared_ptr<Program>> program(const RoutinePtr& r, const std::vector<Oid>& types,
+                                           Oid trigger);
+
+  std::weak_ptr<const CatalogSnapshot> catalog_;  // weak: schema changes wait for its owners
+  uint64_t generation_ = 0, ticks_ = 0;
+  std::map<std::tuple<Oid, Oid, std::vector<Oid>>, std::shared_ptr<Program>> programs_;
+  std::map<std::tuple<Oid, Oid, int32_t>, CompiledExpr> conversions_;
+};
+
+// CREATE FUNCTION's check of the body. Adds to `depends_on` what a body in the standard's form uses.
+// Positions of errors are in the body.
+Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema);
+
+}  // namespace quorate::sql::routine

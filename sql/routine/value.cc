@@ -1,0 +1,59 @@
+#include "sql/routine/value.h"
+
+#include "values/types/record.h"
+#include "values/types/user_type.h"
+
+namespace quorate::sql::routine {
+
+Value Value::of(Type type, Datum datum) {
+  if (!is_row_type(type.oid) || (type.oid == oid::kRecord && datum.is_null()))
+    return {type, std::move(datum).own()};
+  const std::vector<RecordField> given =
+      datum.is_null() ? std::vector<RecordField>() : open_record(datum);
+  RowFields fields;
+  if (type.oid != oid::kRecord) {
+    Result<RowFields> known = composite_fields(base_type(type.oid));
+    if (known.ok()) fields = std::move(*known);
+  }
+  // A record says itself what it holds. That counts too if its type has changed meanwhile.
+  for (size_t i = 0; i < given.size(); ++i) {
+    const Type own{given[i].type == oid::kUnknown ? oid::kText : given[i].type, -1};
+    if (i == fields.size())
+      fields.push_back(
+          {given[i].name.empty() ? fmt::format("f{}", i + 1) : std::string(given[i].name), own});
+    else if (!given[i].value.is_null() && stored_as(own.oid) != stored_as(fields[i].type.oid))
+      fields[i].type = own;
+  }
+  Value out{type, {}, shape_of(fields), std::vector<Datum>(fields.size()), datum.is_null()};
+  for (size_t i = 0; i < given.size(); ++i) out.fields[i] = given[i].value.own();
+  return out;
+}
+
+Value Value::row(ShapePtr shape, std::span<const Datum> fields) {
+  Value out{Type{oid::kRecord, -1}, {}, std::move(shape)};
+  out.fields.resize(out.shape->types.size());
+  for (size_t i = 0; i < fields.size(); ++i) out.fields[i] = fields[i].own();
+  return out;
+}
+
+Value Value::table_row(const TableDescriptor& table, std::span<const Datum> row, bool present) {
+  auto shape = std::make_shared<RowShape>();
+  Value out{Type{row_type_of(table.oid), -1}, {}, shape, {}, !present};
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    if (table.columns[i].dropped) continue;
+    shape->names.push_back(table.columns[i].name);
+    shape->types.push_back(table.columns[i].type);
+    out.fields.push_back(present ? row[i].own() : Datum::null());
+  }
+  return out;
+}
+
+Datum Value::datum() const {
+  if (shape == nullptr || null_row) return scalar;
+  std::vector<Oid> types;
+  for (const Type& t : shape->types) types.push_back(t.oid);
+  return type.oid == oid::kRecord ? make_record(types, fields, shape->names)
+                                  : make_record(types, fields);
+}
+
+}  // namespace quorate::sql::routine

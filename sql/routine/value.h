@@ -1,0 +1,44 @@
+// The value of a variable or an expression, with its type. A row is kept field by field.
+#pragma once
+
+#include "sql/analyze/query.h"
+
+namespace quorate::sql::routine {
+
+struct RowShape {
+  std::vector<std::string> names;
+  std::vector<Type> types;
+  friend bool operator==(const RowShape&, const RowShape&) = default;
+};
+using ShapePtr = std::shared_ptr<const RowShape>;
+
+template <class Columns>
+ShapePtr shape_of(const Columns& columns) {
+  auto shape = std::make_shared<RowShape>();
+  for (const auto& c : columns) {
+    shape->names.push_back(c.name);
+    shape->types.push_back(c.type);
+  }
+  return shape;
+}
+
+struct Value {
+  Type type;
+  Datum scalar = {};
+  ShapePtr shape = {};             // null: no row, or a record that was never assigned
+  std::vector<Datum> fields = {};  // one for each of `shape`
+  bool null_row = false;
+
+  static Value of(Type type, Datum datum);
+  // Fields that are not given are null.
+  static Value row(ShapePtr shape, std::span<const Datum> fields);
+  static Value text(std::string_view text) { return {Type{oid::kText, -1}, Datum::of_bytes(text)}; }
+  // `row` has the table's dropped columns too. Null if not `present`.
+  static Value table_row(const TableDescriptor& table, std::span<const Datum> row, bool present);
+
+  bool is_null() const { return shape ? null_row : scalar.is_null(); }
+  Datum datum() const;
+  Value field(size_t at) const { return of(shape->types[at], fields[at]); }
+};
+
+}  // namespace quorate::sql::routine

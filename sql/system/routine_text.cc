@@ -1,0 +1,170 @@
+// The definitions of routines and triggers as PostgreSQL prints them.
+#include <fmt/ranges.h>
+
+#include "sql/catalog/expression_text.h"
+#include "sql/system/names.h"
+#include "sql/system/routines.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql::system {
+namespace {
+
+std::string plain_literal(std::string_view value) {
+  std::string out = "'";
+  for (char c : value) out.append(c == '\'' ? 2 : 1, c);
+  return out + "'";
+}
+
+std::string parameters_text(const CatalogView& view, const RoutineDescriptor& r, bool of_table,
+                            bool defaults) {
+  using enum ParameterMode;
+  std::string out;
+  for (const RoutineParameter& p : r.parameters) {
+    if ((p.mode == kTable) != of_table) continue;
+    if (!out.empty()) out += ", ";
+    out += p.mode == kOut        ? "OUT "
+           : p.mode == kInOut    ? "INOUT "
+           : p.mode == kVariadic ? "VARIADIC "
+           : r.is_procedure()    ? "IN "
+                                 : "";
+    if (!p.name.empty()) out += quoted_identifier(p.name) + " ";
+    out += format_type(p.type);
+    if (defaults && !p.default_sql.empty())
+      out.append(" DEFAULT ").append(view.shown_expression(p.default_sql));
+  }
+  return out;
+}
+
+std::string result_text(const CatalogView& view, const RoutineDescriptor& r) {
+  const std::string table = parameters_text(view, r, true, false);
+  return !table.empty() ? "TABLE(" + table + ")"
+                        : fmt::format("{}{}", r.returns_set ? "SETOF " : "", format_type(r.result));
+}
+
+std::string body_text(const RoutineDescriptor& r) {
+  if (r.form == RoutineDescriptor::Form::kReturn) return "RETURN " + r.body;
+  if (r.form == RoutineDescriptor::Form::kAtomic)
+    return r.body.empty() ? "BEGIN ATOMIC\nEND" : "BEGIN ATOMIC\n " + r.body + "\nEND";
+  std::string quote = fmt::format("${}", r.noun());
+  while (r.body.find(quote) != std::string::npos) quote += 'x';
+  return fmt::format("AS {0}${1}{0}$", quote, r.body);
+}
+
+// The elements of search_path are quoted one by one.
+std::string setting_text(const std::string& name, const std::string& value) {
+  if (name != "search_path") return plain_literal(value);
+  std::vector<std::string> parts(1);
+  bool quoted = false;
+  for (size_t i = 0; i < value.size(); ++i) {
+    if (value[i] == '"' && quoted && value[i + 1] == '"')
+      parts.back() += value[++i];
+    else if (value[i] == '"')
+      quoted = !quoted;
+    else if (!quoted && value[i] == ',')
+      parts.emplace_back();
+    else if (quoted || value[i] != ' ')
+      parts.back() += value[i];
+  }
+  for (std::string& part : parts) part = plain_literal(part);
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+Result<Datum> routine_definition(const CatalogView& view, const RoutineDescriptor& r) {
+  if (r.is_aggregate())
+    return invalid_argument("\"" + r.name + "\" is an aggregate function",
+                            sqlstate::kWrongObjectType);
+  std::string out =
+      fmt::format("CREATE OR REPLACE {} {}.{}({})\n", r.is_procedure() ? "PROCEDURE" : "FUNCTION",
+                  quoted_identifier(view.schema_name(r.parent)), quoted_identifier(r.name),
+                  parameters_text(view, r, false, true));
+  if (!r.is_procedure()) out += fmt::format(" RETURNS {}\n", result_text(view, r));
+  out += r.language == Language::kSql ? " LANGUAGE sql\n" : " LANGUAGE plpgsql\n";
+  if (r.volatility != 'v') out += r.volatility == 'i' ? " IMMUTABLE" : " STABLE";
+  if (r.parallel != 'u') out += r.parallel == 's' ? " PARALLEL SAFE" : " PARALLEL RESTRICTED";
+  if (r.strict) out += " STRICT";
+  if (r.security_definer) out += " SECURITY DEFINER";
+  if (r.leakproof) out += " LEAKPROOF";
+  if (r.cost != "100") out += " COST " + r.cost;
+  if (r.rows != "1000") out += " ROWS " + r.rows;
+  if (out.back() != '\n') out += '\n';
+  for (const auto& [name, value] : r.settings)
+    out += fmt::format(" SET {} TO {}\n", quoted_identifier(name), setting_text(name, value));
+  return text(out + body_text(r) + "\n");
+}
+
+std::string trigger_definition(const CatalogView& view, const TableDescriptor& table,
+                               const TriggerDescriptor& t, bool pretty) {
+  std::vector<std::string> events, columns;
+  for (ColumnId id : t.columns) columns.push_back(quoted_identifier(table.column(id)->name));
+  for (const TriggerEvent e : kTriggerEvents)
+    if (t.fires_on(e))
+      events.push_back(e == TriggerEvent::kUpdate && !columns.empty()
+                           ? fmt::format("UPDATE OF {}", fmt::join(columns, ", "))
+                           : keyword_of(e));
+  const Relation relation = *view.relation(table.oid);
+  std::string out =
+      fmt::format("CREATE {}TRIGGER {} {} {} ON {} ", t.constraint ? "CONSTRAINT " : "",
+                  quoted_identifier(t.name), keyword_of(t.timing), fmt::join(events, " OR "),
+                  pretty ? view.display_name(relation) : view.qualified_name(relation));
+  if (view.catalog().table(t.referenced_table))
+    out += fmt::format("FROM {} ", view.display_name(*view.relation(t.referenced_table)));
+  if (t.constraint)
+    out += fmt::format("{}DEFERRABLE INITIALLY {} ", t.deferrable ? "" : "NOT ",
+                       t.initially_deferred ? "DEFERRED" : "IMMEDIATE");
+  if (!t.old_table.empty() || !t.new_table.empty()) out += "REFERENCING ";
+  if (!t.old_table.empty()) out += fmt::format("OLD TABLE AS {} ", quoted_identifier(t.old_table));
+  if (!t.new_table.empty()) out += fmt::format("NEW TABLE AS {} ", quoted_identifier(t.new_table));
+  out += t.for_each_row ? "FOR EACH ROW " : "FOR EACH STATEMENT ";
+  if (!t.when_sql.empty())
+    out += fmt::format("WHEN ({}) ",
+                       view.shown_expression(pretty ? pretty_expression(t.when_sql) : t.when_sql));
+  return out + trigger_action(view, t);
+}
+
+}  // namespace
+
+std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t) {
+  std::vector<std::string> arguments;
+  for (const std::string& a : t.arguments) arguments.push_back(plain_literal(a));
+  return fmt::format("EXECUTE FUNCTION {}({})",
+                     t.function == kSuppressRedundantUpdates
+                         ? kSuppressRedundantUpdatesName
+                         : view.routines().name(*find_routine(view.catalog(), t.function)),
+                     fmt::join(arguments, ", "));
+}
+
+std::optional<Result<Datum>> routine_function(const CatalogReader& reader, std::string_view name,
+                                              std::span<const Datum> args) {
+  if (args.empty() || !args[0].holds_int()) return std::nullopt;
+  const CatalogView& view = reader.view();
+  const auto oid = static_cast<Oid>(args[0].as_int());
+  if (name == "pg_get_triggerdef") {
+    for (const TablePtr& table : view.catalog().tables(view.database()))
+      for (const TriggerDescriptor& t : table->triggers)
+        if (t.oid == oid)
+          return text(trigger_definition(view, *table, t, args.size() > 1 && args[1].as_bool()));
+    return null();
+  }
+  const RoutinePtr r = find_routine(view.catalog(), oid);
+  if (name == "pg_get_function_sqlbody")
+    return r && r->form != RoutineDescriptor::Form::kQuoted ? text(body_text(*r)) : null();
+  if (name == "pg_get_function_arg_default") {
+    const int64_t at = args[1].as_int() - 1;
+    const bool has =
+        r && at >= 0 && at < std::ssize(r->parameters) && !r->parameters[at].default_sql.empty();
+    return has ? text(view.shown_expression(r->parameters[at].default_sql)) : null();
+  }
+  if (name == "pg_get_functiondef" && !find_procedure(oid))
+    return r ? routine_definition(view, *r) : null();
+  if (r == nullptr) return std::nullopt;
+  if (name == "pg_function_is_visible" || name == "pg_operator_is_visible")
+    return flag(view.routines().is_visible(*r));
+  if (name == "pg_get_function_arguments") return text(parameters_text(view, *r, false, true));
+  if (name == "pg_get_function_identity_arguments")
+    return text(parameters_text(view, *r, false, false));
+  if (name == "pg_get_function_result")
+    return r->is_procedure() ? null() : text(result_text(view, *r));
+  return std::nullopt;
+}
+
+}  // namespace quorate::sql::system

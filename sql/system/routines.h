@@ -1,0 +1,31 @@
+// Routines and triggers of users in the system catalogs, and their definitions as SQL.
+#pragma once
+
+#include "sql/catalog/routine.h"
+#include "sql/system/catalog_functions.h"
+#include "sql/system/rows.h"
+
+namespace quorate::sql::system {
+
+inline constexpr Oid kTriggerClass = 2620, kUserOperatorClass = 2617, kUserCastClass = 2605,
+                     kPlpgsqlLanguage = 13703;
+
+// --- fill_routines.cc ---
+// pg_proc, pg_operator or pg_cast. The first for null.
+Oid catalog_of(const RoutinePtr& r);
+// `listed_in` 0: all.
+std::vector<RoutinePtr> routines_in(const CatalogSnapshot& catalog, Oid database,
+                                    Oid listed_in = kProcClass);
+void add_user_procedures(const Source& s, Rows* pg_proc);
+void add_user_aggregates(const Source& s, Rows* pg_aggregate);
+std::span<const Filler> routine_fillers();
+std::span<const Filler> routine_information_fillers();
+
+// --- routine_text.cc ---
+// pg_get_functiondef() and its like. None where the call is about no routine or trigger.
+std::optional<Result<Datum>> routine_function(const CatalogReader& r, std::string_view name,
+                                              std::span<const Datum> args);
+// "EXECUTE FUNCTION f('a')"
+std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t);
+
+}  // namespace quorate::sql::system
