@@ -1,0 +1,45 @@
+-- Whose rights a routine has, and who may call it.
+CREATE ROLE author;
+CREATE ROLE caller;
+GRANT CREATE ON SCHEMA public TO author, caller;
+SET ROLE author;
+CREATE TABLE diary (day int PRIMARY KEY, entry text);
+INSERT INTO diary VALUES (1, 'rain');
+CREATE FUNCTION entry() RETURNS text LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT entry FROM diary); END $$;
+CREATE FUNCTION told() RETURNS text SECURITY DEFINER LANGUAGE sql AS $$ SELECT entry() || current_user $$;
+CREATE FUNCTION leave() RETURNS text SECURITY DEFINER LANGUAGE sql AS $$ SELECT set_config('role', 'none', false) $$;
+CREATE FUNCTION plus(int, int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN $1 + $2; END $$;
+CREATE FUNCTION who(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+  BEGIN ASSERT current_user = 'author'; PERFORM set_config('search_path', 'elsewhere', false); RETURN $1; END $$;
+CREATE OPERATOR +++ (FUNCTION = plus, LEFTARG = int, RIGHTARG = int);
+CREATE VIEW sums AS SELECT plus(1, 2);
+GRANT SELECT ON sums TO caller;
+REVOKE EXECUTE ON FUNCTION plus FROM PUBLIC;
+\set VERBOSITY terse
+SELECT entry(), plus(1, 2);
+SET ROLE caller;
+SELECT told(), current_user;
+SELECT entry();
+SELECT leave();
+SELECT plus(1, 2);
+SELECT 1 +++ 2;
+TABLE sums;
+CREATE AGGREGATE total(int) (SFUNC = plus, STYPE = int);
+CREATE TABLE own (a int);
+INSERT INTO own VALUES (1);
+CREATE INDEX ON own (plus(a, 1));
+ALTER TABLE own ALTER a TYPE int USING plus(a, 1);
+DO $$ DECLARE d diary; BEGIN SELECT * INTO d FROM diary; END $$;
+DO $$ BEGIN EXECUTE 'DROP TABLE diary'; END $$;
+CREATE OR REPLACE FUNCTION entry() RETURNS text LANGUAGE sql AS $$ SELECT 'sun' $$;
+ALTER FUNCTION entry SECURITY DEFINER;
+ALTER FUNCTION told OWNER TO caller;
+DROP FUNCTION told;
+CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
+CREATE TRIGGER pass BEFORE INSERT ON diary FOR EACH ROW EXECUTE FUNCTION pass();
+RESET ROLE;
+CREATE INDEX ON diary (who(day));
+SHOW search_path;
+SELECT proowner::regrole, proacl, has_function_privilege('caller', oid, 'execute') FROM pg_proc WHERE proname = 'plus';
+DROP OWNED BY author, caller;
+DROP ROLE author, caller;
