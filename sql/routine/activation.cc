@@ -35,15 +35,6 @@ class TransitionTable final : public SystemTable {
   std::vector<SystemColumn> columns_;
 };
 
-ExprPtr with_fields(ExprPtr e, const Value& record) {
-  if (record.type.oid != oid::kRecord || record.shape == nullptr) return e;
-  RowFields fields;
-  for (size_t i = 0; i < record.fields.size(); ++i)
-    fields.push_back({record.shape->names[i], record.shape->types[i]});
-  e->fields = std::make_shared<const RowFields>(std::move(fields));
-  return e;
-}
-
 const CompiledExpr* simple_expression(const Plan& plan) {
   const PlanNode& root = *plan.root;
   const PlanNode& source = root.kind == NodeKind::kProject ? *root.children[0] : root;
@@ -102,15 +93,13 @@ Reference Activation::Names::resolve(std::span<const std::string> name) const {
 Result<ExprPtr> Activation::Names::find(std::span<const std::string> name) {
   for (size_t i = 0; source_.arguments != nullptr && i < source_.arguments->size(); ++i)
     if (const Value& v = (*source_.arguments)[i]; name[0] == fmt::format("${}", i + 1))
-      return with_fields(make_const(v.type, v.datum()), v);
+      return make_const(v.type, v.datum());
   const Reference r = resolve(name);
   if (r.variable == kNone) return ExprPtr();
   Type type;
   Datum datum;
   RETURN_IF_ERROR(owner_.read(r, &type, &datum));
   ExprPtr e = make_const(type, prepared_ != nullptr ? Datum::null() : datum);
-  if (type.oid == oid::kRecord && fields(name))
-    e = with_fields(std::move(e), owner_.values_[r.variable]);
   e->collate = owner_.program_->variables[r.variable].collation;
   if (prepared_ == nullptr) return e;
   auto& inputs = prepared_->inputs;
@@ -230,6 +219,7 @@ Status Activation::check_volatile(std::string_view tag) const {
 
 Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
                                                           std::vector<Datum>* params) {
+  host_.follow_settings();
   Sql& sql = *source.sql;
   std::shared_ptr<const Prepared> p = sql.prepared;
   if (p == nullptr || !p->cacheable || p->generation != runner_.generation() ||

@@ -23,6 +23,8 @@ class Host {
   // Plans stay valid as long as this and the catalog are the same.
   virtual const std::string& plan_key() = 0;
   virtual std::optional<std::string> setting(std::string_view name) const = 0;
+  // Brings eval() up to date with the settings, which any expression may have changed.
+  virtual void follow_settings() = 0;
   virtual Status notice(std::string_view severity, const Status& notice) = 0;
   // Lets other sessions run, and tells whether the statement is cancelled.
   virtual Status breathe() = 0;

@@ -183,6 +183,15 @@ Sql* Parser::query(Words ends) {
 }
 
 void Parser::options() {
+  const auto setting = [this](const char* name) {
+    const auto shown = context_.setting_value(name, {});
+    return shown.ok() ? shown->second : std::string();
+  };
+  const std::string conflict = setting("plpgsql.variable_conflict"),
+                    print = setting("plpgsql.print_strict_params");
+  if (conflict == "use_variable") p_.conflict = Variables::Conflict::kVariable;
+  if (conflict == "use_column") p_.conflict = Variables::Conflict::kColumn;
+  p_.print_strict_params = print == "on" || print == "true";
   while (accept("#")) {
     if (accept("print_strict_params")) {
       p_.print_strict_params = accept("on");
@@ -190,6 +199,7 @@ void Parser::options() {
       continue;
     }
     expect("variable_conflict");
+    p_.conflict = Variables::Conflict::kError;
     if (accept("use_variable"))
       p_.conflict = Variables::Conflict::kVariable;
     else if (accept("use_column"))

@@ -76,9 +76,12 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
   ASSIGN_OR_RETURN(p->result, actual_type(r, arguments, r.result));
   const bool plpgsql = r.language == Language::kPlpgsql;
   int scope = kNone, unseen = kNone, number = 0;
+  size_t inputs = 0;
   p->add_name(&scope, r.name, kNone);
   for (const RoutineParameter& parameter : r.parameters) {
-    ASSIGN_OR_RETURN(const Oid type, actual_type(r, arguments, parameter.type));
+    ASSIGN_OR_RETURN(Oid type, actual_type(r, arguments, parameter.type));
+    if (type == oid::kRecord && parameter.is_input()) type = arguments[inputs];
+    inputs += parameter.is_input();
     const bool visible = plpgsql || parameter.is_input();
     for (const Declaration& d : p->variables)
       if (plpgsql && !d.name.empty() && d.name == parameter.name)

@@ -118,6 +118,7 @@ Status SessionImpl::RoutineHost::nested(const std::function<Status()>& work) {
   const Status done = work();
   variables = outer;
   if (s_.txn_ != nullptr) s_.txn_->resume_statement();
+  follow_settings();
   --levels_;
   --s_.statements_in_txn_;
   return done;
@@ -270,7 +271,6 @@ Status SessionImpl::RoutineHost::begin_statement(const Plan& plan, std::string_v
         fmt::format("cannot execute {} in a read-only transaction",
                     tag == "SELECT" && !plan.writes_in_with ? "SELECT FOR UPDATE" : tag),
         sqlstate::kReadOnlySqlTransaction);
-  follow_settings();
   s_.begin_statement();
   s_.txn_->set_lock_timeout_ms(static_cast<uint64_t>(s_.settings_.typed().lock_timeout_ms));
   return {};

@@ -19,6 +19,7 @@ class SessionImpl::RoutineHost final : public routine::Host {
   }
   Status notice(std::string_view severity, const Status& notice) override;
   Status breathe() override;
+  void follow_settings() override;
   Status await_missing() override;
   Status nested(const std::function<Status()>& work) override;
   Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) override;
@@ -70,7 +71,6 @@ class SessionImpl::RoutineHost final : public routine::Host {
       const ParsedStatement& parsed, const std::function<runtime::Task<Status>(Invocation)>& run);
   Status savepoint(TransactionStatement::Kind kind);
   Status during_schema_change(const std::function<Status()>& work);
-  void follow_settings();
 
   SessionImpl& s_;
   uint64_t levels_ = 0, unnamed_cursors_ = 0;

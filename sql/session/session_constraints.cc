@@ -59,8 +59,10 @@ runtime::Task<Status> SessionImpl::set_constraints(const SetStatement* s) {
 
 runtime::Task<Status> SessionImpl::run_deferred_checks(std::vector<Oid> constraints) {
   CO_RETURN_IF_ERROR(co_await need_catalog());
-  if (deferred_.has_triggers())
-    CO_RETURN_IF_ERROR(co_await on_fiber(run_deferred_triggers(&constraints)));
+  if (deferred_.has_triggers()) {
+    runtime::Task<Status> triggers = on_fiber(run_deferred_triggers(&constraints));
+    CO_RETURN_IF_ERROR(co_await triggers);
+  }
   begin_statement();
   ExecContext exec;
   fill_exec(&exec, {});

@@ -96,10 +96,15 @@ Result<RoutinePtr> RoutineAnalyzer::find(const PgQuery__ObjectWithArgs& o, int o
     return noun == "routine" || r.is_procedure() == (noun == "procedure");
   };
   ASSIGN_OR_RETURN(const auto all, all_named(parts));
+  const bool without_modes =
+      std::ranges::all_of(Nodes(o.objfuncargs, o.n_objfuncargs), [](const Node* p) {
+        return p->function_parameter->mode == PG_QUERY__FUNCTION_PARAMETER_MODE__FUNC_PARAM_DEFAULT;
+      });
   RoutinePtr found;
   for (const RoutinePtr& r : all) {
-    const bool with_outputs = r->is_procedure() && std::ranges::equal(types, r->parameters, {}, {},
-                                                                      &RoutineParameter::type);
+    const bool with_outputs =
+        r->is_procedure() && without_modes &&
+        std::ranges::equal(types, r->parameters, {}, {}, &RoutineParameter::type);
     if (o.args_unspecified ? !of_kind(*r) : r->input_types() != types && !with_outputs) continue;
     if (found == nullptr) found = r;
     if (found->input_types() != r->input_types())

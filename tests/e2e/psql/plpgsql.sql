@@ -44,6 +44,12 @@ begin
 end $$;
 select * from rows_of(2);
 select rows_of(3);
+create function field(r record) returns text language plpgsql as $$
+begin
+  perform set_config('timezone', 'Europe/Paris', true);
+  return r.s || timestamptz '2020-01-01Z';
+end $$;
+select field(t) from t order by id;
 -- Errors and handlers
 create function try(q text) returns text language plpgsql as $$
 declare detail text; name text; context text;
