@@ -55,6 +55,8 @@ if(QUORATE_SANITIZE STREQUAL "address")
                                "UBSAN_OPTIONS=print_stacktrace=1")
 elseif(QUORATE_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread)
+  # GCC defines it, Clang 19 does not.
+  add_compile_definitions($<$<CXX_COMPILER_ID:Clang>:__SANITIZE_THREAD__=1>)
   add_link_options(-fsanitize=thread)
   set(QUORATE_SLOWER 10)
   set(QUORATE_TEST_ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
