@@ -13,6 +13,17 @@ using range::TxnHeader;
 using runtime::CancelToken;
 using runtime::Task;
 
+namespace {
+
+constexpr runtime::Duration kUnlockPatience = std::chrono::milliseconds(100);
+
+Task<void> then_set(Task<void> task, std::shared_ptr<runtime::Event> done) {
+  co_await task;
+  done->set();
+}
+
+}  // namespace
+
 TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
     : options_(options),
       channel_(node),
@@ -399,7 +410,18 @@ Task<void> TransactionImpl::rollback() {
   TxnEnd end = end_of({}, {}, {});
   locked_ranges_.clear();
   Task<void> let_go = unlock(&channel_.node(), std::move(end.header), std::move(end.locked));
-  co_await end_behind(std::move(let_go));
+  if (runtime::on_store_core()) {
+    co_await end_behind(std::move(let_go));
+    co_return;
+  }
+  // From a session reactor the answer could overtake the release, and a client's next NOWAIT or SKIP
+  // LOCKED would still meet the locks.
+  runtime::Executor& executor = channel_.node().sender.executor();
+  const auto released = std::make_shared<runtime::Event>(executor);
+  Task<void> releasing = then_set(std::move(let_go), released);
+  co_await end_behind(std::move(releasing));
+  Task<Status> waiting = released->wait({}, executor.now() + kUnlockPatience);
+  (void)co_await waiting;
 }
 
 }  // namespace quorate::txn
