@@ -92,12 +92,14 @@ class Client {
 
 class StatementCost : public testing::Test {
  protected:
-  StatementCost() {
+  explicit StatementCost(uint32_t cores = 1) {
     directory_ =
         std::filesystem::temp_directory_path() / ("quorate_cost_" + std::to_string(::getpid()));
     std::filesystem::remove_all(directory_);
     NodeThread::Options options;
     options.env.data_directory = directory_;
+    options.env.cores = cores;
+    options.env.spread = runtime::SpreadMode::kAlways;
     options.node.kv.address = "127.0.0.1:" + std::to_string(free_port());
     options.node.kv.single = true;
     options.first = true;
@@ -197,6 +199,26 @@ TEST_F(StatementCost, one_row_update) {
   RecordProperty("allocations", std::to_string(cost["quorate_reactor_allocations_total"]));
   std::printf("allocations of a one-row update: %.1f\n", cost["quorate_reactor_allocations_total"]);
   EXPECT_LT(cost["quorate_reactor_allocations_total"], 200);
+}
+
+class SpreadCost : public StatementCost {
+ protected:
+  SpreadCost() : StatementCost(2) {}
+};
+
+TEST_F(SpreadCost, a_read_sends_no_message_and_an_update_one) {
+  EXPECT_EQ(client_->ask(Client::prepare("get", "SELECT c FROM t WHERE id = $1")), "1Z");
+  EXPECT_EQ(client_->ask(Client::prepare("set", "UPDATE t SET k = k + 1 WHERE id = $1")), "1Z");
+  auto read = costs("get", "2TDCZ");
+  EXPECT_EQ(counters()["quorate_session_moves_total"], 1u);
+  EXPECT_LT(read["quorate_socket_recv_total"], 1 + kBesides);
+  EXPECT_LT(read["quorate_reactor_wakes_total"], 1 + kBesides);
+  EXPECT_LT(read["quorate_reactor_hops_total"], kBesides);
+  auto update = costs("set", "2nCZ");
+  // A read that is refused the lock becomes a message too, as often as the scheduler has it.
+  EXPECT_LT(update["quorate_store_calls_total"] - update["quorate_store_lock_refusals_total"],
+            1 + kBesides);
+  EXPECT_LT(update["quorate_log_syncs_total"], 1 + kBesides);
 }
 
 }  // namespace
