@@ -72,6 +72,7 @@ class SessionImpl::RoutineHost final : public routine::Host {
   Status savepoint(TransactionStatement::Kind kind);
   Status during_schema_change(const std::function<Status()>& work);
 
+  friend struct MovedSession;
   SessionImpl& s_;
   uint64_t levels_ = 0, unnamed_cursors_ = 0;
   bool in_schema_change_ = false;

@@ -7,7 +7,8 @@
 // Every other data member of SessionImpl, SessionWorld and SessionRoles is named in can_move() or here, which
 // tests/house/session_move_test.cc checks:
 //
-//   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn list_prepared list_cursors
+//   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn
+//     list_prepared list_cursors
 //   of one transaction: modes_ statements_in_txn_ transaction_time_fixed_ savepoints_ deferred_
 //     catalog_ deadline_ writer_ ddl_context_ catalog writer number_ own_ in_past
 //   of one statement: commit_untold_ temporary_use_ described_ utility_columns_ described_formats_
@@ -18,6 +19,7 @@
 //     params_ batch_ now_key_ now_scan_ now_rows_ now_values_ types prefix_role_
 #include <tuple>
 
+#include "sql/session/routine_host.h"
 #include "sql/session/session_running.h"
 
 namespace quorate::sql {
@@ -47,11 +49,12 @@ std::tuple<T...> take_all(std::tuple<T&...> members) {
 struct MovedSession {
   static auto carried(SessionImpl& s) {
     SessionWorld& w = s.world_;
-    return std::tie(s.settings_, s.prepared_, s.temporary_schema_published_, s.listing_, s.about_,
-                    s.query_, s.query_start_, s.state_change_, s.client_watch_, w.user,
-                    w.database_name, w.database, w.temporary_schema, w.pid, w.client_port,
-                    w.seeded_, w.current_, w.last_, w.client_addr, w.roles.login_, w.roles.session_,
-                    w.roles.outer_, w.roles.session_names_, w.roles.role_names_);
+    return std::tie(s.settings_, s.prepared_, s.temporary_schema_published_, s.listing_,
+                    s.routines_->unnamed_cursors_, s.about_, s.query_, s.query_start_,
+                    s.state_change_, s.client_watch_, w.user, w.database_name, w.database,
+                    w.temporary_schema, w.pid, w.client_port, w.seeded_, w.current_, w.last_,
+                    w.client_addr, w.roles.login_, w.roles.session_, w.roles.outer_,
+                    w.roles.session_names_, w.roles.role_names_);
   }
   absl::AnyInvocable<void(SessionImpl&)> give_to;
 };

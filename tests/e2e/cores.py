@@ -77,6 +77,18 @@ def schemas_and_locks(sessions):
     ok(sessions[2], "DROP TABLE wide")
 
 
+def routines(sessions):
+    ok(sessions[0], """CREATE SCHEMA r; CREATE TYPE r.kind AS ENUM ('a', 'b'); CREATE DOMAIN r.n int CHECK (VALUE > 0);
+        CREATE TABLE r.log (id serial PRIMARY KEY, kind r.kind, n r.n);
+        CREATE FUNCTION r.mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.kind = 'b'; RETURN NEW; END $$;
+        CREATE TRIGGER mark BEFORE INSERT ON r.log FOR EACH ROW EXECUTE FUNCTION r.mark();
+        CREATE FUNCTION r.add(i int) RETURNS r.kind LANGUAGE sql
+            AS 'INSERT INTO r.log (n) VALUES (i) RETURNING kind'""")
+    for _ in range(3):
+        assert together(sessions, "SELECT r.add(i) FROM generate_series(1, 5) i") == [[["b"]] * 5] * len(sessions)
+    ok(sessions[1], "DROP SCHEMA r CASCADE")
+
+
 def advisory_locks(sessions):
     for _ in range(3):
         got = [rows[0][0] for rows in together(sessions, "SELECT pg_try_advisory_lock(4711, 1)")]
@@ -157,7 +169,7 @@ def main(what, port, more):
     if what == "shutdown":
         return shutdown(sessions, int(more))
     roles(sessions, port)
-    for step in (own_state, sequences, schemas_and_locks, advisory_locks, temporary_files, cancels):
+    for step in (own_state, sequences, schemas_and_locks, routines, advisory_locks, temporary_files, cancels):
         step(sessions)
     metrics(more)
 
