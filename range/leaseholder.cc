@@ -261,9 +261,9 @@ void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
     e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
 }
 
-// Under the store lock rows, intents, latches and the lease stand still. A locking read has the rest
-// to itself; a plain one locks it only to raise maxima, which nobody needs before the store's next
-// step (safety: store-lock).
+// Under the store lock rows, intents, latches and the lease stand still. A locking read has the
+// rest to itself. A plain one locks it only to note what it has read or met, which nobody needs
+// before the store's next step (safety: store-lock).
 MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
   if (runtime::on_store_core()) return MutexLock(nullptr);
   CHECK(runtime::holds_store_lock());

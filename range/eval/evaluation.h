@@ -93,7 +93,8 @@ struct Evaluation {
   Timestamp uncertainty;  // at or above read_ts; bounded by what was observed of this store
   bool may_yield = false;
   storage::ReadView* view = nullptr;
-  Mutex* reads_mutex = nullptr;  // of state.reads, where a plain read runs beside others
+  // Where a plain read runs beside others: to be held for any use of state.reads or state.locks.
+  Mutex* reads_mutex = nullptr;
 
   storage::WriteBatch writes;
   Timestamp write_ts;  // no write of the batch lies below it; zero: it writes no version
@@ -124,6 +125,7 @@ struct Evaluation {
     return Verdict::kBlocked;
   }
   Verdict block_on_intent(BytesView key, const Intent& intent) {
+    const MutexLock guard(reads_mutex);
     state.locks.add_staged(key, intent.header());
     blocked = {true, Bytes(key), LockMode::kNone, intent.txn, intent.anchor, false};
     return Verdict::kBlocked;

@@ -74,6 +74,13 @@ def schemas_and_locks(sessions):
     ok(sessions[0], "COMMIT")
     assert sessions[1].result(PATIENCE) == "UPDATE 2"
     assert one(sessions[2], "SELECT sum(c0) FROM wide") == "4"
+    # Readers that meet the intents of a commit over two ranges.
+    for _ in range(20):
+        sessions[0].send("UPDATE wide SET c0 = c0 + 1")
+        for _ in range(2):
+            for rows in together(sessions[1:], "SELECT c0 FROM wide"):
+                assert rows[0] == rows[1], rows
+        assert sessions[0].result(PATIENCE) == "UPDATE 2"
     ok(sessions[2], "DROP TABLE wide")
 
 

@@ -22,6 +22,6 @@ round() { # how sessions spread, workloads
   expect $? 0 "the node's exit code"
   unset 'node_pid[1]'
 }
-round always append bank queue schema
+round always append bank queue skew
 round shuffle append keys advisory
 echo "cores: passed"
