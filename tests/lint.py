@@ -56,6 +56,11 @@ def tidy(files: list[str], build: str) -> bool:
     shown = "--header-filter=/(" + "|".join(files) + ")$"
 
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(os.cpu_count()) as pool:
+        common = os.path.join(scratch, "common.pch")
+        precompile = ["clang++-19", *options, "-fpch-instantiate-templates", "-xc++-header"]
+        if not run([*precompile, "cmake/pch.h", "-o", common]):
+            return False
+        options += ["-include-pch", common]
 
         def one(name: str) -> bool:
             unit = os.path.join(scratch, name.replace("/", "-") + ".cc")
