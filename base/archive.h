@@ -1,5 +1,4 @@
-// Turns plain structs into bytes and back: messages between nodes, log entries, catalog
-// descriptors.
+// Turns plain structs into stored bytes and back: log entries, catalog descriptors.
 //
 //   struct Point { uint64_t x; std::string name;
 //                  template <class A> void serialize(A& a) { a(x, name); } };

@@ -7,6 +7,6 @@ namespace quorate::server {
 
 int run_command_line(int argc, char** argv);
 
-inline constexpr const char* kVersion = "0.1.0";
+inline constexpr const char* kVersion = "0.2.0";
 
 }  // namespace quorate::server
