@@ -155,7 +155,7 @@ double trunc_of(double v) { return std::trunc(v); }
 double cbrt_of(double v) { return std::cbrt(v); }
 template <ScalarFn kScale>
 Result<Datum> by_one_degree(EvalContext& ctx, Args a) {
-  const Datum args[] = {a[0], Datum::of_double(M_PI / 180)};
+  const std::array args = {a[0], Datum::of_double(M_PI / 180)};
   return kScale(ctx, args);
 }
 double atan_of(double v) { return std::atan(v); }

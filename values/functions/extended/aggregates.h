@@ -13,7 +13,7 @@ struct FoldState {
   Datum value;
 
   Status step(EvalContext& ctx, std::span<const Datum> a) {
-    const Datum args[] = {value, a[0]};
+    const std::array args = {value, a[0]};
     ASSIGN_OR_RETURN(Datum next, value.is_null() ? Result<Datum>(a[0]) : fn(ctx, args));
     value = next.own();
     return {};

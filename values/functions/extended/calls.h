@@ -17,7 +17,7 @@ constexpr FunctionInfo pure(Oid oid, std::string_view name, Oid result, TypeList
 
 template <ScalarFn kFn>
 Result<Datum> swapped(EvalContext& ctx, Args a) {
-  const Datum args[] = {a[1], a[0]};
+  const std::array args = {a[1], a[0]};
   return kFn(ctx, args);
 }
 

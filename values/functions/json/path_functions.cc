@@ -222,7 +222,7 @@ class PathEvaluator {
                       is_one_number(left) ? "right" : "left", s.text),
           sqlstate::kSingletonSqlJsonItemRequired);
     work(20 * (left[0].json.size() + right[0].json.size()));
-    const Datum args[] = {left[0].number(), right[0].number()};
+    const std::array args = {left[0].number(), right[0].number()};
     const OperatorInfo* op = find_operator(s.text, oid::kNumeric, oid::kNumeric);
     ASSIGN_OR_RETURN(const Datum n, find_function(op->function)->fn(ctx_, args));
     return keep_number(n);
@@ -350,7 +350,7 @@ class PathEvaluator {
     if (!item.is(JsonKind::kNumber))
       return wrong_item(s.text, "a numeric value", sqlstate::kNonNumericSqlJsonItem);
     constexpr Oid kAbs = 1705, kCeil = 1711, kFloor = 1712;
-    const Datum args[] = {item.number()};
+    const std::array args = {item.number()};
     ASSIGN_OR_RETURN(const Datum n, find_function(s.text == "abs"     ? kAbs
                                                   : s.text == "floor" ? kFloor
                                                                       : kCeil)

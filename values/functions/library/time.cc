@@ -57,13 +57,13 @@ Result<Datum> date_at_time(EvalContext& ctx, Args a) {
 }
 
 Result<Datum> timeofday(EvalContext& ctx, Args) {
-  const Datum args[] = {Datum::of_int(ctx.session->clock_micros()),
-                        Datum::view("Dy Mon DD HH24:MI:SS.US YYYY TZ")};
+  const std::array args = {Datum::of_int(ctx.session->clock_micros()),
+                           Datum::view("Dy Mon DD HH24:MI:SS.US YYYY TZ")};
   return find_function(kTimestamptzToChar)->fn(ctx, args);
 }
 
 Result<Datum> pg_sleep_for(EvalContext& ctx, Args a) {
-  const Datum seconds[] = {
+  const std::array seconds = {
       Datum::of_double(static_cast<double>(Interval::from_datum(a[0]).length()) / 1e6)};
   return find_function(kSleep)->fn(ctx, seconds);
 }
