@@ -32,8 +32,8 @@ using SessionFactory = std::function<runtime::Task<Result<std::unique_ptr<sql::S
 
 struct ConnectionOptions {
   runtime::Duration startup_limit = std::chrono::seconds(60);
-  // A client beyond limits::kConnectionsMax: its start-up ends with 53300.
-  bool refused = false;
+  // Asked once the client has logged in. False: its start-up ends with 53300.
+  std::function<bool()> admit;
   PlantedBugs planted;
   Seating* seating = nullptr;   // null: the node has one reactor
   Counter* finished = nullptr;  // with seating: this reactor's transactions

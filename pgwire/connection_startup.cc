@@ -108,11 +108,6 @@ Task<bool> Connection::open_session(StartupPacket packet) {
   sql::SessionOptions options;
   std::vector<std::string_view> unknown;
   Status s = startup_options(packet, &options, &unknown);
-  if (s.ok() && options_.refused) {
-    MARK("pgwire: a client too many");
-    s = Status(StatusCode::kResourceExhausted, sqlstate::kTooManyConnections,
-               "sorry, too many clients already");
-  }
   if (!s.ok()) {
     fatal(s);
     co_return false;
@@ -133,6 +128,12 @@ Task<bool> Connection::open_session(StartupPacket packet) {
   Result<std::unique_ptr<sql::Session>> session = co_await (*factory_)(std::move(options));
   if (!session.ok()) {
     fatal(session.status());
+    co_return false;
+  }
+  if (options_.admit && !options_.admit()) {
+    MARK("pgwire: a client too many");
+    fatal(Status(StatusCode::kResourceExhausted, sqlstate::kTooManyConnections,
+                 "sorry, too many clients already"));
     co_return false;
   }
   session_ = std::move(*session);

@@ -46,15 +46,31 @@ Task<void> PgListener::accept_all() {
 }
 
 Task<void> PgListener::serve(std::unique_ptr<runtime::Stream> stream) {
-  ConnectionOptions options = host_.options;
-  options.refused = connections_ >= connections_max_;
-  (options.refused ? refused_ : accepted_).add();
-  // Told 53300 after its start-up packet; a flood of these is cut off without a word.
-  if (connections_ >= 2 * connections_max_) {
+  // Sessions, clients that log in, and those that were told to go and have not gone yet.
+  if (connections_ >= 3 * connections_max_) {
     MARK("pgwire: a flood of clients is cut off");
+    refused_.add();
     co_return;
   }
-  Connection connection(env_, std::move(stream), &factory_, &cancels_, options);
+  if (logging_in_.size() >= connections_max_) {
+    refused_.add();
+    logging_in_.extract(logging_in_.begin()).mapped()->shut_down();
+  }
+  const uint64_t arrival = ++arrivals_;
+  bool admitted = false;
+  ConnectionOptions options = host_.options;
+  options.admit = [this, arrival, &admitted] {
+    logging_in_.erase(arrival);
+    admitted = sessions_ < connections_max_;
+    if (admitted)
+      ++sessions_;
+    else
+      refused_.add();
+    return admitted;
+  };
+  Connection connection(env_, std::move(stream), &factory_, &cancels_, std::move(options));
+  logging_in_[arrival] = &connection;
+  if (sessions_ < connections_max_) accepted_.add();
   ++connections_;
   // `connection` keeps the key until the end.
   Departure moved = co_await host_.run(&connection);
@@ -62,6 +78,8 @@ Task<void> PgListener::serve(std::unique_ptr<runtime::Stream> stream) {
     Task<Departure> running = run_moved(std::move(moved));
     moved = co_await running;
   }
+  logging_in_.erase(arrival);
+  if (admitted) --sessions_;
   --connections_;
   gone_.wake_all();
 }

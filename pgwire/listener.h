@@ -5,9 +5,11 @@
 //   listener.listen("127.0.0.1:26257");
 //   ... listener.drain(limit) ... destroy
 //
-// Beyond limits::kConnectionsMax clients are told 53300 and let go. Destroying the listener ends
-// all connections at once.
+// Beyond limits::kConnectionsMax sessions, clients are told 53300. As many again may be logging in;
+// then the oldest of these makes room. Destroying the listener ends all connections at once.
 #pragma once
+
+#include <map>
 
 #include "pgwire/connection_host.h"
 
@@ -49,7 +51,9 @@ class PgListener {
   CancelRegistry cancels_;
   std::unique_ptr<runtime::Listener> listener_;
   ConnectionHost host_;
-  size_t connections_ = 0;
+  size_t connections_ = 0, sessions_ = 0;
+  uint64_t arrivals_ = 0;
+  std::map<uint64_t, Connection*> logging_in_;  // by arrival
   runtime::WaitList gone_;
   Counter& accepted_;
   Counter& refused_;

@@ -1,5 +1,6 @@
 """Run by authentication.sh: PORT DIRECTORY PID POSTGRES_PORT POSTGRES_DATA."""
 import os
+import resource
 import signal
 import socket
 import struct
@@ -122,6 +123,23 @@ def bad_messages():
             assert b"C08P01" in client.makefile("rb").read(), message
 
 
+def crowds():
+    """Silent connections keep nobody out; sessions do, at their limit."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (4000, 4000))
+    crowd = [socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) for _ in range(3500)]
+    same(run(connect(OURS, "ann", "secret"), "SELECT 1"), [(1,)])
+    assert b"C57P01" in crowd[0].makefile("rb").read()
+    for client in crowd:
+        client.close()
+    sessions = []
+    try:
+        while len(sessions) < 1000:
+            sessions.append(connect(OURS))
+    except psycopg2.OperationalError as error:
+        assert "too many clients" in str(error), error
+    assert 990 < len(sessions) < 1000, len(sessions)
+
+
 def limits(admin):
     run(admin, "ALTER ROLE ann IN DATABASE ann SET quorate.max_statement_time = '50ms'")
     same(run(connect(OURS, "ann", "secret", "ann"), "SET statement_timeout = 0; SELECT pg_sleep(60)"), "57014")
@@ -148,6 +166,7 @@ def main():
     passwords(ours, theirs)
     bad_messages()
     limits(ours)
+    crowds()
 
 
 main()
