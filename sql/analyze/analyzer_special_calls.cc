@@ -7,6 +7,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/extension.h"
 #include "values/functions/library/special_calls.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 
@@ -91,7 +92,7 @@ Result<ExprPtr> Analyzer::named_builtin_call(const PgQuery__FuncCall& f, const s
 
 bool Analyzer::calls_extension(const std::string& schema, const std::string& name,
                                const std::vector<ExprPtr>& args, int32_t location) {
-  if (schema.empty() ? is_function_name(name) : schema != "public") return false;
+  if (schema.empty() ? is_function_name(name) : schema == "pg_catalog") return false;
   const std::string qualified = std::string(kExtensionPrefix) + name;
   if (!is_function_name(qualified)) return false;
   std::vector<Oid> types;
@@ -102,13 +103,18 @@ bool Analyzer::calls_extension(const std::string& schema, const std::string& nam
   if (context_.database == 0) return true;
   if (!open_views_.empty()) {
     const auto& bound = open_views_.back()->view->constants;
-    return bound.contains(location) && bound.at(location).text == qualified;
+    return bound.contains(location) && bound.at(location).type == kExtensionCall;
   }
-  if (schema.empty() && std::ranges::count(context_.search_path, "public") == 0) return false;
   const ObjectPtr extension =
       installed_extension(*context_.catalog, context_.database, extension_of(f->function)->name);
   if (extension == nullptr) return false;
-  if (new_view_ != nullptr) new_view_->constants[location] = {kExtensionCall, qualified};
+  const std::string& home = context_.catalog->schema(extension->parent)->name;
+  // Stored defaults are read with a session's context too, so their prefix always counts.
+  if (schema.empty() ? std::ranges::count(context_.search_path, home) == 0
+                     : schema != home && schema + "." != kExtensionPrefix)
+    return false;
+  if (new_view_ != nullptr)
+    new_view_->constants[location] = {kExtensionCall, quoted_identifier(home) + "." + name};
   return true;
 }
 

@@ -26,7 +26,9 @@ struct DependencyList {
       for (const auto& [on, column] : t.view->dependencies) list.push_back({{t.oid}, on, column});
     if (t.view)
       for (const auto& [location, constant] : t.view->constants)
-        if (constant.type == kExtensionCall) add_text({t.oid}, constant.text + "()");
+        if (constant.type == kExtensionCall)
+          add_text({t.oid}, std::string(kExtensionPrefix) +
+                                constant.text.substr(constant.text.rfind('.') + 1) + "()");
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
       const ObjectPart column =

@@ -1,4 +1,5 @@
-// An installed extension. Its parent is the schema public; its functions are compiled in.
+// An installed extension. Its functions are compiled in. Stored expressions name them with
+// kExtensionPrefix, whatever the schema.
 #pragma once
 
 #include "sql/catalog/catalog.h"
@@ -20,7 +21,8 @@ inline constexpr Oid kExtensionCall = oid::kInternal;
 ObjectPtr installed_extension(const CatalogSnapshot& catalog, Oid database, std::string_view name);
 // The first of the extension's functions that a stored expression calls, or null.
 const FunctionInfo* called_function(const ExtensionInfo& extension, std::string_view sql);
-// A stored expression for a reader whose search path has the schema public.
-std::string without_extension_schema(std::string_view sql);
+// A stored expression for a reader with this search path.
+std::string with_extension_schemas(std::string_view sql, const CatalogSnapshot& catalog,
+                                   Oid database, const std::vector<std::string>& path);
 
 }  // namespace quorate::sql

@@ -26,7 +26,7 @@ Status create_extension(CatalogWriter& w, DdlContext& c, const ChangeExtension& 
                     name, s.version));
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema,
                    creation_schema(w.data(), c, {"", s.schema, name, 0}));
-  if (schema->name != "public") return unimplemented("an extension in another schema than public");
+  if (schema->temporary_on) return unimplemented("an extension in a temporary schema");
   ExtensionDescriptor d;
   d.parent = schema->oid;
   d.name = name;

@@ -206,8 +206,11 @@ Status authorize_routine_change(const CatalogData& data, const DdlContext& c,
     RETURN_IF_ERROR(rights.require(data, s->table->oid, privilege::kTrigger));
     return rights.require(data, s->trigger.function, privilege::kExecute);
   }
-  if (const auto* s = std::get_if<AlterTrigger>(&statement.body))
-    return rights.require_owner(data, s->table);
+  if (const auto* s = std::get_if<AlterTrigger>(&statement.body)) {
+    Status owns = rights.require_owner(data, s->table);
+    if (owns.ok() || s->action == AlterTrigger::Action::kRename) return owns;
+    return denied("must be owner of relation " + data.table(s->table)->name);
+  }
   for (Oid oid : std::get<DropRoutines>(statement.body).routines)
     if (const ObjectPtr r = data.object(oid); r && !rights.require_owner(data, r->parent).ok())
       RETURN_IF_ERROR(rights.require_owner(data, oid));

@@ -182,7 +182,7 @@ std::string CatalogView::shown_expression(std::string_view sql) const {
     sql.remove_prefix(at + kCast.size());
   }
   out = with_type_names(out.append(sql));
-  return std::ranges::count(path_, "public") > 0 ? without_extension_schema(out) : out;
+  return with_extension_schemas(out, catalog_, database_, path_);
 }
 
 std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,

@@ -494,9 +494,14 @@ void fill_views(const Source& s, Rows* out) {
   for (const Relation& r : names.view.relations()) {
     if (r.kind != 'v' || names.view.is_other_temporary(r.schema) || !is_listed(s, r.oid)) continue;
     const Datum writable = yes_no(is_writable(s, r));
+    const auto instead_of = [&](TriggerEvent event) {
+      return yes_no(r.table && std::ranges::any_of(r.table->triggers, [&](const auto& t) {
+                      return t.timing == TriggerTiming::kInstead && t.fires_on(event);
+                    }));
+    };
     out->add({names.database, names.schema(r.schema), text(r.name), view_definition(names.view, r),
-              text(check_option_name(r)), writable, writable, yes_no(false), yes_no(false),
-              yes_no(false)});
+              text(check_option_name(r)), writable, writable, instead_of(TriggerEvent::kUpdate),
+              instead_of(TriggerEvent::kDelete), instead_of(TriggerEvent::kInsert)});
   }
 }
 
