@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "pgwire/connection.h"
+#include "runtime/start_tls.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -91,9 +92,23 @@ Task<bool> Connection::start_up() {
         break;
       }
       in_at_ += frame->bytes;
-      out_.push_back('N');
+      if (channel_.encrypted) {
+        fatal(violation("received an encryption request on an encrypted connection"));
+        break;
+      }
+      auto* tls = dynamic_cast<runtime::StartsTls*>(stream_.get());
+      const bool accepts = tls != nullptr && packet->kind == StartupPacket::Kind::kSsl;
+      out_.push_back(accepts ? 'S' : 'N');
       Status s = co_await write_out();
       if (!s.ok()) break;
+      if (!accepts) continue;
+      Result<runtime::TlsClient> client = co_await tls->start_tls(leave_.token());
+      if (!client.ok()) {
+        env_.log.info("could not accept SSL connection from {}: {}", stream_->peer_address(),
+                      client.status().message());
+        break;
+      }
+      channel_ = {true, std::move(client->binding), std::move(client->name)};
       continue;
     }
     in_at_ += frame->bytes;

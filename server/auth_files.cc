@@ -5,6 +5,8 @@
 #include <fstream>
 #include <mutex>
 
+#include "runtime/real/tls.h"
+
 namespace quorate::server {
 namespace {
 
@@ -71,6 +73,18 @@ Result<sql::AuthConfig> load_auth_files(const std::string& hba, const std::strin
           ? line
           : sql::scram::Verifier::of(line, secret_bytes(sql::scram::kSaltBytes)).text();
   return out;
+}
+
+Status load_certificates(const std::string& directory, runtime::RealEnvOptions& env,
+                         sql::AuthConfig* auth) {
+  if (directory.empty()) return {};
+  ASSIGN_OR_RETURN(env.certificates, runtime::Certificates::load(directory));
+  if (auth == nullptr) return {};
+  auth->reload = [rules = auth->reload, certificates = env.certificates] {
+    const Status first = rules ? rules() : Status(), second = certificates->reload();
+    return first.ok() ? second : first;
+  };
+  return {};
 }
 
 }  // namespace quorate::server

@@ -10,8 +10,10 @@
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
+#include "runtime/real/tls.h"
 #include "server/admin_client.h"
 #include "server/auth_files.h"
+#include "server/cert_command.h"
 #include "server/demo.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
@@ -27,7 +29,8 @@ int fail(const Status& status) {
 
 bool is_loopback(const std::string& address) {
   const std::string host = address.substr(0, address.rfind(':'));
-  return host == "localhost" || host == "[::1]" || host == "::1" || host.starts_with("127.");
+  return host == "localhost" || host == "[::1]" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
 
 std::string check_address(const std::string& address) {
@@ -44,7 +47,7 @@ std::string check_address(const std::string& address) {
 struct StartFlags {
   std::string data, sql = "127.0.0.1:26257", rpc = "127.0.0.1:26357", http, log_level = "info";
   std::vector<std::string> join;
-  std::string hba, password_file;
+  std::string hba, password_file, certs;
   bool audit = false;
   bool single = false, insecure = false;
   uint32_t replace_after = 300;                                           // seconds
@@ -69,14 +72,17 @@ int start(const StartFlags& flags) {
   }
   // Whoever speaks to a node as another node may do as much as a client.
   for (const auto& [flag, listens] : {std::pair("--sql", flags.sql), {"--rpc", flags.rpc}}) {
-    if (flags.insecure || is_loopback(listens)) continue;
-    if (!flags.hba.empty() && std::string_view(flag) == "--sql") continue;
+    if (is_loopback(listens) || (!flags.hba.empty() && !flags.certs.empty())) continue;
+    if (flags.insecure) {
+      fmt::print(stderr, "quorate: warning: --insecure: {} {} is reachable from other machines\n",
+                 flag, listens);
+      continue;
+    }
     fmt::print(
         stderr,
-        "quorate: {} {} is reachable from other machines, and there is no authentication yet.\n"
-        "hint: listen on 127.0.0.1, give --hba for SQL clients, or add --insecure if everyone who "
-        "can reach it may do "
-        "everything.\n",
+        "quorate: {} {} is reachable from other machines, which needs authentication and TLS.\n"
+        "hint: listen on 127.0.0.1, give both --hba and --certs, or add --insecure if everyone who "
+        "can reach it may do everything.\n",
         flag, listens);
     return 2;
   }
@@ -109,10 +115,15 @@ int start(const StartFlags& flags) {
   if (!auth.ok()) return fail(auth.status());
   options.node.auth = *auth;
   options.node.auth.audit = flags.audit;
-  const auto reload = [&auth] {
-    const Status loaded = auth->reload();
-    fmt::print(stderr, "quorate: {}\n",
-               loaded.ok() ? "--hba reloaded" : "--hba not reloaded: " + loaded.message());
+  if (Status s = load_certificates(flags.certs, options.env, &options.node.auth); !s.ok())
+    return fail(s);
+  const auto reload = [&auth, &options] {
+    const auto tell = [](const char* flag, const Status& loaded) {
+      fmt::print(stderr, "quorate: {} {}\n", flag,
+                 loaded.ok() ? "reloaded" : "not reloaded: " + loaded.message());
+    };
+    if (auth->reload) tell("--hba", auth->reload());
+    if (options.env.certificates) tell("--certs", options.env.certificates->reload());
   };
 
   NodeThread node(options);
@@ -121,7 +132,7 @@ int start(const StartFlags& flags) {
         if (count > 1) std::_Exit(1);
         node.request_stop(true);
       },
-      auth->reload ? reload : std::function<void()>());
+      options.node.auth.reload ? reload : std::function<void()>());
   if (Status opened = node.open(); !opened.ok())
     return opened.code() == StatusCode::kCancelled ? 0 : fail(opened);
   auto started = node.started();
@@ -138,11 +149,15 @@ int start(const StartFlags& flags) {
 
 // Talks to one node without being one: an environment of its own on a free port.
 template <class Body>
-int as_client(Body body) {
+int as_client(const std::string& certs, Body body) {
   const auto directory =
       std::filesystem::temp_directory_path() / fmt::format("quorate-client-{}", getpid());
   runtime::RealEnvOptions options;
   options.data_directory = directory.string();
+  if (Status s = load_certificates(certs, options); !s.ok()) return fail(s);
+  const auto sink = make_stderr_sink();
+  if (!certs.empty()) options.log = sink.get();  // tells why a handshake fails
+  options.log_least = LogLevel::kWarning;
   auto env = runtime::RealEnv::open(options);
   if (!env.ok()) return fail(env.status());
   Status outcome;
@@ -249,12 +264,13 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
       ->excludes(hold);
 }
 
-int administer(const AdminFlags& flags) {
+int administer(const AdminFlags& flags, const std::string& certs) {
   const node::AdminRequest request{*flags.command, NodeId(flags.node)};
   const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
-  return as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
-    return ClientCall::run(run_admin(&env, &rpc, flags.rpc, request, timeout), out, real);
-  });
+  return as_client(
+      certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
+        return ClientCall::run(run_admin(&env, &rpc, flags.rpc, request, timeout), out, real);
+      });
 }
 
 struct InspectFlags {
@@ -331,7 +347,7 @@ int run_command_line(int argc, char** argv) {
       ->needs(hba);
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
-                          "listen beyond loopback without authentication");
+                          "listen beyond loopback without --hba and --certs");
   start_command
       ->add_option("--replace-after", flags.replace_after,
                    "seconds before an unreachable node's replicas are replaced")
@@ -381,6 +397,7 @@ int run_command_line(int argc, char** argv) {
                            "data directory; default: a temporary one, removed on exit");
   demo_command->add_flag("--no-psql", demo_flags.no_psql,
                          "only run the cluster, until SIGINT or SIGTERM");
+  demo_command->add_flag("--secure", demo_flags.secure, "use TLS and client authentication");
   demo_command->add_flag("-v,--verbose", demo_flags.verbose, "show the nodes' logs");
   std::vector<std::string> demo_fault;
   demo_command->add_option("fault", demo_fault, "in a running demo: kill N, start N or status");
@@ -393,9 +410,12 @@ int run_command_line(int argc, char** argv) {
 
   AdminFlags admin_flags;
   add_admin_commands(app, node_command, address, admin_flags);
+  CertificateRequest cert_request;
+  CLI::App* cert_command = add_cert_command(app, cert_request);
   InspectFlags inspect_flags;
   CLI::App* inspect_command = add_inspect_command(app, inspect_flags);
   CLI::App* version_command = app.add_subcommand("version", "print the version");
+  add_certs_flags(app, flags.certs);
 
   CLI11_PARSE(app, argc, argv);
   if (version_command->parsed()) {
@@ -403,21 +423,25 @@ int run_command_line(int argc, char** argv) {
     return 0;
   }
   if (start_command->parsed()) return start(flags);
-  if (admin_flags.command) return administer(admin_flags);
+  if (admin_flags.command) return administer(admin_flags, flags.certs);
   if (inspect_command->parsed()) return inspect(inspect_flags);
+  if (cert_command->parsed()) {
+    const Status made = run_cert_command(cert_request);
+    return made.ok() ? 0 : fail(made);
+  }
   if (init_command->parsed()) {
-    const int code =
-        as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
-          return ClientCall::init(env, rpc, target, out, real);
-        });
+    const int code = as_client(flags.certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out,
+                                                runtime::RealEnv* real) {
+      return ClientCall::init(env, rpc, target, out, real);
+    });
     if (code == 0) fmt::print("cluster initialized; the other nodes join automatically\n");
     return code;
   }
   if (drain_command->parsed()) {
-    const int code =
-        as_client([&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
-          return ClientCall::drain(env, rpc, target, out, real);
-        });
+    const int code = as_client(flags.certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out,
+                                                runtime::RealEnv* real) {
+      return ClientCall::drain(env, rpc, target, out, real);
+    });
     if (code == 0) fmt::print("node drained; it holds no leases\n");
     return code;
   }

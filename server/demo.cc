@@ -8,11 +8,14 @@
 
 #include <condition_variable>
 #include <filesystem>
+#include <fstream>
 #include <mutex>
 
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
+#include "server/auth_files.h"
 #include "server/cli.h"
+#include "server/make_certificates.h"
 #include "server/node_thread.h"
 
 namespace quorate::server {
@@ -55,6 +58,20 @@ class Progress {
   std::string shown_;
 };
 
+// Makes what is missing: a demo with --data keeps its certificates and rules.
+Status make_secure_files(const std::string& directory) {
+  using Kind = CertificateRequest::Kind;
+  for (const Kind kind : {Kind::kCa, Kind::kNode, Kind::kClient}) {
+    const CertificateRequest request{kind, directory, "", {"localhost", "127.0.0.1"}, "postgres"};
+    if (::access((request.stem() + ".crt").c_str(), F_OK) != 0)
+      RETURN_IF_ERROR(make_certificate(request));
+  }
+  if (!fs::exists(directory + "/hba.conf"))
+    std::ofstream(directory + "/hba.conf")
+        << "hostssl all postgres all cert\nhostssl all all all scram-sha-256\n";
+  return {};
+}
+
 class Demo {
  public:
   explicit Demo(const DemoFlags& flags) : flags_(flags), nodes_(static_cast<size_t>(flags.nodes)) {
@@ -72,6 +89,7 @@ class Demo {
   }
 
   Status start_all() {
+    if (flags_.secure) RETURN_IF_ERROR(make_secure_files(certs()));
     // One after the other: ids go by the order of joining, and node 2 of the demo is to be node 2
     // of quorate.nodes.
     for (size_t i = 0; i < nodes_.size(); ++i) {
@@ -115,6 +133,20 @@ class Demo {
   }
 
   std::string first_port() const { return std::to_string(flags_.port); }
+  std::string certs() const { return fs::absolute(directory_ / "certs").string(); }
+  // psql's last argument.
+  std::string database() const {
+    if (!flags_.secure) return "postgres";
+    std::string path;
+    for (const char c : certs()) {
+      if (c == '\'' || c == '\\') path += '\\';
+      path += c;
+    }
+    return fmt::format(
+        "dbname=postgres sslmode=verify-full sslrootcert='{0}/ca.crt' "
+        "sslcert='{0}/client.postgres.crt' sslkey='{0}/client.postgres.key'",
+        path);
+  }
 
  private:
   Status start(size_t i) {
@@ -124,6 +156,10 @@ class Demo {
     options.env.log_least = LogLevel::kInfo;
     options.env.log_tag = fmt::format("n{}", i + 1);
     options.first = i == 0;
+    if (flags_.secure) {
+      ASSIGN_OR_RETURN(options.node.auth, load_auth_files(certs() + "/hba.conf", ""));
+      RETURN_IF_ERROR(load_certificates(certs(), options.env, &options.node.auth));
+    }
     options.node.sql_listen = fmt::format("127.0.0.1:{}", flags_.port + static_cast<int>(i));
     options.node.space.memory = runtime::machine_memory() / 4 / nodes_.size();
     node::KvNodeOptions& kv = options.node.kv;
@@ -253,12 +289,12 @@ class Control {
 };
 
 // psql in the foreground; gives when it ends. False when there is no psql.
-bool run_psql(const std::string& port) {
+bool run_psql(const std::string& port, const std::string& database) {
   const pid_t child = ::fork();
   if (child == 0) {
     runtime::Signals::restore_for_child();
-    ::execlp("psql", "psql", "-h", "127.0.0.1", "-p", port.c_str(), "-U", "postgres", "postgres",
-             nullptr);
+    ::execlp("psql", "psql", "-h", "127.0.0.1", "-p", port.c_str(), "-U", "postgres",
+             database.c_str(), nullptr);
     ::_exit(127);
   }
   int status = 0;
@@ -287,12 +323,13 @@ int run_demo(const DemoFlags& flags) {
   Control control(demo, flags.port);
   fmt::print(
       stderr,
-      "\n  psql -h 127.0.0.1 -p {} -U postgres postgres      connects (any node: ports {} to {})\n"
+      "\n  psql -h 127.0.0.1 -p {} -U postgres {}      connects (any node: ports {} to {})\n"
       "  SELECT * FROM quorate.ranges;                       shows where the data is\n"
       "  quorate demo kill 2     quorate demo start 2        from psql with \\! before it\n\n",
-      flags.port, flags.port, flags.port + flags.nodes - 1);
+      flags.port, flags.secure ? fmt::format("\"{}\"", demo.database()) : demo.database(),
+      flags.port, flags.port + flags.nodes - 1);
   if (!flags.no_psql && ::isatty(0) && ::isatty(1)) {
-    if (run_psql(demo.first_port())) return 0;
+    if (run_psql(demo.first_port(), demo.database())) return 0;
     fmt::print(stderr, "psql is not installed; the cluster runs until Ctrl-C\n");
   }
   std::unique_lock lock(mutex);

@@ -18,7 +18,7 @@ struct DemoFlags {
   int nodes = 3;
   int port = 26257;
   std::string data;
-  bool no_psql = false, verbose = false;
+  bool no_psql = false, verbose = false, secure = false;
 };
 
 int run_demo(const DemoFlags& flags);

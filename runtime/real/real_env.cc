@@ -62,7 +62,7 @@ struct RealEnv::Parts {
                  .portable_poller = options.portable_poller}),
         helpers(options.helper_threads, metrics),
         background(1, metrics, kBackgroundNice),
-        network(reactor, metrics, log, random.fork("network")),
+        network(reactor, metrics, log, random.fork("network"), options.certificates),
         disk(reactor, helpers, background, metrics, options.data_directory) {}
   Fd lock;
   Metrics metrics;

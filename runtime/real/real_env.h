@@ -18,6 +18,7 @@
 
 namespace quorate::runtime {
 
+class Certificates;
 class Cores;
 class Reactor;
 class TcpNetwork;
@@ -42,7 +43,8 @@ struct RealEnvOptions {
   Duration spin{0};  // how long the reactor polls before it sleeps
   Duration stall_counted = std::chrono::milliseconds(1);
   Duration stall_logged = std::chrono::milliseconds(100);
-  bool portable_poller = false;  // runtime/real/poller.h; for tests
+  bool portable_poller = false;                // runtime/real/poller.h; for tests
+  std::shared_ptr<Certificates> certificates;  // runtime/real/tls.h; null: no TLS
 };
 
 class RealEnv {

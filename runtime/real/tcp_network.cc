@@ -9,6 +9,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "runtime/real/tls.h"
 #include "runtime/rpc_frames.h"
 
 namespace quorate::runtime {
@@ -25,6 +26,8 @@ constexpr size_t kReadBytes = 64 * 1024;
 // One connection's input before others get their turn.
 constexpr size_t kReadBytesPerTurn = 1u << 20;
 constexpr Duration kDialTimeout = std::chrono::seconds(3);
+constexpr Duration kHandshakeTimeout = std::chrono::seconds(5);
+constexpr size_t kEncryptedBytesPerSend = 128 * 1024;
 constexpr Duration kUnacknowledgedMax = std::chrono::seconds(5);
 constexpr Duration kBackoffMin = std::chrono::milliseconds(50);
 constexpr Duration kBackoffMax = std::chrono::seconds(1);
@@ -67,6 +70,7 @@ class TcpNetwork::Connection final : public IoHandler {
   ~Connection() { close(); }
   void close() {
     if (!fd_.valid()) return;
+    stop_handshake_timer();
     watch_.reset();
     fd_.reset();
   }
@@ -76,12 +80,35 @@ class TcpNetwork::Connection final : public IoHandler {
     if (readable) read_all();
     if (writable && fd_.valid()) {
       writable_ = true;
+      if (tls_ != nullptr) send_encrypted();
       if (Peer* p = sender) network_.flush(*p);
     }
   }
 
+  // Nothing else is sent or parsed until the handshake is done.
+  void start_tls() {
+    tls_ =
+        network_.certificates_->session(dialled != 0 ? TlsRole::kDialNode : TlsRole::kAcceptNode);
+    handshake_timer_ = network_.reactor_.schedule_after(kHandshakeTimeout, [this] {
+      handshake_timer_ = 0;
+      network_.broke(this, deadline_exceeded("TLS: the handshake timed out"));
+    });
+    take_encrypted({});
+  }
+  bool is_open() const { return fd_.valid(); }
+
   // Bytes sent, 0 when the socket is full; an error breaks the connection.
   size_t send(const iovec* parts, size_t count) {
+    return tls_ == nullptr ? send_to_socket(parts, count) : encrypt_and_send(parts, count);
+  }
+
+  const uint64_t number;
+  const PeerId dialled;  // 0: accepted
+  PeerId from = 0;       // by its hello; 0 before
+  Peer* sender = nullptr;
+
+ private:
+  size_t send_to_socket(const iovec* parts, size_t count) {
     if (!writable_) return 0;
     msghdr message{};
     message.msg_iov = const_cast<iovec*>(parts);
@@ -104,12 +131,47 @@ class TcpNetwork::Connection final : public IoHandler {
     }
   }
 
-  const uint64_t number;
-  const PeerId dialled;  // 0: accepted
-  PeerId from = 0;       // by its hello; 0 before
-  Peer* sender = nullptr;
+  size_t encrypt_and_send(const iovec* parts, size_t count) {
+    if (!tls_->established() || !tls_->output.empty()) return 0;
+    size_t taken = 0;
+    for (size_t i = 0; i < count && taken < kEncryptedBytesPerSend; ++i) {
+      const size_t size = std::min(parts[i].iov_len, kEncryptedBytesPerSend - taken);
+      if (Status s = tls_->encrypt({static_cast<const char*>(parts[i].iov_base), size}); !s.ok()) {
+        network_.broke(this, s);
+        return 0;
+      }
+      taken += size;
+    }
+    send_encrypted();
+    return fd_.valid() ? taken : 0;
+  }
 
- private:
+  void send_encrypted() {
+    while (writable_ && fd_.valid() && !tls_->output.empty()) {
+      const iovec part{tls_->output.data(), tls_->output.size()};
+      tls_->output.erase(0, send_to_socket(&part, 1));
+    }
+  }
+
+  void take_encrypted(BytesView bytes) {
+    decrypted_.clear();
+    Status s = tls_->decrypt(bytes, decrypted_);
+    if (s.ok() && handshake_timer_ != 0 && tls_->established()) {
+      stop_handshake_timer();
+      s = tls_->encrypt(network_.hello());
+      if (sender != nullptr && !std::exchange(sender->dirty, true))
+        network_.dirty_.push_back(sender);
+    }
+    send_encrypted();
+    if (s.ok()) return take(decrypted_);
+    if (dialled != 0) network_.log_.warning("{}: {}", network_.address(dialled), s.message());
+    network_.broke(this, s);
+  }
+
+  void stop_handshake_timer() {
+    if (handshake_timer_ != 0) network_.reactor_.cancel_timer(std::exchange(handshake_timer_, 0));
+  }
+
   void read_all() {
     static thread_local std::unique_ptr<char[]> buffer(new char[kReadBytes]);
     for (size_t total = 0; fd_.valid();) {
@@ -120,7 +182,11 @@ class TcpNetwork::Connection final : public IoHandler {
       if (n < 0) return network_.broke(this, socket_error("receive from a peer", errno));
       if (n == 0) return network_.broke(this, unavailable("the peer closed the connection"));
       network_.counters_.received_bytes.add(n);
-      take({buffer.get(), static_cast<size_t>(n)});
+      const BytesView received(buffer.get(), n);
+      if (tls_ == nullptr)
+        take(received);
+      else
+        take_encrypted(received);
       if (!fd_.valid()) return;
       // A short count means drained, but behind a hang-up the end is still to be read.
       if (static_cast<size_t>(n) < kReadBytes && !hung_up_) return watch_->expect_readable();
@@ -212,13 +278,18 @@ class TcpNetwork::Connection final : public IoHandler {
   bool hung_up_ = false;
   bool welcome_ = false;
   Bytes in_;  // bounded by one frame and one read
+  std::unique_ptr<TlsSession> tls_;
+  TimerId handshake_timer_ = 0;
+  Bytes decrypted_;
 };
 
-TcpNetwork::TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random)
+TcpNetwork::TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random,
+                       std::shared_ptr<Certificates> certificates)
     : reactor_(reactor),
       metrics_(metrics),
       log_(std::move(log)),
       random_(random),
+      certificates_(std::move(certificates)),
       counters_(metrics),
       frames_sent_(metrics.counter("quorate_network_frames_sent_total", "Frames sent")),
       frames_received_(metrics.counter("quorate_network_frames_received_total", "Frames received")),
@@ -372,13 +443,17 @@ void TcpNetwork::add_connection(Fd fd, PeerId dialled) {
   auto owned = std::make_unique<Connection>(*this, number, std::move(fd), dialled);
   Connection* connection = owned.get();
   connections_.emplace(number, std::move(owned));
-  Bytes greeting = hello();
-  iovec part{greeting.data(), greeting.size()};
-  // Into the empty buffer of a new socket, so it goes as a whole.
-  if (connection->send(&part, 1) != greeting.size()) {
-    return broke(connection, unavailable("could not send the handshake"));
+  if (certificates_ != nullptr) {
+    connection->start_tls();
+  } else {
+    Bytes greeting = hello();
+    iovec part{greeting.data(), greeting.size()};
+    // Into the empty buffer of a new socket, so it goes as a whole.
+    if (connection->send(&part, 1) != greeting.size()) {
+      return broke(connection, unavailable("could not send the handshake"));
+    }
   }
-  if (dialled == 0) return;
+  if (dialled == 0 || !connection->is_open()) return;
   Peer& peer = *peers_[dialled - 1];
   if (peer.connection != nullptr) return;  // it dialled us meanwhile: keep to that one
   peer.connection = connection;
@@ -477,7 +552,7 @@ Task<void> TcpNetwork::dial(PeerId to) {
 Result<std::unique_ptr<Listener>> TcpNetwork::listen_stream(const std::string& address) {
   ASSIGN_OR_RETURN(auto acceptor, Acceptor::open(reactor_, metrics_, log_, address));
   return std::unique_ptr<Listener>(
-      std::make_unique<TcpListener>(reactor_, counters_, std::move(acceptor)));
+      std::make_unique<TcpListener>(reactor_, counters_, std::move(acceptor), certificates_.get()));
 }
 
 Task<Result<std::unique_ptr<Stream>>> TcpNetwork::connect_stream(std::string address,

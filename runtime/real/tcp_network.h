@@ -11,6 +11,8 @@
 // Numbers are little-endian; the checksum covers channel and payload. A frame that is too long or
 // damaged, or a hello of another protocol, costs the connection.
 //
+// With certificates all of this runs inside TLS, after both sides have shown a node certificate.
+//
 // A connection that breaks takes what was queued for it along. The next send dials again, with
 // pauses that grow from 50 ms to 1 s; frames wait meanwhile, up to limits::kPeerQueueBytesMax.
 #pragma once
@@ -32,7 +34,8 @@ class TcpNetwork : public Network {
  public:
   static constexpr uint32_t kProtocolVersion = 4;
 
-  TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random);
+  TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random random,
+             std::shared_ptr<Certificates> certificates = nullptr);
   ~TcpNetwork() override;
 
   Status listen(const std::string& address, const std::string& advertised) override;
@@ -72,6 +75,7 @@ class TcpNetwork : public Network {
   Metrics& metrics_;
   Logger log_;
   Random random_;
+  const std::shared_ptr<Certificates> certificates_;  // null: no TLS
   SocketCounters counters_;
   Counter &frames_sent_, &frames_received_, &frames_dropped_, &dials_;
 

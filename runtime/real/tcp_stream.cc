@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "runtime/real/tls_stream.h"
+
 namespace quorate::runtime {
 namespace {
 
@@ -33,7 +35,7 @@ TcpStream::TcpStream(Reactor& reactor, SocketCounters& counters, Fd fd, std::str
   watch_ = reactor_->watch(fd_.get(), this);
 }
 
-TcpStream::~TcpStream() { close(); }
+TcpStream::~TcpStream() { TcpStream::close(); }
 
 void TcpStream::close() {
   if (!fd_.valid()) return;
@@ -41,6 +43,10 @@ void TcpStream::close() {
   fd_.reset();
   readers_->wake_all();
   writers_->wake_all();
+}
+
+void TcpStream::try_send(BytesView bytes) {
+  if (fd_.valid()) (void)::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
 }
 
 void TcpStream::detach() { watch_.reset(); }
@@ -119,8 +125,12 @@ Task<Status> TcpStream::write(BytesView bytes, CancelToken token) {
 Task<Result<std::unique_ptr<Stream>>> TcpListener::accept(CancelToken token) {
   Task<Result<Acceptor::Accepted>> accepting = acceptor_->accept(std::move(token));
   CO_ASSIGN_OR_RETURN(Acceptor::Accepted accepted, co_await accepting);
-  std::unique_ptr<Stream> stream = std::make_unique<TcpStream>(
-      reactor_, counters_, std::move(accepted.fd), std::move(accepted.peer_address));
+  std::unique_ptr<Stream> stream;
+  if (certificates_ != nullptr)
+    stream = std::make_unique<TlsStream>(reactor_, counters_, std::move(accepted), *certificates_);
+  else
+    stream = std::make_unique<TcpStream>(reactor_, counters_, std::move(accepted.fd),
+                                         std::move(accepted.peer_address));
   co_return std::move(stream);
 }
 

@@ -14,6 +14,8 @@
 
 namespace quorate::runtime {
 
+class Certificates;
+
 struct SocketCounters {
   explicit SocketCounters(Metrics& m)
       : recvs(m.counter("quorate_socket_recv_total", "recv system calls")),
@@ -37,6 +39,9 @@ class TcpStream : public Stream, public KeepsAlive, public MovableStream, privat
   void detach() override;
   void attach(Env& env) override;
 
+ protected:
+  void try_send(BytesView bytes);  // as much as fits without waiting
+
  private:
   void on_io(bool readable, bool writable, bool hung_up) override;
 
@@ -55,8 +60,12 @@ class TcpStream : public Stream, public KeepsAlive, public MovableStream, privat
 
 class TcpListener : public Listener {
  public:
-  TcpListener(Reactor& reactor, SocketCounters& counters, std::unique_ptr<Acceptor> acceptor)
-      : reactor_(reactor), counters_(counters), acceptor_(std::move(acceptor)) {}
+  TcpListener(Reactor& reactor, SocketCounters& counters, std::unique_ptr<Acceptor> acceptor,
+              Certificates* certificates)
+      : reactor_(reactor),
+        counters_(counters),
+        acceptor_(std::move(acceptor)),
+        certificates_(certificates) {}
   ~TcpListener() override { acceptor_->close(); }
   Task<Result<std::unique_ptr<Stream>>> accept(CancelToken token) override;
   std::string local_address() const override { return acceptor_->local_address(); }
@@ -66,6 +75,7 @@ class TcpListener : public Listener {
   Reactor& reactor_;
   SocketCounters& counters_;
   const std::unique_ptr<Acceptor> acceptor_;
+  Certificates* const certificates_;  // null: no TLS
 };
 
 }  // namespace quorate::runtime

@@ -1,0 +1,244 @@
+#include "runtime/real/tls.h"
+
+#include <openssl/x509v3.h>
+#include <sys/stat.h>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ssl.hpp>
+#include <cerrno>
+#include <mutex>
+#include <system_error>
+
+namespace quorate::runtime {
+namespace tls_internal {
+
+namespace net = boost::asio;
+using ErrorCode = boost::system::error_code;
+
+constexpr size_t kRecordBytes = 16 * 1024;
+// A peer that provokes alerts and does not read them loses its connection.
+constexpr size_t kUnsentBytesMax = 1 << 20;
+
+// Nothing where it is missing, ambiguous or holds a NUL.
+std::optional<std::string> common_name(X509* certificate) {
+  const X509_NAME* subject = X509_get_subject_name(certificate);
+  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) return std::nullopt;
+  unsigned char* text = nullptr;
+  const int size =
+      ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  if (size < 0) return std::nullopt;
+  std::string name(text, text + size);
+  OPENSSL_free(text);
+  if (name.find('\0') != std::string::npos) return std::nullopt;
+  return name;
+}
+
+bool is_node(X509* certificate) {
+  constexpr uint32_t kBoth = XKU_SSL_SERVER | XKU_SSL_CLIENT;
+  return (X509_get_extension_flags(certificate) & EXFLAG_XKUSAGE) != 0 &&
+         (X509_get_extended_key_usage(certificate) & kBoth) == kBoth &&
+         common_name(certificate) == kNodeCommonName;
+}
+
+int verify_node(int verified, X509_STORE_CTX* chain) {
+  if (verified != 1) return 0;
+  if (is_node(X509_STORE_CTX_get0_cert(chain))) return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_INVALID_PURPOSE);
+  return 0;
+}
+
+Bytes end_point_binding(X509* certificate) {
+  int hash = NID_undef;
+  X509_get_signature_info(certificate, &hash, nullptr, nullptr, nullptr);
+  if (hash == NID_md5 || hash == NID_sha1) hash = NID_sha256;
+  const EVP_MD* method = EVP_get_digestbynid(hash);
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (method == nullptr || X509_digest(certificate, method, digest, &size) != 1) return {};
+  return Bytes(digest, digest + size);
+}
+
+Status bad_file(const std::string& path, const std::string& why) {
+  return invalid_argument(path + ": " + why, sqlstate::kConfigFileError);
+}
+
+// PostgreSQL's rule for a key: its owner's alone, or root's and readable by the group.
+Status check_file(const std::string& path, bool secret) {
+  struct stat info{};
+  if (::stat(path.c_str(), &info) != 0)
+    return bad_file(path, std::generic_category().message(errno));
+  if (!S_ISREG(info.st_mode)) return bad_file(path, "not a regular file");
+  if (secret && (info.st_mode & (info.st_uid == 0 ? 037 : 077)) != 0)
+    return bad_file(path, "has group or world access; use chmod 600");
+  return {};
+}
+
+// Whether other nodes will accept this one.
+Status check_own_certificate(SSL_CTX* context, const std::string& path) {
+  if (SSL_CTX_check_private_key(context) != 1) return bad_file(path, "does not match node.key");
+  X509* certificate = SSL_CTX_get0_certificate(context);
+  if (!is_node(certificate)) return bad_file(path, "not a node certificate");
+  STACK_OF(X509)* intermediates = nullptr;
+  SSL_CTX_get0_chain_certs(context, &intermediates);
+  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> chain(X509_STORE_CTX_new(),
+                                                                         X509_STORE_CTX_free);
+  CHECK(chain != nullptr);
+  if (X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(context), certificate,
+                          intermediates) == 1 &&
+      X509_verify_cert(chain.get()) == 1)
+    return {};
+  return bad_file(path, X509_verify_cert_error_string(X509_STORE_CTX_get_error(chain.get())));
+}
+
+Result<std::shared_ptr<net::ssl::context>> load_context(const std::string& directory) {
+  const std::string ca = directory + "/ca.crt", own = directory + "/node.crt",
+                    key = directory + "/node.key";
+  for (const std::string& path : {ca, own, key}) RETURN_IF_ERROR(check_file(path, path == key));
+  auto context = std::make_shared<net::ssl::context>(net::ssl::context::tls);
+  SSL_CTX* native = context->native_handle();
+  if (SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION) != 1 ||
+      SSL_CTX_set_cipher_list(native, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1)
+    return failed_precondition("OpenSSL offers no usable TLS version or cipher");
+  // No resumption: each connection is checked against the present certificates.
+  SSL_CTX_set_options(native, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
+  SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(native, 0);
+  SSL_CTX_set_default_passwd_cb(native, [](char*, int, int, void*) { return -1; });  // no prompt
+  ErrorCode error;
+  context->load_verify_file(ca, error);
+  if (error) return bad_file(ca, error.message());
+  context->use_certificate_chain_file(own, error);
+  if (error) return bad_file(own, error.message());
+  context->use_private_key_file(key, net::ssl::context::pem, error);
+  if (error) return bad_file(key, error.message());
+  RETURN_IF_ERROR(check_own_certificate(native, own));
+  return context;
+}
+
+// The layer below ssl::stream.
+struct MemoryLayer {
+  using lowest_layer_type = MemoryLayer;
+  using executor_type = net::io_context::executor_type;
+  MemoryLayer& lowest_layer() { return *this; }
+  executor_type get_executor() const { return io->get_executor(); }
+
+  size_t read_some(net::mutable_buffer into, ErrorCode& error) {
+    error = in.empty() ? ErrorCode(net::error::would_block) : ErrorCode();
+    const size_t size = in.copy(static_cast<char*>(into.data()), into.size());
+    in.remove_prefix(size);
+    return size;
+  }
+  size_t write_some(net::const_buffer from, ErrorCode& error) {
+    error.clear();
+    out->append(static_cast<const char*>(from.data()), from.size());
+    return from.size();
+  }
+
+  std::shared_ptr<net::io_context> io;
+  Bytes* out;
+  BytesView in;
+};
+
+class AsioSession final : public TlsSession {
+ public:
+  AsioSession(std::shared_ptr<net::io_context> io, std::shared_ptr<net::ssl::context> context,
+              TlsRole role)
+      : context_(std::move(context)),
+        stream_(MemoryLayer{std::move(io), &output, {}}, *context_),
+        side_(role == TlsRole::kDialNode ? net::ssl::stream_base::client
+                                         : net::ssl::stream_base::server) {
+    SSL* ssl = stream_.native_handle();
+    SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS);  // an allocation for each record
+    if (role == TlsRole::kAcceptClient)
+      SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
+    else
+      SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify_node);
+  }
+
+  Status decrypt(BytesView received, Bytes& plain) override {
+    stream_.next_layer().in = received;
+    ErrorCode error;
+    if (!established_) {
+      stream_.handshake(side_, error);
+      established_ = !error && SSL_is_init_finished(stream_.native_handle()) == 1;
+      if (!error && !established_) error = net::error::connection_aborted;
+    }
+    char record[kRecordBytes];
+    while (!error) plain.append(record, stream_.read_some(net::buffer(record), error));
+    stream_.next_layer().in = {};
+    if (output.size() > kUnsentBytesMax) error = net::error::no_buffer_space;
+    if (error == net::error::would_block) return {};
+    return error == net::error::eof ? not_found("end of stream") : failure(error);
+  }
+
+  bool established() const override { return established_; }
+
+  Status encrypt(BytesView plain) override {
+    ErrorCode error;
+    net::write(stream_, net::buffer(plain.data(), plain.size()), error);
+    return error ? failure(error) : Status();
+  }
+
+  void shut_down() override {
+    ErrorCode ignored;
+    if (!failed_) stream_.shutdown(ignored);
+  }
+
+  TlsClient client() override {
+    SSL* ssl = stream_.native_handle();
+    TlsClient out;
+    out.binding = end_point_binding(SSL_get_certificate(ssl));
+    if (X509* peer = SSL_get0_peer_certificate(ssl)) out.name = common_name(peer).value_or("");
+    return out;
+  }
+
+ private:
+  Status failure(const ErrorCode& error) {
+    failed_ = true;
+    const auto verdict = SSL_get_verify_result(stream_.native_handle());
+    const std::string why =
+        verdict == X509_V_OK ? error.message() : X509_verify_cert_error_string(verdict);
+    return unavailable("TLS: " + why, sqlstate::kConnectionFailure);
+  }
+
+  const std::shared_ptr<net::ssl::context> context_;
+  net::ssl::stream<MemoryLayer> stream_;
+  const net::ssl::stream_base::handshake_type side_;
+  bool established_ = false, failed_ = false;
+};
+
+class Directory final : public Certificates {
+ public:
+  explicit Directory(std::string path) : path_(std::move(path)) {}
+
+  Status reload() override {
+    const std::lock_guard one_at_a_time(loading_);
+    ASSIGN_OR_RETURN(auto context, load_context(path_));
+    const std::lock_guard lock(mutex_);
+    context_.swap(context);
+    return {};
+  }
+
+  std::unique_ptr<TlsSession> session(TlsRole role) override {
+    const std::lock_guard lock(mutex_);
+    return std::make_unique<AsioSession>(io_, context_, role);
+  }
+
+ private:
+  const std::string path_;
+  // Never runs: ssl::stream needs one for timers that only its asynchronous calls use.
+  const std::shared_ptr<net::io_context> io_ = std::make_shared<net::io_context>();
+  std::mutex loading_, mutex_;
+  std::shared_ptr<net::ssl::context> context_;  // under mutex_
+};
+
+}  // namespace tls_internal
+
+Result<std::shared_ptr<Certificates>> Certificates::load(const std::string& directory) {
+  std::shared_ptr<Certificates> out = std::make_shared<tls_internal::Directory>(directory);
+  RETURN_IF_ERROR(out->reload());
+  return out;
+}
+
+}  // namespace quorate::runtime
