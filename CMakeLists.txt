@@ -35,6 +35,7 @@ quorate_room(check ROOMS pgwire PRIVATE_DEPS CLI11::CLI11)
 quorate_room(sim ROOMS node check DEPS storage_sim runtime_sim PRIVATE_DEPS CLI11::CLI11)
 quorate_room(bench ROOMS base PARTS floor PRIVATE_DEPS PkgConfig::libpq Threads::Threads CLI11::CLI11)
 quorate_room(server ROOMS node DEPS runtime_real PRIVATE_DEPS CLI11::CLI11 contract)
+target_link_libraries(server PRIVATE PkgConfig::libpq tomlplusplus z)
 
 # The timeline's page is part of the program.
 set(timeline_page ${CMAKE_BINARY_DIR}/timeline_page.cc)
@@ -51,4 +52,5 @@ quorate_program(quorate server/quorate_main.cc storage raft range txn values sql
 quorate_program(tpcc bench/tpcc_main.cc bench)
 quorate_program(floor bench/floor/floor_main.cc bench_floor CLI11::CLI11 Threads::Threads)
 
+include(cmake/install.cmake)
 add_subdirectory(tests)

@@ -14,6 +14,8 @@
 #include "server/admin_client.h"
 #include "server/auth_files.h"
 #include "server/cert_command.h"
+#include "server/client/commands.h"
+#include "server/config_option.h"
 #include "server/demo.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
@@ -45,7 +47,7 @@ std::string check_address(const std::string& address) {
 }
 
 struct StartFlags {
-  std::string data, sql = "127.0.0.1:26257", rpc = "127.0.0.1:26357", http, log_level = "info";
+  std::string data, sql = kDefaultSqlAddress, rpc = "127.0.0.1:26357", http, log_level = "info";
   std::vector<std::string> join;
   std::string hba, password_file, certs;
   bool audit = false;
@@ -322,6 +324,7 @@ int run_command_line(int argc, char** argv) {
   StartFlags flags;
   CLI::App* start_command =
       app.add_subcommand("start", "run a node in the foreground until SIGINT or SIGTERM");
+  add_config_option(start_command);
   start_command->add_option("--data", flags.data, "data directory; created if missing")->required();
   start_command->add_option("--sql", flags.sql, "listen address for SQL clients")
       ->check(address)
@@ -384,6 +387,8 @@ int run_command_line(int argc, char** argv) {
       app.add_subcommand("init", "initialize a cluster of nodes started with --join (run once)");
   init_command->add_option("--rpc", target, "RPC address of any node")->required()->check(address);
 
+  ClientCommands client_commands(app, address);
+
   DemoFlags demo_flags;
   CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
   demo_command->add_option("--nodes", demo_flags.nodes, "number of nodes")
@@ -444,6 +449,10 @@ int run_command_line(int argc, char** argv) {
     });
     if (code == 0) fmt::print("node drained; it holds no leases\n");
     return code;
+  }
+  if (client_commands.parsed()) {
+    const Status status = client_commands.run();
+    return status.ok() ? 0 : fail(status);
   }
   if (demo_command->parsed())
     return demo_fault.empty() ? run_demo(demo_flags) : send_demo_fault(demo_flags, demo_fault);

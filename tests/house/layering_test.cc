@@ -96,7 +96,7 @@ const std::vector<Foreign>& foreign() {
        "generated classes stay in range/cluster"},
       {"protozero/", std::regex("base/proto_codec\\.h"), "there is one encoder"},
       {"spdlog/", std::regex("base/log\\.cc"), "lines go through a node's LogSink"},
-      {"libpq", std::regex("bench/.*|tests/.*"), "only clients speak libpq"},
+      {"libpq", std::regex("bench/.*|tests/.*|server/client/.*"), "only clients speak libpq"},
       {"pqxx/", std::regex("bench/.*|tests/.*"), "only clients speak libpqxx"},
       {"CLI/", std::regex("server/.*\\.(cc|h)|bench/.*|sim/.*|check/check\\.cc"),
        "flags end at the command line"},

@@ -1,0 +1,21 @@
+// Finds a node and connects to it through libpq.
+#pragma once
+
+#include <libpq-fe.h>
+
+#include <memory>
+
+#include "server/client/client.h"
+
+namespace quorate::server {
+
+using PqConnection = std::unique_ptr<PGconn, decltype(&PQfinish)>;
+using PqResult = std::unique_ptr<PGresult, decltype(&PQclear)>;
+
+// Sets PGHOST and the like, which psql and connect_to_node() both read.
+Status choose_node(const ClientFlags& flags);
+
+// Asks for a password if the node wants one and there is a terminal.
+Result<PqConnection> connect_to_node();
+
+}  // namespace quorate::server
