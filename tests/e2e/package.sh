@@ -56,6 +56,8 @@ node_pid[1]=$!
 export PGPASSWORD=$(cat root/etc/quorate/password)
 wait_sql 1
 [ -d root/var/lib/quorate/data ] || fail "no data directory"
+"$quorate" node status --rpc "127.0.0.1:$(rpc_port 1)" --certs root/etc/quorate/certs >status.log || fail "node status"
+refused quorate: "$quorate" node status --rpc "127.0.0.1:$(rpc_port 1)" --timeout 1
 
 # quorate sql, with psql and without.
 expect "$("$quorate" sql --sql "127.0.0.1:$(sql_port 2),127.0.0.1:$(sql_port 1)" -c 'SELECT 6 * 7' -- -XAt)" 42
