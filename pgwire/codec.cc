@@ -362,6 +362,10 @@ void put_error(Bytes& out, char type, std::string_view severity, const Status& e
   put_field(out, 'c', f.column);
   put_field(out, 'd', f.type);
   put_field(out, 'n', f.constraint);
+  // Drivers recognize this error by the name of PostgreSQL's routine, and prepare again.
+  if (error.sqlstate() == sqlstate::kFeatureNotSupported &&
+      error.message() == "cached plan must not change result type")
+    put_field(out, 'R', "RevalidateCachedQuery");
   out.push_back('\0');
   end_message(out, at);
 }

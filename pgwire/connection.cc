@@ -291,6 +291,11 @@ Task<bool> Connection::dispatch(Frame frame) {
       Status s = co_await extended(frame);
       if (!s.ok()) {
         if (is_gone(s)) co_return false;
+        // PostgreSQL finds this at Bind, and Postgres.js prepares again only if Bind has failed.
+        constexpr std::string_view kBindComplete("2\0\0\0\4", 5);
+        if (s.message() == "cached plan must not change result type" && s.fields().where.empty() &&
+            out_.ends_with(kBindComplete))
+          out_.resize(out_.size() - kBindComplete.size());
         put_error(out_, 'E', "ERROR", s);
         if (lost_sync_) {
           fatal(violation("terminating connection because protocol synchronization was lost"));

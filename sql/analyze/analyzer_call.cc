@@ -261,6 +261,20 @@ Status Analyzer::place_aggregate(Expr* call) {
 }
 
 Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
+  // JDBC passes a parameter of type void for each result. They are not arguments.
+  const auto is_void = [this](const Node* n) {
+    if (n->node_case != PG_QUERY__NODE__NODE_PARAM_REF) return false;
+    const size_t index = static_cast<size_t>(n->param_ref->number) - 1;
+    return index < context_.params.size() && context_.params[index].oid == oid::kVoid;
+  };
+  if (!f.agg_within_group && !f.func_variadic && std::any_of(f.args, f.args + f.n_args, is_void)) {
+    std::vector<PgQuery__Node*> rest(f.args, f.args + f.n_args);
+    std::erase_if(rest, is_void);
+    PgQuery__FuncCall shorter = f;
+    shorter.args = rest.data();
+    shorter.n_args = rest.size();
+    return func_call(shorter);
+  }
   std::string name = string_of(f.funcname[f.n_funcname - 1]);
   std::string schema = f.n_funcname > 1 ? string_of(f.funcname[f.n_funcname - 2]) : "";
   const bool builtin = schema.empty() || schema == "pg_catalog";
@@ -307,8 +321,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   }
   if (calls_extension(schema, name, args, f.location))
     return call("public." + name, std::move(args), f.location, f.func_variadic != 0);
-  if (schema == "quorate" && is_function_name("quorate." + name))
-    return call("quorate." + name, std::move(args), f.location, f.func_variadic != 0);
+  if (is_system_schema(schema) && is_function_name(schema + "." + name))
+    return call(schema + "." + name, std::move(args), f.location, f.func_variadic != 0);
   if (!schema.empty() && schema != "pg_catalog") {
     if (context_.catalog->schema(context_.database, schema) == nullptr && !is_system_schema(schema))
       return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
@@ -325,29 +339,32 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
 }
 
 Result<ExprPtr> Analyzer::sql_value(const PgQuery__SQLValueFunction& f) {
-  auto now_as = [&](Oid type, int32_t typmod) -> Result<ExprPtr> {
+  auto now_as = [&](std::string keyword, Oid type, int32_t typmod) -> Result<ExprPtr> {
     ASSIGN_OR_RETURN(ExprPtr now, call("now", {}, f.location));
-    return explicit_cast(std::move(now), Type{type, typmod}, f.location);
+    ASSIGN_OR_RETURN(now, explicit_cast(std::move(now), Type{type, typmod}, f.location));
+    if (typmod >= 0) keyword += fmt::format("({})", typmod);
+    now->value = Datum::of_bytes(keyword).own();  // for deparse()
+    return now;
   };
   switch (f.op) {
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_DATE:
-      return now_as(oid::kDate, -1);
+      return now_as("CURRENT_DATE", oid::kDate, -1);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIME:
-      return now_as(oid::kTimetz, -1);
+      return now_as("CURRENT_TIME", oid::kTimetz, -1);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIME_N:
-      return now_as(oid::kTimetz, f.typmod);
+      return now_as("CURRENT_TIME", oid::kTimetz, f.typmod);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP:
-      return now_as(oid::kTimestamptz, -1);
+      return now_as("CURRENT_TIMESTAMP", oid::kTimestamptz, -1);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_TIMESTAMP_N:
-      return now_as(oid::kTimestamptz, f.typmod);
+      return now_as("CURRENT_TIMESTAMP", oid::kTimestamptz, f.typmod);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIME:
-      return now_as(oid::kTime, -1);
+      return now_as("LOCALTIME", oid::kTime, -1);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIME_N:
-      return now_as(oid::kTime, f.typmod);
+      return now_as("LOCALTIME", oid::kTime, f.typmod);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIMESTAMP:
-      return now_as(oid::kTimestamp, -1);
+      return now_as("LOCALTIMESTAMP", oid::kTimestamp, -1);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_LOCALTIMESTAMP_N:
-      return now_as(oid::kTimestamp, f.typmod);
+      return now_as("LOCALTIMESTAMP", oid::kTimestamp, f.typmod);
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_ROLE:
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_CURRENT_USER:
     case PG_QUERY__SQLVALUE_FUNCTION_OP__SVFOP_USER:

@@ -487,6 +487,9 @@ Result<std::unique_ptr<Query>> Analyzer::call_statement(const Node* n) {
     std::vector<ExprPtr> args(f.n_args);
     for (size_t i = 0; i < f.n_args; ++i) {
       ASSIGN_OR_RETURN(args[i], expr_in(argument_value(f.args[i]), Place::kCall));
+      // JDBC declares OUT parameters as void.
+      if (args[i]->kind == ExprKind::kParam && args[i]->type.oid == oid::kVoid)
+        args[i]->type = context_.params[args[i]->index] = Type{oid::kUnknown};
       const Expr* subquery = nullptr;
       walk(*args[i], [&](const Expr& x) { subquery = x.subquery ? &x : subquery; });
       if (subquery != nullptr)

@@ -22,6 +22,12 @@ std::string type_text(Type type) {
   return format_type(type);
 }
 
+// CURRENT_DATE and its like are now() or a cast of it, with the keyword in `value`.
+bool is_clock_keyword(const Expr& e) {
+  const Expr& call = e.kind == ExprKind::kCast ? *e.args[0] : e;
+  return !e.value.is_null() && call.function != nullptr && call.function->name == "now";
+}
+
 using ColumnName = std::function<std::string(uint32_t, uint32_t)>;
 
 class Deparser {
@@ -213,6 +219,7 @@ std::string Deparser::window(const Expr& e) const {
 }
 
 std::string Deparser::bare(const Expr& e) const {
+  if (is_clock_keyword(e)) return std::string(e.value.as_bytes());
   switch (e.kind) {
     case ExprKind::kConst:
       return constant(e);

@@ -134,8 +134,23 @@ Task<Status> SessionImpl::hold_cursors() {
 
 Task<Status> SessionImpl::fetch(const FetchStatement* s, Invocation r) {
   auto found = portals_.find(s->name);
-  if (found == portals_.end() || !found->second->is_cursor) co_return no_cursor(s->name);
+  if (found == portals_.end() || (routines_->running() && !found->second->is_cursor))
+    co_return no_cursor(s->name);
   Portal* p = found->second.get();
+  if (!p->is_cursor) {  // made by Bind; asyncpg skips rows this way
+    if (!p->started && !p->empty) {
+      CO_ASSIGN_OR_RETURN(p->statement, co_await current(p->prepared.get()));
+    }
+    const bool skips =
+        s->move && s->direction == FetchStatement::Direction::kForward && s->count > 0;
+    if (!skips || p->empty || p->statement->plan == nullptr || p->statement->parsed.is_call())
+      co_return unimplemented("anything but MOVE FORWARD in a query's portal that Bind made");
+    const uint64_t before = p->sent;
+    if (!p->done)
+      CO_RETURN_IF_ERROR(co_await execute_some(p, static_cast<uint64_t>(s->count), nullptr));
+    const std::string moved = "MOVE " + std::to_string(p->sent - before);
+    co_return co_await finish(r, moved);
+  }
   if (p->failed) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kObjectNotInPrerequisiteState,
                      "portal \"" + p->name + "\" cannot be run");

@@ -273,6 +273,7 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
 }
 
 // A portal with a row limit: it stays where it stopped, and its transaction with it.
+// Without a sink the rows are skipped; the portal must not be done then.
 Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
   const CachedStatement& statement = *portal->statement;
   if (portal->done && portal->execution == nullptr) {
@@ -303,6 +304,7 @@ Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, Result
   uint64_t before = portal->sent;
   CO_RETURN_IF_ERROR(
       co_await fetch_rows(portal, rows_max, sink, shape_of(statement, portal->formats), &more));
+  if (sink == nullptr) co_return Status();
   if (more) {
     sink->suspended();
     co_return Status();

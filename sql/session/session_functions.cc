@@ -357,8 +357,11 @@ CatalogReader SessionWorld::reader() const {
 }
 
 Result<Oid> SessionWorld::resolve(Oid type, std::string_view name) const {
-  if (catalog == nullptr) return internal_error("name lookup outside a transaction");
-  return reader().resolve(type, name);
+  if (catalog != nullptr) return reader().resolve(type, name);
+  // Bind reads its parameters before the statement has taken a catalog.
+  return CatalogReader(present(), database, search_path(),
+                       {.role = roles.current(), .index_bytes = {}})
+      .resolve(type, name);
 }
 
 std::string SessionWorld::name_of(Oid type, Oid object) const {

@@ -201,7 +201,7 @@ Task<Status> SessionImpl::fetch_rows(Portal* portal, uint64_t rows_max, ResultSi
                                      ResultShape shape, bool* more) {
   uint64_t left = rows_max == 0 ? UINT64_MAX : rows_max;
   *more = false;
-  const bool gives_rows = portal->statement->gives_rows();
+  const bool gives_rows = sink != nullptr && portal->statement->gives_rows();
   while (!portal->done) {
     if (portal->at >= portal->batch.rows()) {
       portal->at = 0;
@@ -229,7 +229,7 @@ Task<Status> SessionImpl::fetch_rows(Portal* portal, uint64_t rows_max, ResultSi
       *more = true;
       break;
     }
-    if (sink->should_flush()) CO_RETURN_IF_ERROR(co_await sink->flush());
+    if (sink != nullptr && sink->should_flush()) CO_RETURN_IF_ERROR(co_await sink->flush());
   }
   co_return Status();
 }

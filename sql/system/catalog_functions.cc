@@ -45,7 +45,8 @@ Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
 }
 Result<Datum> function_is_visible(const CatalogReader&, Args a) {
   const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
-  return f ? flag(!f->name.starts_with("quorate.")) : null();
+  return f ? flag(!f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
+           : null();
 }
 Result<Datum> operator_is_visible(const CatalogReader&, Args a) {
   return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
@@ -169,6 +170,49 @@ Result<Datum> replica_identity_index(const CatalogReader& r, Args a) {
   return primary.oid != 0 ? num(primary.oid) : null();
 }
 
+Result<Datum> index_column_property(const CatalogReader& r, Args a) {
+  const std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
+  if (!relation || relation->index == nullptr) return null();
+  const IndexDescriptor& index = *relation->index;
+  const auto at = static_cast<size_t>(a[1].as_int() - 1);
+  if (at >= index.columns.size() + index.included.size()) return null();
+  std::string property(a[2].as_bytes());
+  for (char& c : property) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
+  const bool key = at < index.columns.size();
+  if (property == "returnable") return flag(true);
+  if (property == "orderable") return flag(key);
+  if (property == "distance_orderable") return flag(false);
+  if (!key) return null();
+  if (property == "asc") return flag(!index.columns[at].descending);
+  if (property == "desc") return flag(index.columns[at].descending);
+  if (property == "nulls_first") return flag(index.columns[at].nulls_first);
+  if (property == "nulls_last") return flag(!index.columns[at].nulls_first);
+  return property == "search_array" || property == "search_nulls" ? flag(true) : null();
+}
+
+// For the kinds of objects that extensions have.
+Result<Datum> object_in_words(const CatalogReader& r, Args a) {
+  const Oid catalog = oid_of(a[0]), object = oid_of(a[1]);
+  if (catalog == kNamespaceClass) {
+    const std::string_view name = r.view().schema_name(object);
+    return name.empty() ? null() : text("schema " + std::string(name));
+  }
+  if (catalog == kProcClass) {
+    const std::string name = r.name_of(oid::kRegprocedure, object);
+    return name.empty() ? null() : text("function " + name);
+  }
+  if (catalog != kRelationClass || a[2].as_int() != 0)
+    return unimplemented("pg_describe_object() of anything but a schema, function or relation");
+  const std::optional<Relation> relation = r.view().relation(object);
+  if (!relation) return null();
+  const char* kind = relation->kind == 'v'   ? "view "
+                     : relation->kind == 'i' ? "index "
+                     : relation->kind == 'S' ? "sequence "
+                     : relation->kind == 'c' ? "composite type "
+                                             : "table ";
+  return text(kind + r.view().display_name(*relation));
+}
+
 // --- sizes ---
 
 enum class Part : uint8_t { kTable, kIndexes, kAll };
@@ -213,6 +257,27 @@ Result<Datum> database_size(const CatalogReader& r, Args a) {
     std::optional<int64_t> bytes = bytes_of(r, relation, Part::kAll);
     if (!bytes) return null();
     sum += *bytes;
+  }
+  return num(sum);
+}
+
+// All databases are in pg_default.
+Result<Datum> tablespace_size(const CatalogReader& r, Args a) {
+  const auto is = [&](Oid oid, std::string_view name) {
+    return a[0].holds_int() ? oid_of(a[0]) == oid : a[0].as_bytes() == name;
+  };
+  if (is(1664, "pg_global")) return num(0);
+  if (!is(kDefaultTablespace, "pg_default")) {
+    if (a[0].holds_int()) return null();
+    return invalid_argument("tablespace \"" + std::string(a[0].as_bytes()) + "\" does not exist",
+                            sqlstate::kUndefinedObject);
+  }
+  int64_t sum = 0;
+  for (const DatabaseDescriptor* d : r.view().catalog().databases()) {
+    const Datum database[] = {num(d->oid)};
+    ASSIGN_OR_RETURN(const Datum bytes, database_size(r, database));
+    if (bytes.is_null()) return null();
+    sum += bytes.as_int();
   }
   return num(sum);
 }
@@ -271,6 +336,7 @@ constexpr Entry kCalls[] = {
     {"obj_description", object_description},
     {"pg_collation_is_visible", collation_is_visible},
     {"pg_database_size", database_size},
+    {"pg_describe_object", object_in_words},
     {"pg_function_is_visible", function_is_visible},
     {"pg_get_constraintdef", constraint_definition},
     {"pg_get_expr", expression},
@@ -285,6 +351,7 @@ constexpr Entry kCalls[] = {
     {"pg_get_statisticsobjdef_columns", always_null},
     {"pg_get_userbyid", user_by_id},
     {"pg_get_viewdef", view_definition_of},
+    {"pg_index_column_has_property", index_column_property},
     {"pg_indexes_size", relation_size<Part::kIndexes>},
     {"pg_is_in_recovery", always_false},
     {"pg_is_other_temp_schema", other_temporary_schema},
@@ -299,6 +366,7 @@ constexpr Entry kCalls[] = {
     {"pg_table_is_visible", table_is_visible},
     {"pg_table_size", relation_size<Part::kTable>},
     {"pg_tablespace_location", no_location},
+    {"pg_tablespace_size", tablespace_size},
     {"pg_total_relation_size", relation_size<Part::kAll>},
     {"pg_type_is_visible", type_is_visible},
     {"pg_conversion_is_visible", always_null},

@@ -115,11 +115,11 @@ Datum variadic_modes(size_t count) {
 
 void add_procedure(const Procedure& p, Rows* out, Oid schema = kPgCatalog) {
   const bool variadic = p.variadic != 0;
-  constexpr std::string_view kOwn = "quorate.";
-  const bool own = p.name.starts_with(kOwn);
+  const size_t dot = p.name.find('.');
+  const bool qualified = dot != p.name.npos;
   out->add({num(p.oid),
-            text(own ? p.name.substr(kOwn.size()) : p.name),
-            num(own ? system_schema_oid("quorate") : schema),
+            text(qualified ? p.name.substr(dot + 1) : p.name),
+            num(qualified ? system_schema_oid(p.name.substr(0, dot)) : schema),
             num(kSuperuser),
             num(12),
             real(1),

@@ -7,6 +7,7 @@ extern "C" {
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
 #include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 
@@ -28,6 +29,11 @@ Result<std::string> DdlAnalyzer::bound_text(const Node* n, const TablePtr& table
     written = clone(*e);
     if (e->type.oid == oid::kUnknown || e->kind == ExprKind::kRow) {
       ASSIGN_OR_RETURN(written, default_value(std::move(written), Type{type->oid, -1}, column));
+      // deparse() would show '0' as (0)::numeric. ORMs compare this text with what they wrote.
+      if (type->oid == oid::kNumeric && is_constant(*written) && !written->value.is_null()) {
+        const std::string digits = to_text(written->type, written->value, IoContext());
+        if (digits.find('.') == std::string::npos) return quoted_literal(digits) + "::numeric";
+      }
     }
   }
   if (type) {
