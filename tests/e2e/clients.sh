@@ -1,0 +1,69 @@
+#!/bin/bash
+# Drivers and ORMs, used as applications use them. What clients/NAME.* prints is compared with what it printed
+# against PostgreSQL 15: clients/NAME.out. The programs find the server through PGHOST, PGPORT and so on.
+#   clients.sh [NAME...]            run all clients, or those named
+#   clients.sh --freeze [NAME...]   write the .out files
+# If a client is not installed, the others still run, and the test counts as skipped unless one of them fails.
+set -u
+cd "$(dirname "$0")"
+python=/usr/bin/python3 # the one that has Debian's packages
+jdbc=/usr/share/java/postgresql.jar
+npm_dir=${QUORATE_BUILD_DIR:-$(cd ../.. && pwd)/build}/npm-clients
+export PGHOST=127.0.0.1 PGUSER=postgres PGPORT PGDATABASE TZ=UTC LC_ALL=C.UTF-8 NODE_PATH=$npm_dir/node_modules
+
+installed() {
+  case $1 in
+    psql) ;;
+    python_*) $python -c "import ${1#python_}" ;;
+    jdbc) command -v javac && [ -e $jdbc ] ;;
+    node_*) command -v npm && node -e 'process.exit(process.features.require_module ? 0 : 1)' ;;
+    perl_dbd) perl -MDBD::Pg -e1 ;;
+    ruby_pg) ruby -rpg -e1 ;;
+    php_pdo) php --ri pdo_pgsql ;;
+    odbc) $python -c 'import pyodbc; assert "PostgreSQL Unicode" in pyodbc.drivers()' ;;
+  esac >/dev/null 2>&1
+}
+
+npm_install() {
+  cmp -s clients/package-lock.json "$npm_dir/installed" && return
+  mkdir -p "$npm_dir"
+  cp clients/package{,-lock}.json "$npm_dir"
+  (cd "$npm_dir" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >&2 && cp package-lock.json installed)
+}
+
+run() {
+  local program
+  case $1 in
+    psql) program=(clients/psql.sh) ;;
+    python_* | odbc) program=($python "clients/$1.py") ;;
+    jdbc) program=(java -XX:TieredStopAtLevel=1 -cp $jdbc clients/jdbc.java) ;;
+    node_*) npm_install || return; program=(node "clients/$1.js") ;;
+    perl_dbd) program=(perl clients/perl_dbd.pl) ;;
+    ruby_pg) program=(ruby clients/ruby_pg.rb) ;;
+    php_pdo) program=(php clients/php_pdo.php) ;;
+    *) echo "no such client: $1" >&2; return 1 ;;
+  esac
+  psql -X -q -d postgres -c "CREATE DATABASE $1" &&
+    PGDATABASE=$1 timeout $((60 * ${QUORATE_SLOWER:-1})) "${program[@]}"
+}
+
+freeze=
+[ "${1:-}" != --freeze ] || { freeze=1; shift; }
+[ $# -gt 0 ] || set -- $(basename -s .out clients/*.out)
+if [ -n "$freeze" ]; then
+  source ./postgres.bash
+  PGPORT=$pg_port failed=0
+  for client; do run "$client" >"clients/$client.out" || failed=1; done
+  exit $failed
+fi
+NODES=1 source ./cluster.bash
+source ./compare.bash
+cluster_start
+PGPORT=$(sql_port 1) missing=
+for client; do
+  installed "$client" || { missing+=" $client"; continue; }
+  run "$client" >"$cluster_dir/$client.got" || failed=1
+  compare "clients/$client"
+done
+[ $failed = 0 ] || exit 1
+[ -z "$missing" ] || { echo "skipped:$missing (they need cmake/debian-packages-test.txt, Node.js 20.19 and npm)"; exit 77; }
