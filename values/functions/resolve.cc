@@ -184,6 +184,13 @@ Status settle(std::span<const Oid> params, std::span<const Oid> given, Oid decla
     args->push_back(t);
   }
   *result = is_polymorphic(declared_result) ? replace(declared_result, *p) : declared_result;
+  if (*result == 0 &&
+      (declared_result == oid::kAnyArray || declared_result == oid::kAnyCompatibleArray)) {
+    const Oid element = declared_result == oid::kAnyArray ? p->element : p->compatible;
+    if (element != 0)
+      return invalid_argument("could not find array type for data type " + format_type(element),
+                              sqlstate::kUndefinedObject);
+  }
   return {};
 }
 

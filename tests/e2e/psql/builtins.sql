@@ -63,3 +63,4 @@ INSERT INTO account DEFAULT VALUES RETURNING id IS NULL;
 DROP TABLE account, xy;
 DROP SCHEMA public CASCADE;
 \dx p*
+SELECT array_fill(ARRAY[1], ARRAY[2]);
