@@ -77,9 +77,11 @@ std::string whole_characters(std::string_view message) {
 
 using TreeChange = std::function<void(PgQuery__Node*)>;
 
+// `written`: what the client sent, where that differs from the text for the grammar.
 Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
                                                     ParseTree::Moments moments = {},
-                                                    const TreeChange& change = nullptr) {
+                                                    const TreeChange& change = nullptr,
+                                                    std::string_view written = {}) {
   PgQueryProtobufParseResult raw = pg_query_parse_protobuf(source.c_str());
   if (raw.error != nullptr) {
     Status error = Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
@@ -96,7 +98,8 @@ Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
   pg_query_free_protobuf_parse_result(raw);
   if (result == nullptr) return internal_error("could not decode the parse tree");
   for (size_t i = 0; change && i < result->n_stmts; ++i) change(result->stmts[i]->stmt);
-  return std::make_shared<const ParseTree>(std::move(source), result, std::move(moments));
+  return std::make_shared<const ParseTree>(
+      written.empty() ? std::move(source) : std::string(written), result, std::move(moments));
 }
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f'; }
@@ -168,7 +171,7 @@ Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
   if (tree.ok()) return statements(*tree, SplitKind::kNone);
   SplitKind kind;
   if (auto insert = split_at_as_insert(sql, &kind)) {
-    auto split = parse_tree(std::move(*insert));
+    auto split = parse_tree(std::move(*insert), {}, nullptr, sql);
     if (split.ok() && (*split)->result().n_stmts == 1) return statements(*split, kind);
   }
   if (auto present = without_as_of(sql)) {

@@ -123,7 +123,7 @@ def bad_messages():
             assert b"C08P01" in client.makefile("rb").read(), message
 
 
-def crowds():
+def crowds(admin):
     """Silent connections keep nobody out; sessions do, at their limit."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (4000, 4000))
     crowd = [socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) for _ in range(3500)]
@@ -131,6 +131,8 @@ def crowds():
     assert b"C57P01" in crowd[0].makefile("rb").read()
     for client in crowd:
         client.close()
+    HBA.write_text("host all all all trust\n")
+    run(admin, "SELECT pg_reload_conf()")
     sessions = []
     try:
         while len(sessions) < 1000:
@@ -155,6 +157,7 @@ def limits(admin):
                  "ALTER TABLE t SPLIT AT VALUES (1)", "SELECT pg_reload_conf()", "TABLE pg_hba_file_rules",
                  "SET SESSION AUTHORIZATION postgres", f"SELECT pg_terminate_backend({admin.get_backend_pid()})"):
         same((text, run(ann, text)), (text, "42501"))
+    until(lambda: 'statement="ALTER TABLE t SPLIT AT VALUES (1)"' in LOG.read_text())
     same(run(ann, "SELECT DISTINCT query FROM pg_stat_activity WHERE usename = 'postgres'"),
          [("<insufficient privilege>",)])
 
@@ -166,7 +169,7 @@ def main():
     passwords(ours, theirs)
     bad_messages()
     limits(ours)
-    crowds()
+    crowds(ours)
 
 
 main()
