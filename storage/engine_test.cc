@@ -202,7 +202,7 @@ TEST(Engine, a_newer_format_is_refused_with_a_clear_message) {
   EXPECT_EQ(opened.code(), StatusCode::kFailedPrecondition);
   EXPECT_EQ(opened.message(),
             "the store in \"store\" has format 99, this version of the server knows formats up to "
-            "1");
+            "2");
 }
 
 TEST(Engine, a_store_without_its_checkpoint_is_refused) {

@@ -24,6 +24,7 @@ LEFT_OUT = re.compile("|".join([
     r'"acldefault"',  # XX000 in PostgreSQL
     r"""make_date"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
     r'"age".*infinity',  # PostgreSQL takes infinity for a date
+    r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
     r''':(.*[:.])?\.[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
 ]))
