@@ -9,7 +9,7 @@ namespace {
 
 constexpr double kBusyThread = 0.75, kIdleCoresLeast = 0.15;
 // More threads stay from the first ratio of rates on. From the second on it was not luck.
-constexpr double kGain = 1.05, kClearGain = 1.25;
+constexpr double kGain = 1.15, kClearGain = 1.4;
 // Rates that differ by less than the first are steady; by more than the second, another load.
 constexpr double kSteady = 1.3, kOtherLoad = 2;
 constexpr std::chrono::seconds kPauseLeast{3}, kUpPauseFirst{10}, kClearPause{30};

@@ -38,7 +38,7 @@ TEST(Placement, grows_while_that_pays_and_folds_when_the_load_falls) {
 
 TEST(Placement, a_step_that_does_not_pay_is_tried_ever_more_seldom) {
   PlacedNode node;
-  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 103}})[2], 5);
+  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 110}})[2], 5);
   EXPECT_GT(node.run(1000, {{0, 300}, {2, 500}, {4, 450}})[2], 970);
 }
 
