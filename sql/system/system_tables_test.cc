@@ -57,7 +57,8 @@ TEST_F(SystemTablesTest, every_type_reads_and_writes_with_a_function) {
             "");
   EXPECT_EQ(run("select typname from pg_type where typinput = 'array_in'::regproc "
                 "and typname like '\\_int%' order by 1"),
-            "_int2\n_int2vector\n_int4\n_int8\n_interval\n");
+            "_int2\n_int2vector\n_int4\n_int4multirange\n_int4range\n_int8\n_int8multirange\n_"
+            "int8range\n_interval\n");
 }
 
 TEST_F(SystemTablesTest, constraints_are_told_as_postgresql_does) {
