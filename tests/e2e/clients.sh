@@ -8,6 +8,7 @@ set -u
 cd "$(dirname "$0")"
 python=/usr/bin/python3 # the one that has Debian's packages
 jdbc=/usr/share/java/postgresql.jar
+over_tls=jdbc,node_pg,python_psycopg,python_asyncpg,ruby_pg # with verify-full and SCRAM
 npm_dir=${QUORATE_BUILD_DIR:-$(cd ../.. && pwd)/build}/npm-clients
 export PGHOST=127.0.0.1 PGUSER=postgres PGPORT PGDATABASE TZ=UTC LC_ALL=C.UTF-8 NODE_PATH=$npm_dir/node_modules
 
@@ -58,11 +59,22 @@ if [ -n "$freeze" ]; then
 fi
 NODES=1 source ./cluster.bash
 source ./compare.bash
+certs=$cluster_dir/certs
+{ "$quorate" cert ca --certs "$certs" && "$quorate" cert node --certs "$certs" 127.0.0.1 localhost; } >/dev/null || fail "certificates"
+export PGPASSWORD=secret
+echo $PGPASSWORD >"$cluster_dir/password"
+printf '%s\n' "hostnossl $over_tls all all reject" "hostssl $over_tls all all scram-sha-256" "host all all all trust" \
+  >"$cluster_dir/hba"
+node_flags="--certs $certs --hba $cluster_dir/hba --password-file $cluster_dir/password"
 cluster_start
 PGPORT=$(sql_port 1) missing=
 for client; do
   installed "$client" || { missing+=" $client"; continue; }
-  run "$client" >"$cluster_dir/$client.got" || failed=1
+  (
+    [[ ,$over_tls, != *,$client,* ]] ||
+      export PGSSLMODE=verify-full PGSSLROOTCERT=$certs/ca.crt NODE_EXTRA_CA_CERTS=$certs/ca.crt
+    run "$client"
+  ) >"$cluster_dir/$client.got" || failed=1
   compare "clients/$client"
 done
 [ $failed = 0 ] || exit 1

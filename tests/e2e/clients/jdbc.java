@@ -7,7 +7,8 @@ class Jdbc {
   public static void main(String[] args) throws SQLException {
     var env = System.getenv();
     String url = "jdbc:postgresql://" + env.get("PGHOST") + ":" + env.get("PGPORT") + "/" + env.get("PGDATABASE");
-    try (Connection db = DriverManager.getConnection(url, env.get("PGUSER"), "")) {
+    if (env.containsKey("PGSSLROOTCERT")) url += "?sslmode=verify-full&sslrootcert=" + env.get("PGSSLROOTCERT");
+    try (Connection db = DriverManager.getConnection(url, env.get("PGUSER"), env.get("PGPASSWORD"))) {
       db.createStatement().execute("""
           CREATE DOMAIN amount AS int;
           CREATE TABLE item (id serial PRIMARY KEY, name varchar(20) NOT NULL UNIQUE, price numeric(6, 2),
