@@ -18,6 +18,13 @@ uint64_t wanted() {
   return text == nullptr ? 20'000 : std::strtoull(text, nullptr, 10);
 }
 
+TEST(RandomCalls, an_argument_without_a_cast_is_refused) {
+  SessionNode node;
+  ClientSession session(node);
+  EXPECT_EQ(session.run("SELECT '1'::int2vector || 1::float8").status.sqlstate(),
+            sqlstate::kFeatureNotSupported);
+}
+
 TEST(RandomCalls, meet_no_defect) {
   SessionNode node;
   ClientSession session(node);

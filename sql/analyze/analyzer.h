@@ -266,6 +266,8 @@ class Analyzer {
 
   // types
   Result<ExprPtr> coerce(ExprPtr e, Type target, CastContext how);
+  // To the type that resolving a call or an operator has chosen; never null.
+  Result<ExprPtr> coerce_argument(ExprPtr e, Type to);
   Result<ExprPtr> coerce_unknown(ExprPtr e, Type target);
   Result<ExprPtr> explicit_cast(ExprPtr e, Type target, int32_t location);
   bool can_coerce(const Expr& e, Oid target, CastContext how) const;

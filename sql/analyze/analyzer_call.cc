@@ -196,9 +196,7 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   for (size_t i = 0; i < args.size() && f.agg_distinct && f.n_agg_order > 0; ++i)
     given.push_back(clone(*args[i]));
   for (size_t i = 0; i < args.size(); ++i) {
-    ASSIGN_OR_RETURN(args[i],
-                     coerce(std::move(args[i]), Type{r->args[i], -1}, CastContext::kImplicit));
-    CHECK(args[i] != nullptr);
+    ASSIGN_OR_RETURN(args[i], coerce_argument(std::move(args[i]), Type{r->args[i], -1}));
     if (f.agg_distinct) RETURN_IF_ERROR(check_sortable(args[i]->type, false, args[i]->location));
   }
   // min and max of a column keep its modifier's type, not the modifier, as in PostgreSQL.

@@ -121,6 +121,14 @@ Result<ExprPtr> Analyzer::param(int32_t number, int32_t location) {
   return e;
 }
 
+Result<ExprPtr> Analyzer::coerce_argument(ExprPtr e, Type to) {
+  const Oid from = e->type.oid;
+  const int32_t location = e->location;
+  ASSIGN_OR_RETURN(ExprPtr out, coerce(std::move(e), to, CastContext::kImplicit));
+  if (out != nullptr) return out;
+  return unsupported("converting " + format_type(from) + " to " + format_type(to), location);
+}
+
 Result<ExprPtr> Analyzer::operation(const std::string& name, ExprPtr left, ExprPtr right,
                                     int32_t location) {
   auto op = resolve_operator(name, left ? left->type.oid : oid::kInvalid, right->type.oid);
@@ -130,12 +138,10 @@ Result<ExprPtr> Analyzer::operation(const std::string& name, ExprPtr left, ExprP
   e->function = op->function;
   if (left) {
     e->location = leftmost(location, left->location);
-    ASSIGN_OR_RETURN(left, coerce(std::move(left), Type{op->left, -1}, CastContext::kImplicit));
-    CHECK(left != nullptr);
+    ASSIGN_OR_RETURN(left, coerce_argument(std::move(left), Type{op->left, -1}));
     e->args.push_back(std::move(left));
   }
-  ASSIGN_OR_RETURN(right, coerce(std::move(right), Type{op->right, -1}, CastContext::kImplicit));
-  CHECK(right != nullptr);
+  ASSIGN_OR_RETURN(right, coerce_argument(std::move(right), Type{op->right, -1}));
   e->args.push_back(std::move(right));
   return e;
 }
@@ -303,13 +309,10 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
   out->op = op->op;
   out->function = op->function;
   out->negated = negated;
-  ASSIGN_OR_RETURN(left, coerce(std::move(left), Type{op->left, -1}, CastContext::kImplicit));
-  CHECK(left != nullptr);
+  ASSIGN_OR_RETURN(left, coerce_argument(std::move(left), Type{op->left, -1}));
   out->args.push_back(std::move(left));
   for (auto& i : items) {
-    ASSIGN_OR_RETURN(ExprPtr item,
-                     coerce(std::move(i), Type{op->right, -1}, CastContext::kImplicit));
-    CHECK(item != nullptr);
+    ASSIGN_OR_RETURN(ExprPtr item, coerce_argument(std::move(i), Type{op->right, -1}));
     out->args.push_back(std::move(item));
   }
   return out;

@@ -159,8 +159,7 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
     }
     if (is_polymorphic(common)) common = right;
     types.push_back(Type{common, -1});
-    ASSIGN_OR_RETURN(left[i], coerce(std::move(left[i]), types[i], CastContext::kImplicit));
-    CHECK(left[i] != nullptr);
+    ASSIGN_OR_RETURN(left[i], coerce_argument(std::move(left[i]), types[i]));
     if (const OperatorInfo* same = comparison_operator(ComparisonKind::kEqual, common)) op = same;
   }
   auto cast = [&](size_t column, ExprPtr e) {

@@ -248,9 +248,7 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
     types = std::move(wanted);
   }
   for (size_t i = 0; i < types.size(); ++i) {
-    ASSIGN_OR_RETURN(e->args[i],
-                     coerce(std::move(e->args[i]), Type{types[i], -1}, CastContext::kImplicit));
-    CHECK(e->args[i] != nullptr);
+    ASSIGN_OR_RETURN(e->args[i], coerce_argument(std::move(e->args[i]), Type{types[i], -1}));
   }
   call->arguments = types.size();
   return {};
