@@ -17,10 +17,11 @@ VALUES = [True, 7, 2**40, 1.5, decimal.Decimal("12.340"), "żółw", b"\0\xff", 
 
 with psycopg.connect(autocommit=True) as db:
     for value in VALUES:
-        print(*db.execute("SELECT %t", [value]).fetchone(), *db.execute("SELECT %b", [value], binary=True).fetchone())
+        (text,), (binary,) = db.execute("SELECT %t", [value]), db.execute("SELECT %b", [value], binary=True)
+        print(*text, *binary)
     db.execute("CREATE TABLE item (id int PRIMARY KEY, name varchar(20), price numeric(6, 2))")
     db.cursor().executemany("INSERT INTO item VALUES (%s, %s, %s)", [(i, f"n{i}", i / 4) for i in range(10)])
-    print([tuple(column) for column in db.execute("SELECT * FROM item").description])
+    print([tuple(column) for column in db.execute("SELECT * FROM item").description or []])
     try:
         with db.pipeline():
             for i in (20, 1, 21):
@@ -41,6 +42,8 @@ with psycopg.connect(autocommit=True) as db:
             cursor.scroll(-2)
             print(cursor.fetchall())
     db.execute("CREATE TYPE mood AS ENUM ('sad', 'glad'); CREATE TYPE pair AS (a int, b text)")
-    print(EnumInfo.fetch(db, "mood").labels, RangeInfo.fetch(db, "int4range").subtype_oid)
-    register_composite(CompositeInfo.fetch(db, "pair"), db)
+    mood, span, pair = EnumInfo.fetch(db, "mood"), RangeInfo.fetch(db, "int4range"), CompositeInfo.fetch(db, "pair")
+    assert mood and span and pair
+    print(mood.labels, span.subtype_oid)
+    register_composite(pair, db)
     print(db.execute("SELECT (1, 'x y')::pair", binary=True).fetchone())
