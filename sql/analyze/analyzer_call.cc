@@ -9,6 +9,9 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
+// Of the errors in resolving a call, PostgreSQL gives none for a missing array type.
+bool has_position(const Status& error) { return error.sqlstate() != sqlstate::kUndefinedObject; }
+
 // As PostgreSQL's messages name the place.
 const char* place_name(Place p) {
   switch (p) {
@@ -105,7 +108,7 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);
   auto f = resolve_function(name, types, variadic);
-  if (!f.ok()) return at(f.status(), location);
+  if (!f.ok()) return has_position(f.status()) ? at(f.status(), location) : f.status();
   if (f->is_cast) return explicit_cast(std::move(args[0]), Type{f->result, -1}, location);
   if (variadic && f->function->variadic == oid::kAny) {
     if (element_type(args.back()->type.oid) == 0)
@@ -172,17 +175,13 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   const bool hypothetical = hypothetical_aggregate(name) != nullptr;
   auto r = hypothetical ? resolve_hypothetical(f, name, &args)
                         : resolve_aggregate(name, types, f.agg_star != 0);
-  if (!r.ok()) return at(r.status(), f.location);
+  if (!r.ok()) return has_position(r.status()) ? at(r.status(), f.location) : r.status();
   if (!hypothetical && r->aggregate->ordered_set != (f.agg_within_group != 0))
     return fail(sqlstate::kWrongObjectType,
                 f.agg_within_group
                     ? name + " is not an ordered-set aggregate, so it cannot have WITHIN GROUP"
                     : "WITHIN GROUP is required for ordered-set aggregate " + name,
                 f.location);
-  if (f.agg_within_group && r->aggregate->result == oid::kAnyArray &&
-      find_type(array_type(types.back())) == nullptr)
-    return fail(sqlstate::kUndefinedObject,
-                "could not find array type for data type " + format_type(types.back()));
   if (!hypothetical && f.agg_within_group && f.n_agg_order > 1)
     return unsupported("WITHIN GROUP with several columns", f.location);
   auto e = std::make_unique<Expr>();
