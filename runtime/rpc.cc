@@ -41,6 +41,7 @@ void Rpc::handle(RpcMethod method, RpcHandler handler) {
 
 Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instant deadline,
                               CancelToken token) {
+  if (to == 0) co_return unavailable("the node's address is not known");
   uint64_t id = next_id_++;
   Pending pending(*env_.executor, to);
   // Unhooks on every way out, destruction of this frame included.
