@@ -135,6 +135,12 @@ struct PlantedBugs {
   QUORATE_PLANTED(autocommit_unchecked);  // a statement alone is answered whatever its commit says
   QUORATE_PLANTED(rows_sent_twice);       // a statement that runs again sends its rows again
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT
+  QUORATE_PLANTED(attach_unchecked);      // ATTACH PARTITION does not check the rows
+  QUORATE_PLANTED(resume_skips_rows);     // a resumed backfill starts past its last row
+  QUORATE_PLANTED(deferred_unique_unchecked);  // COMMIT does not check a deferred UNIQUE
+  QUORATE_PLANTED(gin_entry_missing);          // an update leaves out a new GIN entry
+  QUORATE_PLANTED(anti_join_ignores_null);     // NOT IN is planned as NOT EXISTS
+  QUORATE_PLANTED(handler_keeps_writes);       // a caught exception keeps its block's writes
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

@@ -18,6 +18,7 @@
 #include "pgwire/listener.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/session/session.h"
+#include "sql/system/demo_control.h"
 
 namespace quorate::node {
 
@@ -29,7 +30,8 @@ struct NodeOptions {
   runtime::Duration drain_wait{0};  // for load balancers to notice that /health fails
   bool keep_quorum = false;         // a drain waits while a range needs this node
   sql::AuthConfig auth;
-  runtime::Cores* cores = nullptr;  // null: one reactor
+  runtime::Cores* cores = nullptr;   // null: one reactor
+  sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
 };
 
 class Node {

@@ -177,7 +177,7 @@ struct ViewDefinition {
 enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd' };
 
 struct TableDescriptor {
-  static constexpr uint8_t kFormat = 4;
+  static constexpr uint8_t kFormat = 5;
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
