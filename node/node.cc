@@ -99,6 +99,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   space.disk_kept_free += engine.disk_reserve_bytes + 2 * engine.segment_bytes;
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
   services_->auth = options_.auth;
+  services_->demo = options_.demo;
   services_->system_tables = &sql::system_tables();
   services_->system_node = static_cast<sql::ClusterInfo*>(view_.get());
   services_->split_at = [this](std::vector<Bytes> keys) {

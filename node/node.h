@@ -3,7 +3,7 @@
 //   start() ──► serving ──► drain() ──► destroy
 //
 // An object like any other: a process may hold several, each on its own environment
-// (server/demo.h). Everything runs on the environment's executor; start(), drain() and the
+// (server/demo/). Everything runs on the environment's executor; start(), drain() and the
 // destructor too. Only sessions may spread to further ones (node/session_reactors.h).
 #pragma once
 

@@ -70,6 +70,7 @@ struct SessionReactors::Parts {
       return node.view_.table_rows(table, &node.cores_.store_lock());
     };
     services.auth = node.services_.auth;
+    services.demo = node.services_.demo;
     services.stop_elsewhere = node.services_.stop_elsewhere;
     host.options = node.listener_.host().options;
     host.options.finished = finished_counter(env);

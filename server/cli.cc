@@ -16,7 +16,7 @@
 #include "server/cert_command.h"
 #include "server/client/commands.h"
 #include "server/config_option.h"
-#include "server/demo.h"
+#include "server/demo/demo.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
 
@@ -392,11 +392,12 @@ int run_command_line(int argc, char** argv) {
   DemoFlags demo_flags;
   CLI::App* demo_command = app.add_subcommand("demo", "run a cluster in one process and open psql");
   demo_command->add_option("--nodes", demo_flags.nodes, "number of nodes")
-      ->check(CLI::Range(1, 9))
+      ->check(CLI::Range(size_t{1}, kDemoNodesMax))
       ->capture_default_str();
   demo_command
       ->add_option("--port", demo_flags.port,
                    "SQL port of the first node; the others use the following ports")
+      ->check(CLI::Range(1, 65'400))
       ->capture_default_str();
   demo_command->add_option("--data", demo_flags.data,
                            "data directory; default: a temporary one, removed on exit");
@@ -404,8 +405,15 @@ int run_command_line(int argc, char** argv) {
                          "only run the cluster, until SIGINT or SIGTERM");
   demo_command->add_flag("--secure", demo_flags.secure, "use TLS and client authentication");
   demo_command->add_flag("-v,--verbose", demo_flags.verbose, "show the nodes' logs");
-  std::vector<std::string> demo_fault;
-  demo_command->add_option("fault", demo_fault, "in a running demo: kill N, start N or status");
+  demo_command
+      ->add_option("--regions", demo_flags.regions,
+                   "place the nodes in these regions in turn, with the delays between them: eu, "
+                   "us, asia, us-west, au")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  std::vector<std::string> demo_words;
+  demo_command->add_option("command", demo_words, "for a running demo; see below");
+  demo_command->footer(demo_commands_help());
 
   CLI::App* node_command = app.add_subcommand("node", "manage a node of a running cluster");
   node_command->require_subcommand(1);
@@ -455,7 +463,8 @@ int run_command_line(int argc, char** argv) {
     return status.ok() ? 0 : fail(status);
   }
   if (demo_command->parsed())
-    return demo_fault.empty() ? run_demo(demo_flags) : send_demo_fault(demo_flags, demo_fault);
+    return demo_words.empty() ? run_demo(demo_flags)
+                              : send_demo_command(demo_flags.port, demo_words);
   return 2;
 }
 

@@ -25,6 +25,7 @@ Status NodeThread::open() {
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };
   }
+  if (options_.wrap_env) options_.wrap_env(env_->env());
   options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });
   adopted_.acquire();
@@ -77,6 +78,10 @@ void NodeThread::post(std::function<void(node::Node&)> work) {
   env_->env().executor->post([this, work = std::move(work)] {
     if (node_ != nullptr) work(*node_);
   });
+}
+
+void NodeThread::spawn(std::function<runtime::Task<void>(node::Node&)> make) {
+  post([this, make = std::move(make)](node::Node& node) { scope_->spawn_now(make(node)); });
 }
 
 void NodeThread::request_stop(bool drain) {

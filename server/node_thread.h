@@ -20,6 +20,7 @@ class NodeThread {
     node::NodeOptions node;
     bool first = false;  // makes the cluster, as `quorate init` would tell it to
     runtime::Duration drain = std::chrono::seconds(8);
+    std::function<void(runtime::Env&)> wrap_env;  // called by open(), before the node exists
   };
 
   explicit NodeThread(Options options);
@@ -33,6 +34,8 @@ class NodeThread {
   std::future<Status> started() { return started_.get_future(); }
   // Runs `work` on the node's reactor, where it may touch the node; nothing when it has stopped.
   void post(std::function<void(node::Node&)> work);
+  // The same for a task, which ends with the node at the latest.
+  void spawn(std::function<runtime::Task<void>(node::Node&)> make);
   // Begins to end the node: with a drain, or at once as a crash would. From any thread, also
   // before or while open() runs, which then fails as cancelled. join() tells when it has ended.
   void request_stop(bool drain);

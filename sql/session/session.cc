@@ -111,6 +111,7 @@ Task<Result<std::unique_ptr<Session>>> Session::open(NodeServices* node, Session
 Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   about_.role = role;
   listing_ = node_.directory.add({options.backend_pid, role, options.database});
+  if (node_.auth.without_lease) catalog_ = node_.catalog.last_known();
   Status s = co_await need_catalog();
   if (s.ok()) s = admit();
   audit("login", "", s);
@@ -151,6 +152,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   normalized_.clear();
   key_.clear();
   if (block_ != Block::kFailed) {
+    if (node_.demo != nullptr) choose_demo_catalog(text);
     CO_RETURN_IF_ERROR(co_await need_catalog());
     StatementRef known = find_simple(text);
     if (known != nullptr && literal_params(text, *known).ok()) {

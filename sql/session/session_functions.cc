@@ -9,6 +9,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
+#include "values/functions/demo_functions.h"
 #include "values/types/array.h"
 #include "values/types/date_time.h"
 #include "values/types/extended/type_ops.h"
@@ -245,7 +246,9 @@ Datum SessionWorld::not_locked(std::string_view mode) {
 runtime::Task<Status> SessionWorld::await_missing() {
   sleeps_seen_ = 0;
   if (const std::optional<AwaitedCalls::Call> call = awaited_.take_wanted()) {
-    auto work = is_advisory(call->function) ? advisory_call(*call) : sequence_call(*call);
+    auto work = is_advisory(call->function)        ? advisory_call(*call)
+                : is_demo_function(call->function) ? demo_call(*call)
+                                                   : sequence_call(*call);
     CO_ASSIGN_OR_RETURN(Datum result, co_await work);
     awaited_.record(*call, std::move(result));
     co_return Status();
@@ -409,6 +412,7 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       break;
   }
   if (is_advisory(name)) return awaited_.call(name, args);
+  if (is_demo_function(name)) return demo_function(name, args);
   if (catalog == nullptr) return internal_error("catalog lookup outside a transaction");
   return reader().call(oid, name, args);
 }

@@ -161,6 +161,7 @@ class SessionImpl final : public Session {
   // --- session_prepare.cc ---
   runtime::Task<Status> need_catalog();
   void drop_catalog();
+  void choose_demo_catalog(std::string_view text);  // before need_catalog(), in a demo
   // A statement's defect, where a fault point wants one (base/defect.h).
   void perhaps_fail_check() const;
   const std::string& cache_prefix();
@@ -362,6 +363,7 @@ class SessionImpl final : public Session {
   std::vector<Savepoint> savepoints_;
   DeferredChecks deferred_{&node_.memory};
   CatalogPtr catalog_;                     // the version that this transaction's statements use
+  bool catalog_unleased_ = false;          // see choose_demo_catalog()
   Timestamp deadline_ = Timestamp::max();  // of versions used before that
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog
   DdlContext ddl_context_;

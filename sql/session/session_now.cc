@@ -15,7 +15,7 @@ constexpr size_t kKeptRowBytesMax = 64 * 1024;
 
 // need_catalog() where the node has one.
 bool SessionImpl::catalog_now() {
-  if (writer_ != nullptr) return false;
+  if (writer_ != nullptr || catalog_unleased_) return false;
   if (catalog_ != nullptr) return true;
   if (modes_.as_of) return false;
   catalog_ = node_.catalog.snapshot();

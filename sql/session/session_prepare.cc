@@ -60,6 +60,7 @@ void SessionImpl::perhaps_fail_check() const {
 void SessionImpl::drop_catalog() {
   catalog_.reset();
   world_.catalog.reset();
+  catalog_unleased_ = false;
   world_.in_past = false;
 }
 
@@ -328,6 +329,7 @@ Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
         "current transaction is aborted, commands ignored until end of transaction block",
         sqlstate::kInFailedSqlTransaction);
   }
+  if (node_.demo != nullptr) choose_demo_catalog(prepared->text);
   CO_RETURN_IF_ERROR(co_await need_catalog());
   bool shareable = writer_ == nullptr && prepared->parsed.is_query() && !prepared->text.empty();
   if (prepared->current != nullptr && writer_ == nullptr && prepared->prefix == cache_prefix() &&

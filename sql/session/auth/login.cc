@@ -98,7 +98,10 @@ runtime::Task<Result<Oid>> authenticate(CatalogManager* manager, const AuthConfi
                                         const SessionOptions* client) {
   runtime::Env& env = manager->client().env();
   const runtime::CancelToken never;
-  CO_ASSIGN_OR_RETURN(CatalogPtr catalog, co_await manager->acquire(never));
+  CatalogPtr catalog = config->without_lease ? manager->last_known() : nullptr;
+  if (catalog == nullptr) {
+    CO_ASSIGN_OR_RETURN(catalog, co_await manager->acquire(never));
+  }
   const Applicant applicant = look_up(*catalog, *config, *client);
   catalog.reset();
   const int64_t now =

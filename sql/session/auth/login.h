@@ -22,6 +22,8 @@ struct AuthConfig {
   std::string first_verifier;
   Bytes secret;  // random
   bool audit = false;
+  // In a demo: a node without a quorum goes by the roles that it last knew.
+  bool without_lease = false;
 };
 
 // What TLS tells of a connection.

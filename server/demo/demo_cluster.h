@@ -1,0 +1,74 @@
+// The nodes of a demo, their files and their faults. Safe for several threads.
+//
+// A node's slot (from 0) decides its ports, directory and region. Users name it by its id in the
+// cluster, which is slot + 1 unless a join was repeated.
+#pragma once
+
+#include <deque>
+#include <filesystem>
+
+#include "server/demo/demo_node.h"
+
+namespace quorate::server {
+
+class DemoCluster {
+ public:
+  explicit DemoCluster(DemoFlags flags);
+  ~DemoCluster();
+
+  // Returns when all ranges are replicated. `control` must live until stop() has returned.
+  Status start_all(sql::DemoControl* control);
+  void stop();
+  bool running() const { return running_; }  // between these two
+
+  std::vector<DemoNode*> nodes();  // those that have joined
+  Result<DemoNode*> find(uint64_t id);
+  Status start(DemoNode& node);
+  // False: it runs, but does not serve yet. Waits only briefly where faults are in its way.
+  Result<bool> wait_serving(DemoNode& node);
+  Result<DemoNode*> add();
+
+  FaultBoard::Host& host(const DemoNode& node) { return board_.hosts[node.slot()]; }
+  FaultBoard::Link& link(const DemoNode& from, const DemoNode& to) {
+    return host(from).to[to.slot()];
+  }
+  // Both ways, back to the delay of their regions.
+  void heal_link(const DemoNode& a, const DemoNode& b);
+  // Ends every fault, and starts the nodes that are down.
+  Status heal();
+
+  std::string region(const DemoNode& node) const;
+  int sql_port(const DemoNode& node) const { return flags_.port + static_cast<int>(node.slot()); }
+  std::string sql_address(const DemoNode& node) const;
+  std::string http_address(const DemoNode& node) const;
+  // psql's last argument: a name or a connection string.
+  std::string database() const;
+
+  struct Fault {
+    int64_t at_us = 0;  // Unix time
+    std::string words;
+  };
+  int64_t record(std::string words);  // returns at_us, which is unique
+  void forget(int64_t at_us);
+  std::deque<Fault> history() const;  // the latest, oldest first
+
+ private:
+  std::string certs() const;
+  std::filesystem::path directory(size_t slot) const;
+  bool hindered(const DemoNode& node);
+  Status join(DemoNode& node);
+  Status wait_replicated(const std::function<void(const std::string&)>& show);
+
+  const DemoFlags flags_;
+  const std::filesystem::path directory_;
+  const std::unique_ptr<LogSink> sink_;
+  sql::DemoControl* control_ = nullptr;
+  std::atomic<bool> running_{false};
+  FaultBoard board_;
+  std::deque<DemoNode> slots_;  // all kDemoNodesMax
+  std::mutex adding_;
+  mutable std::mutex history_mutex_;
+  std::deque<Fault> history_;
+};
+
+}  // namespace quorate::server
