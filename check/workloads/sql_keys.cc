@@ -45,14 +45,16 @@ SqlKeys::SqlKeys(Random random)
       tags_(3 + random.below(20)),
       ledgers_(1 + random.below(3)),
       cascade_(random.chance(0.5)),
-      split_(random.chance(0.5)) {}
+      split_(random.chance(0.5)) {
+  if (random.chance(0.35)) deferral_ = random.chance(0.7) ? " INITIALLY DEFERRED" : " DEFERRABLE";
+}
 
 std::vector<std::string> SqlKeys::tables() const {
   return {
       "CREATE TABLE parents (id int PRIMARY KEY, name text)",
       fmt::format("CREATE TABLE children (id int PRIMARY KEY, parent int NOT NULL REFERENCES "
-                  "parents{}, tag int UNIQUE)",
-                  cascade_ ? " ON DELETE CASCADE" : ""),
+                  "parents{}, tag int UNIQUE{})",
+                  cascade_ ? " ON DELETE CASCADE" : "", deferral_),
       "CREATE INDEX ON children (parent)",
       fmt::format("INSERT INTO parents SELECT i, 'p' FROM generate_series(0, {}) i", parents_ - 1),
       "CREATE TABLE ledgers (id int PRIMARY KEY, open int NOT NULL)",
@@ -81,6 +83,9 @@ std::string SqlKeys::draw_statement(Random& random, uint64_t child) const {
     case 4:
       return fmt::format("DELETE FROM children WHERE tag = {}", tag);
     case 5:
+      if (!deferral_.empty())  // two tags change places
+        return fmt::format("UPDATE children SET tag = {0} + {1} - tag WHERE tag IN ({0}, {1})", tag,
+                           (tag + 1) % tags_);
       return fmt::format(
           "INSERT INTO children VALUES ({}, {}, {}) ON CONFLICT (tag) DO UPDATE SET parent = "
           "excluded.parent",

@@ -37,6 +37,7 @@ class SqlKeys : public SqlWorkload {
   uint64_t parents_, tags_, ledgers_;
   bool cascade_;
   bool split_;
+  std::string_view deferral_;  // of the constraint on tags
   uint64_t next_child_ = 0, next_entry_ = 0;
   std::map<std::pair<int64_t, int64_t>, int64_t> closed_;  // entries by ledger and period
 };

@@ -92,7 +92,7 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
   std::vector<uint32_t> out;
   for (uint32_t i = 0; i < table->indexes.size(); ++i) {
     const IndexDescriptor& index = table->indexes[i];
-    if (!index.unique || index.state != SchemaState::kPublic) continue;
+    if (!index.declared_unique() || index.state != SchemaState::kPublic) continue;
     if (index.partial()) {
       ASSIGN_OR_RETURN(ExprPtr predicate,
                        bind_stored(index.predicate_sql, table, context_.catalog));

@@ -43,6 +43,20 @@ ExprPtr field_of_query(std::unique_ptr<Query> q, uint32_t column, int32_t locati
   return field;
 }
 
+// `arbiters` empty: all unique indexes.
+Status check_arbiters_immediate(const CatalogSnapshot& catalog, const TableDescriptor& t,
+                                const std::vector<uint32_t>& arbiters) {
+  for (uint32_t i = 0; i < t.indexes.size(); ++i)
+    if (t.indexes[i].deferrable != Deferrable::kNo &&
+        (arbiters.empty() || std::ranges::count(arbiters, i) > 0))
+      return failed_precondition(
+                 "ON CONFLICT does not support deferrable unique constraints/exclusion constraints "
+                 "as arbiters")
+          .with_table(catalog.schema(t.schema)->name, t.name)
+          .with_constraint(t.indexes[i].name);
+  return {};
+}
+
 // A generated column takes no value but DEFAULT.
 Status check_not_generated(const ColumnDescriptor& c, Command command) {
   if (c.generated_sql.empty()) return {};
@@ -371,6 +385,7 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
                 c.location)
         .with_hint("For example, ON CONFLICT (column_name).");
   }
+  RETURN_IF_ERROR(check_arbiters_immediate(*context_.catalog, target_table(), out.arbiters));
   if (out.do_nothing) return {};
   TablePtr table = q.relations[q.target].table;
   Relation r;

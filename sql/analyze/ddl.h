@@ -53,6 +53,7 @@ struct KeyDefinition {
   int32_t position = 0;
   std::vector<std::string> included;
   bool nulls_not_distinct = false;
+  Deferrable deferrable = Deferrable::kNo;
 };
 
 struct CheckDefinition {
@@ -71,6 +72,8 @@ struct ForeignKeyDefinition {
   bool not_valid = false;
   int32_t position = 0;
   Deferrable deferrable = Deferrable::kNo;
+  bool match_full = false;
+  std::vector<std::string> set_on_delete;
 };
 
 // LIKE: what is copied once the new table has its columns and checks.

@@ -48,6 +48,8 @@ struct ColumnDescriptor {
 // keep what is at least kDeleteOnly (removals) or kWriteOnly (removals and insertions).
 enum class SchemaState : uint8_t { kPublic = 0, kDeleteOnly = 1, kWriteOnly = 2, kDropping = 3 };
 
+enum class Deferrable : uint8_t { kNo = 0, kInitiallyImmediate = 1, kInitiallyDeferred = 2 };
+
 struct IndexColumn {
   ColumnId column = 0;  // 0: an expression
   bool descending = false;
@@ -78,7 +80,10 @@ struct IndexDescriptor {
   std::vector<ColumnId> included;  // INCLUDE
   std::string predicate_sql;       // only rows that satisfy it have an entry; empty: all rows
   bool nulls_not_distinct = false;
+  // A deferrable key may hold duplicates for a while, so its index is not `unique`, and is a secondary one even for a PRIMARY KEY (sql/exec/deferrable_keys.h). Since format 5.
+  Deferrable deferrable = Deferrable::kNo;
 
+  bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
   bool partial() const { return !predicate_sql.empty(); }
   bool has_expressions() const {
     for (const auto& c : columns)
@@ -111,8 +116,6 @@ enum class ForeignKeyAction : char {
   kSetDefault = 'd'
 };
 
-enum class Deferrable : uint8_t { kNo = 0, kInitiallyImmediate = 1, kInitiallyDeferred = 2 };
-
 // Stands at the referencing table; the referenced table lists who refers to it.
 struct ForeignKeyDescriptor {
   Oid oid = 0;
@@ -125,6 +128,9 @@ struct ForeignKeyDescriptor {
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction, on_update = ForeignKeyAction::kNoAction;
   bool validated = true;
   Deferrable deferrable = Deferrable::kNo;  // stored by the table, since format 3
+  // Since format 5:
+  bool match_full = false;
+  std::vector<ColumnId> set_on_delete;  // ON DELETE SET ... (columns); empty: all
   template <class A>
   void serialize(A& a) {
     a(oid, name, columns, referenced_table, referenced_columns, referenced_index, on_delete,
@@ -233,6 +239,15 @@ struct TableDescriptor {
       if (view) a(view->security_invoker);
     }
     if (format >= 4) a(triggers, foreign_keys_disabled);
+    if (format >= 5) {
+      for (auto& i : indexes) a(i.deferrable);
+      for (auto& k : foreign_keys) a(k.match_full, k.set_on_delete);
+    }
+  }
+  const IndexDescriptor* primary_key() const {
+    for (const auto& i : indexes)
+      if (i.primary) return &i;
+    return nullptr;
   }
   const ColumnDescriptor* column(ColumnId id) const {
     for (const auto& c : columns)

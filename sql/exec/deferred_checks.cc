@@ -1,6 +1,7 @@
 #include "sql/exec/deferred_checks.h"
 
 #include "runtime/sync.h"
+#include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/routines.h"
 #include "values/types/record.h"
@@ -28,6 +29,18 @@ Result<std::vector<Datum>> deferred_values(BytesView key, const std::vector<uint
   return out;
 }
 
+runtime::Task<Status> check_row_nulls(ExecContext* context, const ChildStep* step,
+                                      const Bytes* key) {
+  std::vector<Bytes> keys(1, *key);
+  const txn::ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                      co_await context->txn->get(std::move(keys), options));
+  if (!found.present(0)) co_return Status();
+  std::vector<Datum> row(step->codec->row_width());
+  CO_RETURN_IF_ERROR(step->codec->decode_primary(*key, found.value(0), step->columns, row));
+  co_return check_match_full(*step->child, step->schema, step->name, step->columns, row);
+}
+
 }  // namespace
 
 void DeferredChecks::set_mode(const std::vector<Oid>& constraints, bool deferred) {
@@ -43,15 +56,20 @@ bool DeferredChecks::is_deferred(const Deferral& deferral) const {
 
 Status DeferredChecks::add(const Deferral& deferral, Side side, const TableDescriptor& table,
                            std::span<const Datum> row) {
-  Check check{deferral.child, deferral.constraint, table.oid, side, 0, {}};
+  Bytes key;
   for (uint32_t column : deferral.columns) {
     const Oid type = table.columns[column].type.oid;
     Bytes value;
     encode_value(type, row[column], value);
-    put_varint(type, check.key);
-    put_varint(value.size(), check.key);
-    check.key += value;
+    put_varint(type, key);
+    put_varint(value.size(), key);
+    key += value;
   }
+  return add_key(deferral, side, table.oid, std::move(key));
+}
+
+Status DeferredChecks::add_key(const Deferral& deferral, Side side, Oid written, Bytes key) {
+  Check check{deferral.child, deferral.constraint, written, side, 0, std::move(key)};
   if (recent_.size() >= kRecentChecksMax) recent_.clear();
   if (!recent_.emplace(check.constraint, side, check.key).second) return {};
   memory_.add(check.bytes());
@@ -110,8 +128,9 @@ Status DeferredChecks::run_triggers(const std::vector<Oid>& constraints, const C
 }
 
 bool DeferredChecks::pending_on(Oid table) const {
-  return std::ranges::any_of(
-      checks_, [&](const Check& c) { return c.written == table && c.passed_in == 0; });
+  return std::ranges::any_of(checks_, [&](const Check& c) {
+    return c.written == table && c.side != Side::kUnique && c.passed_in == 0;
+  });
 }
 
 runtime::Task<Status> DeferredChecks::run(std::vector<Oid> constraints, const PlanContext* tables,
@@ -138,6 +157,22 @@ runtime::Task<Status> DeferredChecks::run(std::vector<Oid> constraints, const Pl
   co_return Status();
 }
 
+runtime::Task<Status> DeferredChecks::run_unique(const std::vector<size_t>* group,
+                                                 const PlanContext* tables, ExecContext* context) {
+  const Check& first = checks_[group->front()];
+  const TablePtr table = tables->catalog->table(first.child);
+  const auto index = std::ranges::find(table->indexes, first.constraint, &IndexDescriptor::oid);
+  if (index == table->indexes.end() || context->client->planted.deferred_unique_unchecked)
+    co_return Status();
+  std::vector<Bytes> prefixes;
+  for (size_t i : *group) prefixes.push_back(checks_[i].key);
+  const auto codec = tables->codec(table);
+  runtime::Task<Status> check = check_unique_prefixes(
+      context, codec.get(), static_cast<size_t>(index - table->indexes.begin()),
+      tables->catalog->schema(table->schema)->name, std::move(prefixes));
+  co_return co_await check;
+}
+
 runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group,
                                                 const PlanContext* tables, ExecContext* context,
                                                 Failure* failure) {
@@ -145,6 +180,7 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   const Check& first = checks_[group->front()];
   const TablePtr child = tables->catalog->table(first.child);
   if (child == nullptr) co_return Status();
+  if (first.side == Side::kUnique) co_return co_await run_unique(group, tables, context);
   const auto fk =
       std::ranges::find(child->foreign_keys, first.constraint, &ForeignKeyDescriptor::oid);
   if (fk == child->foreign_keys.end()) co_return Status();
@@ -153,13 +189,25 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   CO_ASSIGN_OR_RETURN(const ParentStep up, parent_step(*child, *fk, parent, *tables));
   const ChildStep down = child_step(*parent, child, *fk, *tables);
   const std::vector<uint32_t>& order = down.deferral.columns;
+  ChildStep among_children = down;  // for values of the child's types
+  among_children.conversions.clear();
 
   std::vector<Bytes> keys;
+  std::vector<size_t> keyed;
   for (size_t i : *group) {
+    if (checks_[i].side == Side::kNulls) {
+      CO_RETURN_IF_ERROR(co_await check_row_nulls(context, &down, &checks_[i].key));
+      continue;
+    }
+    keyed.push_back(i);
     CO_ASSIGN_OR_RETURN(const auto values,
                         deferred_values(checks_[i].key, order, up.parent_columns));
-    CO_RETURN_IF_ERROR(up.codec->encode_prefix(up.index, values, &keys.emplace_back()));
+    if (checks_[i].side == Side::kChild)
+      CO_RETURN_IF_ERROR(parent_key(up, values, context->eval->io, &keys.emplace_back()));
+    else
+      CO_RETURN_IF_ERROR(up.codec->encode_prefix(up.index, values, &keys.emplace_back()));
   }
+  if (keys.empty()) co_return Status();
   std::vector<Bytes> distinct = keys;
   std::ranges::sort(distinct);
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
@@ -168,16 +216,17 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   CO_ASSIGN_OR_RETURN(const range::RowSet found,
                       co_await context->txn->get(std::move(wanted), options));
 
-  for (size_t i = 0; i < keys.size() && (*group)[i] < failure->check; ++i) {
+  for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i) {
     if (found.present(
             static_cast<size_t>(std::ranges::lower_bound(distinct, keys[i]) - distinct.begin())))
       continue;
-    const Check& check = checks_[(*group)[i]];
+    const Check& check = checks_[keyed[i]];
     CO_ASSIGN_OR_RETURN(auto values, deferred_values(check.key, order, down.parent_columns));
     std::vector<Bytes> children;
-    CO_RETURN_IF_ERROR(co_await referring_rows(context, &down, &values, 1, &children));
+    const ChildStep* search = check.side == Side::kChild ? &among_children : &down;
+    CO_RETURN_IF_ERROR(co_await referring_rows(context, search, &values, 1, &children));
     if (children.empty()) continue;
-    failure->check = (*group)[i];
+    failure->check = keyed[i];
     if (check.side == Side::kParent) {
       failure->error = still_referenced(*parent, down, values, context->eval->io);
     } else {

@@ -1,6 +1,6 @@
-// The foreign key checks that a transaction has put off, and its SET CONSTRAINTS modes.
+// The checks that a transaction has put off, and its SET CONSTRAINTS modes.
 //
-// A check names a constraint and a key. It passes if the parent has that key or no child refers to it when the check runs, so it does not matter what became of the row that caused it. Its reads are those of an immediate check: proved at commit at every isolation level.
+// A foreign key's check names a constraint and a key. It passes if the parent has that key or no child refers to it when the check runs, so it does not matter what became of the row that caused it. Its reads are those of an immediate check: proved at commit at every isolation level.
 #pragma once
 
 #include <absl/container/flat_hash_set.h>
@@ -12,7 +12,13 @@ namespace quorate::sql {
 
 class DeferredChecks {
  public:
-  enum class Side : uint8_t { kChild, kParent, kTrigger };  // which was written
+  enum class Side : uint8_t {
+    kChild,  // of a foreign key: which was written
+    kParent,
+    kNulls,   // MATCH FULL: a child has some nulls; the key is its row's
+    kUnique,  // the key is a unique_prefix()
+    kTrigger
+  };
   struct Modes {
     std::optional<bool> all;
     std::map<Oid, bool> named;
@@ -33,6 +39,7 @@ class DeferredChecks {
   // 53200 when the checks outgrow the memory of a statement.
   Status add(const Deferral& deferral, Side side, const TableDescriptor& table,
              std::span<const Datum> row);
+  Status add_key(const Deferral& deferral, Side side, Oid written, Bytes key);
   // A firing of a constraint trigger. `rows`: the old one, then the new one.
   Status add_trigger(const TableDescriptor& table, Oid trigger, TriggerEvent event,
                      std::span<const Datum> rows);
@@ -43,7 +50,7 @@ class DeferredChecks {
   bool empty() const { return checks_.empty(); }
   // Whether a write to the table has left a check.
   bool pending_on(Oid table) const;
-  // Runs the checks of `constraints` (empty: all), as a statement of its own. 23503.
+  // Runs the checks of `constraints` (empty: all), as a statement of its own. 23503, 23505.
   runtime::Task<Status> run(std::vector<Oid> constraints, const PlanContext* tables,
                             ExecContext* context);
 
@@ -74,6 +81,8 @@ class DeferredChecks {
   // Runs checks of one constraint. Keeps the earliest violation in `failure`.
   runtime::Task<Status> run_group(const std::vector<size_t>* group, const PlanContext* tables,
                                   ExecContext* context, Failure* failure);
+  runtime::Task<Status> run_unique(const std::vector<size_t>* group, const PlanContext* tables,
+                                   ExecContext* context);
 
   Modes modes_;
   std::vector<Check> checks_;

@@ -34,13 +34,42 @@ txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transact
   return options;
 }
 
-bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values) {
+bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
+            const IoContext& io) {
   for (size_t c = 0; c < step.columns.size(); ++c) {
     const Datum& d = row[step.columns[c]];
-    if (d.is_null() || !equal(step.child->columns[step.columns[c]].type.oid, d, values[c]))
+    if (d.is_null()) return false;
+    if (step.conversions.empty()
+            ? !equal(step.child->columns[step.columns[c]].type.oid, d, values[c])
+            : !step.conversions[c].matches(d, values[c], io))
       return false;
   }
   return true;
+}
+
+Status parent_key(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
+                  Bytes* key) {
+  if (step.conversions.empty()) return step.codec->encode_prefix(step.index, values, key);
+  std::vector<Datum> converted;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const std::optional<Datum> value = step.conversions[i].to_parent(values[i], io);
+    if (!value) break;
+    converted.push_back(*value);
+  }
+  return step.codec->encode_prefix(step.index, converted, key);
+}
+
+Status check_match_full(const TableDescriptor& child, const std::string& schema,
+                        const std::string& constraint, const std::vector<uint32_t>& columns,
+                        std::span<const Datum> row) {
+  const auto null = [&](uint32_t c) { return row[c].is_null(); };
+  if (std::ranges::none_of(columns, null) || std::ranges::all_of(columns, null)) return {};
+  return invalid_argument("insert or update on table \"" + child.name +
+                              "\" violates foreign key constraint \"" + constraint + "\"",
+                          sqlstate::kForeignKeyViolation)
+      .with_detail("MATCH FULL does not allow mixing of null and nonnull key values.")
+      .with_table(schema, child.name)
+      .with_constraint(constraint);
 }
 
 runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
@@ -49,8 +78,16 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
   KeySpan rest;
   const size_t index = step->index.value_or(0);
   if (step->index) {
+    std::vector<Datum> converted;
+    for (size_t i = 0; i < step->conversions.size(); ++i) {
+      const std::optional<Datum> value =
+          step->conversions[i].to_child((*values)[i], context->eval->io);
+      if (!value) co_return Status();
+      converted.push_back(*value);
+    }
     Bytes prefix;
-    CO_RETURN_IF_ERROR(step->codec->encode_prefix(index, *values, &prefix));
+    CO_RETURN_IF_ERROR(
+        step->codec->encode_prefix(index, converted.empty() ? *values : converted, &prefix));
     rest = KeySpan::prefix(prefix);
   } else {
     rest = whole_index(*step->child, 0);
@@ -71,7 +108,7 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
       } else if (!step->index) {
         CO_RETURN_IF_ERROR(
             step->codec->decode_primary(found->key(i), found->value(i), step->columns, row));
-        if (!refers(*step, row, *values)) continue;
+        if (!refers(*step, row, *values, context->eval->io)) continue;
       }
       keys->push_back(std::move(primary));
     }

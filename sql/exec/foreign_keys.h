@@ -6,7 +6,15 @@
 namespace quorate::sql {
 
 txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn);
-bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values);
+bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
+            const IoContext& io);
+// The key of the parent's entry for a child's values; one that no entry has if the parent's types have no equal values.
+Status parent_key(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
+                  Bytes* key);
+// 23503 if some of the columns are null in `row`, but not all.
+Status check_match_full(const TableDescriptor& child, const std::string& schema,
+                        const std::string& constraint, const std::vector<uint32_t>& columns,
+                        std::span<const Datum> row);
 // Primary keys of the rows that refer to `values`. May stop once it has `enough`.
 runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
                                      const std::vector<Datum>* values, size_t enough,

@@ -4,6 +4,7 @@
 
 #include "range/keys.h"
 #include "sql/catalog/privileges.h"
+#include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/foreign_keys.h"
 #include "values/types/text_io.h"
@@ -208,17 +209,7 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
 }
 
 Status RowWriter::unique_violation(size_t index, BytesView key, BytesView value) const {
-  const std::string& name = write_.table->indexes[index].name;
-  bool shown = true;
-  for (const IndexColumn& c : write_.table->indexes[index].columns)
-    shown &= may_show(context_.eval->io, *write_.table, c.column);
-  return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
-                "duplicate key value violates unique constraint \"" + name + "\"")
-      .with_detail(shown ? write_.codec->describe_key(index, key, value, context_.eval->io) +
-                               " already exists."
-                         : "")
-      .with_table(write_.schema, write_.table->name)
-      .with_constraint(name);
+  return duplicate_key(*write_.codec, index, write_.schema, key, value, context_.eval->io);
 }
 
 Status RowWriter::duplicate_error(const NewRow& row, size_t entry) const {
@@ -239,6 +230,7 @@ Status RowWriter::insert(const NewRow& row) {
     if (e.probed || e.index == 0) top().written_.insert(e.key);
   }
   if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
+  RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
   return note_parents(row.values, {});
 }
 
@@ -247,6 +239,7 @@ Status RowWriter::load(const NewRow& row) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
   }
+  RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
   return note_parents(row.values, {});
 }
 
@@ -374,6 +367,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     image.row.clear();
     for (const Datum& d : updated->values) image.row.push_back(d.own());
   }
+  CO_RETURN_IF_ERROR(note_deferrable_keys(updated->values, old));
   CO_RETURN_IF_ERROR(note_parents(updated->values, old));
   co_return note_children(old, &updated->values);
 }
@@ -407,6 +401,50 @@ bool RowWriter::is_deferred(const Deferral& deferral) const {
          context_.deferred->is_deferred(deferral);
 }
 
+Status RowWriter::note_deferrable_keys(std::span<const Datum> row, std::span<const Datum> old) {
+  const TableDescriptor& table = *write_.table;
+  for (size_t i = 1; i < table.indexes.size(); ++i) {
+    const IndexDescriptor& index = table.indexes[i];
+    if (index.deferrable == Deferrable::kNo) continue;
+    const auto stays = [&](uint32_t c) { return same(c, row[c], old[c]); };
+    if (!old.empty() && std::ranges::all_of(write_.expressions.columns_read(i), stays)) continue;
+    ASSIGN_OR_RETURN(Bytes prefix, unique_prefix(*write_.codec, i, row));
+    if (prefix.empty()) continue;
+    if (const Deferral deferral{index.deferrable, table.oid, index.oid, {}};
+        is_deferred(deferral)) {
+      RETURN_IF_ERROR(context_.deferred->add_key(deferral, DeferredChecks::Side::kUnique, table.oid,
+                                                 std::move(prefix)));
+      continue;
+    }
+    context_.memory.add(2 * sizeof(Bytes) + prefix.size());
+    unique_prefixes_[i].push_back(std::move(prefix));
+    if (context_.memory.used() >= limits::kShareLeast) RETURN_IF_ERROR(context_.memory.check());
+  }
+  return Status();
+}
+
+runtime::Task<Status> RowWriter::check_deferrable_keys() {
+  for (auto& pending : unique_prefixes_) {
+    for (const Bytes& prefix : pending.second)
+      context_.memory.remove(2 * sizeof(Bytes) + prefix.size());
+    runtime::Task<Status> check = check_unique_prefixes(
+        &context_, write_.codec.get(), pending.first, write_.schema, std::move(pending.second));
+    CO_RETURN_IF_ERROR(co_await check);
+  }
+  unique_prefixes_.clear();
+  co_return Status();
+}
+
+// MATCH FULL, for a row with a null in the key.
+Status RowWriter::note_nulls(const ParentStep& step, std::span<const Datum> row) {
+  Status whole = check_match_full(*write_.table, write_.schema, step.name, step.columns, row);
+  if (whole.ok() || !is_deferred(step.deferral)) return whole;
+  IndexEntry primary;
+  RETURN_IF_ERROR(make_primary(row, true, &primary));
+  return context_.deferred->add_key(step.deferral, DeferredChecks::Side::kNulls, write_.table->oid,
+                                    std::move(primary.key));
+}
+
 // `old`: empty for a row that is new.
 Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum> old) {
   for (const ParentStep& step : write_.parents) {
@@ -415,6 +453,7 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
       null |= row[c].is_null();
       changed = changed || !same(c, row[c], old[c]);
     }
+    if (null && step.match_full) RETURN_IF_ERROR(note_nulls(step, row));
     if (null || !changed) continue;
     if (is_deferred(step.deferral)) {
       RETURN_IF_ERROR(
@@ -423,7 +462,7 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
     }
     PendingParent pending{&step, {}, {}};
     for (uint32_t c : step.columns) pending.values.push_back(row[c].own());
-    RETURN_IF_ERROR(step.codec->encode_prefix(step.index, pending.values, &pending.key));
+    RETURN_IF_ERROR(parent_key(step, pending.values, context_.eval->io, &pending.key));
     if (known_parents_.insert(pending.key).second) parents_.push_back(std::move(pending));
   }
   return Status();
@@ -502,14 +541,15 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
     const bool removes = pending.deleted && action == ForeignKeyAction::kCascade;
     CO_RETURN_IF_ERROR(writer->triggers_->begin(
         static_cast<uint8_t>(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate),
-        step.columns));
+        pending.deleted ? step.set_on_delete : step.columns));
   }
   // What the statement read may be what it has changed since.
   for (Bytes& key : keys) {
     if (writer != nullptr) {
       auto image = writer->images_.find(key);
       if (image != writer->images_.end()) {
-        if (!image->second.removed && refers(step, image->second.row, pending.values))
+        if (!image->second.removed &&
+            refers(step, image->second.row, pending.values, context_.eval->io))
           left.push_back(std::move(key));
         continue;
       }
@@ -562,9 +602,12 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
   NewRow updated;
   for (const Datum& d : row) updated.values.push_back(d.own());
   for (size_t c = 0; c < step.columns.size(); ++c) {
+    if (pending->deleted && std::ranges::count(step.set_on_delete, step.columns[c]) == 0) continue;
     Datum& value = updated.values[step.columns[c]];
     if (action == ForeignKeyAction::kCascade) {
-      value = pending->updated[c];
+      const KeyConversion types(step.child->columns[step.columns[c]].type,
+                                write_.table->columns[step.parent_columns[c]].type);
+      CO_ASSIGN_OR_RETURN(value, types.assign(pending->updated[c], context_.eval->io));
     } else if (action == ForeignKeyAction::kSetDefault && step.defaults[c].valid()) {
       Frame f;
       f.context = context_.eval;
@@ -576,7 +619,8 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
     const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
     CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
   }
-  if (action == ForeignKeyAction::kSetDefault && refers(step, updated.values, pending->values))
+  if (action == ForeignKeyAction::kSetDefault &&
+      refers(step, updated.values, pending->values, context_.eval->io))
     co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);
   co_return co_await writer->update_image(row, version, &updated, origin);
 }
@@ -603,6 +647,7 @@ runtime::Task<Status> RowWriter::finish() {
   parents_.clear();
   known_parents_.clear();
   children_.clear();
+  if (s.ok() && !unique_prefixes_.empty()) s = co_await check_deferrable_keys();
   finishing_ = false;
   if (s.ok() && triggers_ && top_ == nullptr) s = finish_triggers();
   co_return s;

@@ -150,6 +150,9 @@ class RowWriter {
   bool concerned(size_t index, const std::vector<bool>& differs) const;
   Status make_entries(std::span<const Datum> row, bool for_removal,
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;
+  Status note_deferrable_keys(std::span<const Datum> row, std::span<const Datum> old);
+  runtime::Task<Status> check_deferrable_keys();
+  Status note_nulls(const ParentStep& step, std::span<const Datum> row);
   Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
@@ -169,8 +172,9 @@ class RowWriter {
   bool shares_keys_ = false;
   bool finishing_ = false;
   bool skipped_ = false;
-  std::unique_ptr<TableTriggers> triggers_;  // where the statement calls routines
-  uint64_t writers_seen_ = 0;                // see Routines::writers
+  std::unique_ptr<TableTriggers> triggers_;               // where the statement calls routines
+  uint64_t writers_seen_ = 0;                             // see Routines::writers
+  std::map<size_t, std::vector<Bytes>> unique_prefixes_;  // to be checked, by index
   std::vector<PendingParent> parents_;
   std::vector<PendingChild> children_;
 };

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sql/analyze/query.h"
+#include "sql/catalog/key_conversion.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
 #include "sql/eval/expr_eval.h"
@@ -145,6 +146,8 @@ struct ParentStep {
   std::vector<uint32_t> columns;  // of the child, in the order of the index's columns
   std::vector<uint32_t> parent_columns;
   Deferral deferral;
+  bool match_full = false;
+  std::vector<KeyConversion> conversions;  // of `columns`; empty: none is needed
 };
 
 struct TableWrite;
@@ -165,6 +168,8 @@ struct ChildStep {
   const TableWrite* write = nullptr;
   std::vector<CompiledExpr> defaults;  // SET DEFAULT: of `columns`; invalid: null
   Deferral deferral;
+  std::vector<uint32_t> set_on_delete;     // those of `columns` that SET NULL or DEFAULT assigns
+  std::vector<KeyConversion> conversions;  // of `columns`; empty: none is needed
 };
 
 struct TriggerStep {

@@ -41,6 +41,14 @@ bool keeps_keys(const Query& q) {
   return q.command != Command::kDelete && !changes_key(table, q.assignments);
 }
 
+template <class Step>
+void add_conversions(const TableDescriptor& child, const TableDescriptor& parent, Step* step) {
+  for (size_t i = 0; i < step->columns.size(); ++i)
+    step->conversions.emplace_back(child.columns[step->columns[i]].type,
+                                   parent.columns[step->parent_columns[i]].type);
+  if (std::ranges::none_of(step->conversions, &KeyConversion::needed)) step->conversions.clear();
+}
+
 bool writes_child(ForeignKeyAction action) {
   return action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict;
 }
@@ -65,6 +73,8 @@ Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDes
       step.parent_columns.push_back(constraint_column(*parent, c.column));
     }
   }
+  step.match_full = fk.match_full;
+  add_conversions(child, *parent, &step);
   step.parent = std::move(parent);
   return step;
 }
@@ -97,6 +107,10 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
     step.columns.push_back(constraint_column(*child, id));
     step.parent_columns.push_back(constraint_column(parent, fk.referenced_columns[i]));
   }
+  for (ColumnId id : fk.set_on_delete.empty() ? fk.columns : fk.set_on_delete)
+    step.set_on_delete.push_back(constraint_column(*child, id));
+  add_conversions(*child, parent, &step);
+  if (!std::ranges::all_of(step.conversions, &KeyConversion::reversible)) step.index.reset();
   const SchemaDescriptor* schema = context.catalog->schema(child->schema);
   if (schema != nullptr) step.schema = schema->name;
   step.child = std::move(child);

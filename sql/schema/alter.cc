@@ -240,10 +240,13 @@ class Alteration {
     if (key.name != k.using_index)
       notice(&c_, "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index " + name + " to \"" +
                       key.name + "\"");
-    if (k.primary) {
-      // The primary index holds the rows, so it is built anew.
+    if (k.primary || k.deferrable != Deferrable::kNo) {
+      // The entries of these have another form, so the index is built anew.
+      key.deferrable = k.deferrable;
+      key.nulls_not_distinct = index->nulls_not_distinct && !k.primary;
       if (!release_index(*index, false, "").ok())
-        return unimplemented("PRIMARY KEY USING INDEX of an index that a foreign key uses");
+        return unimplemented(std::string(k.primary ? "PRIMARY KEY" : "DEFERRABLE") +
+                             " USING INDEX of an index that a foreign key uses");
       t_.indexes.erase(index);
       return add_key(key);
     }
@@ -264,7 +267,7 @@ class Alteration {
     }
     RETURN_IF_ERROR(add_index(w_, &t_, k));
     for (size_t at : before) not_null_.push_back(at);
-    if (!k.primary) return {};
+    if (!k.primary || k.deferrable != Deferrable::kNo) return {};
     rewrite();  // rows move to where their key puts them
     return {};
   }
@@ -306,8 +309,8 @@ class Alteration {
       column.not_null = true;
       return {};
     }
-    if (t_.indexes[0].primary)
-      for (const auto& k : t_.indexes[0].columns)
+    if (const IndexDescriptor* key = t_.primary_key())
+      for (const auto& k : key->columns)
         if (k.column == column.id)
           return ddl_error(sqlstate::kInvalidTableDefinition,
                            "column \"" + a.column + "\" is in a primary key");

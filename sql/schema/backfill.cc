@@ -5,6 +5,9 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/key_conversion.h"
+#include "sql/exec/deferrable_keys.h"
+#include "sql/exec/foreign_keys.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -83,6 +86,19 @@ class Backfiller {
   Task<Status> settle(txn::Transaction* txn) {
     Status s = co_await txn->settle();
     co_return told(txn, std::move(s));
+  }
+  // After settle(): the entries of deferrable keys were written unchecked.
+  Task<Status> prove_deferrable_keys(txn::Transaction* txn) {
+    for (size_t index : job_->indexes) {
+      if (job_->to->indexes[index].deferrable == Deferrable::kNo) continue;
+      txn->begin_statement();
+      KeySpan all = KeySpan::prefix(
+          range::keys::index_prefix(job_->to->storage, job_->to->indexes[index].id));
+      CO_ASSIGN_OR_RETURN(const auto twice,
+                          co_await find_duplicate(txn, to_.get(), index, std::move(all)));
+      if (twice) co_return taken(twice->first, twice->second);
+    }
+    co_return Status();
   }
   void advance(KeySpan rest) {
     rest_ = std::move(rest);
@@ -194,6 +210,8 @@ class Backfiller {
       for (ColumnId id : key.columns) positions.push_back(position_of(t, id));
       bool has_null = false;
       for (uint32_t p : positions) has_null |= row[p].is_null();
+      if (key.match_full)
+        RETURN_IF_ERROR(check_match_full(t, job_->schema, key.name, positions, row));
       if (has_null) continue;
       size_t index = 0;
       while (parent->indexes[index].id != key.referenced_index) ++index;
@@ -204,7 +222,10 @@ class Backfiller {
       for (const auto& c : parent->indexes[index].columns) {
         size_t k = 0;
         while (key.referenced_columns[k] != c.column) ++k;
-        values.push_back(row[positions[k]]);
+        const KeyConversion types(t.columns[positions[k]].type, parent->column(c.column)->type);
+        const std::optional<Datum> value = types.to_parent(row[positions[k]], context()->io);
+        if (!value) return missing(r);
+        values.push_back(*value);
       }
       RETURN_IF_ERROR(parents_[i]->encode_prefix(index, values, &r.key));
       out->push_back(std::move(r));
@@ -394,6 +415,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
         co_await runtime::sleep_for(*client->env().executor, std::chrono::milliseconds(5), cancel));
   }
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.settle(txn));
+  if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_deferrable_keys(txn));
   co_return work.rows();
 }
 

@@ -1,11 +1,10 @@
 // CREATE TABLE, SEQUENCE, SCHEMA, DATABASE, and the parts that ALTER TABLE adds.
 #include "base/limits.h"
+#include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
-#include "values/types/cast.h"
-#include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 namespace {
@@ -76,18 +75,6 @@ Status put_state(CatalogWriter& w, Oid sequence, int64_t value, bool is_called) 
                       std::nullopt);
 }
 
-bool same_key_form(Oid a, Oid b) {
-  a = base_type(a);
-  b = base_type(b);
-  auto is_int = [](Oid t) { return t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8; };
-  auto is_text = [](Oid t) { return t == oid::kText || t == oid::kVarchar; };
-  if (find_type_ops(a) != nullptr && find_type_ops(b) != nullptr) {
-    const auto path = find_cast(a, b, CastContext::kImplicit);
-    return path && path->binary();
-  }
-  return a == b || (is_int(a) && is_int(b)) || (is_text(a) && is_text(b));
-}
-
 }  // namespace
 
 Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOptions& options,
@@ -121,10 +108,7 @@ Status check_foreign_key_types(const TableDescriptor& child, const ForeignKeyDes
   for (size_t i = 0; i < key.columns.size(); ++i) {
     const ColumnDescriptor& a = *child.column(key.columns[i]);
     const ColumnDescriptor& b = *parent.column(key.referenced_columns[i]);
-    if (same_key_form(a.type.oid, b.type.oid)) continue;
-    if (find_operator("=", a.type.oid, b.type.oid) != nullptr)
-      return unimplemented("a foreign key between " + format_type(a.type.oid) + " and " +
-                           format_type(b.type.oid));
+    if (KeyConversion(a.type, b.type).possible()) continue;
     return ddl_error(sqlstate::kDatatypeMismatch,
                      "foreign key constraint \"" + key.name + "\" cannot be implemented")
         .with_detail("Key columns \"" + a.name + "\" and \"" + b.name +
@@ -161,7 +145,9 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
     return ddl_error(sqlstate::kFeatureNotSupported, "cannot use an existing index in CREATE TABLE",
                      key.position);
   IndexDescriptor index;
-  index.unique = index.constraint = true;
+  index.constraint = true;
+  index.deferrable = key.deferrable;
+  index.unique = key.deferrable == Deferrable::kNo;
   index.primary = key.primary;
   if (key.columns.size() + key.included.size() > kIndexColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns, "cannot use more than 32 columns in an index");
@@ -187,7 +173,7 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
   }
   index.nulls_not_distinct = key.nulls_not_distinct;
   RETURN_IF_ERROR(bind_index(w, *t, &index));
-  if (key.primary && !t->indexes.empty() && t->indexes[0].primary)
+  if (key.primary && t->primary_key() != nullptr)
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed",
                      at_creation ? key.position : 0);
@@ -212,7 +198,7 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.id = t->next_index;
   t->next_index = t->next_index.next();
-  if (!key.primary) {
+  if (!key.primary || !index.unique) {
     t->indexes.push_back(std::move(index));
     return {};
   }
@@ -292,17 +278,39 @@ Status add_check(CatalogWriter& w, TableDescriptor* t, const CheckDefinition& ch
 
 namespace {
 
-// The unique index of `parent` over exactly these columns.
+// The unique index of `parent` over exactly these columns; else a deferrable one.
 const IndexDescriptor* key_over(const TableDescriptor& parent, std::vector<ColumnId> columns) {
   std::sort(columns.begin(), columns.end());
+  const IndexDescriptor* deferrable = nullptr;
   for (const auto& i : parent.indexes) {
-    if (!i.unique || i.partial() || i.state != SchemaState::kPublic) continue;
+    if (!i.declared_unique() || i.partial() || i.state != SchemaState::kPublic) continue;
     std::vector<ColumnId> has;
     for (const auto& c : i.columns) has.push_back(c.column);
     std::sort(has.begin(), has.end());
-    if (has == columns) return &i;
+    if (has != columns) continue;
+    if (i.unique) return &i;
+    deferrable = &i;
   }
-  return nullptr;
+  return deferrable;
+}
+
+Result<std::vector<ColumnId>> foreign_key_columns(const TableDescriptor& t,
+                                                  const std::vector<std::string>& names) {
+  std::vector<ColumnId> out;
+  for (const auto& name : names) {
+    const ColumnDescriptor* column = t.column(std::string_view(name));
+    if (column == nullptr)
+      return ddl_error(
+          sqlstate::kUndefinedColumn,
+          "column \"" + name + "\" referenced in foreign key constraint does not exist");
+    out.push_back(column->id);
+  }
+  return out;
+}
+
+Status deferrable_parent(const std::string& key, const TableDescriptor& parent) {
+  return failed_precondition("cannot use a deferrable " + key + " for referenced table \"" +
+                             parent.name + "\"");
 }
 
 // Whether the name is taken and that is well: then the client was told.
@@ -334,27 +342,23 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
   d.on_update = key.on_update;
   d.validated = !key.not_valid;
   d.deferrable = key.deferrable;
-  for (const auto& name : key.columns) {
-    const ColumnDescriptor* column = t->column(std::string_view(name));
-    if (column == nullptr)
-      return ddl_error(
-          sqlstate::kUndefinedColumn,
-          "column \"" + name + "\" referenced in foreign key constraint does not exist");
-    d.columns.push_back(column->id);
+  d.match_full = key.match_full;
+  ASSIGN_OR_RETURN(d.columns, foreign_key_columns(*t, key.columns));
+  ASSIGN_OR_RETURN(const auto set_on_delete, foreign_key_columns(*t, key.set_on_delete));
+  for (ColumnId id : set_on_delete) {
+    if (std::ranges::count(d.columns, id) == 0)
+      return ddl_error(sqlstate::kInvalidColumnReference,
+                       "column \"" + t->column(id)->name +
+                           "\" referenced in ON DELETE SET action must be part of foreign key");
+    if (std::ranges::count(d.set_on_delete, id) == 0) d.set_on_delete.push_back(id);
   }
+  ASSIGN_OR_RETURN(d.referenced_columns, foreign_key_columns(parent, key.referenced_columns));
   if (key.referenced_columns.empty()) {
-    if (parent.indexes.empty() || !parent.indexes[0].primary)
+    if (parent.primary_key() == nullptr)
       return ddl_error(sqlstate::kUndefinedObject,
                        "there is no primary key for referenced table \"" + parent.name + "\"");
+    if (!parent.primary_key()->unique) return deferrable_parent("primary key", parent);
     for (const auto& k : parent.indexes[0].columns) d.referenced_columns.push_back(k.column);
-  }
-  for (const auto& name : key.referenced_columns) {
-    const ColumnDescriptor* column = parent.column(std::string_view(name));
-    if (column == nullptr)
-      return ddl_error(
-          sqlstate::kUndefinedColumn,
-          "column \"" + name + "\" referenced in foreign key constraint does not exist");
-    d.referenced_columns.push_back(column->id);
   }
   if (d.columns.size() != d.referenced_columns.size())
     return ddl_error(sqlstate::kInvalidForeignKey,
@@ -364,6 +368,7 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
     return ddl_error(sqlstate::kInvalidForeignKey,
                      "there is no unique constraint matching given keys for referenced table \"" +
                          parent.name + "\"");
+  if (!index->unique) return deferrable_parent("unique constraint", parent);
   d.referenced_index = index->id;
   d.name = key.name.empty() ? choose_constraint_name(*t, w.data(), joined(key.columns), "fkey")
                             : key.name;

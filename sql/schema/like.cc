@@ -9,7 +9,7 @@ namespace {
 
 Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor index,
                   TableDescriptor* t) {
-  if (index.primary && !t->hidden_rowid)
+  if (index.primary && t->primary_key() != nullptr)
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed");
   std::string columns;
@@ -35,7 +35,7 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.constraint_comment.clear();
   if (!like.comments) index.comment.clear();
-  if (index.primary) {
+  if (index.primary && index.unique) {
     index.id = t->indexes[0].id;
     t->indexes[0] = std::move(index);
     t->hidden_rowid = false;

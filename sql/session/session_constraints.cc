@@ -28,8 +28,11 @@ Status find_deferrable(const AnalyzeContext& context, const ObjectName& name, bo
       if (t->schema != schema->oid || !(of_trigger || constraint_exists(*t, name.name))) continue;
       found = true;
       const auto key = std::ranges::find(t->foreign_keys, name.name, &ForeignKeyDescriptor::name);
+      const auto index = std::ranges::find(t->indexes, name.name, &IndexDescriptor::name);
       if (key != t->foreign_keys.end() && key->deferrable != Deferrable::kNo)
         out->push_back(key->oid);
+      else if (index != t->indexes.end() && index->deferrable != Deferrable::kNo)
+        out->push_back(index->oid);
       else if (of_trigger && trigger->deferrable)
         out->push_back(trigger->oid);
       else if (deferred)

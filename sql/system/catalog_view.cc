@@ -61,6 +61,11 @@ std::string include_clause(const TableDescriptor& table, const IndexDescriptor& 
   return index.included.empty() ? "" : " INCLUDE " + column_list(table, index.included);
 }
 
+const char* deferrable_clause(Deferrable d) {
+  if (d == Deferrable::kNo) return "";
+  return d == Deferrable::kInitiallyDeferred ? " DEFERRABLE INITIALLY DEFERRED" : " DEFERRABLE";
+}
+
 std::string_view action_words(ForeignKeyAction action) {
   switch (action) {
     case ForeignKeyAction::kRestrict:
@@ -195,7 +200,7 @@ std::string index_column_definition(const TableDescriptor& table, const IndexDes
 
 std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
                              std::string_view relation, Style style) {
-  std::string out = index.unique ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
+  std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + " ON ";
   out.append(relation).append(" USING btree (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
@@ -220,7 +225,7 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
   for (const IndexColumn& c : index.columns) columns.push_back(c.column);
   const char* unique = index.nulls_not_distinct ? "UNIQUE NULLS NOT DISTINCT " : "UNIQUE ";
   return (index.primary ? "PRIMARY KEY " : unique) + column_list(table, columns) +
-         include_clause(table, index);
+         include_clause(table, index) + deferrable_clause(index.deferrable);
 }
 
 std::string check_definition(const CheckDescriptor& check, Style style) {
@@ -235,12 +240,13 @@ std::string foreign_key_definition(const CatalogView& view, const TableDescripto
   std::optional<Relation> target = view.relation(key.referenced_table);
   if (target && target->table)
     out += view.display_name(*target) + column_list(*target->table, key.referenced_columns);
+  if (key.match_full) out += " MATCH FULL";
   if (auto words = action_words(key.on_update); !words.empty())
     out.append(" ON UPDATE ").append(words);
   if (auto words = action_words(key.on_delete); !words.empty())
     out.append(" ON DELETE ").append(words);
-  if (key.deferrable != Deferrable::kNo) out += " DEFERRABLE";
-  if (key.deferrable == Deferrable::kInitiallyDeferred) out += " INITIALLY DEFERRED";
+  if (!key.set_on_delete.empty()) out += " " + column_list(table, key.set_on_delete);
+  out += deferrable_clause(key.deferrable);
   if (!key.validated) out += " NOT VALID";
   return out;
 }

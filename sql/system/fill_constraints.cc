@@ -44,11 +44,11 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
             num(t.oid),
             num(static_cast<int64_t>(all.size())),
             num(columns),
-            flag(index.unique),
+            flag(index.declared_unique()),
             flag(index.nulls_not_distinct),
             flag(index.primary),
             flag(false),
-            flag(true),
+            flag(index.deferrable == Deferrable::kNo),
             flag(false),
             flag(usable),
             flag(false),
@@ -103,34 +103,38 @@ Datum equality_operators(const TableDescriptor& table, const ForeignKeyDescripto
 
 void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* trigger = nullptr) {
   const ForeignKeyDescriptor* k = c.key;
+  Deferrable deferrable = k != nullptr ? k->deferrable : Deferrable::kNo;
+  if (c.type == 'p' || c.type == 'u')
+    deferrable = std::ranges::find(c.table->indexes, c.index, &IndexDescriptor::oid)->deferrable;
   const Datum operators = k != nullptr ? equality_operators(*c.table, *k) : null();
-  out->add({num(c.oid),
-            text(c.name),
-            num(c.domain != nullptr ? c.domain->parent : c.table->schema),
-            letter(c.type),
-            flag(trigger ? trigger->deferrable : k != nullptr && k->deferrable != Deferrable::kNo),
-            flag(trigger ? trigger->initially_deferred
-                         : k != nullptr && k->deferrable == Deferrable::kInitiallyDeferred),
-            flag(c.validated),
-            num(c.domain != nullptr ? 0 : c.table->oid),
-            num(c.domain != nullptr ? c.domain->oid : 0),
-            num(c.index),
-            num(0),
-            num(k != nullptr ? k->referenced_table : 0),
-            letter(k != nullptr ? static_cast<char>(k->on_update) : ' '),
-            letter(k != nullptr ? static_cast<char>(k->on_delete) : ' '),
-            letter(k != nullptr ? 's' : ' '),
-            flag(true),
-            num(0),
-            flag(c.no_inherit),
-            c.columns.empty() ? null() : number_array(oid::kInt2, c.columns),
-            k != nullptr ? number_array(oid::kInt2, k->referenced_columns) : null(),
-            operators,
-            operators,
-            operators,
-            null(),
-            null(),
-            c.expression.empty() ? null() : text(c.expression)});
+  out->add(
+      {num(c.oid),
+       text(c.name),
+       num(c.domain != nullptr ? c.domain->parent : c.table->schema),
+       letter(c.type),
+       flag(trigger ? trigger->deferrable : deferrable != Deferrable::kNo),
+       flag(trigger ? trigger->initially_deferred : deferrable == Deferrable::kInitiallyDeferred),
+       flag(c.validated),
+       num(c.domain != nullptr ? 0 : c.table->oid),
+       num(c.domain != nullptr ? c.domain->oid : 0),
+       num(c.index),
+       num(0),
+       num(k != nullptr ? k->referenced_table : 0),
+       letter(k != nullptr ? static_cast<char>(k->on_update) : ' '),
+       letter(k != nullptr ? static_cast<char>(k->on_delete) : ' '),
+       letter(k != nullptr ? (k->match_full ? 'f' : 's') : ' '),
+       flag(true),
+       num(0),
+       flag(c.no_inherit),
+       c.columns.empty() ? null() : number_array(oid::kInt2, c.columns),
+       k != nullptr ? number_array(oid::kInt2, k->referenced_columns) : null(),
+       operators,
+       operators,
+       operators,
+       k != nullptr && !k->set_on_delete.empty() ? number_array(oid::kInt2, k->set_on_delete)
+                                                 : null(),
+       null(),
+       c.expression.empty() ? null() : text(c.expression)});
 }
 
 // Every constraint of the database, by table: checks, keys, foreign keys.

@@ -343,7 +343,7 @@ void fill_table_constraints(const Source& s, Rows* out) {
     for (const CheckDescriptor& c : t->checks) add(c.name, "CHECK", false);
     for (const IndexDescriptor& i : t->indexes)
       if (i.constraint && i.oid != 0)
-        add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.nulls_not_distinct);
+        add(i.name, i.primary ? "PRIMARY KEY" : "UNIQUE", !i.nulls_not_distinct, i.deferrable);
     for (const ForeignKeyDescriptor& k : t->foreign_keys)
       add(k.name, "FOREIGN KEY", false, k.deferrable);
     for (const ColumnDescriptor& c : t->columns)
@@ -435,8 +435,8 @@ void fill_referential_constraints(const Source& s, Rows* out) {
       out->add({names.database, names.schema(t->schema), text(k.name),
                 constraint ? names.database : null(),
                 constraint ? names.schema(target->schema) : null(),
-                constraint ? text(index->name) : null(), text("NONE"), text(rule(k.on_update)),
-                text(rule(k.on_delete))});
+                constraint ? text(index->name) : null(), text(k.match_full ? "FULL" : "NONE"),
+                text(rule(k.on_update)), text(rule(k.on_delete))});
     }
 }
 

@@ -151,8 +151,7 @@ Status DdlAnalyzer::constraint_attributes(const PgQuery__ColumnDef& d, size_t* a
       return a_.fail(sqlstate::kSyntaxError,
                      "constraint declared INITIALLY DEFERRED must be DEFERRABLE", c.location);
     if (!may && !is) continue;
-    if (!foreign) return a_.unsupported("a deferrable unique constraint", c.location);
-    parts.foreign_keys->back().deferrable =
+    (foreign ? parts.foreign_keys->back().deferrable : parts.keys->back().deferrable) =
         deferred == true ? Deferrable::kInitiallyDeferred : Deferrable::kInitiallyImmediate;
   }
   return {};
@@ -166,8 +165,8 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
       return {};
     case PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY:
     case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE: {
-      if (c.deferrable) return a_.unsupported("a deferrable unique constraint", c.location);
       KeyDefinition k;
+      k.deferrable = deferrable_of(c);
       k.primary = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
       k.name = text_of(c.conname);
       k.columns = strings(c.keys, c.n_keys);
@@ -197,9 +196,9 @@ Status DdlAnalyzer::foreign_key(const PgQuery__Constraint& c, const std::string&
   f.referenced = name_of(*c.pktable);
   f.referenced_columns = strings(c.pk_attrs, c.n_pk_attrs);
   std::string match = text_of(c.fk_matchtype);
-  if (match == "f") return a_.unsupported("MATCH FULL", c.location);
+  f.match_full = match == "f";
   if (match == "p") return a_.unsupported("MATCH PARTIAL", c.location);
-  if (c.n_fk_del_set_cols > 0) return a_.unsupported("ON DELETE SET ... (columns)", c.location);
+  f.set_on_delete = strings(c.fk_del_set_cols, c.n_fk_del_set_cols);
   auto action = [](const char* s) {
     return s == nullptr || s[0] == '\0' ? ForeignKeyAction::kNoAction
                                         : static_cast<ForeignKeyAction>(s[0]);

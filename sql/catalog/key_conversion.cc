@@ -1,0 +1,94 @@
+#include "sql/catalog/key_conversion.h"
+
+#include "values/types/cast.h"
+#include "values/types/compare.h"
+#include "values/types/extended/type_ops.h"
+#include "values/types/user_type.h"
+
+namespace quorate::sql {
+namespace {
+
+// The types of a family are compared with each other exactly, without a cast.
+enum class KeyFamily : uint8_t { kNone, kInteger, kFloat, kText, kTime };
+
+KeyFamily key_family(Oid t) {
+  if (t == oid::kInt2 || t == oid::kInt4 || t == oid::kInt8) return KeyFamily::kInteger;
+  if (t == oid::kFloat4 || t == oid::kFloat8) return KeyFamily::kFloat;
+  if (t == oid::kText || t == oid::kVarchar || t == oid::kName) return KeyFamily::kText;
+  if (t == oid::kDate || t == oid::kTimestamp || t == oid::kTimestamptz) return KeyFamily::kTime;
+  return KeyFamily::kNone;
+}
+
+bool same_family(Oid a, Oid b) {
+  return key_family(a) != KeyFamily::kNone && key_family(a) == key_family(b);
+}
+
+// Without a catalog, a domain over a user-defined type has a pseudo-type as its base.
+bool is_user_key(Oid t) { return is_user_type(t) || type_info(t).is_pseudo(); }
+
+bool same_key_form(Oid a, Oid b) {
+  if (a == b || is_user_key(a) || is_user_key(b)) return true;
+  if (find_type_ops(a) != nullptr && find_type_ops(b) != nullptr) {
+    const auto path = find_cast(a, b, CastContext::kImplicit);
+    return path && path->binary();
+  }
+  return same_family(a, b) && a != oid::kName && b != oid::kName &&
+         (key_family(a) == KeyFamily::kInteger || key_family(a) == KeyFamily::kText);
+}
+
+std::optional<Datum> cast_key(Oid from, Oid to, const Datum& v, const IoContext& io) {
+  const Result<Datum> out = cast_value(io, Type{from, -1}, Type{to, -1}, true, v);
+  if (!out.ok()) return std::nullopt;
+  return out->own();
+}
+
+}  // namespace
+
+KeyConversion::KeyConversion(Type child, Type parent)
+    : child_(base_type(child)),
+      parent_(base_type(parent)),
+      needed_(!same_key_form(child_.oid, parent_.oid)) {}
+
+bool KeyConversion::possible() const {
+  if (is_user_key(child_.oid) || is_user_key(parent_.oid)) return child_.oid == parent_.oid;
+  if (!needed_ || same_family(child_.oid, parent_.oid)) return true;
+  return element_type(child_.oid) == 0 && can_cast(child_.oid, parent_.oid, CastContext::kImplicit);
+}
+
+bool KeyConversion::reversible() const {
+  if (!needed_) return true;
+  if (parent_.oid == oid::kTimestamptz || child_.oid == oid::kTimestamptz) return false;
+  return same_family(child_.oid, parent_.oid) ||
+         (key_family(child_.oid) == KeyFamily::kInteger && parent_.oid == oid::kNumeric) ||
+         (child_.oid == oid::kBpchar && parent_.oid != oid::kName);
+}
+
+std::optional<Datum> KeyConversion::to_parent(const Datum& v, const IoContext& io) const {
+  if (!needed_) return v;
+  std::optional<Datum> out = cast_key(child_.oid, parent_.oid, v, io);
+  if (!out || !same_family(child_.oid, parent_.oid)) return out;
+  const std::optional<Datum> back = cast_key(parent_.oid, child_.oid, *out, io);
+  return back && equal(child_.oid, *back, v) ? out : std::nullopt;
+}
+
+std::optional<Datum> KeyConversion::to_child(const Datum& v, const IoContext& io) const {
+  if (!needed_) return v;
+  const std::optional<Datum> out = cast_key(parent_.oid, child_.oid, v, io);
+  return out && matches(*out, v, io) ? out : std::nullopt;
+}
+
+bool KeyConversion::matches(const Datum& child, const Datum& parent, const IoContext& io) const {
+  const std::optional<Datum> converted = to_parent(child, io);
+  return converted && equal(parent_.oid, *converted, parent);
+}
+
+Result<Datum> KeyConversion::assign(const Datum& parent, const IoContext& io) const {
+  if (child_ == parent_ || is_user_key(child_.oid)) return parent;
+  if (!can_cast(parent_.oid, child_.oid, CastContext::kAssignment))
+    return unimplemented("ON UPDATE CASCADE from " + format_type(parent_.oid) + " to " +
+                         format_type(child_.oid));
+  ASSIGN_OR_RETURN(const Datum out, cast_value(io, parent_, child_, false, parent));
+  return out.own();
+}
+
+}  // namespace quorate::sql
