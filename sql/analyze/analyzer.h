@@ -150,7 +150,9 @@ struct ViewTarget {
     ExprPtr expr;
     bool checked = false;  // WITH CHECK OPTION
   };
-  std::vector<Condition> conditions;  // innermost view first
+  std::vector<Condition> conditions;         // innermost view first
+  std::map<uint32_t, std::string> defaults;  // of the views, by the table's column
+  bool barrier = false;                      // one of the views has security_barrier
 };
 
 // Why a view with this query is not updatable; null if it is.
@@ -198,6 +200,7 @@ class Analyzer {
   Result<TablePtr> table_of_index(const PgQuery__RangeVar& name, size_t* position);
   // The query of a new view. Records in `view` what the names in its text mean.
   Result<std::unique_ptr<Query>> bind_view(ViewDefinition* view);
+  Result<std::unique_ptr<Query>> view_query(const TablePtr& view);
   // 55000 if the view is not updatable.
   Result<ViewTarget> view_target(const TablePtr& view, Command command);
   // A table as relation 0 of an empty query that the expressions are bound to.
@@ -426,7 +429,6 @@ class Analyzer {
   std::string column_name(uint32_t relation, uint32_t column, bool qualified) const;
 
   // views
-  Result<std::unique_ptr<Query>> view_query(const TablePtr& view);
   Result<std::unique_ptr<Query>> view_text_query(const std::string& sql);
   // A table, view or system table in FROM; one of `table` and `system` is set.
   Result<std::unique_ptr<FromNode>> stored_relation(const PgQuery__RangeVar& v, TablePtr table,

@@ -43,6 +43,14 @@ ExprPtr field_of_query(std::unique_ptr<Query> q, uint32_t column, int32_t locati
   return field;
 }
 
+// A default of the view that is written to comes before the table's.
+std::string target_default(const CatalogSnapshot& catalog, const Scope& scope, uint32_t column) {
+  if (scope.view_target && scope.view_target->defaults.contains(column))
+    return scope.view_target->defaults.at(column);
+  return effective_default(catalog,
+                           scope.query->relations[scope.query->target].table->columns[column]);
+}
+
 // `arbiters` empty: all unique indexes.
 Status check_arbiters_immediate(const CatalogSnapshot& catalog, const TableDescriptor& t,
                                 const std::vector<uint32_t>& arbiters) {
@@ -131,7 +139,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
 Result<ExprPtr> Analyzer::default_of(uint32_t column) {
   const TableDescriptor& t = target_table();
   const ColumnDescriptor& c = t.columns[column];
-  const std::string sql = effective_default(*context_.catalog, c);
+  const std::string sql = target_default(*context_.catalog, *scope_, column);
   if (sql.empty()) {
     ExprPtr e = make_const(c.type, Datum::null());
     return e;
@@ -160,7 +168,7 @@ Status Analyzer::add_defaults() {
   const TableDescriptor& t = target_table();
   for (uint32_t i = 0; i < t.columns.size(); ++i) {
     const ColumnDescriptor& c = t.columns[i];
-    if (c.dropped || effective_default(*context_.catalog, c).empty()) continue;
+    if (c.dropped || target_default(*context_.catalog, *scope_, i).empty()) continue;
     if (std::find(q.insert_columns.begin(), q.insert_columns.end(), i) != q.insert_columns.end())
       continue;
     ASSIGN_OR_RETURN(ExprPtr e, default_of(i));
@@ -277,7 +285,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
                                                 : "cannot set an array element to DEFAULT",
                         locations[k]);
           if (!defaults[k]) {
-            const std::string sql = effective_default(*context_.catalog, c);
+            const std::string sql = target_default(*context_.catalog, inserting, columns[k]);
             ASSIGN_OR_RETURN(defaults[k],
                              sql.empty() ? Result<ExprPtr>(make_const(c.type, Datum::null()))
                                          : bind_table_expression(sql, table, c.type, context_));

@@ -236,7 +236,8 @@ class GroupCheck {
     return nullptr;
   }
 
-  bool in_grouping = false;  // what was found is an argument of GROUPING
+  bool in_grouping = false;          // what was found is an argument of GROUPING
+  std::vector<Oid>* keys = nullptr;  // gets the primary keys that are relied on
 
  private:
   const Expr* in_aggregate(Expr& e) {
@@ -258,6 +259,8 @@ class GroupCheck {
           g->index == e.index)
         return nullptr;
     if (!key_is_grouped(q_, e.relation)) return &e;
+    const Oid key = q_.relations[e.relation].table->indexes[0].oid;
+    if (keys != nullptr && std::ranges::count(*keys, key) == 0) keys->push_back(key);
     q_.group_by.push_back(make_column(e.relation, e.index, e.type));
     return nullptr;
   }
@@ -281,6 +284,7 @@ Status Analyzer::check_grouping() {
   Query& q = *scope_->query;
   if (!q.has_aggregates) return {};
   GroupCheck check(q);
+  if (new_view_ != nullptr) check.keys = &new_view_->grouped_keys;
   auto report = [&](const Expr* bad, bool in_subquery) -> Status {
     if (bad == nullptr) return {};
     if (check.in_grouping)

@@ -110,6 +110,9 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
       r.kind = Relation::Kind::kSubquery;
       ASSIGN_OR_RETURN(r.subquery, view_query(table));
       access.expanded(entry, *r.subquery);
+      // OFFSET 0 keeps the outer query's conditions away from the rows that the view hides.
+      if (table->view->security_barrier && !r.subquery->offset)
+        r.subquery->offset = make_const(Type{oid::kInt8, -1}, Datum::of_int(0));
       r.view = std::move(table);
     } else {
       r.table = std::move(table);

@@ -27,6 +27,7 @@ struct SequenceOptions {
   bool no_min = false, no_max = false, restart_at_start = false;
   std::optional<ObjectName> owned_by_table;  // OWNED BY t.c
   std::string owned_by_column;
+  std::optional<bool> unlogged;
   bool owned_by_none = false;
   std::string name;  // SEQUENCE NAME of an identity column; empty: to be chosen
 };
@@ -54,6 +55,7 @@ struct KeyDefinition {
   std::vector<std::string> included;
   bool nulls_not_distinct = false;
   Deferrable deferrable = Deferrable::kNo;
+  Parameters parameters;
 };
 
 struct CheckDefinition {
@@ -86,6 +88,7 @@ struct CreateTable {
   ObjectName name;
   OnCommit on_commit = OnCommit::kPreserveRows;
   std::vector<LikeSource> likes;
+  TableHints hints;
   bool composite = false;  // CREATE TYPE ... AS
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
@@ -108,6 +111,7 @@ struct CreateIndex {
   std::vector<std::string> included;
   std::string predicate_sql;
   bool nulls_not_distinct = false;
+  Parameters parameters;
 };
 
 enum class DropKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView };
@@ -127,6 +131,11 @@ struct CreateSchema {
   std::string name;
   bool if_not_exists = false;
   Oid owner = kPostgresRole;
+  struct Element {
+    std::string sql;
+    int32_t position = 0;
+  };
+  std::vector<Element> elements;  // statements within it, in the order in which they run
 };
 struct CreateDatabase {
   std::string name;
@@ -208,12 +217,30 @@ struct SetTriggerMode {
   TriggerMode mode = TriggerMode::kOrigin;
   bool foreign_keys = false;  // ALL, not USER
 };
-// SET (fillfactor = ...), CLUSTER ON and the like: checked, nothing to do.
+// Changes a storage hint, or the options of a view.
+struct SetHint {
+  enum class Kind : uint8_t {
+    kParameters,
+    kIndexParameters,
+    kColumnParameters,
+    kStatistics,
+    kStorage,
+    kUnlogged,
+    kClustered,
+    kReplicaIdentity
+  } kind = Kind::kParameters;
+  std::string part;  // a column or an index
+  int32_t value = 0;
+  Parameters parameters;  // a name without "=" is reset
+};
+// REINDEX.
+struct RebuildTable {};
+// SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
-                 SetTriggerMode, SetOwner, AlterNothing>;
+                 SetTriggerMode, SetOwner, SetHint, RebuildTable, AlterNothing>;
 struct AlterTable {
   ObjectName name;
   bool if_exists = false;
@@ -235,6 +262,7 @@ struct Rename {
   std::string old_part;  // kColumn, kConstraint
   std::string new_name;
   bool if_exists = false;
+  bool moves = false;  // SET SCHEMA: `new_name` is the schema
 };
 
 // ALTER TABLE t SPLIT AT VALUES (...), ...: each row gives the first columns of the primary key, as
@@ -298,6 +326,7 @@ struct CreateView {
   std::vector<ColumnDefinition> columns;
   ViewDefinition definition;
   std::vector<TablePtr> sources;  // as the analysis saw them
+  Parameters parameters;
 };
 
 struct Comment {

@@ -61,6 +61,10 @@ Result<ViewTarget> reduce_view(const TablePtr& view, Query& q, Command command, 
   out.columns.clear();
   for (Target& t : q.targets)
     if (!t.hidden) out.columns.push_back(std::move(t.expr));
+  out.barrier |= view->view->security_barrier;
+  for (size_t i = 0; i < out.columns.size(); ++i)
+    if (out.columns[i]->kind == ExprKind::kColumn && !view->columns[i].default_sql.empty())
+      out.defaults[out.columns[i]->index] = view->columns[i].default_sql;
   if (q.where)
     out.conditions.push_back(
         {view->name, std::move(q.where), cascaded || option != CheckOption::kNone});
@@ -161,6 +165,13 @@ Status Analyzer::add_view_conditions() {
   }
   if (q.command == Command::kInsert || all->args.empty()) return {};
   if (q.where) all->args.push_back(std::move(q.where));
+  // Behind a barrier, a condition is evaluated only for rows that passed those before it.
+  while (scope_->view_target->barrier && all->args.size() > 1) {
+    ExprPtr later = std::move(all->args.back());
+    all->args.pop_back();
+    all->args.back() = make_expr(ExprKind::kCase, oid::kBool, std::move(all->args.back()),
+                                 std::move(later), make_const(all->type, Datum::of_bool(false)));
+  }
   q.where = all->args.size() == 1 ? std::move(all->args[0]) : std::move(all);
   return {};
 }

@@ -17,18 +17,6 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-std::vector<ScannedToken> tokens_without_comments(std::string_view sql) {
-  std::vector<ScannedToken> tokens = scan_tokens(sql);
-  // The scanner gives no end for U&'...' and U&"...".
-  for (size_t i = 0; i < tokens.size(); ++i)
-    if (tokens[i].kind == PG_QUERY__TOKEN__USCONST || tokens[i].kind == PG_QUERY__TOKEN__UIDENT)
-      tokens[i].end = i + 1 < tokens.size() ? tokens[i + 1].start : sql.size();
-  std::erase_if(tokens, [](const ScannedToken& t) {
-    return t.kind == PG_QUERY__TOKEN__SQL_COMMENT || t.kind == PG_QUERY__TOKEN__C_COMMENT;
-  });
-  return tokens;
-}
-
 std::string identifier_list(const std::vector<std::string>& names) {
   std::string out;
   for (const std::string& n : names) out += (out.empty() ? "" : ", ") + quoted_identifier(n);

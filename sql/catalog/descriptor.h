@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/timestamp.h"
 #include "sql/catalog/object.h"
+#include "sql/catalog/storage_hints.h"
 #include "sql/catalog/trigger.h"
 #include "values/types/type.h"
 
@@ -38,6 +39,7 @@ struct ColumnDescriptor {
   std::string generated_sql;  // GENERATED ALWAYS AS (...) STORED. Stored like `collation`
   std::string comment;
   std::vector<Grant> acl;
+  ColumnHints hints;
   template <class A>
   void serialize(A& a) {
     a(id, name, type, not_null, dropped, default_sql, missing_sql, identity, owned_sequence);
@@ -82,6 +84,7 @@ struct IndexDescriptor {
   bool nulls_not_distinct = false;
   // A deferrable key may hold duplicates for a while, so its index is not `unique`, and is a secondary one even for a PRIMARY KEY (sql/exec/deferrable_keys.h). Since format 5.
   Deferrable deferrable = Deferrable::kNo;
+  IndexHints hints;
 
   bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
   bool partial() const { return !predicate_sql.empty(); }
@@ -174,6 +177,9 @@ struct ViewDefinition {
   CheckOption check_option = CheckOption::kNone;
   Oid rule = 0;                   // pg_rewrite.oid
   bool security_invoker = false;  // stored by the table
+  // Since format 5:
+  bool security_barrier = false;
+  std::vector<Oid> grouped_keys;  // primary keys that its GROUP BY relies on
   template <class A>
   void serialize(A& a) {
     a(sql, sources, constants, stars, output_names, dependencies, check_option, rule);
@@ -205,7 +211,8 @@ struct TableDescriptor {
   // that does it is gone, others give the table back before (sql/schema: free_abandoned).
   Timestamp offline_until;
   NodeId offline_by;
-  std::optional<ViewDefinition> view;            // a view has columns and no rows
+  std::optional<ViewDefinition> view;  // a view has columns and no rows
+  TableHints hints;
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::vector<TriggerDescriptor> triggers;       // by name
@@ -242,6 +249,10 @@ struct TableDescriptor {
     if (format >= 5) {
       for (auto& i : indexes) a(i.deferrable);
       for (auto& k : foreign_keys) a(k.match_full, k.set_on_delete);
+      a(hints);
+      for (auto& c : columns) a(c.hints);
+      for (auto& i : indexes) a(i.hints);
+      if (view) a(view->security_barrier, view->grouped_keys);
     }
   }
   const IndexDescriptor* primary_key() const {
@@ -264,7 +275,7 @@ inline constexpr ColumnId kRowidColumn = 0x7fff'ffff;
 using TablePtr = std::shared_ptr<const TableDescriptor>;
 
 struct SequenceDescriptor {
-  static constexpr uint8_t kFormat = 3;
+  static constexpr uint8_t kFormat = 4;
   uint8_t format = kFormat;
   Oid oid = 0;
   Oid schema = 0;
@@ -274,6 +285,7 @@ struct SequenceDescriptor {
   bool cycle = false;
   Oid owner_table = 0;
   ColumnId owner_column = 0;
+  bool unlogged = false;  // only shown
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -282,6 +294,7 @@ struct SequenceDescriptor {
       owner_column);
     if (format >= 2) a(comment);
     if (format >= 3) a(ownership);
+    if (format >= 4) a(unlogged);
   }
 };
 using SequencePtr = std::shared_ptr<const SequenceDescriptor>;

@@ -24,6 +24,13 @@ Status use_released_format(D& d) {
     if (d.name == "public" && d.comment == "standard public schema") d.comment.clear();
     if (d.name == "public" && !d.ownership.acl) d.ownership = public_schema_ownership();
   }
+  // Release 0.1 accepts hints and forgets them.
+  if constexpr (std::is_same_v<D, SequenceDescriptor>) d.unlogged = false;
+  if constexpr (std::is_same_v<D, TableDescriptor>) {
+    d.hints = {};
+    for (auto& c : d.columns) c.hints = {};
+    for (auto& i : d.indexes) i.hints = {};
+  }
   const Bytes whole = encode(d);
   const uint8_t format = std::exchange(d.format, kReleasedFormat<D>);
   D read;

@@ -32,4 +32,16 @@ std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
   return out;
 }
 
+std::vector<ScannedToken> tokens_without_comments(std::string_view sql) {
+  std::vector<ScannedToken> tokens = scan_tokens(sql);
+  // The scanner gives no end for U&'...' and U&"...".
+  for (size_t i = 0; i < tokens.size(); ++i)
+    if (tokens[i].kind == PG_QUERY__TOKEN__USCONST || tokens[i].kind == PG_QUERY__TOKEN__UIDENT)
+      tokens[i].end = i + 1 < tokens.size() ? tokens[i + 1].start : sql.size();
+  std::erase_if(tokens, [](const ScannedToken& t) {
+    return t.kind == PG_QUERY__TOKEN__SQL_COMMENT || t.kind == PG_QUERY__TOKEN__C_COMMENT;
+  });
+  return tokens;
+}
+
 }  // namespace quorate::sql

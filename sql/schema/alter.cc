@@ -135,6 +135,16 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
+  Status run(const SetHint& a) { return set_hint(w_, c_, a, &t_); }
+  Status run(const RebuildTable&) {
+    if (t_.hidden_rowid && t_.indexes.size() == 1) {
+      notice(&c_, "table \"" + t_.name + "\" has no indexes to reindex");
+      return {};
+    }
+    for (IndexDescriptor& index : t_.indexes) index.state = SchemaState::kPublic;
+    rewrite();
+    return {};
+  }
   Status run(const SetTriggerMode& a) { return set_trigger_mode(w_.data(), c_, a, &t_); }
   Status run(const SetOwner& a) { return change_table_owner(w_, c_, a.owner, &t_); }
 
@@ -461,6 +471,7 @@ class Alteration {
   Status run(const DropConstraint& a) {
     for (size_t i = 0; i < t_.indexes.size(); ++i) {
       if (!t_.indexes[i].constraint || t_.indexes[i].name != a.name) continue;
+      if (i == 0) RETURN_IF_ERROR(drop_key_dependents(w_, c_, t_, a.cascade));
       return remove_index(i, a.cascade, "constraint " + a.name + " on table " + t_.name);
     }
     if (std::erase_if(t_.checks, [&](const auto& x) { return x.name == a.name; }) > 0) return {};

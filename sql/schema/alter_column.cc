@@ -66,6 +66,7 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
   const bool stays =
       keeps_values(*e, at) && column.collation == s.collation && column.generated_sql.empty();
   column.type = s.type;
+  column.hints.storage = 0;
   column.collation = s.collation;
   if (stays) return CompiledExpr();
   column.missing_sql.clear();

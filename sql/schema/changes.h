@@ -60,6 +60,13 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
 Result<std::vector<std::string>> generated_from(CatalogWriter& w, const TableDescriptor& t,
                                                 size_t column);
 
+// --- hints.cc ---
+Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t);
+
+// --- set_schema.cc ---
+// Moves a sequence, or a table or view with its indexes and sequences.
+Status set_schema(CatalogWriter& w, DdlContext& c, Oid relation, const std::string& schema);
+
 // --- alter_column.cc ---
 // Changes the column at that position in `t`, which was `old` before the statement. Gives what computes the new values; invalid where the stored ones can stay.
 Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const TablePtr& old,

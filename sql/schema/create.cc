@@ -64,6 +64,7 @@ Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type)
   if (d.cache < 1)
     return invalid_argument("CACHE (" + std::to_string(d.cache) + ") must be greater than zero");
   d.cycle = o.cycle.value_or(false);
+  d.unlogged = o.unlogged.value_or(false);
   return d;
 }
 
@@ -81,6 +82,7 @@ Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOp
                     ColumnDescriptor* c) {
   ASSIGN_OR_RETURN(SequenceDescriptor d, describe_sequence(options, c->type.oid));
   d.schema = t.schema;
+  d.unlogged = t.hints.unlogged;
   d.name = options.name.empty() ? choose_relation_name(w.data(), t.schema, t.name, c->name, "seq")
                                 : options.name;
   if (d.name == t.name || w.data().relation_exists(t.schema, d.name))
@@ -147,6 +149,7 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
   IndexDescriptor index;
   index.constraint = true;
   index.deferrable = key.deferrable;
+  index.hints.parameters = key.parameters;
   index.unique = key.deferrable == Deferrable::kNo;
   index.primary = key.primary;
   if (key.columns.size() + key.included.size() > kIndexColumnsMax)
@@ -219,6 +222,7 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   IndexDescriptor index;
   index.unique = s.unique;
   index.state = state;
+  index.hints.parameters = s.parameters;
   if (s.columns.size() + s.included.size() > kIndexColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns, "cannot use more than 32 columns in an index");
   std::vector<std::string> names;
@@ -408,6 +412,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   t.schema = schema->oid;
   t.name = s.name.name;
   t.on_commit = s.on_commit;
+  t.hints = s.hints;
   ASSIGN_OR_RETURN(t.oid, w.allocate_oid());
   t.storage = TableId(t.oid);
   for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
@@ -450,6 +455,8 @@ Status create_sequence(CatalogWriter& w, DdlContext& c, const CreateSequence& s)
 
 Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   SequencePtr old = lookup_sequence(w.data(), c, s.name);
+  if (!old && lookup_table(w.data(), c, s.name))
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a sequence");
   if (!old) return no_relation(&c, s.name, s.if_exists);
   SequenceOptions o = s.options;
   if (!o.type) o.type = old->type;
@@ -467,6 +474,7 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   if (!o.max && !o.no_max) o.max = old->max;
   if (!o.cache) o.cache = old->cache;
   if (!o.cycle) o.cycle = old->cycle;
+  if (!o.unlogged) o.unlogged = old->unlogged;
   ASSIGN_OR_RETURN(SequenceDescriptor d, describe_sequence(o, old->type));
   d.oid = old->oid;
   d.schema = old->schema;

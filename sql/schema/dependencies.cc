@@ -292,6 +292,22 @@ Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, Column
   return drop_dependents(w, c, {ObjectPart{table, PartKind::kColumn, column}}, cascade);
 }
 
+Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,
+                           bool cascade) {
+  const IndexDescriptor& key = table.indexes[0];
+  const std::string object =
+      "constraint " + key.name + " on " + describe_object(w.data(), c, table.oid);
+  std::vector<Oid> views;
+  std::vector<Dependent> list;
+  for (const TablePtr& t : w.data().tables(c.database)) {
+    if (!t->view || std::ranges::count(t->view->grouped_keys, key.oid) == 0) continue;
+    views.push_back(t->oid);
+    list.push_back({describe_object(w.data(), c, t->oid), object});
+  }
+  RETURN_IF_ERROR(report_dependents(c, object, list, cascade));
+  return drop_with_dependents(w, c, views, true);
+}
+
 Status check_view_column_types(const CatalogData& data, const DdlContext& c,
                                const TableDescriptor& changed) {
   for (const ColumnDescriptor& before : data.table(changed.oid)->columns) {

@@ -28,6 +28,10 @@ std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& 
 Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, ColumnId column,
                               bool cascade);
 
+// DROP CONSTRAINT: the same for views whose GROUP BY relies on the table's primary key.
+Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,
+                           bool cascade);
+
 // 0A000 if a column that a view uses has another type in `changed` than in the catalog.
 Status check_view_column_types(const CatalogData& data, const DdlContext& c,
                                const TableDescriptor& changed);

@@ -308,6 +308,13 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
         .with_hint("Use ALTER TYPE instead.");
   if (s.kind == Kind::kView && !(table && table->view))
     return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a view");
+  if (s.kind == Kind::kSequence && !sequence)
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a sequence");
+  if (s.moves && of_index)
+    return ddl_error(sqlstate::kWrongObjectType,
+                     "cannot change schema of index \"" + s.name.name + "\"")
+        .with_hint("Change the schema of the table instead.");
+  if (s.moves) return set_schema(w, c, table ? table->oid : sequence->oid, s.new_name);
   Oid schema = table ? table->schema : sequence ? sequence->schema : of_index->schema;
   if (w.data().relation_exists(schema, s.new_name))
     return ddl_error(sqlstate::kDuplicateTable, "relation \"" + s.new_name + "\" already exists");

@@ -34,6 +34,7 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
   }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.constraint_comment.clear();
+  index.hints.clustered = index.hints.replica_identity = false;
   if (!like.comments) index.comment.clear();
   if (index.primary && index.unique) {
     index.id = t->indexes[0].id;

@@ -407,7 +407,8 @@ bool may_rewrite(const TableDescriptor& t, const AlterAction& action) {
     return column != nullptr &&
            std::ranges::count(t.indexes[0].columns, column->id, &IndexColumn::column) > 0;
   }
-  return std::holds_alternative<SetColumnType>(action);
+  return std::holds_alternative<SetColumnType>(action) ||
+         std::holds_alternative<RebuildTable>(action);
 }
 
 // Tables that the block needs from now on.

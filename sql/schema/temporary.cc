@@ -71,7 +71,12 @@ Status drop_at_commit(CatalogWriter& w, DdlContext& c) {
 Status check_temporary_reference(const CatalogData& data, const TableDescriptor& child,
                                  const TableDescriptor& parent) {
   const bool temporary = is_temporary_schema(data, child.schema);
-  if (temporary != is_temporary_schema(data, parent.schema)) {
+  if (temporary != is_temporary_schema(data, parent.schema) ||
+      (parent.hints.unlogged && !child.hints.unlogged)) {
+    if (child.hints.unlogged)
+      return ddl_error(
+          sqlstate::kInvalidTableDefinition,
+          "constraints on unlogged tables may reference only permanent or unlogged tables");
     const std::string kind = temporary ? "temporary" : "permanent";
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "constraints on " + kind + " tables may reference only " + kind + " tables");

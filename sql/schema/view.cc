@@ -58,6 +58,7 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   for (size_t i = t.columns.size(); i < s.columns.size(); ++i)
     RETURN_IF_ERROR(add_column(w, c, &t, s.columns[i]));
   t.view = s.definition;
+  t.hints.parameters = s.parameters;
   ASSIGN_OR_RETURN(t.view->rule, w.allocate_oid());
   return w.put(std::move(t));
 }

@@ -310,6 +310,8 @@ class SessionImpl final : public Session {
 
   // --- session_create_as.cc ---
   runtime::Task<Status> create_table_as(CreateTableAsStatement* s, Invocation r);
+  runtime::Task<Status> create_schema_elements(const CreateSchema* s);
+  runtime::Task<Status> create_schema_element(const std::string* sql);
 
   // --- session_temporary.cc ---
   bool has_temporary_schema() const { return !world_.temporary_schema.empty(); }

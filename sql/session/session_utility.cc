@@ -445,8 +445,10 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
   const std::vector<TablePtr> triggered = routines_->truncated_with_triggers(*d);
-  const bool alone = r.commits && triggered.empty() && !dropped_at_commit && !in_block() &&
-                     txn_ == nullptr && writer_ == nullptr;
+  const auto* schema = std::get_if<CreateSchema>(d);
+  const bool has_elements = schema != nullptr && !schema->elements.empty();
+  const bool alone = r.commits && !has_elements && triggered.empty() && !dropped_at_commit &&
+                     !in_block() && txn_ == nullptr && writer_ == nullptr;
   Status s;
   if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
     co_return Status(
@@ -474,6 +476,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
       s = co_await ddl_in_block(d);
     else
       s = routines_->truncate(*d, triggered);
+    if (s.ok() && has_elements) s = co_await create_schema_elements(schema);
   }
   if (as_owner) settings_.rollback_to(settings_mark);
   as_owner.reset();

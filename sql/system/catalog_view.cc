@@ -3,6 +3,7 @@
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/extensions.h"
+#include "sql/system/hints.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"
 #include "values/types/btree_classes.h"
@@ -214,6 +215,7 @@ std::string index_definition(const TableDescriptor& table, const IndexDescriptor
   }
   out += ")" + include_clause(table, index);
   if (index.nulls_not_distinct) out += " NULLS NOT DISTINCT";
+  out += parameter_clause(index.hints.parameters);
   if (!index.partial()) return out;
   return out + " WHERE " +
          with_type_names(style == Style::kPretty ? pretty_expression(index.predicate_sql)

@@ -3,6 +3,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/comments.h"
+#include "sql/system/hints.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
@@ -57,7 +58,7 @@ ClassFacts class_facts(const Relation& r) {
                               [](const IndexDescriptor& i) { return i.oid != 0; });
     f.triggers = !r.table->triggers.empty() || !r.table->foreign_keys.empty() ||
                  !r.table->referenced_by.empty();
-    f.replica_identity = 'd';
+    f.replica_identity = static_cast<char>(r.table->hints.replica_identity);
   } else if (r.sequence) {
     f.columns = 3;
     f.tuples = 1;
@@ -89,7 +90,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               flag(f.has_index),
               flag(false),
-              letter(is_temporary_schema(s.catalog, r.schema) ? 't' : 'p'),
+              letter(persistence_of(s.catalog, r)),
               letter(r.kind),
               num(static_cast<int64_t>(f.columns)),
               num(static_cast<int64_t>(f.checks)),
@@ -105,7 +106,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               num(0),
               acl_datum(s.catalog, ownership_of(r).acl),
-              view_options(r),
+              relation_options(r),
               null()});
   }
 }
@@ -122,6 +123,7 @@ struct Attribute {
   std::string_view collation = {};
   bool generated = false;
   Datum acl = null();
+  ColumnHints hints = {};
 };
 
 void add_attribute(const Attribute& a, Rows* out) {
@@ -130,7 +132,7 @@ void add_attribute(const Attribute& a, Rows* out) {
   out->add({num(a.relation),
             text(a.name),
             num(a.dropped ? 0 : a.type.oid),
-            num(a.dropped ? 0 : -1),
+            num(a.dropped ? 0 : a.hints.statistics),
             num(t != nullptr ? t->len : -1),
             num(a.number),
             num(is_array ? 1 : 0),
@@ -138,7 +140,9 @@ void add_attribute(const Attribute& a, Rows* out) {
             num(a.type.typmod),
             flag(t != nullptr && t->by_value),
             letter(t != nullptr ? t->align : 'i'),
-            letter(t != nullptr ? t->storage : 'x'),
+            letter(a.hints.storage != 0 ? static_cast<char>(a.hints.storage)
+                   : t != nullptr       ? t->storage
+                                        : 'x'),
             no_letter(),
             flag(a.not_null),
             flag(a.has_default || a.generated),
@@ -150,7 +154,7 @@ void add_attribute(const Attribute& a, Rows* out) {
             num(0),
             num(collation_of(a.type.oid, a.collation)),
             a.acl,
-            null(),
+            parameter_array(a.hints.parameters),
             null(),
             null()});
 }
@@ -165,7 +169,7 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
     add_attribute({r.oid, name, c.type, c.id, c.not_null && !c.dropped,
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
                    !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty(),
-                   c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl)},
+                   c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl), c.hints},
                   out);
   }
 }

@@ -26,18 +26,6 @@ Datum view_definition(const CatalogView& catalog, const Relation& r) {
   return text(" " + query + ";");
 }
 
-Datum view_options(const Relation& r) {
-  const CheckOption option = check_option_of(r);
-  std::vector<Datum> options;
-  if (r.table && r.table->view && r.table->view->security_invoker)
-    options.push_back(text("security_invoker=true"));
-  if (option != CheckOption::kNone)
-    options.push_back(
-        text(option == CheckOption::kLocal ? "check_option=local" : "check_option=cascaded"));
-  if (options.empty()) return null();
-  return Array::of(oid::kText, std::move(options)).to_datum();
-}
-
 std::string_view check_option_name(const Relation& r) {
   const CheckOption option = check_option_of(r);
   return option == CheckOption::kNone    ? "NONE"

@@ -10,8 +10,6 @@ inline constexpr Oid kRewriteClass = 2618;
 
 // pg_get_viewdef(); null for what is not a view of a user.
 Datum view_definition(const CatalogView& catalog, const Relation& r);
-// pg_class.reloptions
-Datum view_options(const Relation& r);
 // "NONE", "LOCAL" or "CASCADED"
 std::string_view check_option_name(const Relation& r);
 // By position; empty if no statement can write to the relation.

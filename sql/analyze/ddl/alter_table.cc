@@ -78,10 +78,8 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   if (of_view && !table->view)
     return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is not a view");
   for (size_t i = 0; i < s.n_cmds; ++i) {
-    if (table->view &&
-        s.cmds[i]->alter_table_cmd->subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner)
-      return a_.unsupported("altering a view other than by RENAME or OWNER TO");
     const PgQuery__AlterTableCmd& command = *s.cmds[i]->alter_table_cmd;
+    if (table->view) RETURN_IF_ERROR(check_view_action(command, *table));
     const bool retypes = command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType;
     ASSIGN_OR_RETURN(auto action, alter(command, retypes ? before : table));
     if (const auto* changed = std::get_if<SetColumnType>(&action)) {
@@ -152,20 +150,6 @@ Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const Ta
       return AlterAction(DropConstraint{text_of(c.name), c.missing_ok != 0, cascade});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ValidateConstraint:
       return AlterAction(ValidateConstraint{text_of(c.name)});
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions:
-      if (c.def != nullptr && c.def->node_case == PG_QUERY__NODE__NODE_LIST)
-        RETURN_IF_ERROR(storage_options(c.def->list->items, c.def->list->n_items));
-      return AlterAction(AlterNothing{});
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression:
-      if (table->column(std::string_view(text_of(c.name))) == nullptr)
-        return missing_column(text_of(c.name), *table);
-      return AlterAction(AlterNothing{});
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
-      return AlterAction(AlterNothing{});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner: {
       ASSIGN_OR_RETURN(const Oid owner, resolve_role(a_.context(), *c.newowner));
       return AlterAction(SetOwner{owner});
@@ -182,7 +166,7 @@ Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const Ta
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
       return alter_identity(c);
     default:
-      return a_.unsupported("this form of ALTER TABLE");
+      return alter_hint(c, table);
   }
 }
 

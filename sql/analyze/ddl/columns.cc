@@ -167,6 +167,8 @@ Status DdlAnalyzer::constraint(const PgQuery__Constraint& c, const std::string& 
     case PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE: {
       KeyDefinition k;
       k.deferrable = deferrable_of(c);
+      ASSIGN_OR_RETURN(k.parameters,
+                       read_parameters(std::span(c.options, c.n_options), ParametersOf::kIndex));
       k.primary = c.contype == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY;
       k.name = text_of(c.conname);
       k.columns = strings(c.keys, c.n_keys);

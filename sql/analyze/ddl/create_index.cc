@@ -75,7 +75,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   out.nulls_not_distinct = s.nulls_not_distinct != 0;
   if (!text_of(s.table_space).empty() && text_of(s.table_space) != "pg_default")
     return a_.unsupported("TABLESPACE");
-  RETURN_IF_ERROR(storage_options(s.options, s.n_options));
+  ASSIGN_OR_RETURN(out.parameters,
+                   read_parameters(std::span(s.options, s.n_options), ParametersOf::kIndex));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     // Entries stand in the order of bytes, whatever collation the column has.

@@ -27,19 +27,6 @@ TablePtr shape_of(const std::vector<ColumnDefinition>& columns, const std::strin
 
 }  // namespace
 
-Status DdlAnalyzer::storage_options(Node* const* options, size_t n) {
-  for (size_t i = 0; i < n; ++i) {
-    const PgQuery__DefElem& d = *options[i]->def_elem;
-    std::string name = text_of(d.defname);
-    bool known = name == "fillfactor" || name.starts_with("autovacuum_") ||
-                 name == "parallel_workers" || name.starts_with("toast");
-    if (!known)
-      return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidParameterValue,
-                    "unrecognized parameter \"" + name + "\"");
-  }
-  return {};
-}
-
 Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   CreateTable out;
   if (s.n_inh_relations > 0) return a_.unsupported("INHERITS");
@@ -49,7 +36,8 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
     return a_.unsupported("TABLESPACE");
   if (!text_of(s.access_method).empty() && text_of(s.access_method) != "heap")
     return a_.unsupported("USING an access method");
-  RETURN_IF_ERROR(storage_options(s.options, s.n_options));
+  ASSIGN_OR_RETURN(out.hints.parameters,
+                   read_parameters(std::span(s.options, s.n_options), ParametersOf::kNewTable));
   out.name = name_of(*s.relation);
   RETURN_IF_ERROR(place_table(a_.context(), *s.relation, s.oncommit, &out));
   out.if_not_exists = s.if_not_exists != 0;

@@ -66,9 +66,11 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
   const PgQuery__IntoClause& into = *s.into;
   const PgQuery__RangeVar& name = *into.rel;
   if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return a.unsupported(parsed.tag());
-  if (into.n_options > 0) return a.unsupported("CREATE TABLE ... WITH (...) AS");
 
   CreateTableAsStatement out;
+  ASSIGN_OR_RETURN(
+      out.table.hints.parameters,
+      read_parameters(std::span(into.options, into.n_options), ParametersOf::kNewTable));
   out.parsed = parsed;
   out.with_data = into.skip_data == 0;
   out.table.name = {name.catalogname, name.schemaname, name.relname,

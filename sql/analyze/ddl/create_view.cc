@@ -11,45 +11,16 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-Result<CheckOption> view_check_option(const PgQuery__ViewStmt& s) {
-  CheckOption out = CheckOption::kNone;
-  if (s.with_check_option == PG_QUERY__VIEW_CHECK_OPTION__LOCAL_CHECK_OPTION)
-    out = CheckOption::kLocal;
-  if (s.with_check_option == PG_QUERY__VIEW_CHECK_OPTION__CASCADED_CHECK_OPTION)
-    out = CheckOption::kCascaded;
-  for (size_t i = 0; i < s.n_options; ++i) {
-    const PgQuery__DefElem& d = *s.options[i]->def_elem;
-    const std::string name = text_of(d.defname);
-    if (name == "security_invoker") continue;
-    if (name == "security_barrier") return unimplemented("the view option " + name);
-    if (name != "check_option") return invalid_argument("unrecognized parameter \"" + name + "\"");
-    if (out != CheckOption::kNone)
+Result<Parameters> view_parameters(const PgQuery__ViewStmt& s) {
+  ASSIGN_OR_RETURN(Parameters out,
+                   read_parameters(std::span(s.options, s.n_options), ParametersOf::kView));
+  if (s.with_check_option == PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION) return out;
+  for (const std::string& entry : out)
+    if (entry.starts_with("check_option="))
       return invalid_argument("parameter \"check_option\" specified more than once");
-    // The grammar reads a bare word as the name of a type.
-    const bool word = d.arg != nullptr && d.arg->node_case == PG_QUERY__NODE__NODE_TYPE_NAME;
-    const std::string value = string_of(word ? d.arg->type_name->names[0] : d.arg);
-    if (value != "local" && value != "cascaded")
-      return invalid_argument("invalid value for enum option \"check_option\": " + value)
-          .with_detail("Valid values are \"local\" and \"cascaded\".");
-    out = value == "local" ? CheckOption::kLocal : CheckOption::kCascaded;
-  }
+  const bool local = s.with_check_option == PG_QUERY__VIEW_CHECK_OPTION__LOCAL_CHECK_OPTION;
+  out.push_back(local ? "check_option=local" : "check_option=cascaded");
   return out;
-}
-
-Result<bool> view_security_invoker(const PgQuery__ViewStmt& s) {
-  for (size_t i = 0; i < s.n_options; ++i) {
-    if (text_of(s.options[i]->def_elem->defname) != "security_invoker") continue;
-    const Node* arg = s.options[i]->def_elem->arg;
-    if (arg == nullptr) return true;
-    if (arg->node_case == PG_QUERY__NODE__NODE_TYPE_NAME) arg = arg->type_name->names[0];
-    const std::string text = arg->node_case == PG_QUERY__NODE__NODE_INTEGER
-                                 ? std::to_string(arg->integer->ival)
-                                 : string_of(arg);
-    const Result<Datum> value = input_text(Type{oid::kBool, -1}, text, IoContext());
-    if (value.ok()) return value->as_bool();
-    return invalid_argument("invalid value for boolean option \"security_invoker\": " + text);
-  }
-  return false;
 }
 
 Status check_view_statement(const PgQuery__ViewStmt& s) {
@@ -95,6 +66,14 @@ Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, CreateView* 
 
 }  // namespace
 
+Status check_option_fits(const Query& q, const ViewDefinition& view) {
+  const char* why = view.check_option != CheckOption::kNone ? why_not_updatable(q, view) : nullptr;
+  if (why == nullptr) return {};
+  return invalid_argument("WITH CHECK OPTION is supported only on automatically updatable views",
+                          sqlstate::kFeatureNotSupported)
+      .with_hint(std::string("Views ") + why + " are not automatically updatable.");
+}
+
 Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   RETURN_IF_ERROR(check_view_statement(s));
   // First as part of the statement, for the positions of errors.
@@ -109,14 +88,9 @@ Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   ViewDefinition& view = out.definition;
   view.sql = view_query_text(parsed_);
   ASSIGN_OR_RETURN(q, a_.bind_view(&view));
-  ASSIGN_OR_RETURN(view.check_option, view_check_option(s));
-  ASSIGN_OR_RETURN(view.security_invoker, view_security_invoker(s));
-  if (view.check_option != CheckOption::kNone)
-    if (const char* why = why_not_updatable(*q, view))
-      return a_
-          .fail(sqlstate::kFeatureNotSupported,
-                "WITH CHECK OPTION is supported only on automatically updatable views")
-          .with_hint(std::string("Views ") + why + " are not automatically updatable.");
+  ASSIGN_OR_RETURN(out.parameters, view_parameters(s));
+  change_view_options(out.parameters, &view);
+  RETURN_IF_ERROR(check_option_fits(*q, view));
 
   bool temporary = text_of(s.view->relpersistence) == "t";
   for (const auto& [location, source] : view.sources) {

@@ -10,12 +10,12 @@ extern "C" {
 namespace quorate::sql {
 
 Result<CreateSchema> DdlAnalyzer::create_schema(const PgQuery__CreateSchemaStmt& s) {
-  if (s.n_schema_elts > 0) return a_.unsupported("CREATE SCHEMA with objects");
   CreateSchema out{text_of(s.schemaname), s.if_not_exists != 0, a_.context().role};
   if (s.authrole != nullptr) {
     ASSIGN_OR_RETURN(out.owner, resolve_role(a_.context(), *s.authrole));
     if (out.name.empty()) out.name = role_name(*a_.context().catalog, out.owner);
   }
+  if (s.n_schema_elts > 0) RETURN_IF_ERROR(schema_elements(s, &out));
   return out;
 }
 

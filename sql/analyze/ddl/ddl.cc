@@ -26,7 +26,11 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
       return wrap(truncate(*n.truncate_stmt));
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
-      return wrap(alter_table(*n.alter_table_stmt));
+      return wrap(alter_relation(*n.alter_table_stmt));
+    case PG_QUERY__NODE__NODE_REINDEX_STMT:
+      return wrap(reindex(*n.reindex_stmt));
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+      return wrap(set_schema(*n.alter_object_schema_stmt));
     case PG_QUERY__NODE__NODE_RENAME_STMT:
       return wrap(rename(*n.rename_stmt));
     case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:

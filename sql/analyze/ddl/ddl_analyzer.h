@@ -4,7 +4,9 @@
 #include <optional>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/ddl/parameters.h"
 
+struct PgQuery__AlterObjectSchemaStmt;
 struct PgQuery__AlterSeqStmt;
 struct PgQuery__AlterTableCmd;
 struct PgQuery__AlterTableStmt;
@@ -19,6 +21,7 @@ struct PgQuery__DropStmt;
 struct PgQuery__IndexStmt;
 struct PgQuery__InsertStmt;
 struct PgQuery__RangeVar;
+struct PgQuery__ReindexStmt;
 struct PgQuery__RenameStmt;
 struct PgQuery__TableLikeClause;
 struct PgQuery__TruncateStmt;
@@ -40,6 +43,10 @@ Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName*
 // The same for a table, with its PgQuery__OnCommitAction.
 Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
                    CreateTable* table);
+
+// --- create_view.cc ---
+// 0A000 for a CHECK OPTION on a view that is not updatable.
+Status check_option_fits(const Query& q, const ViewDefinition& view);
 
 class DdlAnalyzer {
  public:
@@ -93,7 +100,6 @@ class DdlAnalyzer {
   Result<AlterAction> set_column_type(const PgQuery__AlterTableCmd& c, const TablePtr& table);
 
   // --- create_table.cc ---
-  Status storage_options(Node* const* options, size_t n);
   Result<CreateTable> create_table(const PgQuery__CreateStmt& s);
 
   // --- create_index.cc ---
@@ -125,6 +131,18 @@ class DdlAnalyzer {
   Result<AlterAction> add_constraint(const PgQuery__Constraint& c, const TablePtr& table);
   Result<AlterAction> alter_identity(const PgQuery__AlterTableCmd& c);
 
+  // --- alter_hints.cc ---
+  Result<AlterAction> alter_hint(const PgQuery__AlterTableCmd& c, const TablePtr& table);
+  // ALTER TABLE and its like, for a relation of any kind.
+  Result<Ddl> alter_relation(const PgQuery__AlterTableStmt& s);
+  Result<Ddl> alter_index(const PgQuery__AlterTableStmt& s, const TableDescriptor& table);
+  Result<AlterTable> reindex(const PgQuery__ReindexStmt& s);
+  // 42809 for an action that a view can't take.
+  static Status check_view_action(const PgQuery__AlterTableCmd& c, const TableDescriptor& view);
+
+  // --- schema_elements.cc ---
+  Status schema_elements(const PgQuery__CreateSchemaStmt& s, CreateSchema* out);
+
   // --- create_view.cc ---
   Result<CreateView> create_view(const PgQuery__ViewStmt& s);
 
@@ -143,6 +161,7 @@ class DdlAnalyzer {
 
   // --- rename.cc ---
   Result<Rename> rename(const PgQuery__RenameStmt& s);
+  Result<Rename> set_schema(const PgQuery__AlterObjectSchemaStmt& s);
 
   // --- split.cc ---
   Result<SplitAt> split_at(const PgQuery__InsertStmt& s);

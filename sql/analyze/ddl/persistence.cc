@@ -36,6 +36,11 @@ Status place_relation(const AnalyzeContext& context, bool temporary, ObjectName*
 Status place_table(const AnalyzeContext& context, const PgQuery__RangeVar& name, int on_commit,
                    CreateTable* table) {
   RETURN_IF_ERROR(place_relation(context, text_of(name.relpersistence) == "t", &table->name));
+  table->hints.unlogged = text_of(name.relpersistence) == "u";
+  if (table->hints.unlogged && table->name.schema == kTemporaryAlias)
+    return invalid_argument("only temporary relations may be created in temporary schemas",
+                            sqlstate::kInvalidTableDefinition)
+        .with_position(table->name.position);
   if (on_commit == PG_QUERY__ON_COMMIT_ACTION__ONCOMMIT_NOOP) return {};
   if (table->name.schema != kTemporaryAlias)
     return invalid_argument("ON COMMIT can only be used on temporary tables",

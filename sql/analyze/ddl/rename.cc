@@ -49,4 +49,15 @@ Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
   return out;
 }
 
+Result<Rename> DdlAnalyzer::set_schema(const PgQuery__AlterObjectSchemaStmt& s) {
+  PgQuery__RenameStmt same{};
+  same.rename_type = s.object_type;
+  same.relation = s.relation;
+  same.newname = s.newschema;
+  same.missing_ok = s.missing_ok;
+  ASSIGN_OR_RETURN(Rename out, rename(same));
+  out.moves = true;
+  return out;
+}
+
 }  // namespace quorate::sql

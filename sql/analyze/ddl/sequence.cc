@@ -78,6 +78,7 @@ Result<CreateSequence> DdlAnalyzer::create_sequence(const PgQuery__CreateSeqStmt
   RETURN_IF_ERROR(
       place_relation(a_.context(), text_of(s.sequence->relpersistence) == "t", &out.name));
   out.if_not_exists = s.if_not_exists != 0;
+  out.options.unlogged = text_of(s.sequence->relpersistence) == "u";
   RETURN_IF_ERROR(sequence_options(s.options, s.n_options, &out.options));
   return out;
 }

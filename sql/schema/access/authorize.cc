@@ -131,6 +131,7 @@ class Authorizer {
   Status operator()(const Rename& s) const {
     using Kind = Rename::Kind;
     RETURN_IF_ERROR(own_named(s));
+    if (s.moves) return need(schema(s.new_name), privilege::kCreate);
     if (s.kind == Kind::kSchema) return need(c_.database, privilege::kCreate);
     if (s.kind == Kind::kDatabase)
       return creates_databases() ? Status() : denied("permission denied to rename database");

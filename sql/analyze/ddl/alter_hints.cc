@@ -1,0 +1,218 @@
+// ALTER of storage hints and view options, ALTER INDEX, and REINDEX.
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include <strings.h>
+
+#include "sql/analyze/ddl/ddl_analyzer.h"
+
+namespace quorate::sql {
+namespace {
+
+Result<AlterAction> parameter_change(const PgQuery__AlterTableCmd& c, SetHint::Kind kind,
+                                     ParametersOf of, const std::string& part) {
+  const std::span<Node* const> options(c.def->list->items, c.def->list->n_items);
+  const bool resets = c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions ||
+                      c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions;
+  ASSIGN_OR_RETURN(Parameters list,
+                   resets ? read_parameter_names(options) : read_parameters(options, of));
+  return AlterAction(SetHint{kind, part, 0, std::move(list)});
+}
+
+Result<char> storage_letter(const std::string& name) {
+  if (strcasecmp(name.c_str(), "extended") == 0) return 'x';
+  for (const char* known : {"plain", "external", "main"})
+    if (strcasecmp(name.c_str(), known) == 0) return known[0];
+  return invalid_argument("invalid storage type \"" + name + "\"");
+}
+
+// Actions that only a table takes, as messages name them.
+const char* table_action_name(const PgQuery__AlterTableCmd& c) {
+  static constexpr std::pair<PgQuery__AlterTableType, const char*> kNames[] = {
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn, "ADD COLUMN"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn, "DROP COLUMN"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault, "ALTER COLUMN ... SET DEFAULT"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull, "ALTER COLUMN ... SET NOT NULL"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull, "ALTER COLUMN ... DROP NOT NULL"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType, "ALTER COLUMN ... SET DATA TYPE"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions, "ALTER COLUMN ... SET"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint, "ADD CONSTRAINT"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint, "DROP CONSTRAINT"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "SET LOGGED"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "SET UNLOGGED"},
+  };
+  for (const auto& [type, name] : kNames)
+    if (type == c.subtype) return name;
+  return nullptr;
+}
+
+Status wrong_action(const PgQuery__AlterTableCmd& c, const std::string& relation,
+                    const std::string& kinds) {
+  const char* name = table_action_name(c);
+  if (name == nullptr) return unimplemented("this form of ALTER for " + kinds);
+  return invalid_argument(std::string("ALTER action ") + name +
+                              " cannot be performed on relation \"" + relation + "\"",
+                          sqlstate::kWrongObjectType)
+      .with_detail("This operation is not supported for " + kinds + ".");
+}
+
+AlterTable alteration_of(const CatalogSnapshot& catalog, const TableDescriptor& table) {
+  AlterTable out;
+  out.name.schema = catalog.schema(table.schema)->name;
+  out.name.name = table.name;
+  return out;
+}
+
+}  // namespace
+
+Status DdlAnalyzer::check_view_action(const PgQuery__AlterTableCmd& c,
+                                      const TableDescriptor& view) {
+  switch (c.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions:
+      return {};
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
+      return {};
+    default:
+      return wrong_action(c, view.name, "views");
+  }
+}
+
+Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
+                                            const TablePtr& table) {
+  using Kind = SetHint::Kind;
+  const std::string name = text_of(c.name);
+  const auto hint = [&](Kind kind, int32_t value) {
+    return AlterAction(SetHint{kind, name, value, {}});
+  };
+  switch (c.subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions: {
+      auto out = parameter_change(c, Kind::kParameters,
+                                  table->view ? ParametersOf::kView : ParametersOf::kTable, "");
+      if (!out.ok() || !table->view) return out;
+      ViewDefinition changed = *table->view;
+      change_view_options(std::get<SetHint>(*out).parameters, &changed);
+      ASSIGN_OR_RETURN(const auto query, a_.view_query(table));
+      RETURN_IF_ERROR(check_option_fits(*query, changed));
+      return out;
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions:
+      return parameter_change(c, Kind::kColumnParameters, ParametersOf::kColumn, name);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
+      if (name.empty())
+        return a_.fail(sqlstate::kFeatureNotSupported,
+                       "cannot refer to non-index column by number");
+      return hint(Kind::kStatistics, c.def->integer->ival);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage: {
+      ASSIGN_OR_RETURN(const char storage, storage_letter(string_of(c.def)));
+      return hint(Kind::kStorage, storage);
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged:
+      return hint(Kind::kUnlogged, 0);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged:
+      return hint(Kind::kUnlogged, 1);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
+      return hint(Kind::kClustered, 0);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ReplicaIdentity: {
+      const PgQuery__ReplicaIdentityStmt& s = *c.def->replica_identity_stmt;
+      return AlterAction(SetHint{Kind::kReplicaIdentity, text_of(s.name), s.identity_type[0], {}});
+    }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetCompression:
+      if (table->column(std::string_view(name)) == nullptr) return missing_column(name, *table);
+      break;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
+      if (name != "pg_default") return a_.unsupported("TABLESPACE");
+      break;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod:
+      if (name != "heap") return a_.unsupported("SET ACCESS METHOD");
+      break;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropOids:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRowSecurity:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_NoForceRowSecurity:
+      break;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableRowSecurity:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ForceRowSecurity:
+      return a_.unsupported("row-level security");
+    default:
+      return a_.unsupported("this form of ALTER TABLE");
+  }
+  return AlterAction(AlterNothing{});
+}
+
+Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
+                                     const TableDescriptor& table) {
+  AlterTable out = alteration_of(*a_.context().catalog, table);
+  for (const Node* n : std::span(s.cmds, s.n_cmds)) {
+    const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
+    if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace &&
+        text_of(c.name) == "pg_default")
+      continue;
+    if (c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions &&
+        c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions)
+      return wrong_action(c, s.relation->relname, "indexes");
+    ASSIGN_OR_RETURN(out.actions.emplace_back(),
+                     parameter_change(c, SetHint::Kind::kIndexParameters, ParametersOf::kIndex,
+                                      s.relation->relname));
+  }
+  return Ddl(std::move(out));
+}
+
+Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {
+  const ObjectName name = name_of(*s.relation);
+  const bool table = find_table(a_.context(), name.schema, name.name) != nullptr;
+  const bool sequence = find_sequence(a_.context(), name.schema, name.name) != nullptr;
+  const bool any = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !table;
+  if (s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE || (any && sequence)) {
+    AlterSequence out{name, s.missing_ok != 0, {}};
+    for (const Node* n : std::span(s.cmds, s.n_cmds)) {
+      const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
+      out.options.unlogged = c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged;
+      if (!*out.options.unlogged && c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged)
+        return wrong_action(c, name.name, "sequences");
+    }
+    return Ddl(std::move(out));
+  }
+  if (s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_INDEX || any) {
+    size_t at = 0;
+    if (const auto owner = a_.table_of_index(*s.relation, &at); owner.ok())
+      return alter_index(s, **owner);
+    if (table || sequence)
+      return a_.fail(sqlstate::kWrongObjectType, "\"" + name.name + "\" is not an index");
+    if (!any)
+      return Ddl(AlterTable{name, s.missing_ok != 0, {}});  // which reports that it is missing
+  }
+  ASSIGN_OR_RETURN(AlterTable out, alter_table(s));
+  return Ddl(std::move(out));
+}
+
+Result<AlterTable> DdlAnalyzer::reindex(const PgQuery__ReindexStmt& s) {
+  for (const Node* n : std::span(s.params, s.n_params)) {
+    const std::string option = n->def_elem->defname;
+    if (option == "concurrently") return a_.unsupported("REINDEX CONCURRENTLY");
+    if (option == "tablespace") return a_.unsupported("TABLESPACE");
+    if (option != "verbose")
+      return a_.fail(sqlstate::kSyntaxError, "unrecognized REINDEX option \"" + option + "\"",
+                     n->def_elem->location);
+  }
+  if (s.relation == nullptr) return a_.unsupported("REINDEX of a schema or database");
+  const bool of_index = s.kind == PG_QUERY__REINDEX_OBJECT_TYPE__REINDEX_OBJECT_INDEX;
+  size_t at = 0;
+  const Result<TablePtr> table = a_.table_of(*s.relation),
+                         owner = a_.table_of_index(*s.relation, &at);
+  if (!table.ok() && !owner.ok()) return Status(table.status()).with_position(0);
+  const Result<TablePtr>& found = of_index ? owner : table;
+  if (!found.ok() || (*found)->view)
+    return a_.fail(sqlstate::kWrongObjectType,
+                   "\"" + text_of(s.relation->relname) + "\" is not " +
+                       (of_index ? "an index" : "a table or materialized view"));
+  AlterTable out = alteration_of(*a_.context().catalog, **found);
+  out.actions.emplace_back(RebuildTable{});
+  return out;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,133 @@
+// ALTER of storage hints and view options.
+#include "sql/analyze/ddl/parameters.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/schema/changes.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr int32_t kStatisticsTargetMax = 10000;
+
+Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescriptor* t) {
+  if (is_temporary_schema(w.data(), t->schema))
+    return ddl_error(sqlstate::kInvalidTableDefinition, "cannot change logged status of table \"" +
+                                                            t->name + "\" because it is temporary");
+  // A logged table may not refer to an unlogged one.
+  std::vector<Oid> parents;
+  for (const auto& key : t->foreign_keys) parents.push_back(key.referenced_table);
+  for (Oid oid : unlogged ? t->referenced_by : parents) {
+    const TablePtr other = w.data().table(oid);
+    if (!other || oid == t->oid || other->hints.unlogged == unlogged) continue;
+    const auto& keys = unlogged ? other->foreign_keys : t->foreign_keys;
+    const auto key =
+        std::ranges::find(keys, unlogged ? t->oid : oid, &ForeignKeyDescriptor::referenced_table);
+    if (key == keys.end()) continue;
+    return ddl_error(sqlstate::kInvalidTableDefinition,
+                     "could not change table \"" + t->name + "\" to " +
+                         (unlogged ? "unlogged because it references logged"
+                                   : "logged because it references unlogged") +
+                         " table \"" + other->name + "\"")
+        .with_table(w.data().schema(t->schema)->name, t->name)
+        .with_constraint(key->name);
+  }
+  t->hints.unlogged = unlogged;
+  for (const SequencePtr& sequence : w.data().sequences(c.database)) {
+    if (sequence->owner_table != t->oid) continue;
+    SequenceDescriptor changed = *sequence;
+    changed.unlogged = unlogged;
+    RETURN_IF_ERROR(w.put(std::move(changed)));
+  }
+  return {};
+}
+
+Status set_column_hint(DdlContext& c, const SetHint& s, TableDescriptor* t) {
+  const auto column = std::ranges::find(t->columns, s.part, &ColumnDescriptor::name);
+  if (column == t->columns.end() || column->dropped)
+    return ddl_error(sqlstate::kUndefinedColumn,
+                     "column \"" + s.part + "\" of relation \"" + t->name + "\" does not exist");
+  if (s.kind == SetHint::Kind::kStatistics) {
+    if (s.value < -1)
+      return invalid_argument("statistics target " + std::to_string(s.value) + " is too low");
+    if (s.value > kStatisticsTargetMax)
+      notice(&c, "lowering statistics target to " + std::to_string(kStatisticsTargetMax),
+             sqlstate::kWarning);
+    column->hints.statistics = std::min(s.value, kStatisticsTargetMax);
+  } else if (s.kind == SetHint::Kind::kStorage) {
+    if (s.value != 'p' && type_info(column->type.oid).storage == 'p')
+      return ddl_error(
+          sqlstate::kFeatureNotSupported,
+          "column data type " + format_type(column->type.oid) + " can only have storage PLAIN");
+    column->hints.storage = static_cast<uint8_t>(s.value);
+  } else {
+    change_parameters(s.parameters, &column->hints.parameters);
+  }
+  return {};
+}
+
+Status check_replica_identity(const TableDescriptor& t, const IndexDescriptor& index) {
+  const std::string name = "index \"" + index.name + "\"";
+  if (!index.declared_unique())
+    return ddl_error(sqlstate::kWrongObjectType,
+                     "cannot use non-unique " + name + " as replica identity");
+  if (!index.unique || index.has_expressions()) {
+    const std::string kind = !index.unique     ? "non-immediate "
+                             : index.partial() ? "partial "
+                                               : "expression ";
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     "cannot use " + kind + name + " as replica identity");
+  }
+  for (const IndexColumn& key : index.columns)
+    if (!t.column(key.column)->not_null)
+      return ddl_error(sqlstate::kWrongObjectType,
+                       name + " cannot be used as replica identity because column \"" +
+                           t.column(key.column)->name + "\" is nullable");
+  return {};
+}
+
+Status set_index_hint(const SetHint& s, TableDescriptor* t) {
+  if (!s.part.empty() && std::ranges::count(t->indexes, s.part, &IndexDescriptor::name) == 0)
+    return ddl_error(sqlstate::kUndefinedObject,
+                     "index \"" + s.part + "\" for table \"" + t->name + "\" does not exist");
+  for (IndexDescriptor& index : t->indexes) {
+    const bool named = !s.part.empty() && index.name == s.part;
+    if (s.kind == SetHint::Kind::kClustered) {
+      if (named && index.partial())
+        return ddl_error(sqlstate::kFeatureNotSupported,
+                         "cannot cluster on partial index \"" + s.part + "\"");
+      index.hints.clustered = named;
+    } else if (s.kind == SetHint::Kind::kReplicaIdentity) {
+      if (named) RETURN_IF_ERROR(check_replica_identity(*t, index));
+      index.hints.replica_identity = named;
+      t->hints.replica_identity = static_cast<uint8_t>(s.value);
+    } else if (named) {
+      change_parameters(s.parameters, &index.hints.parameters);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t) {
+  using Kind = SetHint::Kind;
+  switch (s.kind) {
+    case Kind::kUnlogged:
+      return set_unlogged(w, c, s.value != 0, t);
+    case Kind::kColumnParameters:
+    case Kind::kStatistics:
+    case Kind::kStorage:
+      return set_column_hint(c, s, t);
+    case Kind::kIndexParameters:
+    case Kind::kClustered:
+    case Kind::kReplicaIdentity:
+      return set_index_hint(s, t);
+    case Kind::kParameters:
+      break;
+  }
+  t->hints.parameters = parameters_of(*t);
+  change_parameters(s.parameters, &t->hints.parameters);
+  if (t->view) change_view_options(s.parameters, &*t->view);
+  return {};
+}
+
+}  // namespace quorate::sql
