@@ -29,7 +29,7 @@ struct AnalyzeContext {
   std::string user;
   Oid role = kPostgresRole, session_role = kPostgresRole;
   CatalogPtr present;  // whose privileges count if `catalog` is of the past; else null
-  // The table that CREATE TABLE AS fills: the search path does not find it.
+  // The table that CREATE TABLE AS fills: the search path does not find it. If it is a materialized view, it can be written, and reading it runs its query.
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none
   // where that row is not one of the table's.

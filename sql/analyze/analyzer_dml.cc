@@ -103,6 +103,9 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   }
   std::vector<ScopeItem> items;
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
+  if (table->materialized && table->oid != context_.new_table)
+    return fail(sqlstate::kWrongObjectType,
+                "cannot change materialized view \"" + table->name + "\"");
   const SchemaDescriptor* s = context_.catalog->schema(table->schema);
   std::string schema = s != nullptr ? s->name : "", name = table->name;
   scope_->target_access = access.add(table, nullptr, open_views_, 0);

@@ -106,6 +106,11 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
   } else {
     for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
     if (const SchemaDescriptor* s = context_.catalog->schema(table->schema)) schema = s->name;
+    if (table->materialized && id == context_.new_table && open_views_.empty()) {
+      auto as_view = std::make_shared<TableDescriptor>(*table);
+      as_view->view = std::exchange(as_view->materialized, std::nullopt);
+      table = std::move(as_view);
+    }
     if (table->view) {
       r.kind = Relation::Kind::kSubquery;
       ASSIGN_OR_RETURN(r.subquery, view_query(table));

@@ -114,7 +114,7 @@ struct CreateIndex {
   Parameters parameters;
 };
 
-enum class DropKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView };
+enum class DropKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView, kMaterializedView };
 struct DropObjects {
   DropKind kind = DropKind::kTable;
   std::vector<ObjectName> names;
@@ -255,6 +255,7 @@ struct Rename {
     kIndex,
     kSequence,
     kView,
+    kMaterializedView,
     kSchema,
     kDatabase
   } kind = Kind::kTable;
@@ -327,12 +328,20 @@ struct CreateView {
   ViewDefinition definition;
   std::vector<TablePtr> sources;  // as the analysis saw them
   Parameters parameters;
+  bool materialized = false, if_not_exists = false, with_data = false;
+};
+
+// As a schema change it empties the materialized view. The session fills it.
+struct RefreshView {
+  ObjectName name;
+  bool concurrently = false, with_data = true;
 };
 
 struct Comment {
   enum class Kind : uint8_t {
     kTable,
     kView,
+    kMaterializedView,
     kIndex,
     kSequence,
     kColumn,
@@ -357,6 +366,6 @@ struct DropTemporary {};
 using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
                          Rename, SplitAt, CreateView, Comment, DropTemporary, AccessChange,
-                         CreateType, AlterType, ChangeExtension, RoutineChange>;
+                         CreateType, AlterType, ChangeExtension, RoutineChange, RefreshView>;
 
 }  // namespace quorate::sql

@@ -573,6 +573,7 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return CopyBuilder(a, *n.copy_stmt).build(parsed);
     case PG_QUERY__NODE__NODE_SELECT_STMT:  // with INTO
     case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT: {
+      if (parsed.tag() == "CREATE MATERIALIZED VIEW") break;
       ASSIGN_OR_RETURN(CreateTableAsStatement out, analyze_create_table_as(parsed, a));
       return StatementBody(std::move(out));
     }

@@ -86,7 +86,8 @@ const char* why_not_updatable(const Query& q, const ViewDefinition& view) {
   if (q.has_aggregates) return "that return aggregate functions";
   if (q.has_windows) return "that return window functions";
   if (q.has_set_returning) return "that return set-returning functions";
-  if (q.relations.size() != 1 || !(q.relations[0].table || q.relations[0].view))
+  if (q.relations.size() != 1 || !(q.relations[0].table || q.relations[0].view) ||
+      (q.relations[0].table && q.relations[0].table->materialized))
     return "that do not select from a single table or view";
   return nullptr;
 }

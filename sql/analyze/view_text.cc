@@ -49,7 +49,7 @@ class ViewPrinter {
   ViewPrinter(const TableDescriptor& view, const CatalogSnapshot& catalog,
               const RelationNamer& name_of)
       : table_(view),
-        view_(*view.view),
+        view_(*view.query()),
         catalog_(catalog),
         name_of_(name_of),
         tokens_(tokens_without_comments(view_.sql)),
@@ -287,7 +287,7 @@ class ViewPrinter {
 }  // namespace
 
 std::string view_query_text(const ParsedStatement& create_view) {
-  const PgQuery__ViewStmt& s = *create_view.node()->view_stmt;
+  const bool materialized = create_view.node()->node_case != PG_QUERY__NODE__NODE_VIEW_STMT;
   const std::string_view sql = create_view.text();
   const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
   size_t first = 1, last = tokens.size() - 1;
@@ -297,13 +297,18 @@ std::string view_query_text(const ParsedStatement& create_view) {
        depth > 0 || tokens.at(first).kind != PG_QUERY__TOKEN__AS || tokens[first - 1].kind == '.';
        ++first)
     depth += (tokens.at(first).kind == '(') - (tokens[first].kind == ')');
-  if (s.with_check_option != PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION) {
+  const size_t with = tokens[last - 1].kind == PG_QUERY__TOKEN__NO ? last - 2 : last - 1;
+  if (materialized ? tokens[last].kind == PG_QUERY__TOKEN__DATA_P &&
+                         tokens[with].kind == PG_QUERY__TOKEN__WITH
+                   : create_view.node()->view_stmt->with_check_option !=
+                         PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION) {
     while (tokens.at(last).kind != PG_QUERY__TOKEN__WITH) --last;
     --last;
   }
   const size_t begin = tokens.at(first + 1).start;
   std::string query(sql.substr(begin, tokens[last].end - begin));
   if (!recursive) return query;
+  const PgQuery__ViewStmt& s = *create_view.node()->view_stmt;
   std::vector<std::string> columns;
   for (size_t i = 0; i < s.n_aliases; ++i) columns.push_back(string_of(s.aliases[i]));
   const std::string name = quoted_identifier(s.view->relname), list = identifier_list(columns);

@@ -22,17 +22,18 @@ struct DependencyList {
 
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
-    if (t.view)
-      for (const auto& [on, column] : t.view->dependencies) list.push_back({{t.oid}, on, column});
-    if (t.view)
-      for (const auto& [location, constant] : t.view->constants)
+    if (t.query())
+      for (const auto& [on, column] : t.query()->dependencies)
+        list.push_back({{t.oid}, on, column});
+    if (t.query())
+      for (const auto& [location, constant] : t.query()->constants)
         if (constant.type == kExtensionCall)
           add_text({t.oid}, std::string(kExtensionPrefix) +
                                 constant.text.substr(constant.text.rfind('.') + 1) + "()");
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
       const ObjectPart column =
-          t.view ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
+          t.query() ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
       if (is_user_type(c->type.oid)) list.push_back({column, c->type.oid});
       add_text(column, c->generated_sql);
     }

@@ -211,7 +211,9 @@ struct TableDescriptor {
   // that does it is gone, others give the table back before (sql/schema: free_abandoned).
   Timestamp offline_until;
   NodeId offline_by;
-  std::optional<ViewDefinition> view;  // a view has columns and no rows
+  std::optional<ViewDefinition> view;          // a view has columns and no rows
+  std::optional<ViewDefinition> materialized;  // a table that only REFRESH writes
+  bool populated = true;
   TableHints hints;
   bool composite = false;                        // CREATE TYPE ... AS: only the row type is used
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
@@ -253,8 +255,13 @@ struct TableDescriptor {
       for (auto& c : columns) a(c.hints);
       for (auto& i : indexes) a(i.hints);
       if (view) a(view->security_barrier, view->grouped_keys);
+      a(materialized, populated);
+      if (materialized) a(materialized->grouped_keys);
     }
   }
+  // Of a view of either kind.
+  const std::optional<ViewDefinition>& query() const { return view ? view : materialized; }
+  const char* noun() const { return view ? "view" : materialized ? "materialized view" : "table"; }
   const IndexDescriptor* primary_key() const {
     for (const auto& i : indexes)
       if (i.primary) return &i;

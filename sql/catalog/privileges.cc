@@ -9,7 +9,7 @@ namespace {
 
 Securable table_securable(const TableDescriptor& t) {
   if (t.composite) return {t.oid, AclKind::kType, "type", t.name, t.schema, t.ownership};
-  return {t.oid, AclKind::kTable, t.view ? "view" : "table", t.name, t.schema, t.ownership};
+  return {t.oid, AclKind::kTable, t.noun(), t.name, t.schema, t.ownership};
 }
 
 }  // namespace

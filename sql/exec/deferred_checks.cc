@@ -95,8 +95,8 @@ Status DeferredChecks::add_trigger(const TableDescriptor& table, Oid trigger, Tr
   return memory_.used() < limits::kShareLeast ? Status() : memory_.check();
 }
 
-bool DeferredChecks::has_triggers() const {
-  return std::ranges::count(checks_, Side::kTrigger, &Check::side) > 0;
+bool DeferredChecks::has_triggers(size_t since) const {
+  return std::ranges::count(std::span(checks_).subspan(since), Side::kTrigger, &Check::side) > 0;
 }
 
 Status DeferredChecks::run_triggers(const std::vector<Oid>& constraints, const CatalogPtr& catalog,

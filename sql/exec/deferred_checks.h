@@ -43,7 +43,7 @@ class DeferredChecks {
   // A firing of a constraint trigger. `rows`: the old one, then the new one.
   Status add_trigger(const TableDescriptor& table, Oid trigger, TriggerEvent event,
                      std::span<const Datum> rows);
-  bool has_triggers() const;
+  bool has_triggers(size_t since = 0) const;
   // Fires those of `constraints` (empty: all), and those that they add. Before run(), on a fiber.
   Status run_triggers(const std::vector<Oid>& constraints, const CatalogPtr& catalog,
                       Routines* routines);

@@ -158,7 +158,9 @@ std::string_view command_tag(const PgQuery__Node& n) {
     case PG_QUERY__NODE__NODE_CREATE_STMT:
       return "CREATE TABLE";
     case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
-      return "CREATE TABLE AS";
+      return n.create_table_as_stmt->objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW
+                 ? "CREATE MATERIALIZED VIEW"
+                 : "CREATE TABLE AS";
     case PG_QUERY__NODE__NODE_INDEX_STMT:
       return "CREATE INDEX";
     case PG_QUERY__NODE__NODE_CREATE_SEQ_STMT:

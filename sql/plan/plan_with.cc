@@ -31,6 +31,11 @@ Result<PlanPtr> QueryPlanner::plan_cte_scan(const Query& cte) {
 }
 
 Result<PlanPtr> QueryPlanner::plan_select() {
+  for (const Relation& r : query_.relations)
+    if (r.table && !r.table->populated)
+      return failed_precondition("materialized view \"" + r.table->name +
+                                 "\" has not been populated")
+          .with_hint("Use the REFRESH MATERIALIZED VIEW command.");
   const bool reads = query_.command == Command::kSelect || query_.command == Command::kValues;
   ASSIGN_OR_RETURN(PlanPtr body, reads ? plan_read() : plan_write());
   if (query_.correlated_ctes.empty() && query_.writing_ctes.empty()) return body;

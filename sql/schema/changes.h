@@ -24,6 +24,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s);
 Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s);
 Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s);
 Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s);
+Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshView& s);
 Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);
 // LIKE: the indexes and comments of a table under construction.
 Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t);

@@ -56,9 +56,12 @@ Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s) {
     return sequence ? put_with_comment(w, *sequence, s.text) : is_not("a sequence");
   if (s.kind == Kind::kView)
     return table && table->view ? put_with_comment(w, *table, s.text) : is_not("a view");
+  if (s.kind == Kind::kMaterializedView)
+    return table && table->materialized ? put_with_comment(w, *table, s.text)
+                                        : is_not("a materialized view");
   if (s.kind == Kind::kTable)
-    return table && !table->view && !table->composite ? put_with_comment(w, *table, s.text)
-                                                      : is_not("a table");
+    return table && !table->query() && !table->composite ? put_with_comment(w, *table, s.text)
+                                                         : is_not("a table");
   if (s.kind == Kind::kIndex) {
     if (!of_index) return is_not("an index");
     TableDescriptor t = *of_index;

@@ -15,8 +15,9 @@ namespace {
 constexpr size_t kDependentsShownMax = 100;
 
 bool view_uses(const TableDescriptor& t, Oid relation, ColumnId column) {
-  return t.view && std::binary_search(t.view->dependencies.begin(), t.view->dependencies.end(),
-                                      std::pair(relation, column));
+  return t.query() &&
+         std::binary_search(t.query()->dependencies.begin(), t.query()->dependencies.end(),
+                            std::pair(relation, column));
 }
 
 using PartKind = ObjectPart::Kind;
@@ -226,9 +227,9 @@ Status drop_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Object
   // Dropping a column binds the table's expressions, so what they name must still exist then.
   std::ranges::stable_sort(found, {}, [&](const Dependency& d) {
     const TablePtr t = data.table(d.dependent.object);
-    return d.dependent.kind == PartKind::kColumn                    ? 1
-           : d.dependent.kind != PartKind::kWhole || (t && t->view) ? 0
-                                                                    : 2;
+    return d.dependent.kind == PartKind::kColumn                       ? 1
+           : d.dependent.kind != PartKind::kWhole || (t && t->query()) ? 0
+                                                                       : 2;
   });
   for (const Dependency& d : found) RETURN_IF_ERROR(remove_part(w, c, d.dependent));
   return {};
@@ -261,7 +262,7 @@ std::string describe_object(const CatalogData& data, const DdlContext& c, Oid ob
   CHECK(t || s);
   ObjectName name;
   name.name = t ? t->name : s->name;
-  std::string out = !t ? "sequence " : t->view ? "view " : t->composite ? "type " : "table ";
+  std::string out = !t ? "sequence " : t->composite ? "type " : std::string(t->noun()) + " ";
   const bool visible = t ? lookup_table(data, c, name) == t : lookup_sequence(data, c, name) == s;
   if (!visible) out += quoted_identifier(data.schema(t ? t->schema : s->schema)->name) + ".";
   return out + quoted_identifier(name.name);
@@ -300,7 +301,7 @@ Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescripto
   std::vector<Oid> views;
   std::vector<Dependent> list;
   for (const TablePtr& t : w.data().tables(c.database)) {
-    if (!t->view || std::ranges::count(t->view->grouped_keys, key.oid) == 0) continue;
+    if (!t->query() || std::ranges::count(t->query()->grouped_keys, key.oid) == 0) continue;
     views.push_back(t->oid);
     list.push_back({describe_object(w.data(), c, t->oid), object});
   }

@@ -23,6 +23,8 @@ const char* kind_name(DropKind k) {
       return "schema";
     case DropKind::kView:
       return "view";
+    case DropKind::kMaterializedView:
+      return "materialized view";
   }
   return "object";
 }
@@ -30,6 +32,8 @@ const char* kind_name(DropKind k) {
 const char* drop_hint(const char* kind) {
   if (std::string_view(kind) == "type") return "Use DROP TYPE to remove a type.";
   if (std::string_view(kind) == "view") return "Use DROP VIEW to remove a view.";
+  if (std::string_view(kind) == "materialized view")
+    return "Use DROP MATERIALIZED VIEW to remove a materialized view.";
   return std::string_view(kind) == "table"      ? "Use DROP TABLE to remove a table."
          : std::string_view(kind) == "sequence" ? "Use DROP SEQUENCE to remove a sequence."
                                                 : "Use DROP INDEX to remove an index.";
@@ -124,7 +128,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
     SequencePtr sequence = lookup_sequence(w.data(), c, name);
     TablePtr of_index = lookup_index(w.data(), c, name, &position);
     const char* found = table ? "table" : sequence ? "sequence" : of_index ? "index" : nullptr;
-    if (table && table->view) found = "view";
+    if (table) found = table->noun();
     if (table && table->composite) found = "type";
     if (found == nullptr) {
       std::string message =
@@ -308,6 +312,9 @@ Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
         .with_hint("Use ALTER TYPE instead.");
   if (s.kind == Kind::kView && !(table && table->view))
     return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a view");
+  if (s.kind == Kind::kMaterializedView && !(table && table->materialized))
+    return ddl_error(sqlstate::kWrongObjectType,
+                     "\"" + s.name.name + "\" is not a materialized view");
   if (s.kind == Kind::kSequence && !sequence)
     return ddl_error(sqlstate::kWrongObjectType, "\"" + s.name.name + "\" is not a sequence");
   if (s.moves && of_index)

@@ -155,7 +155,7 @@ TablePtr lookup_index(const CatalogData& data, const DdlContext& context, const 
 Result<TablePtr> require_table(const CatalogData& data, const DdlContext& context,
                                const ObjectName& name) {
   TablePtr t = lookup_table(data, context, name);
-  if (t && (t->view || t->composite))
+  if (t && (t->query() || t->composite))
     return ddl_error(sqlstate::kWrongObjectType, "\"" + t->name + "\" is not a table");
   if (t) return t;
   // PostgreSQL gives no position in schema changes.

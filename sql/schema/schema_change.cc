@@ -154,6 +154,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<RoutineChange>(&ddl)) return change_routines(w, c, *s->statement);
   if (const auto* s = std::get_if<CreateType>(&ddl)) return create_type(w, c, *s);
   if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s).status();
+  if (const auto* s = std::get_if<RefreshView>(&ddl)) return empty_materialized_view(w, c, *s);
   if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
   if (const auto* s = std::get_if<CreateTable>(&ddl)) return create_table(w, c, *s);
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
@@ -299,7 +300,8 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
                    Oid* table, Oid* index) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
   RETURN_IF_ERROR(authorize_ddl(w, c, s));
-  ASSIGN_OR_RETURN(TablePtr old, require_table(w.data(), c, s.table));
+  const TablePtr old = lookup_table(w.data(), c, s.table);
+  if (!old || !old->materialized) RETURN_IF_ERROR(require_table(w.data(), c, s.table));
   *table = old->oid;
   *index = 0;
   if (!s.name.empty() && s.if_not_exists && w.data().relation_exists(old->schema, s.name)) {
@@ -442,6 +444,8 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
   };
   if (const auto* s = std::get_if<CreateTable>(&ddl)) {
     add_parents(s->foreign_keys);
+  } else if (const auto* s = std::get_if<RefreshView>(&ddl)) {
+    add(s->name);
   } else if (const auto* s = std::get_if<AlterType>(&ddl)) {
     out = tables_to_prove(data, c, *s);
   } else if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->cascade) {

@@ -71,9 +71,9 @@ bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor
   const auto look = [&](const std::string& sql) { named |= sql.find(selection) != sql.npos; };
   for (const Dependency& d : all_dependencies(data, database)) {
     const TablePtr t = data.table(d.dependent.object);
-    if (t && t->view) {
+    if (t && t->query()) {
       const bool in_from = std::ranges::any_of(
-          t->view->sources, [&](const auto& s) { return s.second.oid == row.oid; });
+          t->query()->sources, [&](const auto& s) { return s.second.oid == row.oid; });
       named |= d.on == row.oid && d.column == field.id && !in_from;
     }
     if (!around.contains(d.on)) continue;

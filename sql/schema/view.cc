@@ -1,4 +1,4 @@
-// CREATE [OR REPLACE] VIEW.
+// CREATE [OR REPLACE] VIEW, and the schema changes of materialized views.
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 
@@ -47,6 +47,11 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
       return ddl_error(sqlstate::kSerializationFailure,
                        "could not serialize access due to a concurrent schema change");
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
+  if (s.if_not_exists && w.data().relation_exists(schema->oid, s.name.name)) {
+    notice(&c, "relation \"" + s.name.name + "\" already exists, skipping",
+           sqlstate::kDuplicateTable);
+    return {};
+  }
   if (const TablePtr old = w.data().table(schema->oid, s.name.name); old && s.replace) {
     RETURN_IF_ERROR(check_replacement(*old, s.columns));
   } else {
@@ -57,9 +62,22 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   TableDescriptor t = *w.data().table(schema->oid, s.name.name);
   for (size_t i = t.columns.size(); i < s.columns.size(); ++i)
     RETURN_IF_ERROR(add_column(w, c, &t, s.columns[i]));
-  t.view = s.definition;
+  std::optional<ViewDefinition>& query = s.materialized ? t.materialized : t.view;
+  query = s.definition;
+  t.populated = !s.materialized || s.with_data;
   t.hints.parameters = s.parameters;
-  ASSIGN_OR_RETURN(t.view->rule, w.allocate_oid());
+  ASSIGN_OR_RETURN(query->rule, w.allocate_oid());
+  return w.put(std::move(t));
+}
+
+Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshView& s) {
+  const TablePtr old = lookup_table(w.data(), c, s.name);
+  if (!old || !old->materialized) return no_relation(&c, s.name, false);
+  TableDescriptor t = *old;
+  RETURN_IF_ERROR(mark_garbage(w, t.storage));
+  t.storage = TableId(c.reserved.back());
+  c.reserved.pop_back();
+  t.populated = s.with_data;
   return w.put(std::move(t));
 }
 

@@ -31,20 +31,20 @@ Task<Status> SessionImpl::create_table_as(CreateTableAsStatement* s, Invocation 
   // A notice tells that the table was there before.
   if (!notices.empty() || !s->with_data) co_return co_await finish(r, r.statement->tag);
 
-  PlanRef rows;
-  {
-    AnalyzeContext context = analyze_context();
-    if (s->execute) context.params = types;
-    Result<std::unique_ptr<Query>> query = analyze_create_table_as_rows(*s, context);
-    if (!query.ok()) co_return query.status();
-    PlanContext planning = plan_context();
-    Result<PlanRef> made = plan(**query, planning);
-    if (!made.ok()) co_return made.status();
-    rows = *made;
-  }
+  AnalyzeContext context = analyze_context();
+  if (s->execute) context.params = types;
+  CO_ASSIGN_OR_RETURN(const auto insert, analyze_create_table_as_rows(*s, context));
+  context.catalog = nullptr;
+  CO_ASSIGN_OR_RETURN(const uint64_t count, co_await insert_rows(insert.get(), r.params));
+  co_return co_await finish(r, "SELECT " + std::to_string(count));
+}
+
+Task<Result<uint64_t>> SessionImpl::insert_rows(const Query* insert,
+                                                std::span<const Datum> params) {
+  CO_ASSIGN_OR_RETURN(const PlanRef rows, plan(*insert, plan_context()));
   begin_statement();
   ExecContext exec;
-  fill_exec(&exec, r.params);
+  fill_exec(&exec, params);
   std::unique_ptr<Execution> execution = Execution::create(rows, exec);
   do {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch_));
@@ -53,7 +53,7 @@ Task<Status> SessionImpl::create_table_as(CreateTableAsStatement* s, Invocation 
   execution.reset();
   ++statements_in_txn_;
   txn_->note_results_seen();
-  co_return co_await finish(r, "SELECT " + std::to_string(count));
+  co_return count;
 }
 
 }  // namespace quorate::sql

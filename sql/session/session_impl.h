@@ -310,6 +310,10 @@ class SessionImpl final : public Session {
 
   // --- session_create_as.cc ---
   runtime::Task<Status> create_table_as(CreateTableAsStatement* s, Invocation r);
+  runtime::Task<Status> materialize(const Ddl* d, Invocation r);
+  runtime::Task<Status> empty_concurrently(const Ddl* d);
+  runtime::Task<Result<uint64_t>> fill_materialized_view(const ObjectName* name);
+  runtime::Task<Result<uint64_t>> insert_rows(const Query* insert, std::span<const Datum> params);
   runtime::Task<Status> create_schema_elements(const CreateSchema* s);
   runtime::Task<Status> create_schema_element(const std::string* sql);
 

@@ -31,7 +31,8 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   }
   CO_RETURN_IF_ERROR(co_await need_catalog());
   // A view keeps what its names mean now, also if another node has just changed that.
-  if (statement.tag == "CREATE VIEW" && txn_ == nullptr && !modes_.as_of) {
+  if ((statement.tag == "CREATE VIEW" || statement.tag.ends_with("MATERIALIZED VIEW")) &&
+      txn_ == nullptr && !modes_.as_of) {
     Result<bool> newer = co_await catch_up();
     if (!newer.ok()) co_return newer.status();
   }
@@ -455,6 +456,9 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
         StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
         "cannot execute " + std::string(r.statement->tag) + " in a read-only transaction");
   }
+  const auto* view = std::get_if<CreateView>(d);
+  if ((view != nullptr && view->materialized) || std::holds_alternative<RefreshView>(*d))
+    co_return co_await materialize(d, r);
   // The functions of an index run as the table's owner, and leave no setting changed.
   std::optional<SessionRoles::Switch> as_owner;
   const size_t settings_mark = settings_.mark();

@@ -206,6 +206,7 @@ Result<Datum> object_in_words(const CatalogReader& r, Args a) {
   const std::optional<Relation> relation = r.view().relation(object);
   if (!relation) return null();
   const char* kind = relation->kind == 'v'   ? "view "
+                     : relation->kind == 'm' ? "materialized view "
                      : relation->kind == 'i' ? "index "
                      : relation->kind == 'S' ? "sequence "
                      : relation->kind == 'c' ? "composite type "

@@ -18,6 +18,7 @@ Relation of_table(const TablePtr& t) {
   r.name = t->name;
   r.table = t;
   if (t->view) r.kind = 'v';
+  if (t->materialized) r.kind = 'm';
   if (t->composite) r.kind = 'c';
   return r;
 }

@@ -238,7 +238,7 @@ void fill_depend(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
-    if (t->view) add_view_dependencies(*t, out);
+    if (t->query()) add_view_dependencies(*t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(t->oid, c.id)};

@@ -94,12 +94,12 @@ void fill_class(const Source& s, Rows* out) {
               letter(r.kind),
               num(static_cast<int64_t>(f.columns)),
               num(static_cast<int64_t>(f.checks)),
-              flag(r.kind == 'v'),  // a view is a rule
+              flag(r.kind == 'v' || r.kind == 'm'),  // a view is a rule
               flag(f.triggers),
               flag(false),
               flag(false),
               flag(false),
-              flag(true),
+              flag(r.kind != 'm' || r.table->populated),
               letter(f.replica_identity),
               flag(false),
               num(0),
@@ -230,6 +230,16 @@ void fill_pg_views(const Source& s, Rows* out) {
                 text(role_name(s.catalog, ownership_of(r).owner)), view_definition(view, r)});
 }
 
+void fill_pg_matviews(const Source& s, Rows* out) {
+  const CatalogView view(s.catalog, s.database, s.path());
+  for (const Relation& r : view.own_relations())
+    if (r.kind == 'm')
+      out->add({text(view.schema_name(r.schema)), text(r.name),
+                text(role_name(s.catalog, ownership_of(r).owner)), null(),
+                flag(r.table->indexes.size() > 1), flag(r.table->populated),
+                view_definition(view, r)});
+}
+
 void fill_indexes(const Source& s, Rows* out) {
   const CatalogView view = view_of(s);
   for (const Relation& r : view.own_relations()) {
@@ -262,6 +272,7 @@ constexpr Filler kRelationsFillers[] = {
     {"pg_attribute", fill_attribute},
     {"pg_tables", fill_pg_tables},
     {"pg_views", fill_pg_views},
+    {"pg_matviews", fill_pg_matviews},
     {"pg_rewrite", fill_rewrite},
     {"pg_description", fill_description},
     {"pg_shdescription", fill_shared_description},

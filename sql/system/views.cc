@@ -16,7 +16,7 @@ CheckOption check_option_of(const Relation& r) {
 }  // namespace
 
 Datum view_definition(const CatalogView& catalog, const Relation& r) {
-  if (!r.table || !r.table->view) return null();
+  if (!r.table || !r.table->query() || r.index != nullptr) return null();
   const std::string query =
       shown_view_query(*r.table, catalog.catalog(), [&](Oid oid, bool qualified) {
         const std::optional<Relation> named = catalog.relation(oid);
@@ -46,25 +46,25 @@ std::vector<bool> writable_columns(const Source& s, const Relation& r) {
 }
 
 bool is_writable(const Source& s, const Relation& r) {
-  if (r.kind != 'v') return r.table != nullptr;
+  if (r.kind != 'v') return r.table != nullptr && !r.table->materialized;
   const std::vector<bool> columns = writable_columns(s, r);
   return std::find(columns.begin(), columns.end(), true) != columns.end();
 }
 
 void fill_rewrite(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database))
-    if (t->view)
-      out->add({num(t->view->rule), text("_RETURN"), num(t->oid), letter('1'), letter('O'),
-                flag(true), text("<>"), text(t->view->sql)});
+    if (t->query())
+      out->add({num(t->query()->rule), text("_RETURN"), num(t->oid), letter('1'), letter('O'),
+                flag(true), text("<>"), text(t->query()->sql)});
 }
 
 void add_view_dependencies(const TableDescriptor& t, Rows* out) {
   const auto add = [&](Oid relation, ColumnId column, char type) {
-    out->add({num(kRewriteClass), num(t.view->rule), num(0), num(kRelationClass), num(relation),
+    out->add({num(kRewriteClass), num(t.query()->rule), num(0), num(kRelationClass), num(relation),
               num(column), letter(type)});
   };
   add(t.oid, 0, 'i');
-  const auto& list = t.view->dependencies;
+  const auto& list = t.query()->dependencies;
   for (size_t i = 0; i < list.size(); ++i) {
     if (is_user_type(list[i].first)) continue;
     // A relation is listed as a whole only if none of its columns is.

@@ -74,10 +74,20 @@ Status DdlAnalyzer::check_view_action(const PgQuery__AlterTableCmd& c,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions:
       return {};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
-      return {};
+      if (view.view) return {};
+      break;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStorage:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
+      if (view.materialized) return {};
+      break;
     default:
-      return wrong_action(c, view.name, "views");
+      break;
   }
+  return wrong_action(c, view.name, std::string(view.noun()) + "s");
 }
 
 Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,

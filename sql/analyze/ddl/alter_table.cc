@@ -52,8 +52,9 @@ Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index
 Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   AlterTable out;
   const bool of_view = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
+  const bool of_materialized = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW;
   const bool of_type = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE;
-  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !of_view && !of_type)
+  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !of_view && !of_type && !of_materialized)
     return unimplemented(parsed_.tag());
   out.name = name_of(*s.relation);
   out.if_exists = s.missing_ok != 0;
@@ -77,9 +78,12 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
         .with_hint("Use ALTER TYPE instead.");
   if (of_view && !table->view)
     return a_.fail(sqlstate::kWrongObjectType, "\"" + table->name + "\" is not a view");
+  if (of_materialized && !table->materialized)
+    return a_.fail(sqlstate::kWrongObjectType,
+                   "\"" + table->name + "\" is not a materialized view");
   for (size_t i = 0; i < s.n_cmds; ++i) {
     const PgQuery__AlterTableCmd& command = *s.cmds[i]->alter_table_cmd;
-    if (table->view) RETURN_IF_ERROR(check_view_action(command, *table));
+    if (table->query()) RETURN_IF_ERROR(check_view_action(command, *table));
     const bool retypes = command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType;
     ASSIGN_OR_RETURN(auto action, alter(command, retypes ? before : table));
     if (const auto* changed = std::get_if<SetColumnType>(&action)) {

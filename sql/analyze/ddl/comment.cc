@@ -15,6 +15,9 @@ Result<Comment> DdlAnalyzer::comment(const PgQuery__CommentStmt& s) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
       out.kind = Kind::kTable;
       break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+      out.kind = Kind::kMaterializedView;
+      break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
       out.kind = Kind::kView;
       break;

@@ -65,8 +65,6 @@ Result<CreateTableAsStatement> analyze_create_table_as(const ParsedStatement& pa
   const PgQuery__CreateTableAsStmt& s = tree.statement();
   const PgQuery__IntoClause& into = *s.into;
   const PgQuery__RangeVar& name = *into.rel;
-  if (s.objtype != PG_QUERY__OBJECT_TYPE__OBJECT_TABLE) return a.unsupported(parsed.tag());
-
   CreateTableAsStatement out;
   ASSIGN_OR_RETURN(
       out.table.hints.parameters,

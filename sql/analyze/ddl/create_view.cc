@@ -104,4 +104,31 @@ Result<CreateView> DdlAnalyzer::create_view(const PgQuery__ViewStmt& s) {
   return out;
 }
 
+Result<CreateView> DdlAnalyzer::create_materialized_view(const PgQuery__CreateTableAsStmt& s) {
+  const PgQuery__IntoClause& into = *s.into;
+  if (text_of(into.rel->relpersistence) == "u")
+    return a_.fail(sqlstate::kFeatureNotSupported, "materialized views cannot be unlogged");
+  if (!text_of(into.table_space_name).empty() && text_of(into.table_space_name) != "pg_default")
+    return a_.unsupported("TABLESPACE");
+  if (!text_of(into.access_method).empty() && text_of(into.access_method) != "heap")
+    return a_.unsupported("USING an access method");
+  PgQuery__ViewStmt view{};
+  view.view = into.rel;
+  view.aliases = into.col_names;
+  view.n_aliases = into.n_col_names;
+  view.query = s.query;
+  view.with_check_option = PG_QUERY__VIEW_CHECK_OPTION__NO_CHECK_OPTION;
+  ASSIGN_OR_RETURN(CreateView out, create_view(view));
+  if (out.name.schema == kTemporaryAlias)
+    return a_.fail(sqlstate::kFeatureNotSupported,
+                   "materialized views must not use temporary tables or views");
+  if (out.name.schema.empty()) out.name.schema = default_creation_schema(a_.context());
+  ASSIGN_OR_RETURN(out.parameters,
+                   read_parameters(std::span(into.options, into.n_options), ParametersOf::kTable));
+  out.materialized = true;
+  out.if_not_exists = s.if_not_exists != 0;
+  out.with_data = into.skip_data == 0;
+  return out;
+}
+
 }  // namespace quorate::sql

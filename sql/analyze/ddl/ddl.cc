@@ -17,6 +17,15 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
       return wrap(create_table(*n.create_stmt));
     case PG_QUERY__NODE__NODE_VIEW_STMT:
       return wrap(create_view(*n.view_stmt));
+    case PG_QUERY__NODE__NODE_CREATE_TABLE_AS_STMT:
+      return wrap(create_materialized_view(*n.create_table_as_stmt));
+    case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT: {
+      const PgQuery__RefreshMatViewStmt& s = *n.refresh_mat_view_stmt;
+      if (const auto found = a_.table_of(*s.relation); !found.ok())
+        return Status(found.status()).with_position(0);
+      return std::optional<Ddl>(
+          RefreshView{name_of(*s.relation), s.concurrent != 0, s.skip_data == 0});
+    }
     case PG_QUERY__NODE__NODE_COMMENT_STMT:
       return wrap(comment(*n.comment_stmt));
     case PG_QUERY__NODE__NODE_INDEX_STMT:

@@ -16,6 +16,7 @@ struct PgQuery__Constraint;
 struct PgQuery__CreateSchemaStmt;
 struct PgQuery__CreateSeqStmt;
 struct PgQuery__CreateStmt;
+struct PgQuery__CreateTableAsStmt;
 struct PgQuery__CreatedbStmt;
 struct PgQuery__DropStmt;
 struct PgQuery__IndexStmt;
@@ -145,6 +146,7 @@ class DdlAnalyzer {
 
   // --- create_view.cc ---
   Result<CreateView> create_view(const PgQuery__ViewStmt& s);
+  Result<CreateView> create_materialized_view(const PgQuery__CreateTableAsStmt& s);
 
   // --- types.cc ---
   friend class TypeDdlAnalyzer;

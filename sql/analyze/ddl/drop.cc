@@ -22,6 +22,9 @@ Result<DropObjects> DdlAnalyzer::drop(const PgQuery__DropStmt& s) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
       out.kind = DropKind::kSchema;
       break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+      out.kind = DropKind::kMaterializedView;
+      break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
       out.kind = DropKind::kView;
       break;

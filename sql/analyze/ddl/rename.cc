@@ -17,6 +17,9 @@ Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
       out.kind = Kind::kTable;
       break;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
+      out.kind = Kind::kMaterializedView;
+      break;
     case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
       out.kind = Kind::kView;
       break;

@@ -16,6 +16,11 @@ Status RoutineAnalyzer::check_trigger_kind(const PgQuery__CreateTrigStmt& s,
              truncate = t.fires_on(TriggerEvent::kTruncate);
   if (out.table->composite)
     return a_.fail(sqlstate::kWrongObjectType, "\"" + out.table->name + "\" is a composite type");
+  if (out.table->materialized)
+    return a_
+        .fail(sqlstate::kWrongObjectType,
+              "relation \"" + out.table->name + "\" cannot have triggers")
+        .with_detail("This operation is not supported for materialized views.");
   const char* wrong = !view ? (instead ? "Tables cannot have INSTEAD OF triggers." : nullptr)
                       : !instead && t.for_each_row
                           ? "Views cannot have row-level BEFORE or AFTER triggers."

@@ -117,7 +117,8 @@ class Authorizer {
   Status operator()(const DropObjects& s) const {
     using Kind = decltype(s.kind);
     const bool relations = s.kind == Kind::kTable || s.kind == Kind::kView ||
-                           s.kind == Kind::kIndex || s.kind == Kind::kSequence;
+                           s.kind == Kind::kMaterializedView || s.kind == Kind::kIndex ||
+                           s.kind == Kind::kSequence;
     if (!relations && s.kind != Kind::kSchema) return no_rule();
     for (const ObjectName& name : s.names)
       RETURN_IF_ERROR(relations ? own_relation(name, true) : own(schema(name.name)));
@@ -139,6 +140,7 @@ class Authorizer {
                                                                   : create_beside(s.name);
   }
 
+  Status operator()(const RefreshView& s) const { return own_relation(s.name); }
   Status operator()(const Comment& s) const { return own_named(s); }
   Status operator()(const CreateSchema&) const { return need(c_.database, privilege::kCreate); }
   Status operator()(const DropDatabase& s) const { return own(database(s.name)); }
@@ -202,8 +204,8 @@ class Authorizer {
     using Kind = typename S::Kind;
     if (s.kind == Kind::kSchema) return own(schema(s.name.name));
     if (s.kind == Kind::kDatabase) return own(database(s.name.name));
-    for (Kind kind : {Kind::kTable, Kind::kView, Kind::kIndex, Kind::kSequence, Kind::kColumn,
-                      Kind::kConstraint})
+    for (Kind kind : {Kind::kTable, Kind::kView, Kind::kMaterializedView, Kind::kIndex,
+                      Kind::kSequence, Kind::kColumn, Kind::kConstraint})
       if (s.kind == kind) return own_relation(s.name);
     return no_rule();
   }

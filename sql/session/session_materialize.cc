@@ -1,0 +1,142 @@
+// CREATE and REFRESH MATERIALIZED VIEW.
+//
+// A plain refresh is a schema change: it holds the view and gives it new storage. A concurrent one is an ordinary transaction that replaces the rows.
+#include "range/keys.h"
+#include "sql/schema/access/access.h"
+#include "sql/schema/names.h"
+#include "sql/session/session_impl.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+std::string materialized_name(const CatalogSnapshot& catalog, const TableDescriptor& view) {
+  return quoted_identifier(catalog.schema(view.schema)->name) + "." + quoted_identifier(view.name);
+}
+
+Result<TablePtr> view_to_refresh(const AnalyzeContext& context, const RefreshView& s) {
+  TablePtr view = find_table(context, s.name.schema, s.name.name);
+  if (!view || !view->materialized)
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     "\"" + s.name.name + "\" is not a materialized view");
+  if (!s.concurrently) return view;
+  if (!view->populated)
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     "CONCURRENTLY cannot be used when the materialized view is not populated");
+  if (!s.with_data)
+    return ddl_error(sqlstate::kSyntaxError,
+                     "CONCURRENTLY and WITH NO DATA options cannot be used together");
+  for (const IndexDescriptor& i : view->indexes)
+    if (i.oid != 0 && i.unique && !i.has_expressions() && i.state == SchemaState::kPublic)
+      return view;
+  return failed_precondition("cannot refresh materialized view \"" +
+                             materialized_name(*context.catalog, *view) + "\" concurrently")
+      .with_hint(
+          "Create a unique index with no WHERE clause on one or more columns of the materialized "
+          "view.");
+}
+
+// The INSERT that fills the view; see AnalyzeContext::new_table.
+Result<std::unique_ptr<Query>> refresh_insert(const TableDescriptor& view,
+                                              AnalyzeContext& context) {
+  const std::string name = materialized_name(*context.catalog, view);
+  ASSIGN_OR_RETURN(const ParsedStatement parsed,
+                   parse_one("INSERT INTO " + name + " TABLE " + name, nullptr));
+  context.new_table = view.oid;
+  context.role = view.ownership.owner;
+  context.variables = nullptr;
+  return analyze(parsed, context);
+}
+
+// Removes the rows and their index entries.
+Task<Status> remove_all_entries(txn::Transaction* txn, TableId storage) {
+  for (KeySpan rest = KeySpan::prefix(range::keys::table_prefix(storage)); !rest.empty();) {
+    txn::ScanOptions options;
+    options.span = rest;
+    options.check = true;  // against another refresh or an index build
+    CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->scan(std::move(options), &rest));
+    for (size_t i = 0; i < found.size(); ++i)
+      CO_RETURN_IF_ERROR(txn->remove(found.key(i), found.ts(i)));
+    CO_RETURN_IF_ERROR(co_await txn->relieve());
+  }
+  co_return Status();
+}
+
+}  // namespace
+
+Task<Status> SessionImpl::materialize(const Ddl* d, Invocation r) {
+  const auto* refresh = std::get_if<RefreshView>(d);
+  const auto* create = std::get_if<CreateView>(d);
+  if (refresh != nullptr) CO_RETURN_IF_ERROR(view_to_refresh(analyze_context(), *refresh).status());
+  // By itself it reads one snapshot, so that writers of its tables can't make it fail.
+  if (r.commits && !in_block() && txn_ == nullptr)
+    modes_.isolation = range::Isolation::kReadCommitted;
+  if (block_ == Block::kNone) block_ = Block::kImplicit;
+  Task<Status> empty =
+      refresh != nullptr && refresh->concurrently ? empty_concurrently(d) : ddl_in_block(d);
+  CO_RETURN_IF_ERROR(co_await empty);
+  const std::vector<Status> notices = std::exchange(ddl_context_.notices, {});
+  for (const Status& n : notices) notice(r.sink, "NOTICE", n);
+  std::string tag(r.statement->tag);
+  // A notice tells that the view was there before.
+  if (create != nullptr ? create->with_data && notices.empty() : refresh->with_data) {
+    const ObjectName* name = create != nullptr ? &create->name : &refresh->name;
+    CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await fill_materialized_view(name));
+    if (create != nullptr) tag = "SELECT " + std::to_string(rows);
+  }
+  co_return co_await finish(r, std::move(tag));
+}
+
+Task<Status> SessionImpl::empty_concurrently(const Ddl* d) {
+  TablePtr view;
+  for (;;) {
+    CO_RETURN_IF_ERROR(authorize_ddl(static_cast<const CatalogData&>(*catalog_), ddl_context_, *d));
+    AnalyzeContext context = analyze_context();
+    CO_ASSIGN_OR_RETURN(view, view_to_refresh(context, std::get<RefreshView>(*d)));
+    CO_RETURN_IF_ERROR(refresh_insert(*view, context).status());
+    std::vector<Oid> held = context.used_tables;
+    std::erase_if(held, [&](Oid oid) {
+      const TablePtr t = catalog_->table(oid);
+      return !t || t->offline_until <= node_.client.now() ||
+             std::ranges::count(ddl_context_.offline, oid) > 0;
+    });
+    if (held.empty()) break;
+    if (statements_in_txn_ > 0)
+      co_return aborted("could not serialize access due to a concurrent schema change");
+    context.catalog = nullptr;
+    drop_catalog();
+    CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(held), cancel_.token()));
+    CO_RETURN_IF_ERROR(co_await need_catalog());
+  }
+  CO_RETURN_IF_ERROR(co_await need_txn());
+  const CachedStatement writes;
+  CO_RETURN_IF_ERROR(co_await settle_portals(writes));
+  begin_statement();
+  CO_RETURN_IF_ERROR(co_await catalog_store::lock_table(
+      txn_.get(), view->oid, txn::LockMode::kExclusive, txn::WaitPolicy::kBlock));
+  begin_statement();
+  co_return co_await remove_all_entries(txn_.get(), view->storage);
+}
+
+// The query runs as the view's owner, and leaves no setting changed.
+Task<Result<uint64_t>> SessionImpl::fill_materialized_view(const ObjectName* name) {
+  AnalyzeContext context = analyze_context();
+  const TablePtr view = find_table(context, name->schema, name->name);
+  const SessionRoles::Switch as_owner(world_.roles, view->ownership.owner);
+  const size_t mark = settings_.mark();
+  const DeferredChecks::Mark deferred = deferred_.mark();
+  CO_ASSIGN_OR_RETURN(const auto insert, refresh_insert(*view, context));
+  context.catalog = nullptr;
+  const std::span<const Datum> no_params;
+  Result<uint64_t> rows = co_await insert_rows(insert.get(), no_params);
+  settings_.rollback_to(mark);
+  // It would run at COMMIT with the rights of the caller.
+  if (rows.ok() && deferred_.has_triggers(deferred.checks))
+    co_return denied("cannot fire deferred trigger within security-restricted operation");
+  co_return rows;
+}
+
+}  // namespace quorate::sql
