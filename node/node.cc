@@ -29,6 +29,16 @@ runtime::Task<void> drop_orphans(runtime::Env* env, sql::CatalogManager* catalog
   }
 }
 
+runtime::Task<void> resume_builds(runtime::Env* env, sql::CatalogManager* catalog) {
+  for (;;) {
+    Status slept = co_await runtime::sleep_for(*env->executor, kOrphanInterval);
+    if (!slept.ok()) co_return;
+    Status done = co_await runtime::contained(env, "resuming index builds",
+                                              sql::resume_index_builds(catalog));
+    if (!done.ok()) env->log.debug("index builds: {}", done.message());
+  }
+}
+
 runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
                                                                   sql::NodeServices* services,
                                                                   sql::SessionOptions options) {
@@ -120,6 +130,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
         std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
   scope_.spawn(collect_garbage());
   scope_.spawn(drop_orphans(&env_, catalog_.get()));
+  scope_.spawn(resume_builds(&env_, catalog_.get()));
   co_return Status();
 }
 

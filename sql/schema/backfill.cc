@@ -19,6 +19,8 @@ namespace {
 constexpr uint64_t kChunkRows = 500;
 // Chunks of an online backfill that are loaded in one transaction.
 constexpr int kPieceChunks = 32;
+// Rows between two records of an index build's progress.
+constexpr uint64_t kCheckpointRows = 8000;
 // Between two chunks of rows that nobody waits to be gone.
 constexpr runtime::Duration kGarbagePause = std::chrono::milliseconds(2);
 
@@ -70,7 +72,7 @@ class Backfiller {
     std::vector<Entry> entries;
     std::vector<Reference> references;
     std::vector<Datum> row(std::max(from_->row_width(), to_->row_width()));
-    for (size_t i = 0; i < rows->size(); ++i) {
+    for (size_t i = skips_a_row_ ? 1 : 0; i < rows->size(); ++i) {
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
       CO_RETURN_IF_ERROR(prove(row));
@@ -107,6 +109,25 @@ class Backfiller {
   using Position = std::pair<KeySpan, uint64_t>;
   Position position() const { return {rest_, done_}; }
   void go_back(const Position& to) { std::tie(rest_, done_) = to; }
+  void resume(const PlantedBugs& planted) {
+    const IndexBuild* build = job_->build;
+    if (build == nullptr || build->resumed == 0) return;
+    MARK("sql: an index build is resumed");
+    // Not if the table has got other storage since.
+    if (build->next >= rest_.start && build->next < rest_.end) {
+      rest_.start = build->next;
+      done_ = build->rows;
+    }
+    skips_a_row_ = planted.resume_skips_rows;
+  }
+  // When all before the position has committed. A lost record only costs work.
+  Task<void> checkpoint(txn::Client* client) {
+    IndexBuild* build = job_->build;
+    if (build == nullptr || finished() || done_ < build->rows + kCheckpointRows) co_return;
+    build->rows = done_;
+    build->next = rest_.start;
+    (void)co_await update_index_build(client, build, build->resumed);
+  }
   uint64_t rows() const { return done_; }
   // Whether a chunk that is run again may write something else.
   bool repeatable() const { return job_->computed.empty(); }
@@ -325,6 +346,7 @@ class Backfiller {
   KeySpan rest_;
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;
+  bool skips_a_row_ = false;           // a planted bug
   mutable EvalContext plain_context_;  // where nothing is asked of a session
 };
 
@@ -367,6 +389,7 @@ Task<void> load_while_undisturbed(Backfiller* work, txn::Client* client,
       co_await txn->rollback();
       co_return;
     }
+    co_await work->checkpoint(client);
   }
 }
 
@@ -391,6 +414,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
                                     txn::Client* client, runtime::CancelToken cancel) {
   CHECK((txn == nullptr) != (client == nullptr));
   Backfiller work(std::move(job));
+  if (client != nullptr) work.resume(client->planted);
   if (client != nullptr && work.repeatable())
     co_await load_while_undisturbed(&work, client, cancel);
   while (!work.finished()) {
@@ -404,6 +428,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
     Status s = co_await own_chunk(&work, client, &rest);
     if (s.ok()) {
       work.advance(std::move(rest));
+      co_await work.checkpoint(client);
       continue;
     }
     // An ambiguous commit may have happened: what it wrote is recognized when it is written again.

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "runtime/cancel.h"
+#include "sql/catalog/index_build.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/eval/expr_eval.h"
 #include "sql/plan/table_expressions.h"
@@ -39,6 +40,8 @@ struct BackfillJob {
   std::function<runtime::Task<Status>()> await_missing;  // see ExecContext
   // Foreign keys of `to` to be proved (23503), with the tables they refer to.
   std::vector<std::pair<ForeignKeyDescriptor, TablePtr>> foreign_keys;
+  // Of an online index build: where to begin, and where progress is recorded.
+  IndexBuild* build = nullptr;
 };
 
 // Exactly one of `txn` and `client` is set. Gives the number of rows.

@@ -244,25 +244,15 @@ Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaStat
     IndexDescriptor* i = index_of(t, index);
     if (i == nullptr)
       return ddl_error(sqlstate::kUndefinedObject, "the index was dropped during CREATE INDEX");
-    i->state = state;
+    if (i->state != SchemaState::kPublic) i->state = state;
+    if (state == SchemaState::kPublic) RETURN_IF_ERROR(remove_index_build(w.txn(), index));
     return w.put(std::move(t));
   };
   co_return co_await publish(c, step);
 }
 
-Task<Status> remove_index(DdlContext* c, Oid table, Oid index) {
-  Step step = [table, index](CatalogWriter& w) -> Status {
-    TablePtr old = w.data().table(table);
-    if (!old) return {};
-    TableDescriptor t = *old;
-    std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == index; });
-    return w.put(std::move(t));
-  };
-  auto version = co_await publish(c, step);
-  co_return version.status();
-}
-
-Task<Status> fill_index(DdlContext* c, Oid table, Oid index) {
+Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
+  const Oid table = build->table, index = build->index;
   auto job = std::make_shared<BackfillJob>();
   {
     CatalogPtr now = c->manager->snapshot();
@@ -274,25 +264,12 @@ Task<Status> fill_index(DdlContext* c, Oid table, Oid index) {
   }
   if (!job->from) co_return unavailable("the schema lease has expired");
   job->to = job->from;
+  job->build = build;
   job->eval = c->eval;
   for (size_t i = 0; i < job->to->indexes.size(); ++i)
     if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
   auto rows = co_await run_backfill(job, nullptr, &c->manager->client(), c->cancel);
   co_return rows.status();
-}
-
-Task<Status> advance_index(DdlContext* c, Oid table, Oid index, uint64_t version) {
-  const PlantedBugs planted = c->manager->client().planted;
-  CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(version, c->cancel));
-  if (!planted.index_without_write_only) {
-    auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
-    if (!writing.ok()) co_return writing.status();
-    if (!planted.backfill_too_early)
-      CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(*writing, c->cancel));
-  }
-  CO_RETURN_IF_ERROR(co_await fill_index(c, table, index));
-  auto open = co_await set_state(c, table, index, SchemaState::kPublic);
-  co_return open.status();
 }
 
 // Adds the index to the descriptor; 0 in *index where IF NOT EXISTS found one.
@@ -316,17 +293,24 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
 }
 
 Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
-  Oid table = 0, index = 0;
-  Step step = [&table, &index, s, c](CatalogWriter& w) {
-    return begin_index(w, *c, *s, SchemaState::kDeleteOnly, &table, &index);
+  IndexBuild build;
+  build.role = c->session_role;
+  build.concurrently = s->concurrently;
+  build.started = c->manager->client().now();
+  build.node = c->manager->node();
+  build.pid = c->pid;
+  Step step = [&build, s, c](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(begin_index(w, *c, *s, SchemaState::kDeleteOnly, &build.table, &build.index));
+    return build.index != 0 ? put_index_build(w.txn(), build) : Status();
   };
   auto version = co_await publish(c, step);
-  if (!version.ok()) co_return version.status();
-  if (index == 0) co_return Status();
+  const std::pair<Oid, Timestamp> debt = owed_build(build);
+  if (!version.ok() && build.index != 0) c->manager->owe(debt.first, debt.second);
+  if (!version.ok() || build.index == 0) co_return version.status();
   Status done;
   std::exception_ptr defect;
   try {
-    done = co_await advance_index(c, table, index, *version);
+    done = co_await advance_index(c, &build);
   } catch (...) {
     defect = std::current_exception();
   }
@@ -335,8 +319,8 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   // Undone also when it was cancelled.
   c->cancel = {};
   c->fence = nullptr;
-  Status undone = co_await remove_index(c, table, index);
-  (void)undone;  // the first error is the one to tell
+  Status undone = co_await undo_index(c, &build);
+  if (!undone.ok()) c->manager->owe(debt.first, debt.second);
   if (defect != nullptr) std::rethrow_exception(defect);
   co_return done;
 }
@@ -612,6 +596,32 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
 Task<Status> publish_change(DdlContext* c, Step step) {
   auto version = co_await publish(c, step);
   co_return version.status();
+}
+
+Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
+  const Oid table = build->table, index = build->index;
+  const PlantedBugs planted = c->manager->client().planted;
+  const uint64_t version = c->manager->last_known()->version();
+  CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(version, c->cancel));
+  if (!planted.index_without_write_only) {
+    auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
+    if (!writing.ok()) co_return writing.status();
+    if (!planted.backfill_too_early)
+      CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(*writing, c->cancel));
+  }
+  CO_RETURN_IF_ERROR(co_await fill_index(c, build));
+  auto open = co_await set_state(c, table, index, SchemaState::kPublic);
+  co_return open.status();
+}
+
+Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
+  return publish_change(c, [build](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(remove_index_build(w.txn(), build->index));
+    if (build->unfinished_in(w.data()) == nullptr) return {};
+    TableDescriptor t = *w.data().table(build->table);
+    std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == build->index; });
+    return w.put(std::move(t));
+  });
 }
 
 Task<Status> finish_block(DdlContext* c) {

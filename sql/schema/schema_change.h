@@ -4,7 +4,8 @@
 // its own:
 //
 //   CREATE INDEX          delete-only -> write-only -> backfill in chunks -> public, each step
-//                         published and waited for, while writes go on
+//                         published and waited for, while writes go on. Another node finishes
+//                         it if its own dies
 //   what needs the table  the table is taken offline (TableDescriptor::offline_until), leases on
 //                         older versions drain, then it is changed: TRUNCATE, keys and constraints
 //                         on filled tables, DROP COLUMN
@@ -33,6 +34,7 @@ struct DdlContext {
   std::string database_name;
   std::vector<std::string> search_path;
   std::string user;
+  int32_t pid = 0;
   Oid role = kPostgresRole, session_role = kPostgresRole;
   // The name and value to store for a setting; without values, its current one.
   std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
@@ -77,6 +79,9 @@ void abandon(const DdlContext& context);
 // this one and owes them, or held them in an earlier life; that life's last commit may come to be
 // long after this one began. Called in the background by every node.
 runtime::Task<Status> free_abandoned(CatalogManager* manager);
+
+// Finishes index builds whose node is gone or has restarted, and removes those that failed here and could not be undone then. Called in the background by every node, one call at a time.
+runtime::Task<Status> resume_index_builds(CatalogManager* manager);
 
 // The keys at which ALTER TABLE ... SPLIT AT wants ranges to begin; the caller asks for the splits.
 Result<std::vector<Bytes>> split_keys(const SplitAt& split);

@@ -109,6 +109,12 @@ class SessionWorld final : public SessionFunctions,
   std::vector<CursorRow> cursors() const override { return list_cursors(); }
   std::vector<HbaRow> hba_rules() const override;
   runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const override;
+  runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
+    return list_index_builds(&node_.client, cancel);
+  }
+  double estimated_rows(const TableDescriptor& table) const override {
+    return node_.table_rows(table);
+  }
 
   // --- CatalogNames ---
   Result<Oid> resolve(Oid type, std::string_view name) const override;

@@ -427,6 +427,7 @@ void SessionImpl::fill_ddl_context() {
   ddl_context_.database_name = world_.database_name;
   ddl_context_.search_path = world_.search_path();
   ddl_context_.user = world_.user;
+  ddl_context_.pid = world_.pid;
   ddl_context_.role = world_.roles.current();
   ddl_context_.session_role = world_.roles.session();
   ddl_context_.check_setting = [this](const auto& name, const auto& values) {

@@ -1,6 +1,7 @@
 #include "sql/system/cluster_tables.h"
 
 #include "sql/system/access/access.h"
+#include "sql/system/jobs.h"
 #include "sql/system/key_text.h"
 #include "sql/system/session_lists.h"
 
@@ -126,9 +127,11 @@ runtime::Task<Status> fill_activity(ClusterInfo* info, SystemTableContext contex
 }  // namespace
 
 ClusterFill cluster_fill(std::string_view schema, std::string_view name) {
+  if (schema == "pg_catalog" && name == "pg_stat_progress_create_index") return fill_index_progress;
   if (schema == "quorate") {
     if (name == "ranges") return fill_ranges;
     if (name == "nodes") return fill_nodes;
+    if (name == "jobs") return fill_jobs;
     if (name == "versions") return fill_versions;
     if (name == "locks") return fill_locks;
     if (name == "replica_checksums") return fill_checksums;

@@ -11,6 +11,10 @@ constexpr Shape kQuorateShapes[] = {
     {13901, "nodes", 'v',
      "node_id int8, address text, sql_address text, version text, is_live bool, "
      "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text"},
+    {13935, "jobs", 'v',
+     "job_id oid, command text, database_name text, table_name text, index_name text, "
+     "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
+     "started_at timestamptz"},
     {13902, "locks", 'v',
      "range_id int8, table_name text, key text, transaction text, mode text, granted bool, "
      "since timestamptz"},

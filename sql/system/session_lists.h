@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "runtime/task.h"
+#include "sql/catalog/index_build.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -47,6 +48,8 @@ class SessionLists {
   virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const = 0;
+  virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
+  virtual double estimated_rows(const TableDescriptor& table) const = 0;
 };
 
 }  // namespace quorate::sql
