@@ -12,13 +12,13 @@ namespace {
 
 constexpr TableId kHeadTable{1}, kDescriptorTable{2}, kLeaseTable{3}, kSequenceTable{4},
     kGarbageTable{5}, kStatusTable{6}, kLockTable{7};
-constexpr IndexId kOnlyIndex{1}, kChangesIndex{2};
+constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kHoldersIndex{2};
 
 // Frozen: on disk.
 enum class DescriptorKind : char { kDatabase = 'd', kSchema = 'n', kTable = 'r', kSequence = 'S' };
 
-Bytes oid_key(TableId table, Oid oid) {
-  Bytes key = range::keys::index_prefix(table, kOnlyIndex);
+Bytes oid_key(TableId table, Oid oid, IndexId index = kOnlyIndex) {
+  Bytes key = range::keys::index_prefix(table, index);
   put_ordered_u32(oid, key);
   return key;
 }
@@ -54,6 +54,7 @@ Bytes changes_key() { return range::keys::index_prefix(kHeadTable, kChangesIndex
 Bytes descriptor_key(Oid oid) { return oid_key(kDescriptorTable, oid); }
 Bytes lease_key(NodeId node) { return wide_key(kLeaseTable, node.value); }
 Bytes sequence_key(Oid oid) { return oid_key(kSequenceTable, oid); }
+Bytes sequence_holders_key(Oid oid) { return oid_key(kSequenceTable, oid, kHoldersIndex); }
 Bytes garbage_key(TableId table) { return wide_key(kGarbageTable, table.value); }
 Bytes status_key(uint64_t xid) { return wide_key(kStatusTable, xid); }
 KeySpan statuses_below(uint64_t xid) {

@@ -5,6 +5,7 @@
 //   table 2   key: oid, 4 bytes           value: kind byte, then the encoded descriptor
 //   table 3   key: node id, 8 bytes       value: NodeLease
 //   table 4   key: sequence's oid         value: SequenceState
+//             index 2, the same key       value: SequenceHolders
 //   table 5   key: table id, 8 bytes      value: empty; the table's rows are to be removed
 //   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/session/txn_status.h
 //   table 7   key: table's oid, no row    its key is locked by LOCK TABLE
@@ -56,6 +57,18 @@ struct SequenceState {
   }
 };
 
+// Who may hold blocks of a sequence (sql/session/sequences.h).
+struct SequenceHolders {
+  uint8_t format = 1;
+  Timestamp epoch;            // when the sequence was last set: older blocks are void
+  std::vector<NodeId> nodes;  // that have taken a block since
+  Timestamp contested;        // when blocks of another node were last made void
+  template <class A>
+  void serialize(A& a) {
+    a(format, epoch, nodes, contested);
+  }
+};
+
 enum class TxnOutcome : char { kCommitted = 'c', kAborted = 'a' };
 
 namespace catalog_store {
@@ -65,6 +78,7 @@ Bytes changes_key();
 Bytes descriptor_key(Oid oid);
 Bytes lease_key(NodeId node);
 Bytes sequence_key(Oid oid);
+Bytes sequence_holders_key(Oid oid);
 Bytes garbage_key(TableId table);
 Bytes status_key(uint64_t xid);
 // Of all transactions with a number below `xid`.

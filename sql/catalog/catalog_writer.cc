@@ -192,9 +192,30 @@ Status CatalogWriter::put(const ObjectDescriptor& d) {
   return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
 }
 
+Status CatalogWriter::restart(SequenceDescriptor d, int64_t next) {
+  SequenceState state;
+  state.last_value = next;
+  SequenceHolders holders;
+  holders.epoch = client_.now();
+  RETURN_IF_ERROR(txn_->put(catalog_store::sequence_key(d.oid), encode(state), range::kAllColumns,
+                            std::nullopt));
+  RETURN_IF_ERROR(txn_->put(catalog_store::sequence_holders_key(d.oid), encode(holders),
+                            range::kAllColumns, std::nullopt));
+  RETURN_IF_ERROR(put(std::move(d)));
+  changes_.back().restarts = true;
+  return {};
+}
+
+bool CatalogWriter::has_restarted(Oid sequence) const {
+  return std::ranges::any_of(changes_,
+                             [&](const Change& c) { return c.restarts && c.oid == sequence; });
+}
+
 Status CatalogWriter::remove(Oid oid) {
   CHECK(begun_);
   RETURN_IF_ERROR(txn_->remove(catalog_store::descriptor_key(oid), base(oid)));
+  if (data_->sequence(oid))
+    RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_holders_key(oid), std::nullopt));
   changes_.push_back({oid, {}});
   data_->remove(oid);
   published_.reset();

@@ -48,6 +48,9 @@ class CatalogWriter {
   Status put(DatabaseDescriptor d);
   Status put(const ObjectDescriptor& d);
   Status remove(Oid oid);
+  // Puts the descriptor, makes `next` the next value, and voids the blocks of all nodes.
+  Status restart(SequenceDescriptor d, int64_t next);
+  bool has_restarted(Oid sequence) const;
   Status seal();
   // Whether the table or sequence was made by this transaction: nobody else can know it.
   bool is_own(Oid oid) const;
@@ -65,6 +68,7 @@ class CatalogWriter {
   struct Change {
     Oid oid;
     Bytes descriptor;  // empty: removed
+    bool restarts = false;
   };
   runtime::Task<Status> load();
   Status replay();

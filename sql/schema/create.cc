@@ -493,8 +493,9 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
     d.owner_table = t->oid;
     d.owner_column = column->id;
   }
-  if (o.restart || o.restart_at_start)
-    RETURN_IF_ERROR(put_state(w, d.oid, o.restart.value_or(d.start), false));
+  if (o.restart || o.restart_at_start) return w.restart(d, o.restart.value_or(d.start));
+  o.restart = c.sequence_value;  // PostgreSQL's messages call the current value so
+  RETURN_IF_ERROR(describe_sequence(o, old->type));
   return w.put(std::move(d));
 }
 

@@ -214,11 +214,7 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;
     for (const auto& q : w.data().sequences(c.database)) {
-      if (q->owner_table != oid) continue;
-      SequenceState state;
-      state.last_value = q->start;
-      RETURN_IF_ERROR(w.txn()->put(catalog_store::sequence_key(q->oid), encode(state),
-                                   range::kAllColumns, std::nullopt));
+      if (q->owner_table == oid) RETURN_IF_ERROR(w.restart(*q, q->start));
     }
   }
   return {};

@@ -528,8 +528,8 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       const bool takes_away =
           (view != nullptr && view->replace) || std::holds_alternative<AccessChange>(*ddl) ||
           std::holds_alternative<ChangeExtension>(*ddl) ||
-          std::holds_alternative<CreateType>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
-          std::holds_alternative<DropObjects>(*ddl) ||
+          std::holds_alternative<AlterSequence>(*ddl) || std::holds_alternative<CreateType>(*ddl) ||
+          std::holds_alternative<AlterType>(*ddl) || std::holds_alternative<DropObjects>(*ddl) ||
           std::holds_alternative<RoutineChange>(*ddl) || std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }

@@ -35,6 +35,7 @@ struct DdlContext {
   std::vector<std::string> search_path;
   std::string user;
   int32_t pid = 0;
+  std::optional<int64_t> sequence_value;  // ALTER SEQUENCE: the current one
   Oid role = kPostgresRole, session_role = kPostgresRole;
   // The name and value to store for a setting; without values, its current one.
   std::function<Result<std::pair<std::string, std::string>>(const std::string& name,

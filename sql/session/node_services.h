@@ -45,7 +45,7 @@ struct NodeServices {
         memory(first != nullptr ? first->memory
                                 : own_memory.emplace(space.memory, client.env().metrics)),
         directory(first != nullptr ? first->directory : SessionDirectory()),
-        sequences(client, first != nullptr ? &first->sequences : nullptr),
+        sequences(client, catalog.node(), first != nullptr ? &first->sequences : nullptr),
         advisory_locks(client, catalog.node()) {
     runtime::Env& env = client.env();
     runtime::TemporarySpace* disk = space.files;

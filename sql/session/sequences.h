@@ -6,6 +6,8 @@
 // quiet has one value (or the sequence's CACHE), so that small use counts 1, 2, 3 as in PostgreSQL;
 // each further block within a second is twice as long, up to kBlockMax. A node that stops leaves a
 // gap; values of different nodes interleave by blocks.
+//
+// setval() and RESTART begin a new epoch (SequenceHolders). A node reads the epoch again before it uses a block that it last confirmed kBlockTrust ago, or under an older catalog. So setval() waits that long where another node may hold a block, and a schema change need not wait.
 #pragma once
 
 #include <map>
@@ -25,29 +27,27 @@ Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* sta
 class SequenceCache {
  public:
   static constexpr int64_t kBlockMax = 256;
+  static constexpr runtime::Duration kBlockTrust = std::chrono::milliseconds(250);
 
   // `first`: that of another reactor of the node, whose blocks this one uses too.
-  explicit SequenceCache(txn::Client& client, SequenceCache* first = nullptr)
+  SequenceCache(txn::Client& client, NodeId node, SequenceCache* first = nullptr)
       : client_(client),
+        node_(node),
         blocks_(first != nullptr ? first->blocks_ : std::make_shared<Guarded<Blocks>>()) {}
   SequenceCache(const SequenceCache&) = delete;
 
-  // The next reserved value; nullopt: take a block first.
-  std::optional<int64_t> next(const SequenceDescriptor& sequence);
+  // The next reserved value; nullopt: call take().
+  std::optional<int64_t> next(const SequenceDescriptor& sequence, uint64_t catalog_version);
   // 2200H where the sequence has come to its end. kNotFound: it has no row (its transaction has
   // not committed).
-  runtime::Task<Status> take_block(SequencePtr sequence);
+  runtime::Task<Result<int64_t>> take(SequencePtr sequence, uint64_t catalog_version);
   runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called);
   // The sequence as a table shows it: no node has handed out a later value. `within`: the
   // transaction that made the sequence, or null.
   runtime::Task<Result<SequenceState>> state(SequencePtr sequence, txn::Transaction* within,
                                              runtime::CancelToken cancel);
-  // After ALTER SEQUENCE, TRUNCATE ... RESTART and the like on this node.
-  void forget_all() {
-    const auto blocks = blocks_->lock();
-    blocks->of.clear();
-    ++blocks->forgotten;
-  }
+  // Drops this node's block. That leaves no gap if it was the last one taken.
+  runtime::Task<Status> give_back(SequencePtr sequence);
 
   // The same within the transaction that made the sequence: no block, no other node. `state`: the
   // row as the transaction last wrote it, or empty, then it is read; afterwards as written now.
@@ -62,15 +62,31 @@ class SequenceCache {
     int64_t left = 0;    // values
     int64_t length = 0;  // of the last block
     runtime::Instant taken;
-    uint64_t number = 0;  // how many of the sequence came before it
+    uint64_t number = 0;  // of Blocks::taken
+    int64_t increment = 0;
+    Timestamp epoch;
+    runtime::Instant confirmed;    // the epoch still held after this
+    uint64_t catalog_version = 0;  // and after this was published
+
+    bool usable(const SequenceDescriptor& s) const {
+      return left > 0 && increment == s.increment && next >= s.min && next <= s.max;
+    }
+    int64_t pop() { return --left > 0 ? std::exchange(next, next + increment) : next; }
   };
   struct Blocks {
     std::map<Oid, Block> of;
     uint64_t forgotten = 0;  // how often blocks were
+    uint64_t taken = 0;
   };
+  // The next value of the present block, if its epoch still holds.
+  runtime::Task<Result<std::optional<int64_t>>> confirm(SequencePtr sequence,
+                                                        uint64_t catalog_version);
+  runtime::Task<Status> set_once(SequencePtr sequence, int64_t value, bool is_called,
+                                 bool* contested);
   runtime::Task<Status> take_once(SequencePtr sequence, int64_t wanted, Block* out);
 
   txn::Client& client_;
+  const NodeId node_;
   const std::shared_ptr<Guarded<Blocks>> blocks_;
 };
 

@@ -114,7 +114,7 @@ Result<int64_t> SessionWorld::next_value(Oid oid) {
     v = wanted_->value;
     wanted_.reset();
   } else if (!is_own(oid)) {
-    v = node_.sequences.next(*s);
+    v = node_.sequences.next(*s, catalog->version());
   }
   if (!v) {
     wanted_ = Wanted{.sequence = s};
@@ -169,6 +169,16 @@ runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call
   if (by_function) co_return state.is_called ? last : Datum::null();
   std::vector<Datum> fields{last, Datum::of_int(state.is_called)};
   co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
+}
+
+runtime::Task<Result<int64_t>> SessionWorld::settle_sequence(SequencePtr s) {
+  txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
+  if (within != nullptr)
+    within->begin_statement();
+  else
+    (void)co_await node_.sequences.give_back(s);  // a failure leaves a gap
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
+  co_return state.last_value;
 }
 
 Status SessionWorld::transfer_lease(int64_t range, int64_t node) {
@@ -313,7 +323,11 @@ runtime::Task<Status> SessionWorld::await_missing() {
     wanted_ = std::move(w);
     co_return Status();
   }
-  co_return co_await node_.sequences.take_block(w.sequence);
+  const uint64_t version = present()->version();
+  CO_ASSIGN_OR_RETURN(w.value, co_await node_.sequences.take(w.sequence, version));
+  w.done = true;
+  wanted_ = std::move(w);
+  co_return Status();
 }
 
 // --- settings ---

@@ -36,7 +36,7 @@ class SessionWorld final : public SessionFunctions,
   Oid database = 0;
   int32_t pid = 0;
   CatalogPtr catalog;  // of the running transaction; null: none
-  // Sequences that the open transaction has made are used inside it.
+  // Sequences that the open transaction has made or restarted are used inside it.
   CatalogWriter* writer = nullptr;
   // The session's open transaction, where it has one.
   const std::unique_ptr<txn::Transaction>* txn = nullptr;
@@ -72,6 +72,8 @@ class SessionWorld final : public SessionFunctions,
   Status record_commit();
   // Gets what the last kUnavailable was about.
   runtime::Task<Status> await_missing();
+  // Before ALTER SEQUENCE: gives unused values back, and tells the last one.
+  runtime::Task<Result<int64_t>> settle_sequence(SequencePtr s);
   void discard_sequences() {
     current_.clear();
     last_.reset();
@@ -153,7 +155,9 @@ class SessionWorld final : public SessionFunctions,
   runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);
   runtime::Task<Result<Datum>> sequence_call(AwaitedCalls::Call call);
   Result<SequencePtr> sequence(Oid oid) const;
-  bool is_own(Oid oid) const { return writer != nullptr && writer->is_own(oid); }
+  bool is_own(Oid oid) const {
+    return writer != nullptr && (writer->is_own(oid) || writer->has_restarted(oid));
+  }
   void note(Oid sequence, int64_t value);
   CatalogReader reader() const;
 

@@ -155,7 +155,6 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     writer_.reset();
     world_.writer = nullptr;
     world_.forget_own();
-    node_.sequences.forget_all();
     Status s;
     if (committed)
       s = co_await finish_block(&ddl_context_);

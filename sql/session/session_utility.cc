@@ -428,6 +428,7 @@ void SessionImpl::fill_ddl_context() {
   ddl_context_.search_path = world_.search_path();
   ddl_context_.user = world_.user;
   ddl_context_.pid = world_.pid;
+  ddl_context_.sequence_value.reset();
   ddl_context_.role = world_.roles.current();
   ddl_context_.session_role = world_.roles.session();
   ddl_context_.check_setting = [this](const auto& name, const auto& values) {
@@ -460,6 +461,12 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   const auto* view = std::get_if<CreateView>(d);
   if ((view != nullptr && view->materialized) || std::holds_alternative<RefreshView>(*d))
     co_return co_await materialize(d, r);
+  if (const auto* alter = std::get_if<AlterSequence>(d)) {
+    if (const SequencePtr q =
+            find_sequence(analyze_context(), alter->name.schema, alter->name.name)) {
+      CO_ASSIGN_OR_RETURN(ddl_context_.sequence_value, co_await world_.settle_sequence(q));
+    }
+  }
   // The functions of an index run as the table's owner, and leave no setting changed.
   std::optional<SessionRoles::Switch> as_owner;
   const size_t settings_mark = settings_.mark();
@@ -474,7 +481,6 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     note_temporary_schema();
     ddl_context_.fence = nullptr;
     world_.locks.end_commit(s);
-    if (!std::holds_alternative<RoutineChange>(*d)) node_.sequences.forget_all();
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
     if (triggered.empty())
@@ -521,6 +527,10 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
     drop_catalog();
     Status s = co_await execute_ddl_in(d, writer_.get(), &ddl_context_);
     if (ddl_context_.offline_until) deadline_ = std::min(deadline_, ddl_context_.offline_until);
+    // These may have restarted a sequence.
+    if (std::holds_alternative<AlterSequence>(*d) || std::holds_alternative<Truncate>(*d) ||
+        std::holds_alternative<AlterTable>(*d))
+      world_.forget_own();
     if (s.ok()) break;
     // Taking a table offline changes the catalog under the transaction's snapshot: where it has
     // done nothing yet, it begins again.

@@ -32,7 +32,7 @@ function define(moods) {
   show((await schema.showIndex('books')).map((index) => index.definition));
   show(await schema.getForeignKeyReferencesForTable('books'));
   const [added, created] = await Author.findOrCreate({ where: { name: 'b' } });
-  show(added.name, created, added.id > 3); // a schema change can leave a gap in a sequence, depending on timing
+  show(added.name, created, added.id === 4);
   await Author.findOrCreate({ where: { name: 'c' }, defaults: { id: 1 } }).catch((error) => show(error.name));
   await db.drop({});
   await schema.dropAllEnums();
