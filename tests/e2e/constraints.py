@@ -2,7 +2,7 @@
 import random
 import sys
 import threading
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import psycopg2
 
@@ -44,6 +44,45 @@ def no_orphans():
     assert rows(main, "SELECT * FROM child WHERE parent NOT IN (SELECT id FROM parent)") == []
 
 
+def no_duplicates():
+    """Two transactions add the same value of a deferrable key: exactly one of them succeeds."""
+    main.execute("CREATE TABLE seat (n int PRIMARY KEY INITIALLY DEFERRED)")
+    cases = [(level, early, count) for level in LEVELS for early in (False, True) for count in (1, 300)]
+    for key, (level, early, count) in enumerate(cases):
+        sql = f"BEGIN ISOLATION LEVEL {level}; INSERT INTO seat SELECT {key * 1000} + generate_series(1, {count});"
+        alive = [c for c in others if attempt(c, sql + ("SET CONSTRAINTS ALL IMMEDIATE" if early else ""))]
+        assert sum(attempt(c, "COMMIT") for c in alive) == 1, (level, early, count)
+    assert rows(main, "SELECT n FROM seat GROUP BY n HAVING count(*) > 1") == []
+
+
+def blocks_become_void():
+    """A node that holds a block of a sequence stops using it when another node sets the sequence."""
+    main.execute("CREATE TABLE item (id serial)")
+    for sql, expected in [("SELECT setval('item_id_seq', 5000)", 5001),
+                          ("ALTER SEQUENCE item_id_seq RESTART 9000", 9000),
+                          ("TRUNCATE item RESTART IDENTITY", 1)]:
+        others[0].execute("INSERT INTO item SELECT FROM generate_series(1, 20)")
+        main.execute(sql)
+        assert rows(others[0], "INSERT INTO item DEFAULT VALUES RETURNING id") == [(expected,)], sql
+
+
+def refreshes_are_atomic():
+    main.execute("CREATE MATERIALIZED VIEW draw AS SELECT random() r FROM generate_series(1, 50);"
+                 "CREATE UNIQUE INDEX ON draw (r)")
+
+    def refresh(cursor):
+        for how in ["CONCURRENTLY"] * 5 + ["", "CONCURRENTLY"]:
+            cursor.execute("SET lock_timeout = 0")
+            cursor.execute(f"REFRESH MATERIALIZED VIEW {how} draw")
+
+    with ThreadPoolExecutor() as pool:
+        running = [pool.submit(refresh, c) for c in others]
+        while wait(running, timeout=0.01).not_done:
+            assert rows(main, "SELECT count(*) FROM draw") == [(50,)]
+        for done in running:
+            done.result()
+
+
 def write_until(stop, cursor, seed):
     chance = random.Random(seed)
     while not stop.is_set():
@@ -82,3 +121,6 @@ def indexes_agree():
 main, *others = [connect(port) for port in sys.argv[1:]]
 no_orphans()
 indexes_agree()
+no_duplicates()
+blocks_become_void()
+refreshes_are_atomic()

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Deferred foreign keys and index builds beside concurrent writers at three nodes; which plans use such indexes.
+# Deferred keys, sequences, refreshes and index builds beside concurrent writers at three nodes; which plans use such indexes.
 set -u
 cd "$(dirname "$0")" && source ./cluster.bash
 /usr/bin/python3 -c 'import psycopg2' 2>/dev/null || { echo "skipped: no psycopg2 on this machine"; exit 77; }

@@ -94,3 +94,14 @@ INSERT INTO "Odd Name"."select" VALUES (true, 'NaN', 0.1, 'é', '\x00ff', '0044-
   '-1 mon 2 days', '00000000-0000-0000-0000-000000000001', '{"a":  1}', '[1.50, null]', '{{a,"b c"},{NULL,""}}');
 INSERT INTO a_tasting (verdict, liked) VALUES (('medium', 90, (1, 'A "B"', NULL)), 'dry');
 INSERT INTO label VALUES (uuid_nil(), '{"a": 1.0}', '$.a ? (@ > 0)');
+
+CREATE UNLOGGED TABLE shelf (rack int, place int, id serial UNIQUE WITH (fillfactor = 80), note text, UNIQUE (rack, place),
+  PRIMARY KEY (place) INITIALLY DEFERRED) WITH (fillfactor = 70, autovacuum_enabled = off);
+ALTER TABLE shelf ADD FOREIGN KEY (rack, id) REFERENCES shelf (rack, place) MATCH FULL ON DELETE SET NULL (rack), CLUSTER ON shelf_id_key,
+  REPLICA IDENTITY FULL, ALTER note SET STORAGE MAIN, ALTER note SET STATISTICS 10, ALTER note SET (n_distinct = 5);
+CREATE VIEW low_shelf WITH (security_barrier) AS SELECT rack, place FROM shelf WHERE place < 3;
+ALTER VIEW low_shelf ALTER rack SET DEFAULT 1;
+CREATE MATERIALIZED VIEW sold AS SELECT count(*) AS n FROM sale;
+CREATE UNIQUE INDEX ON sold (n) WITH (fillfactor = 60);
+CREATE MATERIALIZED VIEW a_sold AS SELECT n FROM sold;
+CREATE MATERIALIZED VIEW unsold AS SELECT n FROM sold WITH NO DATA;

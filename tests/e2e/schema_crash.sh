@@ -1,6 +1,6 @@
 #!/bin/bash
-# A node dies in the middle of a schema change: others have the table back soon, and so has the node that comes again; what
-# the change left can be removed and made anew.
+# A node dies in the middle of a schema change: others have the table back soon, and so has the node that comes again; another
+# node finishes an index.
 set -u
 cd "$(dirname "$0")" && source ./cluster.bash
 trap cluster_remove EXIT
@@ -32,14 +32,21 @@ wait_sql 2
 free_within 2 40 "a node that comes back does not give back what its change held"
 expect "$(sql 1 "ALTER TABLE t ADD COLUMN d int DEFAULT 3" && sql 3 "SELECT sum(d) FROM t")" 300000 "the next change"
 
-# An index that was being made stays behind as INVALID, as one made CONCURRENTLY does in PostgreSQL.
-sql 2 "CREATE INDEX by_b ON t (b)" >/dev/null 2>&1 &
-for i in $(seq "$(within 100)"); do sql 1 '\d t' | grep -q by_b && break; done
+# The expression makes the build slow enough to be watched.
+sql 2 "CREATE INDEX by_b ON t (b, md5(repeat(b, 400)))" >/dev/null 2>&1 &
+until_true() { # QUERY WHAT
+  local until=$((SECONDS + $(within 60)))
+  while [ "$(sql 1 "$1")" != t ]; do
+    [ "$SECONDS" -lt "$until" ] || fail "$2"
+    sleep 0.05
+  done
+}
+valid="SELECT indisvalid FROM pg_index WHERE indexrelid = to_regclass('by_b')"
+until_true "SELECT ($valid) OR EXISTS (SELECT FROM quorate.jobs, pg_stat_progress_create_index WHERE rows_done > 0 AND index_relid = job_id)" \
+  "an index build shows no progress"
 node_kill 2
-case "$(psql -X -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d postgres -c '\d t')" in
-  *INVALID*) sql 1 "DROP INDEX by_b" || fail "an invalid index can't be dropped" ;;
-  *by_b*) sql 1 "DROP INDEX by_b" || fail "DROP INDEX" ;;
-esac
-sql 1 "CREATE INDEX by_b ON t (b)" || fail "the index can't be made again"
+until_true "$valid" "nobody finishes the index"
+! grep -rs --include='*.log' "build of index by_b after 0 rows" "$cluster_dir" || fail "the build began anew"
+expect "$(sql 1 "SELECT count(*) FROM quorate.jobs")" 0 "jobs after the build"
 expect "$(sql 3 "SELECT count(*) FROM t WHERE b = repeat('x', 20)")" 100000 "rows by the index"
 echo "schema crash: passed"
