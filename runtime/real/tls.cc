@@ -165,7 +165,10 @@ class AsioSession final : public TlsSession {
       if (!error && !established_) error = net::error::connection_aborted;
     }
     char record[kRecordBytes];
-    while (!error) plain.append(record, stream_.read_some(net::buffer(record), error));
+    while (!error) {
+      plain.append(record, stream_.read_some(net::buffer(record), error));
+      if (!error && all_read(received)) error = net::error::would_block;
+    }
     stream_.next_layer().in = {};
     if (output.size() > kUnsentBytesMax) error = net::error::no_buffer_space;
     if (error == net::error::would_block) return {};
@@ -194,6 +197,13 @@ class AsioSession final : public TlsSession {
   }
 
  private:
+  // Saves a last call into OpenSSL. Asio passes it all of a small input at once.
+  bool all_read(BytesView received) {
+    SSL* ssl = stream_.native_handle();
+    return received.size() <= kRecordBytes && stream_.next_layer().in.empty() &&
+           SSL_has_pending(ssl) == 0 && BIO_ctrl_pending(SSL_get_rbio(ssl)) == 0;
+  }
+
   Status failure(const ErrorCode& error) {
     failed_ = true;
     const auto verdict = SSL_get_verify_result(stream_.native_handle());
