@@ -117,7 +117,7 @@ class LeaseholderImpl final : public Leaseholder {
     return latches_.free_to_read(LatchSpace::kRows, rows, at) || planted_.read_past_latches;
   }
   MutexLock join_readers(Evaluation& e, LockMode lock);
-  bool open_in_place(Evaluation& e);
+  bool open_in_place(Evaluation& e, NodeId gateway);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
   bool admit(ServedBatch& batch);
   bool may_serve(ServedBatch& batch);
@@ -273,12 +273,16 @@ MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
 }
 
 // What admit() and may_serve() look at, for a read that does not wait.
-bool LeaseholderImpl::open_in_place(Evaluation& e) {
+bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
   if (closed_ || runs_uncertain_ || !e.read_ts) return false;
   if (!context_.clock().update(e.read_ts).ok()) return false;
-  const MutexLock lock(e.reads_mutex);
-  const LeaseView lease = context_.lease(e.read_ts);
+  LeaseView lease;
+  {
+    const MutexLock lock(e.reads_mutex);
+    lease = context_.lease(e.read_ts);
+    count_request(gateway);
+  }
   if (!lease.held) return false;
   if (e.below_gc_threshold(e.read_ts)) return false;
   set_uncertainty(e, lease);
@@ -289,7 +293,7 @@ bool LeaseholderImpl::open_in_place(Evaluation& e) {
 bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept {
   Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
   const MutexLock whole = join_readers(e, get.lock);
-  if (!open_in_place(e)) return false;
+  if (!open_in_place(e, reader.gateway)) return false;
   const KeySpan& span = context_.descriptor().span;
   const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   for (const Bytes& key : get.keys) {
@@ -297,9 +301,6 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
     if (!free_to_read(BytesView(key), at)) return false;
   }
   if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
-  const MutexLock counting(e.reads_mutex);
-  count_request(reader.gateway);
-  load_.rows_read += out->rows.size();
   return true;
 }
 
@@ -308,15 +309,13 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
   if (scan.rows_max == 0 || scan.rows_max > limits::kScanYieldRows) return false;
   Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
   const MutexLock whole = join_readers(e, scan.lock);
-  if (!open_in_place(e) || !context_.descriptor().span.contains(scan.span)) return false;
+  if (!open_in_place(e, reader.gateway) || !context_.descriptor().span.contains(scan.span))
+    return false;
   const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   if (!free_to_read(scan.span, at)) return false;
   e.may_yield = true;
   Progress progress;
   if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
-  const MutexLock counting(e.reads_mutex);
-  count_request(reader.gateway);
-  load_.rows_read += out->rows.size();
   return true;
 }
 

@@ -15,22 +15,23 @@ constexpr int kYieldPauses = 32, kWaitPauses = 1'000;
 void ReaderLock::lock() {
   for (int n = 0; n < kYieldPauses && spinning_.load(std::memory_order_relaxed) > 0; ++n)
     spin_pause();
-  state_.fetch_add(kWriter);
-  for (int n = 0;; ++n) {
-    const uint32_t state = state_.load();
-    if (state == kWriter) return;
-    if (n < kWaitPauses)
-      spin_pause();
-    else
-      state_.wait(state);
+  writer_.store(true);
+  for (Stripe& stripe : stripes_) {
+    for (int n = 0; const uint32_t readers = stripe.readers.load(); ++n) {
+      if (n < kWaitPauses)
+        spin_pause();
+      else
+        stripe.readers.wait(readers);
+    }
   }
 }
 
+// Each side announces itself before it looks for the other, so at least one sees the other.
 bool ReaderLock::enter_now() {
-  uint32_t state = state_.load(std::memory_order_relaxed);
-  while ((state & kWriter) == 0) {
-    if (state_.compare_exchange_weak(state, state + 1, std::memory_order_acquire)) return true;
-  }
+  if (writer_.load(std::memory_order_relaxed)) return false;
+  own_stripe().fetch_add(1);
+  if (!writer_.load()) return true;
+  leave();
   return false;
 }
 
@@ -49,7 +50,7 @@ bool ReaderLock::enter(Patience patience) {
 }
 
 void ReaderLock::leave() {
-  if (state_.fetch_sub(1) == kWriter + 1) state_.notify_one();
+  if (own_stripe().fetch_sub(1) == 1 && writer_.load()) own_stripe().notify_one();
 }
 
 }  // namespace quorate::runtime
