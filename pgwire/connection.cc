@@ -448,7 +448,7 @@ Task<void> Connection::sync() {
 void Connection::ready() {
   put_notifications();
   put_ready_for_query(out_, session_->transaction_status());
-  move_due_ = options_.seating != nullptr && options_.seating->is_due(round_);
+  move_due_ = options_.seating != nullptr && options_.seating->is_due(&ticket_);
   flush_wanted_ = true;
   messages_at_ready_ = messages_;
   if (draining_) drain();

@@ -42,7 +42,7 @@ struct ConnectionOptions {
 // A connection between two reactors.
 struct MovedConnection {
   runtime::CoreId to = runtime::kStoreCore;
-  uint64_t round = 0;  // of the seating
+  Seating::Ticket ticket;  // of the seating
   std::unique_ptr<runtime::Stream> stream;
   std::shared_ptr<sql::MovedSession> session;
   Bytes in, out;
@@ -165,7 +165,7 @@ class Connection final : private sql::ResultSink {
   runtime::KeepsAlive* const keeps_alive_;  // the stream, where it can
   uint64_t ticks_ = 0;
 
-  uint64_t round_ = 0;     // of the seating
+  Seating::Ticket ticket_;
   bool move_due_ = false;  // just after ReadyForQuery
   Departure departure_;
 

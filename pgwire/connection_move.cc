@@ -9,13 +9,14 @@ bool Connection::depart() {
   if (!session_->can_move() || !ahead_error_.ok() || leave_.cancelled()) return false;
   auto* movable = dynamic_cast<runtime::MovableStream*>(stream_.get());
   if (movable == nullptr) return false;
-  const std::optional<runtime::CoreId> to = options_.seating->deal(&round_);
+  const std::optional<runtime::CoreId> to =
+      options_.seating->deal(&ticket_, movable->incoming_cpu());
   if (!to) return false;
   MARK("pgwire: a connection changes reactors");
   scope_.cancel_all();  // reading ahead
   auto moved = std::make_unique<MovedConnection>();
   moved->to = *to;
-  moved->round = round_;
+  moved->ticket = ticket_;
   moved->session = session_->depart();
   end_session();
   moved->in = Bytes(pending()) + ahead_;
@@ -30,7 +31,7 @@ bool Connection::depart() {
 
 void Connection::arrive(sql::NodeServices* node, MovedConnection& moved) {
   dynamic_cast<runtime::MovableStream&>(*stream_).attach(env_);
-  round_ = moved.round;
+  ticket_ = moved.ticket;
   in_ = std::move(moved.in);
   out_ = std::move(moved.out);
   flush_wanted_ = true;

@@ -2,6 +2,10 @@
 //
 // After each change of the spread, connections are dealt out in the order in which they next finish
 // a transaction. So the busy ones are spread evenly, and an idle one stays where it is.
+//
+// Later a busy connection moves to the reactor on whose processor its packets arrive, which saves a
+// wakeup across processors for each statement. Such moves are exchanges, so the spread stays even
+// when all packets arrive on one processor.
 #pragma once
 
 #include <atomic>
@@ -14,27 +18,21 @@ namespace quorate::pgwire {
 
 class Seating {
  public:
-  void change(runtime::Spread spread) {
-    const auto state = state_.lock();
-    state->spread = spread;
-    ++round_;
+  // What a connection keeps, also over a move.
+  struct Ticket {
+    uint64_t round = 0;    // in which it was last dealt
+    uint32_t answers = 0;  // on a session reactor, since then
+  };
+  static constexpr uint32_t kAnswersPerLook = 64;
+
+  void change(runtime::Spread spread);
+  // After each answer to a client: whether to call deal() once the connection can move.
+  bool is_due(Ticket* ticket) const {
+    return ticket->round != round_.load(std::memory_order_relaxed) ||
+           (!runtime::on_store_core() && ++ticket->answers >= kAnswersPerLook);
   }
-  // `round`: that in which a connection was last dealt; at first 0.
-  bool is_due(uint64_t round) const { return round != round_.load(std::memory_order_relaxed); }
   // Where the calling connection must go now. It is under way until arrived().
-  std::optional<runtime::CoreId> deal(uint64_t* round) {
-    const auto state = state_.lock();
-    if (state->freezes > 0) return std::nullopt;
-    const uint32_t reactors = state->spread.reactors;
-    runtime::CoreId to = (runtime::this_core() + 1) % (reactors + 1);
-    if (!state->spread.shuffle) {
-      to = reactors == 0 ? runtime::kStoreCore : 1 + state->dealt++ % reactors;
-      *round = round_;
-    }
-    if (to == runtime::this_core()) return std::nullopt;
-    ++state->under_way;
-    return to;
-  }
+  std::optional<runtime::CoreId> deal(Ticket* ticket, int incoming_cpu);
   void arrived() { --state_.lock()->under_way; }
 
   // While it lives nobody sets out. Once is_still(), asking each reactor finds every session once.
@@ -50,7 +48,13 @@ class Seating {
   };
 
  private:
+  struct Exchange {
+    int gained = 0;        // connections that came for their packets, less those that left
+    bool waiting = false;  // a connection wants to leave
+  };
   struct State {
+    runtime::CoreId follow_packets(int cpu);
+    std::vector<Exchange> exchanges;  // by reactor
     runtime::Spread spread;
     uint32_t dealt, under_way, freezes;
   };

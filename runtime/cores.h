@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <vector>
 
 #include "runtime/env.h"
 #include "runtime/store_lock.h"
@@ -12,8 +13,9 @@ namespace quorate::runtime {
 
 // Where sessions should run.
 struct Spread {
-  uint32_t reactors = 0;  // on session reactors 1 to this; 0: on the store reactor
-  bool shuffle = false;   // for tests: they move on after each transaction, to the store's too
+  uint32_t reactors = 0;       // on session reactors 1 to this; 0: on the store reactor
+  bool shuffle = false;        // for tests: they move on after each transaction, to the store's too
+  std::vector<int> cpus = {};  // to which session reactors 1, 2, ... are bound; empty: to none
 };
 
 struct ClientLoad {
@@ -45,6 +47,8 @@ class MovableStream {
   // thread.
   virtual void detach() = 0;
   virtual void attach(Env& env) = 0;  // on env's executor
+  // The processor on which its last packet arrived; -1: not known.
+  virtual int incoming_cpu() { return -1; }
 
  protected:
   ~MovableStream() = default;

@@ -47,6 +47,15 @@ uint32_t machine_cores() {
   return static_cast<uint32_t>(std::max<int64_t>(cores, 1));
 }
 
+std::vector<int> allowed_cpus() {
+  const cpu_set_t set = allowed_cores();
+  std::vector<int> cpus;
+  for (int cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+    if (CPU_ISSET(cpu, &set)) cpus.push_back(cpu);
+  }
+  return cpus;
+}
+
 double idle_core_seconds() {
   const cpu_set_t set = allowed_cores();
   std::ifstream in("/proc/stat");

@@ -31,6 +31,20 @@ double cpu_seconds(pthread_t thread) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
+// A node that gets only some of the processors can't know which of them are free.
+std::vector<int> cpus_to_bind(uint32_t cores) {
+  std::vector<int> cpus = allowed_cpus();
+  if (cpus.size() != cores) cpus.clear();
+  return cpus;
+}
+
+void bind_to_cpu(pthread_t thread, int cpu) {
+  cpu_set_t set;
+  CPU_ZERO(&set);
+  CPU_SET(cpu, &set);
+  (void)::pthread_setaffinity_np(thread, sizeof set, &set);
+}
+
 }  // namespace
 
 struct RealCores::Thread {
@@ -49,6 +63,7 @@ struct RealCores::Thread {
     env.entropy = [this](char* out, size_t bytes) { entropy.take(out, bytes); };
     std::future<void> ready = adopted.get_future();
     thread = std::thread([this, core] { run(core); });
+    if (!cores.cpus_.empty()) bind_to_cpu(thread.native_handle(), cores.cpus_[core - 1]);
     ready.wait();
   }
   void run(CoreId core) {
@@ -78,6 +93,7 @@ RealCores::RealCores(Env& env, Reactor& store, HelperPool& helpers, HelperPool& 
       helpers_(helpers),
       background_(background),
       options_(std::move(options)),
+      cpus_(cpus_to_bind(options_.cores)),
       placement_(options_.cores) {
   CHECK(options_.cores >= 2 && options_.cores <= kCoresMax);
 }
@@ -134,7 +150,7 @@ Task<Spread> RealCores::next_spread(std::function<ClientLoad()> load) {
   if (options_.spread != SpreadMode::kAuto) {
     if (store_.lock().is_open()) (void)co_await sleep_until(store_, Instant::never());
     store_.lock().set_open(true);
-    co_return Spread{limit(), options_.spread == SpreadMode::kShuffle};
+    co_return Spread{limit(), options_.spread == SpreadMode::kShuffle, cpus_};
   }
   (void)co_await sleep_for(store_, kSettleTime);
   for (;;) {
@@ -144,7 +160,7 @@ Task<Spread> RealCores::next_spread(std::function<ClientLoad()> load) {
     if (why == nullptr) continue;
     env_.log.info("session reactors: {} ({}; {:.0f} transactions/s)", placement_.reactors(), why,
                   w.rate);
-    co_return Spread{placement_.reactors(), false};
+    co_return Spread{placement_.reactors(), false, cpus_};
   }
 }
 

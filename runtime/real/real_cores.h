@@ -39,6 +39,7 @@ class RealCores final : public Cores {
   Reactor& store_;
   HelperPool &helpers_, &background_;
   const RealEnvOptions options_;
+  const std::vector<int> cpus_;  // see Spread
   Placement placement_;
   bool busy_ = false;  // in the last window; only then is the machine's idle time read
   std::vector<std::unique_ptr<Thread>> threads_;

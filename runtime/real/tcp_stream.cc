@@ -60,6 +60,13 @@ void TcpStream::attach(Env& env) {
   if (fd_.valid()) watch_ = reactor_->watch(fd_.get(), this);
 }
 
+int TcpStream::incoming_cpu() {
+  int cpu = -1;
+  socklen_t size = sizeof cpu;
+  (void)::getsockopt(fd_.get(), SOL_SOCKET, SO_INCOMING_CPU, &cpu, &size);
+  return cpu;
+}
+
 void TcpStream::on_io(bool readable, bool writable, bool hung_up) {
   hung_up_ |= hung_up;
   if (readable) {

@@ -38,6 +38,7 @@ class TcpStream : public Stream, public KeepsAlive, public MovableStream, privat
   Duration silent_for() override;
   void detach() override;
   void attach(Env& env) override;
+  int incoming_cpu() override;
 
  protected:
   void try_send(BytesView bytes);  // as much as fits without waiting
