@@ -30,8 +30,12 @@ class CatalogSnapshot {
   virtual TablePtr table(Oid oid) const = 0;
   // The table that has an index of this name in the schema, and which one it is.
   virtual TablePtr table_of_index(Oid schema, std::string_view name, size_t* position) const = 0;
+  // The table that has an index, constraint or trigger with this OID.
+  virtual TablePtr table_of_part(Oid oid) const = 0;
   virtual SequencePtr sequence(Oid schema, std::string_view name) const = 0;
   virtual SequencePtr sequence(Oid oid) const = 0;
+  // The newest sequence that is OWNED BY the column; 0: none.
+  virtual Oid owned_sequence(Oid table, ColumnId column) const = 0;
   // Everything of a database, by oid: for the system catalogs.
   virtual std::vector<const DatabaseDescriptor*> databases() const = 0;
   virtual std::vector<const SchemaDescriptor*> schemas(Oid database) const = 0;

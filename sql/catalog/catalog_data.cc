@@ -1,5 +1,7 @@
 #include "sql/catalog/catalog_data.h"
 
+#include <algorithm>
+
 namespace quorate::sql {
 
 Oid CatalogData::find(const ByName& names, Oid parent, std::string_view name) {
@@ -40,6 +42,14 @@ SequencePtr CatalogData::sequence(Oid schema, std::string_view name) const {
 SequencePtr CatalogData::sequence(Oid oid) const {
   auto it = sequences_.find(oid);
   return it == sequences_.end() ? nullptr : it->second;
+}
+
+Oid CatalogData::owned_sequence(Oid table, ColumnId column) const {
+  Oid found = 0;
+  for (auto it = owned_sequences_.lower_bound({table, 0});
+       it != owned_sequences_.end() && it->first == table; ++it)
+    if (sequences_.at(it->second)->owner_column == column) found = it->second;
+  return found;
 }
 
 std::vector<const DatabaseDescriptor*> CatalogData::databases() const {
@@ -100,6 +110,11 @@ TablePtr CatalogData::table_of_index(Oid schema, std::string_view name, size_t* 
   UNREACHABLE("the catalog's index names and tables disagree");
 }
 
+TablePtr CatalogData::table_of_part(Oid oid) const {
+  const auto it = std::ranges::lower_bound(parts_, std::pair(oid, Oid{0}));
+  return it != parts_.end() && it->first == oid ? table(it->second) : nullptr;
+}
+
 bool CatalogData::relation_exists(Oid schema, std::string_view name) const {
   return find(table_names_, schema, name) != 0 || find(sequence_names_, schema, name) != 0 ||
          find(index_names_, schema, name) != 0;
@@ -122,12 +137,23 @@ void CatalogData::put(TableDescriptor d) {
   table_names_[{d.schema, d.name}] = d.oid;
   for (const auto& i : d.indexes)
     if (!i.name.empty()) index_names_[{d.schema, i.name}] = d.oid;
+  const auto add_parts = [&](const auto& list) {
+    for (const auto& part : list) {
+      const std::pair<Oid, Oid> entry(part.oid, d.oid);
+      if (part.oid != 0) parts_.insert(std::ranges::lower_bound(parts_, entry), entry);
+    }
+  };
+  add_parts(d.indexes);
+  add_parts(d.checks);
+  add_parts(d.foreign_keys);
+  add_parts(d.triggers);
   tables_[d.oid] = std::make_shared<const TableDescriptor>(std::move(d));
 }
 
 void CatalogData::put(SequenceDescriptor d) {
   remove(d.oid);
   sequence_names_[{d.schema, d.name}] = d.oid;
+  if (d.owner_table != 0) owned_sequences_.emplace(d.owner_table, d.oid);
   sequences_[d.oid] = std::make_shared<const SequenceDescriptor>(std::move(d));
 }
 
@@ -142,9 +168,11 @@ void CatalogData::remove(Oid oid) {
   if (auto it = tables_.find(oid); it != tables_.end()) {
     table_names_.erase({it->second->schema, it->second->name});
     for (const auto& i : it->second->indexes) index_names_.erase({it->second->schema, i.name});
+    std::erase_if(parts_, [oid](const auto& part) { return part.second == oid; });
     tables_.erase(it);
   } else if (auto s = sequences_.find(oid); s != sequences_.end()) {
     sequence_names_.erase({s->second->schema, s->second->name});
+    owned_sequences_.erase({s->second->owner_table, oid});
     sequences_.erase(s);
   } else if (auto c = schemas_.find(oid); c != schemas_.end()) {
     schema_names_.erase({c->second->database, c->second->name});

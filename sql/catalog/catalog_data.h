@@ -30,8 +30,10 @@ class CatalogData final : public CatalogSnapshot {
   TablePtr table(Oid schema, std::string_view name) const override;
   TablePtr table(Oid oid) const override;
   TablePtr table_of_index(Oid schema, std::string_view name, size_t* position) const override;
+  TablePtr table_of_part(Oid oid) const override;
   SequencePtr sequence(Oid schema, std::string_view name) const override;
   SequencePtr sequence(Oid oid) const override;
+  Oid owned_sequence(Oid table, ColumnId column) const override;
   std::vector<const DatabaseDescriptor*> databases() const override;
   std::vector<const SchemaDescriptor*> schemas(Oid database) const override;
   std::vector<TablePtr> tables(Oid database) const override;
@@ -72,7 +74,10 @@ class CatalogData final : public CatalogSnapshot {
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
   std::map<Oid, TablePtr> tables_;
+  // A part and its table, sorted. Each schema change copies it, so it is not a map.
+  std::vector<std::pair<Oid, Oid>> parts_;
   std::map<Oid, SequencePtr> sequences_;
+  std::set<std::pair<Oid, Oid>> owned_sequences_;  // table, sequence
   std::map<Oid, ObjectPtr> objects_;
   std::map<Name, std::set<Oid>, Less> object_names_;
   ByName database_names_, schema_names_, table_names_, sequence_names_, index_names_;

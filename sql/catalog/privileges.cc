@@ -61,6 +61,8 @@ Securable system_securable(std::string_view schema, std::string_view name) {
   Oid reader = schema == "quorate" && name != "nodes" ? kMonitorRole : 0;
   for (std::string_view view : {"pg_shadow", "pg_hba_file_rules", "pg_file_settings", "pg_config"})
     if (name == view) reader = kPostgresRole;
+  for (std::string_view view : {"pg_shmem_allocations", "pg_backend_memory_contexts"})
+    if (name == view) reader = kReadAllStatsRole;
   for (std::string_view table : {"pg_authid", "pg_statistic", "pg_statistic_ext_data",
                                  "pg_user_mapping", "pg_largeobject"}) {
     if (name != table) continue;

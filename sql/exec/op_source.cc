@@ -191,33 +191,6 @@ class ZippedFunctionRows : public Operator {
   int64_t ordinal_ = 0;
 };
 
-class SystemRows : public Operator {
- public:
-  using Operator::Operator;
-  runtime::Task<Status> open() override {
-    position_ = 0;
-    SystemTableContext system = context_.system;
-    system.eval = context_.eval;
-    auto rows = co_await node_.system_table->rows(system);
-    if (!rows.ok()) co_return rows.status();
-    rows_ = std::move(*rows);
-    co_return Status();
-  }
-  runtime::Task<Status> next(RowBatch* out) override {
-    out->reset(node_.width);
-    for (; position_ < rows_.size() && !out->full(); ++position_) {
-      std::span<Datum> row = out->add();
-      for (size_t i = 0; i < row.size() && i < rows_[position_].size(); ++i)
-        row[i] = rows_[position_][i].own();
-    }
-    co_return Status();
-  }
-
- private:
-  std::vector<std::vector<Datum>> rows_;
-  size_t position_ = 0;
-};
-
 }  // namespace
 
 OperatorPtr make_rows_source(const PlanNode& node, ExecContext& context, const Frame* outer) {
@@ -230,7 +203,7 @@ OperatorPtr make_rows_source(const PlanNode& node, ExecContext& context, const F
       if (!node.children.empty()) return std::make_unique<ZippedFunctionRows>(node, context, outer);
       return std::make_unique<FunctionRows>(node, context, outer);
     default:
-      return std::make_unique<SystemRows>(node, context, outer);
+      return make_system_scan(node, context, outer);
   }
 }
 

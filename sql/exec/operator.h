@@ -100,6 +100,7 @@ int compare_rows(const std::vector<SortKey>& keys, std::span<const Datum> a,
 OperatorPtr make_table_scan(const PlanNode&, ExecContext&, const Frame*);   // op_scan.cc
 OperatorPtr make_point_get(const PlanNode&, ExecContext&, const Frame*);    // op_point.cc
 OperatorPtr make_lookup_join(const PlanNode&, ExecContext&, const Frame*);  // op_point.cc
+OperatorPtr make_system_scan(const PlanNode&, ExecContext&, const Frame*);  // op_system.cc
 OperatorPtr make_rows_source(
     const PlanNode&, ExecContext&,
     const Frame*);  // op_source.cc: result, values, functions, system tables

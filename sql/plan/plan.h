@@ -24,11 +24,11 @@
 namespace quorate::sql {
 
 enum class NodeKind : uint8_t {
-  kResult,     // one row of `exprs`, or nothing where `filter` does not hold
-  kValues,     // rows of expressions
-  kTableScan,  // a range of an index, or all of it
-  kPointGet,   // whole keys of a unique index
-  kSystemScan,
+  kResult,        // one row of `exprs`, or nothing where `filter` does not hold
+  kValues,        // rows of expressions
+  kTableScan,     // a range of an index, or all of it
+  kPointGet,      // whole keys of a unique index
+  kSystemScan,    // may leave out rows whose right_keys differ from the outer rows' left_keys
   kFunctionScan,  // with children: their rows side by side
   kFilter,
   kProject,

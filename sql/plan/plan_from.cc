@@ -28,6 +28,7 @@ bool QueryPlanner::computable(const Expr& e, const Layout* available, const Scop
 
 Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const Expr*>& conjuncts) {
   if (conjuncts.empty()) return input;
+  RETURN_IF_ERROR(add_system_keys(&input, conjuncts));
   RETURN_IF_ERROR(plan_subqueries(conjuncts, &input));
   auto node = make_node(NodeKind::kFilter);
   std::vector<CompiledExpr> conditions;
@@ -288,11 +289,7 @@ Result<Planned> QueryPlanner::plan_relation(uint32_t relation) {
   const ExprScope s = scope(nullptr, outer_);
   switch (r.kind) {
     case Relation::Kind::kSystemTable:
-      out.node = make_node(NodeKind::kSystemScan);
-      out.node->system_table = r.system_table;
-      out.node->rows = 300;
-      all_columns();
-      return out;
+      return plan_system_scan(relation);
     case Relation::Kind::kSubquery:
     case Relation::Kind::kCte: {
       if (r.subquery->shared) {
@@ -424,6 +421,7 @@ Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
   ASSIGN_OR_RETURN(Planned left, join_items(std::move(preserved)));
   const bool ordered = order_given_ && kind == JoinKind::kLeft;
   if (by_row) {
+    RETURN_IF_ERROR(plan_system_key_subqueries(&left, other_side, conditions));
     ASSIGN_OR_RETURN(out.planned, nested_loop(std::move(left), kind, [&]() -> Result<Planned> {
                        RETURN_IF_ERROR(flatten(other_side, &other));
                        other.conjuncts.insert(other.conjuncts.end(), conditions.begin(),

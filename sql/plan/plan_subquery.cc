@@ -127,6 +127,7 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
   std::vector<const Expr*> appended;
   for (const Expr* e : found) {
     if (state_.init_numbers.contains(e) || input->layout.computed(*e)) continue;
+    if (outer_ != nullptr && outer_->layout->computed_itself(*e)) continue;
     const auto equal = [e](const Expr* other) { return same_expr(*other, *e); };
     if (std::ranges::any_of(appended, equal)) continue;
     bool correlated = false;

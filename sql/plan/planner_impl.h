@@ -105,6 +105,12 @@ class QueryPlanner {
   bool runs_subquery(const Expr& e) const;
   Result<SubPlan> plan_subquery(const Expr& e, const Planned& input, bool* correlated);
 
+  // plan_system.cc
+  Planned plan_system_scan(uint32_t relation);
+  Status add_system_keys(Planned* input, const std::vector<const Expr*>& conjuncts);
+  Status plan_system_key_subqueries(Planned* left, const FromNode& right,
+                                    const std::vector<const Expr*>& conditions);
+
   // plan_grouping_sets.cc
   Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;

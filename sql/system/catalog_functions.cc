@@ -86,7 +86,7 @@ Result<Datum> view_definition_of(const CatalogReader& r, Args a) {
 Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
   const Oid oid = oid_of(a[0]);
   const Style style = pretty(a, 1) ? Style::kPretty : Style::kPlain;
-  for (const TablePtr& t : r.view().catalog().tables(r.view().database())) {
+  if (const TablePtr t = r.view().table_of_part(oid)) {
     for (const CheckDescriptor& c : t->checks)
       if (c.oid == oid) return text(check_definition(c, style));
     for (const TriggerDescriptor& g : t->triggers)
@@ -145,6 +145,9 @@ Result<Datum> user_by_id(const CatalogReader& r, Args a) {
 Result<Datum> serial_sequence(const CatalogReader& r, Args a) {
   ASSIGN_OR_RETURN(Oid oid, r.resolve(oid::kRegclass, a[0].as_bytes()));
   std::optional<Relation> relation = r.view().relation(oid);
+  if (relation && relation->system != nullptr)
+    for (const SystemColumn& c : relation->system->columns())
+      if (c.name == a[1].as_bytes()) return null();
   const ColumnDescriptor* column = relation && relation->table && relation->index == nullptr
                                        ? relation->table->column(std::string_view(a[1].as_bytes()))
                                        : nullptr;
@@ -155,11 +158,7 @@ Result<Datum> serial_sequence(const CatalogReader& r, Args a) {
                             sqlstate::kUndefinedColumn);
   std::optional<Relation> sequence =
       column->owned_sequence != 0 ? r.view().relation(column->owned_sequence) : std::nullopt;
-  if (!sequence) {  // OWNED BY
-    for (const SequencePtr& s : r.view().catalog().sequences(r.view().database()))
-      if (s->owner_table == oid && s->owner_column == column->id)
-        sequence = r.view().relation(s->oid);
-  }
+  if (!sequence) sequence = r.view().relation(r.view().catalog().owned_sequence(oid, column->id));
   return sequence ? text(r.view().qualified_name(*sequence)) : null();
 }
 

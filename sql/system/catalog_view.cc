@@ -101,6 +101,9 @@ std::optional<SchemaName> CatalogView::schema(std::string_view name) const {
   return SchemaName{s->oid, s->name};
 }
 std::string_view CatalogView::schema_name(Oid oid) const {
+  if (oid == kPgCatalog) return "pg_catalog";
+  if (const SchemaDescriptor* s = catalog_.schema(oid); s != nullptr && s->database == database_)
+    return s->name;
   for (const SchemaName& s : schemas())
     if (s.oid == oid) return s.name;
   return {};
@@ -122,13 +125,18 @@ std::vector<Relation> CatalogView::relations() const {
   return out;
 }
 
+TablePtr CatalogView::table_of_part(Oid oid) const {
+  const TablePtr t = catalog_.table_of_part(oid);
+  return t && !schema_name(t->schema).empty() ? t : nullptr;
+}
+
 std::optional<Relation> CatalogView::relation(Oid oid) const {
   if (const ShapedTable* t = find_system_table(oid)) return of_system(t);
   if (TablePtr t = catalog_.table(oid)) return of_table(t);
   if (SequencePtr s = catalog_.sequence(oid)) return of_sequence(s);
-  for (const TablePtr& t : catalog_.tables(database_))
+  if (const TablePtr t = table_of_part(oid))
     for (const IndexDescriptor& i : t->indexes)
-      if (i.oid != 0 && i.oid == oid) return of_index(t, i);
+      if (i.oid == oid) return of_index(t, i);
   return std::nullopt;
 }
 
@@ -141,10 +149,9 @@ std::optional<Relation> CatalogView::relation(Oid schema, std::string_view name)
   }
   if (TablePtr t = catalog_.table(schema, name)) return of_table(t);
   if (SequencePtr s = catalog_.sequence(schema, name)) return of_sequence(s);
-  for (const TablePtr& t : catalog_.tables(database_))
-    if (t->schema == schema)
-      for (const IndexDescriptor& i : t->indexes)
-        if (i.oid != 0 && i.name == name) return of_index(t, i);
+  size_t at = 0;
+  if (const TablePtr t = catalog_.table_of_index(schema, name, &at); t && t->indexes[at].oid != 0)
+    return of_index(t, t->indexes[at]);
   return std::nullopt;
 }
 

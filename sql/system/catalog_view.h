@@ -47,6 +47,7 @@ class CatalogView {
   std::optional<Relation> relation(Oid schema, std::string_view name) const;
   // By the search path.
   std::optional<Relation> relation(std::string_view name) const;
+  TablePtr table_of_part(Oid oid) const;  // of an index, constraint or trigger
   bool visible(const Relation& r) const;
   bool is_other_temporary(Oid schema) const;
   // As regclass shows it: quoted, and qualified where it isn't visible.

@@ -29,7 +29,9 @@ void visit_comments(const TableDescriptor& t, const CommentVisitor& visit) {
   for (const auto& k : t.foreign_keys) visit(k.oid, kConstraintClass, 0, k.comment);
 }
 
-void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {
+// Of all but tables and sequences.
+void visit_other_comments(const CatalogSnapshot& catalog, Oid database,
+                          const CommentVisitor& visit) {
   for (const InstalledExtension& e : installed_extensions(catalog, database))
     visit(e.oid, kExtensionClass, 0, e.comment);
   for (const auto* s : catalog.schemas(database)) visit(s->oid, kNamespaceClass, 0, s->comment);
@@ -37,9 +39,13 @@ void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentV
     visit(t->oid, kTypeClass, 0, t->comment);
     for (const auto& c : t->checks) visit(c.oid, kConstraintClass, 0, c.comment);
   }
-  for (const auto& t : catalog.tables(database)) visit_comments(*t, visit);
   for (const auto& r : routines_in(catalog, database, 0))
     visit(r->oid, catalog_of(r), 0, r->comment);
+}
+
+void visit_comments(const CatalogSnapshot& catalog, Oid database, const CommentVisitor& visit) {
+  visit_other_comments(catalog, database, visit);
+  for (const auto& t : catalog.tables(database)) visit_comments(*t, visit);
   for (const auto& s : catalog.sequences(database)) visit(s->oid, kRelationClass, 0, s->comment);
 }
 
@@ -50,10 +56,14 @@ Datum find_comment(const CatalogView& view, Oid object, Oid catalog, int64_t col
     if (o == object && (c == catalog || catalog == 0) && id == column && !comment.empty())
       out = text(comment);
   };
-  if (const TablePtr t = view.catalog().table(object))
+  TablePtr t = view.catalog().table(is_user_type(object) ? defining_object(object) : object);
+  if (!t) t = view.table_of_part(object);
+  if (t)
     visit_comments(*t, match);
+  else if (const SequencePtr s = view.catalog().sequence(object))
+    match(s->oid, kRelationClass, 0, s->comment);
   else if (column == 0)
-    visit_comments(view.catalog(), view.database(), match);
+    visit_other_comments(view.catalog(), view.database(), match);
   return out;
 }
 

@@ -276,6 +276,10 @@ constexpr Shape kPgCatalogShapes[] = {
     {12023, "pg_hba_file_rules", 'v',
      "line_number int4, type text, database _text, user_name _text, address text, "
      "netmask text, auth_method text, options _text, error text"},
+    {12134, "pg_shmem_allocations", 'v', "name text, off int8, size int8, allocated_size int8"},
+    {12138, "pg_backend_memory_contexts", 'v',
+     "name text, ident text, parent text, level int4, total_bytes int8, total_nblocks int8, "
+     "free_bytes int8, free_chunks int8, used_bytes int8"},
     {12024, "pg_timezone_abbrevs", 'v', "abbrev text, utc_offset interval, is_dst bool"},
     {12025, "pg_timezone_names", 'v', "name text, abbrev text, utc_offset interval, is_dst bool"},
     {12026, "pg_config", 'v', "name text, setting text"},

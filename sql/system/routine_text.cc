@@ -139,7 +139,7 @@ std::optional<Result<Datum>> routine_function(const CatalogReader& reader, std::
   const CatalogView& view = reader.view();
   const auto oid = static_cast<Oid>(args[0].as_int());
   if (name == "pg_get_triggerdef") {
-    for (const TablePtr& table : view.catalog().tables(view.database()))
+    if (const TablePtr table = view.table_of_part(oid))
       for (const TriggerDescriptor& t : table->triggers)
         if (t.oid == oid)
           return text(trigger_definition(view, *table, t, args.size() > 1 && args[1].as_bool()));

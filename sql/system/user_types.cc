@@ -17,11 +17,15 @@ std::vector<Oid> user_types(const Source& s) {
   return out;
 }
 
+// In order of creation, as PostgreSQL stores them: Sequelize reads them without ORDER BY.
 void fill_enum(const Source& s, Rows* out) {
-  for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
-    for (const EnumLabel& l : t->labels)
+  for (const TypePtr& t : enums_and_domains(s.catalog, s.database)) {
+    std::vector<EnumLabel> labels = t->labels;
+    std::ranges::sort(labels, {}, &EnumLabel::oid);
+    for (const EnumLabel& l : labels)
       out->add({num(l.oid), num(t->oid), real(static_cast<float>(l.position) / EnumLabel::kStep),
                 text(l.name)});
+  }
 }
 
 void add_type_dependencies(const Source& s, Rows* depend) {

@@ -1,0 +1,82 @@
+// Scans of system tables. Tools read the catalogs with correlated sub-queries and count on
+// PostgreSQL's indexes there; a scan with keys stands in for these (sql/exec/op_system.cc).
+#include "sql/plan/planner_impl.h"
+
+namespace quorate::sql {
+namespace {
+
+// The type that a value is hashed as; 0: it can't be a key.
+Oid system_key_type(Oid type) {
+  if (hashes_alike(Type{type}, Type{oid::kInt8})) return oid::kInt8;
+  return type == oid::kName || type == oid::kText || type == oid::kVarchar ? oid::kText : 0;
+}
+
+const Expr& below_casts(const Expr& e) {
+  return e.kind == ExprKind::kCast ? below_casts(*e.args[0]) : e;
+}
+
+bool is_plain_equality(const Expr& e) {
+  return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
+         e.op->comparison == ComparisonKind::kEqual;
+}
+
+}  // namespace
+
+Planned QueryPlanner::plan_system_scan(uint32_t relation) {
+  const Relation& r = query_.relations[relation];
+  Planned out;
+  out.node = make_node(NodeKind::kSystemScan);
+  out.node->system_table = r.system_table;
+  out.node->label = r.alias;
+  // The largest catalog is joined last: column names alone match far too many of its rows.
+  out.node->rows = r.system_table->name() == "pg_attribute" ? 3000 : 300;
+  for (uint32_t c : used_columns_[relation]) {
+    out.layout.add_column(relation, c, out.node->width++);
+    out.node->columns.push_back(c);
+    out.node->types.push_back(r.columns[c].type);
+  }
+  return out;
+}
+
+// The conditions stay in their filter: keys only spare it rows.
+Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Expr*>& conjuncts) {
+  PlanNode* scan = input->node.get();
+  while (scan->kind == NodeKind::kFilter) scan = scan->children[0].get();
+  if (scan->kind != NodeKind::kSystemScan || outer_ == nullptr) return Status();
+  const ExprScope inside = scope(&input->layout, nullptr), outside = scope(nullptr, outer_);
+  for (const Expr* e : conjuncts) {
+    for (size_t side = 0; side < 2 && is_plain_equality(*e); ++side) {
+      const Expr &column = *e->args[side], &value = *e->args[1 - side];
+      const Oid type = system_key_type(column.type.oid);
+      if (type == 0 || type != system_key_type(value.type.oid) ||
+          !inside.find(below_casts(column)) || !outside.find(below_casts(value)))
+        continue;
+      ASSIGN_OR_RETURN(CompiledExpr wanted, outside.compile(value));
+      ASSIGN_OR_RETURN(CompiledExpr held, inside.compile(column));
+      scan->left_keys.push_back(std::move(wanted));
+      scan->right_keys.push_back(std::move(held));
+      scan->key_types.push_back(Type{type});
+    }
+  }
+  return Status();
+}
+
+// LEFT JOIN pg_attribute ON attrelid = (SELECT ...): a sub-query that does not depend on the right
+// side runs once for each left row, so that its value can be a key.
+Status QueryPlanner::plan_system_key_subqueries(Planned* left, const FromNode& right,
+                                                const std::vector<const Expr*>& conditions) {
+  if (!right.relation || query_.relations[*right.relation].kind != Relation::Kind::kSystemTable)
+    return Status();
+  std::vector<const Expr*> values;
+  for (const Expr* e : conditions) {
+    for (size_t side = 0; side < 2 && is_plain_equality(*e); ++side) {
+      const Expr& value = below_casts(*e->args[side]);
+      if (value.kind == ExprKind::kScalarSubquery &&
+          !subset({*right.relation}, relations_of(value)))
+        values.push_back(&value);
+    }
+  }
+  return plan_subqueries(values, left);
+}
+
+}  // namespace quorate::sql
