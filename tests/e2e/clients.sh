@@ -8,14 +8,18 @@ set -u
 cd "$(dirname "$0")"
 python=/usr/bin/python3 # the one that has Debian's packages
 jdbc=/usr/share/java/postgresql.jar
-over_tls=jdbc,node_pg,python_psycopg,python_asyncpg,ruby_pg # with verify-full and SCRAM
-npm_dir=${QUORATE_BUILD_DIR:-$(cd ../.. && pwd)/build}/npm-clients
+over_tls=go_pgx,jdbc,node_pg,python_psycopg,python_asyncpg,ruby_pg # with verify-full and SCRAM
+build_dir=${QUORATE_BUILD_DIR:-$(cd ../.. && pwd)/build}
+npm_dir=$build_dir/npm-clients
+export GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$build_dir/go-clients/cache
 export PGHOST=127.0.0.1 PGUSER=postgres PGPORT PGDATABASE TZ=UTC LC_ALL=C.UTF-8 NODE_PATH=$npm_dir/node_modules
 
 installed() {
   case $1 in
     psql) ;;
     python_*) $python -c "import ${1#python_}" ;;
+    go_pq) go list github.com/lib/pq ;;
+    go_pgx) go list github.com/jackc/pgx/v4 ;;
     jdbc) command -v javac && [ -e $jdbc ] ;;
     node_*) command -v npm && node -e 'process.exit(process.features.require_module ? 0 : 1)' ;;
     perl_dbd) perl -MDBD::Pg -e1 ;;
@@ -37,6 +41,9 @@ run() {
   case $1 in
     psql) program=(clients/psql.sh) ;;
     python_* | odbc) program=($python "clients/$1.py") ;;
+    go_*)
+      go build -ldflags='-s -w' -o "$build_dir/go-clients/$1" "clients/$1.go" || return
+      program=(env "PGSSLMODE=${PGSSLMODE:-disable}" "$build_dir/go-clients/$1") ;;
     jdbc) program=(java -XX:TieredStopAtLevel=1 -cp $jdbc clients/jdbc.java) ;;
     node_*) npm_install || return; program=(node "clients/$1.js") ;;
     perl_dbd) program=(perl clients/perl_dbd.pl) ;;
