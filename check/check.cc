@@ -28,12 +28,12 @@ std::string take_url(std::string url, CheckOptions& options) {
   for (std::string_view scheme : {"postgresql://", "postgres://"})
     if (url.starts_with(scheme)) url.erase(0, scheme.size());
   if (const size_t at = url.find('@'); at != std::string::npos) {
-    options.user = url.substr(0, at);
+    options.login.user = url.substr(0, at);
     url.erase(0, at + 1);
-    if (options.user.find(':') != std::string::npos) return "passwords are not supported";
+    if (options.login.user.find(':') != std::string::npos) return "give the password in PGPASSWORD";
   }
   if (const size_t slash = url.find('/'); slash != std::string::npos) {
-    if (slash + 1 < url.size()) options.database = url.substr(slash + 1);
+    if (slash + 1 < url.size()) options.login.database = url.substr(slash + 1);
     url.erase(slash);
   }
   if (url.rfind(':') == std::string::npos) return "\"" + url + "\" has no port";
@@ -71,7 +71,9 @@ class Check {
         workload_(make(name, options.seed)),
         sessions_(*env.executor) {
     workload_->attach(&env, options.addresses);
-    workload_->log_in_as({options.user, options.database, kSchema});
+    SqlLogin login = options.login;
+    login.search_path = kSchema;
+    workload_->log_in_as(std::move(login));
     workload_->ask_for(options.isolation);
     workload_->judge_by(level_of(options.judge));
     workload_->hurry();
@@ -94,7 +96,7 @@ class Check {
     Status failure;
     for (size_t n = 0; n < kRounds * options_.addresses.size(); ++n) {
       const std::string& address = options_.addresses[n % options_.addresses.size()];
-      SqlClient client(env_, {options_.user, options_.database, ""});
+      SqlClient client(env_, options_.login);
       failure = co_await client.connect(address, std::chrono::seconds(5));
       if (failure.ok()) {
         Result<SqlAnswer> answer = co_await client.query(text, std::chrono::seconds(60));
@@ -164,7 +166,7 @@ CheckCommand parse_check(int argc, char** argv) {
   CLI::App app{
       "Runs transactions against live servers and checks serializability, durability "
       "and\nconstraints. Nodes may be killed or partitioned during the run.\nThe schema "
-      "quorate_check is dropped and recreated.",
+      "quorate_check is dropped and recreated. A password is read from PGPASSWORD.",
       "quorate check"};
   CheckCommand out;
   CheckOptions& o = out.options;
@@ -175,6 +177,8 @@ CheckCommand parse_check(int argc, char** argv) {
                  "comma-separated list of postgresql://USER@HOST:PORT/DATABASE or HOST:PORT")
       ->delimiter(',')
       ->required();
+  app.add_option("--sslrootcert", o.ca_file,
+                 "use TLS, and verify the servers and their names with this CA file");
   std::vector<std::string> names = names_of_sql();
   names.push_back("all");
   app.add_option("--workload", workload, "workload to run")

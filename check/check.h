@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "check/sql_client.h"
 #include "runtime/env.h"
 #include "runtime/task.h"
 
@@ -17,7 +18,8 @@ namespace quorate::check {
 
 struct CheckOptions {
   std::vector<std::string> addresses;  // HOST:PORT
-  std::string user = "postgres", database = "postgres";
+  SqlLogin login;
+  std::string ca_file;  // not empty: the caller sets login.encrypt
   std::vector<std::string> workloads;
   std::string isolation = "SERIALIZABLE";  // what transactions ask for
   std::string judge = "SERIALIZABLE";      // what they must keep

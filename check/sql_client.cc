@@ -1,5 +1,6 @@
 #include "check/sql_client.h"
 
+#include "pgwire/scram.h"
 #include "runtime/sync.h"
 
 namespace quorate::check {
@@ -13,7 +14,8 @@ namespace {
 
 constexpr size_t kMessageBytesMax = 16u << 20;
 constexpr int32_t kProtocol = 3 << 16;
-constexpr int32_t kCancelRequest = 80877102;
+constexpr int32_t kCancelRequest = 80877102, kSslRequest = 80877103;
+constexpr int32_t kAuthenticationSasl = 10;
 constexpr Duration kCancelPatience = std::chrono::seconds(5);
 constexpr size_t kInputBytes = 100;  // of a message; lines lie across their ends
 
@@ -145,7 +147,7 @@ Task<Result<SqlAnswer>> SqlClient::receive_answer(CancelToken token) {
         break;
       case 'R':
         if (int_at(m->body, 0, 4) != 0)
-          co_return failed_precondition("the server asks for a password, and this client has none");
+          CO_RETURN_IF_ERROR(co_await authenticate(int_at(m->body, 0, 4), token));
         break;
       case 'A':
         notifications_.emplace_back(m->body.c_str() + (m->body.find('\0', 4) + 1));
@@ -178,8 +180,48 @@ Task<Status> SqlClient::send_input(CancelToken token) {
   co_return sent;
 }
 
+Task<Status> SqlClient::start_tls(CancelToken token) {
+  Bytes request, answer;
+  pgwire::put_int32(request, 8);
+  pgwire::put_int32(request, kSslRequest);
+  CO_RETURN_IF_ERROR(co_await stream_->write(request, token));
+  CO_RETURN_IF_ERROR(co_await stream_->read(answer, 1, token));
+  if (answer != "S") co_return failed_precondition("the server does not support TLS");
+  auto encrypting = login_.encrypt(std::move(stream_), token);
+  CO_ASSIGN_OR_RETURN(stream_, co_await encrypting);
+  co_return Status();
+}
+
+Task<Result<Bytes>> SqlClient::exchange_sasl(Bytes response, CancelToken token) {
+  Bytes out;
+  const size_t length_at = pgwire::begin_message(out, 'p');
+  pgwire::end_message(out.append(response), length_at);
+  CO_RETURN_IF_ERROR(co_await stream_->write(out, token));
+  CO_ASSIGN_OR_RETURN(const Message m, co_await receive(token));
+  if (m.type == 'E') co_return read_error(m.body);
+  if (m.type != 'R' || m.body.size() < 4) co_return pgwire::violation("expected a SASL message");
+  co_return m.body.substr(4);
+}
+
+Task<Status> SqlClient::authenticate(int32_t method, CancelToken token) {
+  if (method != kAuthenticationSasl)
+    co_return unimplemented("authentication other than SCRAM-SHA-256");
+  if (login_.password.empty())
+    co_return failed_precondition("the server asks for a password: set PGPASSWORD");
+  Bytes random(18, 0);
+  env_.entropy(random.data(), random.size());
+  pgwire::ScramClient scram(random);
+  const Bytes first = scram.start();
+  CO_ASSIGN_OR_RETURN(const Bytes challenge, co_await exchange_sasl(first, token));
+  CO_ASSIGN_OR_RETURN(const Bytes proof, scram.prove(challenge, login_.password));
+  CO_ASSIGN_OR_RETURN(const Bytes signature, co_await exchange_sasl(proof, token));
+  if (!scram.accepts(signature)) co_return pgwire::violation("incorrect server signature");
+  co_return Status();
+}
+
 Task<Status> SqlClient::greet(std::string address, CancelToken token) {
   CO_ASSIGN_OR_RETURN(stream_, co_await env_.network->connect_stream(address, token));
+  if (login_.encrypt) CO_RETURN_IF_ERROR(co_await start_tls(token));
   Bytes hello;
   pgwire::put_int32(hello, 0);
   pgwire::put_int32(hello, kProtocol);

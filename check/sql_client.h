@@ -22,10 +22,15 @@ struct SqlAnswer {
   std::string copied;  // of COPY TO STDOUT
 };
 
-// Who connects. No password: servers that ask for one are refused.
+// Who connects.
 struct SqlLogin {
   std::string user = "postgres", database = "postgres";
   std::string search_path;  // empty: the server's default
+  std::string password;     // for SCRAM-SHA-256
+  // Runs the TLS handshake. Empty: no TLS.
+  std::function<runtime::Task<Result<std::unique_ptr<runtime::Stream>>>(
+      std::unique_ptr<runtime::Stream>, runtime::CancelToken)>
+      encrypt;
 };
 
 class SqlClient {
@@ -55,6 +60,9 @@ class SqlClient {
   runtime::Task<Result<Message>> receive(runtime::CancelToken token);
   runtime::Task<Result<SqlAnswer>> receive_answer(runtime::CancelToken token);
   runtime::Task<Status> send_input(runtime::CancelToken token);
+  runtime::Task<Status> start_tls(runtime::CancelToken token);
+  runtime::Task<Status> authenticate(int32_t method, runtime::CancelToken token);
+  runtime::Task<Result<Bytes>> exchange_sasl(Bytes response, runtime::CancelToken token);
   runtime::Task<Status> greet(std::string address, runtime::CancelToken token);
   runtime::Task<Result<SqlAnswer>> ask(std::string text, runtime::CancelToken token);
   runtime::Task<void> send_cancel(std::string address, pgwire::CancelKey key,

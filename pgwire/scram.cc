@@ -1,6 +1,7 @@
 #include "pgwire/scram.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "pgwire/codec.h"
 
@@ -97,6 +98,34 @@ Result<Bytes> ScramExchange::finish(BytesView message) const {
   if (!scram::same(scram::sha256(*key), verifier_.stored_key) || verifier_.server_key.empty())
     return Bytes();
   return Bytes("v=").append(scram::to_base64(scram::hmac(verifier_.server_key, transcript)));
+}
+
+Bytes ScramClient::start() const {
+  const Bytes first = "n,,n=,r=" + nonce_;
+  Bytes out = Bytes(kScram) + '\0';
+  put_int32(out, static_cast<int32_t>(first.size()));
+  return out + first;
+}
+
+Result<Bytes> ScramClient::prove(BytesView challenge, std::string_view password) {
+  BytesView rest = challenge;
+  ASSIGN_OR_RETURN(const BytesView nonce, take_attribute(&rest, 'r'));
+  ASSIGN_OR_RETURN(const BytesView encoded_salt, take_attribute(&rest, 's'));
+  ASSIGN_OR_RETURN(const BytesView count, take_attribute(&rest, 'i'));
+  const std::optional<Bytes> salt = scram::from_base64(encoded_salt);
+  int iterations = 0;
+  std::from_chars(count.data(), count.data() + count.size(), iterations);
+  if (!nonce.starts_with(nonce_) || !salt || iterations < 1 || iterations > scram::kIterationsMax)
+    return malformed_scram("Invalid nonce, salt or iteration count.");
+  const Bytes answer = Bytes("c=biws,r=").append(nonce);
+  const Bytes transcript = "n=,r=" + nonce_ + "," + Bytes(challenge) + "," + answer;
+  const Bytes salted = scram::salted_password(password, *salt, iterations);
+  Bytes proof = scram::hmac(salted, "Client Key");
+  const Bytes signature = scram::hmac(scram::sha256(proof), transcript);
+  for (size_t i = 0; i < proof.size(); ++i) proof[i] ^= signature[i];
+  expected_ = Bytes("v=").append(
+      scram::to_base64(scram::hmac(scram::hmac(salted, "Server Key"), transcript)));
+  return answer + ",p=" + scram::to_base64(proof);
 }
 
 }  // namespace quorate::pgwire

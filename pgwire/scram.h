@@ -1,4 +1,4 @@
-// The server's side of SCRAM-SHA-256 and SCRAM-SHA-256-PLUS (RFC 5802, 7677). Pure: bytes in,
+// Both sides of SCRAM-SHA-256 and SCRAM-SHA-256-PLUS (RFC 5802, 7677). Pure: bytes in,
 // bytes out. A malformed message is 08P01.
 #pragma once
 
@@ -7,6 +7,7 @@
 
 namespace quorate::pgwire {
 
+// The server's side.
 class ScramExchange {
  public:
   // `binding` is empty without TLS. A verifier without a server key accepts no proof.
@@ -25,6 +26,22 @@ class ScramExchange {
   const sql::scram::Verifier verifier_;
   const Bytes binding_;
   std::string nonce_, expected_binding_, transcript_;
+};
+
+// The client's side, without channel binding.
+class ScramClient {
+ public:
+  explicit ScramClient(BytesView random) : nonce_(sql::scram::to_base64(random)) {}
+
+  // The body of SASLInitialResponse.
+  Bytes start() const;
+  // From the server's first message to the client's final one.
+  Result<Bytes> prove(BytesView challenge, std::string_view password);
+  // Whether the server's final message shows that it has the verifier.
+  bool accepts(BytesView message) const { return !expected_.empty() && message == expected_; }
+
+ private:
+  std::string nonce_, expected_;
 };
 
 }  // namespace quorate::pgwire

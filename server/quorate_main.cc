@@ -10,6 +10,7 @@
 #include "check/check.h"
 #include "runtime/real/real_env.h"
 #include "runtime/real/signals.h"
+#include "runtime/real/tls_client.h"
 #include "server/cli.h"
 #include "sim/sim_cli.h"
 
@@ -28,6 +29,13 @@ runtime::Task<void> run_check(runtime::RealEnv* env, check::CheckOptions options
 int check_main(int argc, char** argv) {
   check::CheckCommand command = check::parse_check(argc, argv);
   if (command.exit) return *command.exit;
+  check::SqlLogin& login = command.options.login;
+  if (const char* password = std::getenv("PGPASSWORD")) login.password = password;
+  if (const std::string ca = command.options.ca_file; !ca.empty()) {
+    login.encrypt = [ca](std::unique_ptr<runtime::Stream> plain, runtime::CancelToken token) {
+      return runtime::encrypt_stream(std::move(plain), ca, std::move(token));
+    };
+  }
   const std::filesystem::path directory =
       std::filesystem::temp_directory_path() / fmt::format("quorate-check-{}", ::getpid());
   int code = 2;

@@ -9,6 +9,8 @@
 #include <mutex>
 #include <system_error>
 
+#include "runtime/real/tls_client.h"
+
 namespace quorate::runtime {
 namespace tls_internal {
 
@@ -156,6 +158,13 @@ class AsioSession final : public TlsSession {
       SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify_node);
   }
 
+  // For the dialling side: the peer must be this host, and need not be a node.
+  bool expect_host(const std::string& host) {
+    SSL* ssl = stream_.native_handle();
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int verified, X509_STORE_CTX*) { return verified; });
+    return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1;
+  }
+
   Status decrypt(BytesView received, Bytes& plain) override {
     stream_.next_layer().in = received;
     ErrorCode error;
@@ -244,6 +253,21 @@ class Directory final : public Certificates {
 };
 
 }  // namespace tls_internal
+
+Result<std::unique_ptr<TlsSession>> client_session(const std::string& ca_file,
+                                                   const std::string& host) {
+  namespace ssl = boost::asio::ssl;
+  RETURN_IF_ERROR(tls_internal::check_file(ca_file, false));
+  auto context = std::make_shared<ssl::context>(ssl::context::tls_client);
+  SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_2_VERSION);
+  tls_internal::ErrorCode error;
+  context->load_verify_file(ca_file, error);
+  if (error) return tls_internal::bad_file(ca_file, error.message());
+  auto session = std::make_unique<tls_internal::AsioSession>(
+      std::make_shared<boost::asio::io_context>(), std::move(context), TlsRole::kDialNode);
+  if (!session->expect_host(host)) return invalid_argument("invalid host name \"" + host + "\"");
+  return std::unique_ptr<TlsSession>(std::move(session));
+}
 
 Result<std::shared_ptr<Certificates>> Certificates::load(const std::string& directory) {
   std::shared_ptr<Certificates> out = std::make_shared<tls_internal::Directory>(directory);

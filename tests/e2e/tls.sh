@@ -77,6 +77,15 @@ refused "does not match host name" "${client[@]}" "host=localhost hostaddr=127.0
 refused "alert protocol version" openssl s_client -connect "127.0.0.1:$(sql_port 1)" -starttls postgres \
   -tls1_1 -cipher DEFAULT@SECLEVEL=0 </dev/null
 
+# Quorate's own clients.
+url=127.0.0.1:$(sql_port 1)
+check=("$quorate" check --workload sql-counter --duration 1 --sessions 2 --url)
+ok "${check[@]}" "$url" --sslrootcert "$d/ca/ca.crt"
+refused "TLS: " "${check[@]}" "$url" --sslrootcert "$d/other/ca.crt"
+refused "hostname mismatch" "${check[@]}" "localhost:$(sql_port 1)" --sslrootcert "$d/ca/ca.crt"
+PGPASSWORD=wrong refused "authentication failed" "${check[@]}" "$url" --sslrootcert "$d/ca/ca.crt"
+refused "does not exist" "$quorate" bench tpcc check --url "postgresql://postgres@$url/postgres" # logs in, finds no tables
+
 python3 - "$d" "$(sql_port 1)" "$(rpc_port 1)" <<'EOF' || fail "handshakes"
 import socket, ssl, struct, sys
 d, sql, rpc = sys.argv[1:]

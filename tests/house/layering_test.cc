@@ -46,7 +46,7 @@ const std::vector<Room>& rooms() {
         {"values/types/", {"base/"}},
         {"values/functions/", {"base/", "values/types/"}},
         {"pgwire/", {"base/", "runtime/", "sql/session/", "values/types/"}},
-        {"check/", {"base/", "runtime/", "range/keys", "txn/", "pgwire/codec"}},
+        {"check/", {"base/", "runtime/", "range/keys", "txn/", "pgwire/codec", "pgwire/scram"}},
         {"bench/", {"base/"}},
     };
     // Each of these may include all that stands before it.

@@ -69,11 +69,16 @@ std::optional<Bytes> from_base64(std::string_view text) {
   return out;
 }
 
-Verifier Verifier::of(std::string_view password, Bytes salt, int iterations) {
+Bytes salted_password(std::string_view password, BytesView salt, int iterations) {
   const std::string prepared = sasl_prep(password);
   Bytes salted(kKeyBytes, 0);
   CHECK(PKCS5_PBKDF2_HMAC(prepared.data(), length(prepared), in(salt), length(salt), iterations,
                           EVP_sha256(), length(salted), into(salted)) == 1);
+  return salted;
+}
+
+Verifier Verifier::of(std::string_view password, Bytes salt, int iterations) {
+  const Bytes salted = salted_password(password, salt, iterations);
   return {iterations, std::move(salt), sha256(hmac(salted, "Client Key")),
           hmac(salted, "Server Key")};
 }

@@ -26,6 +26,7 @@ struct Verifier {
   bool matches(std::string_view password) const;
 };
 
+Bytes salted_password(std::string_view password, BytesView salt, int iterations);
 Bytes sha256(BytesView data);
 Bytes hmac(BytesView key, BytesView data);
 // In a time that does not depend on the contents.
