@@ -28,6 +28,10 @@ expect "$(completed start --single --conf)" --config
 expect "$(completed start --log-level w)" warning
 expect "$(completed start --data '')" ""
 has "$(zsh -fc '_describe() { print $found }; words=(quorate node ""); CURRENT=3; source $0' $share/zsh/*/_quorate)" drain:move
+if command -v systemd-analyze >/dev/null; then
+  sed "s|/usr/bin/quorate|$quorate|" root/lib/systemd/system/quorate.service >quorate.service
+  out=$(systemd-analyze verify --man=no ./quorate.service 2>&1) && [[ $out != *quorate.service* ]] || fail "the unit: $out"
+fi
 
 # Wrong configuration files.
 bad() { printf "$1\n" >bad.toml; refused "$2" "$quorate" start --config bad.toml; }
