@@ -92,6 +92,7 @@ struct ScopeItem {
   bool nullable = false;         // an outer join may find no row of it
   bool lateral_only = false;     // FROM is still being read: only LATERAL may look
   bool lateral_refused = false;  // and not even that: 42P10
+  bool is_target = false;        // refused as the table that the statement changes
 };
 
 struct Cte {

@@ -548,6 +548,12 @@ Result<std::unique_ptr<FromNode>> Analyzer::from_item(const Node* n,
 
 // Extends query->from, which may already hold an UPDATE's or DELETE's table.
 Status Analyzer::from_clause(Node* const* nodes, size_t n) {
+  const size_t targets = scope_->items.size();
+  const auto hide_target = [&](bool hidden) {
+    for (size_t k = 0; k < targets; ++k)
+      scope_->items[k].lateral_refused = scope_->items[k].is_target = hidden;
+  };
+  hide_target(true);
   for (size_t i = 0; i < n; ++i) {
     std::vector<ScopeItem> items;
     // What stands left of it is seen by LATERAL alone.
@@ -562,6 +568,7 @@ Status Analyzer::from_clause(Node* const* nodes, size_t n) {
     from = from ? join_nodes(std::move(from), std::move(leaf).value(), JoinKind::kInner)
                 : std::move(leaf).value();
   }
+  hide_target(false);
   return {};
 }
 

@@ -3,6 +3,8 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <set>
+
 #include "sql/analyze/analyzer.h"
 #include "values/functions/library/special_calls.h"
 
@@ -13,15 +15,27 @@ const char* clause_name(Place p) {
   return p == Place::kGroupBy ? "GROUP BY" : p == Place::kDistinctOn ? "DISTINCT ON" : "ORDER BY";
 }
 
+// The operators of arrays and rows take any of them, but need those of their parts.
+bool has_comparison(ComparisonKind kind, Oid type, std::set<Oid>* seen) {
+  type = base_type(type);
+  if (const Oid element = element_type(type)) return has_comparison(kind, element, seen);
+  if (is_composite(type)) {
+    if (!seen->insert(type).second) return true;
+    const Result<RowFields> fields = composite_fields(type);
+    return !fields.ok() || std::ranges::all_of(*fields, [&](const RowField& field) {
+      return has_comparison(kind, field.type.oid, seen);
+    });
+  }
+  return type == oid::kUnknown || type == oid::kRecord ||
+         comparison_operator(kind, type) != nullptr;
+}
+
 }  // namespace
 
 Status Analyzer::check_sortable(Type type, bool order, int32_t location) const {
   ComparisonKind kind = order ? ComparisonKind::kLess : ComparisonKind::kEqual;
-  // The operators of arrays take any array, but need those of its elements.
-  const Oid element = element_type(type.oid), compared = element != 0 ? element : type.oid;
-  if (compared == oid::kUnknown || compared == oid::kRecord ||
-      comparison_operator(kind, compared) != nullptr)
-    return {};
+  std::set<Oid> seen;
+  if (has_comparison(kind, type.oid, &seen)) return {};
   Status s = fail(sqlstate::kUndefinedFunction,
                   std::string("could not identify an ") + (order ? "ordering" : "equality") +
                       " operator for type " + format_type(type.oid),

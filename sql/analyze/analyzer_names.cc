@@ -54,9 +54,14 @@ ExprPtr Analyzer::use_column(const ScopeColumn& c, uint32_t levels, int32_t loca
 }
 
 Status Analyzer::lateral_refused(const ScopeItem& item, int32_t location) const {
-  return fail(sqlstate::kInvalidColumnReference,
-              "invalid reference to FROM-clause entry for table \"" + item.name + "\"", location)
-      .with_detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
+  Status s =
+      fail(sqlstate::kInvalidColumnReference,
+           "invalid reference to FROM-clause entry for table \"" + item.name + "\"", location);
+  if (item.is_target)
+    return std::move(s).with_hint("There is an entry for table \"" + item.name +
+                                  "\", but it cannot be referenced from this part of the query.");
+  return std::move(s).with_detail(
+      "The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
 }
 
 ExprPtr Analyzer::upsert_mark(const std::string& name, int32_t location) const {

@@ -37,6 +37,11 @@ Result<Datum> int_add(EvalContext&, Args a) {
   if (__builtin_add_overflow(a[0].as_int(), a[1].as_int(), &v)) return int_out_of_range<T>();
   return checked<T>(v);
 }
+// The step of sum(), for CREATE AGGREGATE.
+Result<Datum> int_sum_step(EvalContext& ctx, Args a) {
+  if (a[0].is_null() || a[1].is_null()) return a[0].is_null() ? a[1] : a[0];
+  return int_add<int64_t>(ctx, a);
+}
 template <class T>
 Result<Datum> int_subtract(EvalContext&, Args a) {
   int64_t v = 0;
@@ -288,6 +293,8 @@ Result<Datum> seed_random(EvalContext& ctx, Args a) {
 constexpr FunctionInfo kArithmeticFunctions[] = {
     // clang-format off
     {176, "int2pl", 21, {21, 21}, Volatility::kImmutable, true, int_add<int16_t>},
+    {1840, "int2_sum", 20, {20, 21}, Volatility::kImmutable, false, int_sum_step},
+    {1841, "int4_sum", 20, {20, 23}, Volatility::kImmutable, false, int_sum_step},
     {177, "int4pl", 23, {23, 23}, Volatility::kImmutable, true, int_add<int32_t>},
     {178, "int24pl", 23, {21, 23}, Volatility::kImmutable, true, int_add<int32_t>},
     {179, "int42pl", 23, {23, 21}, Volatility::kImmutable, true, int_add<int32_t>},
