@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/limits.h"
+#include "sql/session/changed_result.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -363,9 +364,7 @@ void put_error(Bytes& out, char type, std::string_view severity, const Status& e
   put_field(out, 'd', f.type);
   put_field(out, 'n', f.constraint);
   // Drivers recognize this error by the name of PostgreSQL's routine, and prepare again.
-  if (error.sqlstate() == sqlstate::kFeatureNotSupported &&
-      error.message() == "cached plan must not change result type")
-    put_field(out, 'R', "RevalidateCachedQuery");
+  if (sql::is_changed_result(error)) put_field(out, 'R', "RevalidateCachedQuery");
   out.push_back('\0');
   end_message(out, at);
 }

@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/contain.h"
+#include "sql/session/changed_result.h"
 
 namespace quorate::pgwire {
 namespace {
@@ -293,8 +294,7 @@ Task<bool> Connection::dispatch(Frame frame) {
         if (is_gone(s)) co_return false;
         // PostgreSQL finds this at Bind, and Postgres.js prepares again only if Bind has failed.
         constexpr std::string_view kBindComplete("2\0\0\0\4", 5);
-        if (s.message() == "cached plan must not change result type" && s.fields().where.empty() &&
-            out_.ends_with(kBindComplete))
+        if (sql::is_changed_result(s) && s.fields().where.empty() && out_.ends_with(kBindComplete))
           out_.resize(out_.size() - kBindComplete.size());
         put_error(out_, 'E', "ERROR", s);
         if (lost_sync_) {

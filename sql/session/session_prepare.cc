@@ -1,6 +1,7 @@
 // From text to a statement that can run.
 #include "runtime/fault_points.h"
 #include "sql/parse/lift.h"
+#include "sql/session/changed_result.h"
 #include "sql/session/literals.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
@@ -20,8 +21,7 @@ Status check_same_result(const CachedStatement* before, const CachedStatement& n
   if (std::equal(before->plan->columns.begin(), before->plan->columns.end(),
                  now.plan->columns.begin(), now.plan->columns.end(), same))
     return Status();
-  return Status(StatusCode::kFailedPrecondition, sqlstate::kFeatureNotSupported,
-                "cached plan must not change result type");
+  return changed_result();
 }
 }  // namespace
 
