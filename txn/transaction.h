@@ -151,6 +151,8 @@ class Transaction {
   virtual bool has_writes() const = 0;
   virtual Isolation isolation() const = 0;
   virtual Timestamp read_timestamp() const = 0;
+  // Makes a read-only transaction go on as if its present read timestamp were its `as_of`.
+  virtual void fix_read_timestamp() {}
   virtual Timestamp commit_timestamp() const = 0;  // after a successful commit
   virtual TxnId id() const = 0;
   virtual TxnStats stats() const = 0;

@@ -83,6 +83,10 @@ class TransactionImpl : public Transaction {
   bool has_writes() const override { return !buffer_.empty() || runs_.active() || !runs_.empty(); }
   Isolation isolation() const override { return options_.isolation; }
   Timestamp read_timestamp() const override { return channel_.header.read_ts; }
+  void fix_read_timestamp() override {
+    CHECK(options_.read_only);
+    options_.as_of = channel_.header.uncertainty = channel_.header.read_ts;
+  }
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
   TxnStats stats() const override { return channel_.stats; }

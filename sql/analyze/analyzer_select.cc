@@ -8,6 +8,13 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
+constexpr size_t kTargetsMax = 1664;
+
+Status too_many_targets() {
+  return resource_exhausted("target lists can have at most 1664 entries",
+                            sqlstate::kTooManyColumns);
+}
+
 bool used_by_order(const Query& q, uint32_t target) {
   for (const auto& s : q.order_by)
     if (s.target == target) return true;
@@ -84,7 +91,7 @@ Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
 }
 
 Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* out, Place place) {
-  for (size_t i = 0; i < n; ++i) {
+  for (size_t i = 0; i < n && out->size() <= kTargetsMax; ++i) {
     const PgQuery__ResTarget& r = *nodes[i]->res_target;
     if (r.val->node_case == PG_QUERY__NODE__NODE_COLUMN_REF) {
       const PgQuery__ColumnRef& c = *r.val->column_ref;
@@ -115,6 +122,7 @@ Status Analyzer::target_list(Node* const* nodes, size_t n, std::vector<Target>* 
     }
     out->push_back(std::move(t));
   }
+  if (out->size() > kTargetsMax) return too_many_targets();
   return {};
 }
 
@@ -228,6 +236,7 @@ Result<std::unique_ptr<Query>> Analyzer::values(const PgQuery__SelectStmt& s) {
   r.kind = Relation::Kind::kValues;
   r.alias = "*VALUES*";
   size_t width = s.values_lists[0]->list->n_items;
+  if (width > kTargetsMax) return too_many_targets();
   Place before = std::exchange(scope_->place, Place::kValues);
   for (size_t i = 0; i < s.n_values_lists; ++i) {
     const PgQuery__List& row = *s.values_lists[i]->list;

@@ -162,7 +162,11 @@ Result<StatementBody> set_variable(const PgQuery__VariableSetStmt& s, Analyzer& 
       out.kind = Kind::kResetAll;
       break;
     case PG_QUERY__VARIABLE_SET_KIND__VAR_SET_MULTI:
-      if (out.name == "transaction snapshot") return unimplemented("SET TRANSACTION SNAPSHOT");
+      if (out.name == "transaction snapshot") {
+        out.kind = Kind::kTransaction;
+        out.values.push_back(value_text(s.args[0]));
+        break;
+      }
       out.kind =
           out.name == "session characteristics" ? Kind::kCharacteristics : Kind::kTransaction;
       RETURN_IF_ERROR(transaction_modes(s.args, s.n_args, &out.modes));

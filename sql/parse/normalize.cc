@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "sql/parse/length.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -190,7 +192,7 @@ class Lifter {
 
 bool normalize(std::string_view sql, NormalizedText* out) {
   out->clear();
-  return Lifter(sql, out).run();
+  return (sql.size() <= kTokensMax || check_length(sql).ok()) && Lifter(sql, out).run();
 }
 
 std::string unquote_literal(std::string_view quoted) {

@@ -9,6 +9,7 @@ extern "C" {
 
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
+#include "sql/parse/length.h"
 #include "sql/parse/nesting.h"
 #include "values/types/text_io.h"
 
@@ -166,6 +167,7 @@ std::vector<ParsedStatement> statements(const std::shared_ptr<const ParseTree>& 
 }  // namespace
 
 Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
+  RETURN_IF_ERROR(check_length(sql));
   RETURN_IF_ERROR(check_nesting(sql));
   auto tree = parse_tree(std::string(sql));
   if (tree.ok()) return statements(*tree, SplitKind::kNone);
@@ -187,6 +189,7 @@ Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
 }
 
 Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change) {
+  RETURN_IF_ERROR(check_length(sql));
   RETURN_IF_ERROR(check_nesting(sql));
   ASSIGN_OR_RETURN(auto tree, parse_tree(std::string(sql), {}, change));
   std::vector<ParsedStatement> list = statements(tree, SplitKind::kNone);

@@ -2,6 +2,7 @@
 
 #include <pg_query.h>
 
+#include "sql/parse/length.h"
 #include "sql/parse/parse.h"
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -12,6 +13,10 @@ extern "C" {
 namespace quorate::sql {
 
 std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
+  if (Status length = check_length(sql); !length.ok()) {
+    if (error != nullptr) *error = std::move(length);
+    return {};
+  }
   PgQueryScanResult raw = pg_query_scan(std::string(sql).c_str());
   std::vector<ScannedToken> out;
   if (raw.error == nullptr && raw.pbuf.len > 0) {

@@ -84,6 +84,7 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
 }
 
 Task<Status> SessionImpl::start_cursor(Portal* portal) {
+  CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
   portal->is_cursor = true;
   portal->made = eval_.statement_micros;
   portal->started = true;

@@ -1,4 +1,6 @@
 // The extended protocol.
+#include <fmt/format.h>
+
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
@@ -12,7 +14,18 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kPreparedMax = 10'000;
-constexpr size_t kPortalsMax = 1'000;
+constexpr size_t kPreparedBytesMax = 32u << 20;  // of their texts
+constexpr size_t kPortalsMax = 10'000;
+constexpr size_t kPortalBytesMax = 64u << 20;  // of their texts and parameters
+// Up to this size only their number is limited, which saves adding up the others.
+constexpr size_t kAlwaysFitsBytes = 2048;
+
+size_t portal_bytes(const Portal& portal) {
+  size_t bytes = portal.name.size() + portal.text.size();
+  if (portal.prepared != nullptr) bytes += portal.prepared->text.size();
+  for (const Datum& value : portal.params) bytes += sizeof value + value.heap_bytes();
+  return bytes;
+}
 
 Status no_statement(std::string_view name) {
   if (name.empty())
@@ -47,6 +60,34 @@ Status of_parameter(Status s, std::string_view portal, size_t parameter, int16_t
 
 }  // namespace
 
+// The unnamed statement and portal always have room: a client needs them to close the others.
+Status SessionImpl::check_room_for_statement(size_t size) const {
+  if (size <= kAlwaysFitsBytes && prepared_.size() < kPreparedMax) return Status();
+  size_t count = 0, bytes = 0;
+  for (const auto& [name, prepared] : prepared_) {
+    if (name.empty()) continue;
+    ++count;
+    bytes += name.size() + prepared->text.size() + prepared->statement.size();
+  }
+  if (count < kPreparedMax && bytes < kPreparedBytesMax) return Status();
+  return resource_exhausted("too many prepared statements in one session")
+      .with_detail(fmt::format("The session has {}, with {} bytes of text.", count, bytes));
+}
+
+Status SessionImpl::check_room_for_portal(const Portal& added) const {
+  if (portal_bytes(added) <= kAlwaysFitsBytes && portals_.size() < kPortalsMax) return Status();
+  size_t count = 0, bytes = 0;
+  for (const auto& [name, portal] : portals_) {
+    if (name.empty()) continue;
+    ++count;
+    bytes += portal_bytes(*portal);
+  }
+  if (count < kPortalsMax && bytes < kPortalBytesMax) return Status();
+  return resource_exhausted("too many portals in one session")
+      .with_detail(
+          fmt::format("The session has {}, with {} bytes of text and parameters.", count, bytes));
+}
+
 Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
                                 std::vector<Oid> types, ResultSink* sink) {
   Running running(*this);
@@ -56,8 +97,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
                      "prepared statement \"" + std::string(name) + "\" already exists");
   }
-  if (prepared_.size() >= kPreparedMax)
-    co_return resource_exhausted("too many prepared statements in one session");
+  if (!name.empty()) CO_RETURN_IF_ERROR(check_room_for_statement(name.size() + text.size()));
   if (name.empty()) prepared_.erase(std::string());
   auto prepared = std::make_shared<PreparedStatement>();
   prepared->text = text;
@@ -127,7 +167,6 @@ Status SessionImpl::bind(std::string_view portal_name, std::string_view statemen
     return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicateCursor,
                   "cursor \"" + std::string(portal_name) + "\" already exists");
   }
-  if (portals_.size() >= kPortalsMax) return resource_exhausted("too many portals in one session");
   // A nameless portal is made of the last one that has been run.
   Portals::node_type node;
   if (portal_name.empty() && existing == portals_.end()) node = std::move(spare_portal_);
@@ -168,6 +207,7 @@ Status SessionImpl::bind(std::string_view portal_name, std::string_view statemen
   }
   for (int16_t f : result_formats)
     if (f != 0 && f != 1) return invalid_argument("unsupported format code: " + std::to_string(f));
+  if (!portal_name.empty()) RETURN_IF_ERROR(check_room_for_portal(*portal));
   portal->formats.assign(result_formats.begin(), result_formats.end());
   if (existing != portals_.end()) {
     existing->second = std::move(portal);

@@ -391,6 +391,8 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
     case 2943:    // txid_current
     case 5059:    // pg_current_xact_id
       return txn_number();
+    case 3809:  // pg_export_snapshot
+      return export_snapshot();
     case 5066:  // pg_xact_status
       return txn_status_of(static_cast<uint64_t>(args[0].as_int()));
     case 2171:  // pg_cancel_backend

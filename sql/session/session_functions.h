@@ -144,6 +144,7 @@ class SessionWorld final : public SessionFunctions,
   };
   const Number* own_number() const;
   Result<Datum> txn_number();
+  Result<Datum> export_snapshot();  // session_past.cc
   Result<Datum> txn_status_of(uint64_t xid);
   Status may_signal(Oid role, bool terminates) const;
   Result<int64_t> next_value(Oid sequence);

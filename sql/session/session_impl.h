@@ -210,6 +210,8 @@ class SessionImpl final : public Session {
   ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats) const;
 
   // --- session_extended.cc ---
+  Status check_room_for_statement(size_t size) const;
+  Status check_room_for_portal(const Portal& added) const;
   runtime::Task<Status> execute_portal(std::string name, uint64_t rows_max, bool commits,
                                        ResultSink* sink);
   runtime::Task<Status> execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink);
@@ -272,6 +274,7 @@ class SessionImpl final : public Session {
 
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
+  Status import_snapshot(const std::string& identifier);
   Status look_back(const ParsedStatement& parsed);
   Result<int64_t> moment_of(std::string_view text) const;
   runtime::Task<Result<CatalogPtr>> past_catalog();

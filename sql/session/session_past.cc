@@ -1,5 +1,9 @@
 // Reading the past: AS OF SYSTEM TIME. The transaction reads at the moment that was named, by the
 // catalog as it was then, and writes nothing; versions stay for a while only (range/eval/cmd_gc).
+#include <fmt/format.h>
+
+#include <charconv>
+
 #include "base/mark.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/session/session_impl.h"
@@ -45,6 +49,38 @@ Status SessionImpl::set_as_of(std::string_view text) {
   if (unix_micros <= 0) return bad_moment("the timestamp is too far in the past");
   const auto moment = Timestamp::from_micros(static_cast<uint64_t>(unix_micros));
   if (moment >= node_.client.now()) return bad_moment("the timestamp is in the future");
+  modes_.as_of = moment;
+  modes_.read_only = true;
+  drop_catalog();
+  return Status();
+}
+
+// A snapshot's identifier is its timestamp. The exporting transaction keeps its versions alive.
+Result<Datum> SessionWorld::export_snapshot() {
+  txn::Transaction* open = txn != nullptr ? txn->get() : nullptr;
+  if (open == nullptr || !open->read_only() ||
+      open->isolation() == range::Isolation::kReadCommitted)
+    return unimplemented("pg_export_snapshot() in a read-write or READ COMMITTED transaction")
+        .with_hint("Use BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY.");
+  open->fix_read_timestamp();
+  return Datum::of_bytes(fmt::format("{:016X}", open->read_timestamp().packed));
+}
+
+Status SessionImpl::import_snapshot(const std::string& identifier) {
+  if (txn_ != nullptr || modes_.as_of)
+    return failed_precondition("SET TRANSACTION SNAPSHOT must be called before any query",
+                               sqlstate::kActiveSqlTransaction);
+  if (modes_.isolation.value_or(settings_.typed().default_isolation) ==
+      range::Isolation::kReadCommitted)
+    return invalid_argument(
+        "a snapshot-importing transaction must have isolation level SERIALIZABLE or REPEATABLE "
+        "READ",
+        sqlstate::kFeatureNotSupported);
+  Timestamp moment;
+  std::from_chars(identifier.data(), identifier.data() + identifier.size(), moment.packed, 16);
+  if (!moment || identifier != fmt::format("{:016X}", moment.packed) ||
+      moment >= node_.client.now())
+    return invalid_argument("invalid snapshot identifier: \"" + identifier + "\"");
   modes_.as_of = moment;
   modes_.read_only = true;
   drop_catalog();

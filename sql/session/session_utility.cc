@@ -123,6 +123,7 @@ Task<Status> SessionImpl::set_variable(const SetStatement* s, Invocation r) {
         warn(r.sink, sqlstate::kNoActiveSqlTransaction,
              "SET TRANSACTION can only be used in transaction blocks");
       } else {
+        if (!s->values.empty()) CO_RETURN_IF_ERROR(import_snapshot(s->values[0]));
         CO_RETURN_IF_ERROR(set_modes(s->modes));
         CO_RETURN_IF_ERROR(set_as_of(r.statement->parsed.as_of()));
         show_modes();
@@ -242,6 +243,7 @@ Task<Status> SessionImpl::sql_prepare(PrepareStatement* s, Invocation r) {
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
                      "prepared statement \"" + s->name + "\" already exists");
   }
+  CO_RETURN_IF_ERROR(check_room_for_statement(r.statement->parsed.source().size()));
   auto prepared = std::make_shared<PreparedStatement>();
   prepared->parsed = s->body;
   prepared->declared = s->params;

@@ -27,9 +27,9 @@ done
 same "$ours" original
 same "$ours" original --create --clean --if-exists --column-inserts
 same "$ours" original --schema-only --table 'cellar.b*'
+pg_dump -p "$ours" -Fd --jobs 2 -f "$cluster_dir/parallel" original || fail "pg_dump --jobs"
 globals() { pg_dumpall -p "$1" --globals-only | grep -vE '^\\(un)?restrict'; }
 diff -u <(globals "$pg_port") <(globals "$ours") || fail "pg_dumpall --globals-only"
-pg_dumpall -p "$ours" >/dev/null || fail "pg_dumpall"
 
 # move FROM TO
 move() {
@@ -45,4 +45,32 @@ move "$ours" "$pg_port"
 move "$pg_port" "$ours"
 next="SELECT nextval(pg_get_serial_sequence('cellar.bottle', 'id'))"
 expect "$(psql -XAt -p "$ours" -d archive -c "$next")" 3 "a restored serial column"
+
+# Exported snapshots.
+pg_restore -p "$pg_port" -d archive --exit-on-error --clean "$cluster_dir/parallel" || fail "pg_restore of pg_dump --jobs"
+same "$pg_port" archive
+seen=$(PGPORT=$ours psql -XqAt -d script 2>&1 <<'SQL'
+CREATE TABLE counted AS SELECT 1 AS n;
+BEGIN READ ONLY;
+SELECT pg_export_snapshot() AS id \gset
+\setenv ID :id
+\! psql -XqAt -d script -c 'UPDATE counted SET n = 2' -c "BEGIN; SET TRANSACTION SNAPSHOT '$ID'; TABLE counted"
+TABLE counted;
+COMMIT;
+TABLE counted;
+SQL
+)
+expect "$(xargs <<<"$seen")" "1 1 2" "an imported snapshot"
+
+# move_all FROM TO: pg_dumpall makes a role and a database again. Other roles exist on both sides.
+move_all() {
+  load "$1" postgres <<<"CREATE ROLE owner$1 LOGIN PASSWORD 'secret'; ALTER ROLE owner$1 SET work_mem = '5MB';
+    CREATE DATABASE all$1 OWNER owner$1" && plain "$pg_port" original | load "$1" "all$1" || fail "a database at port $1"
+  pg_dumpall -p "$1" --exclude-database={original,script,archive,"all$2"} | sed "/^CREATE ROLE/{/owner$1/!d}" |
+    load "$2" postgres || fail "pg_dumpall from port $1"
+  same "$2" "all$1"
+  diff -u <(globals "$1") <(globals "$2") || fail "roles from port $1"
+}
+move_all "$ours" "$pg_port"
+move_all "$pg_port" "$ours"
 echo "dump: passed"

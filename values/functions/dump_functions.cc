@@ -42,8 +42,9 @@ Result<std::unique_ptr<RowGenerator>> sequence_state(EvalContext& ctx, std::span
   return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(row), 3));
 }
 
-Result<Datum> export_snapshot(EvalContext&, std::span<const Datum>) {
-  return unimplemented("pg_export_snapshot()").with_hint("Run pg_dump without --jobs.");
+Result<Datum> export_snapshot(EvalContext& ctx, std::span<const Datum> a) {
+  if (ctx.session == nullptr) return unimplemented("pg_export_snapshot() outside a session");
+  return ctx.session->catalog_function(3809, "pg_export_snapshot", a);
 }
 
 // The elements of a catalog's array with their positions, from 1.

@@ -1,0 +1,100 @@
+#include "sql/parse/length.h"
+
+#include <algorithm>
+
+namespace quorate::sql {
+namespace {
+
+class TokenSkipper {
+ public:
+  explicit TokenSkipper(std::string_view sql) : rest_(sql) {}
+
+  // False at the end.
+  bool next() {
+    skip(rest_.find_first_not_of(" \t\n\r\f"));
+    if (rest_.empty()) return false;
+    if (rest_.starts_with("--")) {
+      skip(rest_.find_first_of("\n\r"));
+      return true;
+    }
+    // A string that follows E'...' on a later line continues it.
+    escapes_ = escapes_ && rest_[0] == '\'';
+    if (take("E'") || take("e'")) {
+      escapes_ = true;
+      skip_quoted("'");
+    } else if (take("'")) {
+      skip_quoted("'");
+    } else if (take("\"")) {
+      skip_quoted("\"");
+    } else if (take("/*")) {
+      skip_comment();
+    } else if (rest_[0] == '$') {
+      skip_dollars();
+    } else if (letter(rest_[0])) {
+      skip(run([](char c) { return letter(c) || digit(c) || c == '$'; }));
+    } else {
+      skip(digit(rest_[0]) ? run(digit) : 1);
+    }
+    return true;
+  }
+
+ private:
+  static bool digit(char c) { return c >= '0' && c <= '9'; }
+  static bool letter(char c) {
+    return (c & 0x80) != 0 || c == '_' || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+  }
+  // The first character and those behind it that belong.
+  size_t run(bool (*belongs)(char)) const {
+    size_t size = 1;
+    while (size < rest_.size() && belongs(rest_[size])) ++size;
+    return size;
+  }
+  void skip(size_t size) { rest_.remove_prefix(std::min(size, rest_.size())); }
+  bool take(std::string_view text) {
+    if (!rest_.starts_with(text)) return false;
+    skip(text.size());
+    return true;
+  }
+
+  void skip_quoted(std::string_view quote) {
+    do {
+      while (!rest_.empty() && rest_[0] != quote[0]) skip(escapes_ && rest_[0] == '\\' ? 2 : 1);
+      skip(1);
+    } while (take(quote));
+  }
+  void skip_comment() {
+    for (size_t depth = 1; depth > 0 && !rest_.empty();) {
+      if (take("/*"))
+        ++depth;
+      else if (take("*/"))
+        --depth;
+      else
+        skip(1);
+    }
+  }
+  void skip_dollars() {
+    const size_t size = run([](char c) { return letter(c) || digit(c); });
+    if (size == rest_.size() || rest_[size] != '$' || digit(rest_[1])) return skip(run(digit));
+    const std::string_view tag = rest_.substr(0, size + 1);
+    skip(tag.size());
+    skip(rest_.find(tag));
+    skip(tag.size());
+  }
+
+  std::string_view rest_;
+  bool escapes_ = false;
+};
+
+}  // namespace
+
+Status check_length(std::string_view sql) {
+  if (sql.size() <= kTokensMax) return {};
+  TokenSkipper tokens(sql);
+  for (size_t count = 0; count <= kTokensMax; ++count)
+    if (!tokens.next()) return {};
+  return resource_exhausted("statement is too long")
+      .with_detail("A query string can have at most " + std::to_string(kTokensMax) + " tokens.")
+      .with_hint("Send several statements, or use COPY.");
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,16 @@
+// A bound on the tokens of a text. The scanner, the grammar and the analyzer take hundreds of bytes
+// for each token, so tokens are counted first, without memory.
+#pragma once
+
+#include <string_view>
+
+#include "base/status.h"
+
+namespace quorate::sql {
+
+inline constexpr size_t kTokensMax = 4'000'000;
+
+// 54000 beyond kTokensMax. A word, a quoted text, a comment and any other character count as one.
+Status check_length(std::string_view sql);
+
+}  // namespace quorate::sql
