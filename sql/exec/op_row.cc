@@ -1,3 +1,5 @@
+#include <absl/container/flat_hash_set.h>
+
 #include "sql/exec/operator.h"
 #include "values/types/record.h"
 
@@ -25,6 +27,10 @@ class Filter : public Operator {
       while (next_ < batch_.rows()) {
         const size_t r = next_++;
         Frame f = frame(batch_.row(r));
+        if (!node_.keys.empty()) {
+          CO_ASSIGN_OR_RETURN(const bool listed, is_listed(f));
+          if (!listed) continue;
+        }
         bool all = true, waited = false;
         for (const CompiledExpr& e : node_.exprs) {
           all = e.holds(f);
@@ -48,7 +54,29 @@ class Filter : public Operator {
   }
 
  private:
+  // Whether the row's right_keys equal one of the node's keys (sql/plan/plan_system.cc).
+  Result<bool> is_listed(Frame f) {
+    std::vector<Datum> values(node_.key_types.size());
+    Bytes key;
+    bool null = false;
+    const auto make_key = [&](const std::vector<CompiledExpr>& exprs) {
+      for (size_t i = 0; i < values.size(); ++i)
+        if (!exprs[i].eval(f, &values[i])) return false;
+      hash_key(node_.key_types, values, &key, &null);
+      return true;
+    };
+    if (listed_.empty()) {
+      for (const std::vector<CompiledExpr>& exprs : node_.keys) {
+        if (!make_key(exprs)) return f.error;
+        listed_.insert(key);
+      }
+    }
+    if (!make_key(node_.right_keys)) return f.error;
+    return !null && listed_.contains(key);
+  }
+
   OperatorPtr input_;
+  absl::flat_hash_set<Bytes> listed_;
   RowBatch batch_;
   size_t next_ = 0;  // in batch_
 };

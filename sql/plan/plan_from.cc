@@ -38,9 +38,11 @@ Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const 
       std::max(1.0, input.node->rows * std::pow(0.3, static_cast<double>(conjuncts.size())));
   std::string note;
   for (const Expr* e : conjuncts) {
+    note += (note.empty() ? "" : " AND ") + describe(query_, *e);
+    ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, node.get()));
+    if (listed) continue;
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, input.layout));
     conditions.push_back(std::move(c));
-    note += (note.empty() ? "" : " AND ") + describe(query_, *e);
   }
   node->exprs = std::move(conditions);  // all must hold
   node->notes.push_back("Filter: " + note);

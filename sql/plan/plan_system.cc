@@ -61,6 +61,43 @@ Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Exp
   return Status();
 }
 
+// (nspname = 'a' AND relname = 'b') OR ..., with a term for each table of an application, becomes
+// the filter's `keys`: the values that its `right_keys` may have. False: `e` has another form.
+Result<bool> QueryPlanner::add_system_key_list(const Expr& e, const Layout& layout,
+                                               PlanNode* filter) {
+  if (e.kind != ExprKind::kOr || !filter->keys.empty()) return false;
+  const auto fits = [this](const Expr* test, const Expr* first) {
+    if (!is_plain_equality(*test)) return false;
+    const Expr &column = *test->args[0], &value = *test->args[1];
+    const ExprKind kind = below_casts(value).kind;
+    const Oid type = system_key_type(column.type.oid);
+    return column.kind == ExprKind::kColumn && column.levels_up == 0 &&
+           column.relation < query_.relations.size() &&
+           query_.relations[column.relation].kind == Relation::Kind::kSystemTable &&
+           same_expr(column, *first->args[0]) && type != 0 &&
+           type == system_key_type(value.type.oid) &&
+           (kind == ExprKind::kConst || kind == ExprKind::kParam);
+  };
+  std::vector<std::vector<const Expr*>> terms;
+  for (const ExprPtr& term : e.args) {
+    split_conjuncts(term.get(), &terms.emplace_back());
+    if (!std::ranges::equal(terms.back(), terms.front(), fits)) return false;
+  }
+  for (const Expr* test : terms.front()) {
+    ASSIGN_OR_RETURN(CompiledExpr column, compile(*test->args[0], layout));
+    filter->right_keys.push_back(std::move(column));
+    filter->key_types.push_back(Type{system_key_type(test->args[0]->type.oid)});
+  }
+  for (const std::vector<const Expr*>& term : terms) {
+    filter->keys.emplace_back();
+    for (const Expr* test : term) {
+      ASSIGN_OR_RETURN(CompiledExpr value, compile(*test->args[1], layout));
+      filter->keys.back().push_back(std::move(value));
+    }
+  }
+  return true;
+}
+
 // LEFT JOIN pg_attribute ON attrelid = (SELECT ...): a sub-query that does not depend on the right
 // side runs once for each left row, so that its value can be a key.
 Status QueryPlanner::plan_system_key_subqueries(Planned* left, const FromNode& right,

@@ -20,3 +20,7 @@ SELECT i, ARRAY(SELECT relkind FROM pg_class WHERE relname = name) FROM wanted O
 SELECT i, attname FROM wanted LEFT JOIN pg_attribute
   ON at = attnum AND attrelid = (SELECT oid FROM pg_class WHERE relname = name) ORDER BY 1;
 SELECT i, (SELECT count(*) > i FROM pg_class) FROM wanted ORDER BY 1;
+SELECT table_name, column_name FROM information_schema.columns
+  WHERE (table_name = 'parent' AND ordinal_position = 2) OR (table_name = 'child' AND ordinal_position = 1)
+    OR (table_name = NULL AND ordinal_position = 3) ORDER BY 1;
+SELECT count(*) FROM information_schema.columns WHERE domain_name = NULL OR domain_name = 'none';
