@@ -155,6 +155,9 @@ Task<Status> KvNode::start(runtime::CancelToken token) {
 
 Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken token) {
   identity_ = place.identity;
+  if (options_.on_identity) options_.on_identity(identity_.node);
+  env_.log.info("this is node {}{}", identity_.node.value,
+                place.first ? ", the first of a new cluster" : "");
   for (const std::string& address : options_.join) {
     auto& peers = identity_.peers;
     if (std::find(peers.begin(), peers.end(), address) == peers.end()) peers.push_back(address);

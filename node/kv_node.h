@@ -58,6 +58,8 @@ struct KvNodeOptions {
       open_checkpoint;
   // Takes away what open_checkpoint would open, where that is not in the store's directory.
   std::function<void()> remove_checkpoint;
+  // Called when the node knows its id. May be empty.
+  std::function<void(NodeId)> on_identity;
 };
 
 class KvNode {

@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include "node/health_report.h"
 #include "runtime/contain.h"
 #include "runtime/sync.h"
 #include "sql/catalog/released_format.h"
@@ -71,6 +72,7 @@ Node::~Node() {
   http_.reset();
   if (reactors_ != nullptr) reactors_->stop();
   listener_.reset();
+  activity_.reset();
   reactors_.reset();
   services_.reset();
   view_.reset();
@@ -95,6 +97,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     CO_RETURN_IF_ERROR(http_->listen(options_.http_listen));
   }
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
+  scope_.spawn(report_health(&kv_));
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id());
   CO_RETURN_IF_ERROR(co_await catalog_->start(token));
   view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
@@ -110,6 +113,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
   services_->auth = options_.auth;
   services_->demo = options_.demo;
+  services_->write_span = options_.write_span;
+  activity_ = std::make_unique<ActivityService>(kv_, *services_);
   services_->system_tables = &sql::system_tables();
   services_->system_node = static_cast<sql::ClusterInfo*>(view_.get());
   services_->split_at = [this](std::vector<Bytes> keys) {
@@ -122,12 +127,14 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
   });
+  listener->cancels().set_node(kv_.id());
   listener->planted = options_.kv.planted;
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
   if (options_.cores != nullptr)
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
+  activity_->set_reactors(reactors_.get());
   scope_.spawn(collect_garbage());
   scope_.spawn(drop_orphans(&env_, catalog_.get()));
   scope_.spawn(resume_builds(&env_, catalog_.get()));
@@ -182,6 +189,7 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
   runtime::Executor& executor = *env_.executor;
   const runtime::Instant deadline = executor.now() + options_.drain_wait + limit;
   const runtime::Duration for_leases = std::min(limit / 2, kLeaseDrainLimit);
+  env_.log.info("drain: moving leases away and ending sessions");
   stopping_ = kv_.cluster().mutable_self().draining = true;
   CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, options_.drain_wait));
   if (options_.keep_quorum) co_await wait_until_dispensable(deadline);

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "node/activity_service.h"
 #include "node/admin.h"
 #include "node/cluster_view.h"
 #include "node/http.h"
@@ -27,8 +28,9 @@ struct NodeOptions {
   std::string sql_listen;   // where clients connect
   std::string http_listen;  // empty: no HTTP
   sql::StatementSpace space;
-  runtime::Duration drain_wait{0};  // for load balancers to notice that /health fails
-  bool keep_quorum = false;         // a drain waits while a range needs this node
+  std::function<void(std::string)> write_span;  // see sql::NodeServices
+  runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
+  bool keep_quorum = false;                     // a drain waits while a range needs this node
   sql::AuthConfig auth;
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
@@ -75,6 +77,7 @@ class Node {
   std::unique_ptr<Admin> admin_;
   bool stopping_ = false;
   std::unique_ptr<sql::NodeServices> services_;
+  std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<pgwire::PgListener> listener_;
   std::unique_ptr<SessionReactors> reactors_;
   std::unique_ptr<HttpServer> http_;

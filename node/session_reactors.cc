@@ -26,6 +26,13 @@ std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
   return rows;
 }
 
+sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpace* files) {
+  space.files = files;
+  return space;
+}
+
+}  // namespace
+
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
   for (sql::Session* s : services.sessions) {
     if (s->activity().pid != pid) continue;
@@ -38,18 +45,11 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
   return false;
 }
 
-sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpace* files) {
-  space.files = files;
-  return space;
-}
-
-}  // namespace
-
 // Made, used and destroyed on its reactor. Every member of NodeServices is set below or named here,
 // which tests/house/session_move_test.cc checks:
 //
 //   the node's, by its constructor: memory own_memory directory sequences system_tables
-//   the reactor's own: core files sessions plans codecs advisory_locks notifications
+//   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
@@ -71,6 +71,8 @@ struct SessionReactors::Parts {
     };
     services.auth = node.services_.auth;
     services.demo = node.services_.demo;
+    services.cluster_activity = node.services_.cluster_activity;
+    services.write_span = node.services_.write_span;
     services.stop_elsewhere = node.services_.stop_elsewhere;
     host.options = node.listener_.host().options;
     host.options.finished = finished_counter(env);
@@ -218,6 +220,10 @@ Task<std::vector<sql::SessionRow>> SessionReactors::sessions() {
   for (const auto& more : answers) rows.insert(rows.end(), more.begin(), more.end());
   std::ranges::sort(rows, {}, &sql::SessionRow::pid);
   co_return std::move(rows);
+}
+
+Task<std::vector<sql::Activity>> SessionReactors::statements(const sql::ActivityRequest& request) {
+  return ask_all([request](Parts& p) { return p.services.statements.answer(request); });
 }
 
 Task<void> SessionReactors::stop_session(int32_t pid, bool terminates) {

@@ -13,6 +13,9 @@
 
 namespace quorate::node {
 
+// Cancels or terminates a session of this reactor. False: it is not here.
+bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates);
+
 class SessionReactors {
  public:
   // The arguments are the store reactor's; it hooks itself into them.
@@ -23,6 +26,8 @@ class SessionReactors {
 
   // Of all reactors, the store's too, by pid.
   runtime::Task<std::vector<sql::SessionRow>> sessions();
+  // StatementStats::answer() of each session reactor.
+  runtime::Task<std::vector<sql::Activity>> statements(const sql::ActivityRequest& request);
   // As PgListener::drain(), for all reactors; also waits for what runs behind their answers.
   runtime::Task<void> drain(runtime::Instant deadline);
   // Ends the reactors and all that runs on them, once the store's executor runs nothing any more.

@@ -14,11 +14,16 @@ class CancelRegistry {
   explicit CancelRegistry(runtime::Env& env) : env_(env) {}
   CancelRegistry(const CancelRegistry&) = delete;
 
+  // Makes process ids unique in the cluster: those of node 2 begin at 2000001.
+  void set_node(NodeId node) {
+    constexpr uint32_t kNodesMax = 2000;  // so that they fit an int4
+    first_pid_ = static_cast<uint32_t>(node.value % kNodesMax) * sql::kPidsPerNode;
+  }
   // A process id that no live connection has, with a secret that cannot be guessed.
   CancelKey reserve() {
-    do next_pid_ = next_pid_ >= 0x3fff'ffff ? 1 : next_pid_ + 1;
-    while (entries_.contains(next_pid_));
-    CancelKey key{.pid = next_pid_};
+    do next_pid_ = next_pid_ % (sql::kPidsPerNode - 1) + 1;
+    while (entries_.contains(first_pid_ + next_pid_));
+    CancelKey key{.pid = first_pid_ + next_pid_};
     env_.entropy(reinterpret_cast<char*>(&key.secret), sizeof key.secret);
     entries_[key.pid] = {key.secret, nullptr};
     return key;
@@ -46,7 +51,7 @@ class CancelRegistry {
   };
   runtime::Env& env_;
   std::map<uint32_t, Entry> entries_;
-  uint32_t next_pid_ = 0;
+  uint32_t first_pid_ = 0, next_pid_ = 0;
 };
 
 }  // namespace quorate::pgwire

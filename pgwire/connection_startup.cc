@@ -108,7 +108,8 @@ Task<bool> Connection::start_up() {
                       client.status().message());
         break;
       }
-      channel_ = {true, std::move(client->binding), std::move(client->name)};
+      channel_ = {true, std::move(client->binding), std::move(client->name),
+                  std::move(client->details)};
       continue;
     }
     in_at_ += frame->bytes;

@@ -14,6 +14,7 @@
 
 #include "base/planted.h"
 #include "range/api.h"
+#include "range/lock_use.h"
 #include "range/replica_context.h"
 #include "runtime/cancel.h"
 
@@ -90,6 +91,7 @@ class Leaseholder {
   virtual Status import_locks(BytesView blob) = 0;
 
   virtual std::vector<LockInfo> locks() const = 0;
+  virtual std::vector<LockUse> lock_uses(const LockQuery& query) const = 0;
   // Ends the waits of a deadlock's victim in this range with 40P01; false where it has none.
   virtual bool abort_waits(TxnId victim, Status reason) = 0;
   // The transaction has ended: what a request that was long under way locked for it goes. Locks

@@ -6,12 +6,14 @@
 #include <string>
 
 #include "runtime/network.h"
+#include "runtime/tls_details.h"
 
 namespace quorate::runtime {
 
 struct TlsClient {
   Bytes binding;                    // tls-server-end-point (RFC 5929); empty: none
   std::optional<std::string> name;  // the common name of its verified certificate
+  TlsDetails details;
 };
 
 class StartsTls {

@@ -80,6 +80,7 @@ Status load_certificates(const std::string& directory, runtime::RealEnvOptions& 
   if (directory.empty()) return {};
   ASSIGN_OR_RETURN(env.certificates, runtime::Certificates::load(directory));
   if (auth == nullptr) return {};
+  auth->has_tls = true;
   auth->reload = [rules = auth->reload, certificates = env.certificates] {
     const Status first = rules ? rules() : Status(), second = certificates->reload();
     return first.ok() ? second : first;

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "base/log_format.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
@@ -19,6 +20,7 @@
 #include "server/demo/demo.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
+#include "server/span_file.h"
 
 namespace quorate::server {
 namespace {
@@ -50,6 +52,7 @@ struct StartFlags {
   std::string data, sql = kDefaultSqlAddress, rpc = "127.0.0.1:26357", http, log_level = "info";
   std::vector<std::string> join;
   std::string hba, password_file, certs;
+  std::string log_format = "text", trace_file;
   bool audit = false;
   bool single = false, insecure = false;
   uint32_t replace_after = 300;                                           // seconds
@@ -67,17 +70,36 @@ LogLevel parse_level(const std::string& name) {
   return LogLevel::kInfo;
 }
 
-int start(const StartFlags& flags) {
+// What `start` tells whatever the log level: a plain line, or an event where the log is JSON.
+struct StartMessages {
+  void tell(LogLevel level, std::string_view prefix, std::string_view text) const {
+    if (json != nullptr)
+      json->write(level, "", text);
+    else
+      fmt::print(stderr, "{}{}\n", prefix, text);
+  }
+  int failure(const Status& status) const {
+    if (json == nullptr) return fail(status);
+    const std::string& hint = status.fields().hint;
+    json->write(LogLevel::kError, "", status.message() + (hint.empty() ? "" : "; hint: " + hint));
+    return 1;
+  }
+  LogSink* json;
+};
+
+// False, with a message, where the node must not start.
+bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
   if (flags.single == !flags.join.empty()) {
     fmt::print(stderr, "quorate: give either --single or --join HOST:PORT,...\n");
-    return 2;
+    return false;
   }
   // Whoever speaks to a node as another node may do as much as a client.
   for (const auto& [flag, listens] : {std::pair("--sql", flags.sql), {"--rpc", flags.rpc}}) {
     if (is_loopback(listens) || (!flags.hba.empty() && !flags.certs.empty())) continue;
     if (flags.insecure) {
-      fmt::print(stderr, "quorate: warning: --insecure: {} {} is reachable from other machines\n",
-                 flag, listens);
+      messages.tell(
+          LogLevel::kWarning, "quorate: warning: ",
+          fmt::format("--insecure: {} {} is reachable from other machines", flag, listens));
       continue;
     }
     fmt::print(
@@ -86,9 +108,17 @@ int start(const StartFlags& flags) {
         "hint: listen on 127.0.0.1, give both --hba and --certs, or add --insecure if everyone who "
         "can reach it may do everything.\n",
         flag, listens);
-    return 2;
+    return false;
   }
-  auto sink = make_stderr_sink();
+  return true;
+}
+
+int start(const StartFlags& flags) {
+  const bool json = flags.log_format == "json";
+  std::atomic<uint64_t> node_id = 0;
+  const auto sink = make_stderr_sink(json ? LogFormat::kJson : LogFormat::kText, &node_id);
+  const StartMessages messages{json ? sink.get() : nullptr};
+  if (!check_start_flags(flags, messages)) return 2;
   NodeThread::Options options;
   options.env.data_directory = flags.data;
   options.env.log = sink.get();
@@ -106,6 +136,7 @@ int start(const StartFlags& flags) {
   kv.http_address = flags.http;
   kv.version = kVersion;
   kv.join = flags.join;
+  kv.on_identity = [&node_id](NodeId id) { node_id = id.value; };
   kv.single = flags.single;
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
   kv.newest = Version(flags.newest);
@@ -114,20 +145,28 @@ int start(const StartFlags& flags) {
   options.node.keep_quorum = true;
   options.drain = std::chrono::seconds(flags.drain_limit);
   const Result<sql::AuthConfig> auth = load_auth_files(flags.hba, flags.password_file);
-  if (!auth.ok()) return fail(auth.status());
+  if (!auth.ok()) return messages.failure(auth.status());
   options.node.auth = *auth;
   options.node.auth.audit = flags.audit;
   if (Status s = load_certificates(flags.certs, options.env, &options.node.auth); !s.ok())
-    return fail(s);
-  const auto reload = [&auth, &options] {
-    const auto tell = [](const char* flag, const Status& loaded) {
-      fmt::print(stderr, "quorate: {} {}\n", flag,
-                 loaded.ok() ? "reloaded" : "not reloaded: " + loaded.message());
+    return messages.failure(s);
+  const Logger log(sink.get(), options.env.log_least);
+  if (!flags.trace_file.empty()) {
+    const auto spans = open_span_file(flags.trace_file, log);
+    if (!spans.ok()) return messages.failure(spans.status());
+    options.node.write_span = *spans;
+  }
+  const auto reload = [&auth, &options, &messages] {
+    const auto tell = [&messages](const std::string& flag, const Status& loaded) {
+      messages.tell(loaded.ok() ? LogLevel::kInfo : LogLevel::kWarning, "quorate: ",
+                    flag + (loaded.ok() ? " reloaded" : " not reloaded: " + loaded.message()));
     };
     if (auth->reload) tell("--hba", auth->reload());
     if (options.env.certificates) tell("--certs", options.env.certificates->reload());
   };
 
+  log.info("starting quorate {}: data in \"{}\", SQL on {}, RPC on {}", kVersion, flags.data,
+           flags.sql, flags.rpc);
   NodeThread node(options);
   runtime::Signals signals(
       [&node](int count) {
@@ -136,16 +175,18 @@ int start(const StartFlags& flags) {
       },
       options.node.auth.reload ? reload : std::function<void()>());
   if (Status opened = node.open(); !opened.ok())
-    return opened.code() == StatusCode::kCancelled ? 0 : fail(opened);
+    return opened.code() == StatusCode::kCancelled ? 0 : messages.failure(opened);
   auto started = node.started();
   Status status = started.get();
   if (status.ok()) {
-    fmt::print(stderr, "quorate {} serves clients:  psql \"host={} port={} user=postgres\"\n",
-               kVersion, flags.sql.substr(0, flags.sql.rfind(':')),
-               flags.sql.substr(flags.sql.rfind(':') + 1));
+    messages.tell(LogLevel::kInfo, "",
+                  fmt::format("quorate {} serves clients:  psql \"host={} port={} user=postgres\"",
+                              kVersion, flags.sql.substr(0, flags.sql.rfind(':')),
+                              flags.sql.substr(flags.sql.rfind(':') + 1)));
   }
   Status ended = node.join();
-  if (!ended.ok() && ended.code() != StatusCode::kCancelled) return fail(ended);
+  if (!ended.ok() && ended.code() != StatusCode::kCancelled) return messages.failure(ended);
+  log.info("stopped");
   return 0;
 }
 
@@ -380,6 +421,13 @@ int run_command_line(int argc, char** argv) {
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
+  start_command->add_option("--log-format", flags.log_format, "text, or json for one object a line")
+      ->check(CLI::IsMember({"text", "json"}))
+      ->capture_default_str();
+  start_command
+      ->add_option("--trace-file", flags.trace_file,
+                   "append a span in OTLP JSON for each statement that has a sampled traceparent")
+      ->type_name("FILE");
   add_upgrade_flags(start_command, flags);
 
   std::string target;

@@ -10,6 +10,7 @@
 #include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
+#include "sql/system/activity.h"
 #include "tests/house/source_text.h"
 
 namespace quorate {
@@ -50,6 +51,9 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"DamagedReplicaList", through<std::vector<range::DamagedReplica>>},
     {"LockList", through<std::vector<range::LockInfo>>},
     {"RangeStatusList", through<std::vector<range::RangeStatus>>},
+    {"Activity", through<sql::Activity>},
+    {"ActivityRequest", through<sql::ActivityRequest>},
+    {"SessionSignal", through<sql::SessionSignal>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
     {"LockRowList", through<std::vector<sql::LockRow>>}};

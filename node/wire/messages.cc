@@ -2,8 +2,12 @@
 // not instantiate those of range/ again.
 #include "base/proto_codec.h"
 #include "node/admin.h"
+#include "sql/system/activity.h"
 
 namespace quorate {
+QUORATE_MESSAGE(sql::Activity);
+QUORATE_MESSAGE(sql::ActivityRequest);
+QUORATE_MESSAGE(sql::SessionSignal);
 QUORATE_MESSAGE(node::AdminRequest);
 QUORATE_MESSAGE(node::AdminReply);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);

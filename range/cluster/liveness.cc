@@ -307,7 +307,7 @@ runtime::Task<void> Liveness::withdraw_expired() {
       MARK("range: who lost support is back before it is withdrawn");
       continue;  // the asker came back with a new one
     }
-    env_.log.info("support for s{} is withdrawn", peer.value);
+    env_.log.info("support for the leases of n{} has expired", peer.value);
     view_.set_supports(peer, std::nullopt);
   }
   on_change();

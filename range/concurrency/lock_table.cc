@@ -12,6 +12,9 @@ namespace {
 // How often a waiter looks whether the holder's coordinator still lives.
 constexpr runtime::Duration kOrphanCheck = std::chrono::milliseconds(200);
 
+constexpr size_t kPastWaitsMax = 64;
+constexpr runtime::Duration kPastWaitMin = std::chrono::milliseconds(1);
+
 Status lock_timed_out() {
   return failed_precondition("canceling statement due to lock timeout",
                              sqlstate::kLockNotAvailable);
@@ -34,6 +37,14 @@ class LockTable::Waiter {
   bool granted = false;
   bool upgrade = false;
   Status reason;
+  LockUse use(TxnId blocker, NodeId blocker_node) const {
+    return {key_,    mode,         txn.id, txn.coordinator,
+            blocker, blocker_node, since,  table_.executor_.now() - since,
+            true};
+  }
+  runtime::Instant since;
+  TxnId first_blocker;
+  NodeId first_blocker_node;
 
  private:
   LockTable& table_;
@@ -41,6 +52,7 @@ class LockTable::Waiter {
 };
 
 LockTable::Waiter::~Waiter() {
+  table_.remember(*this);
   if (--table_.waits_[txn.id] == 0) table_.waits_.erase(txn.id);
   if (queued) {
     Lock* lock = table_.find(key_);
@@ -154,6 +166,14 @@ const TxnHeader* LockTable::header_of(const TxnId& txn) const {
 
 void LockTable::enqueue(Lock& lock, Waiter& waiter) {
   waiter.upgrade = lock.find(waiter.txn.id) != nullptr;
+  waiter.since = executor_.now();
+  const TxnHeader* blocker = lock.queue.empty() ? nullptr : &lock.queue.front()->txn;
+  for (const Holder& h : lock.holders)
+    if (h.txn.id != waiter.txn.id && in_conflict(waiter.mode, h.mode)) blocker = &h.txn;
+  if (blocker != nullptr) {
+    waiter.first_blocker = blocker->id;
+    waiter.first_blocker_node = blocker->coordinator;
+  }
   auto at = lock.queue.end();
   if (waiter.upgrade) {
     MARK("range: who holds a lock waits for a stronger one");
@@ -372,6 +392,35 @@ std::vector<LockInfo> LockTable::list() const {
         info.waiter_modes.push_back(w->mode);
       }
       out.push_back(std::move(info));
+    }
+  }
+  return out;
+}
+
+void LockTable::remember(const Waiter& waiter) {
+  if (!waiter.first_blocker || executor_.now() - waiter.since < kPastWaitMin) return;
+  if (past_waits_.size() < kPastWaitsMax) past_waits_.emplace_back();
+  LockUse& slot = past_waits_[waits_remembered_++ % kPastWaitsMax];
+  slot = waiter.use(waiter.first_blocker, waiter.first_blocker_node);
+  slot.waiting = false;
+}
+
+std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
+  std::vector<LockUse> out;
+  if (query.past) out = past_waits_;
+  size_t held = 0, waits = 0;
+  for (const auto& [key, lock] : locks_) {
+    if (held >= query.held_max && waits_.empty()) break;
+    for (const Holder& h : lock.holders)
+      if (held++ < query.held_max) out.push_back({key, h.mode, h.txn.id, h.txn.coordinator});
+    for (const Waiter* w : lock.queue) {
+      const auto add = [&](const TxnHeader& blocker) {
+        if (blocker.id != w->txn.id && waits++ < query.waits_max)
+          out.push_back(w->use(blocker.id, blocker.coordinator));
+      };
+      for (const Holder& h : lock.holders)
+        if (in_conflict(w->mode, h.mode)) add(h.txn);
+      if (lock.compatible(w->txn.id, w->mode)) add(lock.queue.front()->txn);
     }
   }
   return out;

@@ -25,6 +25,7 @@
 
 #include "base/limits.h"
 #include "range/api.h"
+#include "range/lock_use.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -90,6 +91,8 @@ class LockTable {
   void split_off(BytesView at, LockTable& right);
 
   std::vector<LockInfo> list() const;
+  // A waiter comes once for each holder in its way, or else for the head of its queue.
+  std::vector<LockUse> uses(const LockQuery& query) const;
   // Unreplicated locks, for a hand-over; import() adds them where nobody holds anything.
   struct Exported {
     Bytes key;
@@ -131,6 +134,7 @@ class LockTable {
   void grant(Lock& lock);  // may erase it
   void enqueue(Lock& lock, Waiter& waiter);
   void end_wait(Lock& lock, Waiter& waiter, Status reason);
+  void remember(const Waiter& waiter);
   void forget(const TxnId& txn, const Bytes& key);
 
   runtime::Executor& executor_;
@@ -140,6 +144,8 @@ class LockTable {
   // Keys a transaction holds, in the order in which it took them; never walked but by transaction.
   absl::flat_hash_map<TxnId, std::vector<Lock*>> held_;
   absl::flat_hash_map<TxnId, size_t> waits_;  // calls of wait() in progress
+  std::vector<LockUse> past_waits_;           // a ring
+  uint64_t waits_remembered_ = 0;
 };
 
 }  // namespace quorate::range

@@ -372,14 +372,14 @@ void Replica::take_lease_if_due() {
                         imported.message());
     handed_over_locks_.clear();
   }
-  env().log.debug("r{} acquired the lease in term {}", range().value, lease_term_.value);
+  env().log.info("r{}: acquired the lease in term {}", range().value, lease_term_.value);
   if (store_.on_descriptor_changed) store_.on_descriptor_changed(range());
 }
 
 void Replica::drop_lease() {
   handing_over_ = false;
   if (leaseholder_ == nullptr) return;
-  env().log.debug("r{} released the lease of term {}", range().value, lease_term_.value);
+  env().log.info("r{}: released the lease of term {}", range().value, lease_term_.value);
   leaseholder_->close(leader_node());
   store_.lease_dropped(leaseholder_);
   leaseholder_.reset();

@@ -21,6 +21,27 @@ constexpr size_t kRecordBytes = 16 * 1024;
 // A peer that provokes alerts and does not read them loses its connection.
 constexpr size_t kUnsentBytesMax = 1 << 20;
 
+TlsDetails details_of(const SSL* ssl) {
+  const auto take = [](char* text) {
+    std::string copy = text != nullptr ? text : "";
+    OPENSSL_free(text);
+    return copy;
+  };
+  TlsDetails out;
+  out.version = SSL_get_version(ssl);
+  out.cipher = SSL_get_cipher_name(ssl);
+  out.bits = static_cast<uint32_t>(SSL_get_cipher_bits(ssl, nullptr));
+  const X509* peer = SSL_get0_peer_certificate(ssl);
+  if (peer == nullptr) return out;
+  out.subject = take(X509_NAME_oneline(X509_get_subject_name(peer), nullptr, 0));
+  out.issuer = take(X509_NAME_oneline(X509_get_issuer_name(peer), nullptr, 0));
+  if (BIGNUM* serial = ASN1_INTEGER_to_BN(X509_get0_serialNumber(peer), nullptr)) {
+    out.serial = take(BN_bn2dec(serial));
+    BN_free(serial);
+  }
+  return out;
+}
+
 // Nothing where it is missing, ambiguous or holds a NUL.
 std::optional<std::string> common_name(X509* certificate) {
   const X509_NAME* subject = X509_get_subject_name(certificate);
@@ -200,6 +221,7 @@ class AsioSession final : public TlsSession {
   TlsClient client() override {
     SSL* ssl = stream_.native_handle();
     TlsClient out;
+    out.details = details_of(ssl);
     out.binding = end_point_binding(SSL_get_certificate(ssl));
     if (X509* peer = SSL_get0_peer_certificate(ssl)) out.name = common_name(peer).value_or("");
     return out;

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
 
 namespace quorate::sql {
@@ -93,6 +94,12 @@ namespace {
 const SystemTable* find_system(const AnalyzeContext& context, const std::string& schema,
                                const std::string& name) {
   if (context.system_tables == nullptr) return nullptr;
+  if (!schema.empty() && name.starts_with("pg_stat_statements")) {
+    const ObjectPtr e =
+        installed_extension(*context.catalog, context.database, "pg_stat_statements");
+    if (e != nullptr && context.catalog->schema(e->parent)->name == schema)
+      return context.system_tables->find("pg_catalog", name);
+  }
   if (!schema.empty()) return context.system_tables->find(schema, name);
   const auto& path = context.search_path;
   if (std::find(path.begin(), path.end(), "pg_catalog") == path.end())

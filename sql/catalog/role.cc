@@ -118,7 +118,7 @@ bool is_superuser_setting(std::string_view name) {
        {"log_", "track_", "wal_", "allow_", "quorate.max_", "commit_delay", "compute_query_id",
         "deadlock_timeout", "debug_discard_caches", "lc_messages", "lo_compat_privileges",
         "max_stack_depth", "session_preload_libraries", "session_replication_role",
-        "temp_file_limit"})
+        "temp_file_limit", "quorate.slow_statement_time"})
     if (name.starts_with(prefix) && name.find('.', prefix.size()) == name.npos) return true;
   return false;
 }

@@ -15,6 +15,7 @@
 #include "sql/exec/temporary_rows.h"
 #include "sql/session/advisory/node_locks.h"
 #include "sql/session/auth/login.h"
+#include "sql/session/monitor/statement_stats.h"
 #include "sql/session/notify/node_queue.h"
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
@@ -81,6 +82,10 @@ struct NodeServices {
   std::vector<Session*> sessions;
   AuthConfig auth;
   PlanCache plans;
+  StatementStats statements{client.env()};
+  ClusterActivity* cluster_activity = nullptr;  // null where there is no server
+  // Takes a span as a line of JSON, on any reactor. Empty: spans are not written.
+  std::function<void(std::string)> write_span;
   SequenceCache sequences;
   advisory::NodeLocks advisory_locks;
   // Codecs of table versions, shared by plans.

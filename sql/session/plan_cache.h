@@ -21,7 +21,7 @@
 
 namespace quorate::sql {
 
-// Immutable but for `description`; shared by sessions and running portals.
+// Immutable but for its mutable members; shared by sessions and running portals.
 struct CachedStatement {
   ParsedStatement parsed;  // of the text with $n for lifted literals
   std::string_view tag;    // static
@@ -37,6 +37,9 @@ struct CachedStatement {
   std::vector<uint32_t> lifted, baked;
   bool is_signpost = false;
   mutable Bytes description[2];  // ResultShape::description
+  // For StatementStats, which checks the slot before it uses it.
+  mutable uint64_t query_id = 0;
+  mutable size_t stats_slot = 0;
   bool gives_rows() const {
     return plan != nullptr &&
            (!plan->columns.empty() || (plan->command == Command::kSelect && !parsed.is_call()));

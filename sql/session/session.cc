@@ -87,6 +87,7 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options)
   about_.database = options.database;
   about_.client_addr = options.client_addr;
   about_.client_port = options.client_port;
+  about_.tls = options.channel.details;
   about_.backend_start = state_change_ = world_.clock_micros();
   node_.sessions.push_back(this);
 }
@@ -120,6 +121,7 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
     CO_RETURN_IF_ERROR(settings_.set(name, value, false));
     settings_.make_default(name);
   }
+  if (node_.auth.has_tls) settings_.force("ssl", "on");
   settings_.commit();
   show_modes();
   (void)settings_.take_reports();
@@ -138,7 +140,7 @@ Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   if (!s.ok()) co_await failed();
   if (txn_ == nullptr && writer_ == nullptr) drop_catalog();
   tell_settings(sink);
-  state_change_ = world_.clock_micros();
+  end_measuring(s);
   log_end();
   co_return s;
 }
@@ -151,6 +153,10 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   // In a failed block nothing is looked up, and nothing may be left of the text before.
   normalized_.clear();
   key_.clear();
+  if (StatementRef monitoring = plan_without_lease(text)) {
+    Invocation r{.statement = monitoring, .sink = sink, .describe = true, .commits = true};
+    co_return co_await run(r);
+  }
   if (block_ != Block::kFailed) {
     if (node_.demo != nullptr) choose_demo_catalog(text);
     CO_RETURN_IF_ERROR(co_await need_catalog());
@@ -194,7 +200,10 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
 Task<Status> SessionImpl::run_many(std::vector<ParsedStatement> list, ResultSink* sink,
                                    Running& running) {
   for (size_t i = 0; i < list.size(); ++i) {
-    if (i > 0) running.begin_statement();
+    if (i > 0) {
+      measure_next_statement();
+      running.begin_statement();
+    }
     if (block_ == Block::kNone) block_ = Block::kImplicit;
     CO_RETURN_IF_ERROR(look_back(list[i]));
     Result<StatementRef> statement =
@@ -231,6 +240,7 @@ void SessionImpl::note_query(std::string_view text) {
   query_.assign(text.substr(0, size));
   query_start_ = state_change_ = eval_.statement_micros;
   query_logged_ = false;
+  begin_measuring(text);
 }
 
 // log_statement: what changes schemas, that and what changes data, or everything.
@@ -255,8 +265,11 @@ void SessionImpl::log_end() {
   const bool slow = t.log_min_duration_ms >= 0 && micros >= t.log_min_duration_ms * 1000;
   if (!slow && !t.log_duration) return;
   const bool with_text = slow && !query_logged_;
-  node_.client.env().log.info("session {}: duration: {:.3f} ms{}{}", world_.pid,
-                              static_cast<double>(micros) / 1000, with_text ? "  statement: " : "",
+  const std::string trace =
+      measured_.trace ? fmt::format("  trace_id: {}", measured_.trace->trace_id()) : "";
+  node_.client.env().log.info("session {}: duration: {:.3f} ms{}{}{}", world_.pid,
+                              static_cast<double>(micros) / 1000, trace,
+                              with_text ? "  statement: " : "",
                               with_text ? without_password(query_) : std::string());
 }
 
@@ -276,6 +289,7 @@ SessionRow SessionImpl::activity() const {
     row.xact_start = eval_.io.transaction_micros;
   else if (running_)
     row.xact_start = eval_.statement_micros;
+  describe_work(&row);
   return row;
 }
 

@@ -11,6 +11,8 @@ namespace quorate::sql {
 using runtime::Task;
 
 namespace {
+// Longer than an election.
+constexpr runtime::Duration kAdvisoryListPatience = std::chrono::seconds(4);
 std::string_view advisory_mode(bool shared) { return shared ? "ShareLock" : "ExclusiveLock"; }
 }  // namespace
 
@@ -41,6 +43,7 @@ Task<Result<Datum>> SessionWorld::advisory_call(AwaitedCalls::Call call) {
   options.timeout_ms = settings_.typed().lock_timeout_ms;
   options.cancel = cancel;
   options.before_wait = before_lock_wait;
+  const WaitScope wait(waiting, wait_event::kAdvisoryLock);
   CO_ASSIGN_OR_RETURN(const bool granted,
                       co_await locks.lock(request, for_transaction, pid, options));
   if (granted) {
@@ -52,16 +55,22 @@ Task<Result<Datum>> SessionWorld::advisory_call(AwaitedCalls::Call call) {
   co_return options.waits ? Datum::of_bytes("") : Datum::of_bool(granted);
 }
 
-Task<Result<std::vector<AdvisoryLockRow>>> SessionWorld::advisory_locks() const {
-  CO_ASSIGN_OR_RETURN(const advisory::Queues queues,
-                      co_await advisory::read_queues(&node_.client, cancel));
+Task<Result<std::vector<AdvisoryLockRow>>> SessionWorld::advisory_locks() {
+  const Result<advisory::Queues> queues = co_await advisory_queues(kAdvisoryListPatience);
   std::vector<AdvisoryLockRow> out;
-  for (const auto& [name, queue] : queues) {
+  if (!queues.ok()) {
+    if (cancel.cancelled() || queues.status().code() != StatusCode::kUnavailable)
+      co_return queues.status();
+    warnings.push_back(failed_precondition(
+        "advisory locks are left out: " + queues.status().message(), sqlstate::kWarning));
+    co_return std::move(out);
+  }
+  for (const auto& [name, queue] : *queues) {
     for (const advisory::Claim& c : queue) {
-      const bool here = c.lease.node == node_.catalog.node().value &&
-                        c.lease.began >= node_.catalog.began().packed;
+      const bool of_earlier_life = c.lease.node == node_.catalog.node().value &&
+                                   c.lease.began < node_.catalog.began().packed;
       out.push_back({name.database, name.key, name.parts, fmt::format("{}/{}", c.lease.node, c.pid),
-                     here ? c.pid : 0, advisory_mode(c.shared), c.granted,
+                     of_earlier_life ? 0 : c.pid, advisory_mode(c.shared), c.granted,
                      static_cast<int64_t>(c.since) - kEpochMicros});
     }
   }

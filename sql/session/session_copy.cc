@@ -215,6 +215,7 @@ Task<Status> SessionImpl::copy_to(CopyStatement* s, Invocation r) {
   ++statements_in_txn_;
   txn_->note_results_seen();
   execution.reset();
+  measured_.cost.rows = rows;
   co_return co_await finish(r, "COPY " + std::to_string(rows));
 }
 
@@ -243,6 +244,7 @@ Task<Status> SessionImpl::copy_from(CopyStatement* s, Invocation r) {
   CO_RETURN_IF_ERROR(status);
   ++statements_in_txn_;
   txn_->note_results_seen();
+  measured_.cost.rows = rows;
   co_return co_await finish(r, "COPY " + std::to_string(rows));
 }
 

@@ -53,6 +53,7 @@ Task<Result<uint64_t>> SessionImpl::insert_rows(const Query* insert,
   execution.reset();
   ++statements_in_txn_;
   txn_->note_results_seen();
+  measured_.cost.rows = count;
   co_return count;
 }
 

@@ -1,6 +1,7 @@
 // The extended protocol.
 #include <fmt/format.h>
 
+#include "sql/parse/statement_shape.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
@@ -112,7 +113,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     for (const Type& t : prepared->declared)
       key_.append(reinterpret_cast<const char*>(&t.oid), sizeof t.oid);
     key_.push_back('\0');
-    key_ += text;
+    key_ += without_outer_comments(text);
     if (StatementRef known = node_.plans.find(key_)) {
       prepared->current = known;
       prepared->prefix = cache_prefix();
@@ -262,11 +263,13 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
   routines_->client = sink;
   if (auto found = portals_.find(name); found != portals_.end() && found->second->prepared)
     note_query(found->second->prepared->text);
+  else
+    begin_measuring({});
   Status s = co_await execute_portal(std::string(name), rows_max, commits, sink);
   if (!s.ok()) co_await failed();
   if (txn_ == nullptr && writer_ == nullptr) drop_catalog();
   tell_settings(sink);
-  state_change_ = world_.clock_micros();
+  end_measuring(s);
   log_end();
   co_return s;
 }
@@ -310,6 +313,8 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
     }
     co_return s;
   }
+  measure(portal->statement);
+  measured_.cost.resumed = portal->started;
   co_return co_await execute_some(portal, rows_max, sink);
 }
 
@@ -346,6 +351,7 @@ Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, Result
   CO_RETURN_IF_ERROR(
       co_await fetch_rows(portal, rows_max, sink, shape_of(statement, portal->formats), &more));
   if (sink == nullptr) co_return Status();
+  measured_.cost.rows = portal->sent - before;
   if (more) {
     sink->suspended();
     co_return Status();
@@ -353,6 +359,7 @@ Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, Result
   bool query =
       statement.plan->command == Command::kSelect || statement.plan->command == Command::kValues;
   uint64_t rows = query ? portal->sent - before : portal->execution->rows_affected();
+  if (!statement.gives_rows()) measured_.cost.rows = rows;
   sink->complete(complete_tag(statement, {}, rows));
   co_return Status();
 }

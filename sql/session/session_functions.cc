@@ -32,6 +32,8 @@ Status check_writable(const std::unique_ptr<txn::Transaction>* txn, std::string_
       sqlstate::kReadOnlySqlTransaction);
 }
 
+constexpr std::string_view kResetStatements = "pg_stat_statements_reset";
+
 bool is_advisory(std::string_view function) { return function.find("_advisory_") != function.npos; }
 
 }  // namespace
@@ -232,7 +234,7 @@ Status SessionWorld::record_commit() {
 
 Result<Datum> SessionWorld::stop_backend(int64_t other, bool terminates) {
   const std::optional<SessionDirectory::Entry> listed = node_.directory.find(other);
-  if (!listed) return Datum::of_bool(false);
+  if (!listed) return stop_remote_backend(other, terminates);
   RETURN_IF_ERROR(may_signal(listed->role, terminates));
   for (Session* s : node_.sessions) {
     if (s->activity().pid != other) continue;
@@ -256,11 +258,17 @@ Datum SessionWorld::not_locked(std::string_view mode) {
 runtime::Task<Status> SessionWorld::await_missing() {
   sleeps_seen_ = 0;
   if (const std::optional<AwaitedCalls::Call> call = awaited_.take_wanted()) {
-    auto work = is_advisory(call->function)        ? advisory_call(*call)
-                : is_demo_function(call->function) ? demo_call(*call)
-                                                   : sequence_call(*call);
+    auto work = is_advisory(call->function)          ? advisory_call(*call)
+                : is_demo_function(call->function)   ? demo_call(*call)
+                : call->function == kResetStatements ? reset_statements(*call)
+                                                     : sequence_call(*call);
     CO_ASSIGN_OR_RETURN(Datum result, co_await work);
     awaited_.record(*call, std::move(result));
+    co_return Status();
+  }
+  if (std::exchange(activity_wanted_, false)) {
+    const ActivityRequest request{.sessions = true};
+    co_await activity(request);
     co_return Status();
   }
   if (number_wanted_) {
@@ -284,6 +292,8 @@ runtime::Task<Status> SessionWorld::await_missing() {
         std::isnan(*sleep_wanted_) ? 0 : std::clamp(*sleep_wanted_, 0.0, kLongest);
     sleep_wanted_.reset();
     ++slept_;
+    seen_activity.reset();
+    const WaitScope wait(waiting, wait_event::kSleep);
     const auto nanos = std::chrono::nanoseconds(static_cast<int64_t>(seconds * 1e9));
     co_return co_await runtime::sleep_for(*node_.client.env().executor, nanos, cancel);
   }
@@ -399,6 +409,10 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
       return stop_backend(args[0].as_int(), false);
     case 2096:  // pg_terminate_backend
       return stop_backend(args[0].as_int(), true);
+    case 2561:  // pg_blocking_pids
+      return blocking_pids(args[0].as_int());
+    case 13790:
+      return awaited_.call(kResetStatements, args);
     case 4032:   // pg_sequence_last_value
     case 13961:  // quorate.sequence_state
       return awaited_.call(name, args);

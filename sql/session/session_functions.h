@@ -6,6 +6,7 @@
 #include "sql/session/advisory/session_locks.h"
 #include "sql/session/auth/session_roles.h"
 #include "sql/session/awaited_calls.h"
+#include "sql/session/monitor/wait_event.h"
 #include "sql/session/node_services.h"
 #include "sql/session/notify/session_channels.h"
 #include "sql/session/session_types.h"
@@ -51,6 +52,8 @@ class SessionWorld final : public SessionFunctions,
   std::vector<std::string> search_path() const;
   // What pg_sleep() waits by.
   runtime::CancelToken cancel;
+  const WaitEvent* waiting = nullptr;
+  ActivityPtr seen_activity;  // the cluster's sessions as the running statement last read them
 
   advisory::SessionLocks locks;
   std::function<void()> before_lock_wait;
@@ -98,6 +101,7 @@ class SessionWorld final : public SessionFunctions,
   void settled() override {
     slept_ = sleeps_seen_ = 0;
     awaited_.clear();
+    activity_wanted_ = false;
   }
   Result<std::string> setting(std::string_view name) override;
   Result<std::string> set_setting(std::string_view name, std::string_view value,
@@ -110,13 +114,14 @@ class SessionWorld final : public SessionFunctions,
   std::vector<PreparedRow> prepared_statements() const override { return list_prepared(); }
   std::vector<CursorRow> cursors() const override { return list_cursors(); }
   std::vector<HbaRow> hba_rules() const override;
-  runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const override;
   runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
     return list_index_builds(&node_.client, cancel);
   }
   double estimated_rows(const TableDescriptor& table) const override {
     return node_.table_rows(table);
   }
+  runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() override;
+  runtime::Task<ActivityPtr> activity(ActivityRequest request) override;
 
   // --- CatalogNames ---
   Result<Oid> resolve(Oid type, std::string_view name) const override;
@@ -149,6 +154,12 @@ class SessionWorld final : public SessionFunctions,
   Status may_signal(Oid role, bool terminates) const;
   Result<int64_t> next_value(Oid sequence);
   Result<Datum> stop_backend(int64_t pid, bool terminates);
+  // These five: monitor/other_sessions.cc.
+  Result<const SessionRow*> find_session(int64_t pid);  // null: there is none
+  Result<Datum> stop_remote_backend(int64_t pid, bool terminates);
+  Result<Datum> blocking_pids(int64_t pid);
+  runtime::Task<Result<Datum>> reset_statements(AwaitedCalls::Call call);
+  runtime::Task<Result<advisory::Queues>> advisory_queues(runtime::Duration patience) const;
   Datum not_locked(std::string_view mode);
   Result<Datum> demo_function(std::string_view name, std::span<const Datum> args);
   runtime::Task<Result<Datum>> demo_call(AwaitedCalls::Call call);
@@ -169,7 +180,7 @@ class SessionWorld final : public SessionFunctions,
   std::optional<Wanted> wanted_;
   std::optional<LeaseMove> lease_move_;
   std::optional<Number> number_;  // of the last transaction that asked
-  bool number_wanted_ = false;
+  bool number_wanted_ = false, activity_wanted_ = false;
   std::optional<StatusWanted> status_wanted_;
   // pg_sleep() in an expression that is evaluated again: how many calls of it have slept, and how
   // many have been made since it began. What the next await_missing() waits for.

@@ -16,6 +16,7 @@
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
 //   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
+//   monitor/                statement statistics, spans, other sessions
 //   routine_host.cc         statements inside routines
 //
 // State of a transaction:
@@ -154,6 +155,15 @@ class SessionImpl final : public Session {
   };
   // Of the open transaction, which SET TRANSACTION may have made read-only after it began.
   bool is_read_only() const { return txn_->read_only() || modes_.read_only.value_or(false); }
+  // The client's statement that runs.
+  struct Measured {
+    StatementRef statement;
+    StatementKey key;
+    StatementCost cost;
+    uint64_t txn_round_trips = 0;  // already charged
+    std::optional<TraceParent> trace;
+    bool traced_by_comment = false;
+  };
   // Holds what is true while a statement runs: cancellable, under its timeout.
   class Running;
   class RoutineHost;
@@ -221,7 +231,7 @@ class SessionImpl final : public Session {
   const CachedStatement* current_now(const PreparedStatement& prepared);
   bool query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                  ResultSink* sink);
-  bool control_now(const CachedStatement& statement, ResultSink* sink);
+  bool control_now(const CachedStatement& statement, std::string_view text, ResultSink* sink);
   bool read_now(const CachedStatement& statement, const Portal& portal, ResultSink* sink,
                 uint64_t* rows);
   bool read_point_now(const PlanNode& node, const Frame& frame);
@@ -271,6 +281,19 @@ class SessionImpl final : public Session {
   void audit(std::string_view event, std::string_view text, const Status& outcome);
   Result<std::pair<std::string, std::string>> check_stored_setting(
       const std::string& name, const std::vector<std::string>& values);
+
+  // --- monitor/session_statements.cc ---
+  void begin_measuring(std::string_view text);
+  void measure(const StatementRef& statement);
+  // Charges the statement with what the transaction has cost since the last call. Before it goes.
+  void measure_transaction();
+  void measure_next_statement();  // of the same text
+  void end_measuring(const Status& outcome);
+  void measured_in_place(const CachedStatement& statement, uint64_t rows);
+  void record_statement(const CachedStatement* statement, const Status& outcome);
+  void describe_work(SessionRow* row) const;
+  // --- monitor/without_lease.cc ---
+  StatementRef plan_without_lease(std::string_view text);
 
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
@@ -411,6 +434,7 @@ class SessionImpl final : public Session {
   std::string query_;
   int64_t query_start_ = 0, state_change_ = 0;
   bool query_logged_ = false;
+  Measured measured_;
   std::function<void(const ClientWatch&)> watch_client_;
   std::optional<ClientWatch> client_watch_;  // as it was told last
   std::vector<Status> notices_;              // of the analysis being made

@@ -61,8 +61,9 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
   if (portal.started || portal.empty || portal.is_cursor || settings_.typed().logs()) return false;
   const CachedStatement* statement = current_now(*portal.prepared);
   if (statement == nullptr) return false;
-  const bool done = statement->utility != nullptr ? control_now(*statement, sink)
-                                                  : query_now(*statement, portal, commits, sink);
+  const bool done = statement->utility != nullptr
+                        ? control_now(*statement, portal.prepared->text, sink)
+                        : query_now(*statement, portal, commits, sink);
   if (!done) return false;
   tell_settings(sink);
   if (!portals_.empty()) spare_portal_ = portals_.extract(portals_.begin());
@@ -91,17 +92,20 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     txn_->note_results_seen();
   }
   sink->complete(complete_tag(statement, {}, rows));
+  measured_in_place(statement, rows);
   return true;
 }
 
 // BEGIN, and COMMIT of what has only read.
-bool SessionImpl::control_now(const CachedStatement& statement, ResultSink* sink) {
+bool SessionImpl::control_now(const CachedStatement& statement, std::string_view text,
+                              ResultSink* sink) {
   const auto& control = std::get<TransactionStatement>(statement.utility->body);
   const TransactionModes& modes = control.modes;
   if (control.kind == TransactionStatement::Kind::kBegin) {
     if (block_ != Block::kNone || txn_ != nullptr || has_modes()) return false;
     if (modes.isolation || modes.read_only || modes.deferrable) return false;
     Running running(*this);
+    note_query(text);
     block_ = Block::kExplicit;
     transaction_time_fixed_ = true;
     eval_.io.transaction_micros = eval_.statement_micros;
@@ -110,6 +114,8 @@ bool SessionImpl::control_now(const CachedStatement& statement, ResultSink* sink
     if (block_ != Block::kExplicit || control.chain || changes_schema()) return false;
     if (world_.locks.mark() > 0 || world_.channels.pending()) return false;
     if (txn_ != nullptr && !txn_->try_commit()) return false;
+    eval_.statement_micros = world_.clock_micros();
+    note_query(text);
     // The portal that says COMMIT is made use of again.
     spare_portal_ = portals_.extract(portals_.begin());
     forget_transaction(true);
@@ -117,6 +123,7 @@ bool SessionImpl::control_now(const CachedStatement& statement, ResultSink* sink
     return false;
   }
   sink->complete(control.kind == TransactionStatement::Kind::kCommit ? "COMMIT" : statement.tag);
+  measured_in_place(statement, 0);
   return true;
 }
 

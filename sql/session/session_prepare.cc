@@ -1,6 +1,7 @@
 // From text to a statement that can run.
 #include "runtime/fault_points.h"
 #include "sql/parse/lift.h"
+#include "sql/parse/statement_shape.h"
 #include "sql/session/changed_result.h"
 #include "sql/session/literals.h"
 #include "sql/session/routine_host.h"
@@ -166,6 +167,7 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   const TypeScope types(eval_.io);
   ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
   out->params = std::move(context.params);
+  node_.statements.count_planned();
   out->reusable = !context.uncacheable;
   out->cacheable = !context.uncacheable && writer_ == nullptr;
   return StatementRef(out);
@@ -206,6 +208,7 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
       co_return aborted("could not serialize access due to a concurrent schema change");
     }
     drop_catalog();
+    const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
     CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(waiting), cancel_.token()));
   }
 }
@@ -217,15 +220,19 @@ StatementRef SessionImpl::find_simple(std::string_view text) {
   key_.clear();
   if (writer_ != nullptr || text.size() > PlanCache::kKeyBytesMax) return nullptr;
   if (runtime::fires(node_.client.env().faults, runtime::FaultPoint::kForgetPlan)) return nullptr;
-  bool lifts = text.find('$') == std::string_view::npos && normalize(text, &normalized_) &&
+  // Tracing puts another comment around each execution.
+  const std::string_view body = without_outer_comments(text);
+  bool lifts = body.find('$') == std::string_view::npos && normalize(body, &normalized_) &&
                normalized_.literals.size() <= kLiteralsMax;
   key_ = cache_prefix();
   key_.push_back(lifts ? 'L' : 'Q');
   if (lifts) {
     key_ += normalized_.key;
+    for (Literal& l : normalized_.literals)
+      l.offset += static_cast<uint32_t>(body.data() - text.data());
   } else {
     normalized_.clear();
-    key_ += text;
+    key_ += body;
   }
   StatementRef found = node_.plans.find(key_);
   if (found == nullptr || !found->is_signpost) return found;
@@ -344,7 +351,7 @@ Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
     key.push_back('P');
     for (const Type& t : params) key.append(reinterpret_cast<const char*>(&t.oid), sizeof t.oid);
     key.push_back('\0');
-    key += prepared->text;
+    key += without_outer_comments(prepared->text);
     if (StatementRef known = node_.plans.find(key)) {
       CO_RETURN_IF_ERROR(check_same_result(before.get(), *known));
       prepared->current = known;
@@ -358,7 +365,7 @@ Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
   CO_RETURN_IF_ERROR(check_same_result(before.get(), **made));
   prepared->current = *made;
   prepared->prefix = catalog_ != nullptr ? cache_prefix() : std::string();
-  if (shareable && (*made)->cacheable) {
+  if (shareable && (*made)->cacheable && prepared->text.size() <= PlanCache::kKeyBytesMax) {
     key.replace(0, prepared->prefix.size(), prepared->prefix);
     node_.plans.put(key, *made);
   }

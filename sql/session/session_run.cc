@@ -57,6 +57,7 @@ Task<Status> SessionImpl::run(Invocation r) {
     for (const Status& s : notices_) notice(r.sink, "NOTICE", s);
     notices_.clear();
   }
+  if (!routines_->running()) measure(r.statement);
   if (settings_.typed().log_statements > 0) log_statement(r.statement->tag);
   if (r.statement->plan == nullptr) return run_utility(std::move(r));
   return run_plan(std::move(r));
@@ -81,6 +82,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
     }
     if (s.ok()) {
       ++statements_in_txn_;
+      measured_.cost.rows = rows;
       if (r.commits)
         co_await end_transaction(true);
       else
@@ -93,6 +95,8 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
     if (world_.session_locks_changed) co_return s;  // no rollback undoes that
     if (!may_retry(s, attempt) || (in_block() && !txn_->can_restart(s))) co_return s;
     if (!node_.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
+    ++measured_.cost.retries;
+    measure_transaction();
     if (from_commit) {
       MARK("sql: a commit is refused and its statement run again");
       // The transaction is over; the next one may need another version of the catalog.
@@ -141,6 +145,7 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
       at = end;
       if (r->sink->should_flush()) {
         txn_->note_results_seen();
+        const WaitScope wait(world_.waiting, wait_event::kClientWrite);
         CO_RETURN_IF_ERROR(co_await r->sink->flush());
       }
     }
@@ -161,6 +166,7 @@ Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r)
   runtime::Env& env = node_.client.env();
   portals_.erase(std::string());
   deferred_.forget_checks();
+  const WaitScope wait(world_.waiting, wait_event::kRetry);
   if (attempt >= 2) {
     int64_t most = int64_t{500} << std::min(attempt, 8);
     runtime::Duration pause =

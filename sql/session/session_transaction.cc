@@ -43,8 +43,10 @@ Task<Status> SessionImpl::need_txn() {
   options.as_of = modes_.as_of;
   options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
   txn_ = node_.client.begin(options);
+  measured_.txn_round_trips = 0;
   transaction_time_fixed_ = true;
   if (block_ == Block::kExplicit) {
+    const WaitScope wait(world_.waiting, wait_event::kAdmission);
     Status s = co_await txn_->admit(cancel_.token());
     if (!s.ok()) {
       txn_.reset();
@@ -57,6 +59,7 @@ Task<Status> SessionImpl::need_txn() {
 
 void SessionImpl::begin_statement() {
   eval_.journal.suspended = nullptr;
+  world_.seen_activity.reset();
   txn_->begin_statement();
   txn_->set_cancel(cancel_.token());
   if (in_block())
@@ -87,6 +90,7 @@ Task<Status> SessionImpl::commit_txn() {
   }
   txn_->set_deadline(std::move(deadline));
   commit_untold_ = txn_->has_writes();
+  const WaitScope wait(world_.waiting, wait_event::kCommit);
   if (s.ok()) s = co_await txn_->commit();
   world_.locks.end_commit(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) commit_untold_ = false;
@@ -130,6 +134,7 @@ void SessionImpl::drop_portals(bool committed) {
 
 void SessionImpl::forget_transaction(bool committed) {
   if (!portals_.empty()) drop_portals(committed);
+  measure_transaction();
   txn_.reset();
   if (committed)
     settings_.commit();
@@ -188,6 +193,7 @@ Task<void> SessionImpl::failed() {
   }
   // Nothing of it can be kept, so what it holds is given back at once.
   if (savepoints_.empty() && txn_ != nullptr) {
+    measure_transaction();
     co_await txn_->rollback();
     txn_.reset();
     drop_catalog();

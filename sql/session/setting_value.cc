@@ -257,6 +257,10 @@ Result<std::string> read_string(const SettingInfo& info, std::span<const std::st
     return invalid_argument("SET " + std::string(info.name) + " takes only one argument");
   if (info.name == "client_encoding") return read_encoding(info, given);
   if (info.name == "TimeZone") return read_time_zone(info, given);
+  if (info.name == "quorate.traceparent" && !given.empty() && !TraceParent::parse(given))
+    return std::move(invalid_value(info, given))
+        .with_detail(
+            "Expected 00-TRACE_ID-PARENT_ID-FLAGS with 32, 16 and 2 lowercase hex digits.");
   if (info.name == "role" && lower(given) == "none") return std::string("none");
   return given;
 }

@@ -294,6 +294,10 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.client_check_ms = milliseconds(v);
   } else if (name == "session_replication_role") {
     t.foreign_keys = v != "replica";
+  } else if (name == "quorate.slow_statement_time") {
+    t.slow_statement_ms = milliseconds(v);
+  } else if (name == "quorate.traceparent") {
+    t.trace_parent = TraceParent::parse(v);
   } else if (name == "log_statement") {
     t.log_statements = v == "all" ? 3 : v == "mod" ? 2 : v == "ddl" ? 1 : 0;
   } else if (name == "log_min_duration_statement") {

@@ -16,6 +16,7 @@
 
 #include "range/api.h"
 #include "runtime/keep_alive.h"
+#include "sql/session/monitor/trace_span.h"
 #include "values/types/io_context.h"
 #include "values/types/time_zone.h"
 
@@ -117,6 +118,8 @@ class Settings {
     int log_statements = 0;       // 1 ddl, 2 mod, 3 all
     int64_t log_min_duration_ms = -1;
     bool log_duration = false;
+    int64_t slow_statement_ms = -1;
+    std::optional<TraceParent> trace_parent;
     bool logs() const { return log_statements > 0 || log_min_duration_ms >= 0 || log_duration; }
     size_t work_mem = 0;  // bytes, as the next one
     uint64_t temp_file_limit = UINT64_MAX;

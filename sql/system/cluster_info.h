@@ -12,6 +12,7 @@
 #include "base/span.h"
 #include "base/status.h"
 #include "runtime/task.h"
+#include "runtime/tls_details.h"
 
 namespace quorate::sql {
 
@@ -59,6 +60,8 @@ struct ChecksumRow {
       checksum;  // hex; empty: entries kept being applied, or the node did not answer in time
 };
 
+inline constexpr int32_t kPidsPerNode = 1'000'000;
+
 struct SessionRow {
   int32_t pid = 0;
   uint32_t role = 0;  // that logged in
@@ -66,6 +69,18 @@ struct SessionRow {
   int32_t client_port = 0;
   std::string state, query;  // pg_stat_activity's words
   int64_t backend_start = 0, xact_start = 0, query_start = 0, state_change = 0;  // 0: null
+  uint64_t node_id = 0, query_id = 0;
+  std::string wait_event_type, wait_event, isolation;
+  TxnId txn;
+  bool has_writes = false;
+  runtime::TlsDetails tls;
+  std::vector<int32_t> blocked_by;  // not sent: the reader works it out
+  template <class A>
+  void serialize(A& a) {
+    a(pid, role, user, database, application_name, client_addr, client_port, state, query,
+      backend_start, xact_start, query_start, state_change, node_id, query_id, wait_event_type,
+      wait_event, isolation, txn, has_writes, tls);
+  }
 };
 
 class ClusterInfo {

@@ -56,6 +56,11 @@ const KeyText::Named* KeyText::find(BytesView key) const {
   return it == tables_.end() ? nullptr : &it->second;
 }
 
+const TableDescriptor* KeyText::descriptor_of(BytesView key) const {
+  const Named* named = find(key);
+  return named == nullptr ? nullptr : named->table.get();
+}
+
 std::string KeyText::table_of(BytesView key) const {
   const Named* named = find(key);
   return named == nullptr ? std::string() : named->name;

@@ -20,6 +20,7 @@ class KeyText {
   std::string key(BytesView key) const;
   // The table that the key belongs to; empty: none that has a name.
   std::string table_of(BytesView key) const;
+  const TableDescriptor* descriptor_of(BytesView key) const;
   // The tables that have keys in `span`, in the order of their keys: at most kTablesShown by name.
   std::string tables_in(const KeySpan& span) const;
 

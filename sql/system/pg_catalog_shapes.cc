@@ -334,6 +334,21 @@ constexpr Shape kPgCatalogShapes[] = {
      "backend_start timestamptz, xact_start timestamptz, query_start timestamptz, "
      "state_change timestamptz, wait_event_type text, wait_event text, state text, "
      "backend_xid xid, backend_xmin xid, query_id int8, query text, backend_type text"},
+    {12090, "pg_stat_statements", 'v',
+     "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, "
+     "total_plan_time float8, min_plan_time float8, max_plan_time float8, "
+     "mean_plan_time float8, stddev_plan_time float8, calls int8, total_exec_time float8, "
+     "min_exec_time float8, max_exec_time float8, mean_exec_time float8, "
+     "stddev_exec_time float8, rows int8, shared_blks_hit int8, shared_blks_read int8, "
+     "shared_blks_dirtied int8, shared_blks_written int8, local_blks_hit int8, "
+     "local_blks_read int8, local_blks_dirtied int8, local_blks_written int8, "
+     "temp_blks_read int8, temp_blks_written int8, blk_read_time float8, "
+     "blk_write_time float8, temp_blk_read_time float8, temp_blk_write_time float8, "
+     "wal_records int8, wal_fpi int8, wal_bytes numeric, jit_functions int8, "
+     "jit_generation_time float8, jit_inlining_count int8, jit_inlining_time float8, "
+     "jit_optimization_count int8, jit_optimization_time float8, jit_emission_count int8, "
+     "jit_emission_time float8"},
+    {12091, "pg_stat_statements_info", 'v', "dealloc int8, stats_reset timestamptz"},
     {12039, "pg_stat_replication", 'v',
      "pid int4, usesysid oid, usename name, application_name text, client_addr text, "
      "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin xid, "

@@ -18,6 +18,23 @@ constexpr Shape kQuorateShapes[] = {
     {13902, "locks", 'v',
      "range_id int8, table_name text, key text, transaction text, mode text, granted bool, "
      "since timestamptz"},
+    {13930, "statements", 'v',
+     "query text, calls int8, total_ms float8, mean_ms float8, max_ms float8, rows int8, "
+     "retries int8, round_trips int8, errors int8, user_name text, database text, "
+     "query_id int8"},
+    {13931, "slow_statements", 'v',
+     "time timestamptz, node_id int8, duration_ms float8, query text, plan text, rows int8, "
+     "retries int8, round_trips int8, sqlstate text, pid int4, user_name text, database text, "
+     "query_id int8, trace_id text"},
+    {13932, "transactions", 'v',
+     "id text, node_id int8, pid int4, state text, statement text, age interval, "
+     "started_at timestamptz, isolation text, has_writes bool, wait_event text, "
+     "blocked_by _int4, user_name text, database text, application_name text"},
+    {13933, "contention", 'v',
+     "time timestamptz, duration_ms float8, waiting bool, range_id int8, table_name text, "
+     "key text, mode text, waiter text, waiter_node_id int8, waiter_pid int4, "
+     "waiter_statement text, holder text, holder_node_id int8, holder_pid int4, "
+     "holder_statement text"},
     {13903, "replica_checksums", 'v',
      "range_id int8, node_id int8, replica_id int8, applied_index int8, row_count int8, "
      "checksum text"},

@@ -2,11 +2,13 @@
 // none, so these rows are asked for by dynamic_cast of EvalContext::session.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "runtime/task.h"
 #include "sql/catalog/index_build.h"
+#include "sql/system/activity.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
@@ -28,7 +30,7 @@ struct AdvisoryLockRow {
   uint64_t key = 0;
   uint32_t parts = 1;   // of the key
   std::string session;  // "node/pid"
-  int32_t pid = 0;      // 0: a session of another node
+  int32_t pid = 0;      // 0: of a session before this node restarted
   std::string_view mode;
   bool granted = false;
   int64_t since = 0;
@@ -40,6 +42,8 @@ struct HbaRow {
   std::vector<std::string> databases, users, options;
 };
 
+using ActivityPtr = std::shared_ptr<const Activity>;
+
 class SessionLists {
  public:
   virtual ~SessionLists() = default;
@@ -47,9 +51,10 @@ class SessionLists {
   virtual std::vector<CursorRow> cursors() const = 0;
   virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
-  virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() const = 0;
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
+  virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;
+  virtual runtime::Task<ActivityPtr> activity(ActivityRequest request) = 0;
 };
 
 }  // namespace quorate::sql

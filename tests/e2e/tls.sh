@@ -58,6 +58,8 @@ refused "quorate: " "$quorate" node status "${rpc[@]}" --timeout 1
 client=(psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres)
 ok sql 1 "CREATE ROLE ann LOGIN; CREATE TABLE t (v text)"
 expect "$(seq -f 'SELECT %g;' 100 | "${client[@]}" channel_binding=require)" "$(seq 100)" "SCRAM-SHA-256-PLUS"
+expect "$("${client[@]}" "user=ann dbname=postgres sslcert=$d/ca/client.ann.crt sslkey=$d/ca/client.ann.key" -c "SHOW ssl" \
+  -c "SELECT ssl, version, client_dn ~ 'CN=ann', client_serial > 0 FROM pg_stat_ssl")" $'on\nt|TLSv1.3|t|t' pg_stat_ssl
 ok "${client[@]}" -c 'SELECT 1' "channel_binding=require ssl_max_protocol_version=TLSv1.2"
 seq -f '%060000g' 100 >"$d/rows"
 ok sql 2 "COPY t FROM STDIN" <"$d/rows"

@@ -234,6 +234,8 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {3093, "pg_advisory_xact_lock", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<3093>},
     {3090, "pg_advisory_xact_lock_shared", 2278, {20}, Volatility::kVolatile, true, from_catalog<3090>},
     {3094, "pg_advisory_xact_lock_shared", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<3094>},
+    {2561, "pg_blocking_pids", 1007, {23}, Volatility::kVolatile, true, from_catalog<2561>},
+    {13790, "pg_stat_statements_reset", 2278, {26, 26, 20}, Volatility::kVolatile, true, from_catalog<13790>, nullptr, 0, false, 3},
     {2171, "pg_cancel_backend", 16, {23}, Volatility::kVolatile, true, from_catalog<2171>},
     {3815, "pg_collation_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<3815>},
     {2034, "pg_conf_load_time", 1184, {}, Volatility::kStable, true, from_catalog<2034>},

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "runtime/env.h"
+#include "runtime/tls_details.h"
 #include "sql/session/auth/hba.h"
 #include "values/types/password.h"
 
@@ -24,6 +25,7 @@ struct AuthConfig {
   bool audit = false;
   // In a demo: a node without a quorum goes by the roles that it last knew.
   bool without_lease = false;
+  bool has_tls = false;
 };
 
 // What TLS tells of a connection.
@@ -31,6 +33,7 @@ struct ChannelSecurity {
   bool encrypted = false;
   Bytes binding;                           // tls-server-end-point (RFC 5929); empty: none
   std::optional<std::string> client_name;  // the common name of a verified client certificate
+  runtime::TlsDetails details = {};
 };
 
 // The role that the client has proved to be. A refusal is counted, logged and delayed.

@@ -146,8 +146,15 @@ constexpr FunctionInfo kUuidOssp[] = {
     {13758, "public.uuid_generate_v4", 2950, {}, Volatility::kVolatile, true, uuid_by_chance},
     {13759, "public.uuid_generate_v5", 2950, {2950, 25}, Volatility::kImmutable, true, uuid_by_name<5>},
 };
+// The views and the function are built in. The extension adds their names to its schema.
+Result<Datum> reset_statements(EvalContext& ctx, std::span<const Datum> a) { return find_function(13790)->fn(ctx, a); }
+constexpr FunctionInfo kStatStatements[] = {
+    {13791, "public.pg_stat_statements_reset", 2278, {26, 26, 20}, Volatility::kVolatile, true, reset_statements, nullptr, 0, false, 3},
+};
 // clang-format on
 constexpr ExtensionInfo kExtensions[] = {
+    {"pg_stat_statements", "1.10",
+     "track planning and execution statistics of all SQL statements executed", kStatStatements},
     {"pgcrypto", "1.3", "cryptographic functions", kPgcrypto},
     {"plpgsql", "1.0", "PL/pgSQL procedural language", {}},
     {"uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)", kUuidOssp},

@@ -1,0 +1,44 @@
+// Gathers sessions, statement statistics and row locks from all reactors and nodes, and carries
+// signals to sessions of other nodes. Nothing here is replicated, so nothing needs a quorum.
+#pragma once
+
+#include <set>
+
+#include "node/kv_node.h"
+#include "node/session_reactors.h"
+#include "sql/system/activity.h"
+
+namespace quorate::node {
+
+// Belongs to the store reactor.
+class ActivityService final : public sql::ClusterActivity {
+ public:
+  static constexpr runtime::RpcMethod kGatherMethod = 60, kSignalMethod = 61;
+
+  ActivityService(KvNode& node, sql::NodeServices& services);
+  void set_reactors(SessionReactors* reactors) { reactors_ = reactors; }
+
+  runtime::Task<sql::Activity> gather(runtime::Executor& from,
+                                      sql::ActivityRequest request) override;
+  void signal(NodeId node, sql::SessionSignal signal) override;
+
+ private:
+  runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request);
+  runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request);
+  runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
+  void add_locks(const sql::ActivityRequest& request, sql::Activity* out);
+  runtime::Task<void> send_signal(NodeId id, sql::SessionSignal signal);
+  runtime::Task<Result<Bytes>> on_gather(Bytes request);
+  runtime::Task<Result<Bytes>> on_signal(Bytes request);
+
+  KvNode& node_;
+  sql::NodeServices& services_;
+  SessionReactors* reactors_ = nullptr;
+  runtime::Executor& executor_;
+  uint64_t row_salt_ = 0;
+  Guarded<std::set<sql::SessionSignal>> signals_due_;
+  runtime::Inbox inbox_;
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::node

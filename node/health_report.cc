@@ -1,0 +1,98 @@
+#include "node/health_report.h"
+
+#include "runtime/sync.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr runtime::Duration kHealthInterval = std::chrono::milliseconds(500);
+
+}  // namespace
+
+class HealthReport {
+ public:
+  explicit HealthReport(KvNode& node) : node_(node) {}
+
+  void update() {
+    update_nodes();
+    update_ranges();
+    connections_.set(node_.clients ? node_.clients() : 0);
+  }
+
+ private:
+  Counter& gauge(const char* name, const char* help) {
+    return node_.env().metrics->counter(name, help);
+  }
+  bool is_up(NodeId id) { return node_.cluster().alive(id) && node_.cluster().reachable(id); }
+
+  void update_nodes() {
+    uint64_t known = 0, live = 0;
+    for (const auto& [id, info] : node_.cluster().nodes()) {
+      if (node_.cluster().displaced(id)) continue;
+      const bool up = is_up(id);
+      ++known;
+      if (up) ++live;
+      if (id == node_.id() || std::exchange(was_up_[id], up) == up) continue;
+      if (up)
+        node_.env().log.info("n{} at {} is up", id.value, info.address);
+      else
+        node_.env().log.warning("n{} at {} is down or cut off", id.value, info.address);
+    }
+    nodes_.set(known);
+    live_nodes_.set(live);
+  }
+
+  void update_ranges() {
+    uint64_t replicas = 0, leases = 0, degraded = 0, stuck = 0;
+    for (const auto& [id, replica] : node_.store().replicas()) {
+      if (!replica->started() || replica->descriptor().replicas.empty()) continue;
+      ++replicas;
+      if (!node_.cluster().has_quorum(replica->descriptor(), NodeId())) ++stuck;
+      const NodeId leader = replica->leader_node();
+      if (leader && std::exchange(leaders_[id], leader) != leader && leader != node_.id())
+        node_.env().log.info("r{}: n{} leads in term {}", id.value, leader.value,
+                             replica->group().core().term().value);
+      if (replica->leaseholder() == nullptr) continue;
+      ++leases;
+      uint64_t voters = 0;
+      for (const range::ReplicaDescriptor& r : replica->descriptor().replicas)
+        if (r.role != range::ReplicaRole::kLearner && is_up(r.node)) ++voters;
+      if (voters < (nodes_.value() >= 3 ? 3u : 1u)) ++degraded;
+    }
+    std::erase_if(leaders_,
+                  [this](const auto& l) { return node_.store().find(l.first) == nullptr; });
+    if (stuck > 0 && stuck != without_quorum_.value())
+      node_.env().log.warning("{} of this node's {} ranges have no quorum: {} of {} nodes are up",
+                              stuck, replicas, live_nodes_.value(), nodes_.value());
+    if (stuck == 0 && without_quorum_.value() > 0)
+      node_.env().log.info("all of this node's ranges have a quorum again");
+    replicas_.set(replicas);
+    leases_.set(leases);
+    under_replicated_.set(degraded);
+    without_quorum_.set(stuck);
+  }
+
+  KvNode& node_;
+  std::map<NodeId, bool> was_up_;
+  std::map<RangeId, NodeId> leaders_;
+  Counter& nodes_ = gauge("quorate_nodes", "Nodes of the cluster that this node knows");
+  Counter& live_nodes_ = gauge("quorate_nodes_live", "Nodes that this node reaches, with itself");
+  Counter& replicas_ = gauge("quorate_replicas", "Ranges with a replica on this node");
+  Counter& leases_ = gauge("quorate_leases", "Ranges whose lease this node holds");
+  Counter& under_replicated_ =
+      gauge("quorate_ranges_under_replicated", "Ranges leased here that lack a live voter");
+  Counter& without_quorum_ =
+      gauge("quorate_ranges_without_quorum", "Ranges with a replica here and no live majority");
+  Counter& connections_ = gauge("quorate_clients", "Open client connections");
+};
+
+runtime::Task<void> report_health(KvNode* node) {
+  HealthReport report(*node);
+  for (;;) {
+    const Status slept = co_await runtime::sleep_for(*node->env().executor, kHealthInterval);
+    if (!slept.ok()) co_return;
+    report.update();
+  }
+}
+
+}  // namespace quorate::node

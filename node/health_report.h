@@ -1,0 +1,11 @@
+// What this node sees of the cluster, as gauges and, when it changes, as lines of the log.
+#pragma once
+
+#include "node/kv_node.h"
+
+namespace quorate::node {
+
+// Runs until it is destroyed. The node has started.
+runtime::Task<void> report_health(KvNode* node);
+
+}  // namespace quorate::node
