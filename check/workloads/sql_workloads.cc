@@ -7,6 +7,7 @@
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_keys.h"
 #include "check/workloads/sql_notify.h"
+#include "check/workloads/sql_partition.h"
 #include "check/workloads/sql_queue.h"
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
@@ -17,12 +18,13 @@ namespace quorate::check {
 
 std::span<const WorkloadKind> sql_workload_kinds() {
   static constexpr WorkloadKind kKinds[] = {
-      {"sql-append", make_workload<SqlAppend>},     {"sql-bank", make_workload<SqlBank>},
-      {"sql-copy", make_workload<SqlCopy>},         {"sql-counter", make_workload<SqlCounter>},
-      {"sql-keys", make_workload<SqlKeys>},         {"sql-queue", make_workload<SqlQueue>},
-      {"sql-random", make_workload<SqlRandom>},     {"sql-schema", make_workload<SqlSchema>},
-      {"sql-skew", make_workload<SqlSkew>},         {"sql-tpcc", make_workload<SqlTpcc>},
-      {"sql-advisory", make_workload<SqlAdvisory>}, {"sql-notify", make_workload<SqlNotify>},
+      {"sql-append", make_workload<SqlAppend>},       {"sql-bank", make_workload<SqlBank>},
+      {"sql-copy", make_workload<SqlCopy>},           {"sql-counter", make_workload<SqlCounter>},
+      {"sql-keys", make_workload<SqlKeys>},           {"sql-queue", make_workload<SqlQueue>},
+      {"sql-random", make_workload<SqlRandom>},       {"sql-schema", make_workload<SqlSchema>},
+      {"sql-skew", make_workload<SqlSkew>},           {"sql-tpcc", make_workload<SqlTpcc>},
+      {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
+      {"sql-partition", make_workload<SqlPartition>},
   };
   return kKinds;
 }

@@ -132,6 +132,8 @@ enum class Place : uint8_t {
   kCheck,
   kIndexExpression,
   kIndexPredicate,
+  kPartitionKey,
+  kPartitionBound,
   kGenerated,
   kTransform,
   kCopyWhere,

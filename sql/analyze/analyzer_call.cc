@@ -46,6 +46,10 @@ const char* place_name(Place p) {
       return "index expressions";
     case Place::kIndexPredicate:
       return "index predicates";
+    case Place::kPartitionKey:
+      return "partition key expressions";
+    case Place::kPartitionBound:
+      return "partition bound";
     case Place::kGenerated:
       return "column generation expressions";
     case Place::kTransform:
@@ -288,7 +292,9 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   if (f.func_variadic && aggregate) return unsupported("VARIADIC in an aggregate", f.location);
 
   Place before = scope_->place;
-  if (aggregate) scope_->place = Place::kAggregateArgument;
+  // Where no column may be named, that error comes first.
+  if (aggregate && before != Place::kDefault && before != Place::kPartitionBound)
+    scope_->place = Place::kAggregateArgument;
   std::vector<ExprPtr> args;
   for (size_t i = 0; i < f.n_args; ++i) {
     auto e = expr(argument_value(f.args[i]));

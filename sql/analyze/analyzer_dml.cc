@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/partition.h"
 
 namespace quorate::sql {
 namespace {
@@ -106,6 +107,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   if (table->materialized && table->oid != context_.new_table)
     return fail(sqlstate::kWrongObjectType,
                 "cannot change materialized view \"" + table->name + "\"");
+  if (!v.inh) table = without_partitions(std::move(table));
   const SchemaDescriptor* s = context_.catalog->schema(table->schema);
   std::string schema = s != nullptr ? s->name : "", name = table->name;
   scope_->target_access = access.add(table, nullptr, open_views_, 0);
@@ -611,6 +613,10 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
     ASSIGN_OR_RETURN(q->from, range_var(name, &scope->items));
   }
   const Relation& r = q->relations[0];
+  if (!from && r.table && r.table->partition_key)
+    return fail(sqlstate::kWrongObjectType,
+                "cannot copy from partitioned table \"" + r.table->name + "\"")
+        .with_hint("Try the COPY (SELECT ...) TO variant.");
   const auto generated = [&](uint32_t i) {
     return r.table != nullptr && !r.table->columns[i].generated_sql.empty();
   };

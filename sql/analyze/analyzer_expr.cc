@@ -661,6 +661,10 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
     case PG_QUERY__NODE__NODE_A_CONST:
       return constant(*n->a_const);
     case PG_QUERY__NODE__NODE_COLUMN_REF:
+      if (scope_->place == Place::kPartitionBound)
+        return fail(sqlstate::kFeatureNotSupported,
+                    "cannot use column reference in partition bound expression",
+                    n->column_ref->location);
       if (scope_->place == Place::kDefault)
         return fail(sqlstate::kFeatureNotSupported,
                     "cannot use column reference in DEFAULT expression", n->column_ref->location);

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/partition.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -35,8 +36,14 @@ const IoContext& Analyzer::io() const {
 
 void Analyzer::use_table(Oid oid) {
   auto& used = context_.used_tables;
-  auto at = std::lower_bound(used.begin(), used.end(), oid);
-  if (at == used.end() || *at != oid) used.insert(at, oid);
+  const auto use = [&used](Oid one) {
+    auto at = std::lower_bound(used.begin(), used.end(), one);
+    if (at == used.end() || *at != one) used.insert(at, one);
+  };
+  use(oid);
+  const TablePtr table = context_.catalog->table(oid);
+  for (const TablePtr& t : with_ancestors(*context_.catalog, table)) use(t->oid);
+  for (const TablePtr& t : with_partitions(*context_.catalog, table)) use(t->oid);
 }
 
 std::string string_of(const Node* n) {

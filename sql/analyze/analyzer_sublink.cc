@@ -54,6 +54,11 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   if (scope_->place == Place::kIndexPredicate)
     return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in index predicate",
                 s.location);
+  if (scope_->place == Place::kPartitionKey)
+    return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in partition key expression");
+  if (scope_->place == Place::kPartitionBound)
+    return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in partition bound",
+                s.location);
   if (scope_->place == Place::kGenerated)
     return fail(sqlstate::kFeatureNotSupported,
                 "cannot use subquery in column generation expression", s.location);

@@ -11,13 +11,21 @@ extern "C" {
 namespace quorate::sql {
 namespace {
 
-constexpr Oid kRowAddress = 13972, kSampled = 13973;
+constexpr Oid kRowAddress = 13972, kSampled = 13973, kRowPartition = 13647;
 
 ExprPtr row_address(const TableDescriptor& table, uint32_t relation) {
   ExprPtr e = make_expr(ExprKind::kCall, oid::kText);
   e->function = find_function(kRowAddress);
   e->args = key_columns(table, relation);
   return e;
+}
+
+// Inside a cast that does nothing, because a bare column is taken for a declared one.
+ExprPtr hidden_column(const TableDescriptor& table, uint32_t relation) {
+  const Oid type = table.partition_key ? oid::kBytea : oid::kInt8;
+  return make_expr(
+      ExprKind::kCast, type,
+      make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{type, -1}));
 }
 
 bool is_row_address(const Expr& e) {
@@ -28,11 +36,9 @@ bool is_row_address(const Expr& e) {
 
 std::vector<ExprPtr> key_columns(const TableDescriptor& table, uint32_t relation) {
   std::vector<ExprPtr> out;
-  if (table.hidden_rowid) {
-    // Inside a cast that does nothing, because a bare column is taken for a declared one.
-    out.push_back(make_expr(
-        ExprKind::kCast, oid::kInt8,
-        make_column(relation, static_cast<uint32_t>(table.columns.size()), Type{oid::kInt8, -1})));
+  // The address in a partitioned table serves only where no index can.
+  if (!table.indexes[0].primary || table.indexes[0].state != SchemaState::kPublic) {
+    out.push_back(hidden_column(table, relation));
     return out;
   }
   for (const IndexColumn& key : table.indexes[0].columns) {
@@ -72,6 +78,9 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
   if (name != "tableoid" && s->place == Place::kMergeWhen)
     return fail(sqlstate::kInvalidColumnReference,
                 "cannot use system column \"" + name + "\" in MERGE WHEN condition", location);
+  if (s->place == Place::kPartitionKey)
+    return fail(sqlstate::kInvalidObjectDefinition,
+                "partition key expressions cannot contain system column references");
   if (versions) return unsupported("the system column " + name, location);
   for (Place stored : {Place::kCheck, Place::kDefault, Place::kGenerated, Place::kIndexExpression,
                        Place::kIndexPredicate, Place::kTransform})
@@ -79,9 +88,14 @@ Result<ExprPtr> Analyzer::system_column(const ScopeItem& item, uint32_t levels,
   access.need(q.relations[*item.relation].access, privilege::kSelect, kRowidColumn);
   ExprPtr e = make_const(Type{oid::kOid, -1}, Datum::of_int(table->oid));
   if (name == "ctid") {
-    if (inserts && table->hidden_rowid)
+    if (inserts && !table->indexes[0].primary)
       return unsupported("ctid in an INSERT into a table without a primary key", location);
     e = row_address(*table, *item.relation);
+  } else if (table->partition_key) {
+    if (inserts && s->place != Place::kReturning)
+      return unsupported("tableoid of a partitioned table in this place", location);
+    e = make_expr(ExprKind::kCall, oid::kOid, hidden_column(*table, *item.relation));
+    e->function = find_function(kRowPartition);
   } else if (!inserts) {
     // Null where an outer join found no row.
     ExprPtr found = make_expr(ExprKind::kIsNotNull, oid::kBool,

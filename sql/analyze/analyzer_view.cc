@@ -10,6 +10,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/parse/nesting.h"
 #include "values/functions/quote.h"
@@ -96,6 +97,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
                                                             std::vector<ScopeItem>* items) {
   Relation r;
   std::string_view schema;
+  if (!v.inh) table = without_partitions(std::move(table));
   const Oid id = system != nullptr ? system->oid() : table->oid;
   const AccessList::Entry entry = access.add(table, system, open_views_, privilege::kSelect);
   if (system != nullptr) {

@@ -84,11 +84,27 @@ struct LikeSource {
   bool indexes = false, comments = false;
 };
 
+// FOR VALUES, checked against the key of `parent`. The schema change computes the values.
+struct BoundDefinition {
+  struct Value {
+    BoundValue::Kind kind = BoundValue::Kind::kValue;
+    std::string sql;
+    int32_t position = 0;
+  };
+  Oid parent = 0;
+  bool is_default = false;
+  std::vector<Value> lower, upper, values;
+  uint32_t modulus = 0, remainder = 0;
+  int32_t position = 0;
+};
+
 struct CreateTable {
   ObjectName name;
   OnCommit on_commit = OnCommit::kPreserveRows;
   std::vector<LikeSource> likes;
   TableHints hints;
+  std::optional<PartitionKey> partition_key;
+  std::optional<BoundDefinition> partition_of;
   bool composite = false;  // CREATE TYPE ... AS
   bool if_not_exists = false;
   std::vector<ColumnDefinition> columns;
@@ -100,7 +116,7 @@ struct CreateTable {
 struct CreateIndex {
   std::string name;  // empty: to be chosen
   ObjectName table;
-  bool unique = false, concurrently = false, if_not_exists = false;
+  bool unique = false, concurrently = false, if_not_exists = false, only = false;
   struct Column {
     std::string name;
     bool descending = false, nulls_first = false;
@@ -241,10 +257,20 @@ using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
                  SetTriggerMode, SetOwner, SetHint, RebuildTable, AlterNothing>;
+
+struct PartitionCommand {
+  enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };
+  Kind kind = Kind::kAttach;
+  ObjectName name;  // of the partition
+  BoundDefinition bound;
+};
+
 struct AlterTable {
   ObjectName name;
   bool if_exists = false;
   std::vector<AlterAction> actions;
+  bool only = false;
+  std::optional<PartitionCommand> partition = {};  // instead of actions
 };
 
 struct Rename {
@@ -264,6 +290,7 @@ struct Rename {
   std::string new_name;
   bool if_exists = false;
   bool moves = false;  // SET SCHEMA: `new_name` is the schema
+  bool only = false;
 };
 
 // ALTER TABLE t SPLIT AT VALUES (...), ...: each row gives the first columns of the primary key, as

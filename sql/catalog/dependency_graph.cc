@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/catalog/extension.h"
+#include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
 
@@ -42,18 +43,36 @@ struct DependencyList {
     for (const CheckDescriptor& c : t.checks)
       add_text({t.oid, Kind::kCheck, c.oid}, c.expression_sql);
     for (const ForeignKeyDescriptor& k : t.foreign_keys)
-      list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
+      if (k.parent == 0) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, k.referenced_table});
     for (const TriggerDescriptor& trigger : t.triggers) {
       const ObjectPart part{t.oid, Kind::kTrigger, trigger.oid};
-      list.push_back({part, trigger.function});
+      list.push_back({part, trigger.function, 0, trigger.parent != 0});
       if (trigger.referenced_table != 0) list.push_back({part, trigger.referenced_table, 0, true});
-      for (ColumnId column : trigger.columns_used()) list.push_back({part, t.oid, column});
+      for (ColumnId column : trigger.columns_used())
+        list.push_back({part, t.oid, column, trigger.parent != 0});
       add_text(part, trigger.when_sql);
     }
     for (const IndexDescriptor& i : t.indexes) {
       add_text({t.oid, Kind::kIndex, i.oid}, i.predicate_sql);
       for (const IndexColumn& c : i.columns)
         add_text({t.oid, Kind::kIndex, i.oid}, c.expression_sql);
+    }
+  }
+
+  void add_partitioning(const CatalogSnapshot& catalog, const TableDescriptor& t) {
+    if (t.partition_of != 0) list.push_back({{t.oid}, t.partition_of, 0, true});
+    for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
+      const PartitionColumn& key = t.partition_key->columns[i];
+      add_text({t.oid}, key.expression_sql);
+      for (ColumnId id : key.columns_read)
+        if (const Oid type = t.column(id)->type.oid; is_user_type(type))
+          list.push_back({{t.oid}, type});
+    }
+    for (const ForeignKeyDescriptor& k : t.foreign_keys) {
+      // The copies of a key go with it.
+      const TablePtr referenced = k.parent == 0 ? catalog.table(k.referenced_table) : nullptr;
+      for (const TablePtr& part : with_partitions(catalog, referenced))
+        if (part != referenced) list.push_back({{t.oid, Kind::kForeignKey, k.oid}, part->oid});
     }
   }
 
@@ -75,7 +94,10 @@ std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid dat
   for (const ExtensionInfo& e : available_extensions())
     if (const ObjectPtr d = installed_extension(catalog, database, e.name))
       out.extensions.emplace_back(&e, d->oid);
-  for (const TablePtr& t : catalog.tables(database)) out.add_table(*t);
+  for (const TablePtr& t : catalog.tables(database)) {
+    out.add_table(*t);
+    out.add_partitioning(catalog, *t);
+  }
   for (const SequencePtr& s : catalog.sequences(database)) {
     out.list.push_back({{s->oid}, s->schema});
     if (s->owner_table != 0) out.list.push_back({{s->oid}, s->owner_table, s->owner_column, true});

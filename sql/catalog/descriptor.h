@@ -85,6 +85,9 @@ struct IndexDescriptor {
   // A deferrable key may hold duplicates for a while, so its index is not `unique`, and is a secondary one even for a PRIMARY KEY (sql/exec/deferrable_keys.h). Since format 5.
   Deferrable deferrable = Deferrable::kNo;
   IndexHints hints;
+  // Of a partition: the index that this is attached to. The index of a partitioned table is
+  // kWriteOnly until each partition has one attached.
+  Oid parent = 0;
 
   bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
   bool partial() const { return !predicate_sql.empty(); }
@@ -127,6 +130,7 @@ struct ForeignKeyDescriptor {
   Oid referenced_table = 0;
   std::vector<ColumnId> referenced_columns;
   IndexId referenced_index;  // the unique index that answers the check
+  Oid parent = 0;            // of a partition: the key that this is a copy of
   std::string comment;
   ForeignKeyAction on_delete = ForeignKeyAction::kNoAction, on_update = ForeignKeyAction::kNoAction;
   bool validated = true;
@@ -186,6 +190,49 @@ struct ViewDefinition {
   }
 };
 
+enum class PartitionStrategy : char { kRange = 'r', kList = 'l', kHash = 'h' };
+
+struct PartitionColumn {
+  ColumnId column = 0;         // 0: an expression
+  std::string expression_sql;  // also of a column
+  std::vector<ColumnId> columns_read;
+  Type type;
+  Oid collation = 0, operator_class = 0;  // 0: the usual one
+  template <class A>
+  void serialize(A& a) {
+    a(column, expression_sql, columns_read, type, collation, operator_class);
+  }
+};
+
+struct PartitionKey {
+  PartitionStrategy strategy = PartitionStrategy::kRange;
+  std::vector<PartitionColumn> columns;
+  template <class A>
+  void serialize(A& a) {
+    a(strategy, columns);
+  }
+};
+
+struct BoundValue {
+  enum class Kind : uint8_t { kValue = 0, kNull = 1, kMin = 2, kMax = 3 } kind = Kind::kValue;
+  Bytes value, key;  // as in a row, and as in an ascending index
+  template <class A>
+  void serialize(A& a) {
+    a(kind, value, key);
+  }
+};
+
+struct PartitionBound {
+  bool is_default = false;
+  std::vector<BoundValue> lower, upper;  // RANGE
+  std::vector<BoundValue> values;        // LIST
+  uint32_t modulus = 0, remainder = 0;   // HASH
+  template <class A>
+  void serialize(A& a) {
+    a(is_default, lower, upper, values, modulus, remainder);
+  }
+};
+
 enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd' };
 
 struct TableDescriptor {
@@ -211,6 +258,12 @@ struct TableDescriptor {
   // that does it is gone, others give the table back before (sql/schema: free_abandoned).
   Timestamp offline_until;
   NodeId offline_by;
+  // A partitioned table has no rows of its own. Its `hidden_rowid` is always set: that column
+  // holds the address of a row (sql/plan/partition_tree.h).
+  std::optional<PartitionKey> partition_key;
+  std::vector<Oid> partitions;  // sorted
+  Oid partition_of = 0;
+  PartitionBound bound;
   std::optional<ViewDefinition> view;          // a view has columns and no rows
   std::optional<ViewDefinition> materialized;  // a table that only REFRESH writes
   bool populated = true;
@@ -257,6 +310,13 @@ struct TableDescriptor {
       if (view) a(view->security_barrier, view->grouped_keys);
       a(materialized, populated);
       if (materialized) a(materialized->grouped_keys);
+    }
+    if (format >= 5) a(partition_key, partitions, partition_of);
+    if (format >= 5 && partition_of != 0) {
+      a(bound);
+      for (auto& i : indexes) a(i.parent);
+      for (auto& k : foreign_keys) a(k.parent);
+      for (auto& t : triggers) a(t.parent);
     }
   }
   // Of a view of either kind.

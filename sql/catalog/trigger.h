@@ -48,6 +48,7 @@ struct TriggerDescriptor {
   bool constraint = false, deferrable = false, initially_deferred = false;
   Oid referenced_table = 0;  // FROM
   std::string comment;
+  Oid parent = 0;  // of a partition: the trigger that this is a copy of. Stored by the table
 
   bool fires_on(TriggerEvent e) const { return (events & static_cast<uint8_t>(e)) != 0; }
   std::vector<uint32_t> columns_used() const {

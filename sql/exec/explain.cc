@@ -80,6 +80,8 @@ std::string title(const PlanNode& n) {
       return scan_title(n);
     case NodeKind::kPointGet:
       return keyed_title("Point Get", n);
+    case NodeKind::kAppend:
+      return n.sort.empty() ? "Append" : "Merge Append";
     case NodeKind::kSystemScan:
       return "System Scan on " + std::string(n.system_table->name());
     case NodeKind::kFunctionScan:

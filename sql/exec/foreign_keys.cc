@@ -31,6 +31,7 @@ txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transact
   options.columns = 0;
   options.stored = step.codec->stored_columns();
   for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
+  if (step.parent->partition_key && options.stored == 0) options.columns = range::kAllColumns;
   return options;
 }
 
@@ -132,10 +133,10 @@ Status still_referenced(const TableDescriptor& parent, const ChildStep& step,
   return Status(StatusCode::kInvalidArgument, sqlstate::kForeignKeyViolation,
                 "update or delete on table \"" + parent.name +
                     "\" violates foreign key constraint \"" + step.name + "\" on table \"" +
-                    step.child->name + "\"")
+                    step.declared_on->name + "\"")
       .with_detail(foreign_key_text(parent, step.parent_columns, values, io) +
-                   " is still referenced from table \"" + step.child->name + "\".")
-      .with_table(step.schema, step.child->name)
+                   " is still referenced from table \"" + step.declared_on->name + "\".")
+      .with_table(step.schema, step.declared_on->name)
       .with_constraint(step.name);
 }
 

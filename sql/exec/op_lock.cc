@@ -92,6 +92,9 @@ class LockRows : public Operator {
     std::vector<Datum> scratch(target.codec->row_width());
     for (size_t i = 0; i < places.size(); ++i) {
       if (!rows->present(i)) {
+        // It may have moved to another partition: to skip it could lose an update.
+        if (target.table->partition_key && target.wait != range::WaitPolicy::kSkipLocked)
+          co_return aborted("could not serialize access due to concurrent update");
         (*keep)[places[i]] = false;
         continue;
       }

@@ -61,7 +61,7 @@ class WriteOperator : public Operator {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
     if (!node_.returning) return Status();
-    const size_t columns = node_.write->table->columns.size();
+    const size_t columns = node_.write->table->columns.size() + (node_.write->partitions ? 1 : 0);
     std::vector<Datum> row;
     row.reserve(columns + input_row.size());
     row.assign(table_row.begin(), table_row.begin() + static_cast<std::ptrdiff_t>(columns));
@@ -179,7 +179,8 @@ class Insert : public WriteOperator {
     std::optional<size_t> hit;
     for (size_t i = 0; i < row.entries.size(); ++i) {
       if (row.entries[i].present &&
-          (on.arbiters.empty() || std::ranges::count(on.arbiters, row.entries[i].index) > 0))
+          (on.arbiters.empty() ||
+           std::ranges::count(on.arbiters, writer_.index_of(row.entries[i])) > 0))
         hit = i;
     }
     if (!hit) {
@@ -243,6 +244,7 @@ class Insert : public WriteOperator {
               "values.");
     }
     NewRow updated;
+    updated.may_move = false;
     for (const Datum& d : old) updated.values.push_back(d.own());
     for (const auto& [column, e] : on.assignments) {
       CO_RETURN_IF_ERROR(co_await compute(e, f, &updated.values[column]));
@@ -258,6 +260,7 @@ bool gives_rows_once(const PlanNode& node) {
   switch (node.kind) {
     case NodeKind::kPointGet:
     case NodeKind::kTableScan:
+    case NodeKind::kAppend:
       return true;
     case NodeKind::kFilter:
     case NodeKind::kApply:

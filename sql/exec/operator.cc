@@ -77,6 +77,8 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
       return make_rows_source(node, context, outer);
     case NodeKind::kTableScan:
       return make_table_scan(node, context, outer);
+    case NodeKind::kAppend:
+      return make_append(node, context, outer);
     case NodeKind::kPointGet:
       return make_point_get(node, context, outer);
     case NodeKind::kLookupJoin:

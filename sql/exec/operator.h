@@ -98,6 +98,7 @@ int compare_rows(const std::vector<SortKey>& keys, std::span<const Datum> a,
 
 // Constructors of the operators, by file.
 OperatorPtr make_table_scan(const PlanNode&, ExecContext&, const Frame*);   // op_scan.cc
+OperatorPtr make_append(const PlanNode&, ExecContext&, const Frame*);       // op_append.cc
 OperatorPtr make_point_get(const PlanNode&, ExecContext&, const Frame*);    // op_point.cc
 OperatorPtr make_lookup_join(const PlanNode&, ExecContext&, const Frame*);  // op_point.cc
 OperatorPtr make_system_scan(const PlanNode&, ExecContext&, const Frame*);  // op_system.cc

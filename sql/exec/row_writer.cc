@@ -7,6 +7,7 @@
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/plan/partition_tree.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
@@ -55,6 +56,7 @@ bool RowWriter::same(size_t column, const Datum& a, const Datum& b) const {
 }
 
 std::string RowWriter::failing_row(std::span<const Datum> row) const {
+  if (router_ != nullptr) return router_->failing_row(leaf_->from_leaf(row));
   constexpr size_t kTextMax = 64;
   std::string out, names;
   bool first = true, all = true;
@@ -165,6 +167,7 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
 }
 
 Status RowWriter::prepare(NewRow* row) {
+  if (write_.partitions) return prepare_routed(row);
   if (triggers_) RETURN_IF_ERROR(before_row(TriggerEvent::kInsert, {}, row->values));
   if (skipped_) return Status();
   if (write_.table->hidden_rowid && row->values.back().is_null()) {
@@ -176,6 +179,7 @@ Status RowWriter::prepare(NewRow* row) {
   }
   RETURN_IF_ERROR(write_.expressions.generate(row->values, context_.eval));
   RETURN_IF_ERROR(check_row(row->values));
+  if (write_.bound) RETURN_IF_ERROR(check_bound(row->values));
   return make_entries(row->values, false, nullptr, &row->entries);
 }
 
@@ -209,6 +213,7 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
 }
 
 Status RowWriter::unique_violation(size_t index, BytesView key, BytesView value) const {
+  if (write_.partitions) return writer_of_key(key).unique_violation(index, key, value);
   return duplicate_key(*write_.codec, index, write_.schema, key, value, context_.eval->io);
 }
 
@@ -218,6 +223,7 @@ Status RowWriter::duplicate_error(const NewRow& row, size_t entry) const {
 }
 
 Status RowWriter::insert(const NewRow& row) {
+  if (write_.partitions) return insert_routed(row, false);
   for (size_t i = 0; i < row.entries.size(); ++i) {
     const IndexEntry& e = row.entries[i];
     if (e.probed && (e.present || top().written_.contains(e.key))) return duplicate_error(row, i);
@@ -235,6 +241,7 @@ Status RowWriter::insert(const NewRow& row) {
 }
 
 Status RowWriter::load(const NewRow& row) {
+  if (write_.partitions) return insert_routed(row, true);
   for (const IndexEntry& e : row.entries) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
@@ -245,6 +252,7 @@ Status RowWriter::load(const NewRow& row) {
 
 Status RowWriter::taken_error() const {
   const auto& [key, value] = context_.txn->taken();
+  if (write_.partitions) return writer_of_key(key).taken_error();
   const TableDescriptor& table = *write_.table;
   TableId storage;
   IndexId id;
@@ -263,7 +271,14 @@ runtime::Task<Status> RowWriter::relieve() {
   constexpr size_t kParentsMax = 8192;
   Status s = co_await context_.txn->relieve();
   if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
-  if (!s.ok() || parents_.size() < kParentsMax || !may_load()) co_return s;
+  size_t pending = parents_.size();
+  for (const RowWriter* writer : partition_writers_) pending += writer->parents_.size();
+  if (!s.ok() || pending < kParentsMax || !may_load()) co_return s;
+  for (RowWriter* writer : partition_writers_) {
+    CO_RETURN_IF_ERROR(co_await writer->check_parents());
+    writer->parents_.clear();
+    writer->known_parents_.clear();
+  }
   s = co_await check_parents();
   parents_.clear();
   known_parents_.clear();
@@ -298,9 +313,14 @@ runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* remov
 runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version, NewRow* updated,
                                               const Bytes* origin) {
+  if (has_moved(origin)) co_return co_await follow_moved(origin, updated);
   if (triggers_) CO_RETURN_IF_ERROR(before_row(TriggerEvent::kUpdate, old, updated->values));
   if (skipped_) co_return Status();
   CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
+  if (write_.bound) {
+    CO_ASSIGN_OR_RETURN(const bool fits, write_.bound->holds(updated->values, context_.eval));
+    if (!fits) co_return co_await move_row(old, version, updated, origin);
+  }
   range::ColumnSet changed = 0;
   std::vector<bool> differs(updated->values.size(), false);
   for (size_t i = 0; i < updated->values.size(); ++i) {
@@ -375,6 +395,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
 runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version,
                                               const Bytes* origin) {
+  if (has_moved(origin)) co_return co_await follow_moved(origin, nullptr);
   if (triggers_) {
     CO_RETURN_IF_ERROR(before_row(TriggerEvent::kDelete, old, {}));
     if (skipped_) co_return Status();
@@ -393,7 +414,7 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
   }
   if (write_.remembers_rows && !triggers_)
     images_[origin != nullptr ? *origin : entries[0].key].removed = true;
-  co_return note_children(old, nullptr);
+  co_return moving() ? Status() : note_children(old, nullptr);
 }
 
 bool RowWriter::is_deferred(const Deferral& deferral) const {
@@ -468,8 +489,10 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
   return Status();
 }
 
-Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Datum>* updated) {
+Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Datum>* row) {
   for (const ChildStep& step : write_.children) {
+    // For a key to the partition itself, a row that moves away is deleted.
+    const std::vector<Datum>* const updated = moving() && step.ancestor == 0 ? nullptr : row;
     bool null = false, changed = updated == nullptr;
     for (uint32_t c : step.parent_columns) {
       null |= old[c].is_null();
@@ -522,12 +545,11 @@ runtime::Task<Status> RowWriter::check_parents() {
 }
 
 RowWriter* RowWriter::writer_of(const ChildStep& step) {
-  RowWriter& all = top();
-  if (step.write == &all.write_ || step.child->oid == all.write_.table->oid) return &all;
-  if (step.write == nullptr) return nullptr;
-  auto& writer = all.others_[step.write];
-  if (writer == nullptr) writer.reset(new RowWriter(*step.write, context_, &all));
-  return writer.get();
+  if (step.through != nullptr)
+    return writer_for(step.through)
+        ->leaf_writer(step.through->partitions->leaf_of(step.child->oid));
+  if (step.child->oid == top().write_.table->oid) return &top();
+  return step.write != nullptr ? writer_for(step.write) : nullptr;
 }
 
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
@@ -539,9 +561,8 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   RowWriter* writer = writer_of(step);
   if (triggers_ && action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict) {
     const bool removes = pending.deleted && action == ForeignKeyAction::kCascade;
-    CO_RETURN_IF_ERROR(writer->triggers_->begin(
-        static_cast<uint8_t>(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate),
-        pending.deleted ? step.set_on_delete : step.columns));
+    CO_RETURN_IF_ERROR(writer->begin_action(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate,
+                                            pending.deleted ? step.set_on_delete : step.columns));
   }
   // What the statement read may be what it has changed since.
   for (Bytes& key : keys) {
@@ -634,6 +655,7 @@ runtime::Task<Status> RowWriter::finish() {
     s = co_await context_.txn->settle();
     if (s.code() == StatusCode::kAlreadyExists) s = taken_error();
   }
+  if (s.ok() && !partition_writers_.empty()) s = co_await finish_partitions();
   for (size_t next = 0; s.ok() && (!parents_.empty() || next < children_.size());) {
     if (!parents_.empty()) {
       s = co_await check_parents();
@@ -642,6 +664,7 @@ runtime::Task<Status> RowWriter::finish() {
     } else {
       PendingChild pending = children_[next++];
       s = co_await check_child(std::move(pending));
+      if (s.ok() && !partition_writers_.empty()) s = co_await finish_partitions();
     }
   }
   parents_.clear();

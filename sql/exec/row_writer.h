@@ -14,6 +14,8 @@
 
 namespace quorate::sql {
 
+struct PartitionLeaf;  // sql/plan/partition_tree.h
+
 // One index entry of a row.
 struct IndexEntry {
   size_t index = 0;
@@ -26,6 +28,7 @@ struct IndexEntry {
 struct NewRow {
   std::vector<Datum> values;  // the codec's row: all columns, then the hidden row id
   std::vector<IndexEntry> entries;
+  bool may_move = true;  // to another partition
   std::optional<size_t> conflict() const {
     for (size_t i = 0; i < entries.size(); ++i) {
       if (entries[i].present) return i;
@@ -44,7 +47,9 @@ class RowWriter {
   // Whether a trigger has cancelled the last prepare(), update() or remove().
   bool skipped() const { return skipped_; }
   // Whether each new row must be inserted before the next one is prepared.
-  bool row_by_row() const { return triggers_ && triggers_->interrupts_inserts(); }
+  bool row_by_row() const {
+    return triggers_ && (write_.leaves_interrupt || triggers_->interrupts_inserts());
+  }
   // A write to a view: fires its INSTEAD OF triggers.
   Status write_view(std::span<const Datum> old, std::span<Datum> row);
 
@@ -64,14 +69,18 @@ class RowWriter {
   // Between batches: keeps the statement's memory bounded.
   runtime::Task<Status> relieve();
   Status duplicate_error(const NewRow& row, size_t entry) const;
+  // The position of the entry's index in this table; past the end for that of a partition alone.
+  size_t index_of(const IndexEntry& entry) const;
 
   // `updated.values` replaces `old`, whose primary entry has version `version`. Prepares and probes
   // as needed.
   runtime::Task<Status> update(std::span<const Datum> old, std::optional<Timestamp> version,
                                NewRow* updated) {
+    if (write_.partitions) return update_routed(old, version, updated);
     return update_image(old, version, updated, nullptr);
   }
   runtime::Task<Status> remove(std::span<const Datum> old, std::optional<Timestamp> version) {
+    if (write_.partitions) return remove_routed(old, version);
     return remove_image(old, version, nullptr);
   }
   // False when this statement has written or removed the row already.
@@ -90,7 +99,10 @@ class RowWriter {
     touched_.swap(keys->touched);
   }
   // Before a finish() whose reads see the statement's writes.
-  void forget_rows() { images_.clear(); }
+  void forget_rows() {
+    images_.clear();
+    for (RowWriter* writer : partition_writers_) writer->images_.clear();
+  }
 
   // The end of the statement: foreign keys are checked, their actions carried out.
   runtime::Task<Status> finish();
@@ -111,6 +123,7 @@ class RowWriter {
   struct Image {
     std::vector<Datum> row;
     bool removed = false;
+    RowWriter* moved_to = nullptr;  // another partition, which has an image under the same key
   };
   RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top);
   // Routines may write between any two steps of a statement that calls them (triggers.cc).
@@ -159,12 +172,47 @@ class RowWriter {
   runtime::Task<Status> check_child(PendingChild pending);
   bool same(size_t column, const Datum& a, const Datum& b) const;
 
+  // --- row_routing.cc ---
+  RowWriter* writer_for(const TableWrite* write);
+  RowWriter* leaf_writer(uint32_t leaf);
+  RowWriter* holder_of(std::span<const Datum> row);
+  const RowWriter& writer_of_key(BytesView key) const;
+  Status prepare_routed(NewRow* row);
+  Status insert_routed(const NewRow& row, bool loads);
+  runtime::Task<Status> update_routed(std::span<const Datum> old, std::optional<Timestamp> version,
+                                      NewRow* updated);
+  runtime::Task<Status> remove_routed(std::span<const Datum> old, std::optional<Timestamp> version);
+  Status check_bound(std::span<const Datum> row) const;
+  runtime::Task<Status> move_row(std::span<const Datum> old, std::optional<Timestamp> version,
+                                 NewRow* updated, const Bytes* origin);
+  runtime::Task<Status> reinsert(std::span<const Datum> old, std::optional<Timestamp> version,
+                                 NewRow* updated, const Bytes* origin);
+  Status insert_moved(std::span<const Datum> old, const NewRow& row, const Bytes* origin);
+  bool has_moved(const Bytes* origin) const {
+    return origin != nullptr && write_.bound && images_.contains(*origin) &&
+           images_.at(*origin).moved_to != nullptr;
+  }
+  // An action on a row that has. `updated` is null for a delete.
+  runtime::Task<Status> follow_moved(const Bytes* origin, NewRow* updated);
+  bool moving() const { return router_ != nullptr && router_->moving_; }
+  // Fires BEFORE STATEMENT for the action of a foreign key.
+  Status begin_action(TriggerEvent event, const std::vector<uint32_t>& assigned);
+  bool has_pending_checks() const {
+    return !parents_.empty() || !children_.empty() || !unique_prefixes_.empty();
+  }
+  runtime::Task<Status> finish_partitions();
+
   const TableWrite& write_;
   ExecContext& context_;
   // Of a writer for a foreign key's action: the statement's own, which knows all keys that the
   // statement has written.
   RowWriter* top_;
   std::map<const TableWrite*, std::unique_ptr<RowWriter>> others_;
+  std::vector<RowWriter*> partition_writers_;  // among others_, oldest first
+  // Of a partition: the writer that its rows come through, and what it is to that one.
+  RowWriter* router_ = nullptr;
+  const PartitionLeaf* leaf_ = nullptr;
+  bool moving_ = false;  // a row is on its way between two of this table's leaves
   absl::flat_hash_set<Bytes> written_, removed_;  // keys, by this statement
   absl::flat_hash_set<Bytes> touched_;
   absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_

@@ -4,6 +4,7 @@
 
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/row_writer.h"
+#include "sql/plan/partition_tree.h"
 
 namespace quorate::sql {
 
@@ -51,10 +52,26 @@ Status TableTriggers::fire_statement(TriggerTiming timing, TriggerEvent event) {
   return {};
 }
 
-Status TableTriggers::begin(uint8_t events, const std::vector<uint32_t>& assigned) {
-  using enum TriggerEvent;
+void TableTriggers::set_assigned(const std::vector<uint32_t>& assigned) {
   assigned_.clear();
   for (uint32_t at : assigned) assigned_.insert(write_.table->columns[at].id);
+}
+
+Status TableTriggers::check_not_moved(const TriggerDescriptor& trigger, Row row) const {
+  ASSIGN_OR_RETURN(const bool fits, write_.bound->holds(row, context_.eval));
+  if (fits) return {};
+  return invalid_argument(
+             "moving row to another partition during a BEFORE FOR EACH ROW trigger is not "
+             "supported",
+             sqlstate::kFeatureNotSupported)
+      .with_detail(
+          fmt::format("Before executing trigger \"{}\", the row was to be in partition \"{}.{}\".",
+                      trigger.name, write_.schema, write_.table->name));
+}
+
+Status TableTriggers::begin(uint8_t events, const std::vector<uint32_t>& assigned) {
+  using enum TriggerEvent;
+  set_assigned(assigned);
   for (const TriggerEvent event : {kInsert, kUpdate, kDelete, kTruncate})
     if (events & ~begun_ & static_cast<uint8_t>(event))
       RETURN_IF_ERROR(fire_statement(TriggerTiming::kBefore, event));
@@ -67,8 +84,11 @@ Result<bool> TableTriggers::before(TriggerEvent event, Row old, std::span<Datum>
     if (!step.trigger->for_each_row || step.trigger->timing == TriggerTiming::kAfter) continue;
     ASSIGN_OR_RETURN(const bool fires, applies(step, event, old, row));
     if (!fires) continue;
+    const bool placed = event == TriggerEvent::kInsert && step.trigger->parent != 0 &&
+                        check_not_moved(*step.trigger, row).ok();
     ASSIGN_OR_RETURN(const bool kept, context_.routines->fire(call(step, event, old, row), row));
     if (!kept) return false;
+    if (placed) RETURN_IF_ERROR(check_not_moved(*step.trigger, row));
   }
   return true;
 }
@@ -113,12 +133,22 @@ Status TableTriggers::after(TriggerEvent event, Row old, Row row) {
   return keeps_new ? keep(row, &new_rows_[event]) : Status();
 }
 
-Status TableTriggers::finish() {
-  using enum TriggerEvent;
-  RowBatch batch;
-  for (uint64_t done = 0; done < queue_.rows(); done += batch.rows()) {
+Status TableTriggers::follow(TableTriggers* partition) {
+  const uint64_t end = partition->queue_.rows();
+  if (std::exchange(partition->followed_, end) == end) return {};
+  if (!partitions_.empty() && partitions_.back().first == partition)
+    partitions_.pop_back();
+  else
+    RETURN_IF_ERROR(held_.need(2 * sizeof partitions_[0]));
+  partitions_.emplace_back(partition, end);
+  return {};
+}
+
+Status TableTriggers::fire_rows(uint64_t end) {
+  for (RowBatch batch; fired_ < end; fired_ += batch.rows()) {
     batch.reset(2 * width_ + 2);
-    RETURN_IF_ERROR(runtime::Fiber::wait(queue_.read(done, &batch)));
+    RETURN_IF_ERROR(runtime::Fiber::wait(end == queue_.rows() ? queue_.read(fired_, &batch)
+                                                              : queue_.give(fired_, &batch)));
     for (size_t i = 0; i < batch.rows(); ++i) {
       const Row entry = batch.row(i);
       const TriggerStep& step = write_.triggers[static_cast<size_t>(entry[2 * width_].as_int())];
@@ -127,6 +157,13 @@ Status TableTriggers::finish() {
           call(step, event, entry.first(width_), entry.subspan(width_, width_)), {}));
     }
   }
+  return {};
+}
+
+Status TableTriggers::finish() {
+  using enum TriggerEvent;
+  for (const auto& [partition, end] : partitions_) RETURN_IF_ERROR(partition->fire_rows(end));
+  RETURN_IF_ERROR(fire_rows(queue_.rows()));
   for (const TriggerEvent event : {kTruncate, kDelete, kUpdate, kInsert})
     if (begun_ & static_cast<uint8_t>(event))
       RETURN_IF_ERROR(fire_statement(TriggerTiming::kAfter, event));
@@ -135,13 +172,19 @@ Status TableTriggers::finish() {
 
 // --- RowWriter in a statement that calls routines ---
 
+// All partitions share one count, since the writer of each is made only when it is needed.
+static Oid counted_as(const TableWrite& write) {
+  return write.bound || write.partitions ? 0 : write.table->oid;
+}
+
 RowWriter::RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top)
     : write_(write), context_(context), top_(top) {
   Routines* const routines = context.routines;
   if (routines == nullptr) return;
-  if (routines->depth > 0) ++routines->writers[write.table->oid];
+  const bool counted = top != nullptr && counted_as(top->write_) == counted_as(write);
+  if (routines->depth > 0 && !counted) ++routines->writers[counted_as(write)];
   if (!context.calls_routines) return;
-  writers_seen_ = routines->writers[write.table->oid];
+  writers_seen_ = counted ? top->writers_seen_ : routines->writers[counted_as(write)];
   triggers_ = std::make_unique<TableTriggers>(write, context);
 }
 
@@ -155,7 +198,7 @@ txn::Transaction* RowWriter::forget_keys() {
 // Index entries are removed by the old row's values, so these must still be the row's.
 Status RowWriter::check_unchanged(TriggerEvent event, std::span<const Datum> old) {
   if (event == TriggerEvent::kInsert ||
-      context_.routines->writers[write_.table->oid] == writers_seen_)
+      context_.routines->writers[counted_as(write_)] == writers_seen_)
     return {};
   const NewestRows newest(context_.txn);
   IndexEntry primary;
@@ -191,6 +234,12 @@ Status RowWriter::before_row(TriggerEvent event, std::span<const Datum> old, std
 Status RowWriter::after_row(TriggerEvent event, std::span<const Datum> old,
                             std::span<const Datum> row) {
   RETURN_IF_ERROR(triggers_->after(event, old, row));
+  if (router_ != nullptr) {
+    RETURN_IF_ERROR(top().triggers_->follow(triggers_.get()));
+    if (!moving())
+      RETURN_IF_ERROR(
+          router_->triggers_->after(event, leaf_->from_leaf(old), leaf_->from_leaf(row)));
+  }
   return check_unchanged(event, old);
 }
 

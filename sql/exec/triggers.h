@@ -13,10 +13,13 @@ class TableTriggers {
 
   // Fires BEFORE STATEMENT, once for each event. `assigned`: positions, for UPDATE OF.
   Status begin(uint8_t events, const std::vector<uint32_t>& assigned);
+  void set_assigned(const std::vector<uint32_t>& assigned);
   // BEFORE ROW or INSTEAD OF, which may change `row`. False: the row is to be skipped.
   Result<bool> before(TriggerEvent event, Row old, std::span<Datum> row);
   // Notes a change for finish(), or for the end of the transaction.
   Status after(TriggerEvent event, Row old, Row row);
+  // Makes finish() fire what a partition has noted so far, so that rows keep their order.
+  Status follow(TableTriggers* partition);
   // Fires AFTER ROW, then AFTER STATEMENT.
   Status finish();
 
@@ -26,6 +29,8 @@ class TableTriggers {
  private:
   Result<bool> applies(const TriggerStep& step, TriggerEvent event, Row old, Row row) const;
   Status fire_statement(TriggerTiming timing, TriggerEvent event);
+  Status fire_rows(uint64_t end);
+  Status check_not_moved(const TriggerDescriptor& trigger, Row row) const;
   TriggerCall call(const TriggerStep& step, TriggerEvent event, Row old, Row row);
   Status keep(Row row, TriggerCall::Rows* rows);
 
@@ -36,6 +41,8 @@ class TableTriggers {
   std::set<ColumnId> assigned_;
   KeptRows queue_;  // the old row, the new row, the trigger's position, the event
   std::map<TriggerEvent, TriggerCall::Rows> old_rows_, new_rows_;
+  uint64_t fired_ = 0, followed_ = 0;                            // of queue_
+  std::vector<std::pair<TableTriggers*, uint64_t>> partitions_;  // with an end in its queue
   HeldMemory held_;
 };
 

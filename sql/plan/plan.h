@@ -28,6 +28,7 @@ enum class NodeKind : uint8_t {
   kValues,        // rows of expressions
   kTableScan,     // a range of an index, or all of it
   kPointGet,      // whole keys of a unique index
+  kAppend,        // the partitions of a table; with `sort`, merged
   kSystemScan,    // may leave out rows whose right_keys differ from the outer rows' left_keys
   kFunctionScan,  // with children: their rows side by side
   kFilter,
@@ -54,6 +55,9 @@ enum class NodeKind : uint8_t {
   kMerge,
 };
 
+struct AppendStep;  // these three: sql/plan/partition_tree.h
+class PartitionConstraint;
+class PartitionTree;
 struct PlanNode;
 using PlanPtr = std::unique_ptr<PlanNode>;
 
@@ -166,7 +170,10 @@ struct ChildStep {
   // For CASCADE, SET NULL, SET DEFAULT: how the child is written; stands in the statement's
   // TableWrite or is that itself.
   const TableWrite* write = nullptr;
-  std::vector<CompiledExpr> defaults;  // SET DEFAULT: of `columns`; invalid: null
+  TablePtr declared_on;                 // `child`, or the ancestor that it has the key from
+  const TableWrite* through = nullptr;  // of that ancestor: an action may move rows
+  Oid ancestor = 0;                     // of this table, if that is what the key references
+  std::vector<CompiledExpr> defaults;   // SET DEFAULT: of `columns`; invalid: null
   Deferral deferral;
   std::vector<uint32_t> set_on_delete;     // those of `columns` that SET NULL or DEFAULT assigns
   std::vector<KeyConversion> conversions;  // of `columns`; empty: none is needed
@@ -192,9 +199,14 @@ struct TableWrite {
   // What the statement has done to a row may be asked for again before it ends: by an action, or
   // by a foreign key of the table to itself.
   bool remembers_rows = false;
-  std::vector<TriggerStep> triggers;  // that may fire, in order
-  uint8_t events = 0;                 // the statement's own TriggerEvents
-  std::vector<uint32_t> assigned;     // the columns that it updates
+  std::vector<TriggerStep> triggers;                 // that may fire, in order
+  uint8_t events = 0;                                // the statement's own TriggerEvents
+  std::vector<uint32_t> assigned;                    // the columns that it updates
+  std::shared_ptr<const PartitionConstraint> bound;  // of a partition
+  // Of a partitioned table. The leaves stand in the statement's `others`.
+  std::shared_ptr<const PartitionTree> partitions;
+  std::vector<const TableWrite*> leaves;
+  bool leaves_interrupt = false;  // a trigger may run between two inserted rows
 };
 
 struct PlanNode {
@@ -242,6 +254,7 @@ struct PlanNode {
       false;  // two further slots: the row's version (int) and whether it was found (bool)
 
   const SystemTable* system_table = nullptr;
+  std::shared_ptr<const AppendStep> append;
 
   // kSort, kDistinct, kLimit (`sort`: WITH TIES)
   std::vector<SortKey> sort;
@@ -344,6 +357,7 @@ struct Plan {
   std::vector<Type> params;
   bool read_only = true;  // writes nothing and locks nothing
   uint32_t shared_ctes = 0;
+  size_t partitions = 0;  // of the tables that it uses: its size grows with them
   bool writes_in_with = false;
   bool calls_routines = false;  // which may write, even if it is read_only
   bool at_most_one_row = false;

@@ -55,7 +55,8 @@ Result<Planned> QueryPlanner::plan_table(uint32_t relation,
                                          const std::vector<const Expr*>& conjuncts,
                                          const PathWish& base_wish,
                                          std::vector<const Expr*>* left_over) {
-  const Relation& r = query_.relations[relation];
+  const Relation& r = leaf_ != nullptr ? *leaf_ : query_.relations[relation];
+  if (r.table->partition_key) return plan_partitions(relation, conjuncts, base_wish, left_over);
   auto codec = state_.context.codec(r.table);
   Planned out;
   PathWish wish = base_wish;

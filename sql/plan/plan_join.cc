@@ -153,7 +153,7 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
   wish.whole_rows = true;
   auto codec = state_.context.codec(r.table);
   AccessPath path = choose_path(*r.table, *codec, table_rows(*r.table), found, wish);
-  if (!path.unique || relation == lock_relation_) return false;
+  if (!path.unique || relation == lock_relation_ || r.table->partition_key) return false;
   auto node = make_node(NodeKind::kLookupJoin);
   node->join = kind;
   node->table = r.table;

@@ -8,8 +8,12 @@ namespace quorate::sql {
 Status add_triggers(const PlanContext& context, uint8_t events, TableWrite* write) {
   const TablePtr& table = write->table;
   const TriggerMode present = context.foreign_keys ? TriggerMode::kOrigin : TriggerMode::kReplica;
+  // An update may move a row between partitions.
+  if (write->bound && (events & trigger_events(Command::kUpdate)))
+    events |= trigger_events(Command::kInsert) | trigger_events(Command::kDelete);
   for (const TriggerDescriptor& t : table->triggers) {
     if ((t.events & events) == 0 || (t.mode != present && t.mode != TriggerMode::kAlways)) continue;
+    if (t.for_each_row && table->partition_key) continue;  // its copies fire
     ++compiled_so_far().routine_calls;
     TriggerStep& step = write->triggers.emplace_back(TriggerStep{&t, {}, t.columns});
     for (ColumnId id : t.columns) {
@@ -46,8 +50,10 @@ Status QueryPlanner::add_statement_triggers(TableWrite* write) const {
   const bool acts = write->remembers_rows && write->events != trigger_events(Command::kInsert);
   const uint8_t of_actions =
       acts ? trigger_events(Command::kUpdate) | trigger_events(Command::kDelete) : 0;
-  for (const auto& other : write->others)
-    RETURN_IF_ERROR(add_triggers(state_.context, of_actions, other.get()));
+  for (const auto& other : write->others) {
+    const uint8_t events = of_actions | (other->bound && write->partitions ? write->events : 0);
+    RETURN_IF_ERROR(add_triggers(state_.context, events, other.get()));
+  }
   return add_triggers(state_.context, write->events | of_actions, write);
 }
 

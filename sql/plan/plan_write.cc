@@ -57,10 +57,14 @@ bool writes_child(ForeignKeyAction action) {
 
 // Pairs a key's columns in the order of the referenced index.
 Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDescriptor& fk,
-                               TablePtr parent, const PlanContext& context) {
+                               TablePtr parent, const PlanContext& context,
+                               std::shared_ptr<const RowCodec> codec) {
   ParentStep step;
   step.name = fk.name;
-  step.codec = context.codec(parent);
+  step.codec = std::move(codec);
+  if (!step.codec) {
+    ASSIGN_OR_RETURN(step.codec, referenced_codec(context.catalog, parent, context.codec));
+  }
   step.deferral = {fk.deferrable, child.oid, fk.oid, {}};
   for (ColumnId id : fk.columns) step.deferral.columns.push_back(constraint_column(child, id));
   auto index = index_position(*parent, fk.referenced_index);
@@ -111,7 +115,15 @@ ChildStep child_step(const TableDescriptor& parent, TablePtr child, const Foreig
     step.set_on_delete.push_back(constraint_column(*child, id));
   add_conversions(*child, parent, &step);
   if (!std::ranges::all_of(step.conversions, &KeyConversion::reversible)) step.index.reset();
-  const SchemaDescriptor* schema = context.catalog->schema(child->schema);
+  step.declared_on = child;
+  for (const ForeignKeyDescriptor* key = &fk; key->parent != 0; step.name = key->name) {
+    step.declared_on = context.catalog->table(step.declared_on->partition_of);
+    const auto above =
+        std::ranges::find(step.declared_on->foreign_keys, key->parent, &ForeignKeyDescriptor::oid);
+    CHECK(above != step.declared_on->foreign_keys.end());
+    key = &*above;
+  }
+  const SchemaDescriptor* schema = context.catalog->schema(step.declared_on->schema);
   if (schema != nullptr) step.schema = schema->name;
   step.child = std::move(child);
   return step;
@@ -137,14 +149,22 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
     write->checks.push_back({view, std::move(c), true});
   }
+  RETURN_IF_ERROR(add_partitions(write.get(), write.get()));
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
+  // The list grows meanwhile.
+  for (size_t i = 0; i < write->others.size(); ++i) {
+    RETURN_IF_ERROR(add_partitions(write->others[i].get(), write.get()));
+    RETURN_IF_ERROR(add_foreign_keys(write->others[i].get(), write.get()));
+  }
+  for (const auto& other : write->others) other->remembers_rows = write->remembers_rows;
   RETURN_IF_ERROR(add_statement_triggers(write.get()));
   return write;
 }
 
 // `root`: the statement's own table, which owns the tables that actions write.
 Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
-  if (!state_.context.foreign_keys || write->table->foreign_keys_disabled) return Status();
+  if (!state_.context.foreign_keys || write->table->foreign_keys_disabled || write->partitions)
+    return Status();
   const TablePtr table = write->table;
   const auto find = [&](Oid oid) {
     return oid == table->oid         ? table
@@ -155,15 +175,37 @@ Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
     TablePtr parent = find(fk.referenced_table);
     if (parent == nullptr)
       return internal_error("the table behind foreign key " + fk.name + " is gone");
-    ASSIGN_OR_RETURN(ParentStep step, parent_step(*table, fk, std::move(parent), state_.context));
+    auto& codec = state_.referenced_codecs[parent->oid];
+    ASSIGN_OR_RETURN(ParentStep step,
+                     parent_step(*table, fk, std::move(parent), state_.context, codec));
+    codec = step.codec;
     write->parents.push_back(std::move(step));
   }
-  for (Oid oid : table->referenced_by) {
-    TablePtr child = find(oid);
-    if (child == nullptr) continue;
-    for (const ForeignKeyDescriptor& fk : child->foreign_keys) {
-      if (fk.referenced_table != table->oid) continue;
+  // New rows leave no child behind: a step for each pair of partitions would be wasted.
+  if (root->partitions && query_.command == Command::kInsert &&
+      (!query_.on_conflict || query_.on_conflict->do_nothing)) {
+    for (const ParentStep& step : write->parents)
+      root->remembers_rows |= with_ancestors(*state_.context.catalog, step.parent).back()->oid ==
+                              with_ancestors(*state_.context.catalog, table).back()->oid;
+    return Status();
+  }
+  for (const TablePtr& referenced : with_ancestors(*state_.context.catalog, table))
+    RETURN_IF_ERROR(add_referencing_keys(*referenced, write, root));
+  return Status();
+}
+
+// `referenced`: the table that is written, or an ancestor.
+Status QueryPlanner::add_referencing_keys(const TableDescriptor& referenced, TableWrite* write,
+                                          TableWrite* root) {
+  const TablePtr table = write->table;
+  for (Oid oid : referenced.referenced_by) {
+    TablePtr child = state_.context.catalog->table(oid);
+    if (child == nullptr || child->partition_key) continue;
+    for (ForeignKeyDescriptor fk : child->foreign_keys) {
+      if (fk.referenced_table != referenced.oid) continue;
+      fk.referenced_columns = same_columns(referenced, fk.referenced_columns, *table);
       ChildStep step = child_step(*table, child, fk, state_.context);
+      if (referenced.oid != table->oid) step.ancestor = referenced.oid;
       if (oid == table->oid) write->remembers_rows = true;
       if (writes_child(fk.on_delete) || writes_child(fk.on_update)) {
         root->remembers_rows = true;
@@ -172,10 +214,14 @@ Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
       if (fk.on_delete == ForeignKeyAction::kSetDefault ||
           fk.on_update == ForeignKeyAction::kSetDefault) {
         for (uint32_t c : step.columns) {
-          ASSIGN_OR_RETURN(CompiledExpr e, column_default(child, c));
+          const ColumnId id = same_columns(*child, {child->columns[c].id}, *step.declared_on)[0];
+          ASSIGN_OR_RETURN(
+              CompiledExpr e,
+              column_default(step.declared_on, constraint_column(*step.declared_on, id)));
           step.defaults.push_back(std::move(e));
         }
       }
+      RETURN_IF_ERROR(add_declared_key(fk, &step, root));
       write->children.push_back(std::move(step));
     }
   }
@@ -190,7 +236,6 @@ Result<const TableWrite*> QueryPlanner::action_target(TablePtr table, TableWrite
   root->others.push_back(std::make_unique<TableWrite>());
   TableWrite* write = root->others.back().get();
   write->table = table;
-  write->remembers_rows = true;
   const SchemaDescriptor* schema = state_.context.catalog->schema(table->schema);
   if (schema != nullptr) write->schema = schema->name;
   write->codec = state_.context.codec(table);
@@ -201,7 +246,6 @@ Result<const TableWrite*> QueryPlanner::action_target(TablePtr table, TableWrite
   }
   std::sort(write->checks.begin(), write->checks.end(),
             [](const CheckStep& a, const CheckStep& b) { return a.name < b.name; });
-  RETURN_IF_ERROR(add_foreign_keys(write, root));
   return write;
 }
 
@@ -233,7 +277,8 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
   if (query_.targets.empty()) return node;
   node->returning = true;
   const TableDescriptor& table = *node->write->table;
-  const uint32_t table_width = static_cast<uint32_t>(table.columns.size());
+  const uint32_t table_width =
+      static_cast<uint32_t>(table.columns.size()) + (table.partition_key ? 1 : 0);
   Layout layout;
   layout.append(input, table_width);
   for (uint32_t i = 0; i < table_width; ++i) layout.add_column(query_.target, i, i);
@@ -249,6 +294,7 @@ Result<PlanPtr> QueryPlanner::add_returning(PlanPtr node, const Layout& input,
     return node;
   }
   for (const ColumnDescriptor& c : table.columns) node->types.push_back(c.type);
+  if (table.partition_key) node->types.push_back({oid::kBytea, -1});  // the address
   node->types.insert(node->types.end(), input_types.begin(), input_types.end());
   node->width = static_cast<uint32_t>(node->types.size());
   for (uint32_t i = 0; i < node->width; ++i) {
@@ -337,12 +383,9 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   node->version_slot = node->target_slots.back() + 1;
   // The lookup locks where it alone decides; otherwise the rows that are left are locked and looked
   // at again.
-  PlanNode* scan = p.node.get();
   const range::LockMode mode =
       keeps_keys(query_) ? range::LockMode::kNoKeyExclusive : range::LockMode::kExclusive;
-  if (scan->kind == NodeKind::kPointGet && scan->range.index == 0) {
-    scan->lock = mode;
-  } else {
+  if (!lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
     auto lock = make_node(NodeKind::kLockRows);
     lock->width = p.node->width;
     lock->types = p.node->types;
@@ -362,6 +405,7 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
       t.columns.push_back(i);
       t.row_slots.push_back(node->target_slots[i]);
     }
+    RETURN_IF_ERROR(lock_by_address(query_.target, p.layout, &t));
     lock->locks.push_back(std::move(t));
     lock->with_version = true;
     lock->exprs.clear();

@@ -69,6 +69,12 @@ void find_unproved(PlanNode& node, const Relation& relation) {
   const bool looks_up = node.kind == NodeKind::kTableScan || node.kind == NodeKind::kPointGet;
   if (looks_up && node.table == relation.table && node.label == relation.alias)
     node.wait = range::WaitPolicy::kSkipLocked;
+  if (node.append && node.table == relation.table && node.label == relation.alias) {
+    for (PlanNode* scan : scans_of(&node)) {
+      while (!scan->table) scan = scan->children[0].get();
+      scan->wait = range::WaitPolicy::kSkipLocked;
+    }
+  }
   for (const PlanPtr& child : node.children) find_unproved(*child, relation);
 }
 
@@ -94,6 +100,19 @@ PlanPtr node_above(NodeKind kind, PlanPtr input) {
   node->rows = input->rows;
   node->children.push_back(std::move(input));
   return node;
+}
+
+bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait) {
+  // A row can move between partitions and keep a primary key that only they have.
+  if (node->append && !node->table->indexes[0].primary) return false;
+  const std::vector<PlanNode*> scans = scans_of(node);
+  for (const PlanNode* scan : scans)
+    if (scan->kind != NodeKind::kPointGet || scan->range.index != 0) return false;
+  for (PlanNode* scan : scans) {
+    scan->lock = mode;
+    scan->wait = wait;
+  }
+  return true;
 }
 
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
@@ -129,7 +148,7 @@ QueryPlanner::QueryPlanner(PlanState& state, const Query& query, const Scope* ou
         for (uint32_t i = 0; i < r.table->columns.size(); ++i) {
           if (r.table->columns[i].id == c.column) used_columns_[relation].insert(i);
         }
-        if (c.column == kRowidColumn)
+        if (r.table->hidden_rowid)
           used_columns_[relation].insert(static_cast<uint32_t>(r.table->columns.size()));
       }
     }
@@ -215,7 +234,8 @@ Result<Planned> QueryPlanner::plan_core() {
     first->types = p.node->types;
     ExprPtr one = make_const({oid::kInt8, -1}, Datum::of_int(1));
     ASSIGN_OR_RETURN(first->limit, compile(*one, p.layout));
-    if (p.node->kind == NodeKind::kTableScan) p.node->rows_hint = first->limit;
+    for (PlanNode* scan : scans_of(p.node.get()))
+      if (scan->kind == NodeKind::kTableScan) scan->rows_hint = first->limit;
     first->children.push_back(std::move(p.node));
     p.node = std::move(first);
   }
@@ -501,7 +521,8 @@ Status QueryPlanner::limit(Planned* p) {
     if (below->kind != NodeKind::kProject && below->kind != NodeKind::kLockRows) break;
     below = below->children[0].get();
   }
-  if (below->kind == NodeKind::kTableScan && !query_.offset) below->rows_hint = node->limit;
+  for (PlanNode* scan : scans_of(below))
+    if (scan->kind == NodeKind::kTableScan && !query_.offset) scan->rows_hint = node->limit;
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
   return Status();
@@ -524,12 +545,9 @@ Status QueryPlanner::lock_rows(Planned* p) {
     }
   }
   // One table, found by its whole key, nothing else to hold: the lookup itself locks.
-  if (p->node->kind == NodeKind::kPointGet && query_.relations.size() == 1 &&
-      query_.locks.size() == 1 && p->node->range.index == 0) {
-    p->node->lock = query_.locks[0].mode;
-    p->node->wait = query_.locks[0].wait;
+  if (query_.relations.size() == 1 && query_.locks.size() == 1 &&
+      lock_in_lookups(p->node.get(), query_.locks[0].mode, query_.locks[0].wait))
     return Status();
-  }
   auto node = make_node(NodeKind::kLockRows);
   node->width = p->node->width;
   node->types = p->node->types;
@@ -558,6 +576,7 @@ Status QueryPlanner::lock_rows(Planned* p) {
         target.columns.push_back(key.second);
         target.row_slots.push_back(slot);
       }
+      RETURN_IF_ERROR(lock_by_address(relation, p->layout, &target));
       node->locks.push_back(std::move(target));
     }
   }
@@ -687,6 +706,9 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   const bool reads = query.command == Command::kSelect || query.command == Command::kValues;
   ASSIGN_OR_RETURN(out->root, planner.plan_select());
   out->shared_ctes = static_cast<uint32_t>(state.ctes.size());
+  for (const auto& [table, tree] : state.partition_trees) out->partitions += tree->leaves().size();
+  for (const auto& [table, codec] : state.referenced_codecs)
+    out->partitions += codec->table().partitions.size();
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;

@@ -19,9 +19,10 @@ struct PlanContext {
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);
 
-// How a foreign key is checked from either of its ends.
+// How a foreign key is checked from either of its ends. `codec`: that of an earlier step to `parent`.
 Result<ParentStep> parent_step(const TableDescriptor& child, const ForeignKeyDescriptor& fk,
-                               TablePtr parent, const PlanContext& context);
+                               TablePtr parent, const PlanContext& context,
+                               std::shared_ptr<const RowCodec> codec = nullptr);
 ChildStep child_step(const TableDescriptor& parent, TablePtr child, const ForeignKeyDescriptor& fk,
                      const PlanContext& context);
 

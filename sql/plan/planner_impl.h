@@ -8,9 +8,11 @@
 //   plan_with.cc       WITH queries that run once
 //   plan_write.cc      INSERT, UPDATE, DELETE
 //   plan_merge.cc      the actions of MERGE
+//   plan_partitions.cc partitioned tables
 #pragma once
 
 #include "sql/plan/access_path.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
 
@@ -36,6 +38,8 @@ struct PlanState {
   std::vector<ExprPtr> moved_aggregates = {};  // out of sub-queries; layouts point to them
   bool writes_in_with = false;
   std::set<uint32_t> decisive_params = {};  // see Plan
+  std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
+  std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
 };
 
 class QueryPlanner {
@@ -120,6 +124,20 @@ class QueryPlanner {
   Result<RowExpr> row_expr(const Expr& e, const Layout& layout);
   Status add_merge_steps(PlanNode* node, const Layout& layout);
 
+  // plan_partitions.cc
+  Result<PartitionTreePtr> partition_tree(const TablePtr& table);
+  Result<Planned> plan_partitions(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                  PathWish wish, std::vector<const Expr*>* left_over);
+  Status append_leaf(uint32_t relation, uint32_t at, const std::vector<const Expr*>& conjuncts,
+                     const PathWish& wish, AppendStep* step, PlanNode* append);
+  Status partition_filter(uint32_t relation, const PartitionTree& tree,
+                          const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
+  Status add_key_conditions(uint32_t relation, const TableDescriptor& level,
+                            const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
+  Status lock_by_address(uint32_t relation, const Layout& layout, PlanNode::LockTarget* target);
+  Status add_partitions(TableWrite* write, TableWrite* root);
+  Status add_declared_key(const ForeignKeyDescriptor& key, ChildStep* step, TableWrite* root);
+
   // plan_window.cc
   Status windows(Planned* p);
 
@@ -153,6 +171,8 @@ class QueryPlanner {
                                 const std::vector<Type>& input_types);
   Result<std::unique_ptr<TableWrite>> table_write(const Relation& target);
   Status add_foreign_keys(TableWrite* write, TableWrite* root);
+  Status add_referencing_keys(const TableDescriptor& referenced, TableWrite* write,
+                              TableWrite* root);
   Result<const TableWrite*> action_target(TablePtr table, TableWrite* root);
   Result<CompiledExpr> table_expression(std::string_view sql, const TablePtr& table,
                                         std::optional<Type> type) const;
@@ -174,10 +194,15 @@ class QueryPlanner {
   std::vector<uint32_t> given_;  // relations of this query whose row stands further out, sorted
   bool order_given_ = false;     // the scan gives ORDER BY's order
   PathWish wish_;
+  const Relation* leaf_ = nullptr;         // the partition that plan_table() is to read instead
   std::optional<uint32_t> wish_relation_;  // whose path should give it
   uint32_t lock_relation_ = ~0u;           // UPDATE, DELETE: all its columns and version are wanted
 };
 
+// The children of a kAppend; of another node, itself.
+std::vector<PlanNode*> scans_of(PlanNode* node);
+// Where the node only looks up primary keys, makes it lock the rows.
+bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait);
 // The slot itself, as an expression.
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});

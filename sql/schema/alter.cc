@@ -34,6 +34,17 @@ class Alteration {
     return std::visit([this](const auto& x) { return run(x); }, a);
   }
 
+  Status apply(const TableEdit& edit) {
+    const TableDescriptor before = t_;
+    RETURN_IF_ERROR(edit(&t_));
+    if (t_.indexes[0].oid != before.indexes[0].oid) rewrite();
+    for (size_t i = 0; i < t_.columns.size(); ++i)
+      if (t_.columns[i].not_null && !before.columns[i].not_null) not_null_.push_back(i);
+    for (size_t i = before.foreign_keys.size(); i < t_.foreign_keys.size(); ++i)
+      new_keys_.push_back(t_.foreign_keys[i].oid);
+    return {};
+  }
+
   Result<Change> finish() {
     RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
     RETURN_IF_ERROR(settle_triggers(w_.data(), &t_));
@@ -89,6 +100,7 @@ class Alteration {
     };
     auto job = std::make_shared<BackfillJob>();
     job->from = job->to = child;
+    job->catalog = w_.snapshot();
     job->eval = c_.eval;
     job->schema = w_.data().schema(child->schema)->name;
     for (const ForeignKeyDescriptor& f : child->foreign_keys) {
@@ -137,6 +149,7 @@ class Alteration {
   Status run(const AlterNothing&) { return {}; }
   Status run(const SetHint& a) { return set_hint(w_, c_, a, &t_); }
   Status run(const RebuildTable&) {
+    if (t_.partition_key) return {};
     if (t_.hidden_rowid && t_.indexes.size() == 1) {
       notice(&c_, "table \"" + t_.name + "\" has no indexes to reindex");
       return {};
@@ -403,7 +416,8 @@ class Alteration {
       if (!other) continue;
       TableDescriptor changed = *other;
       for (const auto& f : other->foreign_keys) {
-        if (f.referenced_table != t_.oid || f.referenced_index != index.id) continue;
+        if (f.referenced_table != t_.oid || f.referenced_index != index.id || f.parent != 0)
+          continue;
         if (!cascade)
           return ddl_error(sqlstate::kDependentObjectsStillExist,
                            "cannot drop " + object + " because other objects depend on it")
@@ -555,15 +569,21 @@ Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid tabl
   return std::move(change.tables[0]);
 }
 
+Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const TablePtr& table,
+                           const std::vector<AlterAction>& actions, const TableEdit& edit) {
+  Alteration a(w, c, table);
+  for (const auto& action : actions) RETURN_IF_ERROR(a.apply(action));
+  if (edit) RETURN_IF_ERROR(a.apply(edit));
+  return a.finish();
+}
+
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s) {
   TablePtr old = lookup_table(w.data(), c, s.name);
   if (!old) {
     RETURN_IF_ERROR(no_relation(&c, s.name, s.if_exists));
     return Change{};
   }
-  Alteration a(w, c, old);
-  for (const auto& action : s.actions) RETURN_IF_ERROR(a.apply(action));
-  return a.finish();
+  return alter_table(w, c, old, s.actions, nullptr);
 }
 
 }  // namespace quorate::sql

@@ -56,7 +56,14 @@ class Backfiller {
         rest_(KeySpan::prefix(
             range::keys::index_prefix(job_->from->storage, job_->from->indexes[0].id))) {
     for (uint32_t i = 0; i < from_->row_width(); ++i) wanted_.push_back(i);
-    for (const auto& [key, table] : job_->foreign_keys) parents_.push_back(RowCodec::create(table));
+  }
+
+  Status open() {
+    for (const auto& key : job_->foreign_keys) {
+      ASSIGN_OR_RETURN(parents_.emplace_back(),
+                       referenced_codec(job_->catalog, key.second, RowCodec::create));
+    }
+    return {};
   }
 
   bool finished() const { return rest_.empty(); }
@@ -181,6 +188,10 @@ class Backfiller {
 
   Status prove(std::span<const Datum> row) const {
     const TableDescriptor& t = *job_->to;
+    if (job_->bound) {
+      ASSIGN_OR_RETURN(const bool fits, job_->bound->holds(row, context()));
+      if (!fits) return job_->violation;
+    }
     for (size_t column : job_->not_null)
       if (row[column].is_null())
         return Status(StatusCode::kFailedPrecondition, sqlstate::kNotNullViolation,
@@ -263,6 +274,15 @@ class Backfiller {
       positions.push_back(position_of(t, key.columns[k]));
       row[positions[k]] = r.values[k];
     }
+    if (job_->detached)
+      return failed_precondition("removing partition \"" + job_->detached->name +
+                                     "\" violates foreign key constraint \"" + key.name + "\"",
+                                 sqlstate::kForeignKeyViolation)
+          .with_detail("Key (" + column_list(t, positions) + ")=(" +
+                       value_list(t, positions, row, context()->io) +
+                       ") is still referenced from table \"" + t.name + "\".")
+          .with_table(job_->schema, t.name)
+          .with_constraint(key.name);
     return Status(StatusCode::kFailedPrecondition, sqlstate::kForeignKeyViolation,
                   "insert or update on table \"" + t.name +
                       "\" violates foreign key constraint \"" + key.name + "\"")
@@ -414,6 +434,7 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
                                     txn::Client* client, runtime::CancelToken cancel) {
   CHECK((txn == nullptr) != (client == nullptr));
   Backfiller work(std::move(job));
+  CO_RETURN_IF_ERROR(work.open());
   if (client != nullptr) work.resume(client->planted);
   if (client != nullptr && work.repeatable())
     co_await load_while_undisturbed(&work, client, cancel);

@@ -11,6 +11,7 @@
 #include "sql/catalog/index_build.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/eval/expr_eval.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/table_expressions.h"
 #include "txn/transaction.h"
 
@@ -40,6 +41,9 @@ struct BackfillJob {
   std::function<runtime::Task<Status>()> await_missing;  // see ExecContext
   // Foreign keys of `to` to be proved (23503), with the tables they refer to.
   std::vector<std::pair<ForeignKeyDescriptor, TablePtr>> foreign_keys;
+  CatalogPtr catalog;  // has their partitions
+  TablePtr detached;   // the partition whose removal they are proved for
+  std::shared_ptr<const PartitionConstraint> bound;  // fails with `violation`
   // Of an online index build: where to begin, and where progress is recorded.
   IndexBuild* build = nullptr;
 };

@@ -28,6 +28,8 @@ Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshVie
 Status set_comment(CatalogWriter& w, DdlContext& c, const Comment& s);
 // LIKE: the indexes and comments of a table under construction.
 Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t);
+Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor index,
+                  TableDescriptor* t);
 // With all that depends on them, and without notices.
 Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& relations);
 // All that it holds, but for sequences that its tables own, by oid.
@@ -77,6 +79,10 @@ Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, s
 
 // All actions of one ALTER TABLE on a table that nobody else uses.
 Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const AlterTable& s);
+// The same, followed by an edit that may add indexes and constraints to the descriptor.
+using TableEdit = std::function<Status(TableDescriptor*)>;
+Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const TablePtr& table,
+                           const std::vector<AlterAction>& actions, const TableEdit& edit);
 // DROP COLUMN ... CASCADE of a column outside the primary key.
 Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid table,
                                        const std::string& column);

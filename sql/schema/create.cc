@@ -3,6 +3,7 @@
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 
@@ -427,6 +428,8 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   for (const auto& like : s.likes) RETURN_IF_ERROR(copy_like(w, like, &t));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
   RETURN_IF_ERROR(check_generated_columns(w, t));
+  t.partition_key = s.partition_key;
+  RETURN_IF_ERROR(settle_partitioned(w.data(), &t));
   return w.put(std::move(t));
 }
 

@@ -6,6 +6,7 @@
 #include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
 #include "values/functions/quote.h"
 
@@ -147,6 +148,11 @@ Status remove_whole(CatalogWriter& w, Oid object) {
     std::erase(changed.referenced_by, object);
     RETURN_IF_ERROR(w.put(std::move(changed)));
   }
+  if (const TablePtr parent = w.data().table(t->partition_of)) {
+    TableDescriptor changed = *parent;
+    std::erase(changed.partitions, object);
+    RETURN_IF_ERROR(w.put(std::move(changed)));
+  }
   return mark_garbage(w, t->storage);
 }
 
@@ -161,7 +167,7 @@ Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
   TableDescriptor t = *w.data().table(part.object);
   if (part.kind == PartKind::kColumn) return remove_column(w, c, t, part.id);
   if (part.kind == PartKind::kCheck) std::erase_if(t.checks, is_part);
-  if (part.kind == PartKind::kForeignKey) std::erase_if(t.foreign_keys, is_part);
+  if (part.kind == PartKind::kForeignKey) return drop_foreign_key(w, t.oid, part.id);
   if (part.kind == PartKind::kIndex) std::erase_if(t.indexes, is_part);
   if (part.kind == PartKind::kTrigger) std::erase_if(t.triggers, is_part);
   for (ColumnDescriptor& column : t.columns) {

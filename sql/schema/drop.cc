@@ -4,6 +4,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/extension.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 #include "values/functions/quote.h"
@@ -60,6 +61,11 @@ Status drop_index(CatalogWriter& w, TablePtr t, size_t position) {
           return dependents("index " + index.name, "constraint " + f.name + " on table " +
                                                        other->name + " depends on index " +
                                                        index.name);
+  for (Oid oid : t->partitions) {
+    const TablePtr part = w.data().table(oid);
+    for (size_t i = 0; i < part->indexes.size(); ++i)
+      if (part->indexes[i].parent == index.oid) RETURN_IF_ERROR(drop_index(w, part, i));
+  }
   TableDescriptor changed = *t;
   changed.indexes.erase(changed.indexes.begin() + static_cast<ptrdiff_t>(position));
   // Its entries stay with the table's storage, under an index id that is never used again, and go
@@ -148,6 +154,7 @@ Status drop_objects(CatalogWriter& w, DdlContext& c, const DropObjects& s) {
     if (table) {
       going.push_back(table->oid);
     } else if (of_index) {
+      RETURN_IF_ERROR(may_drop_index(w.data(), *of_index, position, s.concurrently));
       RETURN_IF_ERROR(drop_index(w, of_index, position));
     } else {
       going.push_back(sequence->oid);
@@ -188,11 +195,12 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
   std::vector<Oid> list;
   for (const auto& name : s.names) {
     ASSIGN_OR_RETURN(TablePtr t, require_table(w.data(), c, name));
-    if (std::find(list.begin(), list.end(), t->oid) == list.end()) list.push_back(t->oid);
+    for (const TablePtr& part : with_partitions(w.data(), t))
+      if (std::ranges::count(list, part->oid) == 0) list.push_back(part->oid);
   }
   for (size_t i = 0; i < list.size(); ++i) {
     TablePtr t = w.data().table(list[i]);
-    for (Oid child : t->referenced_by) {
+    for (Oid child : referencing_tables(w.data(), t)) {
       if (std::find(list.begin(), list.end(), child) != list.end()) continue;
       TablePtr other = w.data().table(child);
       if (!other) continue;
@@ -222,9 +230,7 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
 
 namespace {
 
-Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s) {
-  TablePtr found = lookup_table(w.data(), c, s.name);
-  if (!found) return no_relation(&c, s.name, s.if_exists);
+Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s, const TablePtr& found) {
   TableDescriptor t = *found;
   if (s.kind == Rename::Kind::kColumn) {
     if (t.column(std::string_view(s.new_name)) != nullptr)
@@ -266,7 +272,13 @@ Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s) {
 
 Status rename_object(CatalogWriter& w, DdlContext& c, const Rename& s) {
   using Kind = Rename::Kind;
-  if (s.kind == Kind::kColumn || s.kind == Kind::kConstraint) return rename_part(w, c, s);
+  if (s.kind == Kind::kColumn || s.kind == Kind::kConstraint) {
+    const TablePtr found = lookup_table(w.data(), c, s.name);
+    if (!found) return no_relation(&c, s.name, s.if_exists);
+    ASSIGN_OR_RETURN(const std::vector<TablePtr> tables, tables_to_rename_in(w.data(), s, found));
+    for (const TablePtr& t : tables) RETURN_IF_ERROR(rename_part(w, c, s, t));
+    return {};
+  }
   if (s.kind == Kind::kSchema) {
     const SchemaDescriptor* d = w.data().schema(c.database, s.name.name);
     if (d == nullptr)

@@ -114,6 +114,8 @@ Status restate_expressions(CatalogWriter& w, const TablePtr& shape, TableDescrip
     texts.push_back(&index.predicate_sql);
     for (IndexColumn& key : index.columns) texts.push_back(&key.expression_sql);
   }
+  if (t->partition_key)
+    for (PartitionColumn& key : t->partition_key->columns) texts.push_back(&key.expression_sql);
   for (std::string* sql : texts) {
     if (sql->empty()) continue;
     ASSIGN_OR_RETURN(ExprPtr e, bind_stored(*sql, shape, w.snapshot()));

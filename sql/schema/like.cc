@@ -5,7 +5,6 @@
 #include "sql/schema/names.h"
 
 namespace quorate::sql {
-namespace {
 
 Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor index,
                   TableDescriptor* t) {
@@ -33,6 +32,7 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
       break;
   }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
+  index.parent = 0;
   index.constraint_comment.clear();
   index.hints.clustered = index.hints.replica_identity = false;
   if (!like.comments) index.comment.clear();
@@ -47,8 +47,6 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
   t->indexes.push_back(std::move(index));
   return {};
 }
-
-}  // namespace
 
 Status copy_like(CatalogWriter& w, const LikeSource& like, TableDescriptor* t) {
   for (const IndexDescriptor& i : like.table->indexes)

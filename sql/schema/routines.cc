@@ -8,6 +8,7 @@
 #include "sql/schema/access/access.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/names.h"
+#include "sql/schema/partition/partition.h"
 
 namespace quorate::sql {
 namespace {
@@ -126,9 +127,10 @@ Status trigger_exists(const std::string& name, const TableDescriptor& t,
                    fmt::format("trigger \"{}\" for relation \"{}\" {}", name, t.name, what));
 }
 
-Status put_with_triggers(CatalogWriter& w, TableDescriptor t) {
+Status put_with_triggers(CatalogWriter& w, TableDescriptor t, bool replace = false) {
   std::ranges::sort(t.triggers, {}, &TriggerDescriptor::name);
-  return w.put(std::move(t));
+  RETURN_IF_ERROR(w.put(t));
+  return update_trigger_copies(w, t.oid, replace);
 }
 
 Status apply_routine_change(CatalogWriter& w, DdlContext&, const CreateTrigger& s) {
@@ -147,13 +149,15 @@ Status apply_routine_change(CatalogWriter& w, DdlContext&, const CreateTrigger& 
     ASSIGN_OR_RETURN(trigger.oid, w.allocate_oid());
   } else {
     if (!s.replace) return trigger_exists(trigger.name, t);
+    if (old->parent != 0)
+      return trigger_exists(trigger.name, t, "is an internal or a child trigger");
     if (old->constraint) return trigger_exists(trigger.name, t, "is a constraint trigger");
     trigger.oid = old->oid;
     trigger.comment = old->comment;
     t.triggers.erase(old);
   }
   t.triggers.push_back(std::move(trigger));
-  return put_with_triggers(w, std::move(t));
+  return put_with_triggers(w, std::move(t), s.replace);
 }
 
 Status apply_routine_change(CatalogWriter& w, DdlContext&, const AlterTrigger& s) {
@@ -161,6 +165,14 @@ Status apply_routine_change(CatalogWriter& w, DdlContext&, const AlterTrigger& s
   TableDescriptor t = *w.data().table(s.table);
   const auto trigger = std::ranges::find(t.triggers, s.name, &TriggerDescriptor::name);
   if (trigger == t.triggers.end()) return no_such_trigger(s.name, t.name);
+  if (trigger->parent != 0 && s.action != AlterTrigger::Action::kComment) {
+    const std::string& parent = w.data().table(t.partition_of)->name;
+    const std::string on = "trigger " + s.name + " on table ";
+    if (s.action == AlterTrigger::Action::kDrop) return required_by(on + t.name, on + parent);
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     fmt::format("cannot rename trigger \"{}\" on table \"{}\"", s.name, t.name))
+        .with_hint("Rename the trigger on the partitioned table \"" + parent + "\" instead.");
+  }
   if (s.action == AlterTrigger::Action::kDrop)
     t.triggers.erase(trigger);
   else if (s.action == AlterTrigger::Action::kComment)

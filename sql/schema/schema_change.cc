@@ -8,6 +8,7 @@
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/extension.h"
+#include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
@@ -184,8 +185,11 @@ Status note_numbers(CatalogWriter& w, const BackfillJob& job, uint64_t rows) {
 // Within one transaction, rows and all: nobody else has the table.
 Task<Status> apply_alter(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   const auto* type = std::get_if<AlterType>(ddl);
-  auto change =
-      type != nullptr ? alter_type(*w, *c, *type) : alter_table(*w, *c, std::get<AlterTable>(*ddl));
+  const bool plain =
+      std::holds_alternative<AlterTable>(*ddl) && !changes_partitions(w->data(), *c, *ddl);
+  auto change = type != nullptr ? alter_type(*w, *c, *type)
+                : plain         ? alter_table(*w, *c, std::get<AlterTable>(*ddl))
+                                : change_partitions(*w, *c, *ddl);
   if (!change.ok()) co_return change.status();
   for (size_t i = 0; i < change->jobs.size(); ++i) {
     auto job = change->jobs[i];
@@ -279,6 +283,9 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
   RETURN_IF_ERROR(authorize_ddl(w, c, s));
   const TablePtr old = lookup_table(w.data(), c, s.table);
   if (!old || !old->materialized) RETURN_IF_ERROR(require_table(w.data(), c, s.table));
+  if (old->partition_key)
+    return ddl_error(sqlstate::kSerializationFailure,
+                     "could not serialize access due to a concurrent schema change");
   *table = old->oid;
   *index = 0;
   if (!s.name.empty() && s.if_not_exists && w.data().relation_exists(old->schema, s.name)) {
@@ -446,10 +453,12 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
       if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
     out = tables_losing_parts(data, c, out);
   } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
-    for (const auto& n : s->names) add(n);
+    for (const auto& n : s->names)
+      for (const TablePtr& t : with_partitions(data, lookup_table(data, c, n)))
+        out.push_back(t->oid);
     // Tables may refer to themselves and to each other.
     for (size_t i = 0; s->cascade && i < out.size(); ++i)
-      for (Oid child : data.table(out[i])->referenced_by)
+      for (Oid child : referencing_tables(data, data.table(out[i])))
         if (std::find(out.begin(), out.end(), child) == out.end()) out.push_back(child);
   } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {
     add(s->name);
@@ -470,6 +479,7 @@ std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const D
     for (const auto& n : s->names)
       if (TablePtr t = lookup_index(data, c, n, &position)) out.push_back(t->oid);
   }
+  add_partition_tables(data, c, ddl, &out);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -491,7 +501,13 @@ static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& d
 }
 
 Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
-  if (const auto* s = std::get_if<CreateIndex>(ddl)) co_return co_await create_index_alone(s, c);
+  // Another node may just have made the table.
+  if (std::holds_alternative<CreateIndex>(*ddl))
+    CO_RETURN_IF_ERROR(co_await c->manager->catch_up());
+  const bool of_partitions =
+      changes_partitions(static_cast<const CatalogData&>(*c->manager->last_known()), *c, *ddl);
+  if (const auto* s = std::get_if<CreateIndex>(ddl); s != nullptr && !of_partitions)
+    co_return co_await create_index_alone(s, c);
   if (std::holds_alternative<SplitAt>(*ddl))
     co_return internal_error("SPLIT AT must be executed by the session");
   Status done;
@@ -512,7 +528,7 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       if (!done.ok()) break;
     }
     bool missing = false;
-    if (std::holds_alternative<AlterTable>(*ddl) ||
+    if (of_partitions || std::holds_alternative<AlterTable>(*ddl) ||
         (std::holds_alternative<AlterType>(*ddl) && !c->offline.empty())) {
       done = co_await alter_alone(ddl, c, &missing);
     } else {
@@ -556,6 +572,12 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   if (const auto* s = std::get_if<CreateIndex>(ddl); s != nullptr && s->concurrently)
     co_return ddl_error(sqlstate::kActiveSqlTransaction,
                         "CREATE INDEX CONCURRENTLY cannot run inside a transaction block");
+  if (const auto* s = std::get_if<AlterTable>(ddl);
+      s != nullptr && s->partition &&
+      s->partition->kind == PartitionCommand::Kind::kDetachConcurrently)
+    co_return ddl_error(
+        sqlstate::kActiveSqlTransaction,
+        "ALTER TABLE ... DETACH CONCURRENTLY cannot run inside a transaction block");
   if (std::holds_alternative<CreateDatabase>(*ddl))
     co_return ddl_error(sqlstate::kActiveSqlTransaction,
                         "CREATE DATABASE cannot run inside a transaction block");
@@ -583,7 +605,8 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     CO_ASSIGN_OR_RETURN(Oid storage, w->allocate_oid());
     c->reserved.push_back(storage);
   }
-  if (std::holds_alternative<AlterTable>(*ddl) || std::holds_alternative<AlterType>(*ddl)) {
+  if (std::holds_alternative<AlterTable>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
+      changes_partitions(w->data(), *c, *ddl)) {
     CO_RETURN_IF_ERROR(co_await apply_alter(ddl, w, c));
   } else if (const auto* s = std::get_if<CreateIndex>(ddl)) {
     CO_RETURN_IF_ERROR(co_await create_index_in(s, w, c));

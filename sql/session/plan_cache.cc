@@ -5,7 +5,9 @@
 namespace quorate::sql {
 namespace {
 constexpr size_t kInternedMax = 1024;
-}
+
+size_t partitions_in(const StatementRef& s) { return s && s->plan ? s->plan->partitions : 0; }
+}  // namespace
 
 StatementRef PlanCache::find(std::string_view key) {
   auto it = index_.find(key);
@@ -17,13 +19,16 @@ StatementRef PlanCache::find(std::string_view key) {
 
 void PlanCache::put(std::string_view key, StatementRef statement) {
   if (key.size() > kKeyBytesMax) return;
+  partitions_ += partitions_in(statement);
   if (auto it = index_.find(key); it != index_.end()) {
+    partitions_ -= partitions_in(it->second->statement);
     it->second->statement = std::move(statement);
     return;
   }
   entries_.push_front({std::string(key), std::move(statement)});
   index_.emplace(entries_.front().key, entries_.begin());
-  if (entries_.size() > kEntriesMax) {
+  while (entries_.size() > kEntriesMax || (partitions_ > kPartitionsMax && entries_.size() > 1)) {
+    partitions_ -= partitions_in(entries_.back().statement);
     MARK("sql: a plan leaves the cache");
     index_.erase(entries_.back().key);
     entries_.pop_back();
@@ -45,6 +50,7 @@ uint32_t PlanCache::intern(const std::string& settings) {
 void PlanCache::clear() {
   index_.clear();
   entries_.clear();
+  partitions_ = 0;
 }
 
 std::shared_ptr<const RowCodec> CodecCache::codec(const TablePtr& table) {

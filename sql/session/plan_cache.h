@@ -50,6 +50,7 @@ using StatementRef = std::shared_ptr<const CachedStatement>;
 class PlanCache {
  public:
   static constexpr size_t kEntriesMax = 4096;
+  static constexpr size_t kPartitionsMax = 32'768;   // of all plans together
   static constexpr size_t kKeyBytesMax = 16 * 1024;  // longer texts are not kept
 
   // Null: there is none.
@@ -70,6 +71,7 @@ class PlanCache {
   absl::flat_hash_map<std::string_view, std::list<Entry>::iterator> index_;
   std::map<std::string, uint32_t> interned_;
   uint32_t next_interned_ = 1;
+  size_t partitions_ = 0;
   uint64_t hits_ = 0;
 };
 

@@ -397,12 +397,15 @@ Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl) {
     names = s->names;
   for (const ObjectName& name : names)
     if (const TablePtr t = lookup_table(data, s_.ddl_context_, name)) tables.push_back(t->oid);
+  const auto* create = std::get_if<CreateTable>(&ddl);
   for (Oid oid : tables)
-    if (!std::holds_alternative<CreateTable>(ddl) && runner.uses_table(oid))
+    if ((create == nullptr || create->partition_of) && runner.uses_table(oid))
       return ddl_error(
           sqlstate::kObjectInUse,
           fmt::format("cannot {} \"{}\" because it is being used by active queries in this session",
-                      std::holds_alternative<Truncate>(ddl) ? "TRUNCATE" : utility_tag_,
+                      std::holds_alternative<Truncate>(ddl) ? "TRUNCATE"
+                      : create != nullptr                   ? "CREATE TABLE .. PARTITION OF"
+                                                            : utility_tag_,
                       data.table(oid)->name));
   return {};
 }

@@ -1,10 +1,25 @@
 // SET CONSTRAINTS, and running the checks that a transaction has deferred.
+#include "sql/catalog/partition.h"
 #include "sql/schema/names.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
 namespace {
+
+// The copies in partitions may have other names and schemas.
+void add_copies(const CatalogSnapshot& catalog, const TablePtr& table,
+                std::vector<Oid>* constraints) {
+  const auto add = [&](const auto& parts) {
+    for (const auto& part : parts)
+      if (std::ranges::count(*constraints, part.parent) > 0) constraints->push_back(part.oid);
+  };
+  for (const TablePtr& t : with_partitions(catalog, table)) {
+    add(t->foreign_keys);
+    add(t->indexes);
+    add(t->triggers);
+  }
+}
 
 // Adds the deferrable constraints of that name in the first schema of the path that has the name.
 Status find_deferrable(const AnalyzeContext& context, const ObjectName& name, bool deferred,
@@ -38,6 +53,7 @@ Status find_deferrable(const AnalyzeContext& context, const ObjectName& name, bo
       else if (deferred)
         return ddl_error(sqlstate::kWrongObjectType,
                          "constraint \"" + name.name + "\" is not deferrable");
+      add_copies(*context.catalog, t, out);
     }
     if (found) return {};
   }
@@ -90,10 +106,11 @@ Status SessionImpl::check_none_deferred(const Ddl& ddl, std::string_view tag) {
     tag = "TRUNCATE";
   }
   for (const ObjectName& name : names) {
-    const TablePtr t = find_table(analyze_context(), name.schema, name.name);
-    if (t != nullptr && deferred_.pending_on(t->oid))
-      return ddl_error(sqlstate::kObjectInUse, "cannot " + std::string(tag) + " \"" + t->name +
-                                                   "\" because it has pending trigger events");
+    for (const TablePtr& t :
+         with_partitions(*catalog_, find_table(analyze_context(), name.schema, name.name)))
+      if (deferred_.pending_on(t->oid))
+        return ddl_error(sqlstate::kObjectInUse, "cannot " + std::string(tag) + " \"" + t->name +
+                                                     "\" because it has pending trigger events");
   }
   return {};
 }

@@ -179,6 +179,7 @@ class SessionImpl final : public Session {
   PlanContext plan_context();
   bool may_be_stale(const Status& failure) const;
   runtime::Task<Result<bool>> catch_up();
+  runtime::Task<Result<bool>> wait_for_tables(std::vector<Oid> used);
   runtime::Task<Result<StatementRef>> make_statement(ParsedStatement parsed,
                                                      std::vector<Type> params, bool infer);
   Result<StatementRef> make_now(const ParsedStatement& parsed, std::vector<Type> params, bool infer,

@@ -173,6 +173,29 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   return StatementRef(out);
 }
 
+// True if a schema change held one of them. Then the catalog is dropped: analyze again.
+Task<Result<bool>> SessionImpl::wait_for_tables(std::vector<Oid> used) {
+  std::vector<Oid> waiting;
+  for (Oid oid : used) {
+    bool ours =
+        writer_ != nullptr &&
+        (writer_->is_own(oid) || std::find(ddl_context_.offline.begin(), ddl_context_.offline.end(),
+                                           oid) != ddl_context_.offline.end());
+    TablePtr t = catalog_->table(oid);
+    if (!ours && t != nullptr && t->offline_until > node_.client.now()) waiting.push_back(oid);
+  }
+  if (waiting.empty() || node_.client.planted.use_offline_tables) co_return false;
+  // The change waits until nobody uses an older version: we may not.
+  if (txn_ != nullptr && statements_in_txn_ > 0) {
+    if (routines_->running()) routines_->offline_tables = waiting;
+    co_return aborted("could not serialize access due to a concurrent schema change");
+  }
+  drop_catalog();
+  const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
+  CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(waiting), cancel_.token()));
+  co_return true;
+}
+
 // Waits where a schema change holds a table that the statement uses.
 Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
                                                        std::vector<Type> params, bool infer) {
@@ -192,24 +215,8 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
       if (newer) continue;
     }
     if (!made.ok() || used.empty() || modes_.as_of) co_return made;
-    std::vector<Oid> waiting;
-    for (Oid oid : used) {
-      bool ours = writer_ != nullptr &&
-                  (writer_->is_own(oid) ||
-                   std::find(ddl_context_.offline.begin(), ddl_context_.offline.end(), oid) !=
-                       ddl_context_.offline.end());
-      TablePtr t = catalog_->table(oid);
-      if (!ours && t != nullptr && t->offline_until > node_.client.now()) waiting.push_back(oid);
-    }
-    if (waiting.empty() || node_.client.planted.use_offline_tables) co_return made;
-    // The change waits until nobody uses an older version: we may not.
-    if (txn_ != nullptr && statements_in_txn_ > 0) {
-      if (routines_->running()) routines_->offline_tables = waiting;
-      co_return aborted("could not serialize access due to a concurrent schema change");
-    }
-    drop_catalog();
-    const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
-    CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(waiting), cancel_.token()));
+    CO_ASSIGN_OR_RETURN(const bool waited, co_await wait_for_tables(std::move(used)));
+    if (!waited) co_return made;
   }
 }
 

@@ -57,7 +57,7 @@ Task<Status> SessionImpl::discard_temporary() {
 
 Result<PlanRef> SessionImpl::plan_emptying(const TableDescriptor& table) {
   ASSIGN_OR_RETURN(ParsedStatement parsed,
-                   parse_one("DELETE FROM pg_temp." + quoted_identifier(table.name), nullptr));
+                   parse_one("DELETE FROM ONLY pg_temp." + quoted_identifier(table.name), nullptr));
   AnalyzeContext context = analyze_context();
   context.role = kPostgresRole;  // the table may belong to a role that the session had before
   ASSIGN_OR_RETURN(std::unique_ptr<Query> query, analyze(parsed, context));

@@ -38,13 +38,24 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   }
   Result<Statement> bound(Status(internal_error("not analyzed")));
   for (bool caught_up = false;;) {
+    std::vector<Oid> used;
     {
       // Gone before a schema change runs: nobody may hold an older version of the catalog then.
       AnalyzeContext context = analyze_context();
       bound = analyze_statement(statement.parsed, context);
+      used = std::move(context.used_tables);
       if (bound.ok()) {
         for (const Status& s : context.notices) notice(r.sink, "NOTICE", s);
       }
+    }
+    // These plan their query themselves.
+    if (bound.ok() && !modes_.as_of &&
+        (std::holds_alternative<CopyStatement>(bound->body) ||
+         std::holds_alternative<ExplainStatement>(bound->body))) {
+      CO_ASSIGN_OR_RETURN(const bool waited, co_await wait_for_tables(std::move(used)));
+      if (!waited) break;
+      CO_RETURN_IF_ERROR(co_await need_catalog());
+      continue;
     }
     if (bound.ok() || caught_up || !may_be_stale(bound.status())) break;
     caught_up = true;

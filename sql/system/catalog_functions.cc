@@ -5,6 +5,7 @@
 #include "sql/system/access/access.h"
 #include "sql/system/comments.h"
 #include "sql/system/names.h"
+#include "sql/system/partitions.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
@@ -121,6 +122,7 @@ Result<Datum> index_definition_of(const CatalogReader& r, Args a) {
 }
 
 Result<Datum> expression(const CatalogReader& r, Args a) {
+  if (a[0].as_bytes().starts_with("FOR VALUES ")) return a[0];  // relpartbound
   const std::string shown = r.view().shown_expression(a[0].as_bytes());
   return text(pretty(a, 2) ? pretty_expression(shown) : shown);
 }
@@ -344,7 +346,8 @@ constexpr Entry kCalls[] = {
     {"pg_get_function_identity_arguments", function_arguments},
     {"pg_get_function_result", function_result},
     {"pg_get_indexdef", index_definition_of},
-    {"pg_get_partkeydef", always_null},
+    {"pg_get_partition_constraintdef", partition_constraint_definition},
+    {"pg_get_partkeydef", partition_key_definition},
     {"pg_get_replica_identity_index", replica_identity_index},
     {"pg_get_ruledef", always_null},
     {"pg_get_serial_sequence", serial_sequence},
@@ -359,6 +362,9 @@ constexpr Entry kCalls[] = {
     {"pg_opclass_is_visible", opclass_is_visible},
     {"pg_opfamily_is_visible", opfamily_is_visible},
     {"pg_operator_is_visible", operator_is_visible},
+    {"pg_partition_ancestors", partition_ancestors},
+    {"pg_partition_root", partition_root},
+    {"pg_partition_tree", partition_tree},
     {"pg_relation_filenode", filenode},
     {"pg_relation_is_publishable", is_publishable},
     {"pg_relation_size", relation_size<Part::kTable>},

@@ -210,7 +210,7 @@ std::string index_column_definition(const TableDescriptor& table, const IndexDes
 std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
                              std::string_view relation, Style style) {
   std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
-  out += quoted_identifier(index.name) + " ON ";
+  out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
   out.append(relation).append(" USING btree (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];

@@ -1,6 +1,7 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
 #include <charconv>
 
+#include "sql/catalog/partition.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
@@ -82,6 +83,8 @@ struct Constraint {
   std::vector<ColumnId> columns;
   std::string_view expression;
   const TypeDescriptor* domain = nullptr;  // instead of `table`
+  Oid parent = 0;
+  bool inherited = false;
 };
 
 Oid index_oid(const Source& s, const ForeignKeyDescriptor& key) {
@@ -118,13 +121,13 @@ void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* tri
        num(c.domain != nullptr ? 0 : c.table->oid),
        num(c.domain != nullptr ? c.domain->oid : 0),
        num(c.index),
-       num(0),
+       num(c.parent),
        num(k != nullptr ? k->referenced_table : 0),
        letter(k != nullptr ? static_cast<char>(k->on_update) : ' '),
        letter(k != nullptr ? static_cast<char>(k->on_delete) : ' '),
        letter(k != nullptr ? (k->match_full ? 'f' : 's') : ' '),
-       flag(true),
-       num(0),
+       flag(!c.inherited),
+       num(c.inherited),
        flag(c.no_inherit),
        c.columns.empty() ? null() : number_array(oid::kInt2, c.columns),
        k != nullptr ? number_array(oid::kInt2, k->referenced_columns) : null(),
@@ -135,6 +138,21 @@ void add_constraint(const Constraint& c, Rows* out, const TriggerDescriptor* tri
                                                  : null(),
        null(),
        c.expression.empty() ? null() : text(c.expression)});
+}
+
+void note_inheritance(const Source& s, Constraint* c) {
+  const TablePtr parent = s.catalog.table(c->table->partition_of);
+  if (c->key != nullptr) {
+    c->parent = c->key->parent;
+    c->no_inherit = !c->table->partition_key;
+  } else if (parent && c->index != 0) {
+    const Oid above = std::ranges::find(c->table->indexes, c->index, &IndexDescriptor::oid)->parent;
+    for (const IndexDescriptor& i : parent->indexes)
+      if (i.constraint && i.oid == above) c->parent = above;
+  }
+  c->inherited =
+      c->parent != 0 || (c->type == 'c' && is_inherited_check(s.catalog, *c->table, c->name));
+  c->no_inherit &= !c->inherited;
 }
 
 // Every constraint of the database, by table: checks, keys, foreign keys.
@@ -157,6 +175,7 @@ std::vector<Constraint> constraints(const Source& s, const TableDescriptor& t) {
                      {}});
   for (const ForeignKeyDescriptor& k : t.foreign_keys)
     out.push_back({k.oid, k.name, 'f', k.validated, true, &t, index_oid(s, k), &k, k.columns, {}});
+  for (Constraint& c : out) note_inheritance(s, &c);
   return out;
 }
 
@@ -238,6 +257,7 @@ void fill_depend(const Source& s, Rows* out) {
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
+    if (t->partition_of != 0) add_dependency(table, {kRelationClass, t->partition_of}, 'a', out);
     if (t->query()) add_view_dependencies(*t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;

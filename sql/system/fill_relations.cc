@@ -4,6 +4,7 @@
 #include "sql/system/catalog_view.h"
 #include "sql/system/comments.h"
 #include "sql/system/hints.h"
+#include "sql/system/partitions.h"
 #include "sql/system/rows.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
@@ -50,7 +51,7 @@ ClassFacts class_facts(const Relation& r) {
     f.tuples = -1;
     f.columns = r.table->columns.size();
   } else if (r.table) {
-    f.am = kHeapAm;
+    f.am = r.table->partition_key ? 0 : kHeapAm;
     f.tuples = -1;  // never counted
     f.columns = r.table->columns.size();
     f.checks = r.table->checks.size();
@@ -82,7 +83,7 @@ void fill_class(const Source& s, Rows* out) {
               num(0),
               num(ownership_of(r).owner),
               num(f.am),
-              num(r.kind == 'v' || r.system != nullptr ? 0 : r.oid),
+              num(r.kind == 'v' || r.system != nullptr || relkind(r) != r.kind ? 0 : r.oid),
               num(0),
               num(0),
               real(f.tuples),
@@ -91,23 +92,23 @@ void fill_class(const Source& s, Rows* out) {
               flag(f.has_index),
               flag(false),
               letter(persistence_of(s.catalog, r)),
-              letter(r.kind),
+              letter(relkind(r)),
               num(static_cast<int64_t>(f.columns)),
               num(static_cast<int64_t>(f.checks)),
               flag(r.kind == 'v' || r.kind == 'm'),  // a view is a rule
               flag(f.triggers),
-              flag(false),
+              flag(r.table && !r.table->partitions.empty()),
               flag(false),
               flag(false),
               flag(r.kind != 'm' || r.table->populated),
               letter(f.replica_identity),
-              flag(false),
+              flag(partition_parent(r) != 0),
               num(0),
               num(0),
               num(0),
               acl_datum(s.catalog, ownership_of(r).acl),
               relation_options(r),
-              null()});
+              partition_bound(s, r)});
   }
 }
 
@@ -124,6 +125,7 @@ struct Attribute {
   bool generated = false;
   Datum acl = null();
   ColumnHints hints = {};
+  bool inherited = false;
 };
 
 void add_attribute(const Attribute& a, Rows* out) {
@@ -150,8 +152,8 @@ void add_attribute(const Attribute& a, Rows* out) {
             a.identity == Identity::kNone ? no_letter() : letter(static_cast<char>(a.identity)),
             a.generated ? letter('s') : no_letter(),
             flag(a.dropped),
-            flag(true),
-            num(0),
+            flag(!a.inherited),
+            num(a.inherited),
             num(collation_of(a.type.oid, a.collation)),
             a.acl,
             parameter_array(a.hints.parameters),
@@ -169,7 +171,8 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
     add_attribute({r.oid, name, c.type, c.id, c.not_null && !c.dropped,
                    !c.default_sql.empty() && !c.dropped && c.identity == Identity::kNone, c.dropped,
                    !c.missing_sql.empty(), c.identity, c.collation, !c.generated_sql.empty(),
-                   c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl), c.hints},
+                   c.acl.empty() || c.dropped ? null() : acl_datum(s.catalog, c.acl), c.hints,
+                   r.table->partition_of != 0 && !c.dropped},
                   out);
   }
 }
@@ -277,6 +280,8 @@ constexpr Filler kRelationsFillers[] = {
     {"pg_description", fill_description},
     {"pg_shdescription", fill_shared_description},
     {"pg_indexes", fill_indexes},
+    {"pg_inherits", fill_inherits},
+    {"pg_partitioned_table", fill_partitioned_table},
     {"pg_sequence", fill_sequence},
     {"pg_sequences", fill_pg_sequences},
 };

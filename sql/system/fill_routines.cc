@@ -127,7 +127,7 @@ void fill_trigger(const Source& s, Rows* out) {
     for (const TriggerDescriptor& t : table->triggers) {
       std::string arguments;
       for (const std::string& a : t.arguments) arguments += a + '\0';
-      out->add({num(t.oid), num(table->oid), num(0), text(t.name), num(t.function),
+      out->add({num(t.oid), num(table->oid), num(t.parent), text(t.name), num(t.function),
                 num(t.for_each_row + static_cast<int>(t.timing) + t.events),
                 letter(static_cast<char>(t.mode)), flag(false), num(t.referenced_table), num(0),
                 num(t.constraint ? t.oid : 0), flag(t.deferrable), flag(t.initially_deferred),

@@ -86,6 +86,20 @@ ALTER FUNCTION crates OWNER TO keeper;
 REVOKE EXECUTE ON PROCEDURE pack FROM PUBLIC;
 INSERT INTO crate DEFAULT VALUES;
 
+CREATE TABLE harvest (id integer, picked timestamptz, grower integer REFERENCES cellar.grower, size integer DEFAULT 1 CHECK (size > 0),
+  PRIMARY KEY (id, picked)) PARTITION BY RANGE (picked);
+CREATE TABLE cellar.harvest_old PARTITION OF harvest FOR VALUES FROM (MINVALUE) TO ('2020-01-01 00:00+00');
+CREATE TABLE harvest_new PARTITION OF harvest DEFAULT PARTITION BY HASH (id);
+CREATE TABLE harvest_0 PARTITION OF harvest_new FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE harvest_1 PARTITION OF harvest_new (size DEFAULT 2) FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+CREATE INDEX ON harvest (grower);
+CREATE TRIGGER grow BEFORE UPDATE ON harvest FOR EACH ROW EXECUTE FUNCTION grow();
+ALTER TABLE harvest_0 DISABLE TRIGGER grow;
+CREATE TABLE vat (id integer, picked timestamptz, wood text, FOREIGN KEY (id, picked) REFERENCES harvest) PARTITION BY LIST (lower(wood));
+CREATE TABLE vat_oak PARTITION OF vat FOR VALUES IN ('oak', NULL);
+INSERT INTO harvest SELECT n, to_timestamp(n * 4e8) FROM generate_series(1, 12) n;
+INSERT INTO vat VALUES (5, to_timestamp(2e9), 'Oak');
+
 INSERT INTO cellar.grower VALUES (1, E'Tab\there', NULL), (2, 'O''Neill', E'two\nlines\\');
 INSERT INTO cellar.bottle (grower_id, year, colour) VALUES (1, 1999, 'red'), (2, NULL, NULL);
 INSERT INTO parcel VALUES (1, 2, 'a', 100), (2, NULL, 'A', NULL);

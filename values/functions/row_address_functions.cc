@@ -46,10 +46,18 @@ Result<Datum> row_sampled(EvalContext&, std::span<const Datum> a) {
   return Datum::of_bool(static_cast<double>(hash >> 11) * 0x1p-53 < share);
 }
 
+// The address of a row of a partitioned table begins with the OID of its partition.
+Result<Datum> row_partition(EvalContext&, std::span<const Datum> a) {
+  Oid partition = 0;
+  a[0].as_bytes().copy(reinterpret_cast<char*>(&partition), sizeof partition);
+  return Datum::of_int(partition);
+}
+
 constexpr FunctionInfo kRowAddressFunctions[] = {
     // clang-format off
     {13972, "quorate.row_address", 25, {2276}, Volatility::kImmutable, true, row_address, nullptr, 2276},
     {13973, "quorate.sampled", 16, {701, 701, 25}, Volatility::kImmutable, false, row_sampled},
+    {13647, "quorate.row_partition", 26, {17}, Volatility::kImmutable, true, row_partition},
     // clang-format on
 };
 

@@ -97,9 +97,6 @@ Result<Datum> format_type_of(EvalContext& ctx, Args a) {
 Result<Datum> database_encoding(EvalContext&, Args) { return Datum::of_bytes("UTF8"); }
 
 // Of what no object here is or has: partitions.
-Result<std::unique_ptr<RowGenerator>> no_rows(EvalContext&, Args) {
-  return Result<std::unique_ptr<RowGenerator>>(std::make_unique<NoRows>());
-}
 
 Result<Datum> random_uuid(EvalContext& ctx, Args) {
   uint64_t words[2] = {ctx.session->random_u64(), ctx.session->random_u64()};
@@ -172,7 +169,8 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {3756, "pg_ts_parser_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<3756>},
     {3769, "pg_ts_template_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<3769>},
     {1039, "getdatabaseencoding", 19, {}, Volatility::kStable, true, database_encoding},
-    {3425, "pg_partition_ancestors", 2205, {2205}, Volatility::kImmutable, true, nullptr, no_rows},
+    {3424, "pg_partition_root", 2205, {2205}, Volatility::kStable, true, from_catalog<3424>},
+    {3408, "pg_get_partition_constraintdef", 25, {26}, Volatility::kStable, true, from_catalog<3408>},
     {1216, "col_description", 25, {26, 23}, Volatility::kStable, true, from_catalog<1216>},
     {3024, "has_any_column_privilege", 16, {19, 25, 25}, Volatility::kStable, true, from_catalog<3024>},
     {3025, "has_any_column_privilege", 16, {19, 26, 25}, Volatility::kStable, true, from_catalog<3025>},

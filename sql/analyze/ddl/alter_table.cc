@@ -51,6 +51,7 @@ Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index
 
 Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   AlterTable out;
+  out.only = !s.relation->inh;
   const bool of_view = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_VIEW;
   const bool of_materialized = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW;
   const bool of_type = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TYPE;

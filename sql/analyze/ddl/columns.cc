@@ -215,6 +215,9 @@ Status DdlAnalyzer::foreign_key(const PgQuery__Constraint& c, const std::string&
 }
 
 Result<CheckDefinition> DdlAnalyzer::check(const PgQuery__Constraint& c, const TablePtr& table) {
+  if (c.is_no_inherit && table->partition_key)
+    return a_.fail(sqlstate::kInvalidTableDefinition,
+                   "cannot add NO INHERIT constraint to partitioned table \"" + table->name + "\"");
   CheckDefinition out;
   out.name = text_of(c.conname);
   out.not_valid = c.skip_validation != 0;

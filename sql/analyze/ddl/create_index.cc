@@ -47,6 +47,7 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   CreateIndex out;
   out.name = text_of(s.idxname);
   out.table = name_of(*s.relation);
+  out.only = !s.relation->inh;
   out.unique = s.unique != 0;
   out.concurrently = s.concurrent != 0;
   out.if_not_exists = s.if_not_exists != 0;

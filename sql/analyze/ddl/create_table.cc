@@ -11,7 +11,8 @@ namespace quorate::sql {
 namespace {
 
 // A table under construction, so that expressions can be bound to its columns.
-TablePtr shape_of(const std::vector<ColumnDefinition>& columns, const std::string& name) {
+std::shared_ptr<TableDescriptor> shape_of(const std::vector<ColumnDefinition>& columns,
+                                          const std::string& name) {
   auto t = std::make_shared<TableDescriptor>();
   t->name = name;
   for (const auto& c : columns) {
@@ -29,8 +30,10 @@ TablePtr shape_of(const std::vector<ColumnDefinition>& columns, const std::strin
 
 Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   CreateTable out;
-  if (s.n_inh_relations > 0) return a_.unsupported("INHERITS");
-  if (s.partspec != nullptr || s.partbound != nullptr) return a_.unsupported("PARTITION");
+  if (s.n_inh_relations > 0 && s.partbound == nullptr)
+    return s.partspec == nullptr ? a_.unsupported("INHERITS")
+                                 : a_.fail(sqlstate::kInvalidObjectDefinition,
+                                           "cannot create partitioned table as inheritance child");
   if (s.of_typename != nullptr) return a_.unsupported("CREATE TABLE ... OF");
   if (!text_of(s.tablespacename).empty() && text_of(s.tablespacename) != "pg_default")
     return a_.unsupported("TABLESPACE");
@@ -45,9 +48,11 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   std::vector<std::pair<const PgQuery__Constraint*, std::string>> checks;
   std::vector<std::pair<const Node*, size_t>> defaults;
   Parts parts{&out.keys, &out.foreign_keys, &checks, &defaults};
+  if (s.partbound != nullptr) RETURN_IF_ERROR(partition_of(s, parts, &out));
   for (size_t i = 0; i < s.n_table_elts; ++i) {
     const Node& e = *s.table_elts[i];
     if (e.node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {
+      if (out.partition_of) continue;
       ASSIGN_OR_RETURN(auto c, column(*e.column_def, out.columns.size(), parts));
       for (const auto& other : out.columns)
         if (other.name == c.name)
@@ -62,10 +67,12 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
   }
   for (size_t i = 0; i < s.n_constraints; ++i)
     RETURN_IF_ERROR(constraint(*s.constraints[i]->constraint, "", parts));
-  TablePtr shape = shape_of(out.columns, out.name.name);
+  const auto shape = shape_of(out.columns, out.name.name);
   for (auto [node, index] : defaults) {
     RETURN_IF_ERROR(column_expression(node, shape, &out.columns[index]));
   }
+  if (s.partspec != nullptr) RETURN_IF_ERROR(partition_by(*s.partspec, shape, &out));
+  shape->partition_key = out.partition_key;
   for (const auto& [c, at] : checks) {
     ASSIGN_OR_RETURN(auto d, check(*c, shape));
     out.checks.push_back(std::move(d));

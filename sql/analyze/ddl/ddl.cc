@@ -35,6 +35,9 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
     case PG_QUERY__NODE__NODE_TRUNCATE_STMT:
       return wrap(truncate(*n.truncate_stmt));
     case PG_QUERY__NODE__NODE_ALTER_TABLE_STMT:
+      if (const Node* first = n.alter_table_stmt->cmds[0]->alter_table_cmd->def;
+          first != nullptr && first->node_case == PG_QUERY__NODE__NODE_PARTITION_CMD)
+        return wrap(partition_command(*n.alter_table_stmt));
       return wrap(alter_relation(*n.alter_table_stmt));
     case PG_QUERY__NODE__NODE_REINDEX_STMT:
       return wrap(reindex(*n.reindex_stmt));

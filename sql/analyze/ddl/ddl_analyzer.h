@@ -21,6 +21,9 @@ struct PgQuery__CreatedbStmt;
 struct PgQuery__DropStmt;
 struct PgQuery__IndexStmt;
 struct PgQuery__InsertStmt;
+struct PgQuery__PartitionBoundSpec;
+struct PgQuery__PartitionElem;
+struct PgQuery__PartitionSpec;
 struct PgQuery__RangeVar;
 struct PgQuery__ReindexStmt;
 struct PgQuery__RenameStmt;
@@ -151,6 +154,18 @@ class DdlAnalyzer {
   // --- types.cc ---
   friend class TypeDdlAnalyzer;
   Result<std::optional<Ddl>> type_statement();
+
+  // --- partition.cc ---
+  Status partition_by(const PgQuery__PartitionSpec& spec, const TablePtr& shape, CreateTable* out);
+  Result<ExprPtr> partition_expression(const PgQuery__PartitionElem& elem, size_t at,
+                                       const TablePtr& table);
+  // The parent's columns with the options that the statement gives them, and the bound.
+  Status partition_of(const PgQuery__CreateStmt& s, const Parts& parts, CreateTable* out);
+  Result<BoundDefinition> partition_bound(const PgQuery__PartitionBoundSpec& spec,
+                                          const TablePtr& parent);
+  Status bound_values(Node* const* nodes, size_t n, const TablePtr& parent,
+                      std::vector<BoundDefinition::Value>* out);
+  Result<AlterTable> partition_command(const PgQuery__AlterTableStmt& s);
 
   // --- like.cc ---
   Status like(const PgQuery__TableLikeClause& clause, CreateTable* out);

@@ -46,8 +46,14 @@ Result<DropObjects> DdlAnalyzer::drop(const PgQuery__DropStmt& s) {
 
 Result<Truncate> DdlAnalyzer::truncate(const PgQuery__TruncateStmt& s) {
   Truncate out;
-  for (size_t i = 0; i < s.n_relations; ++i)
-    out.names.push_back(name_of(*s.relations[i]->range_var));
+  for (size_t i = 0; i < s.n_relations; ++i) {
+    const ObjectName& name = out.names.emplace_back(name_of(*s.relations[i]->range_var));
+    const TablePtr t = find_table(a_.context(), name.schema, name.name);
+    if (t && t->partition_key && !s.relations[i]->range_var->inh)
+      return a_.fail(sqlstate::kWrongObjectType, "cannot truncate only a partitioned table")
+          .with_hint(
+              "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.");
+  }
   out.restart_identity = s.restart_seqs != 0;
   out.cascade = s.behavior == PG_QUERY__DROP_BEHAVIOR__DROP_CASCADE;
   return out;

@@ -12,6 +12,7 @@ Result<Rename> DdlAnalyzer::rename(const PgQuery__RenameStmt& s) {
   out.new_name = text_of(s.newname);
   out.if_exists = s.missing_ok != 0;
   if (s.relation != nullptr) out.name = name_of(*s.relation);
+  out.only = s.relation != nullptr && !s.relation->inh;
   using Kind = Rename::Kind;
   switch (s.rename_type) {
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:

@@ -16,6 +16,8 @@ Result<SplitAt> DdlAnalyzer::split_at(const PgQuery__InsertStmt& s) {
   }
   if (out.table->view)
     return a_.fail(sqlstate::kWrongObjectType, "\"" + out.table->name + "\" is not a table");
+  if (out.table->partition_key)
+    return a_.unsupported("SPLIT AT of a partitioned table").with_hint("Split its partitions.");
   const IndexDescriptor& index = out.table->indexes[out.index];
   Query q;
   ScopeGuard scope(a_, &q);

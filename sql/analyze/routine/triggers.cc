@@ -55,6 +55,14 @@ Status RoutineAnalyzer::transition_tables(const PgQuery__CreateTrigStmt& s,
     if (!given.is_table)
       return missing("ROW variable naming in the REFERENCING clause is not supported")
           .with_hint("Use OLD TABLE or NEW TABLE for naming transition tables.");
+    if (t.for_each_row && out->table->partition_key)
+      return a_
+          .fail(sqlstate::kFeatureNotSupported,
+                "\"" + out->table->name + "\" is a partitioned table")
+          .with_detail(
+              "ROW triggers with transition tables are not supported on partitioned tables.");
+    if (t.for_each_row && out->table->partition_of != 0)
+      return missing("ROW triggers with transition tables are not supported on partitions");
     if (t.timing != TriggerTiming::kAfter)
       return wrong("transition table name can only be specified for an AFTER trigger");
     if (t.fires_on(TriggerEvent::kTruncate))

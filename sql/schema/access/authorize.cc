@@ -28,6 +28,7 @@ class Authorizer {
 
   Status operator()(const CreateTable& s) const {
     RETURN_IF_ERROR(create_in(s.name));
+    if (s.partition_of) RETURN_IF_ERROR(own(s.partition_of->parent));
     for (const LikeSource& like : s.likes)
       RETURN_IF_ERROR(need(like.table->oid, privilege::kSelect));
     for (const ColumnDefinition& column : s.columns) RETURN_IF_ERROR(use_type(column.type.oid));
@@ -61,6 +62,8 @@ class Authorizer {
 
   Status operator()(const AlterTable& s) const {
     RETURN_IF_ERROR(own_relation(s.name));
+    if (s.partition && s.partition->kind <= PartitionCommand::Kind::kAttachIndex)
+      RETURN_IF_ERROR(own_relation(s.partition->name));
     for (const AlterAction& action : s.actions) {
       if (const auto* a = std::get_if<SetColumnType>(&action))
         RETURN_IF_ERROR(use_type(a->type.oid));
@@ -105,8 +108,10 @@ class Authorizer {
 
   Status operator()(const Truncate& s) const {
     for (const ObjectName& name : s.names) RETURN_IF_ERROR(look_in(name));
-    for (Oid table : tables_of(data_, c_, s)) {
-      RETURN_IF_ERROR(need(table, privilege::kTruncate));
+    const std::vector<Oid> tables = tables_of(data_, c_, s);
+    for (Oid table : tables) {
+      if (!std::ranges::binary_search(tables, data_.table(table)->partition_of))
+        RETURN_IF_ERROR(need(table, privilege::kTruncate));
       if (!s.restart_identity) continue;
       for (const SequencePtr& sequence : data_.sequences(c_.database))
         if (sequence->owner_table == table) RETURN_IF_ERROR(own(sequence->oid));

@@ -1,0 +1,253 @@
+#include "sql/plan/partition_tree.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "range/keys.h"
+#include "sql/analyze/stored_expr.h"
+#include "sql/plan/table_expressions.h"
+#include "values/functions/partition_hash.h"
+#include "values/types/key_encoding.h"
+
+namespace quorate::sql {
+namespace {
+
+uint32_t position_by_name(const TableDescriptor& table, std::string_view name) {
+  const ColumnDescriptor* column = table.column(name);
+  CHECK(column != nullptr);
+  return static_cast<uint32_t>(column - table.columns.data());
+}
+
+}  // namespace
+
+Result<PartitionLevel> PartitionLevel::build(const CatalogPtr& catalog, TablePtr parent,
+                                             const std::vector<Oid>& partitions,
+                                             const TablePtr& shape) {
+  PartitionLevel out;
+  for (const PartitionColumn& c : parent->partition_key->columns) {
+    ExprPtr e;
+    if (c.column != 0) {
+      e = make_column(0, position_by_name(*shape, parent->column(c.column)->name), c.type);
+    } else {
+      ASSIGN_OR_RETURN(e, bind_stored(c.expression_sql, shape, catalog));
+    }
+    ASSIGN_OR_RETURN(out.keys_.emplace_back(), compile_over_row(*e));
+  }
+  for (Oid oid : partitions) {
+    const PartitionBound& bound = catalog->table(oid)->bound;
+    if (bound.is_default) out.default_ = oid;
+    if (bound.modulus != 0) out.hashed_[bound.modulus][bound.remainder] = oid;
+    if (!bound.lower.empty())
+      out.intervals_.push_back({range_bound_key(bound.lower), range_bound_key(bound.upper), oid});
+    for (const BoundValue& v : bound.values)
+      out.intervals_.push_back({v.key, prefix_successor(v.key), oid});
+  }
+  std::ranges::sort(out.intervals_, {}, &Interval::lower);
+  std::set<Oid> seen;
+  for (const Interval& i : out.intervals_)
+    if (seen.insert(i.partition).second) out.ordered_.push_back(i.partition);
+  for (const auto& [modulus, remainders] : out.hashed_)
+    for (const auto& [remainder, oid] : remainders) out.ordered_.push_back(oid);
+  if (out.default_ != 0) out.ordered_.push_back(out.default_);
+  out.table_ = std::move(parent);
+  return out;
+}
+
+Result<std::vector<Datum>> PartitionLevel::key_of(std::span<const Datum> row,
+                                                  EvalContext* context) const {
+  std::vector<Datum> key(keys_.size());
+  for (size_t i = 0; i < key.size(); ++i) {
+    if (const auto slot = keys_[i].plain_slot()) {
+      key[i] = row[*slot];
+      continue;
+    }
+    Frame frame;
+    frame.row = row;
+    frame.context = context;
+    // As for an index key, no setting may change the value.
+    const IoContext settings = std::exchange(context->io, IoContext());
+    context->io.types = settings.types;
+    const bool done = keys_[i].eval(frame, &key[i]);
+    context->io = settings;
+    if (!done) return frame.error;
+  }
+  return key;
+}
+
+Bytes PartitionLevel::encoded(std::span<const Datum> key) const {
+  Bytes out;
+  for (size_t i = 0; i < key.size(); ++i)
+    encode_key(table_->partition_key->columns[i].type, key[i], false, false, out);
+  return out;
+}
+
+Oid PartitionLevel::find(std::span<const Datum> key) const {
+  const PartitionKey& by = *table_->partition_key;
+  if (by.strategy == PartitionStrategy::kHash) {
+    uint64_t hash = 0;
+    for (size_t i = 0; i < key.size(); ++i)
+      hash = add_partition_hash(hash, by.columns[i].type.oid, key[i]);
+    for (const auto& [modulus, remainders] : hashed_)
+      if (const auto found = remainders.find(hash % modulus); found != remainders.end())
+        return found->second;
+    return 0;
+  }
+  if (by.strategy == PartitionStrategy::kRange && std::ranges::any_of(key, &Datum::is_null))
+    return default_;
+  const Bytes bytes = encoded(key);
+  const auto at = std::ranges::upper_bound(intervals_, bytes, {}, &Interval::upper);
+  return at != intervals_.end() && at->lower <= bytes ? at->partition : default_;
+}
+
+void PartitionLevel::add_overlapping(Bytes lower, const Bytes& upper, std::vector<Oid>* out) const {
+  if (lower >= upper) return;
+  bool gap = keys_.size() > 1;  // a later column may be null
+  for (auto at = std::ranges::upper_bound(intervals_, lower, {}, &Interval::upper);
+       at != intervals_.end() && at->lower < upper; ++at) {
+    gap |= at->lower > lower;
+    lower = at->upper;
+    out->push_back(at->partition);
+  }
+  if (gap || lower < upper) out->push_back(default_);
+}
+
+std::vector<Oid> PartitionLevel::matching(const std::vector<KeyRestriction>& restrictions) const {
+  constexpr size_t kCombinationsMax = 10'000;
+  std::vector<std::vector<Datum>> prefixes(1);
+  size_t fixed = 0;
+  for (; fixed < keys_.size() && restrictions[fixed].one_of; ++fixed) {
+    const std::vector<Datum>& values = *restrictions[fixed].one_of;
+    if (prefixes.size() * values.size() > kCombinationsMax) break;
+    for (const std::vector<Datum>& prefix : std::exchange(prefixes, {}))
+      for (const Datum& v : values) prefixes.emplace_back(prefix).push_back(v);
+  }
+  if (fixed < keys_.size() && !hashed_.empty()) return ordered_;
+  std::vector<Oid> out;
+  for (const std::vector<Datum>& prefix : prefixes) {
+    if (fixed == keys_.size()) {
+      out.push_back(find(prefix));
+      continue;
+    }
+    const KeyRestriction& next = restrictions[fixed];
+    const Bytes bytes = encoded(prefix);
+    add_overlapping(bytes + next.lower, bytes + (next.upper.empty() ? "\xff" : next.upper), &out);
+  }
+  std::erase(out, Oid{0});
+  return out;
+}
+
+Result<std::shared_ptr<const PartitionConstraint>> PartitionConstraint::build(
+    const CatalogPtr& catalog, const TablePtr& partition) {
+  auto out = std::make_shared<PartitionConstraint>();
+  const std::vector<TablePtr> path = with_ancestors(*catalog, partition);
+  // From the root down: the key of a lower level may fail for rows that don't belong there.
+  for (size_t i = path.size(); i-- > 1;) {
+    const TableDescriptor& child = *path[i - 1];
+    const std::vector<Oid> alone{child.oid};
+    ASSIGN_OR_RETURN(
+        PartitionLevel level,
+        PartitionLevel::build(catalog, path[i],
+                              child.bound.is_default ? path[i]->partitions : alone, partition));
+    out->levels_.emplace_back(std::move(level), child.oid);
+  }
+  return std::shared_ptr<const PartitionConstraint>(std::move(out));
+}
+
+Result<bool> PartitionConstraint::holds(std::span<const Datum> row, EvalContext* context) const {
+  for (const auto& [level, partition] : levels_) {
+    ASSIGN_OR_RETURN(const std::vector<Datum> key, level.key_of(row, context));
+    if (level.find(key) != partition) return false;
+  }
+  return true;
+}
+
+Datum PartitionLeaf::address(BytesView key) const {
+  return Datum::of_bytes(
+      Bytes(reinterpret_cast<const char*>(&table->oid), sizeof(Oid)).append(key));
+}
+
+std::vector<Datum> PartitionLeaf::to_leaf(std::span<const Datum> row) const {
+  std::vector<Datum> out(codec->row_width());
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (columns[i] != kNone) out[columns[i]] = row[i];
+  if (table->hidden_rowid && !row.back().is_null()) {
+    TableId storage;
+    IndexId index;
+    BytesView rest;
+    const bool read = range::keys::parse_table_key(key_in(row.back()), storage, index, rest) &&
+                      decode_key(Type{oid::kInt8, -1}, rest, false, false, &out.back()).ok();
+    CHECK(read);
+  }
+  return out;
+}
+
+std::vector<Datum> PartitionLeaf::from_leaf(std::span<const Datum> row) const {
+  if (row.empty()) return {};
+  std::vector<Datum> out(columns.size() + 1);
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (columns[i] != kNone) out[i] = row[columns[i]];
+  return out;
+}
+
+Result<PartitionTreePtr> PartitionTree::build(const CatalogPtr& catalog, const TablePtr& top,
+                                              const Codecs& codecs) {
+  auto out = std::make_shared<PartitionTree>();
+  out->top_ = top;
+  std::vector<uint32_t> indexes(top->indexes.size());
+  std::iota(indexes.begin(), indexes.end(), 0u);
+  RETURN_IF_ERROR(out->add(catalog, top, indexes, codecs));
+  return PartitionTreePtr(std::move(out));
+}
+
+Status PartitionTree::add(const CatalogPtr& catalog, const TablePtr& table,
+                          const std::vector<uint32_t>& indexes, const Codecs& codecs) {
+  constexpr uint32_t kNone = PartitionLeaf::kNone;
+  if (!table->partition_key) {
+    by_oid_[table->oid] = by_storage_[table->storage] = static_cast<uint32_t>(leaves_.size());
+    PartitionLeaf leaf{
+        table, codecs(table), {}, indexes, table->columns.size() == top_->columns.size()};
+    for (const ColumnDescriptor& c : top_->columns) {
+      leaf.columns.push_back(c.dropped ? kNone : position_by_name(*table, c.name));
+      leaf.same_layout &= c.dropped || leaf.columns.back() + 1 == leaf.columns.size();
+    }
+    leaves_.push_back(std::move(leaf));
+    return {};
+  }
+  PartitionLevel& level = levels_[table->oid];
+  ASSIGN_OR_RETURN(level, PartitionLevel::build(catalog, table, table->partitions, top_));
+  for (Oid oid : level.partitions()) {
+    const TablePtr child = catalog->table(oid);
+    std::vector<uint32_t> below(indexes.size(), kNone);
+    for (size_t i = 0; i < indexes.size(); ++i) {
+      const Oid above = indexes[i] == kNone ? 0 : table->indexes[indexes[i]].oid;
+      for (uint32_t k = 0; above != 0 && k < child->indexes.size(); ++k)
+        if (child->indexes[k].parent == above) below[i] = k;
+    }
+    RETURN_IF_ERROR(add(catalog, child, below, codecs));
+  }
+  return {};
+}
+
+uint32_t PartitionTree::leaf_of_key(BytesView key) const {
+  TableId storage;
+  IndexId index;
+  BytesView rest;
+  const bool known =
+      range::keys::parse_table_key(key, storage, index, rest) && by_storage_.contains(storage);
+  CHECK(known);
+  return by_storage_.at(storage);
+}
+
+Result<uint32_t> PartitionTree::route(std::span<const Datum> row, EvalContext* context,
+                                      const PartitionLevel** last) const {
+  for (Oid at = top_->oid; at != 0;) {
+    const auto level = levels_.find(at);
+    if (level == levels_.end()) return leaf_of(at);
+    *last = &level->second;
+    ASSIGN_OR_RETURN(const std::vector<Datum> key, level->second.key_of(row, context));
+    at = level->second.find(key);
+  }
+  return PartitionLeaf::kNone;
+}
+
+}  // namespace quorate::sql

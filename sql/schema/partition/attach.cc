@@ -1,0 +1,234 @@
+// A table becomes a partition, or stops being one. The parent is offline meanwhile, and with it
+// the whole tree: no node writes a row between its check and the new bound.
+#include <fmt/format.h>
+
+#include "sql/catalog/temporary_schema.h"
+#include "sql/plan/partition_tree.h"
+#include "sql/schema/partition/partition.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kPartitionLevelsMax = 32;
+
+Status parent_changed() {
+  return ddl_error(sqlstate::kSerializationFailure,
+                   "could not serialize access due to a concurrent schema change");
+}
+
+Status mismatch(std::string message) {
+  return ddl_error(sqlstate::kDatatypeMismatch, std::move(message));
+}
+
+Status check_same_columns(const TableDescriptor& parent, const TableDescriptor& t) {
+  for (const ColumnDescriptor& own : t.columns)
+    if (!own.dropped && parent.column(std::string_view(own.name)) == nullptr)
+      return mismatch(fmt::format("table \"{}\" contains column \"{}\" not found in parent \"{}\"",
+                                  t.name, own.name, parent.name))
+          .with_detail("The new partition may contain only the columns present in parent.");
+  for (const ColumnDescriptor& c : parent.columns) {
+    if (c.dropped) continue;
+    const ColumnDescriptor* own = t.column(std::string_view(c.name));
+    const std::string column = "column \"" + c.name + "\"",
+                      child = "child table \"" + t.name + "\"";
+    if (own == nullptr) return mismatch("child table is missing " + column);
+    if (own->type != c.type) return mismatch(child + " has different type for " + column);
+    if (own->collation != c.collation)
+      return ddl_error(sqlstate::kCollationMismatch,
+                       child + " has different collation for " + column);
+    if (c.not_null && !own->not_null)
+      return mismatch(column + " in child table must be marked NOT NULL");
+    if (!c.generated_sql.empty() && own->generated_sql != c.generated_sql)
+      return mismatch(column + " in child table " +
+                      (own->generated_sql.empty() ? "must be a generated column"
+                                                  : "has a conflicting generation expression"));
+  }
+  return {};
+}
+
+Status check_same_checks(const TableDescriptor& parent, const TableDescriptor& t) {
+  for (const CheckDescriptor& check : parent.checks) {
+    const auto own = std::ranges::find(t.checks, check.name, &CheckDescriptor::name);
+    if (own == t.checks.end())
+      return mismatch("child table is missing constraint \"" + check.name + "\"");
+    if (own->expression_sql != check.expression_sql)
+      return mismatch(
+          fmt::format("child table \"{}\" has different definition for check constraint \"{}\"",
+                      t.name, check.name));
+    if (check.validated && !own->validated)
+      return ddl_error(
+          sqlstate::kInvalidObjectDefinition,
+          fmt::format("constraint \"{}\" conflicts with NOT VALID constraint on child table \"{}\"",
+                      check.name, t.name));
+  }
+  return {};
+}
+
+Status check_attachable(const CatalogData& data, const TablePtr& parent, const TableDescriptor& t) {
+  if (t.partition_of != 0)
+    return ddl_error(sqlstate::kWrongObjectType, "\"" + t.name + "\" is already a partition");
+  if (with_ancestors(data, parent).back()->oid == t.oid)
+    return ddl_error(sqlstate::kDuplicateTable, "circular inheritance not allowed")
+        .with_detail(fmt::format("\"{}\" is already a child of \"{}\".", parent->name, t.name));
+  for (const TriggerDescriptor& trigger : t.triggers)
+    if (trigger.for_each_row && !(trigger.old_table.empty() && trigger.new_table.empty()))
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       fmt::format("trigger \"{}\" prevents table \"{}\" from becoming a partition",
+                                   trigger.name, t.name))
+          .with_detail("ROW triggers with transition tables are not supported on partitions.");
+  for (const ForeignKeyDescriptor& key : parent->foreign_keys)
+    if (with_ancestors(data, data.table(key.referenced_table)).back()->oid == t.oid)
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       fmt::format("cannot attach table \"{}\" as a partition because it is "
+                                   "referenced by foreign key \"{}\"",
+                                   t.name, key.name));
+  return {};
+}
+
+std::shared_ptr<BackfillJob> reading_job(CatalogWriter& w, DdlContext& c, const TablePtr& table) {
+  auto job = std::make_shared<BackfillJob>();
+  job->from = job->to = table;
+  job->schema = w.data().schema(table->schema)->name;
+  job->eval = c.eval;
+  return job;
+}
+
+// `narrowed`: it is the default partition, and a sibling has come.
+Status prove_bounds(CatalogWriter& w, DdlContext& c, const TablePtr& partition, bool narrowed,
+                    Change* all) {
+  if (c.manager->client().planted.attach_unchecked) return {};
+  for (const TablePtr& leaf : with_partitions(w.data(), partition)) {
+    if (leaf->partition_key) continue;
+    const auto job = reading_job(w, c, leaf);
+    ASSIGN_OR_RETURN(job->bound, PartitionConstraint::build(w.snapshot(), leaf));
+    job->violation = ddl_error(sqlstate::kCheckViolation,
+                               narrowed ? "updated partition constraint for default partition \"" +
+                                              leaf->name + "\" would be violated by some row"
+                                        : "partition constraint of relation \"" + leaf->name +
+                                              "\" is violated by some row")
+                         .with_table(job->schema, leaf->name);
+    all->jobs.push_back(job);
+  }
+  return {};
+}
+
+// Puts `t` below its parent, without the copies.
+Status link_partition(CatalogWriter& w, DdlContext& c, const BoundDefinition& bound,
+                      TableDescriptor t, const char* verb, Change* all) {
+  const TablePtr parent = w.data().table(bound.parent);
+  const bool temporary = is_temporary_schema(w.data(), t.schema);
+  if (temporary != is_temporary_schema(w.data(), parent->schema))
+    return ddl_error(sqlstate::kWrongObjectType,
+                     fmt::format("cannot {} a {} relation as partition of {} relation \"{}\"", verb,
+                                 temporary ? "temporary" : "permanent",
+                                 temporary ? "permanent" : "temporary", parent->name));
+  RETURN_IF_ERROR(check_same_columns(*parent, t));
+  ASSIGN_OR_RETURN(t.bound, make_bound(w, c, parent, bound, t.name));
+  t.partition_of = parent->oid;
+  TableDescriptor above = *parent;
+  above.partitions.insert(std::ranges::lower_bound(above.partitions, t.oid), t.oid);
+  RETURN_IF_ERROR(w.put(std::move(above)));
+  RETURN_IF_ERROR(w.put(t));
+  if (with_ancestors(w.data(), with_partitions(w.data(), w.data().table(t.oid)).back()).size() >
+      kPartitionLevelsMax)
+    return ddl_error(
+        sqlstate::kProgramLimitExceeded,
+        fmt::format("a partitioned table can have at most {} levels", kPartitionLevelsMax));
+  return prove_bounds(w, c, default_partition(w.data(), *parent), true, all);
+}
+
+Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent, const TablePtr& t,
+                        const BoundDefinition& bound, Change* all) {
+  if (parent->oid != bound.parent) return parent_changed();
+  RETURN_IF_ERROR(check_attachable(w.data(), parent, *t));
+  std::map<Oid, TablePtr> before;
+  const std::vector<TablePtr> members = with_partitions(w.data(), t);
+  RETURN_IF_ERROR(link_partition(w, c, bound, *t, "attach", all));
+  RETURN_IF_ERROR(check_same_checks(*parent, *t));
+  RETURN_IF_ERROR(prove_bounds(w, c, w.data().table(t->oid), false, all));
+  for (const TablePtr& member : members) {
+    before[member->oid] = member;
+    const TableEdit inherit = [&](TableDescriptor* d) {
+      return inherit_parts(w, before[d->partition_of].get(), d);
+    };
+    RETURN_IF_ERROR(alter_member(w, c, member->oid, {}, inherit, all));
+  }
+  return update_trigger_copies(w, t->oid, false);
+}
+
+// No row may be left that refers to one of the detached partition.
+void prove_references(CatalogWriter& w, DdlContext& c, Oid parent, const TablePtr& detached,
+                      Change* all) {
+  for (const TablePtr& referenced : with_ancestors(w.data(), w.data().table(parent))) {
+    for (Oid oid : referenced->referenced_by) {
+      const auto job = reading_job(w, c, w.data().table(oid));
+      job->detached = detached;
+      for (const ForeignKeyDescriptor& key : job->to->foreign_keys)
+        if (key.referenced_table == referenced->oid)
+          job->foreign_keys.emplace_back(key, referenced);
+      all->jobs.push_back(job);
+    }
+  }
+}
+
+Status detach_partition(CatalogWriter& w, DdlContext& c, TableDescriptor parent, TableDescriptor t,
+                        PartitionCommand::Kind kind, Change* all) {
+  if (kind == PartitionCommand::Kind::kDetachConcurrently && default_partition(w.data(), parent))
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
+                     "cannot detach partitions concurrently when a default partition exists");
+  if (t.partition_of != parent.oid)
+    return ddl_error(
+        sqlstate::kUndefinedTable,
+        fmt::format("relation \"{}\" is not a partition of relation \"{}\"", t.name, parent.name));
+  if (kind == PartitionCommand::Kind::kFinalize)
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
+                     "cannot complete detaching partition \"" + t.name + "\"")
+        .with_detail("There's no pending concurrent detach.");
+  std::erase(parent.partitions, t.oid);
+  t.partition_of = 0;
+  t.bound = {};
+  for (IndexDescriptor& index : t.indexes) index.parent = 0;
+  for (ForeignKeyDescriptor& key : t.foreign_keys) key.parent = 0;
+  std::erase_if(t.triggers, [](const TriggerDescriptor& trigger) { return trigger.parent != 0; });
+  RETURN_IF_ERROR(w.put(parent));
+  RETURN_IF_ERROR(w.put(t));
+  prove_references(w, c, parent.oid, w.data().table(t.oid), all);
+  return update_trigger_copies(w, t.oid, false);
+}
+
+}  // namespace
+
+Status create_partition(CatalogWriter& w, DdlContext& c, const CreateTable& s, Change* all) {
+  if (!w.data().table(s.partition_of->parent)) return parent_changed();
+  ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
+  const bool there = w.data().relation_exists(schema->oid, s.name.name);
+  RETURN_IF_ERROR(create_table(w, c, s));
+  if (there) return {};
+  const TablePtr made = w.data().table(schema->oid, s.name.name);
+  RETURN_IF_ERROR(link_partition(w, c, *s.partition_of, *made, "create", all));
+  TableDescriptor t = *w.data().table(made->oid);
+  RETURN_IF_ERROR(inherit_parts(w, nullptr, &t));
+  for (const CheckDescriptor& check : made->checks)
+    if (is_inherited_check(w.data(), t, check.name))
+      notice(&c, "merging constraint \"" + check.name + "\" with inherited definition");
+  for (ColumnDescriptor& column : t.columns)
+    column.hints.storage =
+        w.data().table(t.partition_of)->column(std::string_view(column.name))->hints.storage;
+  for (CheckDescriptor& check : t.checks) check.validated = true;
+  RETURN_IF_ERROR(w.put(std::move(t)));
+  return update_trigger_copies(w, made->oid, false);
+}
+
+Status attach_or_detach(CatalogWriter& w, DdlContext& c, const AlterTable& s, Change* all) {
+  const PartitionCommand& command = *s.partition;
+  if (command.kind == PartitionCommand::Kind::kAttachIndex)
+    return attach_index(w, c, s.name, command.name);
+  const TablePtr parent = lookup_table(w.data(), c, s.name);
+  if (!parent) return no_relation(&c, s.name, s.if_exists);
+  ASSIGN_OR_RETURN(const TablePtr t, require_table(w.data(), c, command.name));
+  if (command.kind == PartitionCommand::Kind::kAttach)
+    return attach_partition(w, c, parent, t, command.bound, all);
+  return detach_partition(w, c, *parent, *t, command.kind, all);
+}
+
+}  // namespace quorate::sql

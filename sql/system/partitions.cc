@@ -1,0 +1,247 @@
+#include "sql/system/partitions.h"
+
+#include <fmt/format.h>
+
+#include "sql/analyze/expr.h"
+#include "sql/catalog/partition.h"
+#include "values/types/btree_classes.h"
+#include "values/types/record.h"
+#include "values/types/value_encoding.h"
+
+namespace quorate::sql::system {
+namespace {
+
+// The relation and its ancestors; nothing if it is in no tree.
+std::vector<Oid> partition_path(const CatalogReader& r, const Datum& relation) {
+  std::vector<Oid> out;
+  auto at = r.view().relation(static_cast<Oid>(relation.as_int()));
+  for (; at && (partition_parent(*at) != 0 || relkind(*at) != at->kind);
+       at = r.view().relation(partition_parent(*at))) {
+    out.push_back(at->oid);
+    if (partition_parent(*at) == 0) break;
+  }
+  return out;
+}
+
+// The bounds of one table's partitions as conditions.
+class BoundConditions {
+ public:
+  using Terms = std::vector<std::string>;
+
+  BoundConditions(const CatalogSnapshot& catalog, const TableDescriptor& parent,
+                  const IoContext& io)
+      : catalog_(catalog), parent_(parent), key_(parent.partition_key->columns), io_(io) {}
+
+  static std::string joined(const Terms& terms, std::string_view word) {
+    return terms.size() == 1 ? terms[0] : fmt::format("({})", fmt::join(terms, word));
+  }
+
+  // All of them hold.
+  Terms of(const PartitionBound& bound) const {
+    if (bound.is_default) return of_default();
+    if (!bound.values.empty()) return of_list(bound.values);
+    if (bound.modulus == 0) return not_null(of_range(bound));
+    std::string call = fmt::format("satisfies_hash_partition('{}'::oid, {}, {}", parent_.oid,
+                                   bound.modulus, bound.remainder);
+    for (const PartitionColumn& c : key_) call += ", " + c.expression_sql;
+    return {call + ")"};
+  }
+
+ private:
+  std::string constant(size_t i, const BoundValue& v) const {
+    const Result<Datum> value = decode_value(key_[i].type.oid, v.value);
+    CHECK(value.ok());
+    return deparse(*make_const(key_[i].type, value->own()), nullptr, io_);
+  }
+
+  std::string compared(size_t i, const char* op, const BoundValue& v) const {
+    return fmt::format("({} {} {})", key_[i].expression_sql, op, constant(i, v));
+  }
+
+  Terms not_null(Terms terms) const {
+    for (size_t i = key_.size(); i-- > 0;)
+      terms.insert(terms.begin(), fmt::format("({} IS NOT NULL)", key_[i].expression_sql));
+    return terms;
+  }
+
+  Terms of_list(const std::vector<BoundValue>& values) const {
+    const std::string& key = key_[0].expression_sql;
+    Terms constants, out;
+    for (const BoundValue& v : values)
+      if (v.kind != BoundValue::Kind::kNull) constants.push_back(constant(0, v));
+    const bool takes_null = constants.size() < values.size();
+    if (takes_null) out.push_back(fmt::format("({} IS NULL)", key));
+    if (constants.size() == 1) out.push_back(fmt::format("({} = {})", key, constants[0]));
+    if (constants.size() > 1)
+      out.push_back(fmt::format("({} = ANY (ARRAY[{}]))", key, fmt::join(constants, ", ")));
+    return takes_null ? Terms{joined(out, " OR ")} : not_null(out);
+  }
+
+  Terms of_range(const PartitionBound& bound) const {
+    using Kind = BoundValue::Kind;
+    Terms out;
+    size_t first = 0;
+    for (; bound.lower[first].kind == Kind::kValue &&
+           bound.lower[first].key == bound.upper[first].key;
+         ++first)
+      out.push_back(compared(first, "=", bound.lower[first]));
+    for (const bool lower : {true, false}) {
+      const std::vector<BoundValue>& end = lower ? bound.lower : bound.upper;
+      Terms arms, equal;
+      for (size_t i = first; i < end.size() && end[i].kind == Kind::kValue; ++i) {
+        const Kind next = i + 1 < end.size() ? end[i + 1].kind : Kind::kMin;
+        equal.push_back(compared(
+            i, lower ? (next == Kind::kMin ? ">=" : ">") : (next == Kind::kMax ? "<=" : "<"),
+            end[i]));
+        arms.push_back(joined(equal, " AND "));
+        equal.back() = compared(i, "=", end[i]);
+      }
+      if (!arms.empty()) out.push_back(joined(arms, " OR "));
+    }
+    return out;
+  }
+
+  Terms of_default() const {
+    std::vector<BoundValue> values;
+    std::map<Bytes, Terms> ranges;
+    for (Oid oid : parent_.partitions) {
+      const PartitionBound& other = catalog_.table(oid)->bound;
+      values.insert(values.end(), other.values.begin(), other.values.end());
+      if (!other.lower.empty()) ranges[range_bound_key(other.lower)] = of_range(other);
+    }
+    if (values.empty() && ranges.empty()) return {};
+    std::ranges::sort(values, {}, &BoundValue::key);
+    Terms arms;
+    for (const auto& [start, terms] : ranges)
+      arms.push_back(joined(terms.empty() ? not_null({}) : terms, " AND "));
+    return {fmt::format(
+        "(NOT {})",
+        joined(arms.empty() ? of_list(values) : not_null({joined(arms, " OR ")}), " AND "))};
+  }
+
+  const CatalogSnapshot& catalog_;
+  const TableDescriptor& parent_;
+  const std::vector<PartitionColumn>& key_;
+  const IoContext& io_;
+};
+
+}  // namespace
+
+char relkind(const Relation& r) {
+  return !r.table || !r.table->partition_key ? r.kind : r.index != nullptr ? 'I' : 'p';
+}
+
+Oid partition_parent(const Relation& r) {
+  return r.index != nullptr ? r.index->parent : r.table ? r.table->partition_of : 0;
+}
+
+Datum partition_bound(const Source& s, const Relation& r) {
+  if (r.index != nullptr || partition_parent(r) == 0) return null();
+  const PartitionBound& bound = r.table->bound;
+  const auto list = [&](const std::vector<BoundValue>& values) {
+    return bound_values_text(*s.catalog.table(r.table->partition_of)->partition_key, values,
+                             s.eval != nullptr ? s.eval->io : IoContext());
+  };
+  if (bound.is_default) return text("DEFAULT");
+  if (bound.modulus != 0)
+    return text(
+        fmt::format("FOR VALUES WITH (modulus {}, remainder {})", bound.modulus, bound.remainder));
+  if (!bound.values.empty()) return text(fmt::format("FOR VALUES IN {}", list(bound.values)));
+  return text(fmt::format("FOR VALUES FROM {} TO {}", list(bound.lower), list(bound.upper)));
+}
+
+void fill_inherits(const Source& s, Rows* out) {
+  for (const Relation& r : CatalogView(s.catalog, s.database).own_relations())
+    if (const Oid parent = partition_parent(r))
+      out->add({num(r.oid), num(parent), num(1), flag(false)});
+}
+
+void fill_partitioned_table(const Source& s, Rows* out) {
+  for (const TablePtr& t : s.catalog.tables(s.database)) {
+    if (!t->partition_key) continue;
+    std::vector<Oid> columns, classes, collations;
+    std::string expressions;
+    for (const PartitionColumn& c : t->partition_key->columns) {
+      const BtreeClass* usual = btree_class_of(c.type.oid);
+      columns.push_back(c.column);
+      classes.push_back(c.operator_class != 0 || usual == nullptr ? c.operator_class : usual->oid);
+      collations.push_back(
+          c.collation != 0
+              ? c.collation
+              : collation_of(c.type.oid, c.column != 0 ? t->column(c.column)->collation : ""));
+      if (c.column == 0) expressions += (expressions.empty() ? "" : ", ") + c.expression_sql;
+    }
+    const TablePtr rest = default_partition(s.catalog, *t);
+    out->add({num(t->oid), letter(static_cast<char>(t->partition_key->strategy)),
+              num(std::ssize(columns)), num(rest ? rest->oid : 0), int2vector(columns),
+              oidvector(classes), oidvector(collations),
+              expressions.empty() ? null() : text(expressions)});
+  }
+}
+
+Result<Datum> partition_key_definition(const CatalogReader& r, std::span<const Datum> args) {
+  const TablePtr t = r.view().catalog().table(static_cast<Oid>(args[0].as_int()));
+  if (!t || !t->partition_key) return null();
+  std::vector<std::string> columns;
+  for (const PartitionColumn& c : t->partition_key->columns) {
+    std::string& column =
+        columns.emplace_back(r.view().shown_expression(partition_column_text(*t, c, false)));
+    if (c.collation != 0)
+      column += fmt::format(" COLLATE \"{}\"", find_collation(c.collation)->name());
+    if (c.operator_class != 0)
+      column += fmt::format(" {}", find_btree_class(c.operator_class)->name);
+  }
+  const PartitionStrategy by = t->partition_key->strategy;
+  return text(fmt::format("{} ({})",
+                          by == PartitionStrategy::kRange  ? "RANGE"
+                          : by == PartitionStrategy::kList ? "LIST"
+                                                           : "HASH",
+                          fmt::join(columns, ", ")));
+}
+
+Result<Datum> partition_constraint_definition(const CatalogReader& r, std::span<const Datum> args) {
+  const CatalogSnapshot& catalog = r.view().catalog();
+  const std::vector<TablePtr> path =
+      with_ancestors(catalog, catalog.table(static_cast<Oid>(args[0].as_int())));
+  const IoContext io;
+  BoundConditions::Terms all;
+  for (size_t i = path.size(); i-- > 1;)
+    for (std::string& term : BoundConditions(catalog, *path[i], io).of(path[i - 1]->bound))
+      all.push_back(std::move(term));
+  return all.empty() ? null()
+                     : text(r.view().shown_expression(BoundConditions::joined(all, " AND ")));
+}
+
+Result<Datum> partition_root(const CatalogReader& r, std::span<const Datum> args) {
+  const std::vector<Oid> path = partition_path(r, args[0]);
+  return path.empty() ? null() : num(path.back());
+}
+
+Result<Datum> partition_ancestors(const CatalogReader& r, std::span<const Datum> args) {
+  Row values;
+  for (Oid oid : partition_path(r, args[0])) values.push_back(num(oid));
+  return make_record(std::vector<Oid>(values.size(), oid::kOid), values);
+}
+
+Result<Datum> partition_tree(const CatalogReader& r, std::span<const Datum> args) {
+  const std::vector<Oid> path = partition_path(r, args[0]);
+  if (path.empty()) return make_record({}, {});
+  std::vector<Oid> types;
+  Row values;
+  std::map<Oid, int64_t> levels;
+  const auto add = [&](Oid relation, Oid parent, const TableDescriptor& table) {
+    if (relation != path[0] && !levels.contains(parent)) return;
+    const int64_t level = relation == path[0] ? 0 : levels[parent] + 1;
+    levels[relation] = level;
+    types.insert(types.end(), {oid::kOid, oid::kOid, oid::kBool, oid::kInt4});
+    values.insert(values.end(), {num(relation), parent != 0 ? num(parent) : null(),
+                                 flag(!table.partition_key), num(level)});
+  };
+  for (const TablePtr& t : with_partitions(r.view().catalog(), r.view().relation(path[0])->table)) {
+    add(t->oid, t->partition_of, *t);
+    for (const IndexDescriptor& index : t->indexes) add(index.oid, index.parent, *t);
+  }
+  return make_record(types, values);
+}
+
+}  // namespace quorate::sql::system
