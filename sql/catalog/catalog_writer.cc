@@ -1,6 +1,7 @@
 #include "sql/catalog/catalog_writer.h"
 
 #include "base/sqlstate.h"
+#include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
 
@@ -35,6 +36,26 @@ runtime::Task<Result<Newest>> read_newest(txn::Client* client) {
 
 bool keeps_way_back(const txn::Client& client, const CatalogData& published) {
   return !client.active(Version::kFullCatalog) && !has_later_formats(published);
+}
+
+// Whether a foreign key from or to `changed` joins types that release 0.1 can't compare.
+bool has_converted_key(const CatalogData& data, const TableDescriptor& changed) {
+  const auto find = [&](Oid oid) { return oid == changed.oid ? &changed : data.table(oid).get(); };
+  std::vector<Oid> children = changed.referenced_by;
+  children.push_back(changed.oid);
+  for (Oid oid : children) {
+    const TableDescriptor* child = find(oid);
+    if (child == nullptr) continue;
+    for (const ForeignKeyDescriptor& key : child->foreign_keys) {
+      const TableDescriptor* parent = find(key.referenced_table);
+      for (size_t i = 0; parent != nullptr && i < key.columns.size(); ++i)
+        if (KeyConversion(child->column(key.columns[i])->type,
+                          parent->column(key.referenced_columns[i])->type)
+                .needed())
+          return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -148,8 +169,10 @@ Status CatalogWriter::write(D d) {
   d.format = D::kFormat;
   if (keeps_way_back(client_, published_data_)) {
     RETURN_IF_ERROR(use_released_format(d));
-    if constexpr (std::is_same_v<D, TableDescriptor>)
+    if constexpr (std::is_same_v<D, TableDescriptor>) {
       RETURN_IF_ERROR(check_released_features(d, data_->table(d.oid).get()));
+      if (has_converted_key(*data_, d)) return needs_full_catalog(d.name);
+    }
   }
   Bytes encoded = catalog_store::encode_descriptor(d);
   RETURN_IF_ERROR(
