@@ -64,6 +64,9 @@ void add_view_dependencies(const TableDescriptor& t, Rows* out) {
               num(column), letter(type)});
   };
   add(t.oid, 0, 'i');
+  for (Oid key : t.query()->grouped_keys)
+    out->add({num(kRewriteClass), num(t.query()->rule), num(0), num(kConstraintClass), num(key),
+              num(0), letter('n')});
   const auto& list = t.query()->dependencies;
   for (size_t i = 0; i < list.size(); ++i) {
     if (is_user_type(list[i].first)) continue;
