@@ -176,6 +176,8 @@ Status Analyzer::add_defaults() {
     if (c.dropped || target_default(*context_.catalog, *scope_, i).empty()) continue;
     if (std::find(q.insert_columns.begin(), q.insert_columns.end(), i) != q.insert_columns.end())
       continue;
+    if (scope_->view_target && scope_->view_target->defaults.contains(i))
+      RETURN_IF_ERROR(check_insertable(c, overriding_system_));
     ASSIGN_OR_RETURN(ExprPtr e, default_of(i));
     q.defaults.push_back({i, std::move(e)});
   }
@@ -290,6 +292,8 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
                                                 : "cannot set an array element to DEFAULT",
                         locations[k]);
           if (!defaults[k]) {
+            if (inserting.view_target && inserting.view_target->defaults.contains(columns[k]))
+              RETURN_IF_ERROR(check_insertable(c, overriding_system));
             const std::string sql = target_default(*context_.catalog, inserting, columns[k]);
             ASSIGN_OR_RETURN(defaults[k],
                              sql.empty() ? Result<ExprPtr>(make_const(c.type, Datum::null()))

@@ -25,8 +25,11 @@ Status missing() {
       .with_hint("Call nextval(), setval(), pg_sleep() or txid_current() in a select list.");
 }
 
-Status check_writable(const std::unique_ptr<txn::Transaction>* txn, std::string_view function) {
-  if (txn == nullptr || *txn == nullptr || !(*txn)->read_only()) return Status();
+bool is_read_only_txn(const std::unique_ptr<txn::Transaction>* txn) {
+  return txn != nullptr && *txn != nullptr && (*txn)->read_only();
+}
+
+Status read_only_call(std::string_view function) {
   return failed_precondition(
       "cannot execute " + std::string(function) + "() in a read-only transaction",
       sqlstate::kReadOnlySqlTransaction);
@@ -110,7 +113,8 @@ Result<int64_t> SessionWorld::nextval(Oid oid) {
 
 Result<int64_t> SessionWorld::next_value(Oid oid) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
-  RETURN_IF_ERROR(check_writable(txn, "nextval"));
+  if (is_read_only_txn(txn) && !is_temporary_schema(*catalog, s->schema))
+    return read_only_call("nextval");
   std::optional<int64_t> v;
   if (wanted_ && wanted_->done && !wanted_->set && wanted_->sequence->oid == oid) {
     v = wanted_->value;
@@ -155,7 +159,8 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
   }
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(require(oid, privilege::kUpdate));
-  RETURN_IF_ERROR(check_writable(txn, "setval"));
+  if (is_read_only_txn(txn) && !is_temporary_schema(*catalog, s->schema))
+    return read_only_call("setval");
   wanted_ = Wanted{.sequence = s, .set = true, .is_called = is_called, .value = value};
   return missing();
 }

@@ -5,6 +5,7 @@ extern "C" {
 
 #include <strings.h>
 
+#include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 
 namespace quorate::sql {
@@ -162,6 +163,15 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
     if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace &&
         text_of(c.name) == "pg_default")
       continue;
+    if (c.newowner != nullptr) {
+      ASSIGN_OR_RETURN(const Oid owner, resolve_role(a_.context(), *c.newowner));
+      if (owner != table.ownership.owner)
+        a_.context().notices.push_back(
+            a_.fail(sqlstate::kWrongObjectType,
+                    "cannot change owner of index \"" + text_of(s.relation->relname) + "\"")
+                .with_hint("Change the ownership of the index's table, instead."));
+      continue;
+    }
     if (c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_SetRelOptions &&
         c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions)
       return wrong_action(c, s.relation->relname, "indexes");
