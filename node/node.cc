@@ -8,6 +8,7 @@
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
 #include "sql/session/txn_status.h"
+#include "sql/statistics/background.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::node {
@@ -135,6 +136,9 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
+  sql::StatisticsCache* statistics = services_->table_statistics.get();
+  scope_.spawn(sql::follow_statistics(&kv_.txn(), statistics));
+  scope_.spawn(sql::renew_statistics(catalog_.get(), statistics, services_->table_rows));
   scope_.spawn(collect_garbage());
   scope_.spawn(drop_orphans(&env_, catalog_.get()));
   scope_.spawn(resume_builds(&env_, catalog_.get()));

@@ -49,6 +49,7 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 // which tests/house/session_move_test.cc checks:
 //
 //   the node's, by its constructor: memory own_memory directory sequences system_tables
+//     table_statistics
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)

@@ -12,6 +12,7 @@
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_skew.h"
+#include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
 
 namespace quorate::check {
@@ -24,7 +25,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-random", make_workload<SqlRandom>},       {"sql-schema", make_workload<SqlSchema>},
       {"sql-skew", make_workload<SqlSkew>},           {"sql-tpcc", make_workload<SqlTpcc>},
       {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
-      {"sql-partition", make_workload<SqlPartition>},
+      {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
   };
   return kKinds;
 }

@@ -179,7 +179,7 @@ Result<StatementBody> set_variable(const PgQuery__VariableSetStmt& s, Analyzer& 
 
 Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__ExplainStmt& s) {
   ExplainStatement out;
-  bool timing_asked = false;
+  bool timing_asked = false, summary_asked = false;
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     std::string name = lower(text_of(d.defname));
@@ -195,6 +195,7 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
     if (flag != nullptr) {
       ASSIGN_OR_RETURN(*flag, bool_option(d));
       timing_asked |= flag == &out.timing;
+      summary_asked |= flag == &out.summary;
       continue;
     }
     if (name != "format")
@@ -218,6 +219,7 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
   if (out.wal && !out.analyze) return invalid_argument("EXPLAIN option WAL requires ANALYZE");
   if (timing_asked && out.timing && !out.analyze)
     return invalid_argument("EXPLAIN option TIMING requires ANALYZE");
+  if (!summary_asked) out.summary = out.analyze;
   out.body = parsed.inner(s.query);
   return StatementBody(std::move(out));
 }

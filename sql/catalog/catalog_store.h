@@ -11,6 +11,7 @@
 //   table 7   key: table's oid, no row    its key is locked by LOCK TABLE
 //   table 8   advisory locks; see sql/session/advisory/lock_store.h
 //   table 9   notifications; see sql/session/notify/queue_store.h
+//   table 12  statistics; see sql/statistics/store.h
 //   table 15  index builds; see sql/catalog/index_build.h
 //
 // Schema changes are serialized by that lock, so a change knows the whole catalog as of its version

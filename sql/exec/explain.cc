@@ -5,6 +5,7 @@
 #include <set>
 
 #include "values/functions/quote.h"
+#include "values/types/json.h"
 
 namespace quorate::sql {
 namespace {
@@ -35,9 +36,9 @@ std::string on_table(const PlanNode& n) {
 
 std::string scan_title(const PlanNode& n) {
   const IndexDescriptor& index = n.table->indexes[n.range.index];
-  bool whole = n.range.equal.empty() && !n.range.lower && !n.range.upper;
+  bool whole = n.range.equal.empty() && !n.range.lower && !n.range.upper && n.range.is_plain();
   if (n.range.index == 0 && whole && !n.reverse) return "Seq Scan" + on_table(n);
-  std::string name = n.covered ? "Index Only Scan" : "Index Scan";
+  std::string name = n.covered && n.range.index != 0 ? "Index Only Scan" : "Index Scan";
   if (n.reverse) name += " Backward";
   if (!index.name.empty()) name += " using " + quoted_identifier(index.name);
   return name + on_table(n);
@@ -93,7 +94,7 @@ std::string title(const PlanNode& n) {
     case NodeKind::kProjectSet:
       return "ProjectSet";
     case NodeKind::kSort:
-      return n.bound ? "Top-N Sort" : "Sort";
+      return "Sort";
     case NodeKind::kLimit:
       return "Limit";
     case NodeKind::kDistinct:
@@ -106,6 +107,8 @@ std::string title(const PlanNode& n) {
     case NodeKind::kNestedLoop:
       return "Nested Loop" + std::string(join_prefix(n.join)) +
              (n.join == JoinKind::kInner ? "" : " Join");
+    case NodeKind::kMergeJoin:
+      return "Merge" + std::string(join_prefix(n.join)) + " Join";
     case NodeKind::kLookupJoin:
       return keyed_title("Lookup" + std::string(join_prefix(n.join)) + " Join", n);
     case NodeKind::kSetOperation:
@@ -138,71 +141,286 @@ std::string title(const PlanNode& n) {
 
 double milliseconds(runtime::Duration d) { return static_cast<double>(d.count()) / 1e6; }
 
-class Printer {
+// A node as PostgreSQL would show it: with the filters, projections and sub-queries above it.
+struct ShownNode {
+  const PlanNode* node = nullptr;  // null: only a heading for its child, as "Hash" is
+  const PlanNode* top = nullptr;   // whose rows it gives
+  std::string title, relationship, subplan_name;
+  std::vector<std::pair<std::string, std::string>> details;
+  bool filtered = false;
+  std::vector<ShownNode> children;
+};
+
+class PlanOutline {
  public:
-  Printer(const ExplainOptions& options, const std::map<const PlanNode*, NodeCounters>* counters)
-      : options_(options), counters_(counters) {}
-
-  void print(const PlanNode& n, size_t indent, bool first) {
-    std::string line(indent, ' ');
-    if (!first) line += "->  ";
-    line += title(n);
-    if (options_.costs)
-      line += fmt::format("  (rows={:.0f} width={})", std::max(n.rows, 1.0), n.width);
-    if (counters_ != nullptr) line += actual(n);
-    lines.push_back(std::move(line));
-    size_t inner = indent + (first ? 2 : 6);
-    for (const std::string& note : n.notes) lines.push_back(std::string(inner, ' ') + note);
-    for (const SubPlan& s : n.subplans) {
-      lines.push_back(std::string(inner, ' ') + "SubPlan");
-      print(*s.plan, inner + 2, false);
+  ShownNode of(const Plan& plan) {
+    std::vector<ShownNode> first;
+    for (const SubPlan& sub : plan.init_plans) {
+      first.push_back(named(*sub.plan, "InitPlan"));
+      first.back().subplan_name += fmt::format(" (returns ${})", first.size() - 1);
     }
-    if (n.cte_plan && printed_.insert(n.cte_plan.get()).second) print(*n.cte_plan, inner, false);
-    for (const PlanPtr& child : n.children) print(*child, inner, false);
+    ShownNode root = of(*plan.root);
+    root.children.insert(root.children.begin(), first.begin(), first.end());
+    return root;
   }
-
-  std::vector<std::string> lines;
 
  private:
-  std::string actual(const PlanNode& n) const {
-    auto it = counters_->find(&n);
-    if (it == counters_->end() || it->second.loops == 0) return " (never executed)";
-    const NodeCounters& c = it->second;
-    double loops = static_cast<double>(c.loops);
-    double rows = static_cast<double>(c.rows) / loops;
-    if (!options_.timing) return fmt::format(" (actual rows={:.0f} loops={})", rows, c.loops);
-    return fmt::format(" (actual time={:.3f} rows={:.0f} loops={})", milliseconds(c.time) / loops,
-                       rows, c.loops);
+  ShownNode of(const PlanNode& n) {
+    const bool folded =
+        n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject || n.kind == NodeKind::kApply;
+    ShownNode out = folded ? of(*n.children[0]) : with_children(n);
+    out.top = &n;
+    out.filtered |= n.kind == NodeKind::kFilter;
+    for (const std::string& note : n.notes) {
+      const std::string name = note.substr(0, note.find(": "));
+      const std::string text = note.substr(std::min(note.size(), name.size() + 2));
+      if (!out.details.empty() && out.details.back().first == name)
+        out.details.back().second = fmt::format("({} AND {})", out.details.back().second, text);
+      else
+        out.details.emplace_back(name, text);
+    }
+    for (const SubPlan& sub : n.subplans) out.children.push_back(named(*sub.plan, "SubPlan"));
+    return out;
   }
 
-  std::set<const PlanNode*> printed_;  // plans of WITH queries
-  const ExplainOptions& options_;
-  const std::map<const PlanNode*, NodeCounters>* counters_;
+  ShownNode named(const PlanNode& n, std::string_view relationship) {
+    ShownNode out = of(n);
+    out.relationship = relationship;
+    out.subplan_name = fmt::format("{} {}", relationship, ++subplans_);
+    return out;
+  }
+
+  ShownNode with_children(const PlanNode& n) {
+    ShownNode out;
+    out.node = &n;
+    out.title = title(n);
+    if (n.cte_plan && ctes_.insert(n.cte_plan.get()).second) {
+      ShownNode& cte = out.children.emplace_back(of(*n.cte_plan));
+      cte.relationship = "InitPlan";
+      cte.subplan_name = "CTE " + n.label;
+    }
+    const bool appends = out.title.ends_with("Append");
+    for (const PlanPtr& below : n.children) {
+      ShownNode child = of(*below);
+      child.relationship = appends ? "Member" : out.children.empty() ? "Outer" : "Inner";
+      if (appends && child.title == "Append" && !child.filtered)
+        std::ranges::move(child.children, std::back_inserter(out.children));
+      else
+        out.children.push_back(std::move(child));
+    }
+    if (n.kind == NodeKind::kHashJoin) {
+      ShownNode kept;
+      kept.top = n.children[1].get();
+      kept.title = n.left_keys.empty() ? "Materialize" : "Hash";
+      kept.relationship = std::exchange(out.children[1].relationship, "Outer");
+      kept.children.push_back(std::move(out.children[1]));
+      out.children[1] = std::move(kept);
+    }
+    return out;
+  }
+
+  std::set<const PlanNode*> ctes_;  // shown already
+  int subplans_ = 0;
 };
+
+using PlanCounters = std::map<const PlanNode*, NodeCounters>;
+
+// Actual times and rows are averages over the loops.
+struct NodeFigures {
+  NodeFigures(const ShownNode& s, const PlanCounters* counters)
+      : startup_cost((s.node != nullptr ? s.top->startup_cost : s.top->cost) * kRowCost),
+        cost(s.top->cost * kRowCost) {
+    for (const Type& type : s.top->types) {
+      const TypeInfo* info = is_user_type(type.oid) ? nullptr : find_type(type.oid);
+      width += info != nullptr && info->len > 0 ? info->len : kVariableWidth;
+    }
+    if (counters == nullptr || !counters->contains(s.top)) return;
+    const NodeCounters& c = counters->at(s.top);
+    loops = c.loops;
+    const double runs = std::max(1.0, static_cast<double>(loops));
+    startup_time = milliseconds(s.node != nullptr ? c.startup_time : c.time) / runs;
+    time = milliseconds(c.time) / runs;
+    rows = static_cast<double>(c.rows) / runs;
+    if (s.filtered && counters->contains(s.node))
+      removed = static_cast<double>(counters->at(s.node).rows) / runs - rows;
+  }
+  static constexpr double kRowCost = 0.01;  // PostgreSQL's cpu_tuple_cost
+  static constexpr int kVariableWidth = 32;
+  double startup_cost, cost, startup_time = 0, time = 0, rows = 0, removed = 0;
+  int width = 0;
+  uint64_t loops = 0;
+};
+
+void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCounters* counters,
+                std::string indent, std::vector<std::string>* lines) {
+  if (!s.subplan_name.empty()) {
+    lines->push_back(indent + s.subplan_name);
+    indent += "  ";
+  }
+  const NodeFigures f(s, counters);
+  std::string line = indent + (indent.empty() ? "" : "->  ") + s.title;
+  if (options.costs)
+    line += fmt::format("  (cost={:.2f}..{:.2f} rows={:.0f} width={})", f.startup_cost, f.cost,
+                        s.top->rows, f.width);
+  if (f.loops > 0) {
+    line += " (actual ";
+    if (options.timing) line += fmt::format("time={:.3f}..{:.3f} ", f.startup_time, f.time);
+    line += fmt::format("rows={:.0f} loops={})", f.rows, f.loops);
+  } else if (counters != nullptr) {
+    line += " (never executed)";
+  }
+  lines->push_back(std::move(line));
+  indent.append(indent.empty() ? 2 : 6, ' ');
+  for (const auto& [name, text] : s.details) lines->push_back(indent + name + ": " + text);
+  if (f.removed > 0)
+    lines->push_back(fmt::format("{}Rows Removed by Filter: {:.0f}", indent, f.removed));
+  for (const ShownNode& child : s.children) print_text(child, options, counters, indent, lines);
+}
+
+// Indented as PostgreSQL's is. A member of an array has no name.
+class PlanJson {
+ public:
+  void raw(std::string_view name, std::string_view value) {
+    if (!out.empty()) out += out.back() == '[' || out.back() == '{' ? "\n" : ",\n";
+    out.append(2 * depth_, ' ');
+    if (!name.empty()) out += fmt::format("\"{}\": ", name);
+    out += value;
+  }
+  void text(std::string_view name, std::string_view value) {
+    raw(name, "");
+    json_quote(value, out);
+  }
+  void number(std::string_view name, double value, int digits = 0) {
+    raw(name, fmt::format("{:.{}f}", value, digits));
+  }
+  // Of expressions with commas between them.
+  void list(std::string_view name, std::string_view items) {
+    raw(name, "[");
+    size_t begin = 0;
+    int nesting = 0;
+    char quote = 0;
+    for (size_t i = 0; i < items.size(); ++i) {
+      const char c = items[i];
+      if (c == '\'' || c == '"') quote = quote == 0 ? c : quote == c ? '\0' : quote;
+      if (quote == 0) nesting += (c == '(' || c == '[') - (c == ')' || c == ']');
+      if (quote != 0 || nesting != 0 || !items.substr(i).starts_with(", ")) continue;
+      json_quote(items.substr(begin, i - begin), out);
+      out += ", ";
+      begin = i + 2;
+    }
+    json_quote(items.substr(begin), out);
+    out += ']';
+  }
+  void open(std::string_view name, std::string_view bracket) {
+    raw(name, bracket);
+    ++depth_;
+  }
+  void close(char bracket) { out.append("\n").append(2 * --depth_, ' ').push_back(bracket); }
+  std::string out;
+
+ private:
+  size_t depth_ = 0;
+};
+
+// What the title says, member by member.
+void print_json_title(const ShownNode& s, PlanJson* json) {
+  if (s.node == nullptr) return json->text("Node Type", s.title);
+  const PlanNode& n = *s.node;
+  std::string type = s.title;
+  for (const char* tail : {" on ", " using ", " Backward"}) type = type.substr(0, type.find(tail));
+  if (n.write) {
+    json->text("Node Type", "ModifyTable");
+    json->text("Operation", type);
+  } else if (type.ends_with("Aggregate")) {
+    json->text("Node Type", "Aggregate");
+    json->text("Strategy", type == "Aggregate" ? "Plain" : "Hashed");
+  } else if (type.starts_with("Nested") || type.ends_with("Join")) {
+    json->text("Node Type", type.starts_with("Nested") ? "Nested Loop"
+                                                       : type.substr(0, type.find(' ')) + " Join");
+    json->text("Join Type", n.join == JoinKind::kInner ? "Inner" : join_prefix(n.join).substr(1));
+  } else {
+    json->text("Node Type", type);
+  }
+  if (type.starts_with("Index")) json->text("Scan Direction", n.reverse ? "Backward" : "Forward");
+  if (n.codec && type != "Seq Scan") json->text("Index Name", n.table->indexes[n.range.index].name);
+  if (n.codec || n.write) json->text("Relation Name", (n.write ? n.write->table : n.table)->name);
+  if (n.system_table != nullptr) json->text("Relation Name", n.system_table->name());
+  if (!n.label.empty()) json->text("Alias", n.label);
+}
+
+void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCounters* counters,
+                PlanJson* json) {
+  json->open(s.relationship.empty() ? "Plan" : "", "{");
+  print_json_title(s, json);
+  if (!s.relationship.empty()) json->text("Parent Relationship", s.relationship);
+  if (!s.subplan_name.empty()) json->text("Subplan Name", s.subplan_name);
+  json->raw("Parallel Aware", "false");
+  json->raw("Async Capable", "false");
+  const NodeFigures f(s, counters);
+  if (options.costs) {
+    json->number("Startup Cost", f.startup_cost, 2);
+    json->number("Total Cost", f.cost, 2);
+    json->number("Plan Rows", s.top->rows);
+    json->number("Plan Width", f.width);
+  }
+  if (counters != nullptr) {
+    if (options.timing) json->number("Actual Startup Time", f.startup_time, 3);
+    if (options.timing) json->number("Actual Total Time", f.time, 3);
+    json->number("Actual Rows", f.rows);
+    json->number("Actual Loops", static_cast<double>(f.loops));
+  }
+  for (const auto& [name, text] : s.details) {
+    if (name.ends_with(" Key"))
+      json->list(name, text);
+    else
+      json->text(name, text);
+  }
+  if (counters != nullptr && s.filtered) json->number("Rows Removed by Filter", f.removed);
+  if (!s.children.empty()) {
+    json->open("Plans", "[");
+    for (const ShownNode& child : s.children) print_json(child, options, counters, json);
+    json->close(']');
+  }
+  json->close('}');
+}
 
 }  // namespace
 
 std::vector<std::string> explain_plan(const Plan& plan, const ExplainOptions& options,
-                                      const std::map<const PlanNode*, NodeCounters>* counters) {
-  Printer printer(options, counters);
-  printer.print(*plan.root, 0, true);
-  for (size_t i = 0; i < plan.init_plans.size(); ++i) {
-    printer.lines.push_back("  InitPlan " + std::to_string(i + 1) + " (returns $" +
-                            std::to_string(i) + ")");
-    printer.print(*plan.init_plans[i].plan, 4, false);
-  }
-  if (options.analyze) {
+                                      const PlanCounters* counters) {
+  const ShownNode root = PlanOutline().of(plan);
+  std::vector<std::pair<std::string_view, runtime::Duration>> times;
+  std::vector<std::pair<std::string_view, uint64_t>> counts;
+  if (options.summary) times.emplace_back("Planning Time", options.planning_time);
+  if (options.summary && options.analyze) {
     const txn::TxnStats& s = options.stats;
-    printer.lines.push_back(fmt::format(
-        "Transaction: ranges={} requests={} remote={} proposals={} refreshes={} retries={}",
-        s.ranges, s.requests, s.remote_requests, s.proposals, s.refreshes, s.retries));
-    printer.lines.push_back(
-        fmt::format("Execution Time: {:.3f} ms", milliseconds(options.execution_time)));
-    if (options.commit_time)
-      printer.lines.push_back(
-          fmt::format("Commit Time: {:.3f} ms", milliseconds(*options.commit_time)));
+    counts = {{"ranges", s.ranges},       {"requests", s.requests},   {"remote", s.remote_requests},
+              {"proposals", s.proposals}, {"refreshes", s.refreshes}, {"retries", s.retries}};
+    times.emplace_back("Execution Time", options.execution_time);
+    if (options.commit_time) times.emplace_back("Commit Time", *options.commit_time);
   }
-  return std::move(printer.lines);
+  if (!options.json) {
+    std::vector<std::string> lines;
+    print_text(root, options, counters, "", &lines);
+    if (!counts.empty()) lines.emplace_back("Transaction:");
+    for (const auto& [name, n] : counts) lines.back() += fmt::format(" {}={}", name, n);
+    for (const auto& [name, time] : times)
+      lines.push_back(fmt::format("{}: {:.3f} ms", name, milliseconds(time)));
+    return lines;
+  }
+  PlanJson json;
+  json.open("", "[");
+  json.open("", "{");
+  print_json(root, options, counters, &json);
+  if (!counts.empty()) {
+    json.open("Transaction", "{");
+    for (const auto& [name, n] : counts) json.number(name, static_cast<double>(n));
+    json.close('}');
+  }
+  for (const auto& [name, time] : times) json.number(name, milliseconds(time), 3);
+  json.close('}');
+  json.close(']');
+  return {std::move(json.out)};
 }
 
 }  // namespace quorate::sql

@@ -1,4 +1,4 @@
-// Plans as EXPLAIN prints them: PostgreSQL's text form, one line an element.
+// Plans as EXPLAIN prints them: PostgreSQL's text form, one line an element, or its JSON as one.
 #pragma once
 
 #include <map>
@@ -10,7 +10,8 @@
 namespace quorate::sql {
 
 struct ExplainOptions {
-  bool analyze = false, costs = true, timing = true;
+  bool analyze = false, costs = true, timing = true, summary = false, json = false;
+  runtime::Duration planning_time{0};
   // ANALYZE only.
   txn::TxnStats stats;
   runtime::Duration execution_time{0};

@@ -1,6 +1,9 @@
 #include "sql/exec/index_span.h"
 
 #include "range/keys.h"
+#include "sql/plan/access_path.h"
+#include "values/types/array.h"
+#include "values/types/key_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -48,6 +51,45 @@ Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCode
   }
   if (span.start >= span.end) return std::optional<KeySpan>();
   return std::optional<KeySpan>(std::move(span));
+}
+
+Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec& codec,
+                                         const Frame& frame) {
+  std::vector<KeySpan> out;
+  ASSIGN_OR_RETURN(const std::optional<KeySpan> all, index_span(range, codec, frame));
+  if (!all) return out;
+  const IndexColumn& next = codec.table().indexes[range.index].columns[range.equal.size()];
+  const Type type = next.column == 0 ? next.type : codec.table().column(next.column)->type;
+  const auto span_of = [&](const Datum& value) {
+    Bytes key = all->start;
+    encode_key(type, value, next.descending, next.nulls_first, key);
+    return KeySpan::prefix(key);
+  };
+  if (range.next_null) out.push_back(span_of(Datum::null()));
+  Datum v;
+  for (const CompiledExpr& e : range.any_of) {
+    if (!e.eval(frame, &v)) return frame.error;
+    if (!v.is_null()) out.push_back(span_of(v));
+  }
+  if (range.any_of_array.valid()) {
+    if (!range.any_of_array.eval(frame, &v)) return frame.error;
+    const Array array = v.is_null() ? Array() : Array::open(v);
+    for (const Datum& element : array.values)
+      if (!element.is_null()) out.push_back(span_of(element));
+  }
+  if (range.pattern.valid()) {
+    if (!range.pattern.eval(frame, &v)) return frame.error;
+    if (v.is_null()) return out;
+    const Bytes prefix = like_prefix(v.as_bytes());
+    const KeySpan low = span_of(Datum::of_bytes(prefix));
+    const KeySpan high = span_of(Datum::of_bytes(prefix_successor(prefix)));
+    out.push_back(prefix.empty()    ? *all
+                  : next.descending ? KeySpan{high.end, low.end}
+                                    : KeySpan{low.start, high.start});
+  }
+  std::ranges::sort(out, {}, &KeySpan::start);
+  out.erase(std::ranges::unique(out, {}, &KeySpan::start).begin(), out.end());
+  return out;
 }
 
 }  // namespace quorate::sql

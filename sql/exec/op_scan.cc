@@ -6,6 +6,7 @@ namespace quorate::sql {
 namespace {
 
 constexpr uint64_t kFirstChunk = 256;
+constexpr size_t kChunkCost = 16;  // in rows
 
 // Reads a part of an index in chunks, and the rows behind it where the index does not hold all.
 class TableScan : public Operator {
@@ -15,19 +16,14 @@ class TableScan : public Operator {
   runtime::Task<Status> open() override {
     chunk_.reset();
     position_ = 0;
-    done_ = false;
     Frame f = frame({});
-    auto span = index_span(node_.range, *node_.codec, f);
-    if (!span.ok()) co_return span.status();
-    if (!span->has_value()) {
-      done_ = true;
-      co_return Status();
-    }
-    scan_.span = std::move(**span);
+    CO_RETURN_IF_ERROR(find_spans(f));
+    if (done_) co_return Status();
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
-    if (node_.range.index == 0) {
+    scan_.stored = 0;
+    if (index_ == 0) {
       scan_.stored = node_.codec->stored_columns();
       scan_.lock = node_.lock;
     }
@@ -49,6 +45,7 @@ class TableScan : public Operator {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
         if (done_) co_return Status();
         CO_RETURN_IF_ERROR(co_await read_chunk());
+        if (tired(kChunkCost)) CO_RETURN_IF_ERROR(co_await breathe());
         continue;
       }
       CO_RETURN_IF_ERROR(emit(out));
@@ -58,6 +55,33 @@ class TableScan : public Operator {
   }
 
  private:
+  Status find_spans(const Frame& f) {
+    index_ = node_.range.index;
+    covered_ = node_.covered;
+    if (node_.range.is_plain()) {
+      ASSIGN_OR_RETURN(std::optional<KeySpan> span, index_span(node_.range, *node_.codec, f));
+      done_ = !span;
+      if (span) scan_.span = std::move(*span);
+      return Status();
+    }
+    ASSIGN_OR_RETURN(later_, index_spans(node_.range, *node_.codec, f));
+    if (!node_.reverse) std::ranges::reverse(later_);
+    next_span();
+    if (node_.range.optional && !done_ && scan_.span.contains(whole_index(*node_.table, index_))) {
+      index_ = 0;
+      covered_ = true;
+      scan_.span = whole_index(*node_.table, 0);
+    }
+    return Status();
+  }
+
+  void next_span() {
+    done_ = later_.empty();
+    if (done_) return;
+    scan_.span = std::move(later_.back());
+    later_.pop_back();
+  }
+
   runtime::Task<Status> read_chunk() {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     scan_.rows_max = chunk_rows_;
@@ -67,16 +91,18 @@ class TableScan : public Operator {
       if (!read.ok()) co_return of_relation(read.status(), *node_.table);
       *index_chunk_ = std::move(*read);
     }
-    chunk_rows_ = std::min<uint64_t>(chunk_rows_ * 4, limits::kScanRowsMax);
-    done_ = scan_.span.empty();
+    if (scan_.span.empty())
+      next_span();
+    else
+      chunk_rows_ = std::min<uint64_t>(chunk_rows_ * 4, limits::kScanRowsMax);
     position_ = 0;
-    if (node_.covered) {
+    if (covered_) {
       chunk_ = index_chunk_;
       co_return Status();
     }
     std::vector<Bytes> keys(index_chunk_->size());
     for (size_t i = 0; i < keys.size(); ++i) {
-      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(node_.range.index, index_chunk_->key(i),
+      CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(i),
                                                      index_chunk_->value(i), &keys[i]));
     }
     if (keys.empty()) {
@@ -102,9 +128,8 @@ class TableScan : public Operator {
       // At READ COMMITTED a row may have gone between its index entry and itself.
       if (!chunk_->present(position_)) continue;
       const BytesView key = chunk_->key(position_), value = chunk_->value(position_);
-      if (node_.covered && node_.range.index != 0) {
-        RETURN_IF_ERROR(
-            node_.codec->decode_index(node_.range.index, key, value, node_.columns, scratch_));
+      if (covered_ && index_ != 0) {
+        RETURN_IF_ERROR(node_.codec->decode_index(index_, key, value, node_.columns, scratch_));
       } else {
         RETURN_IF_ERROR(node_.codec->decode_primary(key, value, node_.columns, scratch_));
       }
@@ -118,8 +143,10 @@ class TableScan : public Operator {
     return Status();
   }
 
-  txn::ScanOptions scan_;  // of what is still to be read
-  bool done_ = false;
+  txn::ScanOptions scan_;       // of what is still to be read
+  std::vector<KeySpan> later_;  // the next one last
+  size_t index_ = 0;
+  bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;

@@ -52,19 +52,28 @@ class Measured final : public Operator {
     ++counters_.loops;
     const runtime::Instant begun = context_.executor->now();
     Status s = co_await inner_->open();
-    counters_.time += context_.executor->now() - begun;
+    started_ = false;
+    count_since(begun);
     co_return s;
   }
   runtime::Task<Status> next(RowBatch* out) override {
     const runtime::Instant begun = context_.executor->now();
     Status s = co_await inner_->next(out);
-    counters_.time += context_.executor->now() - begun;
+    count_since(begun);
+    started_ = true;
     if (s.ok()) counters_.rows += out->rows();
     co_return s;
   }
 
  private:
+  void count_since(runtime::Instant begun) {
+    const runtime::Duration took = context_.executor->now() - begun;
+    counters_.time += took;
+    if (!started_) counters_.startup_time += took;
+  }
+
   OperatorPtr inner_;
+  bool started_ = false;
   NodeCounters& counters_;
 };
 
@@ -97,6 +106,8 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
     case NodeKind::kNestedLoop:
     case NodeKind::kHashJoin:
       return make_join(node, context, outer);
+    case NodeKind::kMergeJoin:
+      return make_merge_join(node, context, outer);
     case NodeKind::kApply:
       return make_apply(node, context, outer);
     case NodeKind::kWindow:

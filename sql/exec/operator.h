@@ -111,6 +111,7 @@ OperatorPtr make_sort(const PlanNode&, ExecContext&,
                       const Frame*);  // op_sort.cc: sort, distinct, set operations
 OperatorPtr make_aggregate(const PlanNode&, ExecContext&, const Frame*);  // op_aggregate.cc
 OperatorPtr make_join(const PlanNode&, ExecContext&, const Frame*);       // op_join.cc
+OperatorPtr make_merge_join(const PlanNode&, ExecContext&, const Frame*);
 OperatorPtr make_apply(const PlanNode&, ExecContext&, const Frame*);      // op_apply.cc
 OperatorPtr make_window(const PlanNode&, ExecContext&, const Frame*);     // op_window.cc
 OperatorPtr make_with(const PlanNode&, ExecContext&, const Frame*);       // op_with.cc

@@ -4,11 +4,17 @@
 #include <cmath>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/plan/cost.h"
+#include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
 namespace {
+
+// Of a pattern that is not known yet: better than a full scan, worse than any other index.
+constexpr double kUnknownPatternShare = 0.15;
+constexpr size_t kLikePrefixBytesMax = 256;
 
 // Types whose values have the same key form, so that a value of one can be looked up among the
 // other's.
@@ -118,12 +124,51 @@ bool gives_order(const TableDescriptor& table, const IndexDescriptor& index, siz
 // The share of the path's rows that the conditions it does not decide let through.
 double passing(const AccessPath& path, const std::vector<ColumnCondition>& conditions) {
   double share = 1;
+  const std::vector<const ColumnCondition*> decided = path.conditions();
+  for (const ColumnCondition& c : conditions)
+    if (std::ranges::count(decided, &c) == 0) share *= c.share;
+  return std::max(share, 1e-9);
+}
+
+// Chooses among the conditions on the index column after the equal ones; gives their share.
+double narrow_next(const std::vector<ColumnCondition>& conditions, uint32_t column, bool spans,
+                   AccessPath* path) {
   for (const ColumnCondition& c : conditions) {
-    const bool decided = &c == path.in_list || &c == path.lower || &c == path.upper ||
-                         std::find(path.equal.begin(), path.equal.end(), &c) != path.equal.end();
-    if (!decided) share *= c.kind == ComparisonKind::kEqual ? 0.02 : 0.3;
+    if (c.column != column) continue;
+    const ColumnCondition*& best = c.is_lower()   ? path->lower
+                                   : c.is_upper() ? path->upper
+                                                  : path->spans;
+    if (best == nullptr || c.share < best->share) best = &c;
   }
+  double share = 1;
+  if (path->lower != nullptr && path->upper != nullptr)
+    share = share_between(*path->lower, *path->upper);
+  else if (path->lower != nullptr || path->upper != nullptr)
+    share = (path->lower != nullptr ? path->lower : path->upper)->share;
+  if (spans && path->spans != nullptr && path->spans->share <= share) {
+    path->lower = path->upper = nullptr;
+    return path->spans->share;
+  }
+  path->spans = nullptr;
   return share;
+}
+
+double path_cost(const AccessPath& path, double table_rows,
+                 const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
+  const std::vector<const ColumnCondition*> keys = path.conditions();
+  const double passed = passing(path, conditions);
+  double read = path.rows;
+  if (wish.limit > 0 && (path.ordered || wish.order.empty()))
+    read = std::min(read, wish.limit * 2 / passed);
+  double total = read * (path.covered ? 1 : 1 + cost::kFetch);
+  // For an unknown value an index loses a small factor at worst, and a full scan may lose any.
+  if (std::ranges::count(keys, ColumnCondition::Basis::kAverage, &ColumnCondition::basis) > 0)
+    total = std::min(total, 0.9 * table_rows + 0.01 * total);
+  total += cost::kSeek * (path.spans != nullptr ? std::max(1.0, path.spans->list_size()) : 1);
+  if (!wish.order.empty() && !path.ordered) total += cost::sort(path.rows * passed);
+  if (wish.avoids_full_scan && keys.empty()) total += 1e10;
+  // On a tie the longer key wins: it stays right when statistics are out of date.
+  return total - 0.01 * static_cast<double>(keys.size());
 }
 
 AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t number,
@@ -142,51 +187,80 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
     const ColumnCondition* c = find(conditions, key_at(i), true, false);
     if (c == nullptr) break;
     path.equal.push_back(c);
-    selectivity *= 0.02;
+    selectivity *= c->share;
   }
   const bool key_unique = index.unique || number == 0;
   if (i < index.columns.size()) {
     const uint32_t next = key_at(i);
     if (key_unique && i + 1 == index.columns.size())
       path.in_list = find(conditions, next, false, true);
-    for (const auto& c : conditions) {
-      if (c.column != next || c.is_list()) continue;
-      const bool low =
-          c.kind == ComparisonKind::kGreater || c.kind == ComparisonKind::kGreaterEqual;
-      const bool high = c.kind == ComparisonKind::kLess || c.kind == ComparisonKind::kLessEqual;
-      if (low && path.lower == nullptr) path.lower = &c;
-      if (high && path.upper == nullptr) path.upper = &c;
-    }
-    if (path.lower != nullptr && path.upper != nullptr)
-      selectivity *= 0.02;
-    else if (path.lower != nullptr || path.upper != nullptr)
-      selectivity *= 0.3;
+    if (path.in_list == nullptr) selectivity *= narrow_next(conditions, next, wish.spans, &path);
   }
   path.unique = key_unique && i == index.columns.size();
   path.rows = path.unique ? 1 : std::max(1.0, table_rows * selectivity);
-  if (path.in_list != nullptr) {
-    constexpr double kArrayElements = 10;
-    path.rows = path.in_list->array != nullptr ? kArrayElements
-                                               : static_cast<double>(path.in_list->list.size());
-    path.lower = path.upper = nullptr;
-  }
+  if (path.in_list != nullptr) path.rows = std::max(1.0, path.in_list->list_size());
   path.covered = number == 0 || (!wish.whole_rows && codec.index_covers(number, wish.used));
   path.ordered =
       path.in_list == nullptr && gives_order(table, index, i, wish, conditions, &path.reverse);
   if (path.unique) path.ordered = true;
-  double read = path.rows;
-  if (wish.limit > 0 && (path.ordered || wish.order.empty()))
-    read = std::min(read, wish.limit * 2 / passing(path, conditions));
-  path.cost = 10 + read * (path.covered ? 1.0 : 5.0);
-  if (!wish.order.empty() && !path.ordered) path.cost += path.rows * std::log2(path.rows + 2) * 0.5;
+  path.cost = path_cost(path, table_rows, conditions, wish);
   return path;
 }
 
 }  // namespace
 
+double ColumnCondition::list_size() const {
+  constexpr double kArrayElements = 10;
+  if (array == nullptr) return static_cast<double>(list.size());
+  const std::optional<Datum> known = constant_value(*array);
+  return known && !known->is_null() ? static_cast<double>(array_cardinality(*known))
+                                    : kArrayElements;
+}
+
+std::vector<const ColumnCondition*> AccessPath::conditions() const {
+  std::vector<const ColumnCondition*> out = equal;
+  for (const ColumnCondition* c : {in_list, spans, lower, upper})
+    if (c != nullptr) out.push_back(c);
+  return out;
+}
+
+double share_between(const ColumnCondition& a, const ColumnCondition& b) {
+  if (a.basis != ColumnCondition::Basis::kValue || b.basis != a.basis) return a.closed_share;
+  return std::max(0.0, a.share + b.share - a.not_null_share);
+}
+
+const Expr* plain_column(const Expr& e) {
+  const Expr* c = strip(&e);
+  return c->kind == ExprKind::kColumn && c->levels_up == 0 ? c : nullptr;
+}
+
+bool is_equality(const Expr& e) {
+  return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
+         e.op->comparison == ComparisonKind::kEqual;
+}
+
+std::optional<Datum> constant_value(const Expr& e) {
+  if (e.kind == ExprKind::kConst) return e.value;
+  if (!is_stable(e) || find_kind(e, ExprKind::kParam) != nullptr) return std::nullopt;
+  const auto folded = CompiledExpr::compile(e, [](const Expr&) { return std::optional<Slot>(); });
+  if (!folded.ok() || !folded->is_constant()) return std::nullopt;
+  return folded->constant()->own();
+}
+
+Bytes like_prefix(BytesView pattern) {
+  Bytes prefix;
+  for (size_t i = 0; i < pattern.size() && prefix.size() < kLikePrefixBytesMax; ++i) {
+    if (pattern[i] == '%' || pattern[i] == '_') break;
+    if (pattern[i] == '\\' && ++i == pattern.size()) break;
+    prefix += pattern[i];
+  }
+  return prefix;
+}
+
 std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t relation,
                                                 const TableDescriptor& table,
-                                                const std::function<bool(const Expr&)>& usable) {
+                                                const std::function<bool(const Expr&)>& usable,
+                                                bool spans) {
   const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
     const Expr& c = *strip(&e);
     if (c.kind != ExprKind::kColumn || c.levels_up != 0 || c.relation != relation ||
@@ -194,12 +268,12 @@ std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t r
       return std::nullopt;
     return c.index;
   };
-  return key_condition(conjunct, key_of, usable);
+  return key_condition(conjunct, key_of, usable, spans);
 }
 
 std::optional<ColumnCondition> key_condition(
     const Expr& conjunct, const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
-    const std::function<bool(const Expr&)>& usable) {
+    const std::function<bool(const Expr&)>& usable, bool spans) {
   ColumnCondition c;
   c.conjunct = &conjunct;
   const auto column_of = [&](const Expr& e) -> const Expr* {
@@ -243,7 +317,24 @@ std::optional<ColumnCondition> key_condition(
     c.array = &array;
     c.kind = ComparisonKind::kEqual;
   }
+  if (spans && conjunct.kind == ExprKind::kIsNull &&
+      !is_row_type(stored_as(conjunct.args[0]->type.oid))) {
+    column = column_of(*conjunct.args[0]);
+    c.is_null = true;
+  }
+  if (spans && conjunct.kind == ExprKind::kCall && conjunct.op != nullptr &&
+      conjunct.op->comparison == ComparisonKind::kLike && conjunct.op->left == oid::kText &&
+      usable(*conjunct.args[1])) {
+    c.kind = ComparisonKind::kLike;
+    c.value = conjunct.args[1].get();
+    const std::optional<Datum> pattern = constant_value(*c.value);
+    if (!pattern) c.share = kUnknownPatternShare;
+    if (!pattern || !like_prefix(pattern->as_bytes()).empty())
+      column = column_of(*conjunct.args[0]);
+  }
   if (column == nullptr) return std::nullopt;
+  if (c.is_lower() || c.is_upper()) c.share = kOtherShare;
+  if (c.is_list()) c.share = kEqualShare * std::min(5.0, c.list_size());
   return c;
 }
 
@@ -273,7 +364,7 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
         return expression_column(i, k);
       };
       for (const Expr* e : conjuncts)
-        if (auto c = key_condition(*e, key_of, usable)) out.conditions.push_back(*c);
+        if (auto c = key_condition(*e, key_of, usable, true)) out.conditions.push_back(*c);
     }
     out.decisive_params.merge(assumed);
   }
@@ -287,7 +378,9 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
     if (table.indexes[i].state != SchemaState::kPublic) continue;
     if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
     AccessPath path = path_over(table, codec, i, table_rows, conditions, wish);
-    if (path.cost < best.cost) best = std::move(path);
+    // One row for certain is better than one by an estimate.
+    if (std::pair(!path.unique, path.cost) < std::pair(!best.unique, best.cost))
+      best = std::move(path);
   }
   return best;
 }

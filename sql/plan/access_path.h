@@ -5,6 +5,9 @@
 
 namespace quorate::sql {
 
+// The share of rows that a condition lets through, where nothing is known.
+inline constexpr double kEqualShare = 0.02, kOtherShare = 0.3;
+
 // A condition on one column: `column op value`, where the value does not depend on the table's own
 // row.
 struct ColumnCondition {
@@ -15,7 +18,29 @@ struct ColumnCondition {
   std::vector<const Expr*> list;  // IN (...): each alternative
   const Expr* array = nullptr;    // = ANY (array)
   bool is_list() const { return !list.empty() || array != nullptr; }
+  bool is_null = false;  // IS NULL
+  bool is_lower() const {
+    return kind == ComparisonKind::kGreater || kind == ComparisonKind::kGreaterEqual;
+  }
+  bool is_upper() const {
+    return kind == ComparisonKind::kLess || kind == ComparisonKind::kLessEqual;
+  }
+  double list_size() const;
+
+  double share = kEqualShare;  // of the table's rows that satisfy it
+  // kAverage: from statistics, but the value is not known yet.
+  enum class Basis : uint8_t { kGuess, kAverage, kValue } basis = Basis::kGuess;
+  double not_null_share = 1, closed_share = kEqualShare;  // for share_between()
 };
+
+// The share of rows between a lower and an upper bound of one column.
+double share_between(const ColumnCondition& a, const ColumnCondition& b);
+// The column of the query itself that `e` is, apart from relabelling; or null.
+const Expr* plain_column(const Expr& e);
+bool is_equality(const Expr& e);
+std::optional<Datum> constant_value(const Expr& e);
+// What every match of a LIKE pattern begins with.
+Bytes like_prefix(BytesView pattern);
 
 // Stands for key `key` of an index, an expression, where a column's position is expected.
 inline uint32_t expression_column(size_t index, size_t key) {
@@ -35,13 +60,16 @@ struct PathWish {
   std::vector<uint32_t> used;  // positions in the codec's row that must be given
   bool whole_rows = false;     // the primary entry is needed whatever the index covers
   std::set<size_t> implied;    // partial indexes that have all the wanted rows
+  bool spans = false;          // AccessPath::spans may be used
+  bool avoids_full_scan = false;
 };
 
 struct AccessPath {
   size_t index = 0;
   std::vector<const ColumnCondition*> equal;  // one an index column of the prefix
   const ColumnCondition* in_list =
-      nullptr;  // on the column after `equal`, making several whole keys
+      nullptr;                             // on the column after `equal`, making several whole keys
+  const ColumnCondition* spans = nullptr;  // on that column: another list, LIKE or IS NULL
   const ColumnCondition* lower = nullptr;
   const ColumnCondition* upper = nullptr;
   bool unique = false;   // at most one row
@@ -49,18 +77,21 @@ struct AccessPath {
   bool reverse = false;
   bool covered = false;
   double rows = 0, cost = 0;
+  std::vector<const ColumnCondition*> conditions() const;  // all of the above
 };
 
 // Reads `conjunct` as a condition on a column of `relation`; nullopt where it is none. `usable`
-// tells whether an expression can be computed before the table's row is known.
+// tells whether an expression can be computed before the table's row is known. With `spans`, LIKE
+// and IS NULL count too.
 std::optional<ColumnCondition> column_condition(const Expr& conjunct, uint32_t relation,
                                                 const TableDescriptor& table,
-                                                const std::function<bool(const Expr&)>& usable);
+                                                const std::function<bool(const Expr&)>& usable,
+                                                bool spans = false);
 
 // The same for any key of an index: `key_of` gives the number of the one that an expression is.
 std::optional<ColumnCondition> key_condition(
     const Expr& conjunct, const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
-    const std::function<bool(const Expr&)>& usable);
+    const std::function<bool(const Expr&)>& usable, bool spans = false);
 
 // What a query's conditions mean for the partial and expression indexes of a table.
 struct IndexMatches {

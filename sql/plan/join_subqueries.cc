@@ -1,6 +1,7 @@
 // Sub-queries in conditions and expressions as joins: see rewrite.h.
 #include "sql/analyze/query_walk.h"
 #include "sql/plan/access_path.h"
+#include "sql/plan/planner.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/scope.h"
 
@@ -77,7 +78,8 @@ Sublink sublink_of(ExprPtr& condition) {
 
 // Makes the condition, which stands above `from`, a semi or anti join of `from`. `more` gets what
 // the sub-query says about rows of `from` alone.
-bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprPtr>* more) {
+bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprPtr>* more,
+                  bool planted = false) {
   const Sublink link = sublink_of(condition);
   if (link.e == nullptr) return false;
   Query& inner = *link.e->subquery;
@@ -96,6 +98,7 @@ bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprP
     unknown = unknown || (link.negated && !(never_null(q, *left) && never_null(inner, right)));
     linked.merge(relations_at(left, 0));
   }
+  if (planted) unknown = false;
   std::vector<ExprPtr> conditions = take_conditions(inner);
   bool correlated = false;
   for (ExprPtr& c : conditions) {
@@ -377,13 +380,13 @@ void name_rows(const Query& q, ExprPtr& condition) {
 
 }  // namespace
 
-void join_subqueries(Query& q) {
+void join_subqueries(Query& q, const PlanContext& context) {
   join_sublinks(q, q.from);
   std::vector<ExprPtr> rest;
   std::vector<ExprPtr> conditions = take_conjuncts(q.where);
   for (size_t i = 0; i < conditions.size(); ++i) {
     ExprPtr c = std::move(conditions[i]);
-    if (join_sublink(q, q.from, c, &conditions)) continue;
+    if (join_sublink(q, q.from, c, &conditions, context.not_in_ignores_null)) continue;
     name_rows(q, c);
     rest.push_back(std::move(c));
   }

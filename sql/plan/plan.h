@@ -40,6 +40,7 @@ enum class NodeKind : uint8_t {
   kAggregate,   // by hash; without groups: exactly one row
   kNestedLoop,  // inner side once for each outer row, which it sees one level out
   kHashJoin,    // the right side is the table
+  kMergeJoin,   // both sides ascend by one key; a left row has at most one match that counts
   kLookupJoin,  // the right side's rows by whole keys computed from many left rows at a time
   kSetOperation,
   kApply,           // appends the values of correlated sub-queries to each row
@@ -74,6 +75,14 @@ struct IndexRange {
   std::vector<CompiledExpr> equal;  // null never matches
   std::optional<KeyBound> lower, upper;
   bool next_not_null = false;  // the column after `equal` is not null (col > x implies it)
+  // In place of bounds, that column is null, one of some values, or begins as a LIKE pattern does.
+  bool next_null = false;
+  std::vector<CompiledExpr> any_of;
+  CompiledExpr any_of_array, pattern;
+  bool optional = false;  // if the pattern has no prefix, the table is read instead
+  bool is_plain() const {
+    return !next_null && any_of.empty() && !any_of_array.valid() && !pattern.valid();
+  }
 };
 
 struct SortKey {
@@ -214,9 +223,10 @@ struct PlanNode {
   uint32_t width = 0;
   std::vector<Type> types;  // of the row
   std::vector<PlanPtr> children;
-  double rows = 1;                 // estimate
-  std::string label;               // alias of the relation, for EXPLAIN
-  std::vector<std::string> notes;  // further lines of EXPLAIN: "Filter: (a > 1)"
+  double rows = 1;                    // estimate
+  double startup_cost = 0, cost = 0;  // until the first row and the last: see cost.h
+  std::string label;                  // alias of the relation, for EXPLAIN
+  std::vector<std::string> notes;     // further lines of EXPLAIN: "Filter: (a > 1)"
 
   std::vector<CompiledExpr> exprs;  // kResult, kProject
   CompiledExpr filter;              // applied to what the node itself makes
@@ -283,7 +293,7 @@ struct PlanNode {
   // joins
   JoinKind join = JoinKind::kInner;
   CompiledExpr condition;                           // over left row + right row
-  std::vector<CompiledExpr> left_keys, right_keys;  // kHashJoin
+  std::vector<CompiledExpr> left_keys, right_keys;  // kHashJoin, kMergeJoin
   std::vector<Type> key_types;
 
   SetOperation set_operation = SetOperation::kNone;
@@ -362,8 +372,11 @@ struct Plan {
   bool calls_routines = false;  // which may write, even if it is read_only
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
-  // Parameters that, as constants, might let a partial or expression index be used.
+  // Parameters that, as constants, might let another index be used.
   std::set<uint32_t> decisive_params;
+  // Those for which statistics could only give an average.
+  std::set<uint32_t> estimated_params;
+  bool costly = false;  // planning it again costs little beside running it
 };
 using PlanRef = std::shared_ptr<const Plan>;
 

@@ -1,14 +1,27 @@
-#include <cmath>
-
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
 
-// A small table may grow, and the plan be used again then.
-constexpr double kLeastRows = 1000;
+// Whether `e` has one value for a row of these relations, without running a sub-query.
+bool QueryPlanner::depends_only_on(const Expr& e, const std::vector<uint32_t>& relations) const {
+  bool ok = !runs_subquery(e);
+  walk(e, [&](const Expr& x) {
+    if (x.kind == ExprKind::kColumn && x.levels_up == 0)
+      ok = ok && std::ranges::binary_search(relations, x.relation);
+    if (x.kind == ExprKind::kCall && x.function != nullptr)
+      ok = ok && x.function->volatility != Volatility::kVolatile;
+  });
+  return ok;
+}
 
-double QueryPlanner::table_rows(const TableDescriptor& table) const {
-  return state_.context.rows ? std::max(kLeastRows, state_.context.rows(table)) : kLeastRows;
+void QueryPlanner::add_note(std::string_view name, const std::vector<const Expr*>& conjuncts,
+                            PlanNode* node) const {
+  if (conjuncts.empty()) return;
+  std::string text;
+  for (const Expr* e : conjuncts)
+    text += (text.empty() ? "" : " AND ") + describe(query_, *e, parents_);
+  node->notes.push_back(std::string(name) + ": " +
+                        (conjuncts.size() > 1 ? "(" + text + ")" : text));
 }
 
 // Whether everything that `e` needs stands in `available` or further out.
@@ -30,156 +43,16 @@ Result<Planned> QueryPlanner::add_filter(Planned input, const std::vector<const 
   if (conjuncts.empty()) return input;
   RETURN_IF_ERROR(add_system_keys(&input, conjuncts));
   RETURN_IF_ERROR(plan_subqueries(conjuncts, &input));
-  auto node = make_node(NodeKind::kFilter);
-  std::vector<CompiledExpr> conditions;
-  node->width = input.node->width;
-  node->types = input.node->types;
-  node->rows =
-      std::max(1.0, input.node->rows * std::pow(0.3, static_cast<double>(conjuncts.size())));
-  std::string note;
+  input.node = node_above(NodeKind::kFilter, std::move(input.node));
+  PlanNode& node = *input.node;
+  node.rows = std::max(1.0, node.rows * estimator_.share(conjuncts, given_));
   for (const Expr* e : conjuncts) {
-    note += (note.empty() ? "" : " AND ") + describe(query_, *e);
-    ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, node.get()));
+    ASSIGN_OR_RETURN(const bool listed, add_system_key_list(*e, input.layout, &node));
     if (listed) continue;
-    ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, input.layout));
-    conditions.push_back(std::move(c));
+    ASSIGN_OR_RETURN(node.exprs.emplace_back(), compile(*e, input.layout));  // all must hold
   }
-  node->exprs = std::move(conditions);  // all must hold
-  node->notes.push_back("Filter: " + note);
-  node->children.push_back(std::move(input.node));
-  input.node = std::move(node);
+  add_note("Filter", conjuncts, &node);
   return input;
-}
-
-Result<Planned> QueryPlanner::plan_table(uint32_t relation,
-                                         const std::vector<const Expr*>& conjuncts,
-                                         const PathWish& base_wish,
-                                         std::vector<const Expr*>* left_over) {
-  const Relation& r = leaf_ != nullptr ? *leaf_ : query_.relations[relation];
-  if (r.table->partition_key) return plan_partitions(relation, conjuncts, base_wish, left_over);
-  auto codec = state_.context.codec(r.table);
-  Planned out;
-  PathWish wish = base_wish;
-  const bool locked = relation == lock_relation_;
-  if (locked) {
-    for (uint32_t i = 0; i < r.table->columns.size(); ++i) wish.used.push_back(i);
-    if (r.table->hidden_rowid) wish.used.push_back(static_cast<uint32_t>(r.table->columns.size()));
-    wish.whole_rows = true;
-  } else {
-    for (uint32_t c : used_columns_[relation]) wish.used.push_back(c);
-  }
-  std::vector<ColumnCondition> conditions;
-  for (const Expr* e : conjuncts) {
-    auto c = column_condition(*e, relation, *r.table,
-                              [&](const Expr& v) { return computable(v, nullptr, outer_); });
-    if (c) conditions.push_back(*c);
-  }
-  AccessPath path = choose_path(*r.table, *codec, table_rows(*r.table), conditions, wish);
-  if (!path.unique && std::ranges::any_of(r.table->indexes, &IndexDescriptor::has_expressions)) {
-    const auto usable = [&](const Expr& v) { return computable(v, nullptr, outer_); };
-    ASSIGN_OR_RETURN(IndexMatches found,
-                     match_indexes(r.table, relation, conjuncts, usable, state_.context.catalog));
-    conditions.insert(conditions.end(), found.conditions.begin(), found.conditions.end());
-    wish.implied = std::move(found.implied);
-    state_.decisive_params.merge(found.decisive_params);
-    path = choose_path(*r.table, *codec, table_rows(*r.table), conditions, wish);
-  }
-  const ExprScope key_scope = scope(nullptr, outer_);
-  auto node = make_node(NodeKind::kTableScan);
-  node->table = r.table;
-  node->codec = codec;
-  node->label = r.alias;
-  node->columns = wish.used;
-  node->covered = path.covered;
-  node->reverse = path.reverse;
-  node->rows = path.rows;
-  node->range.index = path.index;
-  std::set<const Expr*> done;
-  std::string note;
-  const auto take = [&](const ColumnCondition& c) {
-    done.insert(c.conjunct);
-    note += (note.empty() ? "" : " AND ") + describe(query_, *c.conjunct);
-  };
-  for (const ColumnCondition* c : path.equal) {
-    ASSIGN_OR_RETURN(CompiledExpr v, key_scope.compile(*c->value));
-    node->range.equal.push_back(std::move(v));
-    take(*c);
-  }
-  if (path.unique || path.in_list != nullptr) {
-    node->kind = NodeKind::kPointGet;
-    if (path.in_list == nullptr) {
-      node->keys.push_back(node->range.equal);
-    } else {
-      take(*path.in_list);
-      if (path.in_list->array != nullptr) {
-        node->keys.push_back(node->range.equal);
-        ASSIGN_OR_RETURN(node->key_array, key_scope.compile(*path.in_list->array));
-      }
-      for (const Expr* e : path.in_list->list) {
-        std::vector<CompiledExpr> key = node->range.equal;
-        ASSIGN_OR_RETURN(CompiledExpr v, key_scope.compile(*e));
-        key.push_back(std::move(v));
-        node->keys.push_back(std::move(key));
-      }
-    }
-  } else {
-    for (const auto* bound : {path.lower, path.upper}) {
-      if (bound == nullptr) continue;
-      ASSIGN_OR_RETURN(CompiledExpr v, key_scope.compile(*bound->value));
-      KeyBound b{std::move(v), bound->kind == ComparisonKind::kGreaterEqual ||
-                                   bound->kind == ComparisonKind::kLessEqual};
-      (bound == path.lower ? node->range.lower : node->range.upper) = std::move(b);
-      node->range.next_not_null = true;
-      take(*bound);
-    }
-  }
-  if (!note.empty()) node->notes.push_back("Index Cond: " + note);
-  order_given_ = path.ordered;
-  for (uint32_t i = 0; i < wish.used.size(); ++i) {
-    const uint32_t c = wish.used[i];
-    out.layout.add_column(relation, c, i);
-    node->types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
-                                                      : Type{oid::kInt8, -1});
-  }
-  node->width = static_cast<uint32_t>(wish.used.size());
-  for (uint32_t c : wish.used) {
-    if (node->used == range::kAllColumns) node->used = 0;
-    node->used |= range::column_bit(c);
-  }
-  for (const ColumnCondition& c : conditions) node->used |= range::column_bit(c.column);
-  if (wish.used.empty() && conditions.empty()) node->used = range::kAllColumns;
-  if (locked) {
-    node->with_version = true;
-    node->types.push_back({oid::kInt8, -1});
-    ++node->width;
-    node->used = range::kAllColumns;
-  }
-  out.node = std::move(node);
-  // What the key does not decide is filtered here where it can be: cheap columns first.
-  std::vector<CompiledExpr> filters;
-  std::string filter_note;
-  const ExprScope row_scope = scope(&out.layout, outer_);
-  for (const Expr* e : conjuncts) {
-    if (done.contains(e)) continue;
-    if (runs_subquery(*e) || !computable(*e, &out.layout, outer_)) {
-      left_over->push_back(e);
-      continue;
-    }
-    ASSIGN_OR_RETURN(CompiledExpr c, row_scope.compile(*e));
-    filters.push_back(std::move(c));
-    filter_note += (filter_note.empty() ? "" : " AND ") + describe(query_, *e);
-  }
-  if (!filters.empty()) {
-    auto filter = make_node(NodeKind::kFilter);
-    filter->width = out.node->width;
-    filter->types = out.node->types;
-    filter->rows = std::max(1.0, out.node->rows * 0.3);
-    filter->exprs = std::move(filters);
-    filter->notes.push_back("Filter: " + filter_note);
-    filter->children.push_back(std::move(out.node));
-    out.node = std::move(filter);
-  }
-  return out;
 }
 
 // Rows of expressions; with sub-queries that must be run anew for a row, each row is a query of its
@@ -335,7 +208,7 @@ Result<QueryPlanner::Item> QueryPlanner::make_item(uint32_t relation) {
   item.relations = {relation};
   if (r.kind == Relation::Kind::kTable) {
     item.relation = relation;
-    item.rows = table_rows(*r.table);
+    item.rows = estimator_.rows(relation);
     return item;
   }
   // What refers to relations beside it waits until these are there.
@@ -440,6 +313,7 @@ Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
       ASSIGN_OR_RETURN(right.planned, join_items(std::move(other)));
       right.rows = right.planned.node->rows;
     }
+    right.keeps_order = ordered;
     ASSIGN_OR_RETURN(out.planned, join(std::move(left), std::move(right), kind, conditions));
   }
   where_ = std::move(where);

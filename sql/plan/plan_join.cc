@@ -1,4 +1,4 @@
-// Which relation comes next, and how it is joined.
+// The nodes of joins.
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -6,52 +6,99 @@ namespace {
 
 bool gives_left_only(JoinKind kind) { return kind == JoinKind::kSemi || kind == JoinKind::kAnti; }
 
-}  // namespace
-
-// How many rows of the item the conditions leave, given the rows of `have`. *by_key: an index finds
-// them.
-double QueryPlanner::path_rows(const Item& item, const std::vector<const Expr*>& conjuncts,
-                               const Layout* have, bool* by_key) const {
-  *by_key = false;
-  if (!item.relation || !item.needs.empty()) return item.rows;
-  const Relation& r = query_.relations[*item.relation];
-  Scope probe{&query_, have, outer_};
-  std::vector<ColumnCondition> conditions;
-  for (const Expr* e : conjuncts) {
-    auto c = column_condition(*e, *item.relation, *r.table, [&](const Expr& v) {
-      return computable(v, nullptr, have != nullptr ? &probe : outer_);
-    });
-    if (c) conditions.push_back(*c);
-  }
-  PathWish wish;
-  wish.whole_rows = true;
-  auto codec = state_.context.codec(r.table);
-  AccessPath path = choose_path(*r.table, *codec, table_rows(*r.table), conditions, wish);
-  *by_key = !path.equal.empty() || path.in_list != nullptr;
-  return path.rows;
+bool is_hashable(const Expr& e) {
+  return is_equality(e) && hashes_alike(e.args[0]->type, e.args[1]->type) &&
+         hash_fn(e.args[0]->type.oid) != nullptr;
 }
 
-// Greedy: the cheapest first, then whatever can be looked up by key, then whatever has an equality,
-// smallest first. Semi and anti joins take rows away: they come as soon as what they ask for is
-// there.
+// The column by which a node's rows ascend, apart from nulls.
+struct Ascending {
+  uint32_t slot = 0;
+  bool unique = false;
+};
+
+std::optional<Ascending> ascending_column(const PlanNode& n) {
+  if (n.kind == NodeKind::kFilter || n.kind == NodeKind::kLookupJoin ||
+      n.kind == NodeKind::kMergeJoin)
+    return ascending_column(*n.children[0]);
+  if (n.kind != NodeKind::kTableScan || !n.covered) return std::nullopt;
+  const IndexDescriptor& index = n.table->indexes[n.range.index];
+  const size_t at = n.range.equal.size();
+  if (at >= index.columns.size() || index.columns[at].descending != n.reverse) return std::nullopt;
+  for (uint32_t slot = 0; slot < n.columns.size(); ++slot) {
+    const uint32_t c = n.columns[slot];
+    if (c < n.table->columns.size() && n.table->columns[c].id == index.columns[at].column)
+      return Ascending{slot, index.unique && at + 1 == index.columns.size()};
+  }
+  return std::nullopt;
+}
+
+// The column that `e` equates with the one by which `side` ascends; or null.
+const Expr* merge_partner(const Planned& side, const Expr& e) {
+  const std::optional<Ascending> order = ascending_column(*side.node);
+  for (size_t i = 0; i < 2 && order && is_hashable(e); ++i) {
+    const Expr* c = plain_column(*e.args[i]);
+    if (c != nullptr && side.layout.column(c->relation, c->index) == order->slot)
+      return plain_column(*e.args[1 - i]);
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+std::vector<uint32_t> QueryPlanner::relations_with(const Layout& layout) const {
+  std::vector<uint32_t> relations;
+  for (const auto& [column, slot] : layout.columns()) relations.push_back(column.first);
+  return merged(std::move(relations), given_);
+}
+
+// A semi join by equalities is an inner join with the distinct keys of its inner side, which may
+// then come first. False: that is not possible, or does not pay.
+Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts) {
+  const std::optional<uint32_t> relation = node.right->relation;
+  if (node.join != JoinKind::kSemi || !relation ||
+      query_.relations[*relation].kind != Relation::Kind::kTable)
+    return false;
+  std::vector<const Expr*> conditions, own, links, keys, left_over;
+  split_conjuncts(node.condition.get(), &conditions);
+  for (const Expr* e : conditions)
+    (subset(relations_of(*e), {*relation}) ? own : links).push_back(e);
+  for (const Expr* e : links) {
+    for (size_t i = 0; i < 2 && is_hashable(*e); ++i) {
+      const Expr* c = plain_column(*e->args[i]);
+      if (c != nullptr && c->relation == relation &&
+          !subset({*relation}, relations_of(*e->args[1 - i])))
+        keys.push_back(c);
+    }
+  }
+  if (keys.empty() || keys.size() != links.size()) return false;
+  ASSIGN_OR_RETURN(Item item, make_item(*relation));
+  ASSIGN_OR_RETURN(const bool pays, inner_side_leads(*parts, item, conditions));
+  if (!pays) return false;
+  Planned& p = item.planned;
+  ASSIGN_OR_RETURN(p, plan_table(*relation, own, PathWish(), &left_over));
+  ASSIGN_OR_RETURN(p, add_filter(std::move(p), left_over));
+  p.node = node_above(NodeKind::kDistinct, std::move(p.node));
+  for (const Expr* key : keys) {
+    p.node->distinct_slots.push_back(*p.layout.column(*relation, key->index));
+    p.node->distinct_types.push_back(key->type);
+  }
+  item.relation.reset();
+  item.rows = p.node->rows;
+  parts->items.push_back(std::move(item));
+  parts->conjuncts.insert(parts->conjuncts.end(), links.begin(), links.end());
+  return true;
+}
+
+// Semi and anti joins take rows away: they come as soon as what they ask for is there.
 Result<Planned> QueryPlanner::join_items(FromParts parts) {
   std::vector<Item>& items = parts.items;
   std::vector<const Expr*>& conjuncts = parts.conjuncts;
-  const auto ready = [&](const Item& item, const std::vector<uint32_t>& have) {
-    return item.needs.empty() || subset(item.needs, merged(have, given_));
-  };
-  size_t first = 0;
-  double fewest = -1;
-  for (size_t i = 0; i < items.size(); ++i) {
-    bool by_key = false;
-    if (!ready(items[i], {})) continue;
-    double rows = path_rows(items[i], conjuncts, nullptr, &by_key);
-    if (fewest < 0 || rows < fewest) {
-      fewest = rows;
-      first = i;
-    }
+  for (const FromNode* node : std::exchange(parts.reductions, {})) {
+    ASSIGN_OR_RETURN(const bool joined, semi_as_inner(*node, &parts));
+    if (!joined) parts.reductions.push_back(node);
   }
-  if (fewest < 0) return unimplemented("a LATERAL reference to a relation outside its outer join");
+  ASSIGN_OR_RETURN(const JoinOrder order, choose_order(parts));
   const auto take_for = [&](const std::vector<uint32_t>& have) {
     const std::vector<uint32_t> known = merged(have, given_);
     std::vector<const Expr*> mine, rest;
@@ -61,15 +108,13 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     conjuncts = rest;
     return mine;
   };
-  Item start = std::move(items[first]);
-  items.erase(items.begin() + static_cast<std::ptrdiff_t>(first));
-  const bool alone = items.empty();
+  Item start = std::move(items[order.items[0]]);
   Planned current;
   std::vector<uint32_t> have = start.relations;
   std::vector<const Expr*> mine = take_for(have);
-  if (start.relation && start.needs.empty()) {
+  if (start.is_table()) {
     std::vector<const Expr*> left_over;
-    const bool wished = alone && wish_relation_ == start.relation;
+    const bool wished = order.ordered && wish_relation_ == start.relation;
     ASSIGN_OR_RETURN(current,
                      plan_table(*start.relation, mine, wished ? wish_ : PathWish(), &left_over));
     if (!wished) order_given_ = false;
@@ -84,7 +129,7 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
     ASSIGN_OR_RETURN(current, add_filter(std::move(current), mine));
   }
   // All of them keep the order of the rows that come from the left.
-  bool ordered = order_given_ && alone;
+  const bool ordered = order_given_ && order.ordered;
   const auto reduce_by_ready = [&]() -> Status {
     std::vector<const FromNode*> later;
     for (const FromNode* node : parts.reductions) {
@@ -99,36 +144,15 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
         later.push_back(node);
         continue;
       }
-      ASSIGN_OR_RETURN(current, reduce(std::move(current), *node));
+      ASSIGN_OR_RETURN(current, reduce(std::move(current), *node, ordered));
     }
     parts.reductions = std::move(later);
     return Status();
   };
   RETURN_IF_ERROR(reduce_by_ready());
-  while (!items.empty()) {
-    size_t best = items.size();
-    double best_cost = 0;
-    for (size_t i = 0; i < items.size(); ++i) {
-      if (!ready(items[i], have)) continue;
-      bool by_key = false;
-      double rows = path_rows(items[i], conjuncts, &current.layout, &by_key);
-      bool linked = false;
-      const std::vector<uint32_t> with = merged(have, items[i].relations);
-      for (const Expr* e : conjuncts) {
-        auto needs = relations_of(*e);
-        linked = linked || (subset(needs, with) && !subset(needs, have) &&
-                            !subset(needs, items[i].relations));
-      }
-      double cost = by_key ? rows : linked ? items[i].rows + 100 : (items[i].rows + 100) * 1000;
-      if (best == items.size() || cost < best_cost) {
-        best = i;
-        best_cost = cost;
-      }
-    }
-    if (best == items.size())
-      return internal_error("a lateral relation refers to one that is never joined");
-    Item next = std::move(items[best]);
-    items.erase(items.begin() + static_cast<std::ptrdiff_t>(best));
+  for (size_t i = 1; i < items.size(); ++i) {
+    Item next = std::move(items[order.items[i]]);
+    next.keeps_order = order.ordered;
     have = merged(have, next.relations);
     mine = take_for(have);
     ASSIGN_OR_RETURN(current, join(std::move(current), std::move(next), JoinKind::kInner, mine));
@@ -143,33 +167,25 @@ Result<Planned> QueryPlanner::join_items(FromParts parts) {
 Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKind kind,
                                        const std::vector<const Expr*>& conditions) {
   const Relation& r = query_.relations[relation];
-  std::vector<ColumnCondition> found;
-  for (const Expr* e : conditions) {
-    auto c = column_condition(*e, relation, *r.table,
-                              [&](const Expr& v) { return computable(v, &left->layout, outer_); });
-    if (c) found.push_back(*c);
-  }
-  PathWish wish;
-  wish.whole_rows = true;
-  auto codec = state_.context.codec(r.table);
-  AccessPath path = choose_path(*r.table, *codec, table_rows(*r.table), found, wish);
+  ASSIGN_OR_RETURN(const TablePath found,
+                   best_path(relation, conditions, relations_with(left->layout)));
+  const AccessPath& path = found.path;
   if (!path.unique || relation == lock_relation_ || r.table->partition_key) return false;
   auto node = make_node(NodeKind::kLookupJoin);
   node->join = kind;
   node->table = r.table;
-  node->codec = codec;
+  node->codec = state_.context.codec(r.table);
   node->label = r.alias;
   node->range.index = path.index;
   node->keys.emplace_back();
-  std::set<const Expr*> done;
-  std::string note;
+  std::vector<const Expr*> keyed, rest = conditions;
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(CompiledExpr v, compile(*c->value, left->layout));
     node->keys[0].push_back(std::move(v));
-    done.insert(c->conjunct);
-    note += (note.empty() ? "" : " AND ") + describe(query_, *c->conjunct);
+    keyed.push_back(c->conjunct);
+    std::erase(rest, c->conjunct);
   }
-  node->notes.push_back("Index Cond: " + note);
+  add_note("Index Cond", keyed, node.get());
   const uint32_t base = left->node->width;
   Layout both = left->layout;
   std::vector<Type> types = left->node->types;
@@ -181,17 +197,13 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
     node->used |= range::column_bit(c);
   }
   if (node->used == 0) node->used = range::kAllColumns;
-  std::vector<const Expr*> rest;
-  for (const Expr* e : conditions) {
-    if (!done.contains(e)) rest.push_back(e);
-  }
   const std::vector<const Expr*> above =
       kind == JoinKind::kInner ? std::exchange(rest, {}) : std::vector<const Expr*>();
   for (const Expr* e : rest) {
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, both));
     node->exprs.push_back(std::move(c));
-    node->notes.push_back("Join Filter: " + describe(query_, *e));
   }
+  add_note("Join Filter", rest, node.get());
   node->rows = left->node->rows;
   if (gives_left_only(kind)) {
     node->types = left->node->types;
@@ -206,19 +218,48 @@ Result<bool> QueryPlanner::lookup_join(Planned* left, uint32_t relation, JoinKin
   return true;
 }
 
+// Whether both ascend by the sides of the first condition, and one right row a key is enough.
+bool QueryPlanner::can_merge(const Planned& left, const Planned& right, JoinKind kind,
+                             const std::vector<const Expr*>& conditions) const {
+  return state_.context.merge_joins && kind != JoinKind::kFull && !conditions.empty() &&
+         merge_partner(left, *conditions[0]) != nullptr &&
+         merge_partner(right, *conditions[0]) != nullptr &&
+         (ascending_column(*right.node)->unique ||
+          (gives_left_only(kind) && conditions.size() == 1));
+}
+
+// The order in which to read a table for a merge with `left`, if that costs nothing.
+Result<PathWish> QueryPlanner::merge_wish(const Planned& left, uint32_t relation,
+                                          const std::vector<const Expr*>& own,
+                                          const std::vector<const Expr*>& links) const {
+  const Expr* key = links.empty() ? nullptr : merge_partner(left, *links[0]);
+  if (key == nullptr || key->relation != relation) return PathWish();
+  PathWish wish;
+  wish.order.push_back({key->index, false, false});
+  ASSIGN_OR_RETURN(const TablePath any, best_path(relation, own, given_));
+  ASSIGN_OR_RETURN(const TablePath sorted, best_path(relation, own, given_, wish));
+  return sorted.path.cost <= any.path.cost ? wish : PathWish();
+}
+
+// By a merge where that is possible.
 // Without an equality (or where hash joins are switched off) each left row meets all right ones.
 Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind kind,
                                         const std::vector<const Expr*>& conditions) {
-  auto node = make_node(NodeKind::kHashJoin);
-  std::vector<const Expr*> rest;
-  std::string note;
-  for (const Expr* e : conditions) {
+  const bool merges = can_merge(left, right, kind, conditions);
+  auto node = make_node(merges ? NodeKind::kMergeJoin : NodeKind::kHashJoin);
+  std::vector<const Expr*> keys, rest;
+  if (merges) {
+    keys.push_back(conditions[0]);
+    const Type type = node->key_types.emplace_back(keys[0]->args[0]->type);
+    ASSIGN_OR_RETURN(node->left_keys.emplace_back(),
+                     slot_expr(ascending_column(*left.node)->slot, type));
+    ASSIGN_OR_RETURN(node->right_keys.emplace_back(),
+                     slot_expr(ascending_column(*right.node)->slot, type));
+  }
+  for (const Expr* e : std::span(conditions).subspan(keys.size())) {
     bool keyed = false;
-    const bool equality = state_.context.hash_joins && e->kind == ExprKind::kCall &&
-                          e->op != nullptr && e->args.size() == 2 &&
-                          e->op->comparison == ComparisonKind::kEqual && !runs_subquery(*e) &&
-                          hashes_alike(e->args[0]->type, e->args[1]->type) &&
-                          hash_fn(e->args[0]->type.oid) != nullptr;
+    const bool equality =
+        !merges && state_.context.hash_joins && is_hashable(*e) && !runs_subquery(*e);
     for (int side = 0; side < 2 && equality && !keyed; ++side) {
       const Expr &a = *e->args[side], &b = *e->args[1 - side];
       if (!computable(a, &left.layout, outer_) || !computable(b, &right.layout, outer_) ||
@@ -230,15 +271,13 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
       node->left_keys.push_back(std::move(l));
       node->right_keys.push_back(std::move(r));
       node->key_types.push_back(a.type);
-      note += (note.empty() ? "" : " AND ") + describe(query_, *e);
       keyed = true;
     }
-    if (!keyed) rest.push_back(e);
+    (keyed ? keys : rest).push_back(e);
   }
-  if (!note.empty()) node->notes.push_back("Hash Cond: " + note);
+  add_note(merges ? "Merge Cond" : "Hash Cond", keys, node.get());
   node->join = kind;
-  node->rows = node->left_keys.empty() ? left.node->rows * right.node->rows
-                                       : std::max(left.node->rows, right.node->rows);
+  node->rows = left.node->rows * right.node->rows * estimator_.share(keys, given_);
   Planned out;
   out.layout = left.layout;
   out.layout.append(right.layout, left.node->width);
@@ -248,8 +287,8 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
     if (runs_subquery(*e)) return unimplemented("a sub-query in this outer join's condition");
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*e, out.layout));
     node->exprs.push_back(std::move(c));
-    node->notes.push_back("Join Filter: " + describe(query_, *e));
   }
+  add_note("Join Filter", rest, node.get());
   node->types = left.node->types;
   if (gives_left_only(kind)) {
     out.layout = std::move(left.layout);
@@ -267,12 +306,8 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
 // The right side runs anew for each left row, which `plan_right` finds one level out.
 Result<Planned> QueryPlanner::nested_loop(Planned left, JoinKind kind,
                                           const std::function<Result<Planned>()>& plan_right) {
-  std::vector<uint32_t> relations;
-  for (const auto& [column, slot] : left.layout.columns()) {
-    if (relations.empty() || relations.back() != column.first) relations.push_back(column.first);
-  }
   const Scope row{&query_, &left.layout, outer_};
-  const std::vector<uint32_t> given = std::exchange(given_, merged(given_, relations));
+  const std::vector<uint32_t> given = std::exchange(given_, relations_with(left.layout));
   outer_ = &row;
   Result<Planned> right = plan_right();
   outer_ = row.outer;
@@ -297,92 +332,104 @@ Result<Planned> QueryPlanner::nested_loop(Planned left, JoinKind kind,
   return out;
 }
 
-// Whether an index whose leading columns come from the left row is worth a search for each of them.
-bool QueryPlanner::probing_pays(const Planned& left, uint32_t relation,
-                                const std::vector<const Expr*>& conditions) const {
-  const Relation& r = query_.relations[relation];
-  const Scope probe{&query_, &left.layout, outer_};
-  std::vector<ColumnCondition> found;
-  for (const Expr* e : conditions) {
-    auto c = column_condition(*e, relation, *r.table,
-                              [&](const Expr& v) { return computable(v, nullptr, &probe); });
-    if (c) found.push_back(*c);
+// Searches or computes the right side for each left row.
+Result<Planned> QueryPlanner::join_by_row(Planned left, const Item& right, JoinKind kind,
+                                          const std::vector<const Expr*>& conditions) {
+  if (right.is_table() &&
+      std::ranges::none_of(conditions, [this](const Expr* e) { return runs_subquery(*e); })) {
+    ASSIGN_OR_RETURN(bool looked_up, lookup_join(&left, *right.relation, kind, conditions));
+    if (looked_up) return left;
   }
-  PathWish wish;
-  wish.whole_rows = true;
-  auto codec = state_.context.codec(r.table);
-  const double rows = table_rows(*r.table);
-  const AccessPath path = choose_path(*r.table, *codec, rows, found, wish);
-  const bool keyed =
-      std::any_of(path.equal.begin(), path.equal.end(), [](const ColumnCondition* c) {
-        return c->value != nullptr && !relations_of(*c->value).empty();
-      });
-  return keyed && left.node->rows * (path.rows + 20) < rows + left.node->rows;
+  return nested_loop(std::move(left), kind, [&]() -> Result<Planned> {
+    std::vector<const Expr*> rest = conditions;
+    Planned inner;
+    if (right.is_table()) {
+      rest.clear();
+      ASSIGN_OR_RETURN(inner, plan_table(*right.relation, conditions, PathWish(), &rest));
+    } else if (right.outer_join != nullptr) {
+      std::vector<const Expr*> where = std::exchange(where_, {});
+      ASSIGN_OR_RETURN(Item joined, plan_outer_join(*right.outer_join));
+      where_ = std::move(where);
+      inner = std::move(joined.planned);
+    } else {
+      ASSIGN_OR_RETURN(inner, plan_relation(*right.relation));
+    }
+    return add_filter(std::move(inner), rest);
+  });
+}
+
+// Reads the right side once.
+Result<Planned> QueryPlanner::join_whole(Planned left, Item right, JoinKind kind,
+                                         const std::vector<const Expr*>& conditions) {
+  if (!right.is_table())
+    return hash_join(std::move(left), std::move(right.planned), kind, conditions);
+  std::vector<const Expr*> own, rest, left_over;
+  const std::vector<uint32_t> known = merged(given_, right.relations);
+  for (const Expr* e : conditions) {
+    // A full join gives the rows too that its condition refuses.
+    (kind != JoinKind::kFull && subset(relations_of(*e), known) ? own : rest).push_back(e);
+  }
+  ASSIGN_OR_RETURN(const PathWish wish, merge_wish(left, *right.relation, own, rest));
+  ASSIGN_OR_RETURN(Planned inner, plan_table(*right.relation, own, wish, &left_over));
+  if (gives_left_only(kind)) {
+    ASSIGN_OR_RETURN(inner, add_filter(std::move(inner), left_over));
+  } else {
+    rest.insert(rest.end(), left_over.begin(), left_over.end());
+  }
+  // The hash table is made of the smaller side.
+  if (kind == JoinKind::kInner && !is_small(*right.relation) &&
+      !can_merge(left, inner, kind, rest) &&
+      (can_merge(inner, left, kind, rest) || left.node->rows < inner.node->rows))
+    std::swap(left, inner);
+  return hash_join(std::move(left), std::move(inner), kind, rest);
 }
 
 Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
                                    const std::vector<const Expr*>& conditions) {
-  if (kind != JoinKind::kInner) {
-    // An outer join is planned by itself, before what stands beside it in FROM is joined.
-    std::vector<uint32_t> there = given_;
-    for (const auto& [column, slot] : left.layout.columns()) there = merged(there, {column.first});
-    if (!subset(right.needs, there))
-      return unimplemented("a LATERAL reference to a relation outside its outer join");
+  const std::vector<uint32_t> have = relations_with(left.layout);
+  // An outer join is planned by itself, before what stands beside it in FROM is joined.
+  if (kind != JoinKind::kInner && !subset(right.needs, have))
+    return unimplemented("a LATERAL reference to a relation outside its outer join");
+  const double rows = left.node->rows;
+  ASSIGN_OR_RETURN(JoinStep step, next_step(rows, have, right, kind, conditions));
+  if (gives_left_only(kind)) {
+    ASSIGN_OR_RETURN(const JoinStep inner, first_step(right, conditions));
+    const double matched = estimator_.matched_share(conditions, right.relations, inner.rows);
+    step.rows = std::max(1.0, rows * (kind == JoinKind::kSemi ? matched : 1 - matched));
+  } else if (kind != JoinKind::kInner) {
+    step.rows = std::max({step.rows, rows, kind == JoinKind::kFull ? right.rows : 1});
   }
-  const bool table = right.relation && right.needs.empty();
-  const bool probes = table && kind != JoinKind::kFull;
-  if (probes) {
-    ASSIGN_OR_RETURN(bool looked_up, lookup_join(&left, *right.relation, kind, conditions));
-    if (looked_up) return left;
+  // Under a LIMIT, rows that need no sort are only joined until there are enough.
+  if (kind != JoinKind::kInner && !step.probes && wish_.limit > 0 &&
+      (wish_.order.empty() || right.keeps_order)) {
+    const double needed = 2 * wish_.limit * rows / step.rows;
+    ASSIGN_OR_RETURN(const JoinStep few, next_step(needed, have, right, kind, conditions));
+    step.probes = few.probes;
   }
-  if (!right.needs.empty() || (probes && probing_pays(left, *right.relation, conditions))) {
-    return nested_loop(std::move(left), kind, [&]() -> Result<Planned> {
-      std::vector<const Expr*> rest = conditions;
-      Planned inner;
-      if (table) {
-        rest.clear();
-        ASSIGN_OR_RETURN(inner, plan_table(*right.relation, conditions, PathWish(), &rest));
-      } else if (right.outer_join != nullptr) {
-        std::vector<const Expr*> where = std::exchange(where_, {});
-        ASSIGN_OR_RETURN(Item joined, plan_outer_join(*right.outer_join));
-        where_ = std::move(where);
-        inner = std::move(joined.planned);
-      } else {
-        ASSIGN_OR_RETURN(inner, plan_relation(*right.relation));
-      }
-      return add_filter(std::move(inner), rest);
-    });
-  }
-  if (!table) return hash_join(std::move(left), std::move(right.planned), kind, conditions);
-  std::vector<const Expr*> own, rest, left_over;
-  for (const Expr* e : conditions) {
-    (subset(relations_of(*e), right.relations) && !runs_subquery(*e) ? own : rest).push_back(e);
-  }
-  // A full join gives the rows too that its condition refuses.
-  if (kind == JoinKind::kFull) {
-    own.clear();
-    rest = conditions;
-  }
-  ASSIGN_OR_RETURN(Planned inner, plan_table(*right.relation, own, PathWish(), &left_over));
-  rest.insert(rest.end(), left_over.begin(), left_over.end());
-  return hash_join(std::move(left), std::move(inner), kind, rest);
+  if (!right.needs.empty()) return join_by_row(std::move(left), right, kind, conditions);
+  // Only an inner hash join may change the order.
+  Result<Planned> out = step.probes || (right.keeps_order && kind == JoinKind::kInner)
+                            ? join_by_row(std::move(left), right, kind, conditions)
+                            : join_whole(std::move(left), std::move(right), kind, conditions);
+  if (out.ok()) out->node->rows = step.rows;
+  return out;
 }
 
 // A semi or anti join: `left` without the rows that have no match, or those that have one.
-Result<Planned> QueryPlanner::reduce(Planned left, const FromNode& node) {
+Result<Planned> QueryPlanner::reduce(Planned left, const FromNode& node, bool ordered) {
   std::vector<const Expr*> conditions;
   split_conjuncts(node.condition.get(), &conditions);
-  const auto is_table = [&](uint32_t relation) {
-    return query_.relations[relation].kind == Relation::Kind::kTable;
-  };
-  const std::vector<uint32_t> inside = relations_in(*node.right);
-  const bool probe = std::any_of(inside.begin(), inside.end(), [&](uint32_t relation) {
-    return is_table(relation) && probing_pays(left, relation, conditions);
-  });
-  if (probe && node.right->relation) {
-    ASSIGN_OR_RETURN(bool looked_up,
-                     lookup_join(&left, *node.right->relation, node.join, conditions));
-    if (looked_up) return left;
+  const std::vector<uint32_t> inside = relations_in(*node.right),
+                              have = relations_with(left.layout);
+  bool probe = false;
+  for (uint32_t relation : inside) {
+    if (query_.relations[relation].kind != Relation::Kind::kTable) continue;
+    ASSIGN_OR_RETURN(Item item, make_item(relation));
+    item.keeps_order = ordered;
+    if (node.right->relation) return join(std::move(left), std::move(item), node.join, conditions);
+    ASSIGN_OR_RETURN(const JoinStep step, next_step(left.node->rows, have, item, node.join,
+                                                    conditions_of(item, have, conditions)));
+    probe = probe || step.probes;
   }
   FromParts parts;
   if (probe) {

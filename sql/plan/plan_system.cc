@@ -15,11 +15,6 @@ const Expr& below_casts(const Expr& e) {
   return e.kind == ExprKind::kCast ? below_casts(*e.args[0]) : e;
 }
 
-bool is_plain_equality(const Expr& e) {
-  return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
-         e.op->comparison == ComparisonKind::kEqual;
-}
-
 }  // namespace
 
 Planned QueryPlanner::plan_system_scan(uint32_t relation) {
@@ -45,7 +40,7 @@ Status QueryPlanner::add_system_keys(Planned* input, const std::vector<const Exp
   if (scan->kind != NodeKind::kSystemScan || outer_ == nullptr) return Status();
   const ExprScope inside = scope(&input->layout, nullptr), outside = scope(nullptr, outer_);
   for (const Expr* e : conjuncts) {
-    for (size_t side = 0; side < 2 && is_plain_equality(*e); ++side) {
+    for (size_t side = 0; side < 2 && is_equality(*e); ++side) {
       const Expr &column = *e->args[side], &value = *e->args[1 - side];
       const Oid type = system_key_type(column.type.oid);
       if (type == 0 || type != system_key_type(value.type.oid) ||
@@ -67,7 +62,7 @@ Result<bool> QueryPlanner::add_system_key_list(const Expr& e, const Layout& layo
                                                PlanNode* filter) {
   if (e.kind != ExprKind::kOr || !filter->keys.empty()) return false;
   const auto fits = [this](const Expr* test, const Expr* first) {
-    if (!is_plain_equality(*test)) return false;
+    if (!is_equality(*test)) return false;
     const Expr &column = *test->args[0], &value = *test->args[1];
     const ExprKind kind = below_casts(value).kind;
     const Oid type = system_key_type(column.type.oid);
@@ -106,7 +101,7 @@ Status QueryPlanner::plan_system_key_subqueries(Planned* left, const FromNode& r
     return Status();
   std::vector<const Expr*> values;
   for (const Expr* e : conditions) {
-    for (size_t side = 0; side < 2 && is_plain_equality(*e); ++side) {
+    for (size_t side = 0; side < 2 && is_equality(*e); ++side) {
       const Expr& value = below_casts(*e->args[side]);
       if (value.kind == ExprKind::kScalarSubquery &&
           !subset({*right.relation}, relations_of(value)))

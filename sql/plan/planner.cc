@@ -4,6 +4,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
+#include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
 #include "sql/plan/rewrite.h"
 #include "values/functions/quote.h"
@@ -78,10 +79,18 @@ void find_unproved(PlanNode& node, const Relation& relation) {
   for (const PlanPtr& child : node.children) find_unproved(*child, relation);
 }
 
+// The relation's leaf, if only inner joins lie above it.
+const FromNode* inner_leaf(const FromNode& n, uint32_t relation) {
+  if (n.relation) return n.relation == relation ? &n : nullptr;
+  if (n.join != JoinKind::kInner) return nullptr;
+  const FromNode* left = inner_leaf(*n.left, relation);
+  return left != nullptr ? left : inner_leaf(*n.right, relation);
+}
+
 std::optional<double> constant_number(const ExprPtr& e) {
-  if (e == nullptr || e->kind != ExprKind::kConst || e->value.is_null() || !e->value.holds_int())
-    return std::nullopt;
-  return static_cast<double>(e->value.as_int());
+  const std::optional<Datum> value = e != nullptr ? constant_value(*e) : std::nullopt;
+  if (!value || !value->holds_int()) return std::nullopt;
+  return static_cast<double>(value->as_int());
 }
 
 }  // namespace
@@ -122,13 +131,19 @@ Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
   return ExprScope({nullptr, &layout, nullptr, nullptr, nullptr}).compile(*column);
 }
 
-std::string describe(const Query& query, const Expr& e) {
-  const std::string text = deparse(e, [&](uint32_t relation, uint32_t column) {
-    if (relation >= query.relations.size()) return std::string("?column?");
-    const Relation& r = query.relations[relation];
+std::string describe(const Query& query, const Expr& e, std::span<const Query* const> parents) {
+  // deparse() tells no level, so a copy carries it in the number of the relation.
+  constexpr uint32_t kLevel = 1 << 20;
+  const ExprPtr copy = parents.empty() ? nullptr : clone(e);
+  if (copy) visit_expr(*copy, [](Expr& x, uint32_t) { x.relation += x.levels_up * kLevel; });
+  const std::string text = deparse(copy ? *copy : e, [&](uint32_t number, uint32_t column) {
+    const uint32_t level = number / kLevel, relation = number % kLevel;
+    const Query& owner = level == 0 || level > parents.size() ? query : *parents[level - 1];
+    if (relation >= owner.relations.size()) return std::string("?column?");
+    const Relation& r = owner.relations[relation];
     std::string name =
         column < r.columns.size() ? quoted_identifier(r.columns[column].name) : "?column?";
-    return query.relations.size() > 1 ? quoted_identifier(r.alias) + "." + name : name;
+    return level > 0 || query.relations.size() > 1 ? quoted_identifier(r.alias) + "." + name : name;
   });
   return TypeScope::current() != nullptr ? with_type_names(text) : text;
 }
@@ -156,7 +171,7 @@ QueryPlanner::QueryPlanner(PlanState& state, const Query& query, const Scope* ou
 }
 
 // The table whose order the joined rows have, whatever its path: the only one, or the one whose rows
-// outer, semi and anti joins go through.
+// outer, semi and anti joins go through. Of inner joins, the one that ORDER BY would have first.
 std::optional<uint32_t> QueryPlanner::leading_table() const {
   const FromNode* n = query_.from.get();
   while (n != nullptr && !n->relation) {
@@ -169,7 +184,12 @@ std::optional<uint32_t> QueryPlanner::leading_table() const {
       case JoinKind::kRight:
         n = n->right.get();
         break;
-      case JoinKind::kInner:
+      case JoinKind::kInner: {
+        if (query_.order_by.empty()) return std::nullopt;
+        const Expr* key = plain_column(*query_.targets[query_.order_by[0].target].expr);
+        n = key != nullptr ? inner_leaf(*n, key->relation) : nullptr;
+        break;
+      }
       case JoinKind::kFull:
         return std::nullopt;
     }
@@ -182,17 +202,18 @@ std::optional<uint32_t> QueryPlanner::leading_table() const {
 // ORDER BY as an order of that table's columns, where it is that.
 PathWish QueryPlanner::order_wish() const {
   PathWish wish;
-  if (query_.distinct || query_.has_aggregates || query_.has_set_returning || query_.has_windows ||
-      !wish_relation_)
+  if (query_.distinct || query_.has_aggregates || query_.has_set_returning || query_.has_windows)
     return wish;
   for (const SortItem& item : query_.order_by) {
     const Expr& e = *query_.targets[item.target].expr;
-    if (e.kind != ExprKind::kColumn || e.levels_up != 0 || e.relation != *wish_relation_)
+    if (e.kind != ExprKind::kColumn || e.levels_up != 0 || e.relation != wish_relation_)
       return PathWish();
     if (order_of_collation(e.collation) != nullptr) return PathWish();  // indexes go by bytes
     wish.order.push_back({e.index, item.descending, item.nulls_first});
   }
   auto limit = constant_number(query_.limit);
+  constexpr double kGuessedLimit = 100;
+  if (query_.limit && !constant_value(*query_.limit)) limit = kGuessedLimit;
   if (limit) wish.limit = std::max(1.0, *limit + constant_number(query_.offset).value_or(0));
   return wish;
 }
@@ -306,7 +327,12 @@ Status QueryPlanner::aggregate(Planned* p) {
   }
   uint32_t slot = node->width - static_cast<uint32_t>(nested.size());
   for (const Expr* call : nested) layout.add_computed(call, slot++);
-  node->rows = query_.group_by.empty() ? 1 : std::max(1.0, p->node->rows / 10);
+  inputs.resize(query_.group_by.size());
+  node->rows = estimator_.groups(inputs, p->node->rows);
+  std::string note;
+  for (const Expr* key : inputs)
+    note += (note.empty() ? "" : ", ") + describe(query_, *key, parents_);
+  if (!note.empty()) node->notes.push_back("Group Key: " + note);
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
   p->layout = std::move(layout);
@@ -434,7 +460,7 @@ Status QueryPlanner::sort(Planned* p) {
   auto offset = constant_number(query_.offset);
   if (limit && *limit >= 0 && (offset || !query_.offset) && query_.distinct_on.empty() &&
       !query_.with_ties) {
-    node->bound = static_cast<uint64_t>(*limit + offset.value_or(0));
+    node->bound = static_cast<uint64_t>(std::clamp(*limit + offset.value_or(0), 0.0, 1e18));
   }
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
@@ -523,6 +549,14 @@ Status QueryPlanner::limit(Planned* p) {
   }
   for (PlanNode* scan : scans_of(below))
     if (scan->kind == NodeKind::kTableScan && !query_.offset) scan->rows_hint = node->limit;
+  // The same with an OFFSET, and below joins that take one row after the other.
+  while (below->kind == NodeKind::kLookupJoin || below->kind == NodeKind::kNestedLoop)
+    below = below->children[0].get();
+  if (below->kind == NodeKind::kTableScan && !below->rows_hint.valid() && wish_.limit > 0) {
+    const auto wanted = static_cast<int64_t>(std::min(wish_.limit, 1e9));
+    ASSIGN_OR_RETURN(below->rows_hint,
+                     compile(*make_const({oid::kInt8, -1}, Datum::of_int(wanted)), none));
+  }
   node->children.push_back(std::move(p->node));
   p->node = std::move(node);
   return Status();
@@ -681,7 +715,8 @@ static InPlace in_place(const Plan& plan) {
     return one && std::all_of(node.keys[0].begin(), node.keys[0].end(), plain) ? InPlace::kPoint
                                                                                : InPlace::kNo;
   }
-  if (node.kind != NodeKind::kTableScan || !node.covered) return InPlace::kNo;
+  if (node.kind != NodeKind::kTableScan || !node.covered || !node.range.is_plain())
+    return InPlace::kNo;
   const IndexRange& range = node.range;
   const bool bounded = std::all_of(range.equal.begin(), range.equal.end(), plain) &&
                        (!range.lower || plain(range.lower->value)) &&
@@ -697,7 +732,7 @@ static bool a_domain_calls_routines(const CatalogSnapshot& catalog) {
 }
 
 Result<PlanRef> plan(const Query& written, const PlanContext& context) {
-  const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written) : nullptr;
+  const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written, context) : nullptr;
   const Query& query = rewritten ? *rewritten : written;
   const CompiledCounts before = compiled_so_far();
   auto out = std::make_shared<Plan>();
@@ -719,6 +754,14 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
                          a_domain_calls_routines(*context.catalog));
   if (!out->calls_routines) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
+  out->estimated_params = std::move(state.estimated_params);
+  cost::add_up(out->root.get());
+  for (const SubPlan& sub : out->init_plans) {
+    cost::add_up(sub.plan.get());
+    out->root->startup_cost += sub.plan->cost;
+    out->root->cost += sub.plan->cost;
+  }
+  out->costly = out->root->cost > cost::kWorthPlanning;
   if (reads || !query.targets.empty()) {
     for (const Target& t : query.targets) {
       if (!t.hidden)

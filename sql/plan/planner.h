@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/plan/plan.h"
+#include "sql/statistics/statistics.h"
 
 namespace quorate::sql {
 
@@ -11,10 +12,14 @@ struct PlanContext {
   std::function<std::shared_ptr<const RowCodec>(const TablePtr&)> codec;
   // An estimate of a table's rows; 1000 where unknown.
   std::function<double(const TableDescriptor&)> rows;
+  std::function<StatisticsPtr(const TableDescriptor&)> statistics;
   // False: what is written is not held to them, and nothing follows from it (a replica's load).
   bool foreign_keys = true;
   // False: joins compare each pair of rows, and sub-queries run for each row (enable_hashjoin).
   bool hash_joins = true;
+  // False: avoided where there is another way (enable_mergejoin, enable_nestloop, enable_seqscan).
+  bool merge_joins = true, index_joins = true, full_scans = true;
+  bool not_in_ignores_null = false;  // a planted bug
 };
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);

@@ -2,7 +2,9 @@
 //
 //   planner.cc         a query: FROM, WHERE, aggregation, targets, DISTINCT, ORDER BY, LIMIT
 //   plan_from.cc       relations, outer joins
-//   plan_join.cc       join order, joins
+//   plan_scan.cc       the scans of one table
+//   join_order.cc      the order and the methods of joins, by cost
+//   plan_join.cc       joins
 //   plan_subquery.cc   sub-queries in expressions: run once, or for each row
 //   plan_window.cc     window functions
 //   plan_with.cc       WITH queries that run once
@@ -12,6 +14,7 @@
 #pragma once
 
 #include "sql/plan/access_path.h"
+#include "sql/plan/estimate.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
@@ -37,7 +40,7 @@ struct PlanState {
   std::map<const SharedCte*, SharedPlan> ctes = {};
   std::vector<ExprPtr> moved_aggregates = {};  // out of sub-queries; layouts point to them
   bool writes_in_with = false;
-  std::set<uint32_t> decisive_params = {};  // see Plan
+  std::set<uint32_t> decisive_params = {}, estimated_params = {};  // see Plan
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
   std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
 };
@@ -61,6 +64,8 @@ class QueryPlanner {
     std::vector<uint32_t> needs;           // LATERAL: relations beside it that it refers to, sorted
     const FromNode* outer_join = nullptr;  // one with `needs`: planned once these are there
     double rows = 1;
+    bool keeps_order = false;  // it must be joined in the order of the rows before it
+    bool is_table() const { return relation && needs.empty(); }
   };
   // Inner joins in any order, and the semi and anti joins that their rows must pass.
   struct FromParts {
@@ -77,21 +82,77 @@ class QueryPlanner {
   Result<PlanPtr> plan_function(const Expr& function);
   Result<Planned> plan_functions(uint32_t relation);
   Result<Planned> plan_values(uint32_t relation);
+  Result<Planned> add_filter(Planned input, const std::vector<const Expr*>& conjuncts);
+  void add_note(std::string_view name, const std::vector<const Expr*>& conjuncts,
+                PlanNode* node) const;
+  bool depends_only_on(const Expr& e, const std::vector<uint32_t>& relations) const;
+  bool computable(const Expr& e, const Layout* available, const Scope* outer) const;
+
+  // plan_scan.cc
+  struct TablePath {
+    TablePath() = default;
+    TablePath(TablePath&&) = default;  // never copied: `path` points into `conditions`
+    std::vector<ColumnCondition> conditions;
+    AccessPath path;
+    std::vector<uint32_t> used;  // as PathWish's
+  };
+  // One scan, perhaps under a filter; for an OR, a UNION ALL of several (plan_or).
   Result<Planned> plan_table(uint32_t relation, const std::vector<const Expr*>& conjuncts,
                              const PathWish& wish, std::vector<const Expr*>* left_over);
-  Result<Planned> add_filter(Planned input, const std::vector<const Expr*>& conjuncts);
-  double table_rows(const TableDescriptor& table) const;
-  bool computable(const Expr& e, const Layout* available, const Scope* outer) const;
+  bool is_small(uint32_t relation) const;
+  PathWish complete_wish(uint32_t relation, PathWish wish) const;
+  // `known`: the relations whose columns may be keys, sorted.
+  Result<TablePath> best_path(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                              const std::vector<uint32_t>& known, const PathWish& wish = {}) const;
+  void note_params(uint32_t relation, const TablePath& found);
+  Result<Planned> plan_path(uint32_t relation, const TablePath& found,
+                            const std::vector<const Expr*>& conjuncts);
+  Result<const Expr*> cheapest_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                  bool sorted, double limit) const;
+  Result<Planned> plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                          const Expr* either);
+
+  // join_order.cc. `have`: the relations joined so far, with given_.
+  struct JoinStep {
+    double cost = 0, rows = 1;
+    bool linked = false;   // not a cross join
+    bool probes = false;   // an index is searched for each row
+    bool ordered = false;  // a first step gives the wished order
+  };
+  struct JoinOrder {
+    std::vector<size_t> items;
+    double cost = 0, rows = 1;
+    bool ordered = false;  // the order of the first item's rows is kept
+  };
+  // Those that can be tested once the item is joined, and not before.
+  std::vector<const Expr*> conditions_of(const Item& item, const std::vector<uint32_t>& have,
+                                         const std::vector<const Expr*>& all) const;
+  Result<JoinStep> first_step(const Item& item, const std::vector<const Expr*>& conjuncts,
+                              const PathWish& wish = {}) const;
+  Result<JoinStep> next_step(double rows, const std::vector<uint32_t>& have, const Item& item,
+                             JoinKind kind, const std::vector<const Expr*>& conditions) const;
+  Result<JoinOrder> order_from(const FromParts& parts, size_t first, JoinStep last) const;
+  Result<JoinOrder> order_for_limit(const FromParts& parts, JoinOrder best) const;
+  Result<JoinOrder> choose_order(const FromParts& parts) const;
+  Result<bool> inner_side_leads(const FromParts& parts, const Item& inner,
+                                const std::vector<const Expr*>& conditions) const;
 
   // plan_join.cc
   Result<Planned> join_items(FromParts parts);
-  double path_rows(const Item& item, const std::vector<const Expr*>& conjuncts, const Layout* have,
-                   bool* by_key) const;
+  Result<bool> semi_as_inner(const FromNode& node, FromParts* parts);
+  std::vector<uint32_t> relations_with(const Layout& layout) const;
+  Result<Planned> join_by_row(Planned left, const Item& right, JoinKind kind,
+                              const std::vector<const Expr*>& conditions);
+  Result<Planned> join_whole(Planned left, Item right, JoinKind kind,
+                             const std::vector<const Expr*>& conditions);
+  Result<PathWish> merge_wish(const Planned& left, uint32_t relation,
+                              const std::vector<const Expr*>& own,
+                              const std::vector<const Expr*>& links) const;
+  bool can_merge(const Planned& left, const Planned& right, JoinKind kind,
+                 const std::vector<const Expr*>& conditions) const;
   Result<Planned> join(Planned left, Item right, JoinKind kind,
                        const std::vector<const Expr*>& conditions);
-  Result<Planned> reduce(Planned left, const FromNode& node);
-  bool probing_pays(const Planned& left, uint32_t relation,
-                    const std::vector<const Expr*>& conditions) const;
+  Result<Planned> reduce(Planned left, const FromNode& node, bool ordered);
   Result<bool> lookup_join(Planned* left, uint32_t relation, JoinKind kind,
                            const std::vector<const Expr*>& conditions);
   Result<Planned> hash_join(Planned left, Planned right, JoinKind kind,
@@ -189,8 +250,10 @@ class QueryPlanner {
   const Query& query_;
   const Scope* outer_;
   std::vector<const Query*> parents_;
-  std::map<uint32_t, std::set<uint32_t>> used_columns_;  // by relation
-  std::vector<const Expr*> where_;                       // conjuncts of WHERE
+  Estimator estimator_{query_, state_.context};
+  mutable std::map<const Expr*, std::vector<uint32_t>> relations_of_;  // of conjuncts
+  std::map<uint32_t, std::set<uint32_t>> used_columns_;                // by relation
+  std::vector<const Expr*> where_;                                     // conjuncts of WHERE
   std::vector<uint32_t> given_;  // relations of this query whose row stands further out, sorted
   bool order_given_ = false;     // the scan gives ORDER BY's order
   PathWish wish_;
@@ -208,6 +271,7 @@ Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});
 // A node with the columns and the estimate of its input.
 PlanPtr node_above(NodeKind kind, PlanPtr input);
-std::string describe(const Query& query, const Expr& e);  // for EXPLAIN's lines
+// For EXPLAIN's lines. `parents`: enclosing queries, nearest first.
+std::string describe(const Query& query, const Expr& e, std::span<const Query* const> parents = {});
 
 }  // namespace quorate::sql

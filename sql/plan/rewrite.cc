@@ -333,22 +333,22 @@ void simplify_exists(Query& q) {
   q.targets.push_back(std::move(one));
 }
 
-void rewrite_in_place(Query& q) {
+void rewrite_in_place(Query& q, const PlanContext& context) {
   lock_subqueries(q);
   if (has_late_targets(q)) postpone_late_targets(q);
   // Inner ones first: what they have become can move out with them.
-  for (auto& cte : q.writing_ctes) rewrite_in_place(*cte);
+  for (auto& cte : q.writing_ctes) rewrite_in_place(*cte, context);
   for (Relation& r : q.relations) {
-    if (r.subquery) rewrite_in_place(*r.subquery);
+    if (r.subquery) rewrite_in_place(*r.subquery, context);
   }
   for (auto* part : {&q.left, &q.right, &q.source}) {
-    if (*part) rewrite_in_place(**part);
+    if (*part) rewrite_in_place(**part, context);
   }
-  visit_places(q, [](ExprPtr& e, uint32_t depth) {
+  visit_places(q, [&](ExprPtr& e, uint32_t depth) {
     if (depth > 0) return false;
     if (e->subquery) {
       if (e->kind == ExprKind::kExists) simplify_exists(*e->subquery);
-      rewrite_in_place(*e->subquery);
+      rewrite_in_place(*e->subquery, context);
     }
     return true;
   });
@@ -362,7 +362,7 @@ void rewrite_in_place(Query& q) {
   strengthen_joins(q);  // what no outer join can null is pulled up whatever it computes
   pull_up(q);
   strengthen_joins(q);
-  if (q.from) join_subqueries(q);
+  if (q.from) join_subqueries(q, context);
   drop_unused_relations(q);
 }
 
@@ -393,7 +393,7 @@ bool is_rewritable(const Query& q) {
 
 }  // namespace
 
-std::unique_ptr<Query> rewrite(const Query& query) {
+std::unique_ptr<Query> rewrite(const Query& query, const PlanContext& context) {
   if (!is_rewritable(query)) return nullptr;
   std::unique_ptr<Query> out = clone_query(query);
   // The rewrites don't keep an aggregate of an outer query with that query.
@@ -402,7 +402,7 @@ std::unique_ptr<Query> rewrite(const Query& query) {
     outer_aggregates |= e.kind == ExprKind::kAggregate && e.levels_up > 0;
   });
   if (outer_aggregates) return nullptr;
-  rewrite_in_place(*out);
+  rewrite_in_place(*out, context);
   return out;
 }
 

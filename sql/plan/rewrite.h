@@ -19,8 +19,10 @@
 
 namespace quorate::sql {
 
+struct PlanContext;
+
 // Null: there is nothing to rewrite.
-std::unique_ptr<Query> rewrite(const Query& query);
+std::unique_ptr<Query> rewrite(const Query& query, const PlanContext& context);
 
 // --- the parts, for each other ---
 
@@ -42,7 +44,7 @@ bool chooses_rows(Query& q);
 void absorb(Query& q, Query& inner);
 
 // join_subqueries.cc
-void join_subqueries(Query& q);
+void join_subqueries(Query& q, const PlanContext& context);
 // late_targets.cc
 bool has_late_targets(const Query& q);
 void postpone_late_targets(Query& q);

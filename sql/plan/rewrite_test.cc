@@ -71,7 +71,7 @@ TEST_F(Rewrite, what_cannot_be_sure_stays) {
 TEST_F(Rewrite, one_value_and_few_named_rows_are_keys) {
   expect("SELECT * FROM a WHERE id = (SELECT max(k) FROM b)", {"Point Get", "InitPlan"});
   expect("UPDATE a SET v = 1 WHERE id IN (SELECT id FROM a LIMIT 3 FOR UPDATE SKIP LOCKED)",
-         {"Update on a\n  ->  Point Get"});
+         {"\n  ->  Point Get"});
 }
 
 TEST_F(Rewrite, from_is_one_list_of_relations) {

@@ -20,6 +20,7 @@
 #include "sql/session/plan_cache.h"
 #include "sql/session/sequences.h"
 #include "sql/session/session_directory.h"
+#include "sql/statistics/statistics.h"
 #include "sql/system/system_tables.h"
 #include "txn/transaction.h"
 
@@ -46,6 +47,8 @@ struct NodeServices {
         memory(first != nullptr ? first->memory
                                 : own_memory.emplace(space.memory, client.env().metrics)),
         directory(first != nullptr ? first->directory : SessionDirectory()),
+        table_statistics(first != nullptr ? first->table_statistics
+                                          : std::make_shared<StatisticsCache>()),
         sequences(client, catalog.node(), first != nullptr ? &first->sequences : nullptr),
         advisory_locks(client, catalog.node()) {
     runtime::Env& env = client.env();
@@ -78,6 +81,7 @@ struct NodeServices {
   // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
   std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
   SessionDirectory directory;  // of the whole node
+  const std::shared_ptr<StatisticsCache> table_statistics;
   // Those of this reactor only.
   std::vector<Session*> sessions;
   AuthConfig auth;

@@ -62,7 +62,8 @@ class SessionWorld final : public SessionFunctions,
   notify::SessionChannels channels;
 
   SessionRoles roles;
-  bool in_past = false;  // `catalog` is that of AS OF SYSTEM TIME
+  std::vector<StatisticsPtr> analyzed;  // by the open transaction, the latest last
+  bool in_past = false;                 // `catalog` is that of AS OF SYSTEM TIME
   // The catalog whose roles and privileges count. Never null.
   CatalogPtr present() const;
   Rights rights() const override;
@@ -113,6 +114,7 @@ class SessionWorld final : public SessionFunctions,
   // --- SessionLists ---
   std::vector<PreparedRow> prepared_statements() const override { return list_prepared(); }
   std::vector<CursorRow> cursors() const override { return list_cursors(); }
+  StatisticsPtr table_statistics(const TableDescriptor& table) const override;
   std::vector<HbaRow> hba_rules() const override;
   runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
     return list_index_builds(&node_.client, cancel);

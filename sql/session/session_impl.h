@@ -192,6 +192,10 @@ class SessionImpl final : public Session {
   std::vector<PreparedRow> list_prepared() const;
   std::vector<CursorRow> list_cursors() const;
 
+  // --- session_analyze.cc ---
+  runtime::Task<Status> analyze_tables(const VacuumStatement* s, Invocation r);
+  runtime::Task<void> share_statistics(bool committed);
+
   // --- session.cc ---
   runtime::Task<Status> run_query_inner(std::string_view text, ResultSink* sink, Running& running);
   runtime::Task<Status> run_many(std::vector<ParsedStatement> list, ResultSink* sink,
@@ -413,7 +417,7 @@ class SessionImpl final : public Session {
   std::vector<int16_t> described_formats_;
 
   std::string prefix_, prefix_fingerprint_;
-  uint64_t prefix_version_ = 0;
+  uint64_t prefix_version_ = 0, prefix_statistics_ = 0;
   Oid prefix_role_ = 0;
   std::string key_;  // used again for each look-up
   NormalizedText normalized_;

@@ -119,6 +119,7 @@ bool SessionImpl::control_now(const CachedStatement& statement, std::string_view
     // The portal that says COMMIT is made use of again.
     spare_portal_ = portals_.extract(portals_.begin());
     forget_transaction(true);
+    world_.analyzed.clear();  // a savepoint has undone them
   } else {
     return false;
   }

@@ -70,8 +70,11 @@ const std::string& SessionImpl::cache_prefix() {
   uint64_t version = node_.client.planted.stale_plans ? 0 : catalog_->version();
   // A plan over the past rests on today's privileges.
   if (world_.in_past) version += world_.present()->version() << 32;
+  const uint64_t statistics = world_.analyzed.empty() ? node_.table_statistics->generation()
+                                                      : world_.analyzed.back()->taken.packed;
   if (prefix_.empty() || prefix_version_ != version || prefix_role_ != world_.roles.current() ||
-      prefix_fingerprint_ != settings) {
+      prefix_statistics_ != statistics || prefix_fingerprint_ != settings) {
+    prefix_statistics_ = statistics;
     prefix_role_ = world_.roles.current();
     prefix_version_ = version;
     prefix_fingerprint_ = settings;
@@ -79,6 +82,8 @@ const std::string& SessionImpl::cache_prefix() {
     who.push_back('\0');
     who += std::to_string(world_.database);
     who += world_.temporary_schema;
+    who.push_back('\0');
+    who += std::to_string(statistics);
     uint32_t number = node_.plans.intern(who);
     prefix_.assign(reinterpret_cast<const char*>(&number), sizeof number);
     prefix_.append(reinterpret_cast<const char*>(&prefix_version_), sizeof prefix_version_);
@@ -116,6 +121,11 @@ PlanContext SessionImpl::plan_context() {
   c.rows = node_.table_rows;
   c.foreign_keys = settings_.typed().foreign_keys;
   c.hash_joins = settings_.find("enable_hashjoin") != "off";
+  c.merge_joins = settings_.find("enable_mergejoin") != "off";
+  c.index_joins = settings_.find("enable_nestloop") != "off";
+  c.full_scans = settings_.find("enable_seqscan") != "off";
+  c.statistics = [this](const TableDescriptor& t) { return world_.table_statistics(t); };
+  c.not_in_ignores_null = node_.client.planted.anti_join_ignores_null;
   return c;
 }
 
@@ -248,7 +258,9 @@ StatementRef SessionImpl::find_simple(std::string_view text) {
     key_.push_back('\0');
     key_ += text.substr(l.offset, l.size);
   }
-  return node_.plans.find(key_);
+  // Which literals are baked depends on estimates, so an older entry may hold others.
+  StatementRef plan = node_.plans.find(key_);
+  return plan != nullptr && plan->baked == found->baked ? plan : nullptr;
 }
 
 Task<Result<StatementRef>> SessionImpl::simple_statement(std::string_view text,
@@ -278,6 +290,15 @@ Task<Result<StatementRef>> SessionImpl::simple_statement(std::string_view text,
       made = co_await make_statement(std::move(shareable->statement), std::move(types), false);
       if (!made.ok() || !kept.empty() || (*made)->plan->decisive_params.empty()) break;
       for (uint32_t param : (*made)->plan->decisive_params) kept.push_back(lifted[param]);
+    }
+    // A costly statement is planned for its own literals, if statistics can tell them apart.
+    if (made.ok() && !(*made)->plan->estimated_params.empty()) {
+      std::vector<Type> none;
+      Result<StatementRef> exact = co_await make_statement(parsed, std::move(none), false);
+      if (exact.ok() && ((*exact)->plan->costly || (*made)->plan->costly)) {
+        made = std::move(exact);
+        lifted.clear();
+      }
     }
     bool shared = made.ok();
     if (!shared) {

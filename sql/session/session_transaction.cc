@@ -170,6 +170,7 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     ddl_context_.offline.clear();
     note_temporary_schema();
   }
+  if (!world_.analyzed.empty()) co_await share_statistics(committed);
   world_.locks.unlock_since(0);
   if (world_.channels.pending()) co_await world_.channels.finish(committed, world_.cancel);
   if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);

@@ -21,6 +21,11 @@ PlanColumn text_column(std::string name) {
   return {.name = std::move(name), .type = Type{oid::kText, -1}};
 }
 
+PlanColumn plan_column(const ExplainStatement& s) {
+  const bool json = s.format == ExplainStatement::Format::kJson;
+  return {.name = "QUERY PLAN", .type = Type{json ? oid::kJson : oid::kText, -1}};
+}
+
 }  // namespace
 
 Task<Status> SessionImpl::run_utility(Invocation r) {
@@ -319,8 +324,10 @@ Task<Status> SessionImpl::sql_deallocate(const DeallocateStatement* s, Invocatio
 // --- EXPLAIN ---
 
 Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
-  if (s->format != ExplainStatement::Format::kText)
-    co_return unimplemented("EXPLAIN in another format than text");
+  const bool json = s->format == ExplainStatement::Format::kJson;
+  if (!json && s->format != ExplainStatement::Format::kText)
+    co_return unimplemented("EXPLAIN in XML or YAML");
+  const runtime::Instant asked = node_.client.env().executor->now();
   std::vector<Datum> params;
   StatementRef target;
   if (s->body.is_query()) {
@@ -340,12 +347,17 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
     if (!made.ok()) co_return made.status();
     target = *made;
   }
-  ExplainOptions options{.analyze = s->analyze, .costs = s->costs, .timing = s->timing};
+  ExplainOptions options{.analyze = s->analyze,
+                         .costs = s->costs,
+                         .timing = s->timing,
+                         .summary = s->summary,
+                         .json = json};
   runtime::Executor& executor = *node_.client.env().executor;
   const std::map<const PlanNode*, NodeCounters>* counters = nullptr;
   std::unique_ptr<Execution> execution;
   ExecContext exec;
   runtime::Instant begun = executor.now();
+  options.planning_time = begun - asked;
   if (s->analyze) {
     CO_RETURN_IF_ERROR(co_await need_txn());
     if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await settle_portals(*target));
@@ -371,7 +383,7 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
   std::vector<std::vector<Datum>> rows;
   for (const std::string& line : explain_plan(*target->plan, options, counters))
     rows.push_back({Datum::of_bytes(line)});
-  std::vector<PlanColumn> columns{text_column("QUERY PLAN")};
+  std::vector<PlanColumn> columns{plan_column(*s)};
   CO_RETURN_IF_ERROR(tell_rows(columns, rows, r));
   execution.reset();
   if (options.commit_time) {
@@ -384,12 +396,13 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
 
 // --- maintenance ---
 
-// Garbage is collected and rows are counted by the ranges themselves.
+// Garbage is collected by the ranges themselves.
 Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Invocation r) {
   if (s->vacuum && in_block()) {
     co_return failed_precondition("VACUUM cannot run inside a transaction block",
                                   sqlstate::kActiveSqlTransaction);
   }
+  if (s->analyze) CO_RETURN_IF_ERROR(co_await analyze_tables(s, r));
   co_return co_await finish(r, r.statement->tag);
 }
 
@@ -586,8 +599,8 @@ Task<Result<Session::Description>> SessionImpl::describe_utility(const CachedSta
   if (!bound.ok()) co_return bound.status();
   if (auto* show = std::get_if<ShowStatement>(&bound->body)) {
     utility_columns_ = show_columns(*show);
-  } else if (std::holds_alternative<ExplainStatement>(bound->body)) {
-    utility_columns_ = {text_column("QUERY PLAN")};
+  } else if (auto* explained = std::get_if<ExplainStatement>(&bound->body)) {
+    utility_columns_ = {plan_column(*explained)};
   } else if (auto* execute = std::get_if<ExecuteStatement>(&bound->body)) {
     auto found = prepared_.find(execute->name);
     if (found == prepared_.end()) co_return no_prepared(execute->name);

@@ -2,6 +2,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
+#include "sql/system/column_statistics.h"
 #include "sql/system/comments.h"
 #include "sql/system/hints.h"
 #include "sql/system/partitions.h"
@@ -75,7 +76,10 @@ ClassFacts class_facts(const Relation& r) {
 
 void fill_class(const Source& s, Rows* out) {
   for (const Relation& r : view_of(s).relations()) {
-    const ClassFacts f = class_facts(r);
+    ClassFacts f = class_facts(r);
+    if (r.table && (r.index == nullptr || !r.index->partial()))
+      if (const StatisticsPtr known = statistics_of(s, *r.table))
+        f.tuples = static_cast<float>(known->rows);
     out->add({num(r.oid),
               text(r.name),
               num(r.schema),
@@ -276,6 +280,7 @@ constexpr Filler kRelationsFillers[] = {
     {"pg_tables", fill_pg_tables},
     {"pg_views", fill_pg_views},
     {"pg_matviews", fill_pg_matviews},
+    {"pg_stats", fill_pg_stats},
     {"pg_rewrite", fill_rewrite},
     {"pg_description", fill_description},
     {"pg_shdescription", fill_shared_description},

@@ -8,6 +8,7 @@
 
 #include "runtime/task.h"
 #include "sql/catalog/index_build.h"
+#include "sql/statistics/statistics.h"
 #include "sql/system/activity.h"
 #include "values/types/type.h"
 
@@ -49,6 +50,7 @@ class SessionLists {
   virtual ~SessionLists() = default;
   virtual std::vector<PreparedRow> prepared_statements() const = 0;
   virtual std::vector<CursorRow> cursors() const = 0;
+  virtual StatisticsPtr table_statistics(const TableDescriptor& table) const = 0;  // null: none
   virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;

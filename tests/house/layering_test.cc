@@ -59,8 +59,9 @@ const std::vector<Room>& rooms() {
     // Of range/, sql/ knows the plain data only.
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/descriptor",
            "range/row_view"},
-          {"sql/catalog/", "sql/parse/", "sql/analyze/", "sql/eval/", "sql/plan/", "sql/exec/",
-           "sql/schema/", "sql/system/", "sql/routine/", "sql/session/", "sql/testing/", "sql/"});
+          {"sql/catalog/", "sql/statistics/", "sql/parse/", "sql/analyze/", "sql/eval/",
+           "sql/plan/", "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/session/",
+           "sql/testing/", "sql/"});
     Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
                        "txn/",  "values/",  "sql/",     "pgwire/"};
     t.push_back({"node/", product});

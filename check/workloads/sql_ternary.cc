@@ -1,0 +1,100 @@
+#include "check/workloads/sql_ternary.h"
+
+#include <fmt/format.h>
+
+namespace quorate::check {
+
+using runtime::Random;
+using runtime::Task;
+
+namespace {
+
+// Replaces each capital letter after a # by a random text of its kind.
+std::string expand_ternary(std::string_view text, Random* random, int depth = 0) {
+  static const std::map<char, std::vector<std::string_view>> kChoices = {
+      {'N', {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9"}},
+      {'V', {"#N", "#N", "#N", "NULL::int"}},
+      {'T', {"ternary0", "ternary1"}},
+      {'C', {"id", "a", "b"}},
+      {'X', {"x.#C", "y.#C"}},
+      {'O', {"=", "=", "<", ">=", "<>"}},
+      {'J', {"JOIN", "JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"}},
+      {'A',
+       {"#X #O #V", "#X #O #X", "#X IS NULL", "#X IN (#V, #V)", "x.s LIKE '#N%'",
+        "#X IN (SELECT #C FROM #T WHERE #C #O #N)",
+        "#X NOT IN (SELECT #C FROM #T z WHERE z.#C #O #X)",
+        "EXISTS (SELECT FROM #T z WHERE z.#C = #X)",
+        "#X #O (SELECT max(#C) FROM #T z WHERE z.#C = #X)"}},
+      {'P', {"#A", "#A", "#A", "(#P OR #P)", "(#P AND #P)", "NOT (#P)"}},
+      {'W',
+       {"UPDATE #T SET a = #V, s = #V || 'x' WHERE id = #N", "UPDATE #T SET b = #V WHERE id = #N",
+        "INSERT INTO #T VALUES (#N, #V, #V, #V) ON CONFLICT DO NOTHING",
+        "DELETE FROM #T WHERE id = #N AND a < #N", "ANALYZE #T"}},
+      {'B', {"on", "off"}},
+  };
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '#') {
+      out += text[i];
+      continue;
+    }
+    const auto& choices = kChoices.at(text[++i]);
+    const size_t pick = text[i] == 'P' && depth > 1 ? 0 : random->below(choices.size());
+    out += expand_ternary(choices[pick], random, depth + 1);
+  }
+  return out;
+}
+
+// The pairs of rows that the three parts give more or less often than the whole.
+std::string ternary_query(Random* random) {
+  const std::string from = expand_ternary("FROM #T x #J #T y ON x.#C = y.#C", random);
+  const std::string condition = expand_ternary("#P", random);
+  return fmt::format(
+      "SELECT i, j FROM (SELECT x.id, y.id, -1 {0} {2} {0} WHERE {1} {2} {0} WHERE NOT ({1}) "
+      "{2} {0} WHERE ({1}) IS NULL) parts (i, j, n) GROUP BY i, j HAVING sum(n) <> 0",
+      from, condition, "UNION ALL SELECT x.id, y.id, 1");
+}
+
+}  // namespace
+
+std::vector<std::string> SqlTernary::tables() const {
+  std::vector<std::string> out;
+  for (const std::string& t : table_names()) {
+    out.push_back("CREATE TABLE " + t + " (id int PRIMARY KEY, a int, b int, s text)");
+    out.push_back(fmt::format("CREATE INDEX {0}_a ON {0} (a)", t));
+    out.push_back(fmt::format("CREATE INDEX {0}_s ON {0} (s DESC)", t));
+    out.push_back("INSERT INTO " + t +
+                  " SELECT i, nullif(i % 5, 0), nullif(i % 4, 1), i FROM generate_series(0, 11) i "
+                  "ON CONFLICT DO NOTHING");
+  }
+  return out;
+}
+
+std::vector<std::string> SqlTernary::splits() const {
+  return {"ALTER TABLE ternary0 SPLIT AT VALUES (5)"};
+}
+
+Task<void> SqlTernary::step(SqlClient* client, Random* random) {
+  const bool writes = random->chance(0.7);
+  std::vector<std::string> texts;
+  texts.push_back(expand_ternary(writes ? "#W" : "SET LOCAL enable_seqscan = #B", random));
+  texts.push_back(writes ? expand_ternary("#W", random) : ternary_query(random));
+  Statements script(texts);
+  const std::string begin = begin_view(!writes);
+  const Status done = co_await transact(client, random, &script, begin);
+  if (done.ok() && !script.answers.back().rows.empty())
+    find("the parts are not the whole: " + texts[0] + "; " + texts[1], script.trail);
+}
+
+// Also shows that the queries are valid: a step takes any error for a fault.
+Task<Result<std::string>> SqlTernary::judge(SqlClient* client) {
+  Random random(1);
+  for (int i = 0; i < 5; ++i) {
+    const std::string query = ternary_query(&random);
+    CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, query));
+    if (!answer.rows.empty()) co_return "the parts are not the whole: " + query;
+  }
+  co_return std::string();
+}
+
+}  // namespace quorate::check

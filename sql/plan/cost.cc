@@ -1,0 +1,58 @@
+#include "sql/plan/cost.h"
+
+#include <algorithm>
+
+namespace quorate::sql::cost {
+
+void add_up(PlanNode* node) {
+  PlanNode& n = *node;
+  n.rows = std::clamp(n.rows, 1.0, 1e18);
+  for (const PlanPtr& child : n.children) {
+    add_up(child.get());
+    n.cost += child->cost;
+  }
+  const PlanNode& first = n.children.empty() ? n : *n.children[0];
+  n.startup_cost = first.startup_cost;
+  for (const SubPlan& sub : n.subplans) {
+    add_up(sub.plan.get());
+    n.cost += (kLoop + sub.plan->cost) * (sub.correlated ? first.rows : 1);
+  }
+  if (n.cte_plan && n.cte_plan->cost == 0) {
+    add_up(n.cte_plan.get());
+    n.cost += n.cte_plan->cost;
+  }
+  switch (n.kind) {
+    case NodeKind::kTableScan:
+    case NodeKind::kPointGet:
+      n.startup_cost = kSeek;
+      n.cost = kSeek + n.rows * (n.covered ? 1 : 1 + kFetch);
+      break;
+    case NodeKind::kLookupJoin:
+    case NodeKind::kLockRows:
+      n.cost += first.rows * kLookup;
+      break;
+    case NodeKind::kNestedLoop:
+      n.cost = first.cost + first.rows * (kLoop + n.children[1]->cost);
+      break;
+    case NodeKind::kHashJoin: {
+      const PlanNode& right = *n.children[1];
+      n.startup_cost += right.cost + right.rows * kHashBuild;
+      n.cost += right.rows * kHashBuild +
+                first.rows * (n.left_keys.empty() ? right.rows * kEvaluate : kHashProbe);
+      break;
+    }
+    case NodeKind::kSort:
+      n.startup_cost = n.cost += sort(first.rows);
+      break;
+    case NodeKind::kAggregate:
+      n.startup_cost = n.cost += first.rows * (n.groups.empty() ? kEvaluate : kHashProbe);
+      break;
+    case NodeKind::kLimit:
+      n.cost = n.startup_cost + (n.cost - n.startup_cost) * std::min(1.0, n.rows / first.rows);
+      break;
+    default:
+      n.cost += first.rows * kEvaluate;
+  }
+}
+
+}  // namespace quorate::sql::cost

@@ -1,0 +1,52 @@
+// How many rows the tables of a query have, and what share of rows its conditions let through.
+// From statistics where there are any, else from fixed guesses. Columns count as independent.
+#pragma once
+
+#include "sql/plan/access_path.h"
+#include "sql/plan/planner.h"
+
+namespace quorate::sql {
+
+class Estimator {
+ public:
+  Estimator(const Query& query, const PlanContext& context) : query_(query), context_(context) {}
+
+  // Until the next call, this partition stands for the relation. Null: its own table again.
+  void use_partition(uint32_t relation, TablePtr partition);
+
+  // Of a relation that is a table.
+  const TablePtr& table(uint32_t relation) const { return facts(relation).table; }
+  double rows(uint32_t relation) const { return facts(relation).rows; }
+  bool analyzed(uint32_t relation) const { return facts(relation).statistics != nullptr; }
+  // Replaces the condition's guess by what statistics say.
+  void weigh(uint32_t relation, ColumnCondition* condition) const;
+
+  // `given`: relations whose columns are unknown constants, sorted.
+  double share(const std::vector<const Expr*>& conjuncts, const std::vector<uint32_t>& given) const;
+  // The share of rows that have a match among `rows` rows of the relations `inner`.
+  double matched_share(const std::vector<const Expr*>& conjuncts,
+                       const std::vector<uint32_t>& inner, double rows) const;
+  double groups(const std::vector<const Expr*>& keys, double rows) const;
+  std::optional<double> distinct(uint32_t relation, uint32_t column) const;
+
+ private:
+  struct Facts {
+    TablePtr table;
+    double rows = 1;
+    StatisticsPtr statistics;
+  };
+  Facts find_facts(TablePtr of) const;
+  const Facts& facts(uint32_t relation) const;
+  const ColumnStatistics* statistics_of(uint32_t relation, uint32_t column) const;
+  const Expr* table_column(const Expr& e) const;  // null: it is none
+  std::optional<double> distinct(const Expr& e) const;
+  double equality_share(const Expr& a, const Expr& b) const;
+  double other_share(const Expr& e, const std::vector<uint32_t>& given) const;
+
+  const Query& query_;
+  const PlanContext& context_;
+  mutable std::map<uint32_t, Facts> facts_;
+  std::map<uint32_t, Facts> partitions_;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,189 @@
+// In which order inner joins are done, and whether by index. No node is made here.
+#include "sql/plan/cost.h"
+#include "sql/plan/planner_impl.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kStartsTriedMax = 12;
+// A join without a condition is ruinous where an estimate is too low.
+constexpr double kCrossJoinRisk = 1000;
+
+}  // namespace
+
+std::vector<const Expr*> QueryPlanner::conditions_of(const Item& item,
+                                                     const std::vector<uint32_t>& have,
+                                                     const std::vector<const Expr*>& all) const {
+  const std::vector<uint32_t> with = merged(have, item.relations);
+  std::vector<const Expr*> out;
+  for (const Expr* e : all) {
+    const auto [needs, fresh] = relations_of_.try_emplace(e);
+    if (fresh) needs->second = relations_of(*e);
+    if (subset(needs->second, with) && !subset(needs->second, have) && !runs_subquery(*e))
+      out.push_back(e);
+  }
+  return out;
+}
+
+Result<QueryPlanner::JoinStep> QueryPlanner::first_step(const Item& item,
+                                                        const std::vector<const Expr*>& conjuncts,
+                                                        const PathWish& wish) const {
+  const std::vector<const Expr*> own = conditions_of(item, given_, conjuncts);
+  JoinStep step;
+  step.cost = item.rows;
+  step.rows = std::max(1.0, item.rows * estimator_.share(own, given_));
+  if (!item.is_table()) return step;
+  ASSIGN_OR_RETURN(const TablePath found, best_path(*item.relation, own, given_, wish));
+  step.cost = found.path.cost;
+  step.rows = std::min(step.rows, found.path.rows);
+  step.ordered = found.path.ordered;
+  return step;
+}
+
+Result<QueryPlanner::JoinStep> QueryPlanner::next_step(
+    double rows, const std::vector<uint32_t>& have, const Item& item, JoinKind kind,
+    const std::vector<const Expr*>& conditions) const {
+  ASSIGN_OR_RETURN(const JoinStep alone, first_step(item, conditions));
+  std::vector<const Expr*> links = conditions;
+  for (const Expr* e : conditions_of(item, given_, conditions)) std::erase(links, e);
+  JoinStep step;
+  step.linked = !links.empty();
+  step.rows = std::max(1.0, rows * alone.rows * estimator_.share(links, given_));
+  const bool hashed = std::ranges::any_of(links, [](const Expr* e) { return is_equality(*e); });
+  // Of catalogs and functions only sizes are known: the smallest comes next.
+  if (std::ranges::count(query_.relations, Relation::Kind::kTable, &Relation::kind) == 0) {
+    step.cost = item.rows;
+    step.rows = hashed ? std::max(rows, item.rows) : rows * item.rows;
+    return step;
+  }
+  const double built = kind == JoinKind::kInner ? std::min(rows, alone.rows) : alone.rows;
+  step.cost = alone.cost + built * cost::kHashBuild +
+              (hashed ? (rows + alone.rows - built) * cost::kHashProbe : rows * alone.rows);
+  if (!item.is_table() || kind == JoinKind::kFull) return step;
+  const uint32_t relation = *item.relation;
+  ASSIGN_OR_RETURN(const TablePath found, best_path(relation, conditions, have));
+  const AccessPath& path = found.path;
+  const bool keyed = std::ranges::any_of(path.conditions(), [&](const ColumnCondition* c) {
+    return std::ranges::find(links, c->conjunct) != links.end();
+  });
+  if (!keyed && !path.unique) return step;
+  step.linked = true;
+  step.rows = std::min(step.rows, rows * path.rows);
+  const bool batched =
+      path.unique && relation != lock_relation_ && !estimator_.table(relation)->partition_key;
+  const double probes =
+      rows * (batched ? cost::kLookup * (path.index == 0 ? 1 : 2) : cost::kLoop + path.cost);
+  // Lookups read no more than they need, so they meet fewer writers. Only statistics and many
+  // rows outweigh that.
+  const bool preferred = batched && kind != JoinKind::kSemi && kind != JoinKind::kAnti &&
+                         (!estimator_.analyzed(relation) || rows <= cost::kSmallTableRows);
+  step.probes = state_.context.index_joins && (preferred || probes < step.cost);
+  if (step.probes) step.cost = probes;
+  return step;
+}
+
+// Always the join that costs least and leaves the fewest rows.
+Result<QueryPlanner::JoinOrder> QueryPlanner::order_from(const FromParts& parts, size_t first,
+                                                         JoinStep last) const {
+  const std::vector<Item>& items = parts.items;
+  JoinOrder order{.items = {first}, .cost = last.cost, .ordered = last.ordered};
+  std::vector<uint32_t> have = merged(given_, items[first].relations);
+  while (order.items.size() < items.size()) {
+    const double rows = last.rows;
+    size_t best = items.size();
+    double least = 0;
+    for (size_t i = 0; i < items.size(); ++i) {
+      if (std::ranges::count(order.items, i) > 0 || !subset(items[i].needs, have)) continue;
+      ASSIGN_OR_RETURN(const JoinStep step,
+                       next_step(rows, have, items[i], JoinKind::kInner,
+                                 conditions_of(items[i], have, parts.conjuncts)));
+      const double score =
+          (step.cost + step.rows) * (step.linked || !items[i].needs.empty() ? 1 : kCrossJoinRisk);
+      if (best < items.size() && std::pair(!step.linked, score) >= std::pair(!last.linked, least))
+        continue;
+      best = i;
+      least = score;
+      last = step;
+    }
+    if (best == items.size())
+      return internal_error("a lateral relation refers to one that is never joined");
+    order.items.push_back(best);
+    order.cost += least;
+    order.ordered = order.ordered && last.probes;
+    have = merged(std::move(have), items[best].relations);
+  }
+  order.rows = last.rows;
+  return order;
+}
+
+// Under a LIMIT: to join row by row and stop early. ORDER BY must then come from the first table.
+Result<QueryPlanner::JoinOrder> QueryPlanner::order_for_limit(const FromParts& parts,
+                                                              JoinOrder best) const {
+  if (wish_.limit == 0 || parts.items.size() > kStartsTriedMax) return best;
+  const bool sorted = !wish_.order.empty();
+  const double wanted = std::min(1.0, wish_.limit / best.rows);
+  if (sorted) best.cost += cost::sort(best.rows);
+  for (size_t i = 0; i < parts.items.size(); ++i) {
+    const Item& item = parts.items[i];
+    if (!item.is_table() || (wish_relation_ && item.relation != wish_relation_)) continue;
+    ASSIGN_OR_RETURN(const JoinStep whole, first_step(item, parts.conjuncts));
+    PathWish wish = wish_;
+    wish.limit = std::max(1.0, whole.rows * wanted);
+    ASSIGN_OR_RETURN(JoinStep start, first_step(item, parts.conjuncts, wish));
+    start.rows = std::min(whole.rows, 2 * wish.limit);
+    start.ordered = start.ordered || !sorted;
+    ASSIGN_OR_RETURN(JoinOrder early, order_from(parts, i, start));
+    if (early.ordered && early.cost < best.cost) best = std::move(early);
+  }
+  return best;
+}
+
+// With statistics each item is tried as the first. On guesses, the one that is cheapest to read.
+Result<QueryPlanner::JoinOrder> QueryPlanner::choose_order(const FromParts& parts) const {
+  const std::vector<Item>& items = parts.items;
+  std::vector<std::pair<size_t, JoinStep>> starts;
+  for (size_t i = 0; i < items.size(); ++i) {
+    if (!subset(items[i].needs, given_)) continue;
+    if (items.size() == 1) return JoinOrder{.items = {0}, .ordered = true};
+    ASSIGN_OR_RETURN(JoinStep step, first_step(items[i], parts.conjuncts));
+    step.ordered = false;
+    starts.emplace_back(i, step);
+  }
+  if (starts.empty())
+    return unimplemented("a LATERAL reference to a relation outside its outer join");
+  std::ranges::stable_sort(starts, {}, [](const auto& start) { return start.second.cost; });
+  const bool informed = std::ranges::any_of(
+      items, [this](const Item& i) { return i.is_table() && estimator_.analyzed(*i.relation); });
+  if (!informed || items.size() > kStartsTriedMax) starts.resize(1);
+  JoinOrder best;
+  for (const auto& [first, step] : starts) {
+    ASSIGN_OR_RETURN(JoinOrder order, order_from(parts, first, step));
+    if (best.items.empty() || order.cost < best.cost) best = std::move(order);
+  }
+  return order_for_limit(parts, std::move(best));
+}
+
+// Whether the few rows of a semi join's inner table had better find those of an outer one by index.
+Result<bool> QueryPlanner::inner_side_leads(const FromParts& parts, const Item& inner,
+                                            const std::vector<const Expr*>& conditions) const {
+  ASSIGN_OR_RETURN(const JoinStep start, first_step(inner, conditions));
+  const std::vector<uint32_t> have = merged(given_, inner.relations);
+  std::vector<const Expr*> all = parts.conjuncts;
+  all.insert(all.end(), conditions.begin(), conditions.end());
+  double from_inner = HUGE_VAL, from_outer = HUGE_VAL;
+  for (const Item& item : parts.items) {
+    const bool wished = item.is_table() && item.relation == wish_relation_;
+    PathWish wish = wished ? wish_ : PathWish();
+    wish.limit *= std::max(1.0, item.rows / start.rows);
+    ASSIGN_OR_RETURN(const JoinStep alone, first_step(item, parts.conjuncts, wish));
+    from_outer =
+        std::min(from_outer, alone.cost + std::min(start.cost, alone.cost * cost::kLookup));
+    if (!item.is_table() || is_small(*item.relation)) continue;
+    ASSIGN_OR_RETURN(const JoinStep step, next_step(start.rows, have, item, JoinKind::kInner,
+                                                    conditions_of(item, have, all)));
+    if (step.probes) from_inner = std::min(from_inner, start.cost + step.cost);
+  }
+  return from_inner < from_outer;
+}
+
+}  // namespace quorate::sql

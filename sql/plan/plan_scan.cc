@@ -1,0 +1,255 @@
+// The nodes that read one table.
+#include "sql/plan/cost.h"
+#include "sql/plan/planner_impl.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kOrBranchesMax = 32;
+constexpr double kFewValues = 20;
+
+// Gives the scan what the path asks of the index column after the equal ones.
+Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
+  IndexRange& range = node->range;
+  if (const ColumnCondition* c = path.spans) {
+    range.next_null = c->is_null;
+    for (const Expr* e : c->list) {
+      ASSIGN_OR_RETURN(range.any_of.emplace_back(), scope.compile(*e));
+    }
+    if (c->array != nullptr) {
+      ASSIGN_OR_RETURN(range.any_of_array, scope.compile(*c->array));
+    }
+    if (c->kind == ComparisonKind::kLike) {
+      ASSIGN_OR_RETURN(range.pattern, scope.compile(*c->value));
+      range.optional = !path.covered && !path.ordered && path.equal.empty() &&
+                       !node->table->indexes[path.index].partial();
+    }
+  }
+  for (const ColumnCondition* bound : {path.lower, path.upper}) {
+    if (bound == nullptr) continue;
+    ASSIGN_OR_RETURN(CompiledExpr v, scope.compile(*bound->value));
+    const bool inclusive =
+        bound->kind == ComparisonKind::kGreaterEqual || bound->kind == ComparisonKind::kLessEqual;
+    (bound == path.lower ? range.lower : range.upper) = KeyBound{std::move(v), inclusive};
+    range.next_not_null = true;
+  }
+  return Status();
+}
+
+Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
+  node->range.index = path.index;
+  for (const ColumnCondition* c : path.equal) {
+    ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
+  }
+  if (!path.unique && path.in_list == nullptr) return add_next_column(path, scope, node);
+  node->kind = NodeKind::kPointGet;
+  if (path.unique || path.in_list->array != nullptr) node->keys.push_back(node->range.equal);
+  if (path.unique) return Status();
+  if (path.in_list->array != nullptr) {
+    ASSIGN_OR_RETURN(node->key_array, scope.compile(*path.in_list->array));
+  }
+  for (const Expr* e : path.in_list->list) {
+    ASSIGN_OR_RETURN(CompiledExpr v, scope.compile(*e));
+    node->keys.emplace_back(node->range.equal).push_back(std::move(v));
+  }
+  return Status();
+}
+
+// What holds for the rows that one branch of an OR finds.
+std::vector<const Expr*> with_branch(std::vector<const Expr*> conjuncts, const Expr* either,
+                                     size_t branch) {
+  std::vector<const Expr*> parts;
+  split_conjuncts(either->args[branch].get(), &parts);
+  conjuncts.insert(conjuncts.erase(std::ranges::find(conjuncts, either)), parts.begin(),
+                   parts.end());
+  return conjuncts;
+}
+
+void add_params(const Expr& e, std::set<uint32_t>* out) {
+  walk(e, [out](const Expr& x) {
+    if (x.kind == ExprKind::kParam) out->insert(x.index);
+  });
+}
+
+}  // namespace
+
+bool QueryPlanner::is_small(uint32_t relation) const {
+  return estimator_.rows(relation) <= cost::kSmallTableRows && state_.context.full_scans;
+}
+
+PathWish QueryPlanner::complete_wish(uint32_t relation, PathWish wish) const {
+  const TableDescriptor& table = *estimator_.table(relation);
+  wish.avoids_full_scan = !state_.context.full_scans;
+  wish.spans = !is_small(relation);
+  if (relation == lock_relation_) {
+    for (uint32_t i = 0; i < table.columns.size() + table.hidden_rowid; ++i) wish.used.push_back(i);
+    wish.whole_rows = true;
+  } else if (const auto used = used_columns_.find(relation); used != used_columns_.end()) {
+    wish.used.assign(used->second.begin(), used->second.end());
+  }
+  return wish;
+}
+
+Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
+                                                        const std::vector<const Expr*>& conjuncts,
+                                                        const std::vector<uint32_t>& known,
+                                                        const PathWish& base_wish) const {
+  const TablePtr& table = estimator_.table(relation);
+  const auto codec = state_.context.codec(table);
+  const auto usable = [&](const Expr& v) { return depends_only_on(v, known); };
+  const double rows = std::max(cost::kSmallTableRows, estimator_.rows(relation));
+  PathWish wish = complete_wish(relation, base_wish);
+  TablePath out;
+  for (const Expr* e : conjuncts) {
+    auto c = column_condition(*e, relation, *table, usable, true);
+    if (!c) continue;
+    if (rows > cost::kSmallTableRows) estimator_.weigh(relation, &*c);
+    out.conditions.push_back(std::move(*c));
+  }
+  out.path = choose_path(*table, *codec, rows, out.conditions, wish);
+  if (!out.path.unique && std::ranges::any_of(table->indexes, &IndexDescriptor::has_expressions)) {
+    ASSIGN_OR_RETURN(IndexMatches found,
+                     match_indexes(table, relation, conjuncts, usable, state_.context.catalog));
+    out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
+    wish.implied = std::move(found.implied);
+    state_.decisive_params.merge(found.decisive_params);
+    out.path = choose_path(*table, *codec, rows, out.conditions, wish);
+  }
+  out.used = std::move(wish.used);
+  return Result<TablePath>(std::move(out));
+}
+
+// Tells the plan cache which parameters, if their values were known, might lead to another plan.
+void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
+  if (found.path.unique || found.path.in_list != nullptr || is_small(relation)) return;
+  const TableDescriptor& table = *estimator_.table(relation);
+  const auto leads_index = [&](const ColumnCondition& c) {
+    const auto leads = [&](const IndexDescriptor& index) {
+      return c.column < table.columns.size() &&
+             index.columns[0].column == table.columns[c.column].id;
+    };
+    return !leads(table.indexes[0]) && std::ranges::any_of(table.indexes, leads);
+  };
+  if (query_.relations.size() == 1 && std::ranges::none_of(found.conditions, leads_index)) return;
+  for (const ColumnCondition& c : found.conditions) {
+    if (c.basis != ColumnCondition::Basis::kAverage) continue;
+    // A state or a flag: there are few plans to cache, and rare values need their own.
+    const bool few = c.kind == ComparisonKind::kEqual && leads_index(c) &&
+                     estimator_.distinct(relation, c.column) <= kFewValues;
+    add_params(*c.conjunct, few ? &state_.decisive_params : &state_.estimated_params);
+  }
+}
+
+Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& found,
+                                        const std::vector<const Expr*>& conjuncts) {
+  const Relation& r = leaf_ != nullptr ? *leaf_ : query_.relations[relation];
+  const AccessPath& path = found.path;
+  Planned out;
+  out.node = make_node(NodeKind::kTableScan);
+  PlanNode& node = *out.node;
+  node.table = r.table;
+  node.codec = state_.context.codec(r.table);
+  node.label = r.alias;
+  node.columns = found.used;
+  node.covered = path.covered;
+  node.reverse = path.reverse;
+  RETURN_IF_ERROR(add_keys(path, scope(nullptr, outer_), &node));
+  std::vector<const Expr*> keyed, rest = conjuncts;
+  for (const ColumnCondition* c : path.conditions()) {
+    keyed.push_back(c->conjunct);
+    if (c->kind != ComparisonKind::kLike) std::erase(rest, c->conjunct);
+  }
+  add_note("Index Cond", keyed, &node);
+  const double rows = estimator_.rows(relation);
+  const bool counted = node.kind == NodeKind::kPointGet || rows > cost::kSmallTableRows;
+  node.rows = counted ? path.rows : std::max(1.0, rows * estimator_.share(keyed, given_));
+  node.used = 0;
+  for (uint32_t c : found.used) {
+    out.layout.add_column(relation, c, node.width++);
+    node.types.push_back(c < r.table->columns.size() ? r.table->columns[c].type
+                                                     : Type{oid::kInt8, -1});
+    node.used |= range::column_bit(c);
+  }
+  for (const ColumnCondition& c : found.conditions) node.used |= range::column_bit(c.column);
+  if (found.used.empty()) node.used = range::kAllColumns;
+  if (relation == lock_relation_) {
+    node.with_version = true;
+    node.types.push_back({oid::kInt8, -1});
+    ++node.width;
+    node.used = range::kAllColumns;
+  }
+  ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
+  if (node.kind == NodeKind::kTableScan && !rest.empty())
+    out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
+  return out;
+}
+
+// The OR whose branches, each by an index, cost least and less than `limit`; or null.
+Result<const Expr*> QueryPlanner::cheapest_or(uint32_t relation,
+                                              const std::vector<const Expr*>& conjuncts,
+                                              bool sorted, double limit) const {
+  const Expr* best = nullptr;
+  for (const Expr* e : conjuncts) {
+    if (e->kind != ExprKind::kOr || e->args.size() > kOrBranchesMax || has_subquery(*e)) continue;
+    double sum = 0, rows = 0;
+    for (size_t i = 0; i < e->args.size() && sum < limit; ++i) {
+      ASSIGN_OR_RETURN(const TablePath found,
+                       best_path(relation, with_branch(conjuncts, e, i), given_));
+      sum += found.path.cost;
+      rows += found.path.rows;
+    }
+    if (sorted) sum += cost::sort(rows);
+    if (sum >= limit) continue;
+    limit = sum;
+    best = e;
+  }
+  return best;
+}
+
+// One scan a branch. Each leaves out the rows of earlier branches, so that nothing is remembered.
+Result<Planned> QueryPlanner::plan_or(uint32_t relation, const std::vector<const Expr*>& conjuncts,
+                                      const Expr* either) {
+  Planned out;
+  std::vector<ExprPtr> not_earlier;
+  for (size_t i = 0; i < either->args.size(); ++i) {
+    std::vector<const Expr*> mine = conjuncts;
+    for (const ExprPtr& e : not_earlier) mine.insert(std::ranges::find(mine, either), e.get());
+    mine = with_branch(std::move(mine), either, i);
+    ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_));
+    ASSIGN_OR_RETURN(Planned branch, plan_path(relation, found, mine));
+    not_earlier.push_back(make_expr(ExprKind::kIsNotTrue, oid::kBool, clone(*either->args[i])));
+    if (i == 0) {
+      out = std::move(branch);
+      continue;
+    }
+    out.node = node_above(NodeKind::kSetOperation, std::move(out.node));
+    out.node->set_operation = SetOperation::kUnion;
+    out.node->set_all = true;
+    out.node->rows += branch.node->rows;
+    out.node->children.push_back(std::move(branch.node));
+  }
+  order_given_ = false;
+  return out;
+}
+
+Result<Planned> QueryPlanner::plan_table(uint32_t relation,
+                                         const std::vector<const Expr*>& conjuncts,
+                                         const PathWish& wish,
+                                         std::vector<const Expr*>* left_over) {
+  if (estimator_.table(relation)->partition_key)
+    return plan_partitions(relation, conjuncts, wish, left_over);
+  const std::vector<uint32_t> known = merged(given_, {relation});
+  std::vector<const Expr*> mine;
+  for (const Expr* e : conjuncts) (depends_only_on(*e, known) ? mine : *left_over).push_back(e);
+  ASSIGN_OR_RETURN(const TablePath found, best_path(relation, mine, given_, wish));
+  note_params(relation, found);
+  if (!is_small(relation) && leaf_ == nullptr) {  // a partition has one scan
+    ASSIGN_OR_RETURN(const Expr* either,
+                     cheapest_or(relation, mine, !wish.order.empty(), found.path.cost));
+    if (either != nullptr) return plan_or(relation, mine, either);
+  }
+  order_given_ = found.path.ordered;
+  return plan_path(relation, found, mine);
+}
+
+}  // namespace quorate::sql

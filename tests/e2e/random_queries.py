@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""Prints random tables with nulls and indexes, and random queries and writes over them: joins, sub-queries and WITH.
+
+    random_queries.py SEED COUNT
+"""
+
+import random
+import sys
+
+rng = random.Random(int(sys.argv[1]))
+pick = rng.choice
+NUMBERS = ["id", "a", "b"]
+INDEXES = ["(a)", "(a)", "(b)", "(a DESC)", "(b NULLS FIRST)", "(b, a)", "(a, b DESC)", "(s)", "(s DESC)", "(b, s)",
+           "(a) INCLUDE (b, s)", "(a) WHERE b > 2", "((a + b))"]
+PATTERNS = ["1%", "12%", "2_", "%3", "", "é%", "1\\%%", "3", "1é%"]
+LARGE = ["t0", "t1"]  # above the size up to which the planner treats all tables alike
+SMALL = ["t2", "t3"]
+aliases = 0
+
+
+def chance(p):
+    return rng.random() < p
+
+
+def make_table(name):
+    rows = rng.randint(1050, 1300) if name in LARGE else pick([0, 5, 12, 30])
+    key = pick([", PRIMARY KEY (id)"] * 3 + [", UNIQUE (id)", ", UNIQUE (b, id)", ""])
+    print(f"DROP TABLE IF EXISTS {name};")
+    create = f"CREATE TABLE {name} (id int, a {pick(['int', 'int8'])}, b int, s {pick(['text', 'varchar(9)'])}{key})"
+    if chance(0.2):
+        create += (f" PARTITION BY RANGE (id); CREATE TABLE {name}_rest PARTITION OF {name} DEFAULT;"
+                   f" CREATE TABLE {name}_low PARTITION OF {name} FOR VALUES FROM (0) TO (8)")
+    print(f"{create};")
+    for index in rng.sample(INDEXES, rng.randint(1, 4)):
+        print(f"CREATE INDEX ON {name} {index};")
+    values = []
+    for i in range(rows):
+        row = [rng.randint(0, rows // 2), int(rng.expovariate(0.4)), f"'{rng.randint(0, 150)}{pick(['', 'é', '%'])}'"]
+        values.append(f"({i}, " + ", ".join("NULL" if chance(0.1) else str(v) for v in row) + ")")
+    if values:
+        print(f"INSERT INTO {name} VALUES {', '.join(values)};")
+
+
+def alias():
+    global aliases
+    aliases += 1
+    return f"r{aliases}"
+
+
+def constant():
+    return "NULL" if chance(0.04) else str(rng.randint(0, pick([5, 12, 12, 700])))
+
+
+def simple(r):
+    c = f"{r}.{pick(NUMBERS)}"
+    return pick([
+        f"{c} = {constant()}", f"{c} = {constant()}", f"{c} {pick(['<', '<=', '>', '>=', '<>'])} {constant()}",
+        f"{c} BETWEEN {constant()} AND {constant()}", f"{c} IS {pick(['', '', 'NOT '])}NULL",
+        f"{c} {pick(['', '', 'NOT '])}IN ({constant()}, {constant()}, {constant()})",
+        f"{c} = ANY ('{{{constant()},{constant()}}}')", f"{r}.s LIKE '{pick(PATTERNS)}'", f"{r}.a + {r}.b IN (7, 9)"])
+
+
+def link(x, y):
+    """By columns with many values, so that results stay small."""
+    text = f"{x}.s = {y}.s" if chance(0.1) else f"{x}.{pick(['id', 'a'])} = {y}.{pick(['id', 'a'])}"
+    return text + pick(["", "", "", f" AND {x}.b {pick(['=', '<', '<>'])} {y}.b", f" AND {simple(pick([x, y]))}"])
+
+
+def subquery(r, tables, depth):
+    z, no = alias(), pick(["", "NOT "])
+    where = condition([z], depth + 1)
+    member = f"{r}.{pick(NUMBERS)} {no}IN (SELECT {z}.{pick(NUMBERS)} FROM"
+    return pick([
+        f"{no}EXISTS (SELECT FROM {pick(tables)} {z} WHERE {link(z, r)})",
+        f"{no}EXISTS (SELECT FROM {pick(tables)} {z} WHERE {link(z, r)} AND {simple(z)})",
+        f"{member} {pick(tables)} {z} WHERE {where})", f"{member} {pick(tables)} {z} WHERE {where})",
+        f"{member} {pick(SMALL)} {z} WHERE {z}.b = {r}.b)",
+        f"{r}.b < (SELECT {pick(['count', 'max'])}({z}.b) FROM {pick(SMALL)} {z} WHERE {link(z, r)})"])
+
+
+def condition(names, depth=0):
+    r, kind = pick(names), rng.random()
+    if kind < 0.3 and depth < 2:
+        return subquery(r, SMALL + (LARGE * 2 if depth == 0 else []), depth)
+    if kind < 0.45:
+        return "(" + " OR ".join(simple(r) for _ in range(rng.randint(2, 3))) + ")"
+    if kind < 0.65 and depth < 2:
+        return f"({condition(names, depth + 1)} {pick(['AND', 'AND', 'OR'])} {condition(names, depth + 1)})"
+    return simple(r)
+
+
+def derived():
+    z = alias()
+    rest = f"FROM {pick(LARGE + SMALL)} {z} WHERE {condition([z], 1)}"
+    return pick([f"(SELECT * {rest})", f"(SELECT * {rest} ORDER BY id {pick(['', 'DESC'])} LIMIT 300)",
+                 f"(SELECT min(id) id, a, max(b) b, min(s) s {rest} GROUP BY a)"])
+
+
+def query():
+    names = [alias() for _ in range(pick([1, 1, 2, 2, 2, 3, 4]))]
+    head = f"WITH w AS {pick(['', 'MATERIALIZED '])}{derived()} " if chance(0.15) else ""
+    body = "FROM"
+    for i, r in enumerate(names):
+        source = derived() if chance(0.12) else pick(LARGE * 2 + SMALL + ["w"] * (4 if head else 0))
+        kind = pick(["", "", "", "LEFT ", "LEFT ", "RIGHT ", "FULL "])
+        body += f" {kind}JOIN {source} {r} ON {link(r, pick(names[:i]))}" if i else f" {source} {r}"
+    if chance(0.85):
+        body += " WHERE " + " AND ".join(condition(names) for _ in range(pick([1, 1, 2])))
+    if chance(0.3):
+        r = pick(names)
+        keys = [f"{r}.{c}" for c in rng.sample(NUMBERS + ["s"], pick([1, 1, 2]))]
+        order = ", ".join(k + pick(["", " DESC"]) for k in keys)
+        return f"{head}SELECT {', '.join(keys)} {body} ORDER BY {order} LIMIT {pick(['1', '7', '5 OFFSET 3'])};"
+    if chance(0.1):
+        return f"{head}SELECT count(*) FROM (SELECT {body} LIMIT 20) q;"
+    product = " * ".join(f"coalesce({r}.{pick(NUMBERS)} + 2, 1)" for r in names)
+    return f"{head}SELECT count(*), sum(1::int8 * {product}){pick(['', f', max({names[-1]}.s)'])} {body};"
+
+
+def write():
+    change = pick(["UPDATE {} r SET a = a + 1, b = b + 1", "DELETE FROM {} r"]).format(pick(LARGE))
+    return (f"BEGIN; WITH w AS ({change} WHERE {condition(['r'])} RETURNING *) "
+            "SELECT count(*), sum(id), sum(a) FROM w; ROLLBACK;")
+
+
+print("SET client_min_messages = warning; SET jit = off;")
+for n in range(int(sys.argv[2])):
+    aliases = 0
+    if n % 250 == 0:
+        for table in LARGE + SMALL:
+            make_table(table)
+    if n % 250 in (50, 80):
+        print(f"ANALYZE {pick(LARGE) if n % 250 == 50 else ', '.join(LARGE + SMALL)};")
+    if n % 10 == 0:
+        print(*(f"SET enable_{way} = {chance(0.85)};" for way in ("seqscan", "nestloop", "mergejoin")))
+    print(write() if chance(0.05) else query())
