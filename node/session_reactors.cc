@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/cluster_view_port.h"
+#include "node/consensus/consensus_view.h"
 #include "range/store_port.h"
 
 namespace quorate::node {
@@ -67,6 +68,7 @@ struct SessionReactors::Parts {
     services.transfer_lease = [this](uint64_t range, uint64_t to) {
       return view.transfer_lease(range, to);
     };
+    services.consensus = make_consensus_port(*env.executor, *node.services_.consensus, node.store_);
     services.table_rows = [&node](const sql::TableDescriptor& table) {
       return node.view_.table_rows(table, &node.cores_.store_lock());
     };

@@ -31,10 +31,12 @@
 #include "base/archive.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/proto.h"
 #include "base/span.h"
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "range/descriptor.h"
+#include "range/trace_event.h"
 
 namespace quorate::range {
 
@@ -576,9 +578,11 @@ struct BatchRequest {
   uint64_t patience_ms = 10'000;  // the whole batch: beyond it kDeadlineExceeded, nothing happened
   NodeId gateway;
   std::vector<Request> requests;
+  bool trace = false;  // asks for BatchResponse::trace
   template <class A>
   void serialize(A& a) {
-    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests);
+    a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests,
+      proto::since(Version::kFullCatalog, trace));
   }
 };
 
@@ -601,9 +605,11 @@ struct BatchResponse {
   std::vector<Response> responses;  // one a request when kOk. With kNeedTimestamp from a locking
                                     // read: the lock is kept.
   uint32_t proposals = 0;           // for EXPLAIN ANALYZE
+  std::vector<TraceEvent> trace;
   template <class A>
   void serialize(A& a) {
-    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals);
+    a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals,
+      proto::since(Version::kFullCatalog, trace));
   }
 };
 

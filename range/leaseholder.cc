@@ -7,6 +7,7 @@
 #include "range/eval/evaluation.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
+#include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
 #include "runtime/store_lock.h"
 #include "runtime/sync.h"
@@ -43,6 +44,7 @@ struct ServedBatch {
   const bool writes;
   Evaluation eval;
   BatchResponse out;
+  BatchTrace trace{request, eval, out};
   Instant deadline;
   LeaseView lease;
   Latches::Guard guard;
@@ -180,6 +182,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     const bool collects = std::holds_alternative<GcRequest>(batch.request.requests[0]);
     if (batch.writes && !collects && context_.engine().write_stalled()) {
       MARK("range: a write waits for a checkpoint");
+      batch.trace.stalled();
       Status room = co_await wait_for_room(batch, token);
       if (!room.ok()) {
         answer_error(batch, std::move(room));
@@ -187,6 +190,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
       }
     }
     if (!latch(batch)) {
+      batch.trace.waits_for(batch.guard);
       Status latched = co_await latches_.wait(batch.guard, token, batch.deadline);
       if (!latched.ok()) {
         MARK("range: a latch is waited for in vain");
@@ -195,6 +199,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
         break;
       }
     }
+    batch.trace.resumed();
     if (!may_serve(batch)) break;
     const Verdict verdict = evaluate(batch);
     if (verdict == Verdict::kDone) {
@@ -211,8 +216,10 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
       co_await runtime::yield(executor_);
       continue;
     }
+    batch.trace.blocked();
     Status waited = co_await wait_out(batch, token);
     if (!waited.ok()) {
+      batch.eval.conflict = batch.eval.blocked.key;
       answer_error(batch, std::move(waited));
       break;
     }
@@ -226,6 +233,8 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
   }
   if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
   count_rows(batch);
+  batch.trace.served();
+  if (!batch.eval.conflict.empty()) report_conflict(batch.request, batch.eval, batch.out);
   batch.out.now = context_.clock().peek();
   co_return std::move(batch.out);
 }
@@ -350,7 +359,8 @@ bool LeaseholderImpl::latch(ServedBatch& batch) {
       (planted_.read_past_latches || free_to_evaluate(latches_, batch.request, batch.eval.read_ts)))
     return true;
   batch.guard =
-      latches_.enqueue(latches_of(batch.request, batch.eval.read_ts, context_.descriptor().span));
+      latches_.enqueue(latches_of(batch.request, batch.eval.read_ts, context_.descriptor().span),
+                       batch.request.txn.id, batch.request.txn.coordinator);
   return batch.guard.granted() || (batch.writes && planted_.write_past_latches);
 }
 
@@ -466,6 +476,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   if (batch.eval.write_ts) latches_.raise(batch.guard, batch.eval.write_ts);
   batch.guard.keep_if_dropped();
   batch.out.proposals = 1;
+  batch.trace.proposes(command);
   Status applied = co_await context_.propose(std::move(command));
   if (applied.ok()) {
     take_effect(batch);

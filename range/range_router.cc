@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/keys.h"
+#include "range/tracing/batch_trace.h"
 #include "runtime/fault_points.h"
 
 namespace quorate::range {
@@ -243,6 +244,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
   bool sent_away = false;
   runtime::Instant looked_up = env_.executor->now();
   std::string last_reason;
+  DeliveryTrace trace(*request, *env_.executor);
   NodeId hint = with_cache_faults(range, likely_leaseholder(range));
   for (size_t attempt = 0;; ++attempt) {
     BatchResponse response;
@@ -277,7 +279,9 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     request->generation = generation;
     request->now = clock_.now();
     if (to != cluster_.self()) request->patience_ms = patience_left(deadline, way_back);
+    trace.sends();
     response = co_await deliver_with_faults(to, request, deadline, token);
+    trace.answered(to, response);
     if (response.now) (void)clock_.update(response.now);
     for (const RangeDescriptor& d : response.descriptors) learn(d);
     switch (response.outcome) {

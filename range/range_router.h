@@ -31,6 +31,7 @@ class RangeRouter : public Router {
   // Higher generations win; overlapping older ones are dropped.
   void learn(const RangeDescriptor& descriptor);
   void forget(RangeId range);
+  const RangeDescriptor* by_id(RangeId range) const;  // from the cache, or null
   // Grows when a cached descriptor is dropped or replaced. For any reactor.
   uint64_t cache_version() const { return cache_version_.load(); }
 
@@ -50,7 +51,6 @@ class RangeRouter : public Router {
   runtime::Task<Result<RangeDescriptor>> ask_directory(Bytes key, uint64_t patience_ms);
   runtime::Task<void> look_up_anew(RangeId range);
   runtime::Task<void> watch_loop();
-  const RangeDescriptor* by_id(RangeId range) const;
 
   // Fault injection (runtime/fault_points.h): evicts cache entries, duplicates remote commits and
   // drops their responses. Outside the simulator the first two only pass through.

@@ -42,6 +42,8 @@ class ReplicaContext {
   // applied. kAmbiguous: unknown. Proposals of one range are applied in the order of these calls,
   // or not at all.
   virtual runtime::Task<Status> propose(Command command) = 0;
+  // The command with this `id_low` is traced (range/tracing/proposal_watch.h).
+  virtual void watch_proposal(uint64_t) {}
   // What a quorum of its stores has, as far as is known (range/store/full_stores.h).
   virtual storage::Space space() const = 0;
   // What the range's applied commands say (safety: gc-threshold, record-mark): reads from below the

@@ -10,6 +10,7 @@
 #include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
+#include "sql/session/consensus/consensus_info.h"
 #include "sql/system/activity.h"
 #include "tests/house/source_text.h"
 
@@ -43,6 +44,10 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"VoterQuery", through<range::VoterQuery>},
     {"VoterAnswer", through<range::VoterAnswer>},
     {"ReplicaChecksum", through<range::ReplicaChecksum>},
+    {"TxnId", through<TxnId>},
+    {"ReplicationReport", through<range::ReplicationReport>},
+    {"ReplicaLog", through<range::ReplicaLog>},
+    {"RecentStatementList", through<std::vector<sql::RecentStatement>>},
     {"ClockReading", through<uint64_t>},
     {"RangeQuery", through<RangeId>},
     {"RangeList", through<std::vector<RangeId>>},
@@ -189,6 +194,9 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
         "raft/driver/raft_frame.h", "range/descriptor.h", "range/api.h", "range/wire/messages.h",
         "range/concurrency/lock_table.h", "range/store/store.h", "range/store/replica_checksum.h",
         "range/command.h", "range/eval/records.h", "node/admin.h", "sql/system/cluster_info.h"})
+    source += read_file(kTop / header);
+  for (const char* header : {"range/trace_event.h", "range/trace_reports.h",
+                             "sql/session/consensus/recent_statements.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();

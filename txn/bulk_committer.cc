@@ -137,8 +137,9 @@ Task<Status> BulkCommitter::commit_record() {
   std::vector<Bytes> keys = work_.locked_reads;
   if (keys.empty()) keys.push_back(channel_.header.anchor);
   const runtime::Instant until = channel_.node().sender.executor().now() + kCommitPatience;
-  Result<range::EndTxnResponse> said = co_await end_record(
-      channel_.node(), channel_.header, true, target_, attempt_, std::move(keys), until);
+  Result<range::EndTxnResponse> said =
+      co_await end_record(channel_.node(), channel_.header, true, target_, attempt_,
+                          std::move(keys), until, Timestamp(), channel_.trace);
   if (!said.ok()) {
     MARK("txn: the outcome of a bulk commit is not known");
     co_return ambiguous("the outcome of COMMIT is not known").with_detail(said.status().message());

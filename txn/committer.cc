@@ -86,7 +86,7 @@ Task<Status> Committer::run() {
         // one that refuses it, and what was sent may have been sent twice on the way. Whoever
         // committed it has written the record first.
         if (staged_ && !node.options.bugs.attempt_unasked) {
-          Result<TxnRecord> record = co_await read_record(node, channel_.header);
+          Result<TxnRecord> record = co_await read_record(node, channel_.header, channel_.trace);
           if (!record.ok()) co_return co_await end_unknown(read_changed({}, step.need));
           if (record->status == TxnStatus::kCommitted) {
             MARK("txn: a commit that is asked to move was made by others");
@@ -244,7 +244,7 @@ Task<Committer::Step> Committer::stage_anchor_first(Part part) {
   BatchResponse response = co_await send(std::move(part));
   Step step = judge(response);
   if (step.kind != Step::kCommitted) co_return step;
-  Result<TxnRecord> record = co_await read_record(channel_.node(), channel_.header);
+  Result<TxnRecord> record = co_await read_record(channel_.node(), channel_.header, channel_.trace);
   if (!record.ok()) {
     step.kind = Step::kFailed;
     step.status = record.status();
@@ -342,8 +342,9 @@ Task<Status> Committer::end_unknown(Status refusal) {
   const runtime::Instant now = channel_.node().sender.executor().now();
   const runtime::Instant until =
       give_up_ != runtime::Instant::never() ? give_up_ : now + kCommitPatience;
-  Result<range::EndTxnResponse> said = co_await end_record(
-      channel_.node(), channel_.header, false, target_, attempt_, {}, until, first_attempt_);
+  Result<range::EndTxnResponse> said =
+      co_await end_record(channel_.node(), channel_.header, false, target_, attempt_, {}, until,
+                          first_attempt_, channel_.trace);
   if (said.ok() && said->status == TxnStatus::kCommitted) {
     MARK("txn: a commit of unknown outcome was made");
     commit_ts_ = said->commit_ts;

@@ -46,7 +46,8 @@ bool worth_repeating(const BatchResponse& r) {
 
 // One request to the range that holds `key`, again while it is worth it.
 Task<BatchResponse> send_to_key(NodeParts& node, TxnHeader header, Bytes key, Request request,
-                                int tries, runtime::Instant until = runtime::Instant::never()) {
+                                int tries, runtime::Instant until = runtime::Instant::never(),
+                                Trace* trace = nullptr) {
   BatchResponse response;
   for (int n = 0; n < tries; ++n) {
     if (n > 0) co_await pause(node, n);
@@ -63,7 +64,9 @@ Task<BatchResponse> send_to_key(NodeParts& node, TxnHeader header, Bytes key, Re
     }
     BatchRequest batch = batch_for(*target, header, request);
     batch.patience_ms = patience_ms(until - now, kRequestPatienceMs);
+    const auto traced = trace ? trace->sends(batch) : nullptr;
     response = co_await node.sender.send(std::move(batch), {});
+    if (traced) trace->answered(*traced, response);
     if (!worth_repeating(response)) break;
   }
   co_return response;
@@ -119,7 +122,7 @@ Task<bool> resolve_all(NodeParts& node, TxnEnd* end, TxnStatus status) {
 Task<Result<EndTxnResponse>> end_record(NodeParts& node, TxnHeader header, bool commit,
                                         Timestamp commit_ts, Timestamp attempt,
                                         std::vector<Bytes> keys, runtime::Instant until,
-                                        Timestamp first_attempt) {
+                                        Timestamp first_attempt, std::shared_ptr<Trace> trace) {
   range::EndTxnRequest request;
   request.keys = std::move(keys);
   request.commit = commit;
@@ -127,8 +130,9 @@ Task<Result<EndTxnResponse>> end_record(NodeParts& node, TxnHeader header, bool 
   request.attempt = attempt;
   request.first_attempt = first_attempt;
   Bytes anchor = header.anchor;
-  BatchResponse r = co_await send_to_key(node, std::move(header), std::move(anchor),
-                                         Request(std::move(request)), kCommitSendsMax, until);
+  BatchResponse r =
+      co_await send_to_key(node, std::move(header), std::move(anchor), Request(std::move(request)),
+                           kCommitSendsMax, until, trace.get());
   if (r.outcome == Outcome::kOk) co_return std::get<EndTxnResponse>(r.responses[0]);
   if (r.outcome == Outcome::kError) co_return r.error;
   co_return unavailable("the transaction's record could not be reached");
@@ -144,13 +148,15 @@ Task<Status> keep_pending(NodeParts& node, TxnHeader header, Timestamp attempt) 
   co_return unavailable("the transaction's record could not be reached");
 }
 
-Task<Result<TxnRecord>> read_record(NodeParts& node, TxnHeader header) {
+Task<Result<TxnRecord>> read_record(NodeParts& node, TxnHeader header,
+                                    std::shared_ptr<Trace> trace) {
   range::PushRequest request;
   request.txn = header.id;
   request.anchor = header.anchor;
   Bytes anchor = header.anchor;
-  BatchResponse r = co_await send_to_key(node, std::move(header), std::move(anchor),
-                                         Request(std::move(request)), kCommitSendsMax);
+  BatchResponse r =
+      co_await send_to_key(node, std::move(header), std::move(anchor), Request(std::move(request)),
+                           kCommitSendsMax, runtime::Instant::never(), trace.get());
   if (r.outcome == Outcome::kOk) {
     co_return std::move(std::get<range::PushResponse>(r.responses[0]).record);
   }

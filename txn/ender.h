@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "txn/node_parts.h"
+#include "txn/trace.h"
 
 namespace quorate::txn {
 
@@ -23,11 +24,12 @@ struct TxnEnd {
 runtime::Task<Result<range::EndTxnResponse>> end_record(
     NodeParts& node, range::TxnHeader header, bool commit, Timestamp commit_ts, Timestamp attempt,
     std::vector<Bytes> keys = {}, runtime::Instant until = runtime::Instant::never(),
-    Timestamp first_attempt = {});
+    Timestamp first_attempt = {}, std::shared_ptr<Trace> trace = nullptr);
 // Makes or renews the PENDING record; kAborted: somebody has aborted the transaction.
 runtime::Task<Status> keep_pending(NodeParts& node, range::TxnHeader header, Timestamp attempt);
 // What the record at the anchor says.
-runtime::Task<Result<range::TxnRecord>> read_record(NodeParts& node, range::TxnHeader header);
+runtime::Task<Result<range::TxnRecord>> read_record(NodeParts& node, range::TxnHeader header,
+                                                    std::shared_ptr<Trace> trace = nullptr);
 
 // After all was staged and the client answered: COMMITTED before the first intent is resolved, the
 // record away after the last.

@@ -31,11 +31,22 @@ using range::Isolation;
 using range::LockMode;
 using range::WaitPolicy;
 
+class Trace;
+
+// What last stood in the way of a statement or commit, for the detail of its error.
+struct Obstacle {
+  RangeId range;  // that did not answer; or else:
+  Bytes key;      // that `txn`, which runs on `node`, changed or locked
+  TxnId txn;
+  NodeId node;
+};
+
 struct TxnOptions {
   Isolation isolation = Isolation::kSerializable;
   bool read_only = false;
   std::optional<Timestamp> as_of;  // reads in the past; implies read_only
   uint64_t lock_timeout_ms = 0;
+  Obstacle* obstacle = nullptr;  // kept up to date if given; outlives the transaction
 };
 
 struct ReadOptions {
@@ -85,6 +96,7 @@ class Transaction {
   virtual void resume_statement() = 0;                      // does nothing where none is suspended
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;
+  virtual void set_trace(std::shared_ptr<Trace>) {}  // null: tracing ends
   // Called before a result of this statement leaves for the client: from now on internal retries
   // may not run earlier statements again.
   virtual void note_results_seen() = 0;

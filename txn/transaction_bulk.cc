@@ -74,7 +74,8 @@ Task<Status> TransactionImpl::spill() {
 // Whoever takes the transaction for dead aborts its record before he drops the first of its runs:
 // while the record stands, all that was sent was there to be read.
 Task<Status> TransactionImpl::confirm_runs() {
-  Result<range::TxnRecord> record = co_await read_record(channel_.node(), channel_.header);
+  Result<range::TxnRecord> record =
+      co_await read_record(channel_.node(), channel_.header, channel_.trace);
   if (!record.ok()) co_return fail(record.status());
   // Of a record that was aborted and collected nothing is told: no attempt.
   if (record->status == range::TxnStatus::kPending && record->attempt) co_return Status();

@@ -34,6 +34,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
       checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {
   if (options_.as_of) options_.read_only = true;
   channel_.lock_timeout_ms = options_.lock_timeout_ms;
+  channel_.obstacle = options_.obstacle;
   TxnHeader& h = channel_.header;
   h.isolation = options_.isolation;
   h.coordinator = node.options.node;
@@ -119,6 +120,7 @@ Task<Status> TransactionImpl::admit(CancelToken token) {
   Status s =
       co_await node.admission.enter(&ticket_, std::move(token), &waited, &node.sender.executor());
   if (!s.ok() || !waited) co_return s;
+  if (channel_.trace) channel_.trace->admitted();
   // Nothing has been read yet.
   TxnHeader& h = channel_.header;
   clock_era_ = node.sender.clock().era();
@@ -130,6 +132,7 @@ Task<Status> TransactionImpl::admit(CancelToken token) {
 void TransactionImpl::begin_statement() {
   CHECK(state_ == State::kOpen || state_ == State::kFailed);
   ticket_.touch();
+  channel_.forget_obstacle();
   channel_.header.own.upto = buffer_.begin_statement();
   loading_ = false;
   statement_seen_ = false;
@@ -144,6 +147,12 @@ void TransactionImpl::begin_statement() {
   channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
   channel_.forget_observed();
   reads_.clear();
+}
+
+void TransactionImpl::set_trace(std::shared_ptr<Trace> trace) {
+  if (trace && !options_.as_of)
+    trace->uncertainty_micros = channel_.node().sender.clock().max_offset_micros();
+  channel_.trace = std::move(trace);
 }
 
 void TransactionImpl::suspend_statement(bool own_writes) {
@@ -335,6 +344,7 @@ Task<void> TransactionImpl::end_behind(Task<void> task) {
 Task<Status> TransactionImpl::commit() {
   Status ready = usable(false);
   if (!ready.ok()) co_return ready;
+  if (channel_.trace) channel_.trace->begins_commit();
   // The commit must come after all that any statement has read.
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
   if (runs_.active() || !runs_.empty() || buffer_.bytes() > channel_.node().options.spill_bytes)

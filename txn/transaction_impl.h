@@ -49,6 +49,7 @@ class TransactionImpl : public Transaction {
   void resume_statement() override;
   void set_cancel(runtime::CancelToken token) override { channel_.token = std::move(token); }
   void set_lock_timeout_ms(uint64_t ms) override { channel_.lock_timeout_ms = ms; }
+  void set_trace(std::shared_ptr<Trace> trace) override;
   void note_results_seen() override { seen_ = statement_seen_ = true; }
   bool can_restart(const Status& failure) const override;
   runtime::Task<Status> restart() override;

@@ -108,6 +108,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, LockMode mod
     }
     MARK("txn: a lock was lost and its row has changed");
     lock_lost_ = true;
+    if (channel_.obstacle != nullptr) channel_.obstacle->key = key;
     return fail(lock_lost(key));
   }
   if (locked_bytes_ + key.size() + 64 > limits::kTxnLockedBytesMax) {
@@ -202,6 +203,9 @@ bool TransactionImpl::try_get_stored(std::span<const Bytes> keys, const ReadOpti
   std::swap(got_.rows, *out);
   if (!answered) return false;
   channel_.note_in_place(local);
+  if (channel_.trace)
+    channel_.trace->read_in_place(TraceStep::Kind::kRead, local.descriptor->id, keys[0],
+                                  keys.size(), options.lock);
   if (is_exclusive(options.lock)) floor_.forward(got_.floor);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
@@ -471,6 +475,9 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
   bool answered = local.leaseholder->try_scan(channel_.reader(local), scan_, &scanned_);
   if (answered) {
     channel_.note_in_place(local);
+    if (channel_.trace)
+      channel_.trace->read_in_place(TraceStep::Kind::kScan, local.descriptor->id, scan_.span.start,
+                                    scanned_.rows.size(), options.lock);
     // An error: scan() finds the same and tells.
     answered = take_scan(options, scan_.span, channel_.header.read_ts, &scanned_, rest).ok();
   }

@@ -29,6 +29,13 @@ void TxnChannel::note(RangeId range, const BatchResponse& response) {
   if (response.store && response.now) note_store(range, response.store, response.now);
 }
 
+void TxnChannel::note_obstacle(RangeId range, const BatchResponse& response) {
+  const StatusCode code = response.error.code();
+  if (code == StatusCode::kUnavailable || code == StatusCode::kAmbiguous) obstacle->range = range;
+  for (const range::TraceEvent& e : response.trace)
+    if (e.kind == range::TraceKind::kConflict) *obstacle = {obstacle->range, e.key, e.txn, e.node};
+}
+
 void TxnChannel::note_store(RangeId range, StoreId store, Timestamp now) {
   bool met = false;
   for (auto& [s, ts] : observed_) met = met || s == store;
@@ -69,10 +76,13 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
   batch.lock_timeout_ms = lock_timeout_ms;
   batch.patience_ms = patience_ms + lock_timeout_ms;  // so that the timeout is what ends a wait
   batch.requests = std::move(requests);
+  const auto traced = trace ? trace->sends(batch) : nullptr;
   ++stats.requests;
   node_.counters.requests.add();
   BatchResponse response = co_await node_.sender.send(std::move(batch), std::move(token));
   note(range, response);
+  if (obstacle != nullptr) note_obstacle(range, response);
+  if (traced && trace) trace->answered(*traced, response);
   co_return response;
 }
 

@@ -7,6 +7,7 @@
 #include "range/leaseholder.h"
 #include "txn/node_parts.h"
 #include "txn/retry.h"
+#include "txn/trace.h"
 #include "txn/transaction.h"
 
 namespace quorate::txn {
@@ -20,6 +21,12 @@ class TxnChannel {
   TxnStats stats;
   runtime::CancelToken token;
   uint64_t lock_timeout_ms = 0;
+  std::shared_ptr<Trace> trace;  // null: not traced
+  Obstacle* obstacle = nullptr;
+
+  void forget_obstacle() {
+    if (obstacle != nullptr && (obstacle->range || !obstacle->key.empty())) *obstacle = Obstacle();
+  }
 
   // Sends at the header's present read timestamp; `patience_ms` is besides the timeout of locks.
   runtime::Task<range::BatchResponse> send(RangeId range, uint64_t generation,
@@ -41,6 +48,7 @@ class TxnChannel {
  private:
   Timestamp observed_at(RangeId range) const;
   void note(RangeId range, const range::BatchResponse& response);
+  void note_obstacle(RangeId range, const range::BatchResponse& response);
   void note_store(RangeId range, StoreId store, Timestamp now);
 
   NodeParts& node_;

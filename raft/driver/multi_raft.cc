@@ -131,6 +131,7 @@ void Group::hold_back(std::set<ReplicaId> followers) {
 
 void Group::step(Message message) {
   core_->step(std::move(message));
+  tell_progress();
   wake();
 }
 
@@ -385,6 +386,7 @@ runtime::Task<void> MultiRaft::persist(std::vector<Write> writes, bool sent) {
       continue;
     }
     group->core_->on_persisted(w.id);
+    group->tell_progress();
     mark(*group);
   }
 }

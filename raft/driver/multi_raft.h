@@ -76,11 +76,16 @@ class Group {
   void step(Message message);
   // Where a replica lives when the configuration does not say (yet).
   void learn_store(ReplicaId replica, StoreId store) { stores_[replica] = store; }
+  // Called after each message and each sync of the log, until it returns false. It only reads.
+  std::function<bool()> on_progress;
 
  private:
   friend class MultiRaft;
   class Log;
   void wake();
+  void tell_progress() {
+    if (on_progress && !on_progress()) on_progress = nullptr;
+  }
 
   MultiRaft& owner_;
   GroupClient& client_;

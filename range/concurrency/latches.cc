@@ -8,6 +8,8 @@ struct Latches::Group {
   explicit Group(Latches& o) : owner(o), wake(o.executor_) {}
   Latches& owner;
   uint64_t sequence = 0;
+  TxnId txn;
+  NodeId coordinator;
   std::vector<Latch> latches;
   std::vector<Group*> blockers;  // earlier ones that are waited for
   std::vector<Group*> blocked;   // later ones that wait for this one
@@ -126,9 +128,26 @@ void Latches::for_overlapping(const Latch& latch, F&& f) const {
   }
 }
 
-Latches::Guard Latches::enqueue(std::vector<Latch> latches) {
+TraceEvent Latches::Guard::blocker() const {
+  const Group* other = group_->blockers.front();
+  TraceEvent event;
+  event.txn = other->txn;
+  event.node = other->coordinator;
+  for (const Latch& own : group_->latches) {
+    if (own.space != LatchSpace::kRows || !event.key.empty()) continue;
+    group_->owner.for_overlapping(own, [&](const Entry& e) {
+      if (e.group == other && conflict(*e.latch, own) && (own.point || e.latch->point))
+        event.key = own.point ? own.start : e.latch->start;
+    });
+  }
+  return event;
+}
+
+Latches::Guard Latches::enqueue(std::vector<Latch> latches, TxnId txn, NodeId coordinator) {
   auto group = std::make_unique<Group>(*this);
   group->sequence = next_sequence_++;
+  group->txn = txn;
+  group->coordinator = coordinator;
   group->latches = std::move(latches);
   for (const Latch& latch : group->latches) {
     for_overlapping(latch, [&](const Entry& e) {

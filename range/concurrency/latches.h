@@ -21,6 +21,7 @@
 
 #include "base/span.h"
 #include "base/timestamp.h"
+#include "range/trace_event.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -59,6 +60,8 @@ class Latches {
     ~Guard();
     bool valid() const { return group_ != nullptr; }
     bool granted() const;
+    // Of one that is not granted: the first batch in its way, and the key if they meet at one row.
+    TraceEvent blocker() const;
     void release();
     // From now on, destroying the guard without release() leaves its latches in place until the
     // table itself goes: what was proposed may still be applied, so nobody may read around it.
@@ -80,7 +83,7 @@ class Latches {
   bool free_to_read(LatchSpace space, const KeySpan& span, Timestamp ts) const;
 
   // Queues for all of them at once; granted() tells whether they are held already.
-  Guard enqueue(std::vector<Latch> latches);
+  Guard enqueue(std::vector<Latch> latches, TxnId txn = {}, NodeId coordinator = {});
   // Until they are held. On an error (the token's, kDeadlineExceeded, close()'s) the caller drops
   // the guard.
   runtime::Task<Status> wait(Guard& guard, runtime::CancelToken token, runtime::Instant deadline);

@@ -149,6 +149,15 @@ LockMode LockTable::write_mode(BytesView key, const TxnId& txn) const {
   return own != nullptr && is_exclusive(own->mode) ? own->mode : LockMode::kExclusive;
 }
 
+const TxnHeader* LockTable::blocker(BytesView key, const TxnId& txn, LockMode mode) const {
+  const TxnHeader* found = nullptr;
+  if (const Lock* lock = find(key)) {
+    for (const Holder& h : lock->holders)
+      if (h.txn.id != txn && (found == nullptr || in_conflict(h.mode, mode))) found = &h.txn;
+  }
+  return found;
+}
+
 std::vector<TxnHeader> LockTable::staged_holders(BytesView key, const TxnId& txn) const {
   std::vector<TxnHeader> out;
   if (const Lock* lock = find(key)) {

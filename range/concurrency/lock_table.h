@@ -49,6 +49,8 @@ class LockTable {
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
   // Somebody else's lock is in the way, and nothing is taken where not.
   bool blocked(BytesView key, const TxnId& txn, LockMode mode) const;
+  // Another holder of the key: one that conflicts with `mode`, if any does. Null: there is none.
+  const TxnHeader* blocker(BytesView key, const TxnId& txn, LockMode mode) const;
   // The mode in which the transaction writes the row: the one it has locked it in.
   LockMode write_mode(BytesView key, const TxnId& txn) const;
   // The staged transactions among those that hold the key against `txn`.

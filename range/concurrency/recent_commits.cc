@@ -6,7 +6,8 @@
 
 namespace quorate::range {
 
-void RecentCommits::add(BytesView key, Timestamp ts, ColumnSet changed, const TxnId& txn) {
+void RecentCommits::add(BytesView key, Timestamp ts, ColumnSet changed, const TxnId& txn,
+                        NodeId coordinator) {
   if (entries_.size() >= size_max_) {
     MARK("range: recent commits are forgotten");
     complete_from_.forward(entries_.front().ts);
@@ -14,7 +15,16 @@ void RecentCommits::add(BytesView key, Timestamp ts, ColumnSet changed, const Tx
   }
   Timestamp greatest = ts;
   if (!entries_.empty()) greatest.forward(entries_.back().greatest);
-  entries_.push_back({ts, greatest, changed, txn, Bytes(key)});
+  entries_.push_back({ts, greatest, changed, txn, coordinator, Bytes(key)});
+}
+
+std::pair<TxnId, NodeId> RecentCommits::last_writer(BytesView key, ColumnSet columns,
+                                                    const TxnHeader& reader) const {
+  for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest > reader.began; ++e) {
+    if (e->ts > reader.began && (e->changed & columns) != 0 && e->key == key && e->txn != reader.id)
+      return {e->txn, e->coordinator};
+  }
+  return {};
 }
 
 bool RecentCommits::wrote(const TxnId& txn, BytesView key, Timestamp ts) const {

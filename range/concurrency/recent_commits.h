@@ -19,7 +19,8 @@ class RecentCommits {
   explicit RecentCommits(Timestamp complete_from, size_t size_max = limits::kRecentCommitsMax)
       : size_max_(size_max), complete_from_(complete_from) {}
 
-  void add(BytesView key, Timestamp ts, ColumnSet changed, const TxnId& txn);
+  void add(BytesView key, Timestamp ts, ColumnSet changed, const TxnId& txn,
+           NodeId coordinator = {});
   // Commits at or below `ts` were not all added.
   void forget_below(Timestamp ts) { complete_from_.forward(ts); }
   Timestamp complete_from() const { return complete_from_; }
@@ -39,6 +40,9 @@ class RecentCommits {
   }
   // Has `txn` meant to write `key` at `ts`? Whether it did, the rows tell.
   bool wrote(const TxnId& txn, BytesView key, Timestamp ts) const;
+  // Who else last changed one of these columns since `reader` began, and its coordinator; or zeros.
+  std::pair<TxnId, NodeId> last_writer(BytesView key, ColumnSet columns,
+                                       const TxnHeader& reader) const;
   size_t size() const { return entries_.size(); }
 
  private:
@@ -47,6 +51,7 @@ class RecentCommits {
     Timestamp greatest;  // of this entry and all before it: where it is low, a walk may stop
     ColumnSet changed;
     TxnId txn;
+    NodeId coordinator;
     Bytes key;
   };
   size_t size_max_;

@@ -54,7 +54,7 @@ void write_versions(Evaluation& e, const CommitRequest& request, Timestamp ts) {
       e.writes.delete_version(w.key, ts);
     else
       e.writes.put_version(w.key, ts, w.value);
-    e.state.recent.add(w.key, ts, w.deleted ? kAllColumns : w.changed, e.txn.id);
+    e.state.recent.add(w.key, ts, w.deleted ? kAllColumns : w.changed, e.txn.id, e.txn.coordinator);
   }
   TxnRecord record;
   record.status = TxnStatus::kCommitted;
@@ -98,7 +98,7 @@ Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse&
     return v;
   if (conflict) {
     MARK("range: what a commit has read has changed");
-    return e.fail(read_changed(*conflict));
+    return e.fail_at(*conflict, read_changed(*conflict));
   }
 
   keep_locked_reads(e, request.locked_reads, ts);

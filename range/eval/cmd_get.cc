@@ -86,7 +86,7 @@ Verdict locking_get(Evaluation& e, BytesView key, const GetView& request, GetRes
   if (version && version->ts > e.read_ts) {
     if (e.txn.isolation == Isolation::kRepeatableRead) {
       MARK("range: a locked row is newer than the snapshot");
-      return e.fail(concurrent_update(key, version->deleted ? "delete" : "update"));
+      return e.fail_at(key, concurrent_update(key, version->deleted ? "delete" : "update"));
     }
     if (e.txn.isolation == Isolation::kSerializable) {
       MARK("range: a lock shows a later version");

@@ -89,7 +89,8 @@ Verdict check_row(Lay& l, const RunRow& row, const std::optional<storage::Versio
     return Verdict::kDone;
   }
   if (row.base && !base_holds(l.e, *row.base, newest)) {
-    return l.e.fail(concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
+    return l.e.fail_at(row.key,
+                       concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
   }
   return Verdict::kDone;
 }

@@ -140,7 +140,7 @@ Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshRespon
   Verdict v = prove_unchanged(e, request.reads, request.to, progress, &conflict);
   if (v != Verdict::kDone) return v;
   out.unchanged = !conflict.has_value();
-  if (conflict) out.conflict = std::move(*conflict);
+  if (conflict) e.conflict = out.conflict = std::move(*conflict);
   return Verdict::kDone;
 }
 

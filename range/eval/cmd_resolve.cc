@@ -24,7 +24,7 @@ Verdict resolve_key(Evaluation& e, const TxnId& txn, const Bytes& key, TxnStatus
       e.writes.delete_version(key, commit_ts);
     else
       e.writes.put_version(key, commit_ts, intent.value);
-    e.state.recent.add(key, commit_ts, intent.changed, txn);
+    e.state.recent.add(key, commit_ts, intent.changed, txn, intent.coordinator);
   }
   e.writes.remove(storage::Keyspace::kIntent, key);
   --e.effects.intents;

@@ -100,7 +100,7 @@ Verdict locked_row(Scan& s, BytesView key) {
   Verdict v = e.lock(key, s.request.lock, s.request.wait, &skipped);
   if (v != Verdict::kDone || skipped) return v;
   if (later && e.txn.isolation == Isolation::kRepeatableRead)
-    return e.fail(concurrent_update(key, newest.deleted ? "delete" : "update"));
+    return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
   if (later && e.txn.isolation == Isolation::kSerializable) e.need.forward(newest.ts);
   if (!newest.deleted)
     s.out.rows.add(key, s.request.keys_only ? BytesView() : newest.value, newest.ts);

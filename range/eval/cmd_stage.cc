@@ -206,7 +206,7 @@ Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& 
   if (v = prove_unchanged(e, request.refresh, request.commit_ts, progress, &conflict);
       v != Verdict::kDone)
     return v;
-  if (conflict) return e.fail(read_changed(*conflict));
+  if (conflict) return e.fail_at(*conflict, read_changed(*conflict));
   keep_locked_reads(e, request.locked_reads, request.commit_ts);
   e.write_ts = request.commit_ts;
   return Verdict::kDone;

@@ -51,7 +51,8 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
   if (!newest.ok()) return e.fail(newest.status());
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
-    return e.fail(
+    return e.fail_at(
+        write.key,
         concurrent_update(write.key, *newest && (*newest)->deleted ? "delete" : "update"));
   }
   if (*newest) lowest->forward((*newest)->ts.next());
@@ -65,7 +66,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
 Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest) {
   if (!e.planted.ignore_lost_locks && !e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) {
     MARK("range: a lock that a commit rests on is gone");
-    return e.fail(concurrent_update(key));
+    return e.fail_at(key, concurrent_update(key));
   }
   auto newest = e.view->newest(key);
   if (!newest.ok()) return e.fail(newest.status());

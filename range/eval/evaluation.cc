@@ -24,8 +24,10 @@ Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* 
       *skipped = true;
       return Verdict::kDone;
     case WaitPolicy::kNoWait:
-      return fail(failed_precondition("could not obtain lock on row", sqlstate::kLockNotAvailable)
-                      .with_detail("The row is in " + describe_key(key) + "."));
+      blocked.mode = mode;
+      return fail_at(
+          key, failed_precondition("could not obtain lock on row", sqlstate::kLockNotAvailable)
+                   .with_detail("The row is in " + describe_key(key) + "."));
   }
   UNREACHABLE("wait policy");
 }

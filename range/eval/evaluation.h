@@ -103,6 +103,7 @@ struct Evaluation {
   Timestamp need;
   Blocked blocked;
   Status error;
+  Bytes conflict = {};  // the row because of which it failed, or a refresh did
 
   void reset() {
     writes.clear();
@@ -119,6 +120,10 @@ struct Evaluation {
   Verdict fail(Status s) {
     error = std::move(s);
     return Verdict::kFailed;
+  }
+  Verdict fail_at(BytesView key, Status s) {
+    conflict = key;
+    return fail(std::move(s));
   }
   Verdict block_on_lock(BytesView key, LockMode mode, bool passes = false) {
     blocked = {false, Bytes(key), mode, {}, {}, passes};

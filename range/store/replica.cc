@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "range/store/full_stores.h"
 #include "range/store/store.h"
+#include "range/tracing/proposal_watch.h"
 #include "runtime/fault_points.h"
 
 namespace quorate::range {
@@ -197,8 +198,15 @@ runtime::Task<Status> Replica::propose(Command command) {
   name_proposal(command);
   auto payload = std::make_shared<const Bytes>(encode(command));
   raft::Proposed proposed = group_->propose(payload);
+  if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_))
+    group_->on_progress = [this] { return watch_->update(group_->core(), descriptor_); };
   if (split != nullptr) note_change(proposed);
   co_return co_await wait_applied(proposed, std::move(payload));
+}
+
+void Replica::watch_proposal(uint64_t id) {
+  if (watch_ == nullptr) watch_ = std::make_unique<ProposalWatch>(*env().executor);
+  watch_->expect(id);
 }
 
 // No command takes effect twice: none is ever proposed again, and checkers tell them apart by this.

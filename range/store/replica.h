@@ -21,6 +21,7 @@
 
 namespace quorate::range {
 
+class ProposalWatch;
 class Store;
 
 class Replica : public ReplicaContext, public raft::GroupClient {
@@ -48,6 +49,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   const raft::Group& group() const { return *group_; }
   raft::Group& group() { return *group_; }
   const raft::ConfState& conf() const { return group_->core().conf(); }
+  const ProposalWatch* watch() const { return watch_.get(); }  // null: nothing was traced
 
   // One step of a membership change, with the descriptor that describes it. ok when applied.
   runtime::Task<Status> change_replicas(raft::ConfChange change, RangeDescriptor after);
@@ -63,6 +65,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   // The same, relied on by nobody: for status and checkers.
   LeaseView look_at_lease(Timestamp ts) const;
   runtime::Task<Status> propose(Command command) override;
+  void watch_proposal(uint64_t id) override;
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
@@ -115,6 +118,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   std::map<LogIndex, std::shared_ptr<Pending>> pending_;
   std::shared_ptr<Leaseholder> leaseholder_;
   std::unique_ptr<Leaseholder> adopted_;
+  std::unique_ptr<ProposalWatch> watch_;
   GcTrigger gc_;
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index

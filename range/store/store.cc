@@ -66,6 +66,7 @@ runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
   if (raft_ == nullptr) co_return unavailable("the store is not open yet");
   BatchResponse response;
   if (!serve_in_place(*request, &response)) response = co_await serve(std::move(request), {});
+  if (!cluster_.version().gate().active(Version::kFullCatalog)) response.trace.clear();
   co_return proto::encode(response);
 }
 

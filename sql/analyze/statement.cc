@@ -183,15 +183,16 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
   for (size_t i = 0; i < s.n_options; ++i) {
     const PgQuery__DefElem& d = *s.options[i]->def_elem;
     std::string name = lower(text_of(d.defname));
-    bool* flag = name == "analyze"    ? &out.analyze
-                 : name == "verbose"  ? &out.verbose
-                 : name == "costs"    ? &out.costs
-                 : name == "buffers"  ? &out.buffers
-                 : name == "timing"   ? &out.timing
-                 : name == "summary"  ? &out.summary
-                 : name == "settings" ? &out.settings
-                 : name == "wal"      ? &out.wal
-                                      : nullptr;
+    bool* flag = name == "analyze"     ? &out.analyze
+                 : name == "verbose"   ? &out.verbose
+                 : name == "costs"     ? &out.costs
+                 : name == "buffers"   ? &out.buffers
+                 : name == "timing"    ? &out.timing
+                 : name == "summary"   ? &out.summary
+                 : name == "settings"  ? &out.settings
+                 : name == "wal"       ? &out.wal
+                 : name == "consensus" ? &out.consensus
+                                       : nullptr;
     if (flag != nullptr) {
       ASSIGN_OR_RETURN(*flag, bool_option(d));
       timing_asked |= flag == &out.timing;
@@ -216,6 +217,10 @@ Result<StatementBody> explain(const ParsedStatement& parsed, const PgQuery__Expl
       return invalid_argument("unrecognized value for EXPLAIN option \"format\": \"" + value +
                               "\"");
   }
+  if (out.consensus && !out.analyze)
+    return invalid_argument("EXPLAIN option CONSENSUS requires ANALYZE");
+  if (out.consensus && out.format > ExplainStatement::Format::kJson)
+    return unimplemented("EXPLAIN (CONSENSUS) in XML or YAML");
   if (out.wal && !out.analyze) return invalid_argument("EXPLAIN option WAL requires ANALYZE");
   if (timing_asked && out.timing && !out.analyze)
     return invalid_argument("EXPLAIN option TIMING requires ANALYZE");

@@ -76,6 +76,7 @@ struct ExplainStatement {
        summary = false, settings = false, wal = false;
   enum class Format : uint8_t { kText, kJson, kXml, kYaml } format = Format::kText;
   ParsedStatement body;  // a query, EXECUTE or DECLARE
+  bool consensus = false;
 };
 
 struct CopyOptions {

@@ -101,6 +101,7 @@ class RowCodecImpl final : public RowCodec {
 
   const TableDescriptor& table() const override { return *table_; }
   range::ColumnSet stored_columns() const override { return stored_set_; }
+  std::span<const uint32_t> stored_positions() const override { return stored_; }
 
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const override {
     DCHECK(row.size() == row_width());

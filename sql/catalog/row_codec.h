@@ -37,6 +37,8 @@ class RowCodec {
   // The columns that stand in a primary entry's value: what tells its slots apart for a proof that
   // a row has not changed (range/row_view.h).
   virtual range::ColumnSet stored_columns() const = 0;
+  // The same as positions in the row, by slot.
+  virtual std::span<const uint32_t> stored_positions() const = 0;
 
   // 54000 naming the index where a key is longer than limits::kKeyBytesMax; value limits likewise.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;

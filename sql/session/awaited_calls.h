@@ -19,14 +19,15 @@ class AwaitedCalls {
   struct Call {
     std::string_view function;  // static
     std::vector<int64_t> args;
+    Bytes key = {};  // of a row
   };
 
   // The recorded result, or kUnavailable. A client sees that error where an operator can't wait.
-  Result<Datum> call(std::string_view function, std::span<const Datum> integers) {
+  Result<Datum> call(std::string_view function, std::span<const Datum> integers, Bytes key = {}) {
     if (next_ < results_.size() && results_[next_].first == function)
       return results_[next_++].second;
     results_.resize(std::exchange(next_, 0));
-    wanted_ = Call{function, {}};
+    wanted_ = Call{function, {}, std::move(key)};
     for (const Datum& v : integers) wanted_->args.push_back(v.as_int());
     const Status refusal = unimplemented(std::string(function) + "() in this part of a query");
     return Status(StatusCode::kUnavailable, refusal.sqlstate(), refusal.message());

@@ -27,6 +27,7 @@
 namespace quorate::sql {
 
 class DemoControl;
+class ConsensusInfo;
 class Session;
 
 // What a node's statements have for sorting, hashing and keeping rows.
@@ -73,7 +74,8 @@ struct NodeServices {
   // quorate.transfer_lease(): returns when the range's lease is at the node. Empty: this server
   // can't.
   std::function<runtime::Task<Status>(uint64_t range, uint64_t node)> transfer_lease;
-  DemoControl* demo = nullptr;  // null outside `quorate demo`
+  DemoControl* demo = nullptr;               // null outside `quorate demo`
+  std::shared_ptr<ConsensusInfo> consensus;  // null: there is no cluster
   // An estimate of a table's rows, for the planner.
   std::function<double(const TableDescriptor&)> table_rows = [](const TableDescriptor&) {
     return 1000.0;

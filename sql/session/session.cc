@@ -138,6 +138,7 @@ Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   note_query(text);
   Status s = co_await run_query_inner(text, sink, running);
   if (!s.ok()) co_await failed();
+  if (!s.ok()) s = co_await explain_error(std::move(s));
   if (txn_ == nullptr && writer_ == nullptr) drop_catalog();
   tell_settings(sink);
   end_measuring(s);

@@ -267,6 +267,7 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
     begin_measuring({});
   Status s = co_await execute_portal(std::string(name), rows_max, commits, sink);
   if (!s.ok()) co_await failed();
+  if (!s.ok()) s = co_await explain_error(std::move(s));
   if (txn_ == nullptr && writer_ == nullptr) drop_catalog();
   tell_settings(sink);
   end_measuring(s);
@@ -380,6 +381,7 @@ Task<Status> SessionImpl::sync(ResultSink* sink) {
   Status s;
   if (!in_block()) {
     if (txn_ != nullptr || block_ == Block::kImplicit) s = co_await commit_all();
+    if (!s.ok()) s = co_await explain_error(std::move(s));
     drop_catalog();
     if (!portals_.empty()) drop_portals(true);
   }

@@ -38,6 +38,9 @@ Status read_only_call(std::string_view function) {
 constexpr std::string_view kResetStatements = "pg_stat_statements_reset";
 
 bool is_advisory(std::string_view function) { return function.find("_advisory_") != function.npos; }
+bool is_consensus(std::string_view function) {
+  return function == "quorate.raft_log" || function == "quorate.range_of";
+}
 
 }  // namespace
 
@@ -265,6 +268,7 @@ runtime::Task<Status> SessionWorld::await_missing() {
   if (const std::optional<AwaitedCalls::Call> call = awaited_.take_wanted()) {
     auto work = is_advisory(call->function)          ? advisory_call(*call)
                 : is_demo_function(call->function)   ? demo_call(*call)
+                : is_consensus(call->function)       ? consensus_call(*call)
                 : call->function == kResetStatements ? reset_statements(*call)
                                                      : sequence_call(*call);
     CO_ASSIGN_OR_RETURN(Datum result, co_await work);
@@ -421,6 +425,9 @@ Result<Datum> SessionWorld::catalog_function(Oid oid, std::string_view name,
     case 4032:   // pg_sequence_last_value
     case 13961:  // quorate.sequence_state
       return awaited_.call(name, args);
+    case 13855:  // quorate.raft_log
+    case 13856:  // quorate.range_of
+      return consensus_function(name, args);
     case 3035:  // pg_listening_channels
     case 3036:  // pg_notify
     case 3296:  // pg_notification_queue_usage

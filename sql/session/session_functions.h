@@ -165,6 +165,8 @@ class SessionWorld final : public SessionFunctions,
   Datum not_locked(std::string_view mode);
   Result<Datum> demo_function(std::string_view name, std::span<const Datum> args);
   runtime::Task<Result<Datum>> demo_call(AwaitedCalls::Call call);
+  Result<Datum> consensus_function(std::string_view name, std::span<const Datum> args);
+  runtime::Task<Result<Datum>> consensus_call(AwaitedCalls::Call call);
   Result<Datum> channel_function(std::string_view name, std::span<const Datum> args);
   runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);
   runtime::Task<Result<Datum>> sequence_call(AwaitedCalls::Call call);

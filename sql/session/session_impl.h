@@ -17,6 +17,7 @@
 //   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
 //   monitor/                statement statistics, spans, other sessions
+//   consensus/              EXPLAIN (CONSENSUS), details of conflicts
 //   routine_host.cc         statements inside routines
 //
 // State of a transaction:
@@ -300,6 +301,23 @@ class SessionImpl final : public Session {
   // --- monitor/without_lease.cc ---
   StatementRef plan_without_lease(std::string_view text);
 
+  // --- consensus/session_tracing.cc ---
+  struct Tracing;
+  bool is_traced() const { return tracing_ != nullptr || settings_.typed().trace_consensus; }
+  void attach_trace();
+  void trace_retry(const Status& reason);
+  // `committed` is empty while the transaction is open.
+  runtime::Task<std::string> tell_trace(std::optional<bool> committed, bool json, bool timing);
+  runtime::Task<void> notify_trace(bool committed);
+  runtime::Task<Status> explain_consensus(const ExplainStatement* s, Invocation r);
+  runtime::Task<void> add_consensus(const ExplainStatement* s, bool committed,
+                                    std::vector<std::string>* lines);
+
+  // --- consensus/error_details.cc ---
+  void remember_statement(const Plan& plan);
+  // For an error that goes to the client, after its transaction has released its locks.
+  runtime::Task<Status> explain_error(Status error);
+
   // --- session_past.cc ---
   Status set_as_of(std::string_view text);
   Status import_snapshot(const std::string& identifier);
@@ -392,6 +410,8 @@ class SessionImpl final : public Session {
   std::unique_ptr<RoutineHost> routines_;
 
   Block block_ = Block::kNone;
+  txn::Obstacle obstacle_;
+  std::shared_ptr<Tracing> tracing_;
   std::unique_ptr<txn::Transaction> txn_;
   TransactionModes modes_;          // of this block
   uint64_t statements_in_txn_ = 0;  // that have succeeded

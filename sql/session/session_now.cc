@@ -56,7 +56,7 @@ bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool com
   // The nameless portal ends with its one execution; others stay.
   if (!name.empty() || rows_max != 0 || portals_.size() != 1) return false;
   auto found = portals_.begin();
-  if (!found->first.empty()) return false;
+  if (!found->first.empty() || settings_.typed().trace_consensus) return false;
   Portal& portal = *found->second;
   if (portal.started || portal.empty || portal.is_cursor || settings_.typed().logs()) return false;
   const CachedStatement* statement = current_now(*portal.prepared);

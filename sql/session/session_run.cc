@@ -130,6 +130,8 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   ExecContext exec;
   fill_exec(&exec, r->params);
   const CachedStatement& statement = *r->statement;
+  if (!statement.plan->read_only || statement.plan->calls_routines)
+    remember_statement(*statement.plan);
   std::unique_ptr<Execution> execution = Execution::create(statement.plan, exec);
   ResultShape shape = shape_of(statement, r->formats);
   const bool gives_rows = statement.gives_rows();
@@ -165,6 +167,7 @@ bool SessionImpl::may_retry(const Status& failure, int attempt) const {
 Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r) {
   runtime::Env& env = node_.client.env();
   portals_.erase(std::string());
+  trace_retry(failure);
   deferred_.forget_checks();
   const WaitScope wait(world_.waiting, wait_event::kRetry);
   if (attempt >= 2) {

@@ -42,8 +42,10 @@ Task<Status> SessionImpl::need_txn() {
   options.read_only = modes_.read_only.value_or(t.default_read_only);
   options.as_of = modes_.as_of;
   options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
+  options.obstacle = &obstacle_;
   txn_ = node_.client.begin(options);
   measured_.txn_round_trips = 0;
+  if (is_traced()) attach_trace();
   transaction_time_fixed_ = true;
   if (block_ == Block::kExplicit) {
     const WaitScope wait(world_.waiting, wait_event::kAdmission);
@@ -61,6 +63,7 @@ void SessionImpl::begin_statement() {
   eval_.journal.suspended = nullptr;
   world_.seen_activity.reset();
   txn_->begin_statement();
+  if (is_traced()) attach_trace();
   txn_->set_cancel(cancel_.token());
   if (in_block())
     txn_->set_lock_timeout_ms(static_cast<uint64_t>(settings_.typed().lock_timeout_ms));
@@ -69,6 +72,7 @@ void SessionImpl::begin_statement() {
 Task<Status> SessionImpl::commit_txn() {
   if (world_.channels.pending()) CO_RETURN_IF_ERROR(co_await need_txn());
   if (txn_ == nullptr) co_return Status();
+  if (is_traced()) attach_trace();
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await hold_cursors());
   if (!deferred_.empty()) {
     std::vector<Oid> all;
@@ -141,6 +145,7 @@ void SessionImpl::forget_transaction(bool committed) {
   else
     settings_.rollback();
   statements_in_txn_ = 0;
+  tracing_.reset();
   savepoints_.clear();
   deferred_.reset();
   routines_->offline_tables.clear();
@@ -155,6 +160,7 @@ void SessionImpl::forget_transaction(bool committed) {
 }
 
 Task<void> SessionImpl::end_transaction(bool committed) {
+  if (tracing_ != nullptr) co_await notify_trace(committed);
   forget_transaction(committed);
   if (changes_schema()) {
     writer_.reset();

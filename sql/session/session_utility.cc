@@ -92,7 +92,8 @@ Task<Status> SessionImpl::run_body(Statement* statement, Invocation r) {
   if (auto* s = std::get_if<PrepareStatement>(&b)) return sql_prepare(s, r);
   if (auto* s = std::get_if<ExecuteStatement>(&b)) return sql_execute(s, r);
   if (auto* s = std::get_if<DeallocateStatement>(&b)) return sql_deallocate(s, r);
-  if (auto* s = std::get_if<ExplainStatement>(&b)) return explain(s, r);
+  if (auto* s = std::get_if<ExplainStatement>(&b))
+    return s->consensus ? explain_consensus(s, r) : explain(s, r);
   if (auto* s = std::get_if<CopyStatement>(&b)) return copy(s, r);
   if (auto* s = std::get_if<CreateTableAsStatement>(&b)) return create_table_as(s, r);
   if (auto* s = std::get_if<DeclareStatement>(&b)) return declare(s, r);
@@ -364,6 +365,7 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
     begin_statement();
     fill_exec(&exec, params);
     exec.instrument = true;
+    if (!target->plan->read_only) remember_statement(*target->plan);
     execution = Execution::create(target->plan, exec);
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await execution->next(&batch));
@@ -381,8 +383,9 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
     options.stats = txn_->stats();
   }
   std::vector<std::vector<Datum>> rows;
-  for (const std::string& line : explain_plan(*target->plan, options, counters))
-    rows.push_back({Datum::of_bytes(line)});
+  std::vector<std::string> lines = explain_plan(*target->plan, options, counters);
+  if (s->consensus) co_await add_consensus(s, options.commit_time.has_value(), &lines);
+  for (const std::string& line : lines) rows.push_back({Datum::of_bytes(line)});
   std::vector<PlanColumn> columns{plan_column(*s)};
   CO_RETURN_IF_ERROR(tell_rows(columns, rows, r));
   execution.reset();

@@ -195,6 +195,8 @@ constexpr SettingInfo kSettings[] = {
             "The upper bound of statement_timeout."),
     integer("quorate.slow_statement_time", "100ms", -1, kIntMax, kMs,
             "Minimum duration of the statements in quorate.slow_statements."),
+    boolean("quorate.trace_consensus", "off",
+            "Whether each transaction ends with a notice that shows its consensus steps."),
     text("quorate.traceparent", "", "The W3C trace context of the following statements."),
     only("off", boolean("quote_all_identifiers", "off")),
     real("random_page_cost", "4", 0, 1e308),

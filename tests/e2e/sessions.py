@@ -2,7 +2,7 @@
 
     s = Session(port); s("UPDATE ..."); s.send("UPDATE ..."); s.waits(); s.result()
 
-A result is the rows as lists of strings, a command's tag, or an Error with `state` and `message`.
+A result is the rows as lists of strings, a command's tag, or an Error with `state`, `message`, `detail` and `hint`.
 """
 
 import ctypes
@@ -85,6 +85,7 @@ class Session:
             status = _pq.PQresultStatus(r)
             if status == 7:
                 out = Error(_pq.PQresultErrorField(r, ord("C")).decode(), _pq.PQresultErrorField(r, ord("M")).decode())
+                out.detail, out.hint = ((_pq.PQresultErrorField(r, ord(f)) or b"").decode() for f in "DH")
             elif status == 2:
                 out = [[_pq.PQgetvalue(r, i, c).decode() for c in range(_pq.PQnfields(r))] for i in range(_pq.PQntuples(r))]
             else:

@@ -58,7 +58,7 @@ const std::vector<Room>& rooms() {
     };
     // Of range/, sql/ knows the plain data only.
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/descriptor",
-           "range/row_view"},
+           "range/row_view", "range/trace_"},
           {"sql/catalog/", "sql/statistics/", "sql/parse/", "sql/analyze/", "sql/eval/",
            "sql/plan/", "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/session/",
            "sql/testing/", "sql/"});

@@ -18,6 +18,7 @@ auto catching(EvalContext& ctx, std::span<const Datum> args) -> decltype(kFuncti
 
 std::span<const FunctionInfo> arithmetic_functions();
 std::span<const FunctionInfo> comparison_functions();
+std::span<const FunctionInfo> consensus_functions();
 std::span<const FunctionInfo> enum_functions();
 std::span<const FunctionInfo> json_record_functions();
 std::span<const FunctionInfo> string_functions();

@@ -30,7 +30,7 @@ const RegistryIndex& registry_index() {
           demo_functions(),        hash_functions(),        enum_functions(),
           json_record_functions(), bit_functions(),         network_functions(),
           quantity_functions(),    range_functions(),       shape_functions(),
-          ordering_functions(),    acl_functions()}) {
+          ordering_functions(),    acl_functions(),         consensus_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);

@@ -1,0 +1,98 @@
+// The round trips that the design promises, over slow links: as EXPLAIN (CONSENSUS) counts and
+// predicts them, and as a client without EXPLAIN waits for them.
+#include <gmock/gmock.h>
+
+#include "check/sql_client.h"
+#include "sim/sql_node.h"
+#include "sim/testing/cluster_fixture.h"
+
+namespace quorate::sim {
+namespace {
+
+class RoundTrips : public ClusterFixture {
+ protected:
+  // There and back, from the first host to the second and to the third.
+  static constexpr int kNearMs = 60, kFarMs = 140;
+  static constexpr double kSlackMs = 10;  // for disks
+  static constexpr std::chrono::seconds kPatience{30};
+
+  void SetUp() override {
+    SimCluster::Options options;
+    options.make_node = make_sql_node;
+    form(1, options);
+    world->run_for(std::chrono::seconds(2));
+    connect(0);
+    run("CREATE TABLE t (id int PRIMARY KEY, v int)");
+    run("INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
+    run("ALTER TABLE t SPLIT AT VALUES (2), (3)");
+    run("SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges");
+    delay(0, 1, kNearMs);
+    delay(0, 2, kFarMs);
+    delay(1, 2, kFarMs);
+  }
+
+  void delay(size_t a, size_t b, int round_trip_ms) {
+    runtime::SimLinkFaults link;
+    link.delay_min = link.delay_max = std::chrono::milliseconds(round_trip_ms / 2);
+    world->network().set_link(cluster->host(a), cluster->host(b), link);
+    world->network().set_link(cluster->host(b), cluster->host(a), link);
+  }
+
+  void connect(size_t to) {
+    host = to;
+    client.emplace(cluster->node(host)->env());
+    const std::string address = cluster->host(host) + ":" + std::string(kSqlPort);
+    ASSERT_TRUE(cluster->run(host, client->connect(address, kPatience)).ok());
+  }
+
+  std::string run(const std::string& sql) {
+    const auto answer = cluster->run(host, client->query(sql, kPatience));
+    EXPECT_TRUE(answer.ok()) << sql << ": " << answer.status().to_string();
+    std::string text;
+    for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i)
+      text += answer->rows[i][0].value_or("") + "\n";
+    return text;
+  }
+
+  static double number_after(const std::string& text, const std::string& label) {
+    const size_t at = text.find(label);
+    return at == text.npos ? 0 : std::stod(text.substr(at + label.size()));
+  }
+
+  std::string expect_cost(const std::string& sql, int round_trips, int ms) {
+    run(sql);  // fills the router's cache
+    world->run_for(std::chrono::seconds(1));
+    const runtime::Instant began = world->now();
+    run(sql);
+    EXPECT_NEAR(static_cast<double>((world->now() - began).count()) / 1e6, ms, kSlackMs) << sql;
+    world->run_for(std::chrono::seconds(1));
+    const std::string story = run("EXPLAIN (ANALYZE, CONSENSUS) " + sql);
+    EXPECT_THAT(story, testing::HasSubstr("Round Trips: " + std::to_string(round_trips) + " ("));
+    EXPECT_NEAR(number_after(story, "Predicted from the links: "), ms, kSlackMs) << story;
+    EXPECT_NEAR(number_after(story, "with disks and waits: "), ms, kSlackMs) << story;
+    return story;
+  }
+
+  size_t host = 0;
+  std::optional<check::SqlClient> client;
+};
+
+TEST_F(RoundTrips, at_the_leaseholder_a_read_takes_none_and_a_commit_one) {
+  expect_cost("SELECT v FROM t WHERE id = 1", 0, 0);
+  const std::string story = expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 1, kNearMs);
+  EXPECT_THAT(story,
+              testing::HasSubstr("quorum of nodes 1 and " + cluster->node(1)->id().to_string()));
+  EXPECT_THAT(story, testing::HasSubstr("Node " + cluster->node(2)->id().to_string() +
+                                        " has it on disk; not waited for"));
+  expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 1, kNearMs);
+}
+
+TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
+  connect(2);
+  expect_cost("SELECT v FROM t WHERE id = 1", 1, kFarMs);
+  expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 3, 2 * kFarMs + kNearMs);
+  expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
+}
+
+}  // namespace
+}  // namespace quorate::sim

@@ -1,0 +1,44 @@
+// Keys and nodes in the words of traces, logs and errors.
+#pragma once
+
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/privileges.h"
+
+namespace quorate::sql {
+
+// Shows the values of a key only if the role may read all its columns.
+class RowNames {
+ public:
+  RowNames(CatalogPtr catalog, Rights rights, const IoContext& io)
+      : catalog_(std::move(catalog)), rights_(std::move(rights)), io_(io) {}
+
+  // "accounts", "index accounts_owner_idx", "the catalog".
+  std::string relation(BytesView key) const;
+  // "accounts id=7", "a row of accounts". Of a key's prefix, the values that it has.
+  std::string row(BytesView key) const;
+  // "balance, owner", for slots of a row's value. Empty for an entry of a secondary index.
+  std::string columns(BytesView key, const std::vector<uint64_t>& slots) const;
+
+ private:
+  struct Place {
+    TablePtr table;
+    const IndexDescriptor* index = nullptr;  // null: the key is of no known index
+    BytesView values;
+  };
+  Place place(BytesView key) const;
+  TablePtr table_stored_as(TableId id) const;
+
+  CatalogPtr catalog_;
+  Rights rights_;
+  const IoContext& io_;
+  mutable std::map<TableId, TablePtr> all_tables_;  // filled at the first need
+};
+
+// "node 1", "nodes 1, 2 and 3".
+std::string nodes_text(std::vector<NodeId> nodes);
+// "transaction 1a2b3c4d on node 2", or as much of it as is known.
+std::string transaction_text(TxnId txn, NodeId node);
+// "1 row", "2 rows".
+std::string counted_text(uint64_t count, std::string_view noun);
+
+}  // namespace quorate::sql

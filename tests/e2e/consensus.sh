@@ -1,0 +1,9 @@
+#!/bin/bash
+# EXPLAIN (CONSENSUS), quorate.raft_log() and the details of conflicts, on three nodes. It ends by killing two.
+set -u
+cd "$(dirname "$0")" && source ./cluster.bash
+command -v python3 >/dev/null || { echo "skipped: no python3 on this machine"; exit 77; }
+cluster_start
+wait_replicated
+python3 consensus.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" "${node_pid[2]},${node_pid[3]}" || fail "consensus.py"
+echo "consensus: passed"
