@@ -10,6 +10,7 @@ class AddressCodec : public RowCodec {
 
   const TableDescriptor& table() const override { return *tree_->top(); }
   range::ColumnSet stored_columns() const override { return 0; }
+  std::span<const uint32_t> stored_positions() const override { return {}; }
 
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes*) const override {
     return AddressCodec::encode_prefix(0, row, key);
@@ -72,6 +73,7 @@ class ReferencedCodec final : public AddressCodec {
   }
 
   range::ColumnSet stored_columns() const override { return stored_; }
+  std::span<const uint32_t> stored_positions() const override { return {}; }
 
   Status encode_prefix(size_t index, std::span<const Datum> values, Bytes* key) const override {
     const TableDescriptor& t = table();
