@@ -37,15 +37,18 @@ quorate_room(bench ROOMS base PARTS floor PRIVATE_DEPS PkgConfig::libpq Threads:
 quorate_room(server ROOMS node DEPS runtime_real PRIVATE_DEPS CLI11::CLI11 contract)
 target_link_libraries(server PRIVATE PkgConfig::libpq tomlplusplus z)
 
-# The timeline's page is part of the program.
-set(timeline_page ${CMAKE_BINARY_DIR}/timeline_page.cc)
-file(GLOB timeline_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/sim/timeline/*.html ${CMAKE_SOURCE_DIR}/sim/timeline/*.css
-     ${CMAKE_SOURCE_DIR}/sim/timeline/*.js)
-add_custom_command(OUTPUT ${timeline_page}
-                   COMMAND ${CMAKE_COMMAND} -DFROM=${CMAKE_SOURCE_DIR}/sim/timeline -DTO=${timeline_page}
-                           -P ${CMAKE_SOURCE_DIR}/cmake/timeline_page.cmake
-                   DEPENDS ${timeline_files} ${CMAKE_SOURCE_DIR}/cmake/timeline_page.cmake)
-target_sources(sim PRIVATE ${timeline_page})
+# The two pages are part of the program.
+file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/page/*/*)
+function(quorate_page page room constant)
+  set(source ${CMAKE_BINARY_DIR}/${page}_page.cc)
+  add_custom_command(OUTPUT ${source}
+                     COMMAND ${CMAKE_COMMAND} -DPAGE=${page} -DSPACE=quorate::${room} -DNAME=${constant} -DTO=${source}
+                             -P ${CMAKE_SOURCE_DIR}/cmake/page.cmake
+                     DEPENDS ${page_files} ${CMAKE_SOURCE_DIR}/cmake/page.cmake)
+  target_sources(${room} PRIVATE ${source})
+endfunction()
+quorate_page(sim sim kTimelinePage)
+quorate_page(live node kLivePage)
 
 # The linker keeps the first copy of a template that it meets: hot rooms come first.
 quorate_program(quorate server/quorate_main.cc storage raft range txn values sql pgwire runtime_real runtime base server sim bench)

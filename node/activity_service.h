@@ -21,11 +21,11 @@ class ActivityService final : public sql::ClusterActivity {
   runtime::Task<sql::Activity> gather(runtime::Executor& from,
                                       sql::ActivityRequest request) override;
   void signal(NodeId node, sql::SessionSignal signal) override;
+  runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
 
  private:
   runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request);
   runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request);
-  runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
   void add_locks(const sql::ActivityRequest& request, sql::Activity* out);
   runtime::Task<void> send_signal(NodeId id, sql::SessionSignal signal);
   runtime::Task<Result<Bytes>> on_gather(Bytes request);

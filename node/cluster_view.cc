@@ -16,12 +16,23 @@ constexpr int64_t kPostgresEpochMicros = 946'684'800'000'000;
 
 int64_t to_postgres(Timestamp t) { return static_cast<int64_t>(t.micros()) - kPostgresEpochMicros; }
 
+std::vector<sql::EventRow> own_events(KvNode& node) {
+  const range::Events& ring = node.cluster().events();
+  std::vector<sql::EventRow> rows;
+  for (uint64_t i = ring.first(); i < ring.next(); ++i) {
+    const range::Event& e = ring[i];
+    rows.push_back({static_cast<int64_t>(e.wall_micros) - kPostgresEpochMicros, node.id().value,
+                    e.range.value, std::string(e.kind), e.detail});
+  }
+  return rows;
+}
+
 }  // namespace
 
 ClusterView::ClusterView(KvNode& node,
                          std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions)
     : node_(node), sessions_(std::move(sessions)) {
-  for (runtime::RpcMethod method : {kStatusMethod, kLocksMethod}) {
+  for (runtime::RpcMethod method : {kStatusMethod, kEventsMethod, kLocksMethod}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
   }
   node_.rpc().handle(kChecksumMethod,
@@ -30,6 +41,7 @@ ClusterView::ClusterView(KvNode& node,
 
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
   if (method == kStatusMethod) co_return proto::encode(node_.store().status());
+  if (method == kEventsMethod) co_return proto::encode(own_events(node_));
   co_return proto::encode(own_locks());
 }
 
@@ -112,6 +124,17 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
     row.disk_space = range::space_name(range::space_at(node_.cluster(), id));
     rows.push_back(std::move(row));
   }
+  co_return std::move(rows);
+}
+
+runtime::Task<Result<std::vector<sql::EventRow>>> ClusterView::events() {
+  if (!node_.txn().active(Version::kFullCatalog)) co_return own_events(node_);
+  std::vector<sql::EventRow> rows;
+  for (Bytes& answer : co_await ask_all(kEventsMethod)) {
+    std::vector<sql::EventRow> part;
+    if (proto::decode(answer, part).ok()) rows.insert(rows.end(), part.begin(), part.end());
+  }
+  std::ranges::stable_sort(rows, {}, &sql::EventRow::time);
   co_return std::move(rows);
 }
 

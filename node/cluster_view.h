@@ -16,6 +16,7 @@ class ClusterView : public sql::ClusterInfo {
 
   runtime::Task<Result<std::vector<sql::RangeRow>>> ranges() override;
   runtime::Task<Result<std::vector<sql::NodeRow>>> nodes() override;
+  runtime::Task<Result<std::vector<sql::EventRow>>> events() override;
   runtime::Task<Result<std::vector<sql::VersionRow>>> versions() override;
   runtime::Task<Result<std::vector<sql::LockRow>>> locks() override;
   runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums() override;
@@ -35,6 +36,7 @@ class ClusterView : public sql::ClusterInfo {
   double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
 
   static constexpr runtime::RpcMethod kStatusMethod = 10;
+  static constexpr runtime::RpcMethod kEventsMethod = 50;
   static constexpr runtime::RpcMethod kLocksMethod = 20;
   static constexpr runtime::RpcMethod kChecksumMethod = 21;
 

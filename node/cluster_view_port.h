@@ -23,6 +23,7 @@ class ClusterViewPort final : public sql::ClusterInfo {
 
   Rows<sql::RangeRow> ranges() override { return call(&ClusterView::ranges); }
   Rows<sql::NodeRow> nodes() override { return call(&ClusterView::nodes); }
+  Rows<sql::EventRow> events() override { return call(&ClusterView::events); }
   Rows<sql::VersionRow> versions() override { return call(&ClusterView::versions); }
   Rows<sql::LockRow> locks() override { return call(&ClusterView::locks); }
   Rows<sql::ChecksumRow> replica_checksums() override {

@@ -23,14 +23,61 @@ std::string prometheus(const Metrics& metrics) {
   return out;
 }
 
-std::string serialize_response(int code, std::string body) {
-  http::response<http::string_body> response(static_cast<http::status>(code), 11, std::move(body));
+std::string serialize_response(HttpResponse from) {
+  http::response<http::string_body> response(static_cast<http::status>(from.code), 11,
+                                             std::move(from.body));
   response.set(http::field::content_type, "text/plain; charset=utf-8");
+  response.set(http::field::cache_control, "no-store");
+  response.set("X-Content-Type-Options", "nosniff");
+  if (from.code == 401) response.set(http::field::www_authenticate, "Bearer");
+  for (const auto& [name, value] : from.headers) response.set(name, value);
   response.keep_alive(false);
   response.prepare_payload();
   std::ostringstream out;
   out << response;
   return std::move(out).str();
+}
+
+class ClientDeadline {
+ public:
+  explicit ClientDeadline(runtime::Executor& executor)
+      : executor_(executor), timer_(executor.schedule_after(kClientPatience, [this] {
+          source_.cancel(deadline_exceeded("HTTP request timed out"));
+        })) {}
+  ~ClientDeadline() { executor_.cancel_timer(timer_); }
+  runtime::CancelToken token() const { return source_.token(); }
+
+ private:
+  runtime::Executor& executor_;
+  runtime::CancelSource source_;
+  const runtime::TimerId timer_;
+};
+
+// kInvalidArgument: it is malformed or too large.
+runtime::Task<Result<HttpRequest>> read_request(runtime::Executor* executor,
+                                                runtime::Stream* stream) {
+  const ClientDeadline deadline(*executor);
+  http::request_parser<http::string_body> parser;
+  parser.header_limit(kRequestBytesMax);
+  parser.body_limit(kRequestBytesMax);
+  Bytes input;
+  for (size_t used = 0; !parser.is_done(); input.erase(0, used)) {
+    if (used == 0 || input.empty())
+      CO_RETURN_IF_ERROR(co_await stream->read(input, kRequestBytesMax, deadline.token()));
+    boost::system::error_code error;
+    used = parser.put(boost::asio::buffer(input.data(), input.size()), error);
+    if ((error && error != http::error::need_more) || input.size() > 2 * kRequestBytesMax)
+      co_return invalid_argument("bad request");
+  }
+  auto& parsed = parser.get();
+  HttpRequest request;
+  request.method = std::string(parsed.method_string());
+  request.path = std::string(parsed.target().substr(0, parsed.target().find('?')));
+  request.host = std::string(parsed[http::field::host]);
+  request.origin = std::string(parsed[http::field::origin]);
+  request.authorization = std::string(parsed[http::field::authorization]);
+  request.body = std::move(parsed.body());
+  co_return std::move(request);
 }
 
 }  // namespace
@@ -54,53 +101,26 @@ runtime::Task<void> HttpServer::accept_all() {
   }
 }
 
-std::string HttpServer::answer(const std::string& target, int* code) const {
-  *code = 200;
-  if (target == "/metrics") return prometheus(*env_.metrics);
-  if (target == "/health" || target == "/health?ready=1") {
-    const Status health = health_();
-    if (health.ok()) return "ok\n" + (notices ? notices() : std::string());
-    *code = 503;
-    return health.message() + "\n";
+runtime::Task<HttpResponse> HttpServer::answer(HttpRequest request) {
+  if (request.path != "/metrics" && request.path != "/health") {
+    runtime::Task<HttpResponse> answering = page(std::move(request));
+    co_return co_await answering;
   }
-  *code = 404;
-  return "try /health or /metrics\n";
+  if (request.method != "GET") co_return HttpResponse(405, "only GET is served\n");
+  if (request.path == "/metrics") co_return HttpResponse(200, prometheus(*env_.metrics));
+  const Status health = health_();
+  if (!health.ok()) co_return HttpResponse(503, health.message() + "\n");
+  co_return HttpResponse(200, "ok\n" + (notices ? notices() : std::string()));
 }
 
 runtime::Task<void> HttpServer::serve(std::unique_ptr<runtime::Stream> stream) {
-  runtime::CancelSource patience;
-  const runtime::TimerId timer = env_.executor->schedule_after(kClientPatience, [&patience] {
-    patience.cancel(deadline_exceeded("HTTP request timed out"));
-  });
-  struct Timer {
-    runtime::Executor& executor;
-    runtime::TimerId id;
-    ~Timer() { executor.cancel_timer(id); }
-  } cancel{*env_.executor, timer};
-  http::request_parser<http::empty_body> parser;
-  parser.header_limit(kRequestBytesMax);
-  Bytes input;
-  int code = 400;
-  std::string body = "bad request\n";
-  while (!parser.is_header_done()) {
-    Status got = co_await stream->read(input, kRequestBytesMax, patience.token());
-    if (!got.ok() || input.size() > kRequestBytesMax) co_return;
-    boost::system::error_code error;
-    const size_t used = parser.put(boost::asio::buffer(input.data(), input.size()), error);
-    if (error == http::error::need_more) continue;
-    if (error) break;
-    input.erase(0, used);
-  }
-  if (parser.is_header_done()) {
-    if (parser.get().method() == http::verb::get) {
-      body = answer(std::string(parser.get().target()), &code);
-    } else {
-      code = 405;
-      body = "only GET is served\n";
-    }
-  }
-  const std::string response = serialize_response(code, std::move(body));
-  (void)co_await stream->write(response, patience.token());
+  Result<HttpRequest> request = co_await read_request(env_.executor, stream.get());
+  if (!request.ok() && request.status().code() != StatusCode::kInvalidArgument) co_return;
+  HttpResponse response(400, "bad request\n");
+  if (request.ok()) response = co_await answer(std::move(*request));
+  const std::string bytes = serialize_response(std::move(response));
+  const ClientDeadline deadline(*env_.executor);
+  (void)co_await stream->write(bytes, deadline.token());
   stream->close();
 }
 

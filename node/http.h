@@ -1,9 +1,11 @@
-// Health and metrics over HTTP/1.1:  GET /health (200 when clients are served, else 503 and why
-// not),  GET /metrics (Prometheus text). Requests are parsed by Boost.Beast; anything larger than
-// 16 KiB is refused, a client has ten seconds, and at most 64 are served at once.
+// HTTP/1.1:  GET /health (200 when clients are served, else 503 and why not),  GET /metrics
+// (Prometheus text), and the live page. Requests are parsed by Boost.Beast. A header or body above
+// 16 KiB is refused, a client has ten seconds to send and ten to receive, and at most 64 are served
+// at once.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -12,18 +14,31 @@
 
 namespace quorate::node {
 
+struct HttpRequest {
+  std::string method, path, host, origin, authorization, body;
+};
+
+struct HttpResponse {
+  HttpResponse(int code, std::string body) : code(code), body(std::move(body)) {}
+  int code;
+  std::string body;
+  std::map<std::string, std::string> headers;
+};
+
 class HttpServer {
  public:
   HttpServer(runtime::Env& env, std::function<Status()> health);
   ~HttpServer();
   // What /health of a healthy node says beyond "ok": whole lines. May be null.
   std::function<std::string()> notices;
+  // Answers all other paths.
+  std::function<runtime::Task<HttpResponse>(HttpRequest)> page;
   Status listen(const std::string& address);
 
  private:
   runtime::Task<void> accept_all();
   runtime::Task<void> serve(std::unique_ptr<runtime::Stream> stream);
-  std::string answer(const std::string& target, int* code) const;
+  runtime::Task<HttpResponse> answer(HttpRequest request);
 
   runtime::Env& env_;
   std::function<Status()> health_;

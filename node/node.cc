@@ -96,6 +96,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
                  ? std::string()
                  : "disk space is " + std::string(range::space_name(space)) + "\n";
     };
+    http_->page = [this](HttpRequest request) { return page_.answer(std::move(request)); };
+    co_await page_.load_token();
     CO_RETURN_IF_ERROR(http_->listen(options_.http_listen));
   }
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
@@ -134,6 +136,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   listener->planted = options_.kv.planted;
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
+  page_.attach(*services_, *activity_, *listener_);
   if (options_.cores != nullptr)
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);

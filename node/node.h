@@ -15,6 +15,7 @@
 #include "node/cluster_view.h"
 #include "node/http.h"
 #include "node/kv_node.h"
+#include "node/page/live_page.h"
 #include "node/session_reactors.h"
 #include "pgwire/listener.h"
 #include "sql/catalog/catalog_manager.h"
@@ -27,6 +28,7 @@ struct NodeOptions {
   KvNodeOptions kv;
   std::string sql_listen;   // where clients connect
   std::string http_listen;  // empty: no HTTP
+  bool insecure = false;    // the live page warns of --insecure
   sql::StatementSpace space;
   std::function<void(std::string)> write_span;  // see sql::NodeServices
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
@@ -71,7 +73,9 @@ class Node {
 
   runtime::Env& env_;
   NodeOptions options_;
+  MessageTap tap_{env_};
   KvNode kv_;
+  LivePage page_{kv_, tap_, options_};
   std::unique_ptr<sql::CatalogManager> catalog_;
   std::unique_ptr<ClusterView> view_;
   std::unique_ptr<Admin> admin_;

@@ -10,16 +10,16 @@ namespace quorate::node {
 
 using runtime::Task;
 
-namespace {
-
-constexpr runtime::Duration kArrivalPoll = std::chrono::milliseconds(1);
-constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
-
 Counter* finished_counter(runtime::Env& env) {
   return &env.metrics->counter(
       "quorate_client_transactions_total",
       "Transaction blocks and statements outside of one that clients completed");
 }
+
+namespace {
+
+constexpr runtime::Duration kArrivalPoll = std::chrono::milliseconds(1);
+constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
 
 std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
   std::vector<sql::SessionRow> rows;

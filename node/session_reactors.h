@@ -13,6 +13,8 @@
 
 namespace quorate::node {
 
+// For pgwire::ConnectionOptions::finished.
+Counter* finished_counter(runtime::Env& env);
 // Cancels or terminates a session of this reactor. False: it is not here.
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates);
 

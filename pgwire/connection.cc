@@ -108,10 +108,12 @@ Task<void> Connection::serve() {
     }
     const Frame frame = **next;
     if (frame.type == 'X') break;
+    if (options_.sampler != nullptr && options_.sampler->wanted()) begin_sample();
     ++messages_;
     frame_bytes_ = frame.bytes;
-    if (!dispatch_now(frame)) {
-      bool go_on = co_await dispatch(frame);
+    if (sample_ != nullptr || !dispatch_now(frame)) {
+      Task<bool> dispatching = sample_ == nullptr ? dispatch(frame) : dispatch_sampled(frame);
+      bool go_on = co_await dispatching;
       if (!go_on) break;
     }
     in_at_ += frame_bytes_;

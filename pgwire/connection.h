@@ -20,6 +20,7 @@
 
 #include "pgwire/cancel_registry.h"
 #include "pgwire/codec.h"
+#include "pgwire/sampler.h"
 #include "pgwire/seating.h"
 #include "runtime/env.h"
 #include "runtime/sync.h"
@@ -36,7 +37,8 @@ struct ConnectionOptions {
   std::function<bool()> admit;
   PlantedBugs planted;
   Seating* seating = nullptr;   // null: the node has one reactor
-  Counter* finished = nullptr;  // with seating: this reactor's transactions
+  Counter* finished = nullptr;  // this reactor's transactions
+  Sampler* sampler = nullptr;
 };
 
 // A connection between two reactors.
@@ -93,6 +95,9 @@ class Connection final : private sql::ResultSink {
   runtime::Task<Result<bool>> more_input();
   bool dispatch_now(const Frame& frame);
   runtime::Task<bool> dispatch(Frame frame);
+  // sampler.cc
+  void begin_sample();
+  runtime::Task<bool> dispatch_sampled(Frame frame);
   runtime::Task<void> query(BytesView body);
   runtime::Task<Status> extended(Frame frame);
   runtime::Task<Status> parse(BytesView body);
@@ -174,6 +179,7 @@ class Connection final : private sql::ResultSink {
   Status ahead_error_;
   bool reading_ahead_ = false;
   runtime::WaitList ahead_done_;
+  std::unique_ptr<TransactionSample> sample_;  // of the open transaction, if it is sampled
   uint64_t messages_ = 0, messages_at_tick_ = 0, messages_at_ready_ = 0;
   int64_t ticks_in_message_ = 0;
   runtime::CancelSource leave_;  // ends waits for the client: shutdown

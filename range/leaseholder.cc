@@ -98,7 +98,11 @@ class LeaseholderImpl final : public Leaseholder {
   }
   void drop_locks(TxnId txn) override { state_.locks.release_all(txn, false); }
   bool collecting() const override { return !state_.collect_from.empty(); }
-  RangeLoad take_load() override { return std::exchange(load_, RangeLoad()); }
+  RangeLoad take_load() override {
+    requests_taken_ += load_.requests;
+    return std::exchange(load_, RangeLoad());
+  }
+  uint64_t requests() const override { return requests_taken_ + load_.requests; }
   uint64_t run_bytes() const override { return state_.runs.bytes(); }
   void sweep_runs() override;
   void sweep(Timestamp before) override;
@@ -156,6 +160,7 @@ class LeaseholderImpl final : public Leaseholder {
   Latches latches_;
   RangeState state_;
   RangeLoad load_;
+  uint64_t requests_taken_ = 0;
   // Among session reactors: guards the lease's bookkeeping, load_, state_.reads and state_.locks.
   Mutex readers_;
   bool runs_uncertain_ = false;  // a proposal's fate was unknown

@@ -100,6 +100,8 @@ class Leaseholder {
   // Whether the last garbage collection stopped before the end and the next one goes on there.
   virtual bool collecting() const = 0;
   virtual RangeLoad take_load() = 0;  // since the last call
+  // Served under this lease.
+  virtual uint64_t requests() const = 0;
   // What it keeps in memory, each of which has a limit.
   struct Kept {
     size_t recent_commits = 0, read_spans = 0, read_slots = 0, runs = 0;

@@ -31,11 +31,7 @@ int fail(const Status& status) {
   return 1;
 }
 
-bool is_loopback(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  return host == "localhost" || host == "[::1]" || host == "::1" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
-}
+using node::is_loopback;
 
 std::string check_address(const std::string& address) {
   const size_t colon = address.rfind(':');
@@ -129,6 +125,7 @@ int start(const StartFlags& flags) {
   options.first = flags.single;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
+  options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
   node::KvNodeOptions& kv = options.node.kv;
   kv.address = flags.rpc;
@@ -373,7 +370,7 @@ int run_command_line(int argc, char** argv) {
   start_command->add_option("--rpc", flags.rpc, "listen address for other nodes")
       ->check(address)
       ->capture_default_str();
-  start_command->add_option("--http", flags.http, "listen address for /health and /metrics")
+  start_command->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
       ->check(address);
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
   start_command

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "node/admin.h"
+#include "node/page/feed_request.h"
 #include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
@@ -61,6 +62,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"SessionSignal", through<sql::SessionSignal>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
+    {"FeedRequest", through<node::FeedRequest>},
+    {"EventRowList", through<std::vector<sql::EventRow>>},
     {"LockRowList", through<std::vector<sql::LockRow>>}};
 
 Bytes unhex(std::string_view hex) {

@@ -5,12 +5,13 @@
   lint.py BUILD_DIRECTORY --tidy-all    clang-tidy alone, on old files too
 
 C++: clang-format and clang-tidy (.clang-format, .clang-tidy); Python: flake8 and mypy, whose sources have
-type annotations and whose tests need none. Older files are left as they are.
+type annotations and whose tests need none. Older files are left as they are. JavaScript of the pages: ESLint.
 """
 
 import json
 import os
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -71,6 +72,13 @@ def tidy(files: list[str], build: str) -> bool:
         return all(list(pool.map(one, units)))
 
 
+def eslint(build: str) -> bool:
+    if shutil.which("npm") is None:
+        print("JavaScript was not linted: it needs Node.js and npm")
+        return True
+    return run(["env", f"QUORATE_BUILD_DIR={build}", "tests/e2e/page/node", "tests/e2e/page/lint.js"])
+
+
 def new_files() -> list[str]:
     """A file that was only moved is not new."""
     added = git("diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", RELEASED)
@@ -88,7 +96,7 @@ def main() -> int:
     new = new_files()
     cc = [f for f in new if f.endswith((".cc", ".h"))]
     py = [f for f in new if f.endswith(".py")]
-    checks = []
+    checks = [eslint(build)]
     if cc:
         checks.append(run(["clang-format-19", "--dry-run", "--Werror", *cc]))
         checks.append(tidy(cc, build))

@@ -155,6 +155,7 @@ runtime::Task<void> Cluster::loop() {
     ++self_.beat;
     self_.versions = version_.versions();
     nodes_[self_.id] = self_;
+    record_changes();
     pb::Gossip g = gossip_of(*this);
     g.set_clock(clock_.now().packed);
     const Bytes frame = g.SerializeAsString();
@@ -173,6 +174,22 @@ runtime::Task<void> Cluster::loop() {
     if (!saved.ok()) env_.log.info("could not save the cluster version: {}", saved.message());
     Status slept = co_await runtime::sleep_for(*env_.executor, std::chrono::milliseconds(500));
     if (!slept.ok()) co_return;
+  }
+}
+
+void Cluster::record_changes() {
+  for (const auto& [id, node] : nodes_) {
+    if (node.incarnation == 0) continue;
+    std::string_view kind = "node_live", words = id == self_.id ? "is running" : "is reachable";
+    if (!alive(id) || !reachable(id)) {
+      kind = "node_unreachable";
+      words = "is unreachable";
+    } else if (node.draining) {
+      kind = "node_draining";
+      words = "is draining";
+    }
+    if (std::exchange(recorded_[id], kind) != kind)
+      events_.record(kind, {}, id.value, fmt::format("node {} {}", id.value, words));
   }
 }
 

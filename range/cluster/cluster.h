@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/planted.h"
+#include "range/cluster/events.h"
 #include "range/cluster/node_version.h"
 #include "range/descriptor.h"
 #include "runtime/env.h"
@@ -74,6 +75,7 @@ class Cluster {
   void start();  // begins to gossip
   const Identity& identity() const { return identity_; }
   NodeVersion& version() const { return version_; }
+  Events& events() { return events_; }
   NodeId self() const { return self_.id; }
   NodeInfo& mutable_self() { return self_; }
   const std::map<NodeId, NodeInfo>& nodes() const { return nodes_; }  // this one included
@@ -111,6 +113,7 @@ class Cluster {
   void on_gossip(runtime::PeerId from, BytesView frame);
   void merge(const NodeInfo& node);
   void settle_address(const NodeInfo& node);
+  void record_changes();
   bool remember_peers();
   bool remember_homes();
   runtime::Task<void> keep_identity();
@@ -126,6 +129,8 @@ class Cluster {
   std::optional<RangeDescriptor> root_;
   const runtime::Instant made_;
   const PlantedBugs planted_;
+  Events events_{env_};
+  std::map<NodeId, std::string_view> recorded_;  // the last event about each node
   runtime::TaskScope scope_;
 };
 

@@ -43,6 +43,17 @@ std::shared_ptr<const Bytes> with_stamp(RangeId range, LogIndex index, BytesView
   return std::make_shared<const Bytes>(Bytes(operations) + batch.bytes());
 }
 
+std::string members_text(const RangeDescriptor& descriptor) {
+  std::string out;
+  for (const ReplicaDescriptor& r : descriptor.replicas) {
+    out += (out.empty() ? "replicas on nodes " : ", ") + r.node.to_string();
+    if (r.role == ReplicaRole::kLearner) out += " (learner)";
+    if (r.role == ReplicaRole::kVoterIncoming) out += " (joining)";
+    if (r.role == ReplicaRole::kVoterOutgoing) out += " (leaving)";
+  }
+  return out;
+}
+
 }  // namespace
 
 Replica::Replica(Store& store, ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf)
@@ -340,9 +351,12 @@ void Replica::apply_trigger(const Command& command, LogIndex index) {
   if (const auto* split = std::get_if<SplitTrigger>(&command.trigger)) {
     descriptor_ = split->left;
     changed_at_ = index;
+    if (leaseholder_ != nullptr)
+      record_event("split", lease_term_, "split off range " + split->right.id.to_string());
     store_.split_applied(*this, *split, index);
   } else if (const auto* replicas = std::get_if<ReplicasTrigger>(&command.trigger)) {
     descriptor_ = replicas->descriptor;
+    if (leaseholder_ != nullptr) record_event("replicas", lease_term_, members_text(descriptor_));
     changed_at_ = index;
   } else if (const auto* gc = std::get_if<GcTrigger>(&command.trigger)) {
     gc_ = *gc;
@@ -355,8 +369,19 @@ void Replica::apply_trigger(const Command& command, LogIndex index) {
     store_.on_descriptor_changed(range());
 }
 
+void Replica::record_event(std::string_view kind, Term term, std::string detail) {
+  store_.cluster().events().record(kind, range(), term.value, std::move(detail));
+}
+
 void Replica::on_soft_state(const raft::SoftState& state) {
   if (state.role != raft::Role::kLeader || state.term != lease_term_) drop_lease();
+  if (state.role == raft::Role::kPreCandidate)
+    record_event("pre_vote", state.term, "has no leader and asks who would vote");
+  if (state.role == raft::Role::kCandidate)
+    record_event("campaign", state.term, "asks for votes in term " + state.term.to_string());
+  // The new half of a split has a leader without an election.
+  if (state.role == raft::Role::kLeader && state.term != lease_term_ && state.term != kBirthTerm)
+    record_event("elected", state.term, "won the election of term " + state.term.to_string());
   take_lease_if_due();
 }
 
@@ -380,6 +405,7 @@ void Replica::take_lease_if_due() {
                         imported.message());
     handed_over_locks_.clear();
   }
+  record_event("lease_acquired", lease_term_, "took the lease in term " + lease_term_.to_string());
   env().log.info("r{}: acquired the lease in term {}", range().value, lease_term_.value);
   if (store_.on_descriptor_changed) store_.on_descriptor_changed(range());
 }
@@ -387,6 +413,8 @@ void Replica::take_lease_if_due() {
 void Replica::drop_lease() {
   handing_over_ = false;
   if (leaseholder_ == nullptr) return;
+  record_event("lease_released", lease_term_,
+               "gave up the lease of term " + lease_term_.to_string());
   env().log.info("r{}: released the lease of term {}", range().value, lease_term_.value);
   leaseholder_->close(leader_node());
   store_.lease_dropped(leaseholder_);

@@ -109,6 +109,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   void load_records();
   void take_lease_if_due();
   void drop_lease();
+  void record_event(std::string_view kind, Term term, std::string detail);
 
   Store& store_;
   const ReplicaId id_;

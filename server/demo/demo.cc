@@ -32,7 +32,7 @@ void print_banner(DemoCluster& cluster, const DemoFlags& flags) {
   const auto line = [&banner](const std::string& what, const std::string& effect) {
     banner += fmt::format("  {:<50}  {}\n", what, effect);
   };
-  line(fmt::format("http://{}/", cluster.http_address(*nodes[0])), "shows the cluster live");
+  line(cluster.page_url(*nodes[0]), "shows the cluster live");
   line(fmt::format("psql -h 127.0.0.1 -p {} -U postgres {}", flags.port, database),
        fmt::format("connects (any node: ports {} to {})", flags.port,
                    cluster.sql_port(*nodes.back())));

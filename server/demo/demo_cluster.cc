@@ -257,6 +257,12 @@ std::string DemoCluster::http_address(const DemoNode& node) const {
   return loopback(sql_port(node) + kHttpPortOffset);
 }
 
+std::string DemoCluster::page_url(const DemoNode& node) const {
+  std::string token;
+  if (flags_.secure) std::ifstream(directory(node.slot()) / node::LivePage::kTokenFile) >> token;
+  return "http://" + http_address(node) + (token.empty() ? "/" : "/#token=" + token);
+}
+
 std::string DemoCluster::certs() const { return fs::absolute(directory_ / "certs").string(); }
 
 fs::path DemoCluster::directory(size_t slot) const {

@@ -41,6 +41,7 @@ class DemoCluster {
   int sql_port(const DemoNode& node) const { return flags_.port + static_cast<int>(node.slot()); }
   std::string sql_address(const DemoNode& node) const;
   std::string http_address(const DemoNode& node) const;
+  std::string page_url(const DemoNode& node) const;  // with the token, if the node needs it
   // psql's last argument: a name or a connection string.
   std::string database() const;
 

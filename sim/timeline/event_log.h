@@ -15,11 +15,13 @@
 #include <vector>
 
 #include "check/recorder.h"
+#include "node/page/frame_summary.h"
 #include "runtime/sim/sim_observer.h"
 #include "runtime/sim/sim_world.h"
-#include "sim/timeline/frame_summary.h"
 
 namespace quorate::sim {
+
+using node::FrameKind;
 
 // The last `most` of them.
 template <class T>
@@ -65,7 +67,7 @@ class EventLog : public runtime::SimObserver, public check::Recorder {
     uint8_t from = 0, to = 0;
     bool duplicate = false, late = false;
     int fate = -1;  // of SimObserver::Fate; -1: on its way
-    FrameSummary what;
+    node::FrameSummary what;
   };
   enum class SpanKind : uint8_t { kUp, kPaused, kCut, kClogged, kFault, kLease, kLeads };
   struct Span {
@@ -170,7 +172,7 @@ class EventLog : public runtime::SimObserver, public check::Recorder {
   std::vector<std::string> hosts_;
   std::map<std::string, int> host_numbers_;
   size_t nodes_ = 0;
-  FrameReader reader_;
+  node::FrameReader reader_;
   Kept<MessageSeen> messages_;
   Kept<Mark> marks_;
   Kept<Span> spans_;

@@ -194,7 +194,7 @@ TEST(Timeline, tells_what_a_run_did) {
   EXPECT_NE(page.find(json), std::string::npos);
   EXPECT_LT(page.size(), 10u << 20);
   // Nothing of it comes from elsewhere.
-  for (const char* outside : {"src=", "href=\"http", "@import", "fetch(", "@STYLE@", "@SCRIPT@"})
+  for (const char* outside : {"src=", "href=\"http", "@import", "fetch(", "@include"})
     EXPECT_EQ(page.find(outside), std::string::npos) << outside;
 }
 

@@ -33,6 +33,16 @@ struct NodeRow {
   std::string disk_space;  // "ok", "low" or "full"
 };
 
+struct EventRow {
+  int64_t time = 0;  // microseconds since 2000-01-01 UTC
+  uint64_t node_id = 0, range_id = 0;
+  std::string kind, detail;
+  template <class A>
+  void serialize(A& a) {
+    a(time, node_id, range_id, kind, detail);
+  }
+};
+
 struct VersionRow {
   uint64_t node_id = 0;
   std::string address, release;
@@ -88,6 +98,8 @@ class ClusterInfo {
   virtual ~ClusterInfo() = default;
   virtual runtime::Task<Result<std::vector<RangeRow>>> ranges() = 0;
   virtual runtime::Task<Result<std::vector<NodeRow>>> nodes() = 0;
+  // Of all nodes that answer, oldest first.
+  virtual runtime::Task<Result<std::vector<EventRow>>> events() = 0;
   // Every node whose promise a new cluster version needs.
   virtual runtime::Task<Result<std::vector<VersionRow>>> versions() {
     co_return std::vector<VersionRow>();

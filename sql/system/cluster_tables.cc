@@ -33,6 +33,16 @@ runtime::Task<Status> fill_nodes(ClusterInfo* info, SystemTableContext, Rows* ou
   co_return Status();
 }
 
+runtime::Task<Status> fill_events(ClusterInfo* info, SystemTableContext, Rows* out) {
+  auto events = co_await info->events();
+  if (!events.ok()) co_return events.status();
+  for (const EventRow& e : *events)
+    out->add({num(e.time), num(static_cast<int64_t>(e.node_id)),
+              e.range_id == 0 ? null() : num(static_cast<int64_t>(e.range_id)), text(e.kind),
+              text(e.detail)});
+  co_return Status();
+}
+
 runtime::Task<Status> fill_versions(ClusterInfo* info, SystemTableContext, Rows* out) {
   auto nodes = co_await info->versions();
   if (!nodes.ok()) co_return nodes.status();
@@ -75,6 +85,7 @@ ClusterFill cluster_fill(std::string_view schema, std::string_view name) {
   if (schema == "quorate") {
     if (name == "ranges") return fill_ranges;
     if (name == "nodes") return fill_nodes;
+    if (name == "events") return fill_events;
     if (name == "jobs") return fill_jobs;
     if (name == "versions") return fill_versions;
     if (name == "locks") return fill_locks;

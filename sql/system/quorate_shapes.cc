@@ -11,6 +11,7 @@ constexpr Shape kQuorateShapes[] = {
     {13901, "nodes", 'v',
      "node_id int8, address text, sql_address text, version text, is_live bool, "
      "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text"},
+    {13950, "events", 'v', "time timestamptz, node_id int8, range_id int8, kind text, detail text"},
     {13935, "jobs", 'v',
      "job_id oid, command text, database_name text, table_name text, index_name text, "
      "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "

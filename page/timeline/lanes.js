@@ -17,7 +17,7 @@ const MESSAGE_GROUPS = {
 for (const group of ["elections", "log", "requests"]) MESSAGE_GROUPS[group].forEach((k) => shown.messages.add(k));
 
 const messageShown = (m) =>
-  shown.messages.has(m.kind) && (!shown.onlyTrouble || trouble(m)) &&
+  shown.messages.has(m.routine ? "heartbeat" : m.kind) && (!shown.onlyTrouble || trouble(m)) &&
   (m.ranges.length === 0 || m.ranges.some((r) => shown.ranges.has(r)));
 const markShown = (m) => shown.marks.has(m.kind) && shown.ranges.has(m.range);
 
@@ -79,12 +79,14 @@ function layOut() {
   lanes.faults.spans = AXIS + 20;
   let y = lanes.faults.spans + Math.max(1, lanes.faults.rows) * ROW + 10;
   const visible = run.ranges.filter((r) => shown.ranges.has(r));
-  lanes.leaseRow = visible.length > 16 ? 4 : visible.length > 9 ? 6 : 8;
+  lanes.leaseRow = look.leaseRow(visible.length);
   lanes.rangeRow = new Map(visible.map((r, i) => [r, i]));
   lanes.nodes = [];
   for (let n = 0; n < run.hosts.length; n++) {
+    if (run.hosts[n] === undefined) continue;
     const own = run.transactions.filter((t) => t.host === n);
-    const rows = shown.transactions ? pack(own, 0) : 0;
+    const needed = pack(own, 0), rows = shown.transactions ? look.clientRows ?? needed : 0;
+    for (const t of own) t.row %= rows || 1;
     const lane = { host: n, y, transactions: own, isNode: n < run.nodes };
     if (!lane.isNode && own.length === 0 && n >= run.nodes) continue;
     lane.leases = y + 6;
@@ -96,14 +98,18 @@ function layOut() {
   }
   lanes.byHost = new Map(lanes.nodes.map((l) => [l.host, l]));
   lanes.height = y + 6;
-  gatherEvents();
+  lanes.density = look.density?.() ?? messageDensity();
+  eventsStale = true;
 }
 
 const lifeline = (h) => (lanes.byHost.has(h) ? lanes.byHost.get(h).life + 4 : 0);
 
 // What one steps through, in the order of time.
-let events = [];
+let events = [], eventsStale = true;
 function gatherEvents() {
+  if (!eventsStale) return;
+  eventsStale = false;
+  const current = events[view.step];
   events = [];
   for (const m of run.messages) if (messageShown(m)) events.push({ at: m.begin, of: m, what: headline(m) });
   for (const m of run.marks) if (markShown(m)) events.push({ at: m.begin, of: m, what: m.text });
@@ -121,6 +127,7 @@ function gatherEvents() {
     if (!s.open && s.kind !== "up") events.push({ at: s.end, of: s, what: headline(s) + ": over" });
   }
   events.sort((a, b) => a.at - b.at);
+  if (current) view.step = events.findIndex((e) => e.of === current.of && e.at === current.at);
 }
 // The place of the first event at or after `at`.
 function eventAt(at) {

@@ -6,13 +6,6 @@ const EDGE_MEANS = {
   rw: "rw: one read what the other wrote over", rt: "rt: one had ended before the other began",
 };
 
-function svgElement(tag, attributes, str) {
-  const e = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  for (const [name, value] of Object.entries(attributes)) e.setAttribute(name, value);
-  if (str !== undefined) e.textContent = str;
-  return e;
-}
-
 function drawCycle(edges) {
   const labels = [];
   for (const e of edges) for (const l of [e.from, e.to]) if (!labels.includes(l)) labels.push(l);
@@ -110,4 +103,36 @@ function showGuiltyRange() {
   shown.ranges = new Set([0, run.guiltyRange]);
   refresh();
   setView(run.end - 3e6, run.end + 2e5);
+}
+
+const EDGE_COLOUR = { wr: "#2f6fde", ww: "#6a737d", rw: "#c8322b", rt: "#8b4fc4" };
+function barOf(t) {
+  const lane = lanes.byHost.get(t.host);
+  return { left: Math.max(GUTTER, x(t.begin)), right: x(t.end), y: lane.txns + t.row * TXN + TXN / 2 - 1 };
+}
+function drawAnomaly() {
+  if (!shown.transactions) return;
+  for (const t of run.guilty) {
+    if (!lanes.byHost.has(t.host) || !inView(t)) continue;
+    const b = barOf(t), narrow = b.right - b.left < 40;
+    ctx.fillStyle = colours.bad;
+    ctx.font = 'bold 11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
+    if (narrow) ctx.fillText(t.label, b.right + 4, b.y);
+    ctx.font = '11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
+  }
+  for (const edge of raw.anomaly) {
+    const a = run.byLabel.get(edge.from), b = run.byLabel.get(edge.to);
+    if (!a || !b || a === b || !lanes.byHost.has(a.host) || !lanes.byHost.has(b.host)) continue;
+    const from = barOf(a), to = barOf(b), bend = edge.from < edge.to ? -26 : 26;
+    const x0 = (from.left + from.right) / 2, x1 = (to.left + to.right) / 2;
+    ctx.strokeStyle = ctx.fillStyle = EDGE_COLOUR[edge.kind];
+    ctx.lineWidth = 1.8;
+    ctx.beginPath(); ctx.moveTo(x0, from.y);
+    const cx = (x0 + x1) / 2 + bend * 1.4, cy = (from.y + to.y) / 2 + bend;
+    ctx.quadraticCurveTo(cx, cy, x1, to.y);
+    ctx.stroke();
+    arrow(cx, cy, x1, to.y, 6);
+    ctx.lineWidth = 1;
+    ctx.fillText(edge.kind, (x0 + 2 * cx + x1) / 4 + 4, (from.y + 2 * cy + to.y) / 4);
+  }
 }

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "runtime/network.h"
 
-namespace quorate::sim {
+namespace quorate::node {
 
 enum class FrameKind : uint8_t {
   kHeartbeat,
@@ -48,4 +48,4 @@ class FrameReader {
   absl::flat_hash_map<uint64_t, FrameSummary> asked_;
 };
 
-}  // namespace quorate::sim
+}  // namespace quorate::node

@@ -1,6 +1,6 @@
-// What is drawn over the lanes: marks, the anomaly's edges, the cursor, names, and the whole run above.
+// What is drawn over the lanes: marks, the cursor, names, and the whole run above.
 
-const SIGN = { campaign: "△", elected: "★", split: "⑂", members: "⇄", checkpoint: "▪", clock: "◔", crash: "✕", term: "·" };
+const SIGN = { campaign: "△", elected: "★", split: "◆", members: "⇄", checkpoint: "▪", clock: "◔", crash: "✕", term: "·" };
 const SIGN_COLOUR = { campaign: "vote", elected: "vote", crash: "bad", clock: "warn" };
 
 function drawMarks() {
@@ -12,45 +12,13 @@ function drawMarks() {
     // Of many at one place the first is enough.
     if (m !== view.picked && px - (last.get(key) ?? -99) < 5) continue;
     last.set(key, px);
-    ctx.font = (m === view.picked ? "bold 15px" : "12px") + ' "DejaVu Sans", "Segoe UI Symbol", sans-serif';
+    ctx.font = (m === view.picked ? "bold 19px" : m.kind === "elected" ? "17px" : "12px") + ' "DejaVu Sans", "Segoe UI Symbol", sans-serif';
     ctx.fillStyle = m === view.picked ? colours.accent : m.range ? rangeColour(m.range) : colours[SIGN_COLOUR[m.kind]] || colours.soft;
     if (m.kind === "crash") ctx.fillStyle = colours.bad;
     ctx.fillText(SIGN[m.kind], px, lane.life + 4);
   }
   ctx.textAlign = "left";
   ctx.font = '11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
-}
-
-const EDGE_COLOUR = { wr: "#2f6fde", ww: "#6a737d", rw: "#c8322b", rt: "#8b4fc4" };
-function barOf(t) {
-  const lane = lanes.byHost.get(t.host);
-  return { left: Math.max(GUTTER, x(t.begin)), right: x(t.end), y: lane.txns + t.row * TXN + TXN / 2 - 1 };
-}
-function drawAnomaly() {
-  if (!shown.transactions) return;
-  for (const t of run.guilty) {
-    if (!lanes.byHost.has(t.host) || !inView(t)) continue;
-    const b = barOf(t), narrow = b.right - b.left < 40;
-    ctx.fillStyle = colours.bad;
-    ctx.font = 'bold 11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
-    if (narrow) ctx.fillText(t.label, b.right + 4, b.y);
-    ctx.font = '11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
-  }
-  for (const edge of raw.anomaly) {
-    const a = run.byLabel.get(edge.from), b = run.byLabel.get(edge.to);
-    if (!a || !b || a === b || !lanes.byHost.has(a.host) || !lanes.byHost.has(b.host)) continue;
-    const from = barOf(a), to = barOf(b), bend = edge.from < edge.to ? -26 : 26;
-    const x0 = (from.left + from.right) / 2, x1 = (to.left + to.right) / 2;
-    ctx.strokeStyle = ctx.fillStyle = EDGE_COLOUR[edge.kind];
-    ctx.lineWidth = 1.8;
-    ctx.beginPath(); ctx.moveTo(x0, from.y);
-    const cx = (x0 + x1) / 2 + bend * 1.4, cy = (from.y + to.y) / 2 + bend;
-    ctx.quadraticCurveTo(cx, cy, x1, to.y);
-    ctx.stroke();
-    arrow(cx, cy, x1, to.y, 6);
-    ctx.lineWidth = 1;
-    ctx.fillText(edge.kind, (x0 + 2 * cx + x1) / 4 + 4, (from.y + 2 * cy + to.y) / 4);
-  }
 }
 
 function drawCursor(height) {
@@ -103,21 +71,21 @@ function messageDensity() {
   const most = Math.max(1, ...bins);
   return bins.map((n) => n / most);
 }
-const density = messageDensity();
 
 function drawOverview() {
-  const h = 46, w = size(overview, octx, h), at = (t) => GUTTER + (t / run.end) * (w - GUTTER - 10);
-  view.overviewTime = (px) => ((px - GUTTER) / (w - GUTTER - 10)) * run.end;
+  const h = 46, w = size(overview, octx, h), whole = run.end - run.begin;
+  const at = (t) => GUTTER + ((t - run.begin) / whole) * (w - GUTTER - 10);
+  view.overviewTime = (px) => run.begin + ((px - GUTTER) / (w - GUTTER - 10)) * whole;
   octx.clearRect(0, 0, w, h);
   octx.fillStyle = colours.line;
-  density.forEach((d, i) => {
-    const px = at((i / 240) * run.end);
-    octx.fillRect(px, 36 - d * 26, (w - GUTTER - 10) / 240 - 0.5, d * 26);
+  lanes.density.forEach((d, i) => {
+    const px = at(run.begin + (i / 240) * whole);
+    octx.fillRect(px, 35 - d * 26, (w - GUTTER - 10) / 240 - 0.5, d * 26);
   });
   for (const s of run.spans) {
     if (s.kind === "cut" || s.kind === "clogged" || s.kind === "fault" || s.kind === "paused") {
       octx.fillStyle = colours.shade;
-      octx.fillRect(at(s.begin), 4, Math.max(1, at(s.end) - at(s.begin)), 33);
+      octx.fillRect(at(s.begin), 4, Math.max(1, at(s.end) - at(s.begin)), 31);
     }
   }
   octx.fillStyle = colours.bad;
@@ -128,18 +96,20 @@ function drawOverview() {
     octx.fillStyle = colours.bad;
     octx.beginPath(); octx.arc(at((t.begin + t.end) / 2), 20, 4, 0, 7); octx.fill();
   }
+  octx.clearRect(0, 0, GUTTER - 1, h);
   octx.fillStyle = colours.soft;
   octx.font = '10px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
   octx.textAlign = "right";
-  octx.fillText("whole run", GUTTER - 9, 24);
+  octx.fillText(look.whole, GUTTER - 9, 24);
   octx.textAlign = "center";
-  for (let s = 0; s <= run.end / 1e6; s += Math.max(1, Math.round(run.end / 1e7))) octx.fillText(s + " s", at(s * 1e6), 44);
-  const left = at(Math.max(0, view.t0)), right = at(Math.min(run.end, view.t1));
+  const step = Math.ceil(whole / Math.min(10, w / 110) / 5e6) * 5e6;
+  for (let t = Math.ceil(run.begin / step) * step; at(t) < w - 24; t += step) octx.fillText(look.time(t, 0) + look.unit, at(t), 45);
+  const left = at(Math.max(run.begin, view.t0)), right = at(Math.min(run.end, view.t1));
   octx.strokeStyle = colours.accent;
   octx.lineWidth = 1.5;
-  octx.strokeRect(left, 2, Math.max(3, right - left), 35);
+  octx.strokeRect(left, 2, Math.max(3, right - left), 33);
   octx.globalAlpha = 0.08;
   octx.fillStyle = colours.accent;
-  octx.fillRect(left, 2, Math.max(3, right - left), 35);
+  octx.fillRect(left, 2, Math.max(3, right - left), 33);
   octx.globalAlpha = 1;
 }

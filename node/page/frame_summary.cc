@@ -1,4 +1,4 @@
-#include "sim/timeline/frame_summary.h"
+#include "node/page/frame_summary.h"
 
 #include <fmt/format.h>
 
@@ -9,11 +9,12 @@
 #include "raft/driver/raft_frame.h"
 #include "range/api.h"
 #include "range/cluster/membership.h"
+#include "range/keys.h"
 #include "range/store/retirement.h"
 #include "range/store/store.h"
 #include "runtime/rpc_frames.h"
 
-namespace quorate::sim {
+namespace quorate::node {
 
 using raft::MessageType;
 using runtime::Channel;
@@ -102,8 +103,8 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Membership::kJoinMethod) return "join";
   if (method == range::Membership::kInitMethod) return "init";
   if (method == range::Membership::kClusterMethod) return "cluster?";
-  if (method == node::KvNode::kLocksMethod) return "wait-for graph";
-  if (method == node::KvNode::kOpenMethod) return "open transactions?";
+  if (method == KvNode::kLocksMethod) return "wait-for graph";
+  if (method == KvNode::kOpenMethod) return "open transactions?";
   if (method == range::Retirement::kDescribeMethod) return "describe range";
   if (method == range::Retirement::kDescriptorMethod) return "descriptor?";
   if (method == range::Retirement::kDamagedMethod) return "damaged?";
@@ -136,6 +137,20 @@ struct Name {
   std::string_view operator()(const range::UnlockRequest&) const { return "Unlock"; }
   std::string_view operator()(const range::GcRequest&) const { return "Collect garbage"; }
 };
+
+// Every node polls the catalog.
+bool reads_catalog(const range::BatchRequest& batch) {
+  if (batch.requests.empty()) return false;
+  BytesView key, rest;
+  if (const auto* scan = std::get_if<range::ScanRequest>(&batch.requests[0]))
+    key = scan->span.start;
+  const auto* get = std::get_if<range::GetRequest>(&batch.requests[0]);
+  if (get != nullptr && !get->keys.empty()) key = get->keys[0];
+  TableId table;
+  IndexId index;
+  return range::keys::parse_table_key(key, table, index, rest) &&
+         table < range::keys::kFirstUserTable;
+}
 
 std::string tell_outcome(const range::BatchResponse& response) {
   switch (response.outcome) {
@@ -220,6 +235,7 @@ FrameSummary FrameReader::read_request(BytesView payload) {
       out.text += fmt::format("{} {}", told == 1 ? "" : ",", std::visit(Name(), one));
     }
     if (batch.requests.size() > kMessagesTold) out.text += " …";
+    if (reads_catalog(batch)) out.text += " (catalog)";
   }
   if (asked_.size() > kAskedMost) asked_.clear();
   asked_[request.id] = out;
@@ -243,4 +259,4 @@ FrameSummary FrameReader::read_reply(BytesView payload) {
   return out;
 }
 
-}  // namespace quorate::sim
+}  // namespace quorate::node

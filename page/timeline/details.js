@@ -2,17 +2,7 @@
 
 const details = document.getElementById("details"), nearby = document.getElementById("nearby");
 
-function element(tag, attributes = {}, ...children) {
-  const e = document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) {
-    if (name.startsWith("on")) e.addEventListener(name.slice(2), value);
-    else if (name === "style") e.style.cssText = value;
-    else e.setAttribute(name, value);
-  }
-  for (const child of children.flat()) if (child !== null && child !== undefined) e.append(child);
-  return e;
-}
-const link = (str, go) => element("a", { class: "link", onclick: go }, str);
+const link = (str, go) => element("button", { class: "link", onclick: go }, str);
 
 function table(rows) {
   return element("dl", {}, rows.filter(([, v]) => v !== "" && v !== null)
@@ -28,6 +18,7 @@ const zoomLink = (e) => link("show it whole", () => zoomTo(e.begin, e.end));
 function pick(e, step = -1) {
   view.picked = e;
   view.step = step;
+  if (e) look.onMove?.();
   showDetails();
   showNearby();
   draw();
@@ -36,7 +27,7 @@ function pick(e, step = -1) {
 function showDetails() {
   const e = view.picked;
   details.replaceChildren();
-  if (!e) return details.append(welcome());
+  if (!e) return look.welcome && details.append(look.welcome());
   const when = e.begin === e.end ? seconds(e.begin) : `${seconds(e.begin)} to ${e.open ? "the end" : seconds(e.end)}`;
   const lasted = e.begin === e.end ? "" : shortSpan(e.end - e.begin);
   if (e.type === "message") {
@@ -55,7 +46,7 @@ function showDetails() {
     if (e.kind === "fault" && e.text.startsWith("#")) {
       const number = e.text.slice(1).split(" ")[0];
       details.append(element("p", { class: "muted" }, "The same run without this fault: ",
-        element("code", {}, `${raw.replay} --without ${number}`)));
+        element("code", {}, `${run.replay} --without ${number}`)));
     }
   }
   details.append(element("p", {}, zoomLink(e)));
@@ -74,31 +65,17 @@ function transactionDetails(t, when, lasted) {
   return out;
 }
 
-function welcome() {
-  const counts = { committed: 0, failed: 0, unknown: 0, died: 0, open: 0 };
-  for (const t of run.transactions) counts[t.fate]++;
-  const lost = run.messages.filter(gone).length;
-  const left = Object.entries(raw.leftOut).filter(([, n]) => n > 0).map(([what, n]) => `${n.toLocaleString("en")} ${what}`);
-  return element("div", {}, element("h2", {}, "A whole run, from one seed"),
-    element("p", {}, "Lanes are nodes. Coloured bars are leases, one colour a range; the line below them is the node's life: ",
-      "grey while it is up, amber while it stands still, red ground while it is down. Bars under it are its clients' transactions. ",
-      "Zoom in until messages become lines between the nodes."),
-    table([["elections", String(run.marks.filter((m) => m.kind === "elected").length)],
-      ["messages", `${run.messages.length.toLocaleString("en")}, ${lost.toLocaleString("en")} of them lost`],
-      ["transactions", Object.entries(counts).filter(([, n]) => n).map(([f, n]) => `${n} ${f}`).join(", ")],
-      ["left out", left.length ? "the earliest " + left.join(", ") : ""]]),
-    element("p", { class: "muted" }, "Wheel: zoom. Drag: move. ← →: event by event. Click anything for its details. ? for more."));
-}
-
 // The events around the picked one, or around the middle of the view.
 function showNearby() {
+  if (nearby.offsetParent === null) return;
+  gatherEvents();
   let middle = view.step;
   if (middle < 0 && view.picked) middle = events.findIndex((e) => e.of === view.picked);
   if (middle < 0) middle = eventAt(view.picked ? view.picked.begin : (view.t0 + view.t1) / 2);
   const from = Math.max(0, middle - 40), rows = [];
   for (let i = from; i < Math.min(events.length, middle + 60); i++) {
     rows.push(element("div", { class: i === middle && view.picked ? "row now" : "row", onclick: () => stepTo(i) },
-      element("span", { class: "at" }, (events[i].at / 1e6).toFixed(6)),
+      element("span", { class: "at" }, look.time(events[i].at, 6)),
       element("span", { class: "what", title: events[i].what }, events[i].what)));
   }
   nearby.replaceChildren(...rows);
@@ -114,6 +91,7 @@ function stepTo(i) {
   pick(events[i].of, i);
 }
 function stepBy(by) {
+  gatherEvents();
   const from = view.step >= 0 ? view.step : view.picked ? eventAt(view.picked.begin) : eventAt((view.t0 + view.t1) / 2) - (by > 0 ? 1 : 0);
   stepTo(Math.max(0, Math.min(events.length - 1, from + by)));
 }

@@ -4,7 +4,7 @@ const MESSAGES_MOST = 3000;  // at once; more would be a grey field
 const canvas = document.getElementById("lanes"), ctx = canvas.getContext("2d");
 const overview = document.getElementById("overview"), octx = overview.getContext("2d");
 const scroller = document.getElementById("scroller");
-const view = { t0: 0, t1: run.end, width: 800, picked: null, hover: null, step: -1 };
+const view = { t0: run.begin, t1: run.end, width: 800, picked: null, hover: null, step: -1 };
 const colours = {};
 function readColours() {
   const style = getComputedStyle(document.documentElement);
@@ -17,6 +17,7 @@ function readColours() {
 const MESSAGE_COLOUR = { heartbeat: "quiet", liveness: "quiet", gossip: "quiet", support: "vote", "read index": "request", other: "quiet" };
 const messageColour = (m) => colours[MESSAGE_COLOUR[m.kind] || m.kind];
 function rangeColour(r) {
+  if (look.rangeColour) return look.rangeColour(r);
   const hue = (run.ranges.indexOf(r) * 137.5 + 215) % 360;
   return `hsl(${hue.toFixed(0)} 48% ${colours.lightness})`;
 }
@@ -36,10 +37,11 @@ function size(c, context, height) {
 }
 
 function setView(t0, t1) {
-  const least = 200, whole = run.end * 1.01;
+  const least = 200, whole = (run.end - run.begin) * 1.01;
   const span = Math.min(Math.max(t1 - t0, least), whole);
-  view.t0 = Math.max(-whole * 0.002, Math.min(t0, run.end - span * 0.5));
+  view.t0 = Math.max(run.begin - whole * 0.002, Math.min(t0, run.end - span * 0.5));
   view.t1 = view.t0 + span;
+  look.onMove?.();
   draw();
 }
 
@@ -51,7 +53,7 @@ function draw() {
 }
 
 function drawNow() {
-  const height = Math.max(lanes.height, scroller.clientHeight - 1);
+  const height = Math.max(lanes.height, look.fillsStage ? scroller.clientHeight - 1 : 0);
   view.width = size(canvas, ctx, height);
   ctx.clearRect(0, 0, view.width, height);
   ctx.font = '11px system-ui, "Liberation Sans", "DejaVu Sans", sans-serif';
@@ -65,7 +67,7 @@ function drawNow() {
   for (const lane of lanes.nodes) drawLane(lane);
   drawMessages();
   drawMarks();
-  drawAnomaly();
+  look.drawOver();
   drawCursor(height);
   ctx.restore();
   drawGutter(height);
@@ -73,7 +75,7 @@ function drawNow() {
 }
 
 function drawGrid(height) {
-  const span = view.t1 - view.t0, wanted = span / Math.max(4, (view.width - GUTTER) / 110);
+  const span = view.t1 - view.t0, wanted = span / Math.max(3, (view.width - GUTTER) / 110);
   const power = Math.pow(10, Math.floor(Math.log10(wanted)));
   const step = [1, 2, 5, 10].map((f) => f * power).find((s) => s >= wanted);
   ctx.fillStyle = colours.soft;
@@ -84,7 +86,8 @@ function drawGrid(height) {
     const px = Math.round(x(t)) + 0.5;
     ctx.beginPath(); ctx.moveTo(px, AXIS - 4); ctx.lineTo(px, height); ctx.stroke();
     ctx.textAlign = "center";
-    ctx.fillText((t / 1e6).toFixed(digits) + " s", px, 11);
+    const time = look.time(t, digits) + look.unit, half = ctx.measureText(time).width / 2;
+    if (px - half > GUTTER && px + half < view.width) ctx.fillText(time, px, 11);
   }
   ctx.textAlign = "left";
   for (const m of run.marks) {
@@ -126,7 +129,7 @@ function drawFaults() {
   for (const s of lane.items) {
     if (!inView(s) || s.row >= lane.rows) continue;
     const y = lane.spans + s.row * ROW, left = x(s.begin), right = x(s.end);
-    bar(left, right, y, ROW - 3, s.kind === "cut" ? colours.bad : s.kind === "clogged" ? colours.warn : colours.unknown, 3);
+    bar(left, right, y, ROW - 3, s.kind === "cut" || s.severe ? colours.bad : s.kind === "clogged" ? colours.warn : colours.unknown, 3);
     label(s.label, left, right, y + ROW / 2 - 1, colours.panel);
     if (view.picked === s) outline(left, y, right - left, ROW - 3);
   }
@@ -148,6 +151,7 @@ function drawLane(lane) {
   ctx.strokeStyle = colours.line;
   ctx.beginPath(); ctx.moveTo(GUTTER, lane.y + 0.5); ctx.lineTo(view.width, lane.y + 0.5); ctx.stroke();
   if (lane.isNode) drawLife(lane);
+  look.drawLane?.(lane);
   for (const s of run.spans) {
     if (s.from !== lane.host || !inView(s) || !lanes.rangeRow.has(s.range)) continue;
     if (s.kind !== "lease" && s.kind !== "leads") continue;
@@ -156,6 +160,7 @@ function drawLane(lane) {
     ctx.globalAlpha = thin ? 0.45 : 1;
     bar(left, right, thin ? y + h / 2 - 0.75 : y, thin ? 1.5 : h, rangeColour(s.range), 2);
     ctx.globalAlpha = 1;
+    if (!thin && h >= 10) label(s.text, left, right, y + h / 2 + 0.5, colours.panel);
     if (view.picked === s) outline(left, y, right - left, h);
   }
   if (shown.transactions) drawTransactions(lane);
@@ -188,7 +193,7 @@ function drawTransactions(lane) {
   const dense = (view.t1 - view.t0) / (view.width - GUTTER);
   for (const t of lane.transactions) {
     if (!inView(t)) continue;
-    const y = lane.txns + t.row * TXN, left = x(t.begin), right = Math.max(x(t.end), left + 1.5);
+    const y = lane.txns + t.row * TXN, left = x(t.begin), right = Math.max(x(t.end), left + 2);
     ctx.globalAlpha = run.guilty.length && !run.guilty.includes(t) ? 0.55 : 1;
     bar(left, right, y, TXN - 2, colours[t.fate], 2);
     ctx.globalAlpha = 1;
@@ -211,7 +216,7 @@ function drawStepTexts(t, y, left, right) {
   if (t.steps.length && room(left, right) / t.steps.length > 46) {
     t.steps.forEach((s, i) => {
       const next = i + 1 < t.steps.length ? x(t.steps[i + 1].begin) : right;
-      label((i === 0 ? t.label + ": " : "") + s.text, x(s.begin), next, middle, colours.panel);
+      label((i === 0 && !t.unnamed ? t.label + ": " : "") + s.text, x(s.begin), next, middle, colours.panel);
     });
   } else {
     label(t.label, left, right, middle, colours.panel);
@@ -251,7 +256,7 @@ function messageLine(m) {
 }
 
 function drawMessages() {
-  view.messages = visibleMessages();
+  view.messages = visibleMessages().filter((m) => look.showsMessage?.(m) ?? true);
   view.tooMany = view.messages.length > MESSAGES_MOST;
   const drawn = view.tooMany ? view.messages.filter((m) => m === view.picked) : view.messages;
   const strong = drawn.length < 400;
@@ -289,7 +294,7 @@ function drawMessageTexts(drawn) {
   const taken = [];
   for (const m of drawn) {
     const [x0, y0, x1, y1] = messageLine(m), str = m.text.split("\n")[0].slice(0, 60);
-    const px = x0 + (x1 - x0) * 0.34 + 5, py = y0 + (y1 - y0) * 0.34, w = ctx.measureText(str).width;
+    const w = ctx.measureText(str).width, px = Math.min(x0 + (x1 - x0) * 0.34 + 5, view.width - w - 4), py = y0 + (y1 - y0) * 0.34;
     if (taken.some((b) => Math.abs(b.y - py) < 12 && px < b.x + b.w + 6 && b.x < px + w + 6)) continue;
     taken.push({ x: px, y: py, w });
     ctx.globalAlpha = 0.85;

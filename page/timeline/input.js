@@ -1,4 +1,4 @@
-// Mouse, keys, filters; and the beginning.
+// Pointer, keys, filters, help and theme.
 
 function refresh() {
   layOut();
@@ -23,7 +23,7 @@ function toggle(set, values) {
 
 function showFilters() {
   const bar = document.getElementById("filters");
-  const had = document.activeElement && document.activeElement.id === "find";
+  const had = [...bar.querySelectorAll("button, input")].indexOf(document.activeElement);
   const ranges = element("div", { class: "group" }, "ranges",
     run.ranges.map((r) => chip("r" + r, shown.ranges.has(r), rangeColour(r), (e) => {
       const alone = shown.ranges.size === 2 && shown.ranges.has(r);
@@ -36,9 +36,10 @@ function showFilters() {
     chip("only troubled", shown.onlyTrouble, null, () => { shown.onlyTrouble = !shown.onlyTrouble; }, "lost, late, doubled"));
   const marks = element("div", { class: "group" }, "marks",
     [["elections", ["campaign", "elected"]], ["splits", ["split", "members"]], ["faults", ["fault", "crash", "clock"]], ["checkpoints", ["checkpoint"]]]
+      .filter(([name]) => !look.lacks?.includes(name))
       .map(([name, kinds]) => chip(name, kinds.every((k) => shown.marks.has(k)), null, () => toggle(shown.marks, kinds))),
     chip("transactions", shown.transactions, null, () => { shown.transactions = !shown.transactions; }));
-  const find = element("input", { id: "find", placeholder: "find: T17, commit, r3 …", "aria-label": "find", onkeydown: (e) => {
+  const find = element("input", { id: "find", placeholder: "find: commit, vote, r3 …", "aria-label": "find", onkeydown: (e) => {
     e.stopPropagation();
     if (e.key === "Enter") findNext(e.target.value);
     if (e.key === "Escape") canvas.focus();
@@ -46,11 +47,12 @@ function showFilters() {
   const old = document.getElementById("find");
   find.value = old ? old.value : "";
   bar.replaceChildren(ranges, messages, marks, find);
-  if (had) find.focus();
+  bar.querySelectorAll("button, input")[had]?.focus();
 }
 
 function findNext(what) {
   const wanted = what.trim().toLowerCase();
+  gatherEvents();
   if (!wanted || events.length === 0) return;
   const exact = run.transactions.find((t) => t.label.toLowerCase() === wanted);
   if (exact && exact !== view.picked) { zoomTo(exact.begin, exact.end); return pick(exact); }
@@ -108,11 +110,11 @@ function hitMessage(px, py) {
 }
 
 let drag = null;
-canvas.addEventListener("mousedown", (e) => {
+canvas.addEventListener("pointerdown", (e) => {
   drag = { x: e.clientX, t0: view.t0, t1: view.t1, moved: false };
   canvas.focus({ preventScroll: true });
 });
-window.addEventListener("mousemove", (e) => {
+window.addEventListener("pointermove", (e) => {
   if (drag) {
     const by = ((e.clientX - drag.x) / (view.width - GUTTER - 10)) * (drag.t1 - drag.t0);
     if (Math.abs(e.clientX - drag.x) > 3) { drag.moved = true; canvas.classList.add("dragging"); }
@@ -123,7 +125,7 @@ window.addEventListener("mousemove", (e) => {
     tip.hidden = true;
   }
 });
-window.addEventListener("mouseup", (e) => {
+window.addEventListener("pointerup", (e) => {
   if (drag && !drag.moved && e.target === canvas) {
     const found = hit(e.offsetX, e.offsetY);
     view.cursor = timeAt(e.offsetX);
@@ -161,21 +163,22 @@ function hover(e) {
 }
 
 let choosing = null;
-overview.addEventListener("mousedown", (e) => {
+overview.addEventListener("pointerdown", (e) => {
   choosing = view.overviewTime(e.offsetX);
   const span = view.t1 - view.t0;
-  if (span < run.end * 0.98) setView(choosing - span / 2, choosing + span / 2);
+  if (span < (run.end - run.begin) * 0.98) setView(choosing - span / 2, choosing + span / 2);
 });
-overview.addEventListener("mousemove", (e) => {
+overview.addEventListener("pointermove", (e) => {
   if (choosing === null) return;
   const t = view.overviewTime(e.offsetX);
-  if (Math.abs(t - choosing) > run.end * 0.005) setView(Math.min(t, choosing), Math.max(t, choosing));
+  if (Math.abs(t - choosing) > (run.end - run.begin) * 0.005) setView(Math.min(t, choosing), Math.max(t, choosing));
 });
-window.addEventListener("mouseup", () => { choosing = null; });
+window.addEventListener("pointerup", () => { choosing = null; });
+window.addEventListener("pointercancel", () => { choosing = drag = null; });
 
 // --- keys
 
-const fit = () => setView(0, run.end);
+const fit = () => setView(run.begin, run.end);
 function zoomBy(factor) {
   const middle = view.cursor !== undefined && view.cursor > view.t0 && view.cursor < view.t1 ? view.cursor : (view.t0 + view.t1) / 2;
   setView(middle - (middle - view.t0) * factor, middle + (view.t1 - middle) * factor);
@@ -185,25 +188,24 @@ const KEYS = {
   ArrowLeft: (e) => (e.shiftKey ? setView(view.t0 - (view.t1 - view.t0) * 0.25, view.t1 - (view.t1 - view.t0) * 0.25) : stepBy(-1)),
   "+": () => zoomBy(0.6), "=": () => zoomBy(0.6), "-": () => zoomBy(1 / 0.6), "0": fit,
   z: () => view.picked && zoomTo(view.picked.begin, view.picked.end),
-  a: () => (run.guilty.length ? showGuilty() : run.guiltyRange && showGuiltyRange()),
   "/": (e) => { e.preventDefault(); document.getElementById("find").focus(); },
   Escape: () => { view.cursor = undefined; pick(null); },
   "?": () => document.getElementById("help").showModal(),
 };
 window.addEventListener("keydown", (e) => {
-  if (e.ctrlKey || e.metaKey || e.altKey || e.target.tagName === "INPUT") return;
+  if (e.ctrlKey || e.metaKey || e.altKey || e.target.closest("input, textarea, select, [role=tab], [role=tabpanel]")) return;
   const act = KEYS[e.key];
   if (!act) return;
   if (e.key.startsWith("Arrow")) e.preventDefault();
   act(e);
 });
 
-// --- the beginning
+// --- help and theme
 
-function showHelp() {
+function showHelp(moreKeys) {
   const rows = [["← →", "event by event"], ["shift ← →", "move"], ["wheel, + −", "zoom"], ["drag, shift wheel", "move"],
-    ["0", "the whole run"], ["z", "zoom to what was picked"], ["a", "zoom to what is wrong"], ["/", "find"], ["Esc", "pick nothing"]];
-  const signs = [["★ △", "elected; campaigns"], ["⑂ ⇄", "a range splits; has new members"], ["✕ ◔", "a node goes down; its clock jumps"],
+    ["0", "the whole run"], ["z", "zoom to what was picked"], ...moreKeys, ["/", "find"], ["Esc", "pick nothing"]];
+  const signs = [["★ △", "elected; campaigns"], ["◆ ⇄", "a range splits; has new members"], ["✕ ◔", "a node goes down; its clock jumps"],
     ["thick and thin bars", "lease held; leads without a lease that serves"],
     ["dashed, crossed lines", "messages that are late or doubled; lost"],
     ["green, grey, amber, red bars", "transactions that committed; failed; whose outcome is unknown; whose client died"]];
@@ -212,18 +214,6 @@ function showHelp() {
   help.append(element("h2", {}, "Keys"), make(rows, true), element("h2", { style: "margin-top:14px" }, "Signs"), make(signs, false),
     element("form", { method: "dialog", style: "margin-top:12px" }, element("button", {}, "close")));
   document.getElementById("help-button").addEventListener("click", () => help.showModal());
-}
-
-function showHeader() {
-  document.title = `${raw.workload}, seed ${raw.seed} — Quorate`;
-  document.getElementById("title").textContent = `${raw.workload} · seed ${raw.seed}`;
-  const verdict = document.getElementById("verdict");
-  verdict.textContent = raw.violation ? "violation" : "all is well";
-  verdict.className = raw.violation ? "bad" : "good";
-  const replay = element("code", { title: "click to copy", onclick: () => navigator.clipboard && navigator.clipboard.writeText(raw.replay) }, raw.replay);
-  document.getElementById("facts").append(
-    `${run.nodes} nodes, ${(run.end / 1e6).toFixed(1)} virtual seconds, ${raw.committed} transactions committed`,
-    raw.planted ? `, planted: ${raw.planted}` : "", " · ", replay);
 }
 
 function setTheme(dark) {
@@ -235,15 +225,3 @@ function setTheme(dark) {
 const asked = new URLSearchParams(location.search.slice(1) || location.hash.slice(1));
 document.getElementById("theme").addEventListener("click", () => setTheme(!document.documentElement.classList.contains("dark")));
 new ResizeObserver(draw).observe(document.getElementById("stage"));
-
-showHeader();
-showHelp();
-showAnomaly();
-layOut();
-setTheme(asked.has("theme") ? asked.get("theme") === "dark" : matchMedia("(prefers-color-scheme: dark)").matches);
-showDetails();
-showNearby();
-// A link may name what to show: #from=1.5&to=1.6&find=T17
-if (asked.has("from")) setView(Number(asked.get("from")) * 1e6, Number(asked.get("to")) * 1e6);
-else if (run.guilty.length) showGuilty();
-if (asked.has("find")) findNext(asked.get("find"));
