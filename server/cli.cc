@@ -18,6 +18,8 @@
 #include "server/client/commands.h"
 #include "server/config_option.h"
 #include "server/demo/demo.h"
+#include "server/demo/learn.h"
+#include "server/demo/lessons.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
 #include "server/span_file.h"
@@ -313,6 +315,16 @@ int administer(const AdminFlags& flags, const std::string& certs) {
       });
 }
 
+CLI::App* add_learn_command(CLI::App& app, LearnFlags& flags) {
+  CLI::App* sub = app.add_subcommand("learn", "short lessons on consensus, on your running demo");
+  sub->add_option("lesson", flags.lesson, "its number; default: all")
+      ->check(CLI::Range(size_t{1}, lessons().size()));
+  sub->add_option("--port", flags.port, "the demo's --port")->capture_default_str();
+  sub->add_flag("-y,--yes", flags.yes, "do not wait for Enter before each step");
+  sub->add_flag("--list", flags.list, "print the lessons' titles");
+  return sub;
+}
+
 struct InspectFlags {
   std::string data, type, hex;
   bool stored = false, list = false;
@@ -459,6 +471,8 @@ int run_command_line(int argc, char** argv) {
   std::vector<std::string> demo_words;
   demo_command->add_option("command", demo_words, "for a running demo; see below");
   demo_command->footer(demo_commands_help());
+  LearnFlags learn_flags;
+  CLI::App* learn_command = add_learn_command(app, learn_flags);
 
   CLI::App* node_command = app.add_subcommand("node", "manage a node of a running cluster");
   node_command->require_subcommand(1);
@@ -507,6 +521,7 @@ int run_command_line(int argc, char** argv) {
     const Status status = client_commands.run();
     return status.ok() ? 0 : fail(status);
   }
+  if (learn_command->parsed()) return run_learn(learn_flags);
   if (demo_command->parsed())
     return demo_words.empty() ? run_demo(demo_flags)
                               : send_demo_command(demo_flags.port, demo_words);

@@ -4,6 +4,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cerrno>
+
 #include "runtime/real/signals.h"
 #include "server/demo/control_socket.h"
 
@@ -38,6 +40,8 @@ void print_banner(DemoCluster& cluster, const DemoFlags& flags) {
                    cluster.sql_port(*nodes.back())));
   line("SELECT * FROM quorate.ranges;", "shows where the data is");
   line("SELECT quorate.kill(2);  SELECT quorate.heal();", "more faults: quorate demo --help");
+  line(fmt::format("{} learn{}", program_invocation_name, port_flag(flags.port)),
+       "ten short lessons; from psql with \\! before it");
   fmt::print(stderr, "\n{}\n", banner);
 }
 

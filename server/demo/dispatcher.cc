@@ -52,6 +52,7 @@ runtime::Task<Result<std::string>> DemoDispatcher::run(runtime::Executor* caller
 
 void DemoDispatcher::submit(Words words, const runtime::Executor* caller, Reply reply) {
   if (words == Words{"state"}) return reply(demo_state(cluster_));
+  if (words == Words{"lessons"}) return reply(lessons_json());
   if (!cluster_.running()) return reply(failed_precondition("the demo is starting or stopping"));
   std::lock_guard lock(mutex_);
   commands_.remove_if([](const std::future<void>& command) {
@@ -65,6 +66,7 @@ void DemoDispatcher::submit(Words words, const runtime::Executor* caller, Reply 
 
 void DemoDispatcher::execute(const Words& words, const runtime::Executor* caller,
                              const Reply& reply) {
+  if (!words.empty() && words[0] == "lesson") return reply(lessons_.run(words));
   bool answered = false;
   const auto answer = [&](Result<std::string> result) {
     if (!std::exchange(answered, true)) reply(std::move(result));

@@ -5,6 +5,7 @@
 #include <list>
 
 #include "server/demo/commands.h"
+#include "server/demo/lesson_runner.h"
 #include "sql/system/demo_control.h"
 
 namespace quorate::server {
@@ -26,6 +27,7 @@ class DemoDispatcher final : public sql::DemoControl {
   void execute(const Words& words, const runtime::Executor* caller, const Reply& reply);
 
   DemoCluster& cluster_;
+  LessonRunner lessons_{cluster_};
   std::mutex mutex_;
   std::list<std::future<void>> commands_;  // last: its destructor waits for them
 };

@@ -20,7 +20,7 @@ right() { # TEXT WORDS...
   case "$out" in *"$text"*) ;; *) fail "quorate $*: says \"$out\", not \"$text\"" ;; esac
 }
 right "Usage: quorate" --help
-for c in start init demo node version; do right "Usage: quorate $c" $c --help; done
+for c in start init demo learn node version; do right "Usage: quorate $c" $c --help; done
 right "Usage: quorate node drain" node drain --help
 right "tpcc" bench --help
 right "--warehouses" bench tpcc load --help

@@ -1,0 +1,289 @@
+#include "server/demo/lessons.h"
+
+#include <fmt/format.h>
+
+#include "server/demo/report.h"
+
+namespace quorate::server {
+namespace course {
+namespace {
+
+using Kind = LessonAction::Kind;
+using Text = const std::string&;
+
+LessonAction once(int node, Text sql, Text expected = "", Text keep = "") {
+  return {Kind::kSql, node, sql, expected, keep};
+}
+LessonAction soon(int node, Text sql, Text expected = "", Text keep = "") {
+  return {Kind::kSqlSoon, node, sql, expected, keep};
+}
+LessonAction hangs(int node, Text sql) { return {Kind::kSqlBrief, node, sql, "ERROR 57", ""}; }
+LessonAction demo(Text words) { return {Kind::kControl, 0, words, "", ""}; }
+LessonAction program(Text arguments, Text expected, Text keep = "") {
+  return {Kind::kProgram, 0, arguments, expected, keep};
+}
+
+// Matches a result whose last row is this one value.
+std::string value(Text pattern) { return "\n " + pattern + "$"; }
+
+constexpr char kRange[] = "quorate.range_of('lesson_accounts', 1)";
+constexpr char kRead[] = "SELECT balance FROM lesson_accounts WHERE id = 1";
+
+std::string update(int balance) {
+  return fmt::format("UPDATE lesson_accounts SET balance = {} WHERE id = 1", balance);
+}
+LessonAction writes(int node, int balance) { return soon(node, update(balance), "UPDATE 1"); }
+LessonAction reads(int node, int balance) {
+  return soon(node, kRead, value(std::to_string(balance)));
+}
+LessonAction explains(int balance, Text expected) {
+  return soon(2, "EXPLAIN (ANALYZE, CONSENSUS) " + update(balance), expected);
+}
+LessonAction lease_is_at(Text nodes) {
+  return soon(1,
+              fmt::format("SELECT range_id, replicas, term, leaseholder FROM quorate.ranges\n"
+                          "WHERE range_id = {}",
+                          kRange),
+              " [" + nodes + "]$");
+}
+
+Lesson quorum() {
+  return {
+      "A write and its quorum",
+      {{"The lessons use a table with two accounts. Its rows live in a range, which has a replica "
+        "on each of three nodes. One of them, the leaseholder, serves reads and orders writes.",
+        {soon(1, "SELECT * FROM lesson_accounts ORDER BY id", "Ada"), lease_is_at("2")}},
+       {"The leaseholder sends a write to all replicas. It is committed as soon as two of the "
+        "three have it on disk. That is a quorum: any two quorums share a node.",
+        {explains(70, "quorum of")}},
+       {"The write is now an entry of the range's Raft log. Every replica applies the same entries "
+        "in the same order.",
+        {soon(2,
+              fmt::format("SELECT term, index, replicas, description\nFROM "
+                          "quorate.raft_log({})\nORDER BY index DESC LIMIT 3",
+                          kRange),
+              "lesson_accounts"),
+         reads(3, 70)}}}};
+}
+
+Lesson failover() {
+  return {"Killing the leaseholder",
+          {{"Node 2 holds the lease of Ada's account. We write through it, and kill it right after "
+            "it has answered.",
+            {lease_is_at("2"), writes(2, 70), demo("kill 2")}},
+           {"The others wait until its lease has run out, and elect a new leader in a higher term. "
+            "Only a replica that has every committed write can win, so the write is still there.",
+            {reads(1, 70), lease_is_at("13"), writes(1, 60)}},
+           {"Node 2 comes back as a follower and gets what it has missed.",
+            {demo("start 2"), reads(2, 60)}}}};
+}
+
+Lesson no_quorum() {
+  return {"Two of three gone",
+          {{"With one of three replicas gone, the other two are still a quorum.",
+            {demo("kill 3"), writes(1, 70)}},
+           {"Now node 1 is left alone with a full copy. It cannot tell dead nodes from nodes that "
+            "go on without it, so it decides nothing. It tries for about ten seconds.",
+            {demo("kill 2"), once(1, update(0), "ERROR 57P03")}},
+           {"Any second replica will do, even node 3, which missed the write of 70. That write has "
+            "survived, and the refused one has left no trace.",
+            {demo("start 3"), reads(1, 70), demo("start 2")}}}};
+}
+
+Lesson partition() {
+  return {"A partition, and who may still write",
+          {{"We cut the leaseholder off from the other nodes. It keeps running, and clients still "
+            "reach it.",
+            {lease_is_at("2"), demo("isolate 2")}},
+           {"Nodes 1 and 3 are a majority. They elect a leader and go on.", {writes(1, 70)}},
+           {"Node 2 cannot get a second copy of anything, so its clients wait in vain. There are "
+            "never two sides that both write.",
+            {hangs(2, update(0))}},
+           {"When the network heals there is nothing to merge. Node 2 follows the new leader.",
+            {demo("heal"), reads(2, 70)}}}};
+}
+
+Lesson stale_read() {
+  return {
+      "A stale read that does not happen, and one that does",
+      {{"A leaseholder answers reads from its own copy, without asking anyone. We cut it off and "
+        "change the balance on the other side.",
+        {reads(2, 100), demo("isolate 2"), writes(1, 70)}},
+       {"The copy on node 2 still says 100. But the others did not elect before its lease had "
+        "ended, and without a lease it does not answer.",
+        {hangs(2, kRead), demo("heal"), reads(2, 70)}},
+       {"You can ask for less. AS OF SYSTEM TIME reads a consistent past, and misses writes that "
+        "were acknowledged since.",
+        {soon(1, "SELECT clock_timestamp()", value("(.*)"), "{time}"), writes(1, 40),
+         soon(1, std::string(kRead) + " AS OF SYSTEM TIME '{time}'", value("70")), reads(1, 40)}}}};
+}
+
+constexpr char kSum[] = "SELECT sum(balance) FROM lesson_accounts";
+
+std::vector<LessonAction> withdrawals(Text level, Text second_commit, Text sum) {
+  const std::string begin = "BEGIN ISOLATION LEVEL " + level;
+  const std::string withdraw = "UPDATE lesson_accounts SET balance = balance - 150 WHERE id = ";
+  return {soon(1, "UPDATE lesson_accounts SET balance = 100"),
+          once(1, begin),
+          once(3, begin),
+          once(1, kSum, value("200")),
+          once(3, kSum, value("200")),
+          once(1, withdraw + "1"),
+          once(3, withdraw + "2"),
+          once(1, "COMMIT"),
+          once(3, "COMMIT", second_commit),
+          soon(1, kSum, value(sum))};
+}
+
+Lesson write_skew() {
+  return {"Write skew, and its refusal",
+          {{"The bank's rule: the two accounts together must not go below zero. Ada on node 1 and "
+            "Grace on node 3 each check the sum and take 150. They write different rows, so at "
+            "READ COMMITTED both commit, and the rule is broken.",
+            withdrawals("READ COMMITTED", "COMMIT", "-100")},
+           {"At SERIALIZABLE, a transaction commits only if what it has read is still true. Grace "
+            "gets 40001. If she tries again, she sees that only 50 is left.",
+            withdrawals("SERIALIZABLE", "ERROR 40001", "50")}}};
+}
+
+Lesson unknown_outcome() {
+  return {"A commit whose outcome the client never learned",
+          {{"A client of node 3 notes its transaction's number and sends COMMIT. The answer of the "
+            "leaseholder, node 2, gets lost, and then node 3 dies. Was the money taken?",
+            {once(3, "BEGIN"),
+             once(3, "UPDATE lesson_accounts SET balance = balance - 30 WHERE id = 1"),
+             once(3, "SELECT pg_current_xact_id()", value("([0-9]+)"), "{xid}"),
+             demo("cut 2 3 one-way"),
+             {Kind::kSend, 3, "COMMIT", "", ""},
+             demo("kill 3"),
+             {Kind::kReceive, 3, "", "ERROR 08", ""}}},
+           {"To run it again might take the money twice. Ask any node for the outcome instead. "
+            "Once it says committed or aborted, that is final, and the balance agrees.",
+            {soon(1, "SELECT pg_xact_status('{xid}'), balance FROM lesson_accounts WHERE id = 1",
+                  "committed +\\| 70$|aborted +\\| 100$"),
+             demo("heal")}}}};
+}
+
+Lesson hot_range() {
+  const std::string traffic =
+      "DO $$ BEGIN FOR i IN 1..20 LOOP\n"
+      "  UPDATE lesson_likes SET likes = likes + 1 WHERE post = 1 + i % 2; COMMIT;\n"
+      "END LOOP; END $$";
+  const std::string load =
+      "SELECT range_id, leaseholder, sum(likes) AS writes\n"
+      "FROM (SELECT quorate.range_of('lesson_likes', post) AS range_id, likes\n"
+      "      FROM lesson_likes) l\n"
+      "JOIN quorate.ranges USING (range_id) GROUP BY 1, 2 ORDER BY 2";
+  return {"Splitting a hot range",
+          {{"Two posts get many likes. Both are in one range, so one leaseholder and one Raft log "
+            "take every write, however many nodes there are.",
+            {soon(1, "DROP TABLE IF EXISTS lesson_likes"),
+             once(1, "CREATE TABLE lesson_likes (post int PRIMARY KEY, likes int)"),
+             once(1, "INSERT INTO lesson_likes VALUES (1, 0), (2, 0)"), once(1, traffic),
+             soon(1, load, " 20$")}},
+           {"We split the range between the posts. No data moves: each replica becomes two. Each "
+            "half has its own Raft group, and its lease can go to another node.",
+            {soon(1, "ALTER TABLE lesson_likes SPLIT AT VALUES (2)"),
+             soon(1, "SELECT quorate.transfer_lease(quorate.range_of('lesson_likes', 1), 1)"),
+             soon(1, "SELECT quorate.transfer_lease(quorate.range_of('lesson_likes', 2), 3)")}},
+           {"Now two nodes share the same traffic. A single hot row could not be split this way.",
+            {soon(1, "UPDATE lesson_likes SET likes = 0"), once(1, traffic),
+             soon(1, load, " 1 +\\| 10\n.* 3 +\\| 10$"),
+             soon(1, "DROP TABLE IF EXISTS lesson_likes")}}}};
+}
+
+constexpr char kSlowCommit[] = "Commit Time: ([2-9]|[0-9]{2,})[0-9]{2}\\.";  // 200 ms or more
+constexpr char kWithoutNode3[] = "3 has [a-z ]*; not waited for";
+
+Lesson slow_follower() {
+  return {"A slow follower that costs nothing",
+          {{"We put node 3 a round trip of 600 ms away from the leaseholder, node 2. A commit does "
+            "not wait for it: nodes 1 and 2 are a quorum.",
+            {demo("delay 2 3 300"), explains(70, kWithoutNode3)}},
+           {"With both followers slow, a commit costs the round trip to the nearer one: 200 ms. "
+            "This is why it matters where the second replica stands.",
+            {demo("delay 1 2 100"), explains(60, std::string(kSlowCommit) + ".*" + kWithoutNode3),
+             demo("heal")}}}};
+}
+
+Lesson replay() {
+  const std::string run = "sim --scenario bank --no-timeline --seed 7";
+  return {
+      "Replaying a simulated disaster",
+      {{"The simulator runs the same code on a simulated network, clock and disk. It moves money "
+        "between accounts, breaks the cluster in the ways listed last, and checks that nothing is "
+        "lost. The trace is a hash of all that happened.",
+        {program(run, ": ok .* trace ([0-9a-f]+)", "{trace}")}},
+       {"Every choice comes from the seed, so the same seed gives the same trace. A bug that shows "
+        "once in a million runs can be replayed at will.",
+        {program(run, ": ok .* trace {trace}")}},
+       {"To find a cause, take faults away. Here only power cuts of the whole cluster are left. "
+        "With --timeline run.html in place of --no-timeline, you can see a run in a browser.",
+        {program(run + " --faults crash-all", ": ok ")}}},
+      false};
+}
+
+LessonStep setup() {
+  return {"",
+          {soon(1,
+                "CREATE TABLE IF NOT EXISTS lesson_accounts (id int PRIMARY KEY, owner text, "
+                "balance int)"),
+           soon(1, "ALTER TABLE lesson_accounts SPLIT AT VALUES (0)"),
+           soon(1,
+                "DELETE FROM lesson_accounts; INSERT INTO lesson_accounts VALUES (1, 'Ada', 100), "
+                "(2, 'Grace', 100)"),
+           soon(1, fmt::format("SELECT replicas FROM quorate.ranges WHERE range_id = {}", kRange),
+                "1,2,3"),
+           soon(1, fmt::format("SELECT quorate.transfer_lease({}, 2)", kRange)), reads(1, 100),
+           reads(2, 100), reads(3, 100)}};
+}
+
+std::vector<Lesson> all() {
+  return {quorum(),     failover(),        no_quorum(), partition(),     stale_read(),
+          write_skew(), unknown_outcome(), hot_range(), slow_follower(), replay()};
+}
+
+}  // namespace
+}  // namespace course
+
+const std::vector<Lesson>& lessons() {
+  static const std::vector<Lesson> all = course::all();
+  return all;
+}
+
+const LessonStep& lesson_setup() {
+  static const LessonStep step = course::setup();
+  return step;
+}
+
+std::string shown_command(const LessonAction& action) {
+  if (action.kind == LessonAction::Kind::kControl) return "$ quorate demo " + action.command;
+  if (action.kind == LessonAction::Kind::kProgram) return "$ quorate " + action.command;
+  std::string out = fmt::format("node {}> ", action.node);
+  if (action.kind == LessonAction::Kind::kReceive) return out + "-- the answer";
+  const std::string indent(out.size(), ' ');
+  for (const char c : action.command) {
+    out += c;
+    if (c == '\n') out += indent;
+  }
+  return out + (action.kind == LessonAction::Kind::kSqlBrief ? ";  -- with a timeout" : ";");
+}
+
+std::string lessons_json() {
+  std::vector<std::string> items;
+  for (const Lesson& lesson : lessons()) {
+    std::vector<std::string> steps;
+    for (const LessonStep& step : lesson.steps) {
+      std::string commands;
+      for (const LessonAction& action : step.actions)
+        commands += (commands.empty() ? "" : "\n") + shown_command(action);
+      steps.push_back(fmt::format(R"({{"text":{},"command":{}}})", json_string(step.text),
+                                  json_string(commands)));
+    }
+    items.push_back(fmt::format(R"({{"number":{},"title":{},"steps":[{}]}})", items.size() + 1,
+                                json_string(lesson.title), fmt::join(steps, ",")));
+  }
+  return fmt::format("[{}]", fmt::join(items, ","));
+}
+
+}  // namespace quorate::server
