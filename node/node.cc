@@ -121,7 +121,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   services_->system_tables = &sql::system_tables();
   services_->system_node = static_cast<sql::ClusterInfo*>(view_.get());
-  services_->consensus = make_consensus_view(kv_);
+  services_->consensus = make_consensus_view(kv_, *activity_);
   services_->split_at = [this](std::vector<Bytes> keys) {
     return view_->split_at(std::move(keys));
   };

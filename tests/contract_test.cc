@@ -8,10 +8,10 @@
 
 #include "node/admin.h"
 #include "node/page/feed_request.h"
+#include "range/trace_reports.h"
 #include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
-#include "sql/session/consensus/consensus_info.h"
 #include "sql/system/activity.h"
 #include "tests/house/source_text.h"
 
@@ -48,7 +48,6 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"TxnId", through<TxnId>},
     {"ReplicationReport", through<range::ReplicationReport>},
     {"ReplicaLog", through<range::ReplicaLog>},
-    {"RecentStatementList", through<std::vector<sql::RecentStatement>>},
     {"ClockReading", through<uint64_t>},
     {"RangeQuery", through<RangeId>},
     {"RangeList", through<std::vector<RangeId>>},
@@ -198,8 +197,7 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
         "range/concurrency/lock_table.h", "range/store/store.h", "range/store/replica_checksum.h",
         "range/command.h", "range/eval/records.h", "node/admin.h", "sql/system/cluster_info.h"})
     source += read_file(kTop / header);
-  for (const char* header : {"range/trace_event.h", "range/trace_reports.h",
-                             "sql/session/consensus/recent_statements.h"})
+  for (const char* header : {"range/trace_event.h", "range/trace_reports.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();

@@ -1,6 +1,7 @@
 #include "node/consensus/consensus_view.h"
 
 #include "base/proto.h"
+#include "node/activity_service.h"
 #include "range/tracing/log_summary.h"
 #include "range/tracing/proposal_watch.h"
 
@@ -13,7 +14,7 @@ using runtime::Duration;
 using runtime::Instant;
 using runtime::Task;
 using std::chrono::milliseconds;
-using Statements = std::vector<sql::RecentStatement>;
+using Statements = std::vector<sql::WriterRow>;
 
 constexpr runtime::RpcMethod kPingMethod = 55, kReplicationMethod = 56, kLogMethod = 57,
                              kStatementsMethod = 58;
@@ -34,8 +35,8 @@ std::string page_address(const KvNodeOptions& options) {
 
 class ConsensusView final : public sql::ConsensusInfo {
  public:
-  explicit ConsensusView(KvNode& node) : node_(node), executor_(*node.env().executor) {
-    recent = &recent_;
+  ConsensusView(KvNode& node, ActivityService& activity)
+      : node_(node), activity_(activity), executor_(*node.env().executor) {
     http_address = page_address(node.options());
     for (auto method : {kPingMethod, kReplicationMethod, kLogMethod, kStatementsMethod})
       node.rpc().handle(method, [this, method](runtime::PeerId, Bytes request) {
@@ -88,8 +89,9 @@ class ConsensusView final : public sql::ConsensusInfo {
     }
     if (++lookups_ > kStatementLookupsPerSecond) co_return Statements();
     auto asking =
-        ask<Statements>(id, kStatementsMethod, proto::encode(txn), kStatementsLimit, token);
-    co_return co_await asking;
+        ask<sql::Activity>(id, kStatementsMethod, proto::encode(txn), kStatementsLimit, token);
+    sql::Activity found = co_await asking;
+    co_return std::move(found.writers);
   }
 
   Task<sql::Reachability> reachability(RangeId range, CancelToken) override {
@@ -149,9 +151,29 @@ class ConsensusView final : public sql::ConsensusInfo {
     if (method == kStatementsMethod) {
       TxnId txn;
       CO_RETURN_IF_ERROR(proto::decode(request, txn));
-      co_return proto::encode(recent_.of(txn));
+      sql::Activity found;
+      found.writers = co_await own_statements(txn);
+      co_return proto::encode(found);
     }
     co_return Bytes();
+  }
+
+  // Each text once. A statement that still runs, or ended long ago, is known only to its session.
+  Task<Statements> own_statements(TxnId txn) {
+    sql::ActivityRequest request;
+    request.writers.push_back(txn);
+    sql::Activity found = co_await activity_.of_this_node(request);
+    std::ranges::stable_sort(found.writers, {}, &sql::WriterRow::began);
+    Statements out;
+    std::set<std::string> texts;
+    for (const sql::WriterRow& w : found.writers)
+      if (!w.query.empty() && texts.insert(w.query).second) out.push_back(w);
+    if (!out.empty()) co_return std::move(out);
+    request.sessions = true;
+    found = co_await activity_.of_this_node(request);
+    for (const sql::SessionRow& s : found.sessions)
+      if (s.txn == txn) out.push_back({txn, s.pid, s.query_start, {0, s.role, 0}, s.query});
+    co_return std::move(out);
   }
 
   Task<ReplicationReport> join(std::vector<Task<ReplicationReport>> tasks) {
@@ -215,8 +237,8 @@ class ConsensusView final : public sql::ConsensusInfo {
   }
 
   KvNode& node_;
+  ActivityService& activity_;
   runtime::Executor& executor_;
-  sql::RecentStatements recent_;
   Instant lookups_until_;
   int lookups_ = 0;
 };
@@ -233,7 +255,6 @@ class ConsensusPort final : public sql::ConsensusInfo {
  public:
   ConsensusPort(runtime::Executor& executor, sql::ConsensusInfo& view, runtime::Inbox& store)
       : executor_(executor), view_(view), store_(store) {
-    recent = view.recent;
     http_address = view.http_address;
   }
   Task<ReplicationReport> replication(sql::ProposalsByNode proposals, CancelToken token) override {
@@ -260,8 +281,8 @@ class ConsensusPort final : public sql::ConsensusInfo {
 
 }  // namespace
 
-std::unique_ptr<sql::ConsensusInfo> make_consensus_view(KvNode& node) {
-  return std::make_unique<ConsensusView>(node);
+std::unique_ptr<sql::ConsensusInfo> make_consensus_view(KvNode& node, ActivityService& activity) {
+  return std::make_unique<ConsensusView>(node, activity);
 }
 
 std::unique_ptr<sql::ConsensusInfo> make_consensus_port(runtime::Executor& executor,

@@ -7,8 +7,10 @@
 
 namespace quorate::node {
 
+class ActivityService;
+
 // On the store reactor. It handles calls from other nodes until the node's Rpc stops.
-std::unique_ptr<sql::ConsensusInfo> make_consensus_view(KvNode& node);
+std::unique_ptr<sql::ConsensusInfo> make_consensus_view(KvNode& node, ActivityService& activity);
 // The same for a session reactor: each member is a call to the store reactor.
 std::unique_ptr<sql::ConsensusInfo> make_consensus_port(runtime::Executor& executor,
                                                         sql::ConsensusInfo& view,

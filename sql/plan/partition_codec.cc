@@ -73,7 +73,6 @@ class ReferencedCodec final : public AddressCodec {
   }
 
   range::ColumnSet stored_columns() const override { return stored_; }
-  std::span<const uint32_t> stored_positions() const override { return {}; }
 
   Status encode_prefix(size_t index, std::span<const Datum> values, Bytes* key) const override {
     const TableDescriptor& t = table();

@@ -314,7 +314,6 @@ class SessionImpl final : public Session {
                                     std::vector<std::string>* lines);
 
   // --- consensus/error_details.cc ---
-  void remember_statement(const Plan& plan);
   // For an error that goes to the client, after its transaction has released its locks.
   runtime::Task<Status> explain_error(Status error);
 

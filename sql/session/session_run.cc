@@ -130,8 +130,6 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   ExecContext exec;
   fill_exec(&exec, r->params);
   const CachedStatement& statement = *r->statement;
-  if (!statement.plan->read_only || statement.plan->calls_routines)
-    remember_statement(*statement.plan);
   std::unique_ptr<Execution> execution = Execution::create(statement.plan, exec);
   ResultShape shape = shape_of(statement, r->formats);
   const bool gives_rows = statement.gives_rows();

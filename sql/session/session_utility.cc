@@ -365,7 +365,6 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
     begin_statement();
     fill_exec(&exec, params);
     exec.instrument = true;
-    if (!target->plan->read_only) remember_statement(*target->plan);
     execution = Execution::create(target->plan, exec);
     for (RowBatch batch;;) {
       CO_RETURN_IF_ERROR(co_await execution->next(&batch));

@@ -85,10 +85,10 @@ def conflicts():
         b("BEGIN"), b("SELECT balance FROM accounts WHERE id = 4")
         a("BEGIN"), a(f"SELECT balance FROM accounts WHERE id = {written}"), a(UPDATE.format(4)), a("COMMIT")
         b(UPDATE.format(written))
-        expect(b("COMMIT"), "40001", "on node 1 changed accounts id=4", "ran: UPDATE", "id = 4", "HINT", "retried")
-    a("BEGIN"), a(UPDATE.format(8))
+        expect(b("COMMIT"), "40001", "on node 1 changed accounts id=4", "ran: UPDATE accounts", "HINT", "retried")
+    a("BEGIN"), a(EXPLAIN + UPDATE.format(8))  # known only to its session
     expect(b("SELECT FROM accounts WHERE id = 8 FOR UPDATE NOWAIT"), "55P03",
-           "on node 1 holds the lock on accounts id=8", "ran: UPDATE", "HINT", "NOWAIT")
+           "on node 1 holds the lock on accounts id=8", "ran: EXPLAIN", "HINT", "NOWAIT")
     clerk = Session(ports[0], "clerk")
     clerk("SET lock_timeout = 50")
     expect(clerk("UPDATE accounts SET balance = 0"), "55P03", "on node 1 holds the lock on a row of accounts",
@@ -97,7 +97,7 @@ def conflicts():
     expect(clerk("SELECT quorate.range_of('accounts', 1)"), "42501")
     b("BEGIN"), b(UPDATE.format(9))
     a.send(UPDATE.format(9))
-    expect(b(UPDATE.format(8)), "40P01", "waits for", "holds the lock on accounts id=8", "id = 8", "id = 9", "order")
+    expect(b(UPDATE.format(8)), "40P01", "waits for", "holds the lock on accounts id=8", "ran: UPDATE", "order")
     a.result(), a("ROLLBACK"), b("ROLLBACK")
     expect(clerk(EXPLAIN + "UPDATE accounts SET balance = 0"), "Stage a row of accounts", without="id=")
 
@@ -112,6 +112,8 @@ def no_quorum():
     reader.send("SELECT FROM accounts WHERE id = 60")
     expect(a.result(60), "08007", "nodes 1, 2 and 3 and needs 2", "cannot reach nodes 2 and 3", "may have committed")
     expect(reader.result(60), "57P03", "needs 2", "cannot reach nodes 2 and 3", "HINT: Restart")
+    expect(a("SELECT description, replicas FROM quorate.raft_log(quorate.range_of('accounts', 1)) WHERE NOT committed"),
+           r"UPDATE accounts id=1: balance\|\{1\}")
 
 
 a, b, c = (Session(port) for port in ports)

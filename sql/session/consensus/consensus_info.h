@@ -7,7 +7,7 @@
 #include "range/trace_reports.h"
 #include "runtime/cancel.h"
 #include "runtime/task.h"
-#include "sql/session/consensus/recent_statements.h"
+#include "sql/system/activity.h"
 
 namespace quorate::sql {
 
@@ -30,13 +30,12 @@ class ConsensusInfo {
   virtual runtime::Task<std::vector<range::ReplicaLog>> logs(RangeId range,
                                                              runtime::CancelToken token) = 0;
   virtual runtime::Task<Result<RangeId>> range_of(Bytes key, runtime::CancelToken token) = 0;
-  // Newest first. Also empty when this node has been asked too often lately.
-  virtual runtime::Task<std::vector<RecentStatement>> statements(NodeId node, TxnId txn,
-                                                                 runtime::CancelToken token) = 0;
+  // Those that wrote or locked, oldest first. Empty when this node has been asked too often lately.
+  virtual runtime::Task<std::vector<WriterRow>> statements(NodeId node, TxnId txn,
+                                                           runtime::CancelToken token) = 0;
   virtual runtime::Task<Reachability> reachability(RangeId range, runtime::CancelToken token) = 0;
 
-  RecentStatements* recent = nullptr;  // the node's
-  std::string http_address;            // empty: the node serves no page
+  std::string http_address;  // empty: the node serves no page
 };
 
 }  // namespace quorate::sql

@@ -1,7 +1,6 @@
 // DETAIL and HINT of the errors that other transactions and lost nodes cause.
 #include <fmt/format.h>
 
-#include "range/keys.h"
 #include "sql/session/consensus/consensus_info.h"
 #include "sql/session/consensus/wording.h"
 #include "sql/session/session_impl.h"
@@ -40,21 +39,17 @@ const ConflictWords* conflict_words(const Status& error) {
   return nullptr;
 }
 
-// Its last statements on the key's table, or else its last ones.
-std::string statements_text(std::vector<RecentStatement> all, BytesView key, const Rights& rights) {
-  if (all.empty()) return "";
-  if (!rights.acts_as(all[0].role) && !rights.acts_as(kReadAllStatsRole)) return "";
-  TableId table;
-  IndexId index;
-  BytesView rest;
-  range::keys::parse_table_key(key, table, index, rest);
-  const auto elsewhere = [&](const RecentStatement& s) { return s.table && s.table != table; };
+// Its last statements that name the table, or else its last ones.
+std::string statements_text(std::vector<WriterRow> all, const std::string& table,
+                            const Rights& rights) {
+  std::erase_if(all, [&](const WriterRow& s) {
+    return !rights.acts_as(s.key.role) && !rights.acts_as(kReadAllStatsRole);
+  });
+  const auto elsewhere = [&](const WriterRow& s) { return s.query.find(table) == s.query.npos; };
   if (!std::all_of(all.begin(), all.end(), elsewhere)) std::erase_if(all, elsewhere);
   std::string out;
-  for (size_t i = std::min(all.size(), kStatementsShownMax); i-- > 0;) {
-    const std::string line = fmt::format("\nIts process {} ran: {}", all[i].pid, all[i].text);
-    if (!out.ends_with(line)) out += line;
-  }
+  for (size_t i = all.size() - std::min(all.size(), kStatementsShownMax); i < all.size(); ++i)
+    out += fmt::format("\nIts process {} ran: {}", all[i].pid, all[i].query);
   return out;
 }
 
@@ -85,12 +80,6 @@ Status with_reachability(Status error, RangeId range, NodeId self, const Reachab
 
 }  // namespace
 
-void SessionImpl::remember_statement(const Plan& plan) {
-  if (node_.consensus == nullptr) return;
-  const TableId table = plan.root->write != nullptr ? plan.root->write->table->storage : TableId();
-  node_.consensus->recent->add(txn_->id(), world_.pid, about_.role, table, query_);
-}
-
 runtime::Task<Status> SessionImpl::explain_error(Status error) {
   const txn::Obstacle obstacle = std::exchange(obstacle_, txn::Obstacle());
   if (node_.consensus == nullptr) co_return error;
@@ -102,20 +91,21 @@ runtime::Task<Status> SessionImpl::explain_error(Status error) {
   }
   const ConflictWords* words = conflict_words(error);
   if (words == nullptr || obstacle.key.empty()) co_return error;
-  std::vector<RecentStatement> statements;
+  std::vector<WriterRow> statements;
   if (obstacle.txn && obstacle.node) {
     auto asking = node_.consensus->statements(obstacle.node, obstacle.txn, cancel_.token());
     statements = co_await asking;
   }
   const Rights rights = world_.rights();
+  const RowNames names(world_.present(), rights, eval_.io);
   std::string detail =
       fmt::format(fmt::runtime(words->detail), transaction_text(obstacle.txn, obstacle.node),
-                  RowNames(world_.present(), rights, eval_.io).row(obstacle.key));
+                  names.row(obstacle.key));
   detail[0] = static_cast<char>(detail[0] - 'a' + 'A');
   if (!obstacle.txn && error.message().ends_with("concurrent update"))
     detail += " Or this transaction's lock on the row was lost with its leaseholder.";
   if (words->state == sqlstate::kDeadlockDetected) detail = error.fields().detail + "\n" + detail;
-  detail += statements_text(std::move(statements), obstacle.key, rights);
+  detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
   co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words->hint));
 }
 

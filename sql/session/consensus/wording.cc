@@ -46,6 +46,11 @@ RowNames::Place RowNames::place(BytesView key) const {
   return out;
 }
 
+std::string RowNames::table(BytesView key) const {
+  const Place p = place(key);
+  return p.table != nullptr ? p.table->name : "";
+}
+
 std::string RowNames::relation(BytesView key) const {
   if (key.empty() || key[0] == range::keys::kDirectoryPrefix) return "the range directory";
   if (key[0] == range::keys::kSystemPrefix) return "the system's data";

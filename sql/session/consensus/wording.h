@@ -12,6 +12,8 @@ class RowNames {
   RowNames(CatalogPtr catalog, Rights rights, const IoContext& io)
       : catalog_(std::move(catalog)), rights_(std::move(rights)), io_(io) {}
 
+  // The bare name of the key's table, or empty.
+  std::string table(BytesView key) const;
   // "accounts", "index accounts_owner_idx", "the catalog".
   std::string relation(BytesView key) const;
   // "accounts id=7", "a row of accounts". Of a key's prefix, the values that it has.

@@ -11,7 +11,8 @@ constexpr std::string_view kMonitoringNames[] = {
     "pg_stat_activity",        "pg_stat_statements",   "pg_stat_ssl",          "pg_locks",
     "pg_blocking_pids",        "pg_cancel_backend",    "pg_terminate_backend", "quorate.statements",
     "quorate.slow_statements", "quorate.transactions", "quorate.contention",   "quorate.nodes",
-    "quorate.events",          "quorate.ranges",       "quorate.locks"};
+    "quorate.events",          "quorate.ranges",       "quorate.locks",        "quorate.raft_log",
+    "quorate.range_of"};
 
 }  // namespace
 
