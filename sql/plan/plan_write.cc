@@ -5,6 +5,9 @@
 namespace quorate::sql {
 namespace {
 
+// A foreign key between two partitioned tables needs a step for each pair of partitions.
+constexpr size_t kChildStepsMax = 100'000;
+
 uint32_t constraint_column(const TableDescriptor& table, ColumnId id) {
   for (uint32_t i = 0; i < table.columns.size(); ++i) {
     if (table.columns[i].id == id) return i;
@@ -152,9 +155,14 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
   RETURN_IF_ERROR(add_partitions(write.get(), write.get()));
   RETURN_IF_ERROR(add_foreign_keys(write.get(), write.get()));
   // The list grows meanwhile.
-  for (size_t i = 0; i < write->others.size(); ++i) {
+  for (size_t i = 0, steps = 0; i < write->others.size(); ++i) {
     RETURN_IF_ERROR(add_partitions(write->others[i].get(), write.get()));
     RETURN_IF_ERROR(add_foreign_keys(write->others[i].get(), write.get()));
+    steps += write->others[i]->children.size();
+    if (steps > kChildStepsMax)
+      return resource_exhausted("foreign keys connect too many pairs of partitions",
+                                sqlstate::kStatementTooComplex)
+          .with_hint("Name a partition instead of the partitioned table.");
   }
   for (const auto& other : write->others) other->remembers_rows = write->remembers_rows;
   RETURN_IF_ERROR(add_statement_triggers(write.get()));

@@ -744,6 +744,9 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   for (const auto& [table, tree] : state.partition_trees) out->partitions += tree->leaves().size();
   for (const auto& [table, codec] : state.referenced_codecs)
     out->partitions += codec->table().partitions.size();
+  if (out->partitions > 0 && out->root->write)
+    for (const auto& other : out->root->write->others)
+      out->partitions += other->children.size() / 4;  // a step is smaller than a scan
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;

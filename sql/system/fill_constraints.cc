@@ -241,6 +241,7 @@ void expression_dependencies(Object self, std::string_view sql, Rows* out) {
 
 void constraint_dependencies(const Constraint& c, Rows* out) {
   const Object self{kConstraintClass, c.oid};
+  if (c.parent != 0) add_dependency(self, {kConstraintClass, c.parent}, 'P', out);
   for (ColumnId column : c.columns)
     add_dependency(self, {kRelationClass, c.table->oid, column}, 'a', out);
   if (c.type == 'p' || c.type == 'u') add_dependency({kRelationClass, c.index}, self, 'i', out);
@@ -251,13 +252,24 @@ void constraint_dependencies(const Constraint& c, Rows* out) {
   }
 }
 
+// pg_dump orders the copies after what they are copies of.
+void partition_dependencies(const TableDescriptor& t, Rows* out) {
+  constexpr Oid kTriggers = 2620;
+  add_dependency({kRelationClass, t.oid}, {kRelationClass, t.partition_of}, 'a', out);
+  for (const IndexDescriptor& i : t.indexes)
+    if (i.parent != 0)
+      add_dependency({kRelationClass, i.oid}, {kRelationClass, i.parent}, 'P', out);
+  for (const TriggerDescriptor& g : t.triggers)
+    if (g.parent != 0) add_dependency({kTriggers, g.oid}, {kTriggers, g.parent}, 'P', out);
+}
+
 void fill_depend(const Source& s, Rows* out) {
   add_extension_members(s, out);
   add_type_dependencies(s, out);
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
-    if (t->partition_of != 0) add_dependency(table, {kRelationClass, t->partition_of}, 'a', out);
+    if (t->partition_of != 0) partition_dependencies(*t, out);
     if (t->query()) add_view_dependencies(*t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
