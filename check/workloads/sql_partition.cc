@@ -48,13 +48,14 @@ std::vector<std::string> SqlPartition::tables() const {
           "CREATE TABLE part1 PARTITION OF parts FOR VALUES IN (1)",
           "CREATE TABLE part2 (zone int NOT NULL, id int NOT NULL)",
           "CREATE TABLE rest PARTITION OF parts DEFAULT",
-          fmt::format("INSERT INTO parts SELECT i, i % 2 FROM generate_series(0, {}) i",
+          "INSERT INTO part2 VALUES (1, 0)",  // must change before its table can be attached
+          fmt::format("INSERT INTO parts SELECT i, i % 2 FROM generate_series(1, {}) i",
                       kPartitionedRows - 1)};
 }
 
 runtime::Task<void> SqlPartition::step(SqlClient* client, runtime::Random* random) {
-  const uint64_t dice = random->below(20), part = random->below(3);
-  const bool changes = dice < 3, looks = dice >= 16;
+  const uint64_t dice = random->below(40), part = std::min<uint64_t>(random->below(5), 2);
+  const bool changes = dice < 3, looks = dice >= 30;
   std::vector<std::string> texts(1, kPartitionCensus);
   if (dice == 0)
     texts[0] = fmt::format("ALTER TABLE parts DETACH PARTITION part{}", part);

@@ -31,12 +31,16 @@ pg_dump -p "$ours" -Fd --jobs 2 -f "$cluster_dir/parallel" original || fail "pg_
 globals() { pg_dumpall -p "$1" --globals-only | grep -vE '^\\(un)?restrict'; }
 diff -u <(globals "$pg_port") <(globals "$ours") || fail "pg_dumpall --globals-only"
 
+# PostgreSQL itself fails at --clean where a partition has an inherited key.
+drop_partitioned() { load "$1" archive <<<"SET client_min_messages = warning; DROP TABLE IF EXISTS vat, harvest"; }
+
 # move FROM TO
 move() {
   plain "$1" original | load "$2" script || fail "psql from port $1"
   same "$2" script
   pg_dump -p "$1" -Fc -f "$cluster_dir/archive" original || fail "pg_dump -Fc at port $1"
-  for options in --single-transaction "--clean --jobs 2"; do
+  for options in --single-transaction "--clean --if-exists --jobs 2"; do
+    drop_partitioned "$2"
     pg_restore -p "$2" -d archive --exit-on-error $options "$cluster_dir/archive" || fail "pg_restore $options from port $1"
     same "$2" archive
   done
@@ -47,7 +51,8 @@ next="SELECT nextval(pg_get_serial_sequence('cellar.bottle', 'id'))"
 expect "$(psql -XAt -p "$ours" -d archive -c "$next")" 3 "a restored serial column"
 
 # Exported snapshots.
-pg_restore -p "$pg_port" -d archive --exit-on-error --clean "$cluster_dir/parallel" || fail "pg_restore of pg_dump --jobs"
+drop_partitioned "$pg_port"
+pg_restore -p "$pg_port" -d archive --exit-on-error --clean --if-exists "$cluster_dir/parallel" || fail "pg_restore of pg_dump --jobs"
 same "$pg_port" archive
 seen=$(PGPORT=$ours psql -XqAt -d script 2>&1 <<'SQL'
 CREATE TABLE counted AS SELECT 1 AS n;

@@ -94,7 +94,7 @@ CREATE TABLE harvest_0 PARTITION OF harvest_new FOR VALUES WITH (MODULUS 2, REMA
 CREATE TABLE harvest_1 PARTITION OF harvest_new (size DEFAULT 2) FOR VALUES WITH (MODULUS 2, REMAINDER 1);
 CREATE INDEX ON harvest (grower);
 CREATE TRIGGER grow BEFORE UPDATE ON harvest FOR EACH ROW EXECUTE FUNCTION grow();
-ALTER TABLE harvest_0 DISABLE TRIGGER grow;
+ALTER TABLE cellar.harvest_old DISABLE TRIGGER grow;
 CREATE TABLE vat (id integer, picked timestamptz, wood text, FOREIGN KEY (id, picked) REFERENCES harvest) PARTITION BY LIST (lower(wood));
 CREATE TABLE vat_oak PARTITION OF vat FOR VALUES IN ('oak', NULL);
 INSERT INTO harvest SELECT n, to_timestamp(n * 4e8) FROM generate_series(1, 12) n;

@@ -195,6 +195,6 @@ UPDATE node SET id = id + 21 WHERE id < 10;
 SELECT tableoid::regclass, * FROM node ORDER BY id;
 SELECT tableoid::regclass, * FROM edge ORDER BY a, b;
 REINDEX TABLE node;
-DELETE FROM node WHERE id = 22;
-SELECT tableoid::regclass, * FROM edge;
+DELETE FROM node WHERE id = 24;
+SELECT tableoid::regclass, * FROM edge ORDER BY b;
 DROP TABLE node, edge;
