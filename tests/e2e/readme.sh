@@ -32,10 +32,11 @@ block() { awk -v want="$1" '/^```/ { inside = !inside; if (inside) n++; next } i
 expect_block() { case "$(block "$1")" in *"$2"*) ;; *) fail "README's block $1 is not the one with \"$2\": this script follows its order" ;; esac }
 expect_block 1 "./dev demo"
 expect_block 2 "CREATE TABLE accounts"
-expect_block 3 "demo kill 2"
-expect_block 4 "build/quorate init"
-expect_block 5 "bench tpcc load"
-expect_block 6 "quorate check"
+expect_block 3 "quorate.kill(2)"
+expect_block 4 "SPLIT AT"
+expect_block 5 "build/quorate init"
+expect_block 6 "bench tpcc load"
+expect_block 7 "quorate check"
 
 # README's commands say build/quorate: here, too, when another preset's build is tested. That has no ./dev demo.
 ln -s "$build" "$dir/build"
@@ -43,10 +44,11 @@ demo=$(block 1)
 [ "$build" = "$root/build" ] || demo="cd $dir && build/quorate demo"
 
 # --- the demo: psql on a terminal, typed into ---
-{ block 2; block 3; echo '\q'; } >"$dir/typed"
+{ block 2; block 3; block 4; echo '\q'; } >"$dir/typed"
 PAGER=cat timeout $((120 * slower)) script -qec "$demo" "$dir/demo.log" <"$dir/typed" >/dev/null 2>&1 || fail "./dev demo"
 tr -d '\r' <"$dir/demo.log" >"$dir/demo.text"
-for line in 'CREATE TABLE' 'INSERT 0 2' 'COMMIT' ' *1 | Ada *| *70.00' ' *2 | Grace *| *80.00' 'node 2 is killed' 'UPDATE 1' 'node 2 serves again'; do
+for line in 'CREATE TABLE' 'INSERT 0 2' 'COMMIT' ' *1 | Ada *| *70.00' ' *2 | Grace *| *80.00' 'node 2 is killed' 'UPDATE 1' 'node 2 serves again' \
+  'quorum of nodes' "$(grep -o 'http://127[^>]*' README.md)"; do
   grep -q "$line" "$dir/demo.text" || fail "./dev demo shows no line \"$line\""
 done
 grep -q '^ERROR' "$dir/demo.text" && fail "./dev demo shows an error"
@@ -65,12 +67,12 @@ while read -r line; do
       for i in $(seq $((100 * slower))); do out=$($line -XAtc 'SELECT count(*) FROM quorate.nodes' 2>&1); [ "$out" = 3 ] && break; sleep 0.2; done
       [ "$out" = 3 ] || fail "$line: $out" ;;
   esac
-done < <(cd "$root" && block 4)
+done < <(cd "$root" && block 5)
 [ "$n" = 3 ] || fail "README starts $n nodes"
 # kill -9 any of them and run the same command again.
 kill -9 "${pids[1]}"
 wait "${pids[1]}" 2>/dev/null
-again=$(cd "$root" && block 4 | grep 'data n2')
+again=$(cd "$root" && block 5 | grep 'data n2')
 (exec $again) >>n2.log 2>&1 & pids[1]=$!
 for i in $(seq $((100 * slower))); do out=$(psql -h 127.0.0.1 -p 26258 -U postgres -XAtc 'SELECT 1' postgres 2>&1); [ "$out" = 1 ] && break; sleep 0.2; done
 [ "$out" = 1 ] || fail "node 2 does not serve again: $out"
@@ -80,11 +82,11 @@ echo "three nodes: passed"
 while read -r line; do
   case "$line" in *"tpcc run"*) line=${line/--duration 30/--duration 5} ;; esac
   timeout $((200 * slower)) $line >tpcc.log 2>&1 || { tail -20 tpcc.log; fail "$line"; }
-done < <(cd "$root" && block 5)
+done < <(cd "$root" && block 6)
 echo "tpcc: passed"
 
 # --- the check, while a node is killed ---
-line=$(cd "$root" && block 6)
+line=$(cd "$root" && block 7)
 timeout $((200 * slower)) ${line/--duration 30/--duration 3} >check.log 2>&1 &
 check=$!
 sleep 2
