@@ -10,6 +10,7 @@ const look = {
   unit: "",
   lacks: ["faults", "checkpoints"],
   clientRows: 2,
+  leastLaneHeight: () => Math.floor(324 / Math.max(2, allNodes().length)),
   leaseRow: (ranges) => Math.max(4, Math.min(17, Math.floor(180 / ranges / Math.max(3, allNodes().length)))),
   showsMessage: (m) => view.t1 - view.t0 < MESSAGES_BELOW || (m.kind === "vote" && !gone(m)),
   rangeColour: liveRangeColour,

@@ -82,6 +82,14 @@ async function keepWriting(node) {
 const withLinks = (str) => str.split(/http:\/\/\S+\/(#at=\d+(?:&range=\d+)?)/).map((part, i) =>
   (i % 2 ? element("button", { class: "link", "data-moment": part }, "this moment") : part));
 
+// The steps of a commit matter more here than the plan above them, which is folded.
+function textBlock(str) {
+  const steps = str.indexOf("\nConsensus:");
+  return element("div", {},
+    steps < 0 ? null : element("details", {}, element("summary", { class: "muted" }, "Query plan"), element("pre", {}, str.slice(0, steps))),
+    element("pre", {}, withLinks(str.slice(steps + 1))));
+}
+
 function resultParts({ node, since, output, error, detail, hint, truncated, begin, end, shift }) {
   if (!output) return [note(`Waiting for n${node}… `, element("span", { "aria-hidden": "true" }, `${number((now() - since) / SECOND)} s`))];
   const blocks = [];
@@ -92,7 +100,7 @@ function resultParts({ node, since, output, error, detail, hint, truncated, begi
     end && element("p", { class: "muted" }, `n${node} answered in ${shortSpan(end - begin)}. `,
       element("button", { class: "link", "data-between": `${begin + shift} ${end + shift}` }, "Show on the timeline")),
     ...blocks.map((b) => (b.columns && b.columns[0] !== "QUERY PLAN" ? grid(b.columns, b.rows.slice(0, 200))
-      : element("pre", {}, withLinks(b.text ?? b.rows.join("\n"))))),
+      : textBlock(b.text ?? b.rows.join("\n")))),
     (truncated || blocks.some((b) => b.rows.length > 200)) && note("More rows were left out."),
     error && element("pre", { class: "bad" }, ["ERROR: " + error, detail && "DETAIL: " + detail, hint && "HINT: " + hint].filter(Boolean).join("\n")),
   ];
@@ -123,10 +131,12 @@ async function loadLessons() {
 
 async function runLessonStep(i) {
   const lesson = seen.lessons[lessonShown], step = lesson.steps[i];
+  for (const later of lesson.steps.slice(i)) delete later.result;
   step.result = { running: true, ok: true, output: "Running…" };
   follow(true);
   render();
   try {
+    // No lesson stops node 1, which anyRoute() prefers.
     step.result = JSON.parse(await post(anyRoute(), "demo", `lesson ${lesson.number} ${i + 1}`, 90000));
   } catch (error) {
     step.result = { ok: false, output: error.status ? error.message : "The node that carried this step did not answer. The step may have run." };
@@ -141,6 +151,7 @@ function lessonsPanel() {
     element("ol", { class: "choices" }, seen.lessons.map((l, i) => element("li", {},
       element("button", { "data-lesson": i, "aria-current": i === lessonShown && "step" }, element("i", {}, String(l.number)), l.title)))),
     element("ol", { class: "lesson" }, steps.map((s, i) => element("li", {}, element("p", {}, s.text),
-      element("div", { class: "buttons" }, element("button", { "data-exercise": i, disabled, class: i === next && "primary" }, `Run step ${i + 1}`), code(s.command)),
+      element("div", { class: "buttons" }, element("button", { "data-exercise": i, disabled, class: i === next && "primary" }, `Run step ${i + 1}`),
+        s.result?.ok && !s.result.running ? null : code(s.command)),
       element("pre", { "aria-live": "polite", class: s.result?.ok === false && "bad" }, withLinks(s.result?.output ?? ""))))))];
 }

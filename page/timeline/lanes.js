@@ -92,7 +92,7 @@ function layOut() {
     lane.leases = y + 6;
     lane.life = lane.isNode ? lane.leases + visible.length * lanes.leaseRow + 5 : y + 4;
     lane.txns = lane.isNode ? lane.life + 16 : y + 6;
-    lane.height = lane.txns + rows * TXN + 8 - y;
+    lane.height = Math.max(lane.txns + rows * TXN + 8 - y, look.leastLaneHeight?.() ?? 0);
     lanes.nodes.push(lane);
     y += lane.height;
   }

@@ -77,13 +77,11 @@ async function panels() {
   await page.uncheck("#writing");
 }
 
-// With a lesson of its own: the real ones take long.
 async function lessons() {
-  await page.evaluate("seen.lessons.push({ number: 99, title: 'No such lesson', steps: [{ text: 'Refused', command: 'SELECT 1' }] })");
   await tab("Lessons");
-  await page.locator("[data-lesson]").last().click();
+  await page.click('[data-lesson="0"]');
   await click("Run step 1");
-  await shows("#lessons pre.bad", /./);
+  await shows("#lessons .primary:enabled", "Run step 2");
 }
 
 async function timeline() {
