@@ -241,10 +241,13 @@ void Client::print(char type, const std::string& b) {
     case 'E':
     case 'N': {
       line << (type == 'E' ? "ErrorResponse" : "NoticeResponse");
+      const char* hidden = "FLR";
       while (at < b.size() && b[at] != '\0') {
         char field = b[at++];
         std::string value = text(b, &at);
-        if (std::strchr("FLR", field) == nullptr) line << " " << field << ":" << shown(value);
+        // Quorate adds the lock's holder, whose id varies. consensus.sh tests that.
+        if (field == 'C' && value == "55P03") hidden = "FLRDH";
+        if (std::strchr(hidden, field) == nullptr) line << " " << field << ":" << shown(value);
       }
       break;
     }

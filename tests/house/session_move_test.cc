@@ -13,7 +13,8 @@ namespace {
 
 // Those at the class's own indentation.
 std::vector<std::string> data_members(const std::string& header, const std::string& name) {
-  const std::regex noise(R"(//.*|<.*>(?=[ &*:])| = [^,;]*|\{.*\})"), declared(R"((\w+)[,;])");
+  const std::regex noise(R"(//.*|<[^(]*>(?=[ &*:])|<.*\)>| = [^,;]*|\{.*\})"),
+      declared(R"((\w+)[,;])");
   const std::regex declaration(R"(  (?!using|friend|class|enum|struct|static)\w[^(]*; *)");
   std::ifstream in(QUORATE_SOURCE_DIR "/sql/session/" + header);
   std::vector<std::string> members;
