@@ -2,6 +2,7 @@
 
 #include "base/proto.h"
 #include "node/activity_service.h"
+#include "node/page/feed.h"
 #include "range/tracing/log_summary.h"
 #include "range/tracing/proposal_watch.h"
 
@@ -26,18 +27,11 @@ constexpr Duration kShortLink = milliseconds(20);
 constexpr uint64_t kRangeCheckMs = 1000;
 constexpr int kRangeChecksMax = 10, kStatementLookupsPerSecond = 20;
 
-// A browser can't open a wildcard address.
-std::string page_address(const KvNodeOptions& options) {
-  const std::string& http = options.http_address;
-  if (!http.starts_with("0.0.0.0:") && !http.starts_with("[::]:")) return http;
-  return options.address.substr(0, options.address.rfind(':')) + http.substr(http.rfind(':'));
-}
-
 class ConsensusView final : public sql::ConsensusInfo {
  public:
   ConsensusView(KvNode& node, ActivityService& activity)
       : node_(node), activity_(activity), executor_(*node.env().executor) {
-    http_address = page_address(node.options());
+    http_address = page_address(node.options().http_address, node.options().address);
     for (auto method : {kPingMethod, kReplicationMethod, kLogMethod, kStatementsMethod})
       node.rpc().handle(method, [this, method](runtime::PeerId, Bytes request) {
         return answer(method, std::move(request), {});

@@ -38,10 +38,9 @@ uint64_t completed_transactions(const Metrics& metrics) {
 
 }  // namespace
 
-std::string page_address(const range::NodeInfo& node) {
-  const std::string& http = node.http_address;
+std::string page_address(const std::string& http, const std::string& rpc) {
   if (!http.starts_with("0.0.0.0:") && !http.starts_with("[::]:")) return http;
-  return node.address.substr(0, node.address.rfind(':')) + http.substr(http.rfind(':'));
+  return rpc.substr(0, rpc.rfind(':')) + http.substr(http.rfind(':'));
 }
 
 void add_statements(sql::Activity activity, Json* feed) {

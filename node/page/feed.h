@@ -16,7 +16,10 @@
 namespace quorate::node {
 
 // Where a browser finds the node's HTTP server; empty: it has none.
-std::string page_address(const range::NodeInfo& node);
+std::string page_address(const std::string& http, const std::string& rpc);
+inline std::string page_address(const range::NodeInfo& node) {
+  return page_address(node.http_address, node.address);
+}
 
 // Adds the costliest statements and the latest slow ones to a feed.
 void add_statements(sql::Activity activity, Json* feed);
