@@ -32,10 +32,12 @@ std::vector<std::string> SqlSkew::tables() const {
   return {
       "CREATE TABLE doctors (ward int, id int, on_call int NOT NULL, version int NOT NULL, "
       "PRIMARY KEY (ward, id))",
-      "CREATE INDEX ON doctors (on_call, ward)",
+      uses_gin() ? "CREATE INDEX ON doctors USING gin ((ARRAY[on_call]), (ARRAY[ward]))"
+                 : "CREATE INDEX ON doctors (on_call, ward)",
       "CREATE TABLE bookings (n int PRIMARY KEY, room int NOT NULL, first int NOT NULL, last "
       "int NOT NULL)",
-      "CREATE INDEX ON bookings (room, first)",
+      uses_gin() ? "CREATE INDEX ON bookings USING gin ((ARRAY[room]))"
+                 : "CREATE INDEX ON bookings (room, first)",
       fmt::format("INSERT INTO doctors SELECT w, i, 1, 0 FROM generate_series(0, {}) w, "
                   "generate_series(0, {}) i",
                   wards_ - 1, doctors_ - 1)};
@@ -47,17 +49,23 @@ std::vector<std::string> SqlSkew::splits() const {
           "ALTER TABLE bookings SPLIT AT VALUES (10), (50)"};
 }
 
+std::string SqlSkew::indexed(std::string_view column, uint64_t value) const {
+  return uses_gin() ? fmt::format("ARRAY[{}] @> ARRAY[{}]", column, value)
+                    : fmt::format("{} = {}", column, value);
+}
+
 // Signs a doctor off whom others can stand in for, else one on.
 class SqlSkew::Sign : public SqlWorkload::Script {
  public:
-  Sign(uint64_t ward, uint64_t doctor, bool by_index, bool lock)
-      : ward_(ward), doctor_(doctor), by_index_(by_index), lock_(lock) {}
+  Sign(const SqlSkew& workload, uint64_t ward, uint64_t doctor, bool by_index, bool lock)
+      : workload_(workload), ward_(ward), doctor_(doctor), by_index_(by_index), lock_(lock) {}
   void begin() override { at_ = 0; }
   std::string next(const SqlAnswer& answer) override {
     switch (at_++) {
       case 0:
         if (by_index_)
-          return fmt::format("SELECT id FROM doctors WHERE on_call = 1 AND ward = {}{}", ward_,
+          return fmt::format("SELECT id FROM doctors WHERE {} AND {}{}",
+                             workload_.indexed("on_call", 1), workload_.indexed("ward", ward_),
                              lock_ ? " FOR UPDATE" : "");
         return fmt::format("SELECT id, on_call FROM doctors WHERE ward = {}{}", ward_,
                            lock_ ? " FOR SHARE" : "");
@@ -77,6 +85,7 @@ class SqlSkew::Sign : public SqlWorkload::Script {
              (by_index_ || sql_int(row.at(1)) == 1);
     });
   }
+  const SqlSkew& workload_;
   const uint64_t ward_, doctor_;
   const bool by_index_, lock_;
   int at_ = 0;
@@ -85,20 +94,20 @@ class SqlSkew::Sign : public SqlWorkload::Script {
 // Books where nothing overlaps, else removes one that does.
 class SqlSkew::Book : public SqlWorkload::Script {
  public:
-  Book(std::set<int64_t>& removed, uint64_t number, uint64_t room, uint64_t first, uint64_t last)
-      : removed_(removed), number_(number), room_(room), first_(first), last_(last) {}
+  Book(SqlSkew& workload, uint64_t number, uint64_t room, uint64_t first, uint64_t last)
+      : workload_(workload), number_(number), room_(room), first_(first), last_(last) {}
   void begin() override { at_ = 0; }
   std::string next(const SqlAnswer& answer) override {
     switch (at_++) {
       case 0:
-        return fmt::format("SELECT n FROM bookings WHERE room = {} AND first < {} AND last > {}",
-                           room_, last_, first_);
+        return fmt::format("SELECT n FROM bookings WHERE {} AND first < {} AND last > {}",
+                           workload_.indexed("room", room_), last_, first_);
       case 1:
         books = answer.rows.empty();
         if (books)
           return fmt::format("INSERT INTO bookings VALUES ({}, {}, {}, {})", number_, room_, first_,
                              last_);
-        removed_.insert(sql_int(answer.rows[0].at(0)));
+        workload_.removed_.insert(sql_int(answer.rows[0].at(0)));
         return fmt::format("DELETE FROM bookings WHERE n = {}", sql_int(answer.rows[0][0]));
       default:
         return {};
@@ -107,7 +116,7 @@ class SqlSkew::Book : public SqlWorkload::Script {
   bool books = false;
 
  private:
-  std::set<int64_t>& removed_;
+  SqlSkew& workload_;
   const uint64_t number_, room_, first_, last_;
   int at_ = 0;
 };
@@ -153,7 +162,7 @@ Task<void> SqlSkew::sign(SqlClient* client, Random* random) {
     // One draw a statement: compilers differ in the order of arguments.
     const bool lock = random->chance(lock_chance_);
     const bool by_index = random->chance(0.5);
-    Sign script(ward, id, by_index, lock);
+    Sign script(*this, ward, id, by_index, lock);
     std::string begin = "BEGIN";
     done = co_await transact(client, random, &script, std::move(begin));
   }
@@ -164,7 +173,7 @@ Task<void> SqlSkew::book(SqlClient* client, Random* random) {
   const uint64_t number = bookings_.size();
   bookings_.push_back(Fate::kOpen);
   const uint64_t first = random->below(hours_), last = first + 1 + random->below(6);
-  Book script(removed_, number, random->below(rooms_), first, last);
+  Book script(*this, number, random->below(rooms_), first, last);
   std::string begin = "BEGIN";
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (done.code() == StatusCode::kAmbiguous) co_return;
@@ -176,7 +185,7 @@ std::vector<std::string> SqlSkew::questions(uint64_t first_wards) const {
   const std::string doctors = "SELECT ward, id, on_call, version FROM doctors WHERE ward ";
   return {doctors + fmt::format("< {} ORDER BY ward, id", first_wards),
           doctors + fmt::format(">= {} ORDER BY ward, id", first_wards),
-          "SELECT ward, id FROM doctors WHERE on_call = 1 ORDER BY ward, id",
+          "SELECT ward, id FROM doctors WHERE " + indexed("on_call", 1) + " ORDER BY ward, id",
           "SELECT room, first, last, n FROM bookings"};
 }
 

@@ -46,6 +46,9 @@ class SqlSkew : public SqlWorkload {
   std::string judge_doctors(const SqlAnswer& first, const SqlAnswer& rest,
                             const SqlAnswer& on_call) const;
   static std::string judge_bookings(const SqlAnswer& bookings);
+  bool uses_gin() const { return hours_ % 3 == 0; }
+  // `column = value`, in the form that this run's indexes serve.
+  std::string indexed(std::string_view column, uint64_t value) const;
   std::string tell_doctor(size_t doctor) const;
 
   uint64_t wards_, doctors_;  // doctors of a ward

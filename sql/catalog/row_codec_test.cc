@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "range/row_view.h"
+#include "sql/catalog/gin.h"
 
 namespace quorate::sql {
 namespace {
@@ -61,6 +62,19 @@ TEST(RowCodec, bytes_of_a_row_are_frozen) {
   ASSERT_TRUE(codec->encode_index(1, sample_row(), &key, &value).ok());
   EXPECT_EQ(to_hex(key), "10000040000002017ffffffffffffffd018000000000000007");
   EXPECT_EQ(to_hex(value), "01");
+}
+
+TEST(RowCodec, bytes_of_gin_entries_are_frozen) {
+  auto table = sample_table();
+  table->columns[1].type = Type{oid::kJsonb, -1};
+  table->indexes[1].columns[0].operator_class = kDefaultGinClass;
+  const std::vector<Datum> values{Datum::of_bytes(R"({"a": [{"b": 1.50}]})")};
+  const GinTerms terms = *gin_terms(*table, 1, values);
+  ASSERT_EQ(terms, (GinTerms{0x4fb818802fe59fb0, 0xb1c45a45821134c4}));
+  Bytes key, value;
+  ASSERT_TRUE(RowCodec::create(sample_table())->encode_primary(sample_row(), &key, &value).ok());
+  EXPECT_EQ(to_hex(*gin_key(*table, 1, terms[0], key)),
+            "100000400000024fb818802fe59fb0018000000000000007");
 }
 
 // What range/ compares of two versions of a row without knowing types.

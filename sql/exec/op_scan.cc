@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
 
@@ -44,7 +45,8 @@ class TableScan : public Operator {
     while (out->rows() == 0) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
         if (done_) co_return Status();
-        CO_RETURN_IF_ERROR(co_await read_chunk());
+        runtime::Task<Status> read = search_ ? search_chunk() : read_chunk();
+        CO_RETURN_IF_ERROR(co_await read);
         if (tired(kChunkCost)) CO_RETURN_IF_ERROR(co_await breathe());
         continue;
       }
@@ -58,6 +60,7 @@ class TableScan : public Operator {
   Status find_spans(const Frame& f) {
     index_ = node_.range.index;
     covered_ = node_.covered;
+    if (!node_.range.searches.empty()) return open_search(f);
     if (node_.range.is_plain()) {
       ASSIGN_OR_RETURN(std::optional<KeySpan> span, index_span(node_.range, *node_.codec, f));
       done_ = !span;
@@ -67,12 +70,24 @@ class TableScan : public Operator {
     ASSIGN_OR_RETURN(later_, index_spans(node_.range, *node_.codec, f));
     if (!node_.reverse) std::ranges::reverse(later_);
     next_span();
-    if (node_.range.optional && !done_ && scan_.span.contains(whole_index(*node_.table, index_))) {
-      index_ = 0;
-      covered_ = true;
-      scan_.span = whole_index(*node_.table, 0);
-    }
+    if (node_.range.optional && !done_ && scan_.span.contains(whole_index(*node_.table, index_)))
+      read_table_instead();
     return Status();
+  }
+
+  Status open_search(const Frame& f) {
+    done_ = false;
+    search_ = std::make_unique<GinSearch>(node_, context_);
+    ASSIGN_OR_RETURN(const bool narrows, search_->open(f));
+    if (!narrows) read_table_instead();
+    return Status();
+  }
+
+  void read_table_instead() {
+    search_.reset();
+    index_ = 0;
+    covered_ = true;
+    scan_.span = whole_index(*node_.table, 0);
   }
 
   void next_span() {
@@ -105,20 +120,39 @@ class TableScan : public Operator {
       CO_RETURN_IF_ERROR(node_.codec->primary_key_of(index_, index_chunk_->key(i),
                                                      index_chunk_->value(i), &keys[i]));
     }
-    if (keys.empty()) {
-      chunk_ = index_chunk_;
-      co_return Status();
-    }
+    if (try_fetch(keys)) co_return Status();
+    co_return co_await fetch(std::move(keys));
+  }
+
+  runtime::Task<Status> search_chunk() {
+    CO_RETURN_IF_ERROR(context_.cancel.status());
+    std::vector<Bytes> keys;
+    CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    done_ = keys.size() < chunk_rows_;
+    chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
+    position_ = 0;
+    if (try_fetch(keys)) co_return Status();
+    co_return co_await fetch(std::move(keys));
+  }
+
+  txn::ReadOptions fetch_options() const {
     txn::ReadOptions get;
     get.columns = node_.used;
     get.stored = node_.codec->stored_columns();
     get.wait = node_.wait;
-    chunk_ = std::make_shared<range::RowSet>();
-    if (!context_.txn->try_get(keys, get, chunk_.get())) {
-      auto rows = co_await context_.txn->get(std::move(keys), get);
-      if (!rows.ok()) co_return rows.status();
-      *chunk_ = std::move(*rows);
-    }
+    return get;
+  }
+
+  bool try_fetch(const std::vector<Bytes>& keys) {
+    chunk_ = keys.empty() ? nullptr : std::make_shared<range::RowSet>();
+    return keys.empty() || context_.txn->try_get(keys, fetch_options(), chunk_.get());
+  }
+
+  runtime::Task<Status> fetch(std::vector<Bytes> keys) {
+    const txn::ReadOptions get = fetch_options();
+    auto rows = co_await context_.txn->get(std::move(keys), get);
+    if (!rows.ok()) co_return rows.status();
+    *chunk_ = std::move(*rows);
     co_return Status();
   }
 
@@ -145,6 +179,7 @@ class TableScan : public Operator {
 
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
+  std::unique_ptr<GinSearch> search_;
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;

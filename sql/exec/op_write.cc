@@ -146,6 +146,7 @@ class Insert : public WriteOperator {
     if (written_ > kLoadAfterRows && node_.conflict == nullptr && writer_.may_load()) {
       for (NewRow& row : rows) {
         CO_RETURN_IF_ERROR(writer_.load(row));
+        if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
         CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
       }
       co_return Status();
@@ -153,6 +154,7 @@ class Insert : public WriteOperator {
     written_ += rows.size();
     CO_RETURN_IF_ERROR(co_await writer_.probe(&rows));
     for (NewRow& row : rows) {
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       if (node_.conflict != nullptr) {
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
@@ -293,6 +295,7 @@ class Update : public WriteOperator {
         CO_RETURN_IF_ERROR(co_await evaluate(e, f, &updated.values[column]));
       }
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(updated.values, row));
     }
     co_return Status();
@@ -314,6 +317,7 @@ class Delete : public WriteOperator {
       if (!once_ && !writer_.first_touch(old)) continue;
       const Timestamp version(static_cast<uint64_t>(row[node_.version_slot].as_int()));
       CO_RETURN_IF_ERROR(co_await writer_.remove(old, version));
+      if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(old, row));
     }
     co_return Status();

@@ -138,7 +138,7 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
   size_t made = 0;
   for (size_t i = 0; i < table.indexes.size(); ++i) {
     const IndexDescriptor& index = table.indexes[i];
-    if (!maintained(index.state, for_removal)) continue;
+    if (!maintained(index.state, for_removal) || is_gin(index)) continue;
     if (differs != nullptr && !concerned(i, *differs)) continue;
     if (made == entries->size()) entries->emplace_back();
     IndexEntry& e = (*entries)[made++];
@@ -235,6 +235,7 @@ Status RowWriter::insert(const NewRow& row) {
     RETURN_IF_ERROR(context_.txn->put(e.key, e.value, range::kAllColumns, base));
     if (e.probed || e.index == 0) top().written_.insert(e.key);
   }
+  RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}));
   if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
   return note_parents(row.values, {});
@@ -246,6 +247,7 @@ Status RowWriter::load(const NewRow& row) {
     const bool must_be_absent = e.probed || (e.index == 0 && write_.table->hidden_rowid);
     RETURN_IF_ERROR(context_.txn->load(e.key, e.value, must_be_absent));
   }
+  RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}, nullptr, true));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
   return note_parents(row.values, {});
 }
@@ -382,6 +384,8 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
         context_.txn->put(e.key, e.value, stays && !moved ? changed : range::kAllColumns, base));
     if (!stays) top().written_.insert(e.key);
   }
+  CO_RETURN_IF_ERROR(
+      write_gin({before[0].key, old}, {updated->entries[0].key, updated->values}, &differs));
   if (write_.remembers_rows && !triggers_) {
     Image& image = images_[origin != nullptr ? *origin : before[0].key];
     image.row.clear();
@@ -412,6 +416,7 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
     top().removed_.insert(e.key);
     top().written_.erase(e.key);
   }
+  CO_RETURN_IF_ERROR(write_gin({entries[0].key, old}, {}));
   if (write_.remembers_rows && !triggers_)
     images_[origin != nullptr ? *origin : entries[0].key].removed = true;
   co_return moving() ? Status() : note_children(old, nullptr);

@@ -68,6 +68,9 @@ class RowWriter {
   }
   // Between batches: keeps the statement's memory bounded.
   runtime::Task<Status> relieve();
+  // Between rows: with a GIN index, one batch may write more than memory holds.
+  bool has_many_entries() const { return gin_entries_ >= kGinEntriesPerRelief; }
+  runtime::Task<Status> relieve_entries();
   Status duplicate_error(const NewRow& row, size_t entry) const;
   // The position of the entry's index in this table; past the end for that of a partition alone.
   size_t index_of(const IndexEntry& entry) const;
@@ -172,6 +175,16 @@ class RowWriter {
   runtime::Task<Status> check_child(PendingChild pending);
   bool same(size_t column, const Datum& a, const Datum& b) const;
 
+  // --- gin_writes.cc ---
+  static constexpr size_t kGinEntriesPerRelief = 16384;
+  struct KeyedRow {
+    BytesView key;  // the primary one; empty: no row
+    std::span<const Datum> values;
+  };
+  // Writes the entries of GIN indexes in which the two differ. They are not in NewRow::entries.
+  Status write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>* differs = nullptr,
+                   bool loads = false);
+
   // --- row_routing.cc ---
   RowWriter* writer_for(const TableWrite* write);
   RowWriter* leaf_writer(uint32_t leaf);
@@ -217,6 +230,7 @@ class RowWriter {
   absl::flat_hash_set<Bytes> touched_;
   absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_
   std::map<Bytes, Image> images_;             // where write_.remembers_rows
+  size_t gin_entries_ = 0;                    // since relieve_entries()
   bool shares_keys_ = false;
   bool finishing_ = false;
   bool skipped_ = false;

@@ -207,6 +207,43 @@ AccessPath path_over(const TableDescriptor& table, const RowCodec& codec, size_t
   return path;
 }
 
+AccessPath search_over(const TableDescriptor& table, size_t number, double table_rows,
+                       const std::vector<ColumnCondition>& conditions, const PathWish& wish) {
+  AccessPath path;
+  path.index = number;
+  double share = table.indexes[number].partial() ? 0.1 : 1;
+  for (const ColumnCondition& c : conditions) {
+    if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
+      continue;
+    path.searches.push_back(&c);
+    share *= c.share;
+  }
+  path.rows = std::max(1.0, table_rows * share);
+  path.ordered = gives_order(table, table.indexes[0], 0, wish, conditions, &path.reverse);
+  path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek;
+  return path;
+}
+
+// Reads `conjunct` as a search in one column of a GIN index.
+std::optional<ColumnCondition> search_condition(
+    const Expr& conjunct, const IndexColumn& column,
+    const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
+    const std::function<bool(const Expr&)>& usable) {
+  if (conjunct.kind != ExprKind::kCall || conjunct.op == nullptr) return std::nullopt;
+  for (int side = 0; side < 2; ++side) {
+    ColumnCondition c;
+    c.search = gin_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
+    if (!c.search || !gin_supports(column, *c.search)) continue;
+    c.conjunct = &conjunct;
+    c.value = conjunct.args[1 - side].get();
+    const std::optional<uint32_t> key = key_of(*conjunct.args[side]);
+    if (!key || !usable(*c.value)) continue;
+    c.column = *key;
+    return c;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 double ColumnCondition::list_size() const {
@@ -218,7 +255,7 @@ double ColumnCondition::list_size() const {
 }
 
 std::vector<const ColumnCondition*> AccessPath::conditions() const {
-  std::vector<const ColumnCondition*> out = equal;
+  std::vector<const ColumnCondition*> out = searches.empty() ? equal : searches;
   for (const ColumnCondition* c : {in_list, spans, lower, upper})
     if (c != nullptr) out.push_back(c);
   return out;
@@ -357,14 +394,25 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
         continue;
     }
     for (size_t k = 0; k < index.columns.size(); ++k) {
-      if (index.columns[k].column != 0) continue;
-      ASSIGN_OR_RETURN(ExprPtr key, bind_stored(index.columns[k].expression_sql, table, catalog));
-      const auto key_of = [&](const Expr& e) -> std::optional<uint32_t> {
+      const IndexColumn& column = index.columns[k];
+      ExprPtr key;
+      if (column.column == 0) {
+        ASSIGN_OR_RETURN(key, bind_stored(column.expression_sql, table, catalog));
+      } else if (is_gin(index)) {
+        key = make_column(0, position(*table, column.column), table->column(column.column)->type);
+      } else {
+        continue;
+      }
+      const auto key_of = [&](const Expr& given) -> std::optional<uint32_t> {
+        const Expr& e = column.column == 0 ? given : *strip(&given);
         if (is_stable(e) || !hopeful.same(e, *key) || !exact.same(e, *key)) return std::nullopt;
         return expression_column(i, k);
       };
-      for (const Expr* e : conjuncts)
-        if (auto c = key_condition(*e, key_of, usable, true)) out.conditions.push_back(*c);
+      for (const Expr* e : conjuncts) {
+        const auto c = is_gin(index) ? search_condition(*e, column, key_of, usable)
+                                     : key_condition(*e, key_of, usable, true);
+        if (c) out.conditions.push_back(*c);
+      }
     }
     out.decisive_params.merge(assumed);
   }
@@ -377,7 +425,10 @@ AccessPath choose_path(const TableDescriptor& table, const RowCodec& codec, doub
   for (size_t i = 1; i < table.indexes.size(); ++i) {
     if (table.indexes[i].state != SchemaState::kPublic) continue;
     if (table.indexes[i].partial() && !wish.implied.contains(i)) continue;
-    AccessPath path = path_over(table, codec, i, table_rows, conditions, wish);
+    const bool gin = is_gin(table.indexes[i]);
+    AccessPath path = gin ? search_over(table, i, table_rows, conditions, wish)
+                          : path_over(table, codec, i, table_rows, conditions, wish);
+    if (gin && path.searches.empty()) continue;
     // One row for certain is better than one by an estimate.
     if (std::pair(!path.unique, path.cost) < std::pair(!best.unique, best.cost))
       best = std::move(path);

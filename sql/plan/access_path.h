@@ -18,7 +18,8 @@ struct ColumnCondition {
   std::vector<const Expr*> list;  // IN (...): each alternative
   const Expr* array = nullptr;    // = ANY (array)
   bool is_list() const { return !list.empty() || array != nullptr; }
-  bool is_null = false;  // IS NULL
+  bool is_null = false;               // IS NULL
+  std::optional<GinOperator> search;  // of a GIN index; `column` is an expression_column()
   bool is_lower() const {
     return kind == ComparisonKind::kGreater || kind == ComparisonKind::kGreaterEqual;
   }
@@ -72,8 +73,9 @@ struct AccessPath {
   const ColumnCondition* spans = nullptr;  // on that column: another list, LIKE or IS NULL
   const ColumnCondition* lower = nullptr;
   const ColumnCondition* upper = nullptr;
-  bool unique = false;   // at most one row
-  bool ordered = false;  // gives the wished order
+  std::vector<const ColumnCondition*> searches;  // of a GIN index
+  bool unique = false;                           // at most one row
+  bool ordered = false;                          // gives the wished order
   bool reverse = false;
   bool covered = false;
   double rows = 0, cost = 0;
@@ -93,10 +95,10 @@ std::optional<ColumnCondition> key_condition(
     const Expr& conjunct, const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
     const std::function<bool(const Expr&)>& usable, bool spans = false);
 
-// What a query's conditions mean for the partial and expression indexes of a table.
+// What a query's conditions mean for the partial, expression and GIN indexes of a table.
 struct IndexMatches {
   std::set<size_t> implied;                 // see PathWish
-  std::vector<ColumnCondition> conditions;  // on expressions
+  std::vector<ColumnCondition> conditions;  // on expressions, and searches
   std::set<uint32_t> decisive_params;       // see Plan
 };
 Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,

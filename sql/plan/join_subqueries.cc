@@ -1,5 +1,6 @@
 // Sub-queries in conditions and expressions as joins: see rewrite.h.
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/gin.h"
 #include "sql/plan/access_path.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/rewrite.h"
@@ -227,8 +228,8 @@ bool is_indexed(const Query& q, const Expr& key) {
     return false;
   const TableDescriptor& table = *q.relations[key.relation].table;
   return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& i) {
-    return i.state == SchemaState::kPublic && !i.partial() && key.index < table.columns.size() &&
-           i.columns[0].column == table.columns[key.index].id;
+    return i.state == SchemaState::kPublic && !i.partial() && !is_gin(i) &&
+           key.index < table.columns.size() && i.columns[0].column == table.columns[key.index].id;
   });
 }
 

@@ -80,8 +80,16 @@ struct IndexRange {
   std::vector<CompiledExpr> any_of;
   CompiledExpr any_of_array, pattern;
   bool optional = false;  // if the pattern has no prefix, the table is read instead
+  // Of a GIN index, in place of all the above: `column op value`.
+  struct Search {
+    size_t column = 0;  // of the index
+    GinOperator op = GinOperator::kArrayContains;
+    CompiledExpr value;
+  };
+  std::vector<Search> searches;
   bool is_plain() const {
-    return !next_null && any_of.empty() && !any_of_array.valid() && !pattern.valid();
+    return !next_null && any_of.empty() && !any_of_array.valid() && !pattern.valid() &&
+           searches.empty();
   }
 };
 

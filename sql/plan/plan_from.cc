@@ -25,7 +25,7 @@ void QueryPlanner::add_note(std::string_view name, const std::vector<const Expr*
 }
 
 // Whether everything that `e` needs stands in `available` or further out.
-bool QueryPlanner::computable(const Expr& e, const Layout* available, const Scope* outer) const {
+bool QueryPlanner::computable(const Expr& e, const Layout* available, const RowScope* outer) const {
   if (runs_subquery(e)) return false;
   bool ok = true;
   const ExprScope s = scope(available, outer);

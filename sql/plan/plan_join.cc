@@ -306,7 +306,7 @@ Result<Planned> QueryPlanner::hash_join(Planned left, Planned right, JoinKind ki
 // The right side runs anew for each left row, which `plan_right` finds one level out.
 Result<Planned> QueryPlanner::nested_loop(Planned left, JoinKind kind,
                                           const std::function<Result<Planned>()>& plan_right) {
-  const Scope row{&query_, &left.layout, outer_};
+  const RowScope row{&query_, &left.layout, outer_};
   const std::vector<uint32_t> given = std::exchange(given_, relations_with(left.layout));
   outer_ = &row;
   Result<Planned> right = plan_right();

@@ -10,7 +10,7 @@ Result<RowExpr> QueryPlanner::row_expr(const Expr& e, const Layout& layout) {
     ASSIGN_OR_RETURN(out.plain, compile(e, layout));
     return out;
   }
-  const Scope row{&query_, &layout, outer_};
+  const RowScope row{&query_, &layout, outer_};
   QueryPlanner inner(state_, query_, &row, parents_);
   Planned one;
   one.node = make_node(NodeKind::kResult);

@@ -38,6 +38,11 @@ Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode*
 
 Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
   node->range.index = path.index;
+  for (const ColumnCondition* c : path.searches) {
+    ASSIGN_OR_RETURN(CompiledExpr value, scope.compile(*c->value));
+    node->range.searches.push_back(
+        {c->column - expression_column(path.index, 0), *c->search, std::move(value)});
+  }
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
   }
@@ -107,7 +112,10 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
     out.conditions.push_back(std::move(*c));
   }
   out.path = choose_path(*table, *codec, rows, out.conditions, wish);
-  if (!out.path.unique && std::ranges::any_of(table->indexes, &IndexDescriptor::has_expressions)) {
+  const auto needs_match = [](const IndexDescriptor& i) {
+    return i.has_expressions() || is_gin(i);
+  };
+  if (!out.path.unique && std::ranges::any_of(table->indexes, needs_match)) {
     ASSIGN_OR_RETURN(IndexMatches found,
                      match_indexes(table, relation, conjuncts, usable, state_.context.catalog));
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
@@ -125,7 +133,7 @@ void QueryPlanner::note_params(uint32_t relation, const TablePath& found) {
   const TableDescriptor& table = *estimator_.table(relation);
   const auto leads_index = [&](const ColumnCondition& c) {
     const auto leads = [&](const IndexDescriptor& index) {
-      return c.column < table.columns.size() &&
+      return c.column < table.columns.size() && !is_gin(index) &&
              index.columns[0].column == table.columns[c.column].id;
     };
     return !leads(table.indexes[0]) && std::ranges::any_of(table.indexes, leads);
@@ -157,7 +165,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   std::vector<const Expr*> keyed, rest = conjuncts;
   for (const ColumnCondition* c : path.conditions()) {
     keyed.push_back(c->conjunct);
-    if (c->kind != ComparisonKind::kLike) std::erase(rest, c->conjunct);
+    if (c->kind != ComparisonKind::kLike && !c->search) std::erase(rest, c->conjunct);
   }
   add_note("Index Cond", keyed, &node);
   const double rows = estimator_.rows(relation);

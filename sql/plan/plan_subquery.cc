@@ -64,11 +64,11 @@ Result<SubPlan> QueryPlanner::plan_subquery(const Expr& e, const Planned& input,
   sub.kind = kind_of(e.kind);
   sub.type = e.type;
   sub.negated = e.negated;
-  Scope row{&query_, &input.layout, outer_};
-  std::vector<const Scope*> around;
-  for (const Scope* s = outer_; s != nullptr; s = s->outer) around.push_back(s);
+  RowScope row{&query_, &input.layout, outer_};
+  std::vector<const RowScope*> around;
+  for (const RowScope* s = outer_; s != nullptr; s = s->outer) around.push_back(s);
   std::vector<bool> before;
-  for (const Scope* s : around) {
+  for (const RowScope* s : around) {
     before.push_back(s->used);
     s->used = false;
   }

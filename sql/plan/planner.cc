@@ -148,7 +148,7 @@ std::string describe(const Query& query, const Expr& e, std::span<const Query* c
   return TypeScope::current() != nullptr ? with_type_names(text) : text;
 }
 
-QueryPlanner::QueryPlanner(PlanState& state, const Query& query, const Scope* outer,
+QueryPlanner::QueryPlanner(PlanState& state, const Query& query, const RowScope* outer,
                            std::vector<const Query*> parents)
     : state_(state), query_(query), outer_(outer), parents_(std::move(parents)) {
   for_each_column(query_, [this](uint32_t relation, uint32_t column) {
@@ -629,7 +629,7 @@ Result<Planned> QueryPlanner::plan_set_operation() {
   auto node = make_node(query_.recursive ? NodeKind::kRecursiveUnion : NodeKind::kSetOperation);
   Layout work_table;
   work_table.add_column(0, 0, 0);
-  const Scope round{&query_, &work_table, outer_};
+  const RowScope round{&query_, &work_table, outer_};
   node->set_operation = query_.set_operation;
   node->set_all = query_.set_all;
   for (const Query* side : {query_.left.get(), query_.right.get()}) {

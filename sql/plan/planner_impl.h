@@ -48,7 +48,7 @@ struct PlanState {
 class QueryPlanner {
  public:
   // `outer`: rows that run further out. `parents`: enclosing queries, nearest first.
-  QueryPlanner(PlanState& state, const Query& query, const Scope* outer,
+  QueryPlanner(PlanState& state, const Query& query, const RowScope* outer,
                std::vector<const Query*> parents);
 
   // The query's visible targets, in order; of a write, its RETURNING list.
@@ -86,7 +86,7 @@ class QueryPlanner {
   void add_note(std::string_view name, const std::vector<const Expr*>& conjuncts,
                 PlanNode* node) const;
   bool depends_only_on(const Expr& e, const std::vector<uint32_t>& relations) const;
-  bool computable(const Expr& e, const Layout* available, const Scope* outer) const;
+  bool computable(const Expr& e, const Layout* available, const RowScope* outer) const;
 
   // plan_scan.cc
   struct TablePath {
@@ -239,7 +239,7 @@ class QueryPlanner {
                                         std::optional<Type> type) const;
   Result<CompiledExpr> column_default(const TablePtr& table, uint32_t column) const;
 
-  ExprScope scope(const Layout* layout, const Scope* outer) const {
+  ExprScope scope(const Layout* layout, const RowScope* outer) const {
     return {&query_, layout, outer, &parents_, &state_.init_numbers};
   }
   Result<CompiledExpr> compile(const Expr& e, const Layout& layout) const {
@@ -248,7 +248,7 @@ class QueryPlanner {
 
   PlanState& state_;
   const Query& query_;
-  const Scope* outer_;
+  const RowScope* outer_;
   std::vector<const Query*> parents_;
   Estimator estimator_{query_, state_.context};
   mutable std::map<const Expr*, std::vector<uint32_t>> relations_of_;  // of conjuncts

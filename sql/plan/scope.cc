@@ -37,7 +37,7 @@ std::optional<Slot> ExprScope::find(const Expr& e) const {
   }
   if (e.subquery || e.kind == ExprKind::kAggregate) {
     uint32_t level = 1;
-    for (const Scope* s = outer; s != nullptr; s = s->outer, ++level) {
+    for (const RowScope* s = outer; s != nullptr; s = s->outer, ++level) {
       if (auto slot = s->layout->computed_itself(e)) {
         s->used = true;
         return Slot{level, *slot};
@@ -53,7 +53,7 @@ std::optional<Slot> ExprScope::find(const Expr& e) const {
     if (auto slot = layout->column(e.relation, e.index)) return Slot{0, *slot};
   }
   uint32_t level = 1;
-  for (const Scope* s = outer; s != nullptr; s = s->outer, ++level) {
+  for (const RowScope* s = outer; s != nullptr; s = s->outer, ++level) {
     if (s->query != target) continue;
     if (auto slot = s->layout->column(e.relation, e.index)) {
       s->used = true;

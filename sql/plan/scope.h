@@ -31,11 +31,11 @@ class Layout {
 
 // A row that runs further out: of an enclosing query, or the outer side of a nested loop of this
 // one.
-struct Scope {
+struct RowScope {
   const Query* query = nullptr;
   const Layout* layout = nullptr;
-  const Scope* outer = nullptr;  // one frame further out
-  mutable bool used = false;     // something inside refers to it
+  const RowScope* outer = nullptr;  // one frame further out
+  mutable bool used = false;        // something inside refers to it
 };
 
 // Finds columns of `query` in `layout` at level 0, and everything else in the scopes around it.
@@ -43,7 +43,7 @@ struct Scope {
 struct ExprScope {
   const Query* query = nullptr;
   const Layout* layout = nullptr;
-  const Scope* outer = nullptr;
+  const RowScope* outer = nullptr;
   const std::vector<const Query*>* parents = nullptr;
   const std::map<const Expr*, uint32_t>* init_plans = nullptr;
 

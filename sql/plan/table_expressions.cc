@@ -63,31 +63,45 @@ Status TableExpressions::generate(std::span<Datum> row, EvalContext* context) co
   return {};
 }
 
+Result<bool> TableExpressions::extend(const Index& plan, EvalContext* context,
+                                      std::span<const Datum>& row, std::vector<Datum>& extended) {
+  if (!plan.predicate.valid() && plan.expressions.empty()) return true;
+  Frame frame;
+  frame.row = row;
+  frame.context = context;
+  // Who removes the entry must compute the same key, whatever bytea_output or extra_float_digits say.
+  const IoContext settings = std::exchange(context->io, IoContext());
+  context->io.types = settings.types;
+  bool indexed = !plan.predicate.valid() || plan.predicate.holds(frame);
+  if (indexed && !plan.expressions.empty()) {
+    extended.reserve(row.size() + plan.expressions.size());
+    extended.assign(row.begin(), row.end());
+    for (const CompiledExpr& e : plan.expressions)
+      indexed = indexed && e.eval(frame, &extended.emplace_back());
+    row = extended;
+  }
+  context->io = settings;
+  RETURN_IF_ERROR(frame.error);
+  return indexed;
+}
+
+Result<GinTerms> TableExpressions::terms(const TableDescriptor& table, size_t index,
+                                         std::span<const Datum> row, EvalContext* context) const {
+  std::vector<Datum> extended, values;
+  ASSIGN_OR_RETURN(const bool indexed, extend(indexes_[index], context, row, extended));
+  if (!indexed) return GinTerms();
+  for (uint32_t position : indexes_[index].keys) values.push_back(row[position]);
+  return gin_terms(table, index, values);
+}
+
 Result<TableExpressions::Entry> TableExpressions::encode(const RowCodec& codec, size_t index,
                                                          std::span<const Datum> row,
                                                          EvalContext* context, Bytes* key,
                                                          Bytes* value) const {
   const Index& plan = indexes_[index];
   std::vector<Datum> extended;
-  if (plan.predicate.valid() || !plan.expressions.empty()) {
-    Frame frame;
-    frame.row = row;
-    frame.context = context;
-    // Who removes the entry must compute the same key, whatever bytea_output or extra_float_digits say.
-    const IoContext settings = std::exchange(context->io, IoContext());
-    context->io.types = settings.types;
-    bool indexed = !plan.predicate.valid() || plan.predicate.holds(frame);
-    if (indexed && !plan.expressions.empty()) {
-      extended.reserve(row.size() + plan.expressions.size());
-      extended.assign(row.begin(), row.end());
-      for (const CompiledExpr& e : plan.expressions)
-        indexed = indexed && e.eval(frame, &extended.emplace_back());
-      row = extended;
-    }
-    context->io = settings;
-    RETURN_IF_ERROR(frame.error);
-    if (!indexed) return Entry::kNone;
-  }
+  ASSIGN_OR_RETURN(const bool indexed, extend(plan, context, row, extended));
+  if (!indexed) return Entry::kNone;
   RETURN_IF_ERROR(codec.encode_index(index, row, key, value));
   const IndexDescriptor& d = codec.table().indexes[index];
   if (!d.unique) return Entry::kPlain;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/gin.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/eval/expr_eval.h"
 
@@ -27,6 +28,9 @@ class TableExpressions {
   // The row's entry in a secondary index.
   Result<Entry> encode(const RowCodec& codec, size_t index, std::span<const Datum> row,
                        EvalContext* context, Bytes* key, Bytes* value) const;
+  // The row's terms in a GIN index.
+  Result<GinTerms> terms(const TableDescriptor& table, size_t index, std::span<const Datum> row,
+                         EvalContext* context) const;
   // The columns that the index's entries depend on, besides the primary key.
   const std::vector<uint32_t>& columns_read(size_t index) const { return indexes_[index].read; }
 
@@ -37,6 +41,10 @@ class TableExpressions {
     std::vector<uint32_t> keys;  // positions in the row, which `expressions` follow
     std::vector<uint32_t> read;
   };
+  // Whether the row satisfies the predicate. If there are expressions, `row` becomes `extended`: the row followed by their values.
+  static Result<bool> extend(const Index& plan, EvalContext* context, std::span<const Datum>& row,
+                             std::vector<Datum>& extended);
+
   std::vector<Index> indexes_;
   std::vector<std::pair<uint32_t, CompiledExpr>> generated_;
 };

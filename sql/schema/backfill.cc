@@ -17,6 +17,8 @@ using runtime::Task;
 namespace {
 
 constexpr uint64_t kChunkRows = 500;
+// A row may have many entries in a GIN index: a chunk ends early when it has this many.
+constexpr size_t kChunkEntries = 20000;
 // Chunks of an online backfill that are loaded in one transaction.
 constexpr int kPieceChunks = 32;
 // Rows between two records of an index build's progress.
@@ -79,14 +81,19 @@ class Backfiller {
     std::vector<Entry> entries;
     std::vector<Reference> references;
     std::vector<Datum> row(std::max(from_->row_width(), to_->row_width()));
+    chunk_rows_ = rows->size();
     for (size_t i = skips_a_row_ ? 1 : 0; i < rows->size(); ++i) {
+      if (entries.size() >= kChunkEntries) {
+        *rest = KeySpan{Bytes(rows->key(i)), rest_.end};
+        chunk_rows_ = i;
+        break;
+      }
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
       CO_RETURN_IF_ERROR(prove(row));
       CO_RETURN_IF_ERROR(collect(row, &entries));
       CO_RETURN_IF_ERROR(collect_references(row, &references));
     }
-    chunk_rows_ = rows->size();
     CO_RETURN_IF_ERROR(co_await check_references(txn, std::move(references)));
     if (loads) co_return co_await load(txn, std::move(entries));
     co_return co_await write(txn, std::move(entries));
@@ -219,6 +226,10 @@ class Backfiller {
   Status collect(std::span<const Datum> row, std::vector<Entry>* out) const {
     auto fitting = row.subspan(0, to_->row_width());
     for (size_t index : job_->indexes) {
+      if (is_gin(job_->to->indexes[index])) {
+        RETURN_IF_ERROR(collect_terms(index, fitting, out));
+        continue;
+      }
       Entry e;
       if (index == 0) {
         RETURN_IF_ERROR(to_->encode_primary(fitting, &e.key, &e.value));
@@ -230,6 +241,18 @@ class Backfiller {
       const IndexDescriptor& d = job_->to->indexes[index];
       e.unique = d.unique || index == 0;
       out->push_back(std::move(e));
+    }
+    return {};
+  }
+
+  Status collect_terms(size_t index, std::span<const Datum> row, std::vector<Entry>* out) const {
+    ASSIGN_OR_RETURN(const GinTerms terms,
+                     job_->expressions.terms(*job_->to, index, row, context()));
+    Entry primary;
+    RETURN_IF_ERROR(to_->encode_primary(row, &primary.key, &primary.value));
+    for (uint64_t term : terms) {
+      ASSIGN_OR_RETURN(Bytes key, gin_key(*job_->to, index, term, primary.key));
+      out->push_back({std::move(key), Bytes(kGinValue), false});
     }
     return {};
   }

@@ -1,6 +1,7 @@
 // Keeps the expressions of a table's descriptor in step with its columns.
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/gin.h"
 #include "sql/schema/changes.h"
 #include "values/types/btree_classes.h"
 #include "values/types/compare.h"
@@ -9,16 +10,26 @@
 namespace quorate::sql {
 namespace {
 
+Status no_default_class(Oid type, const std::string& method) {
+  return ddl_error(sqlstate::kUndefinedObject,
+                   "data type " + format_type(type) +
+                       " has no default operator class for access method \"" + method + "\"")
+      .with_hint(
+          "You must specify an operator class for the index or define a default operator class for "
+          "the data type.");
+}
+
+Status wrong_class(std::string_view name, Oid type) {
+  return ddl_error(sqlstate::kDatatypeMismatch, "operator class \"" + std::string(name) +
+                                                    "\" does not accept data type " +
+                                                    format_type(type));
+}
+
 Status check_key_type(Oid type) {
   if (can_be_key(type)) return {};
   if (is_user_type(type) && compare_fn(type) != nullptr)
     return unimplemented("an index key of type " + format_type(type));
-  return ddl_error(sqlstate::kUndefinedObject,
-                   "data type " + format_type(type) +
-                       " has no default operator class for access method \"btree\"")
-      .with_hint(
-          "You must specify an operator class for the index or define a default operator class for "
-          "the data type.");
+  return no_default_class(type, "btree");
 }
 
 Status invalid_definition(std::string message) {
@@ -34,9 +45,18 @@ Status settle_operator_class(Oid type, IndexColumn* key) {
     return check_key_type(type);
   }
   if (usual != nullptr && usual->type == named->type) return {};
-  return ddl_error(sqlstate::kDatatypeMismatch, "operator class \"" + std::string(named->name) +
-                                                    "\" does not accept data type " +
-                                                    format_type(type));
+  return wrong_class(named->name, type);
+}
+
+Status settle_gin_class(Oid type, IndexColumn* key) {
+  const GinClass* named = find_gin_class(key->operator_class);
+  const GinClass* usual = default_gin_class(type);
+  if (named != nullptr && (usual == nullptr || usual->type != named->type))
+    return wrong_class(named->name, type);
+  if (usual == nullptr) return no_default_class(type, "gin");
+  if (!can_be_key(type)) return unimplemented("a GIN index on type " + format_type(type));
+  if (named == usual) key->operator_class = kDefaultGinClass;
+  return {};
 }
 
 // No action of a foreign key may assign to a generated column.
@@ -76,8 +96,9 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
         return invalid_definition("functions in index expression must be marked IMMUTABLE");
       key.type = e->type;
     }
-    RETURN_IF_ERROR(settle_operator_class(
-        key.column == 0 ? key.type.oid : t.column(key.column)->type.oid, &key));
+    const Oid type = key.column == 0 ? key.type.oid : t.column(key.column)->type.oid;
+    RETURN_IF_ERROR(is_gin(*index) ? settle_gin_class(type, &key)
+                                   : settle_operator_class(type, &key));
   }
   return {};
 }

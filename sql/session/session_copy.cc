@@ -324,6 +324,7 @@ Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocati
       }
       if (loads) {
         CO_RETURN_IF_ERROR(writer.load(row));
+        if (writer.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer.relieve_entries());
         if (++*rows % kBatchRows == 0) CO_RETURN_IF_ERROR(co_await writer.relieve());
         continue;
       }
@@ -343,6 +344,7 @@ Task<Status> SessionImpl::copy_batch(CopyBatch* batch, RowWriter* writer, uint64
   for (size_t i = 0; i < batch->rows.size(); ++i) {
     Status s = writer->insert(batch->rows[i]);
     if (!s.ok()) co_return std::move(s).with_where(place(batch->table, batch->lines[i]));
+    if (writer->has_many_entries()) CO_RETURN_IF_ERROR(co_await writer->relieve_entries());
   }
   CO_RETURN_IF_ERROR(co_await writer->relieve());
   *rows += batch->rows.size();

@@ -1,5 +1,6 @@
 #include "sql/system/catalog_functions.h"
 
+#include "sql/catalog/gin.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -53,11 +54,14 @@ Result<Datum> operator_is_visible(const CatalogReader&, Args a) {
   return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
 Result<Datum> opclass_is_visible(const CatalogReader&, Args a) {
+  if (find_gin_class(oid_of(a[0])) != nullptr) return flag(true);
   for (const BtreeClass& c : btree_classes())
     if (c.oid == oid_of(a[0])) return flag(true);
   return null();
 }
 Result<Datum> opfamily_is_visible(const CatalogReader&, Args a) {
+  for (const GinClass& c : gin_classes())
+    if (c.family == oid_of(a[0])) return flag(true);
   for (const BtreeClass& c : btree_classes())
     if (c.family == oid_of(a[0])) return flag(true);
   return null();
@@ -179,16 +183,16 @@ Result<Datum> index_column_property(const CatalogReader& r, Args a) {
   if (at >= index.columns.size() + index.included.size()) return null();
   std::string property(a[2].as_bytes());
   for (char& c : property) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  const bool key = at < index.columns.size();
-  if (property == "returnable") return flag(true);
-  if (property == "orderable") return flag(key);
+  const bool key = at < index.columns.size(), btree = !is_gin(index);
+  if (property == "returnable") return flag(btree);
+  if (property == "orderable") return flag(btree && key);
   if (property == "distance_orderable") return flag(false);
   if (!key) return null();
-  if (property == "asc") return flag(!index.columns[at].descending);
+  if (property == "asc") return flag(btree && !index.columns[at].descending);
   if (property == "desc") return flag(index.columns[at].descending);
   if (property == "nulls_first") return flag(index.columns[at].nulls_first);
-  if (property == "nulls_last") return flag(!index.columns[at].nulls_first);
-  return property == "search_array" || property == "search_nulls" ? flag(true) : null();
+  if (property == "nulls_last") return flag(btree && !index.columns[at].nulls_first);
+  return property == "search_array" || property == "search_nulls" ? flag(btree) : null();
 }
 
 // For the kinds of objects that extensions have.

@@ -1,5 +1,6 @@
 #include "sql/system/catalog_view.h"
 
+#include "sql/catalog/gin.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/extensions.h"
@@ -211,12 +212,14 @@ std::string index_definition(const TableDescriptor& table, const IndexDescriptor
                              std::string_view relation, Style style) {
   std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
-  out.append(relation).append(" USING btree (");
+  out.append(relation).append(is_gin(index) ? " USING gin (" : " USING btree (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
     out += index_column_definition(table, index, i + 1, style);
     if (const BtreeClass* named = find_btree_class(c.operator_class))
+      out.append(" ").append(named->name);
+    if (const GinClass* named = find_gin_class(c.operator_class))
       out.append(" ").append(named->name);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";

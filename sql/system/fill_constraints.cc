@@ -1,6 +1,7 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
 #include <charconv>
 
+#include "sql/catalog/gin.h"
 #include "sql/catalog/partition.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/catalog_view.h"
@@ -34,7 +35,10 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
         c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
     collations.push_back(collation_of(type, column != nullptr ? column->collation : ""));
-    classes.push_back(cls != nullptr ? cls->oid : 0);
+    if (c.operator_class == kDefaultGinClass)
+      classes.push_back(default_gin_class(type)->oid);
+    else
+      classes.push_back(cls != nullptr ? cls->oid : c.operator_class);
     options.push_back((c.descending ? 1 : 0) | (c.nulls_first ? 2 : 0));
   }
   const bool usable = index.state == SchemaState::kPublic;

@@ -1,4 +1,5 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
+#include "sql/catalog/gin.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
@@ -46,7 +47,7 @@ struct ClassFacts {
 ClassFacts class_facts(const Relation& r) {
   ClassFacts f;
   if (r.index != nullptr) {
-    f.am = kBtreeAm;
+    f.am = is_gin(*r.index) ? kGinAm : kBtreeAm;
     f.columns = r.index->columns.size() + r.index->included.size();
   } else if (r.table && (r.table->view || r.table->composite)) {
     f.tuples = -1;
@@ -181,6 +182,16 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
   }
 }
 
+// Has the type that PostgreSQL stores for the operator class.
+Attribute gin_attribute(const Relation& r, const IndexColumn& key, int64_t number) {
+  const ColumnDescriptor* c = r.table->column(key.column);
+  const Oid type = stored_as(c != nullptr ? c->type.oid : key.type.oid);
+  const GinClass* named = find_gin_class(key.operator_class);
+  Oid stored = (named != nullptr ? named : default_gin_class(type))->key_type;
+  if (stored == oid::kAnyElement) stored = element_type(type);
+  return {r.oid, c != nullptr ? c->name : key.name, Type{stored, -1}, number};
+}
+
 void index_attributes(const Relation& r, Rows* out) {
   int64_t number = 0;
   const auto add_column = [&](ColumnId id) {
@@ -188,7 +199,9 @@ void index_attributes(const Relation& r, Rows* out) {
       add_attribute({r.oid, c->name, c->type, ++number}, out);
   };
   for (const IndexColumn& key : r.index->columns) {
-    if (key.column == 0)
+    if (is_gin(*r.index))
+      add_attribute(gin_attribute(r, key, ++number), out);
+    else if (key.column == 0)
       add_attribute({r.oid, key.name, key.type, ++number}, out);
     else
       add_column(key.column);

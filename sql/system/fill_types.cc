@@ -1,5 +1,6 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
+#include "sql/catalog/gin.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/extensions.h"
@@ -234,12 +235,16 @@ void fill_cast(const Source& s, Rows* out) {
 void fill_am(const Source&, Rows* out) {
   out->add({num(kHeapAm), text("heap"), num(3), letter('t')});
   out->add({num(kBtreeAm), text("btree"), num(330), letter('i')});
+  out->add({num(kGinAm), text("gin"), num(333), letter('i')});
 }
 
 void fill_opclass(const Source&, Rows* out) {
   for (const BtreeClass& c : btree_classes())
     out->add({num(c.oid), num(kBtreeAm), text(c.name), num(kPgCatalog), num(kSuperuser),
               num(c.family), num(c.type), flag(c.is_default), num(0)});
+  for (const GinClass& c : gin_classes())
+    out->add({num(c.oid), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser),
+              num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
 }
 
 void fill_opfamily(const Source&, Rows* out) {
@@ -248,6 +253,8 @@ void fill_opfamily(const Source&, Rows* out) {
     if (done.insert(c.family).second)
       out->add(
           {num(c.family), num(kBtreeAm), text(c.family_name), num(kPgCatalog), num(kSuperuser)});
+  for (const GinClass& c : gin_classes())
+    out->add({num(c.family), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser)});
 }
 
 void fill_collation(const Source&, Rows* out) {

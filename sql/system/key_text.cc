@@ -1,6 +1,7 @@
 #include "sql/system/key_text.h"
 
 #include "range/keys.h"
+#include "sql/catalog/gin.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -14,6 +15,10 @@ std::string hex_tail(BytesView rest) { return rest.empty() ? std::string() : "/"
 // The values of an index's columns, as far as they can be read from `rest`.
 std::string column_values(const TableDescriptor& table, const IndexDescriptor& index,
                           BytesView rest) {
+  if (is_gin(index)) {
+    const BytesView term = rest.substr(0, sizeof(uint64_t));
+    return hex_tail(term) + column_values(table, table.indexes[0], rest.substr(term.size()));
+  }
   std::string out;
   for (const IndexColumn& c : index.columns) {
     if (rest.empty()) return out;

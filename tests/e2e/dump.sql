@@ -32,6 +32,7 @@ CREATE TABLE parcel (
   net numeric,
   tax numeric GENERATED ALWAYS AS (net * 0.19) STORED);
 CREATE UNIQUE INDEX parcel_label ON parcel (lower(label)) WHERE part_of IS NULL;
+CREATE INDEX parcel_words ON parcel USING gin (string_to_array(label, ' ')) WITH (fastupdate = off);
 CREATE VIEW a_stock AS
   SELECT g.name, count(*) AS bottles FROM cellar.bottle b JOIN cellar.grower g ON g.id = b.grower_id WHERE b.year > 1990 GROUP BY g.name;
 CREATE VIEW a_rare AS SELECT name FROM a_stock WHERE bottles = 1;

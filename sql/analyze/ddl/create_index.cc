@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/catalog/gin.h"
 #include "values/types/btree_classes.h"
 #include "values/types/collation.h"
 
@@ -11,19 +12,38 @@ namespace quorate::sql {
 
 namespace {
 
-// 0 where none is named.
-Result<Oid> operator_class_of(const PgQuery__IndexElem& e) {
-  if (e.n_opclass == 0) return Oid{0};
+Result<Oid> operator_class_of(const PgQuery__IndexElem& e, bool gin) {
+  if (e.n_opclass == 0) return gin ? kDefaultGinClass : Oid{0};
   std::string name = string_of(e.opclass[e.n_opclass - 1]);
   if (e.n_opclass > 1 && string_of(e.opclass[0]) != "pg_catalog")
     name = string_of(e.opclass[0]) + "." + name;
-  for (const BtreeClass& c : btree_classes()) {
-    if (c.name != name) continue;
-    if (e.n_opclassopts > 0) return invalid_argument("operator class " + name + " has no options");
-    return c.oid;
+  Oid found = 0;
+  for (const BtreeClass& c : btree_classes())
+    if (!gin && c.name == name) found = c.oid;
+  for (const GinClass& c : gin_classes())
+    if (gin && c.name == name) found = c.oid;
+  if (found == 0)
+    return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
+                  "operator class \"" + name + "\" does not exist for access method \"" +
+                      (gin ? "gin" : "btree") + "\"");
+  if (e.n_opclassopts > 0) return invalid_argument("operator class " + name + " has no options");
+  return found;
+}
+
+Status check_gin_options(const PgQuery__IndexStmt& s) {
+  const auto refuse = [](const std::string& what) {
+    return invalid_argument("access method \"gin\" does not support " + what,
+                            sqlstate::kFeatureNotSupported);
+  };
+  if (s.unique) return refuse("unique indexes");
+  if (s.n_index_including_params > 0) return refuse("included columns");
+  for (size_t i = 0; i < s.n_index_params; ++i) {
+    const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
+    if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT) return refuse("ASC/DESC options");
+    if (e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_DEFAULT)
+      return refuse("NULLS FIRST/LAST options");
   }
-  return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
-                "operator class \"" + name + "\" does not exist for access method \"btree\"");
+  return {};
 }
 
 Status check_included(const PgQuery__IndexElem& e) {
@@ -52,7 +72,10 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   out.concurrently = s.concurrent != 0;
   out.if_not_exists = s.if_not_exists != 0;
   std::string method = text_of(s.access_method);
-  if (!method.empty() && method != "btree") return a_.unsupported("an index of method " + method);
+  const bool gin = method == "gin";
+  if (gin) RETURN_IF_ERROR(check_gin_options(s));
+  if (!method.empty() && !gin && method != "btree")
+    return a_.unsupported("an index of method " + method);
   const TablePtr table = find_table(a_.context(), out.table.schema, out.table.name);
   const auto bind = [&](const Node* n, Place place, Oid literal) -> Result<ExprPtr> {
     if (table) return row_expression(n, table, place, literal);
@@ -77,7 +100,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   if (!text_of(s.table_space).empty() && text_of(s.table_space) != "pg_default")
     return a_.unsupported("TABLESPACE");
   ASSIGN_OR_RETURN(out.parameters,
-                   read_parameters(std::span(s.options, s.n_options), ParametersOf::kIndex));
+                   read_parameters(std::span(s.options, s.n_options),
+                                   gin ? ParametersOf::kGinIndex : ParametersOf::kIndex));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     // Entries stand in the order of bytes, whatever collation the column has.
@@ -100,7 +124,7 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     c.nulls_first =
         e.nulls_ordering == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
         (c.descending && e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST);
-    ASSIGN_OR_RETURN(c.operator_class, operator_class_of(e));
+    ASSIGN_OR_RETURN(c.operator_class, operator_class_of(e, gin));
     out.columns.push_back(std::move(c));
   }
   return out;

@@ -49,6 +49,8 @@ const ParameterRule* find_parameter(std::string_view name, ParametersOf of) {
       {"fillfactor", kIndex, kInteger, 10, 100},
       {"deduplicate_items", kIndex, kBool},
       {"vacuum_cleanup_index_scale_factor", kIndex, kReal, 0, 1e10},
+      {"fastupdate", kGinIndex, kBool},
+      {"gin_pending_list_limit", kGinIndex, kInteger, 64},
       {"check_option", kView, kCheckOption},
       {"security_barrier", kView, kBool},
       {"security_invoker", kView, kBool},

@@ -8,7 +8,7 @@
 
 namespace quorate::sql {
 
-enum class ParametersOf : uint8_t { kNewTable, kTable, kIndex, kView, kColumn };
+enum class ParametersOf : uint8_t { kNewTable, kTable, kIndex, kGinIndex, kView, kColumn };
 
 // Checks names and values. Those of TOAST tables and oids=false are left out.
 Result<Parameters> read_parameters(std::span<PgQuery__Node* const> options, ParametersOf of);

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/catalog/gin.h"
 
 namespace quorate::sql {
 
@@ -19,6 +20,7 @@ Result<SplitAt> DdlAnalyzer::split_at(const PgQuery__InsertStmt& s) {
   if (out.table->partition_key)
     return a_.unsupported("SPLIT AT of a partitioned table").with_hint("Split its partitions.");
   const IndexDescriptor& index = out.table->indexes[out.index];
+  if (is_gin(index)) return a_.unsupported("SPLIT AT of a GIN index");
   Query q;
   ScopeGuard scope(a_, &q);
   const PgQuery__SelectStmt& v = *s.select_stmt->select_stmt;

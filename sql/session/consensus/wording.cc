@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "range/keys.h"
+#include "sql/catalog/gin.h"
 #include "sql/catalog/row_codec.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
@@ -72,6 +73,12 @@ std::string RowNames::row(BytesView key) const {
   std::string values;
   for (const IndexColumn& c : p.index->columns) {
     if ((rights_.held(*p.table, c.column) & privilege::kSelect) == 0) return "a row of " + name;
+  }
+  if (is_gin(*p.index)) {
+    if (p.values.size() <= sizeof(uint64_t)) return name;
+    Bytes primary = range::keys::index_prefix(p.table->storage, p.table->indexes[0].id);
+    primary += p.values.substr(sizeof(uint64_t));
+    return name + " for " + row(primary);
   }
   for (const IndexColumn& c : p.index->columns) {
     if (p.values.empty()) break;
