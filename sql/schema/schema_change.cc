@@ -18,6 +18,8 @@ namespace quorate::sql {
 using runtime::Task;
 
 static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
+// Checks the tables that `w` has changed (released_expressions.cc).
+Status check_released_expressions(CatalogWriter& w, const DdlContext& c);
 
 namespace {
 
@@ -157,7 +159,10 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s).status();
   if (const auto* s = std::get_if<RefreshView>(&ddl)) return empty_materialized_view(w, c, *s);
   if (const auto* s = std::get_if<Comment>(&ddl)) return set_comment(w, c, *s);
-  if (const auto* s = std::get_if<CreateTable>(&ddl)) return create_table(w, c, *s);
+  if (const auto* s = std::get_if<CreateTable>(&ddl)) {
+    RETURN_IF_ERROR(create_table(w, c, *s));
+    return check_released_expressions(w, c);
+  }
   if (const auto* s = std::get_if<DropObjects>(&ddl)) return drop_objects(w, c, *s);
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
@@ -202,7 +207,7 @@ Task<Status> apply_alter(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   }
   for (auto& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
   for (TableId storage : change->garbage) CO_RETURN_IF_ERROR(mark_garbage(*w, storage));
-  co_return Status();
+  co_return check_released_expressions(*w, *c);
 }
 
 Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
