@@ -3,6 +3,14 @@
 # databases answer as they did, after a crash and after an orderly stop, and again after a restart.
 set -u
 cd "$(dirname "$0")" && NODES=1 source ./cluster.bash
+# A digest of each table's rows.
+contents() {
+  psql -XqAt -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port "$1")" -U postgres -d postgres <<'SQL'
+SELECT format('SELECT count(*), md5(string_agg(r, '','' ORDER BY r)) FROM (SELECT (t.*)::text AS r FROM %I.%I t) s',
+              schemaname, tablename)
+FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1 \gexec
+SQL
+}
 n=0
 for release in ../stored/*/; do
   tar -xJf "$release/store.tar.xz" -C "$cluster_dir" || fail "unpack $release"
@@ -11,12 +19,13 @@ for release in ../stored/*/; do
     mv "$cluster_dir/$how" "$cluster_dir/n$n"
     node_start $n
     wait_sql $n
-    answer=$(cd "$release" && psql -Xq -h 127.0.0.1 -p "$(sql_port $n)" -U postgres -d postgres -f look.sql 2>&1)
-    diff "$release/expected.txt" - <<<"$answer" || fail "$release$how answers otherwise"
+    (cd "$release" && psql -Xq -h 127.0.0.1 -p "$(sql_port $n)" -U postgres -d postgres -f look.sql 2>&1) |
+      diff "$release/expected.txt" - || fail "$release$how answers otherwise"
+    before=$(contents $n) && [ -n "$before" ] || fail "the tables of $release$how"
     node_kill $n
     node_start $n
     wait_sql $n
-    expect "$(sql $n 'SELECT count(*), sum(credit) FROM shop.customer')" "2000|2501916.00" "$release$how after a restart"
+    expect "$(contents $n)" "$before" "$release$how after a restart"
     node_kill $n
   done
 done
