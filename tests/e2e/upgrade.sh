@@ -1,15 +1,20 @@
 #!/bin/bash
-# upgrade.sh [ROUNDS [OLD_BINARY]]
+# upgrade.sh [ROUNDS [OLD_BINARY [FLAG...]]]
 # Three nodes under load go up and back ROUNDS times, one at a time, then up and final; then the old binary is refused.
 # Without OLD_BINARY the old one is this build with `--newest 2`. Release 0.1 cannot run beside a later one: with it,
 # all nodes are restarted together, without load. STATEMENT_LIMIT=2 fails on a statement slower than that.
+# BENCHMARKS=1 adds sysbench and TPC-C to the load.
 set -u
 rounds=${1:-1} old=${2:+$(realpath "$2")}
 /usr/bin/python3 -c 'import psycopg2' 2>/dev/null || { echo "skipped: no psycopg2"; exit 77; }
 cd "$(dirname "$0")" && source ./cluster.bash
-new=$quorate old_flags= rolling=true
+new=$quorate old_flags=${*:3} rolling=true
 [ -n "$old" ] || old=$new old_flags="--newest 2"
 "$old" start --help | grep -q finalize-after || rolling=false
+if [ -n "${BENCHMARKS:-}" ]; then
+  $rolling || fail "BENCHMARKS needs an old binary that can run beside this one"
+  source ./upgrade_benchmarks.bash
+fi
 
 start_old() { quorate=$old node_flags=$old_flags node_start "$1"; }
 start_new() { node_start "$1"; }
@@ -44,6 +49,7 @@ wait_replicated
 sql 1 "CREATE TABLE account (id int PRIMARY KEY, n int); INSERT INTO account SELECT generate_series(0, 199), 0" &&
   sql 1 "ALTER TABLE account SPLIT AT VALUES (100)" >/dev/null || fail "set-up"
 if $rolling; then
+  [ -z "${BENCHMARKS:-}" ] || benchmarks_start
   /usr/bin/python3 upgrade_load.py "${STATEMENT_LIMIT:-inf}" "$(sql_port 1)" "$(sql_port 2)" "$(sql_port 3)" &
   node_pid[load]=$!
   check_until_stopped >"$cluster_dir/check.log" 2>&1 &
@@ -52,6 +58,11 @@ if $rolling; then
   stop 1; start_new 1
   says "$(admin 1 node wait)" "up to date"
   for n in 1 2; do says "$(admin $n cluster version --finalize)" "knows cluster versions only up to 2"; done
+  # What asks other nodes must work beside old ones.
+  for view in pg_stat_activity pg_locks quorate.{events,jobs,statements,transactions,contention,locks,ranges}; do
+    sql 1 "TABLE $view" >/dev/null || fail "$view beside old nodes"
+  done
+  says "$(sql 1 "EXPLAIN (ANALYZE, CONSENSUS) TABLE account")" "needs cluster version 3"
 fi
 
 for round in $(seq "$rounds"); do
@@ -62,21 +73,33 @@ for round in $(seq "$rounds"); do
   sql 1 "CREATE DATABASE d$round" || fail "a database"
   for statement in "CREATE ROLE r" "CREATE TYPE e AS ENUM ('a')" \
     "CREATE VIEW v AS SELECT 1" "COMMENT ON TABLE t$round IS 'c'" "CREATE TABLE u (a varbit)" \
-    "CREATE INDEX ON t$round (lower(a))" "CREATE TABLE u (a jsonb DEFAULT to_jsonb(random()))"; do
+    "CREATE INDEX ON t$round (lower(a))" "CREATE TABLE u (a jsonb DEFAULT to_jsonb(random()))" \
+    "CREATE TABLE u (a int) PARTITION BY HASH (a)" "CREATE MATERIALIZED VIEW v AS SELECT 1" \
+    "CREATE TABLE u (a int UNIQUE DEFERRABLE)" "CREATE TABLE u (a numeric UNIQUE, b int REFERENCES u (a))" \
+    "CREATE TABLE u (j jsonb CHECK (j @? '\$.a'))" "CREATE TABLE u (j jsonb CHECK (j::int > 0))" \
+    "CREATE TABLE u (a numeric CHECK (gcd(a, 2) = 1))" "CREATE TABLE u (a int[] CHECK (a[1:2] <> a))" \
+    "ALTER TABLE t$round ALTER a SET DEFAULT '::1'::inet"; do
     says "$(sql 2 "$statement")" "needs cluster version 3"
   done
+  # Hints are dropped. Statistics and the holders of a sequence must not mislead after the old binary has run.
+  sql 1 "CREATE INDEX ON t$round (a varchar_pattern_ops) WITH (fillfactor = 50)" || fail "an index with hints"
+  sql 1 "ANALYZE t$round; CREATE SEQUENCE s$round CACHE 10" || fail "ANALYZE and a sequence"
+  expect "$(sql 1 "SELECT setval('s$round', 50), nextval('s$round')")" "50|51" "a block of a sequence"
   roll old
+  expect "$(insist 3 "SELECT setval('s$round', 7)")" 7 "setval after going back"
   expect "$(insist 3 "INSERT INTO t$round (a) VALUES ('old'); SELECT count(*) FROM t$round")" 2 "after going back"
 done
 roll new
 says "$(admin 3 cluster version --finalize)" "cluster version 3"
 expect "$(sql 1 "CREATE VIEW v AS SELECT sum(n) FROM account")$(sql 1 "TABLE v")" 0 "a view after finalizing"
+expect "$(sql 1 "SELECT nextval('s1'), count(*) FROM pg_stats WHERE tablename = 't1'")" "8|0" "stale records"
 expect "$(sql 2 "SELECT count(*) FROM quorate.versions WHERE newest_version = 3 AND NOT is_held")" 3 quorate.versions
 if $rolling; then
   touch "$cluster_dir/stop"
   kill -TERM "${node_pid[load]}"
   wait "${node_pid[load]}" || fail "the clients noticed"
   wait "${node_pid[check]}" || fail "quorate check"
+  [ -z "${BENCHMARKS:-}" ] || benchmarks_check
 fi
 
 says "$("$new" inspect --data "$cluster_dir/n3")" "promised: 3"
