@@ -1,6 +1,7 @@
 #include "sql/catalog/catalog_writer.h"
 
 #include "base/sqlstate.h"
+#include "sql/catalog/gin.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
@@ -168,10 +169,11 @@ Status CatalogWriter::write(D d) {
   CHECK(begun_);
   d.format = D::kFormat;
   if (keeps_way_back(client_, published_data_)) {
-    // Release 0.1 accepts an operator class and forgets it. All classes have the same order.
+    // Release 0.1 accepts a btree operator class and forgets it. All have the same order.
     if constexpr (std::is_same_v<D, TableDescriptor>)
       for (IndexDescriptor& index : d.indexes)
-        for (IndexColumn& key : index.columns) key.operator_class = 0;
+        if (!is_gin(index))
+          for (IndexColumn& key : index.columns) key.operator_class = 0;
     RETURN_IF_ERROR(use_released_format(d));
     if constexpr (std::is_same_v<D, TableDescriptor>) {
       RETURN_IF_ERROR(check_released_features(d, data_->table(d.oid).get()));

@@ -78,7 +78,7 @@ for round in $(seq "$rounds"); do
     "CREATE TABLE u (a int UNIQUE DEFERRABLE)" "CREATE TABLE u (a numeric UNIQUE, b int REFERENCES u (a))" \
     "CREATE TABLE u (j jsonb CHECK (j @? '\$.a'))" "CREATE TABLE u (j jsonb CHECK (j::int > 0))" \
     "CREATE TABLE u (a numeric CHECK (gcd(a, 2) = 1))" "CREATE TABLE u (a int[] CHECK (a[1:2] <> a))" \
-    "ALTER TABLE t$round ALTER a SET DEFAULT '::1'::inet"; do
+    "ALTER TABLE t$round ALTER a SET DEFAULT '::1'::inet" "CREATE TABLE u (a int[]); CREATE INDEX ON u USING gin (a)"; do
     says "$(sql 2 "$statement")" "needs cluster version 3"
   done
   # Hints are dropped. Statistics and the holders of a sequence must not mislead after the old binary has run.
