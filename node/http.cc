@@ -1,7 +1,10 @@
 #include "node/http.h"
 
+#include <fmt/format.h>
+
 #include <boost/beast/http.hpp>
 #include <sstream>
+#include <utility>
 
 #include "base/metrics.h"
 
@@ -13,12 +16,32 @@ constexpr size_t kRequestBytesMax = 16 << 10;
 constexpr size_t kClientsMax = 64;
 constexpr auto kClientPatience = std::chrono::seconds(10);
 
+// A histogram of times is kept as the counters NAME/BOUND, NAME/inf and NAME/sum, which sort in this
+// order. Bounds and sum are microseconds. An event is in one bucket only, so that a scrape is
+// consistent without a lock. `count` adds up the buckets.
+std::string histogram_part(const std::string& name, const std::string& part, uint64_t value,
+                           uint64_t* count) {
+  if (part == "sum")
+    return fmt::format("{0}_sum {1}.{2:06}\n{0}_count {3}\n", name, value / 1'000'000,
+                       value % 1'000'000, std::exchange(*count, 0));
+  *count += value;
+  const std::string bound = part == "inf" ? "+Inf" : fmt::format("{:g}", std::stod(part) / 1e6);
+  return fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, bound, *count);
+}
+
 std::string prometheus(const Metrics& metrics) {
-  std::string out;
+  std::string out, previous;
+  uint64_t count = 0;
   for (const auto& s : metrics.samples()) {
-    if (!s.help.empty()) out += "# HELP " + s.name + " " + s.help + "\n";
-    out += "# TYPE " + s.name + (s.name.ends_with("_total") ? " counter\n" : " gauge\n");
-    out += s.name + " " + std::to_string(s.value) + "\n";
+    const std::string name = s.name.substr(0, s.name.find('/'));
+    const bool histogram = name != s.name;
+    if (std::exchange(previous, name) != name) {
+      if (!s.help.empty()) out += "# HELP " + name + " " + s.help + "\n";
+      const char* type = histogram ? "histogram" : name.ends_with("_total") ? "counter" : "gauge";
+      out += "# TYPE " + name + " " + type + "\n";
+    }
+    out += histogram ? histogram_part(name, s.name.substr(name.size() + 1), s.value, &count)
+                     : name + " " + std::to_string(s.value) + "\n";
   }
   return out;
 }

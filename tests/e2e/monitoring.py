@@ -35,7 +35,7 @@ def pid(session):
 
 def metrics():
     text = urllib.request.urlopen(f"http://{sys.argv[2]}/metrics").read().decode()
-    return {name: int(value) for name, value in re.findall(r"^(\w+) (\d+)$", text, re.M)}
+    return {name: float(value) for name, value in re.findall(r"^(\S+) ([\d.]+)$", text, re.M)}
 
 
 def driver(node):
@@ -163,15 +163,26 @@ def logs():
     assert r"SELECT 'é\n\u000d\u001b\u2028" in (DIRECTORY / "n2.log").read_text()
 
 
+def histogram():
+    before, prefix = metrics(), "quorate_sql_statement_seconds_"
+    a("SELECT pg_sleep(0.02)")
+    added = {name.removeprefix(prefix): n - before[name] for name, n in metrics().items() if name.startswith(prefix)}
+    assert added.pop("sum") > 0.01
+    same((added['bucket{le="0.0001"}'], added['bucket{le="0.01"}']), (0, 0))
+    same((added['bucket{le="+Inf"}'], added["count"], len(added)), (1, 1, 13))
+    same(list(added.values()), sorted(added.values()))
+
+
 def dashboard():
-    board, served = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text()), set(metrics())
+    board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
+    served = {name.split("{")[0] for name in metrics()}
     queries = [target["expr"] for panel in board["panels"] for target in panel["targets"]]
     queries += [v["query"] for v in board["templating"]["list"] if v["type"] == "query"]
     for query in queries:
         # All but strings, selectors, windows and functions.
         names = set(re.findall(r"\b[a-z_]\w*", re.sub(r'\{.*?\}|".*?"|\[.*?\]|\w+\(', " ", query)))
         assert names & served, query
-        same(names - served - {"or", "bool", "job", "instance"}, set())
+        same(names - served - {"or", "bool", "sum", "le", "job", "instance"}, set())
 
 
 def documented_queries():
@@ -191,5 +202,6 @@ def without_quorum():
     becomes(lambda: "ranges have no quorum" in (DIRECTORY / "n2.log").read_text(), True)
 
 
-for test in (statements, secrets, locks, signals, traces, logs, dashboard, documented_queries, without_quorum):
+for test in (statements, secrets, locks, signals, traces, logs, dashboard,
+             histogram, documented_queries, without_quorum):
     test()

@@ -7,12 +7,20 @@
 
 namespace quorate::sql {
 
+namespace {
+
+// See histogram_part() in node/http.cc.
+Counter& latency_counter(runtime::Env& env, const std::string& part) {
+  return env.metrics->counter("quorate_sql_statement_seconds/" + part, "Time that statements took");
+}
+
+}  // namespace
+
 StatementStats::StatementStats(runtime::Env& env)
     : env_(env),
       writers_(kWritersMax),
       count_(env.metrics->counter("quorate_sql_statements_total", "Statements of clients")),
-      micros_(env.metrics->counter("quorate_sql_statement_micros_total",
-                                   "Microseconds that statements took")),
+      micros_(latency_counter(env, "sum")),
       errors_(env.metrics->counter("quorate_sql_errors_total", "Statements that failed")),
       retries_(env.metrics->counter("quorate_sql_retries_total",
                                     "Statements run again without the client noticing")),
@@ -22,12 +30,9 @@ StatementStats::StatementStats(runtime::Env& env)
                                     "Queries planned because no cached plan served")) {
   for (uint64_t micros : {100u, 300u, 1'000u, 3'000u, 10'000u, 30'000u, 100'000u, 300'000u,
                           1'000'000u, 3'000'000u, 10'000'000u}) {
-    const std::string bound =
-        micros < 1000 ? fmt::format("{}us", micros) : fmt::format("{}ms", micros / 1000);
-    slower_than_.emplace_back(
-        micros, &env.metrics->counter("quorate_sql_statements_over_" + bound + "_total",
-                                      "Statements that took more than " + bound));
+    buckets_.emplace_back(micros, &latency_counter(env, fmt::format("{:010}", micros)));
   }
+  buckets_.emplace_back(UINT64_MAX, &latency_counter(env, "inf"));
 }
 
 StatementRow& StatementStats::row(const CachedStatement& statement, Oid role, Oid database) {
@@ -52,12 +57,13 @@ StatementRow& StatementStats::row(const CachedStatement& statement, Oid role, Oi
 }
 
 void StatementStats::count(StatementRow* row, const StatementCost& cost) {
-  // Only this reactor writes these two, so they need no atomic addition.
+  // Only this reactor writes these, so they need no atomic addition.
   count_.set(count_.value() + 1);
   micros_.set(micros_.value() + cost.micros);
-  for (const auto& [bound, counter] : slower_than_) {
-    if (cost.micros <= bound) break;
-    counter->add();
+  for (const auto& [bound, counter] : buckets_) {
+    if (cost.micros > bound) continue;
+    counter->set(counter->value() + 1);
+    break;
   }
   if (cost.failed) errors_.add();
   if (cost.retries > 0) retries_.add(cost.retries);

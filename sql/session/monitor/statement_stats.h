@@ -57,8 +57,8 @@ class StatementStats {
   std::vector<Writer> writers_;  // a ring
   uint64_t writers_added_ = 0, evictions_ = 0;
   int64_t reset_at_ = 0;
-  // The histogram counts statements above each bound, so that a fast one touches none.
-  std::vector<std::pair<uint64_t, Counter*>> slower_than_;
+  // The latency histogram, by upper bound.
+  std::vector<std::pair<uint64_t, Counter*>> buckets_;
   Counter &count_, &micros_, &errors_, &retries_, &slow_count_, &planned_;
 };
 
