@@ -151,6 +151,9 @@ def traces():
     same((spans[-1]["parentSpanId"], spans[-1]["status"]), ("00f067aa0ba902b7", {"code": 2}))
     assert {"key": "db.response.status_code", "value": {"stringValue": "22012"}} in spans[-1]["attributes"]
     assert f"trace_id: {6:032x}" in (DIRECTORY / "n1.log").read_text()
+    os.truncate(DIRECTORY / "spans", 64 << 20)
+    a("SELECT 1")
+    same((len(json_lines("spans")), (DIRECTORY / "spans.1").stat().st_size), (1, 64 << 20))
 
 
 def logs():
