@@ -154,12 +154,8 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   // In a failed block nothing is looked up, and nothing may be left of the text before.
   normalized_.clear();
   key_.clear();
-  if (StatementRef monitoring = plan_without_lease(text)) {
-    Invocation r{.statement = monitoring, .sink = sink, .describe = true, .commits = true};
-    co_return co_await run(r);
-  }
   if (block_ != Block::kFailed) {
-    if (node_.demo != nullptr) choose_demo_catalog(text);
+    choose_catalog(text, {});
     CO_RETURN_IF_ERROR(co_await need_catalog());
     StatementRef known = find_simple(text);
     if (known != nullptr && literal_params(text, *known).ok()) {

@@ -11,30 +11,6 @@
 namespace quorate::sql {
 namespace {
 
-constexpr size_t kDemoSelectBytesMax = 1024;
-
-// Whether the text is `SELECT quorate.f(...) [, ...]` of controls alone. It has no other
-// parentheses, comments or statements, so it reads no table.
-bool is_demo_select(std::string_view text) {
-  if (text.size() > kDemoSelectBytesMax || text.find("--") != text.npos) return false;
-  std::string packed;
-  for (const char c : text) {
-    if (c != ' ' && c != '\t' && c != '\n' && c != '\r')
-      packed += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  std::string_view rest = packed;
-  for (std::string_view before = "select"; rest.starts_with(before); before = ",") {
-    rest.remove_prefix(before.size());
-    const size_t open = rest.find('(');
-    if (open == rest.npos || !is_demo_function(rest.substr(0, open))) return false;
-    const size_t close = rest.find_first_of("();/", open + 1);
-    if (close == rest.npos || rest[close] != ')') return false;
-    rest.remove_prefix(close + 1);
-    if (rest.empty() || rest == ";") return true;
-  }
-  return false;
-}
-
 int64_t whole_milliseconds(const Interval& v) {
   const double days = 30.0 * v.months + v.days;
   return std::llround(days * 86'400'000 + static_cast<double>(v.micros) / 1000);
@@ -47,15 +23,6 @@ runtime::Task<void> deliver_demo_answer(runtime::Task<Result<std::string>> comma
 }
 
 }  // namespace
-
-// A node without a quorum has no schema lease, yet must take the statement that heals it. No other
-// statement inherits the catalog that this one gets.
-void SessionImpl::choose_demo_catalog(std::string_view text) {
-  if (catalog_unleased_) drop_catalog();
-  if (catalog_ != nullptr || in_block() || writer_ != nullptr || !is_demo_select(text)) return;
-  catalog_ = node_.catalog.last_known();
-  catalog_unleased_ = true;
-}
 
 Result<Datum> SessionWorld::demo_function(std::string_view name, std::span<const Datum> args) {
   if (node_.demo == nullptr) {

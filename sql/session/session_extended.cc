@@ -106,7 +106,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
   for (Oid t : types) prepared->declared.push_back(Type{t == 0 ? oid::kUnknown : t, -1});
   // Drivers that parse the same text again and again find its plan without parsing.
   if (block_ != Block::kFailed && writer_ == nullptr) {
-    if (node_.demo != nullptr) choose_demo_catalog(text);
+    choose_catalog(text, prepared->declared);
     CO_RETURN_IF_ERROR(co_await need_catalog());
     key_ = cache_prefix();
     key_.push_back('P');

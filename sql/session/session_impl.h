@@ -172,7 +172,6 @@ class SessionImpl final : public Session {
   // --- session_prepare.cc ---
   runtime::Task<Status> need_catalog();
   void drop_catalog();
-  void choose_demo_catalog(std::string_view text);  // before need_catalog(), in a demo
   // A statement's defect, where a fault point wants one (base/defect.h).
   void perhaps_fail_check() const;
   const std::string& cache_prefix();
@@ -299,7 +298,8 @@ class SessionImpl final : public Session {
   void record_statement(const CachedStatement* statement, const Status& outcome);
   void describe_work(SessionRow* row) const;
   // --- monitor/without_lease.cc ---
-  StatementRef plan_without_lease(std::string_view text);
+  // Before need_catalog() for a statement of the client.
+  void choose_catalog(std::string_view text, const std::vector<Type>& params);
 
   // --- consensus/session_tracing.cc ---
   struct Tracing;
@@ -419,7 +419,7 @@ class SessionImpl final : public Session {
   std::vector<Savepoint> savepoints_;
   DeferredChecks deferred_{&node_.memory};
   CatalogPtr catalog_;                     // the version that this transaction's statements use
-  bool catalog_unleased_ = false;          // see choose_demo_catalog()
+  bool catalog_unleased_ = false;          // see choose_catalog()
   Timestamp deadline_ = Timestamp::max();  // of versions used before that
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog
   DdlContext ddl_context_;

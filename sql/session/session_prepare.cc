@@ -357,6 +357,7 @@ Status SessionImpl::literal_params(std::string_view text, const CachedStatement&
 
 // A prepared statement as it stands now: made again when the catalog or settings have changed.
 Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
+  if (catalog_unleased_) drop_catalog();
   if (prepared->current != nullptr && prepared->current->utility != nullptr)
     co_return prepared->current;
   if (block_ == Block::kFailed && !prepared->parsed.is_transaction_control()) {
@@ -364,7 +365,8 @@ Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
         "current transaction is aborted, commands ignored until end of transaction block",
         sqlstate::kInFailedSqlTransaction);
   }
-  if (node_.demo != nullptr) choose_demo_catalog(prepared->text);
+  choose_catalog(prepared->text,
+                 prepared->current != nullptr ? prepared->current->params : prepared->declared);
   CO_RETURN_IF_ERROR(co_await need_catalog());
   bool shareable = writer_ == nullptr && prepared->parsed.is_query() && !prepared->text.empty();
   if (prepared->current != nullptr && writer_ == nullptr && prepared->prefix == cache_prefix() &&

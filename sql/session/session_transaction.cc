@@ -36,6 +36,10 @@ Status no_savepoint(const std::string& name) {
 
 Task<Status> SessionImpl::need_txn() {
   if (txn_ != nullptr) co_return Status();
+  if (catalog_unleased_) {
+    modes_.read_only = true;
+    show_modes();
+  }
   const Settings::Typed& t = settings_.typed();
   txn::TxnOptions options;
   options.isolation = modes_.isolation.value_or(t.default_isolation);

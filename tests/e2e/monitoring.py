@@ -196,12 +196,16 @@ def documented_queries():
 
 def without_quorum():
     first, third = (int(p) for p in sys.argv[4].split(","))
+    connection = driver(1)
     os.kill(third, signal.SIGSTOP)
-    becomes(lambda: b("SELECT count(*) FROM pg_stat_activity"), [["2"]])
+    becomes(lambda: b("SELECT count(*) FROM pg_stat_activity"), [["3"]])
     os.kill(first, signal.SIGKILL)
     # The transaction is read-only once the schema lease has run out.
-    becomes(lambda: b("SELECT count(*), current_setting('transaction_read_only') FROM pg_stat_activity"), [["1", "on"]])
+    becomes(lambda: b("SELECT count(*), current_setting('transaction_read_only') FROM pg_stat_activity"), [["2", "on"]])
     same(b("SELECT count(*) > 0 FROM quorate.statements"), [["t"]])
+    for _ in range(2):
+        same(connection.execute("SELECT count(*) FROM PG_STAT_ACTIVITY WHERE pid > %s", [0], prepare=True).fetchall(),
+             [(2,)])
     becomes(lambda: "ranges have no quorum" in (DIRECTORY / "n2.log").read_text(), True)
 
 

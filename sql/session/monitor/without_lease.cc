@@ -1,5 +1,5 @@
 // A node without a quorum loses its schema lease, just when an operator most wants to see who waits
-// for what. Queries of the monitoring views then run on the last known catalog.
+// for what, and a demo's user wants to heal it. Queries of the monitoring views and a demo's controls then run on the last known catalog.
 #include <algorithm>
 
 #include "sql/session/session_impl.h"
@@ -14,30 +14,37 @@ constexpr std::string_view kMonitoringNames[] = {
     "quorate.events",          "quorate.ranges",       "quorate.locks",        "quorate.raft_log",
     "quorate.range_of"};
 
+constexpr size_t kUnleasedBytesMax = 64 << 10;
+
+bool names_monitoring(std::string_view text, bool demo) {
+  if (text.size() > kUnleasedBytesMax) return false;
+  std::string lower(text);
+  for (char& c : lower)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  const auto named = [&](std::string_view name) { return lower.find(name) != lower.npos; };
+  return (demo && named("quorate.")) || std::ranges::any_of(kMonitoringNames, named);
+}
+
 }  // namespace
 
-// Null where the ordinary way applies. The names only select candidates: what makes this safe is
-// that the plan uses no table and no routine, and that its transaction is read-only.
-StatementRef SessionImpl::plan_without_lease(std::string_view text) {
-  if (block_ != Block::kNone || catalog_ != nullptr || txn_ != nullptr || has_modes())
-    return nullptr;
+// The names only select candidates. What makes this safe is that the plan uses no table and no
+// routine, that its transaction is read-only, and that no other statement inherits its catalog.
+void SessionImpl::choose_catalog(std::string_view text, const std::vector<Type>& params) {
+  if (catalog_unleased_) drop_catalog();
+  if (catalog_ != nullptr || in_block() || writer_ != nullptr || modes_.as_of) return;
   catalog_ = node_.catalog.snapshot();
-  const auto named = [text](std::string_view name) { return text.find(name) != text.npos; };
-  if (catalog_ != nullptr || std::ranges::none_of(kMonitoringNames, named)) return nullptr;
+  if (catalog_ != nullptr || (txn_ != nullptr && !is_read_only()) ||
+      !names_monitoring(text, node_.demo != nullptr))
+    return;
   const Result<std::vector<ParsedStatement>> list = sql::parse(text);
-  if (!list.ok() || list->size() != 1) return nullptr;
+  if (!list.ok() || list->size() != 1) return;
   const ParsedStatement& parsed = list->front();
-  if (!parsed.is_query() || parsed.is_call() || !parsed.as_of().empty()) return nullptr;
+  if (!parsed.is_query() || parsed.is_call() || !parsed.as_of().empty()) return;
   world_.catalog = catalog_ = node_.catalog.last_known();
   std::vector<Oid> tables;
-  const Result<StatementRef> made = make_now(parsed, {}, false, &tables);
-  if (!made.ok() || !tables.empty() || (*made)->plan->calls_routines) {
-    drop_catalog();
-    return nullptr;
-  }
-  modes_.read_only = true;
-  show_modes();
-  return *made;
+  const Result<StatementRef> made = make_now(parsed, params, true, &tables);
+  catalog_unleased_ = made.ok() && tables.empty() && !(*made)->plan->calls_routines;
+  if (!catalog_unleased_) drop_catalog();
 }
 
 }  // namespace quorate::sql
