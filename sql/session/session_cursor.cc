@@ -47,7 +47,7 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
                      "cursor \"" + s->name + "\" already exists");
   }
   Result<StatementRef> made =
-      co_await make_statement(s->body, std::vector<Type>(r.statement->params), true);
+      co_await make_statement(s->body, std::vector<Type>(r.statement->params), false);
   if (!made.ok()) co_return made.status();
   if ((*made)->plan == nullptr || (*made)->plan->command == Command::kInsert ||
       (*made)->plan->command == Command::kUpdate || (*made)->plan->command == Command::kDelete) {

@@ -163,6 +163,18 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
       ASSIGN_OR_RETURN(Statement s, analyze_statement(parsed, none));
       out->utility = std::make_shared<const Statement>(std::move(s));
     }
+    // The query inside decides the number and types of the parameters.
+    if (infer && (out->tag == "EXPLAIN" || out->tag == "DECLARE CURSOR")) {
+      AnalyzeContext outer = analyze_context();
+      ASSIGN_OR_RETURN(const Statement s, analyze_statement(parsed, outer));
+      const auto* explained = std::get_if<ExplainStatement>(&s.body);
+      const ParsedStatement& body =
+          explained != nullptr ? explained->body : std::get<DeclareStatement>(s.body).body;
+      if (body.is_query()) {
+        ASSIGN_OR_RETURN(const StatementRef inner, make_now(body, params, true, used));
+        params = inner->params;
+      }
+    }
     out->params = std::move(params);
     return StatementRef(out);
   }

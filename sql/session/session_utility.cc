@@ -333,7 +333,7 @@ Task<Status> SessionImpl::explain(const ExplainStatement* s, Invocation r) {
   StatementRef target;
   if (s->body.is_query()) {
     Result<StatementRef> made =
-        co_await make_statement(s->body, std::vector<Type>(r.statement->params), true);
+        co_await make_statement(s->body, std::vector<Type>(r.statement->params), false);
     if (!made.ok()) co_return made.status();
     target = *made;
     params.assign(r.params.begin(), r.params.end());

@@ -176,6 +176,18 @@ def histogram():
     same(list(added.values()), sorted(added.values()))
 
 
+def parameters():
+    with driver(0) as connection, connection.transaction():
+        for prefix in (b"EXPLAIN", b"EXPLAIN ANALYZE", b"DECLARE c CURSOR FOR"):
+            query = prefix + b" SELECT id FROM t WHERE id = $1"
+            same(a(f"BEGIN; {query.decode()}"), "42P02")
+            a("ROLLBACK")
+            connection.pgconn.prepare(b"", query)
+            same(connection.pgconn.describe_prepared(b"").param_type(0), 23)
+            same(connection.pgconn.exec_prepared(b"", [b"2"]).error_message, b"")
+        same(connection.execute("FETCH c").fetchall(), [(2,)])
+
+
 def dashboard():
     board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
     served = {name.split("{")[0] for name in metrics()}
@@ -210,5 +222,5 @@ def without_quorum():
 
 
 for test in (statements, secrets, locks, signals, traces, logs, dashboard,
-             histogram, documented_queries, without_quorum):
+             histogram, parameters, documented_queries, without_quorum):
     test()
