@@ -85,13 +85,29 @@ class TokenSkipper {
   bool escapes_ = false;
 };
 
+bool has_more_tokens(std::string_view sql, uint64_t limit) {
+  if (sql.size() <= limit) return false;
+  TokenSkipper tokens(sql);
+  for (uint64_t count = 0; count <= limit; ++count)
+    if (!tokens.next()) return false;
+  return true;
+}
+
 }  // namespace
 
+Status check_length(std::string_view sql, uint64_t sql_memory) {
+  constexpr uint64_t kBytesPerToken = 400, kTokensAlwaysAllowed = 100'000;
+  const uint64_t limit = std::max(sql_memory / kBytesPerToken * 2, kTokensAlwaysAllowed);
+  RETURN_IF_ERROR(check_length(sql));
+  if (!has_more_tokens(sql, limit)) return {};
+  return Status(StatusCode::kResourceExhausted, sqlstate::kOutOfMemory, "out of memory")
+      .with_detail("This node has memory for a query string of " + std::to_string(limit) +
+                   " tokens.")
+      .with_hint("Send several statements, use COPY, or raise --sql-memory.");
+}
+
 Status check_length(std::string_view sql) {
-  if (sql.size() <= kTokensMax) return {};
-  TokenSkipper tokens(sql);
-  for (size_t count = 0; count <= kTokensMax; ++count)
-    if (!tokens.next()) return {};
+  if (!has_more_tokens(sql, kTokensMax)) return {};
   return resource_exhausted("statement is too long")
       .with_detail("A query string can have at most " + std::to_string(kTokensMax) + " tokens.")
       .with_hint("Send several statements, or use COPY.");

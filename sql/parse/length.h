@@ -12,5 +12,7 @@ inline constexpr size_t kTokensMax = 4'000'000;
 
 // 54000 beyond kTokensMax. A word, a quoted text, a comment and any other character count as one.
 Status check_length(std::string_view sql);
+// Also 53200, if its trees would take more than twice the node's SQL memory.
+Status check_length(std::string_view sql, uint64_t sql_memory);
 
 }  // namespace quorate::sql

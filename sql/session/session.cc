@@ -1,6 +1,7 @@
 #include "sql/session/session.h"
 
 #include "runtime/sync.h"
+#include "sql/parse/length.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_running.h"
 #include "values/types/date_time.h"
@@ -165,6 +166,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
     }
   }
   perhaps_fail_check();
+  CO_RETURN_IF_ERROR(check_length(text, node_.memory.bytes()));
   Result<std::vector<ParsedStatement>> list = sql::parse(text);
   if (!list.ok()) co_return list.status();
   if (list->empty()) {

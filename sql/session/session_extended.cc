@@ -1,6 +1,7 @@
 // The extended protocol.
 #include <fmt/format.h>
 
+#include "sql/parse/length.h"
 #include "sql/parse/statement_shape.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
@@ -122,6 +123,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
       co_return Status();
     }
   }
+  CO_RETURN_IF_ERROR(check_length(text, node_.memory.bytes()));
   Result<std::vector<ParsedStatement>> list = sql::parse(text);
   if (!list.ok()) co_return list.status();
   if (list->size() > 1) {

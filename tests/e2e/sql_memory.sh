@@ -44,5 +44,6 @@ for i in $(seq 40); do
 done
 expect "$(sql 1 "$stacked")" $((5000 << 40)) "stacked sub-queries"
 for e in "$between" "$cases"; do expect "$(sql 1 "SELECT $e" | head -1)" "ERROR:  statement too complex" "nested operands"; done
+expect "$(sql 1 "SELECT 1 IN ($(printf '1,%.0s' $(seq 51000))1)" | head -1)" "ERROR:  out of memory" "a long statement"
 expect "$(sql 1 'SELECT 1')" 1 "it lives"
 echo "sql memory: passed"
