@@ -125,7 +125,7 @@ Task<Status> SessionImpl::empty_concurrently(const Ddl* d) {
 Task<Result<uint64_t>> SessionImpl::fill_materialized_view(const ObjectName* name) {
   AnalyzeContext context = analyze_context();
   const TablePtr view = find_table(context, name->schema, name->name);
-  const SessionRoles::Switch as_owner(world_.roles, view->ownership.owner);
+  const SessionRoles::Restriction as_owner(world_.roles, view->ownership.owner);
   const size_t mark = settings_.mark();
   const DeferredChecks::Mark deferred = deferred_.mark();
   CO_ASSIGN_OR_RETURN(const auto insert, refresh_insert(*view, context));

@@ -15,7 +15,7 @@
 //   of one statement: commit_untold_ temporary_use_ described_ utility_columns_ described_formats_
 //     cancel_ query_logged_ notices_ warnings cancel before_lock_wait lock_taken
 //     session_locks_changed awaited_ wanted_ lease_move_ number_wanted_ status_wanted_ slept_
-//     sleeps_seen_ sleep_wanted_ definer_ applying_stored_
+//     sleeps_seen_ sleep_wanted_ definer_ restrictions_ applying_stored_
 //     measured_ waiting seen_activity activity_wanted_
 //   caches and buffers: spare_portal_ prefix_ prefix_fingerprint_ prefix_version_ key_ normalized_
 //     params_ batch_ now_key_ now_scan_ now_rows_ now_values_ types prefix_role_ prefix_statistics_

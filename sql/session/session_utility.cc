@@ -3,6 +3,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/exec/explain.h"
+#include "sql/session/auth/restricted.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
@@ -69,6 +70,7 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   }
   if (!bound.ok()) co_return bound.status();
   Statement body = std::move(*bound);
+  if (world_.roles.restricted()) CO_RETURN_IF_ERROR(check_restricted(body, statement.tag));
   CO_RETURN_IF_ERROR(routines_->check_body(&body, statement.parsed));
   const bool calls = routines_->may_be_called(body);
   Task<Status> work = run_body(&body, r);
@@ -496,7 +498,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     }
   }
   // The functions of an index run as the table's owner, and leave no setting changed.
-  std::optional<SessionRoles::Switch> as_owner;
+  std::optional<SessionRoles::Restriction> as_owner;
   const size_t settings_mark = settings_.mark();
   if (const auto* index = std::get_if<CreateIndex>(d))
     if (const TablePtr t = find_table(analyze_context(), index->table.schema, index->table.name))

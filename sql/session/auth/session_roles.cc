@@ -30,8 +30,8 @@ Status SessionRoles::check_setting(std::string_view setting, const std::string* 
     return denied(fmt::format("permission denied to set parameter \"{}\"", setting));
   }
   if (definer_ != 0)
-    return denied(
-        fmt::format("cannot set parameter \"{}\" within security-definer function", setting));
+    return denied(fmt::format("cannot set parameter \"{}\" within security-{}", setting,
+                              restricted() ? "restricted operation" : "definer function"));
   if (value == nullptr || (of_role && *value == "none")) return {};
   const CatalogPtr catalog = world_.present();
   const RolePtr role = find_role(*catalog, *value);

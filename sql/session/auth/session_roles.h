@@ -40,6 +40,21 @@ class SessionRoles final : public SettingGuard {
     const Oid before_;
   };
 
+  // Runs an owner's functions for another role: a refresh or an index build. They may leave nothing
+  // in the session that its later statements could run, such as a temporary view.
+  class Restriction {
+   public:
+    Restriction(SessionRoles& roles, Oid owner) : roles_(roles), as_owner_(roles, owner) {
+      ++roles.restrictions_;
+    }
+    ~Restriction() { --roles_.restrictions_; }
+
+   private:
+    SessionRoles& roles_;
+    const Switch as_owner_;
+  };
+  bool restricted() const { return restrictions_ > 0; }
+
   Status check_setting(std::string_view name, const std::string* value) override;
   void roles_changed() override;
 
@@ -55,6 +70,7 @@ class SessionRoles final : public SettingGuard {
   Oid login_ = kPostgresRole, session_ = kPostgresRole, outer_ = kPostgresRole, definer_ = 0;
   // What each name meant when it was set.
   std::map<std::string, Named> session_names_, role_names_;
+  int restrictions_ = 0;
   bool applying_stored_ = false;
 };
 

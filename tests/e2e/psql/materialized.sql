@@ -56,3 +56,16 @@ RESET ROLE;
 DROP ROLE refresher;
 DROP FUNCTION twice;
 DROP TABLE sales CASCADE;
+-- The owner's functions leave nothing in the session of whoever refreshes or builds an index.
+\set VERBOSITY terse
+CREATE TEMP TABLE mine (a int);
+CREATE FUNCTION obey() RETURNS int LANGUAGE plpgsql AS $$ BEGIN EXECUTE current_setting('my.command'); RETURN 1; END $$;
+CREATE MATERIALIZED VIEW obeyed AS SELECT obey() WITH NO DATA;
+SELECT format('SET my.command = %L', c), 'REFRESH MATERIALIZED VIEW obeyed' FROM unnest(ARRAY[
+  'SELECT 1', 'RESET ROLE', 'CREATE TEMP VIEW v AS SELECT 1', 'CREATE TEMP TABLE v AS SELECT 1', 'CREATE VIEW v AS TABLE mine',
+  'SET search_path = pg_temp; CREATE TABLE v ()', 'CREATE TEMP SEQUENCE v', 'CREATE DOMAIN pg_temp.v int',
+  'DECLARE c CURSOR WITH HOLD FOR SELECT 1', 'CLOSE ALL', 'LISTEN x', 'DISCARD TEMP', 'DEALLOCATE ALL', 'PREPARE p AS SELECT 1']) c \gexec
+CREATE FUNCTION indexed(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN public.obey(); END $$;
+CREATE TABLE one AS SELECT 1 AS a;
+CREATE INDEX ON one (indexed(a));
+SELECT obey();
