@@ -188,6 +188,15 @@ def parameters():
         same(connection.execute("FETCH c").fetchall(), [(2,)])
 
 
+def conflict_detail():
+    a("GRANT UPDATE ON t TO ann")
+    a("BEGIN; UPDATE t SET v = 1 WHERE id = 3")
+    with driver(1) as connection:
+        error = connection.pgconn.exec_(b"SET LOCAL ROLE ann; SET lock_timeout = 50; UPDATE t SET v = 0").error_message
+    assert b"a row of t" in error and b"ran:" not in error, error
+    a("ROLLBACK")
+
+
 def dashboard():
     board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
     served = {name.split("{")[0] for name in metrics()}
@@ -222,5 +231,5 @@ def without_quorum():
 
 
 for test in (statements, secrets, locks, signals, traces, logs, dashboard,
-             histogram, parameters, documented_queries, without_quorum):
+             histogram, parameters, conflict_detail, documented_queries, without_quorum):
     test()

@@ -96,6 +96,8 @@ runtime::Task<Status> SessionImpl::explain_error(Status error) {
     auto asking = node_.consensus->statements(obstacle.node, obstacle.txn, cancel_.token());
     statements = co_await asking;
   }
+  // The rollback may have undone a SET ROLE.
+  const SessionRoles::Switch as_statement(world_.roles, measured_.key.role);
   const Rights rights = world_.rights();
   const RowNames names(world_.present(), rights, eval_.io);
   std::string detail =
