@@ -504,8 +504,10 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
     if (const TablePtr t = find_table(analyze_context(), index->table.schema, index->table.name))
       as_owner.emplace(world_.roles, t->ownership.owner);
   if (const auto* alter = std::get_if<AlterTable>(d); alter && r.statement->tag == "REINDEX")
-    if (const TablePtr t = find_table(analyze_context(), alter->name.schema, alter->name.name))
+    if (const TablePtr t = find_table(analyze_context(), alter->name.schema, alter->name.name)) {
+      CO_RETURN_IF_ERROR(check_one_index_owner(*catalog_, t));
       as_owner.emplace(world_.roles, t->ownership.owner);
+    }
   if (alone) {
     drop_catalog();
     CO_RETURN_IF_ERROR(world_.locks.begin_commit());

@@ -197,6 +197,12 @@ def conflict_detail():
     a("ROLLBACK")
 
 
+def partition_owner():
+    a("CREATE TABLE p (k int) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p DEFAULT")
+    a("CREATE INDEX ON p1 (k) WHERE k > 0; ALTER TABLE p1 OWNER TO ann")
+    same((a("REINDEX TABLE p"), a("REINDEX TABLE p1")), ("0A000", "REINDEX"))
+
+
 def dashboard():
     board = json.loads((ROOT / "packaging/grafana-dashboard.json").read_text())
     served = {name.split("{")[0] for name in metrics()}
@@ -231,5 +237,5 @@ def without_quorum():
 
 
 for test in (statements, secrets, locks, signals, traces, logs, dashboard,
-             histogram, parameters, conflict_detail, documented_queries, without_quorum):
+             histogram, parameters, conflict_detail, partition_owner, documented_queries, without_quorum):
     test()
