@@ -102,6 +102,11 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   draw_limits(copy.fork("limits"), n);
   Random checkpoint = copy.fork("checkpoint");
   o.lmdb = options.checkpoint.empty() ? checkpoint.below(16) == 0 : options.checkpoint == "lmdb";
+  Random balance = copy.fork("balance");
+  if (balance.chance(0.5)) {
+    n.upkeep.balance_load_least = balance.below(50);
+    n.upkeep.balance_after = ms(500 + balance.below(2'500));
+  }
   Random scrub = copy.fork("scrub");
   n.upkeep.scrub.every = ms(1'000 + scrub.below(9'000));
   n.upkeep.scrub.bytes = size_t{65'536} << scrub.below(5);

@@ -35,7 +35,9 @@ struct NodeInfo {
   uint8_t space = 0;      // of its store's device: storage::Space
   Versions versions;
   bool leaving = false;  // being decommissioned
-  Bytes unknown;         // fields of a later release, passed on as they came
+  // Requests per second under its leases. Older releases do not tell.
+  std::optional<uint64_t> load;
+  Bytes unknown;  // fields of a later release, passed on as they came
 };
 
 // What is kept beside the store. Cluster and node never change once given.

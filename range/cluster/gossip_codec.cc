@@ -39,6 +39,7 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   out.set_oldest_read(node.oldest_read.packed);
   out.set_space(node.space);
   out.set_leaving(node.leaving);
+  if (node.load) out.set_load(*node.load);
   *out.mutable_versions() = to_message(node.versions);
   if (!node.unknown.empty()) *out.mutable_unknown_fields() = node.unknown;
   return out;
@@ -60,6 +61,7 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   out.oldest_read = Timestamp(message.oldest_read());
   out.space = static_cast<uint8_t>(message.space());
   out.leaving = message.leaving();
+  if (message.has_load()) out.load = message.load();
   out.versions = from_message(message.versions());
   out.unknown = message.unknown_fields();
   return out;

@@ -10,7 +10,10 @@ namespace {
 constexpr RangeId kDirectoryRange{1};
 constexpr int kFavouredSteps = 4;  // how long one gateway must lead before the lease follows it
 constexpr auto kLeaseRest = std::chrono::seconds(10);
-constexpr int kPiecesAStep = 20;  // of the records that are collected
+// A gateway this close to attracting a lease counts as dominant, or the two rules would take turns.
+constexpr double kDominanceMargin = 0.05;
+constexpr uint64_t kTargetLagMax = 100;  // committed entries that a new leaseholder may lack
+constexpr int kPiecesAStep = 20;         // of the records that are collected
 
 Timestamp before(Timestamp now, runtime::Duration d) {
   return now.add_micros(-std::chrono::duration_cast<std::chrono::microseconds>(d).count());
@@ -59,6 +62,7 @@ runtime::Task<void> Upkeep::loop() {
       }
       co_await look_after(range);
     }
+    co_await balance_leases();
     co_await retirement_.step();
     co_await scrubber_.step();
     truncate_logs();
@@ -190,6 +194,7 @@ runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
   Replica* replica = led(range);
   RangeState& state = states_[range];
   const RangeLoad load = replica->leaseholder()->take_load();
+  measure(state, load);
   NodeId favourite;
   if (load.requests >= options_.lease_requests_least) {
     for (const auto& [node, requests] : load.by_gateway) {
@@ -221,6 +226,81 @@ runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
     co_return co_await replica->transfer_lease(favourite);
   }
   co_return Status();
+}
+
+void Upkeep::measure(RangeState& state, const RangeLoad& load) {
+  const runtime::Instant now = env_.executor->now();
+  const runtime::Duration elapsed = state.measured ? now - *state.measured : options_.step;
+  state.rates.add(load.by_gateway, std::chrono::duration<double>(elapsed).count());
+  if (!state.measured || state.rates.top_share() >= options_.lease_majority - kDominanceMargin)
+    state.movable_from = now + options_.balance_after;
+  state.measured = now;
+}
+
+bool Upkeep::takes_leases(NodeId node) const {
+  const NodeInfo* info = cluster_.find(node);
+  return node != cluster_.self() && info != nullptr && info->load && !info->draining &&
+         !info->leaving && cluster_.alive(node) && cluster_.reachable(node) &&
+         space_at(cluster_, node) == storage::Space::kPlenty;
+}
+
+std::vector<NodeId> Upkeep::lease_targets(const Replica& replica) const {
+  const raft::Raft& core = replica.group().core();
+  std::vector<NodeId> targets;
+  for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
+    if (r.role != ReplicaRole::kVoter) return {};  // its replicas are changing
+    const auto progress = core.progress().find(r.replica);
+    if (takes_leases(r.node) && progress != core.progress().end() &&
+        progress->second.match.value + kTargetLagMax >= core.log().committed().value)
+      targets.push_back(r.node);
+  }
+  return targets;
+}
+
+// Also publishes this node's load.
+std::vector<LeaseMove> Upkeep::plan_balance() {
+  const runtime::Instant now = env_.executor->now();
+  std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
+  double own = 0;
+  std::vector<MovableLease> leases;
+  for (const auto& [range, state] : states_) {
+    const double load = state.rates.total();
+    own += load;
+    if (load > 0 && now >= state.movable_from)
+      leases.push_back({range, load, lease_targets(*led(range))});
+  }
+  cluster_.mutable_self().load = static_cast<uint64_t>(own);
+  std::map<NodeId, double> others;
+  for (const auto& [id, node] : cluster_.nodes()) {
+    if (takes_leases(id)) others[id] = static_cast<double>(*node.load);
+  }
+  return plan_lease_moves(own, std::move(others), std::move(leases),
+                          static_cast<double>(options_.balance_load_least));
+}
+
+// The wait begins again after each round of moves, so the next one sees their effect.
+runtime::Task<void> Upkeep::balance_leases() {
+  const std::vector<LeaseMove> moves = plan_balance();
+  if (moves.empty()) {
+    unbalanced_since_.reset();
+    co_return;
+  }
+  const runtime::Instant now = env_.executor->now();
+  if (!unbalanced_since_) unbalanced_since_ = now;
+  if (now - *unbalanced_since_ < options_.balance_after) co_return;
+  unbalanced_since_.reset();
+  for (const LeaseMove& move : moves) {
+    Replica* replica = led(move.range);
+    if (replica == nullptr || !takes_leases(move.to)) continue;
+    MARK("range: a lease moves to a node with less load");
+    env_.log.info("r{}: transferring the lease to n{}, which has less load", move.range.value,
+                  move.to.value);
+    const Status moved = co_await replica->transfer_lease(move.to);
+    if (!moved.ok()) {
+      env_.log.info("r{}: upkeep: {}", move.range.value, moved.to_string());
+      co_return;
+    }
+  }
 }
 
 // What the checkpoint holds need not stay in the log, but for followers that are not far behind.

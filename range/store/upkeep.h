@@ -1,10 +1,11 @@
 // What each store does in the background for the ranges whose lease it holds: publishes their
 // descriptors in the directory, brings them onto enough nodes, splits large ones, hands leases to
-// where the traffic comes from, collects old versions and records, and lets the log go. One step at
+// where the traffic comes from or to idler nodes, collects old versions and records, and lets the log go. One step at
 // a time, so that its cost is bounded; each decision is a log line with its reason.
 #pragma once
 
 #include "range/range_router.h"
+#include "range/store/lease_balance.h"
 #include "range/store/replicator.h"
 #include "range/store/retirement.h"
 #include "range/store/scrubber.h"
@@ -28,6 +29,9 @@ class Upkeep {
     double lease_majority =
         0.6;  // a gateway must send this share of a range's requests to attract its lease
     uint64_t lease_requests_least = 200;  // in a step, below which nothing is inferred
+    uint64_t balance_load_least = 2000;  // requests per second, below which a node keeps its leases
+    // How long an imbalance must last, and a lease be here without a dominant gateway before that.
+    runtime::Duration balance_after = std::chrono::seconds(10);
     Scrubber::Options scrub;
   };
 
@@ -44,6 +48,9 @@ class Upkeep {
     runtime::Instant lease_moved;
     NodeId favourite;
     int favoured = 0;
+    RequestRates rates;
+    std::optional<runtime::Instant> measured;
+    runtime::Instant movable_from = runtime::Instant::never();  // for balance
   };
   runtime::Task<void> loop();
   runtime::Task<void> look_after(RangeId range);
@@ -54,6 +61,11 @@ class Upkeep {
   runtime::Task<Status> collect(RangeId range);
   Timestamp history_threshold() const;
   runtime::Task<Status> follow_traffic(RangeId range);
+  void measure(RangeState& state, const RangeLoad& load);
+  bool takes_leases(NodeId node) const;
+  std::vector<NodeId> lease_targets(const Replica& replica) const;
+  std::vector<LeaseMove> plan_balance();
+  runtime::Task<void> balance_leases();
   void truncate_logs();
   BatchRequest request_to(const RangeDescriptor& descriptor, Request request);
   Replica* led(RangeId range);
@@ -68,6 +80,7 @@ class Upkeep {
   Replicator replicator_;
   Scrubber scrubber_;
   std::map<RangeId, RangeState> states_;
+  std::optional<runtime::Instant> unbalanced_since_;
   runtime::TaskScope scope_;
 };
 
