@@ -7,6 +7,7 @@
 #include "range/eval/evaluation.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
+#include "range/shared_proposals.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
 #include "runtime/store_lock.h"
@@ -112,7 +113,7 @@ class LeaseholderImpl final : public Leaseholder {
   struct Resolution {
     explicit Resolution(runtime::Executor& executor) : waiters(executor) {}
     Bytes anchor;
-    std::set<Bytes> keys;
+    std::set<Bytes> keys;      // met, and not resolved since
     bool left_behind = false;  // its record is here, and nobody else may come to finish it
     bool waits = true;         // until it has ended
     runtime::WaitList waiters;
@@ -148,10 +149,10 @@ class LeaseholderImpl final : public Leaseholder {
   Task<void> resolve(TxnId txn);
   Task<bool> resolve_runs(TxnId txn, TxnStatus status, Timestamp commit_ts, CancelToken token);
   Task<bool> resolve_once(TxnId txn, Bytes anchor, CancelToken token);
+  bool resolved_meanwhile(const TxnId& txn);
   void end_resolution(const TxnId& txn, bool resolved);
 
   void count_request(NodeId gateway);
-  void count_rows(const ServedBatch& batch);
 
   ReplicaContext& context_;
   ConflictResolver& resolver_;
@@ -159,6 +160,7 @@ class LeaseholderImpl final : public Leaseholder {
   runtime::Executor& executor_;
   Latches latches_;
   RangeState state_;
+  SharedProposals shared_{context_};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
   // Among session reactors: guards the lease's bookkeeping, load_, state_.reads and state_.locks.
@@ -237,7 +239,6 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     batch.out.responses.clear();
   }
   if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
-  count_rows(batch);
   batch.trace.served();
   if (!batch.eval.conflict.empty()) report_conflict(batch.request, batch.eval, batch.out);
   batch.out.now = context_.clock().peek();
@@ -482,7 +483,12 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   batch.guard.keep_if_dropped();
   batch.out.proposals = 1;
   batch.trace.proposes(command);
-  Status applied = co_await context_.propose(std::move(command));
+  Status applied;
+  if (may_share_proposal(batch.request)) {
+    applied = co_await shared_.propose(std::move(command));
+  } else {
+    applied = co_await context_.propose(std::move(command));
+  }
   if (applied.ok()) {
     take_effect(batch);
     co_return;
@@ -524,14 +530,11 @@ void LeaseholderImpl::take_effect(ServedBatch& batch) {
   }
   take_runs_effect(batch);
   for (const auto& [id, key] : effects.resolved) state_.locks.release(key, id);
-  if (!effects.resolved.empty()) {
-    TxnId last;
-    for (const auto& [id, key] : effects.resolved) {
-      if (id == last) continue;
-      last = id;
-      auto it = resolutions_.find(id);
-      if (it != resolutions_.end()) it->second->waiters.wake_all();
-    }
+  for (const auto& [id, key] : effects.resolved) {
+    auto it = resolutions_.find(id);
+    if (it == resolutions_.end()) continue;
+    it->second->keys.erase(key);
+    it->second->waiters.wake_all();
   }
 }
 
@@ -627,6 +630,7 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
 
 void LeaseholderImpl::close(NodeId successor_hint) {
   closed_ = true;
+  shared_.close();
   successor_ = successor_hint;
   latches_.close(unavailable("lease was lost"));
   state_.locks.wake_all();
@@ -665,9 +669,18 @@ Task<void> LeaseholderImpl::resolve(TxnId txn) {
   end_resolution(txn, resolved);
 }
 
+// Usually by its coordinator. Resolving again would latch rows that the next writer is using.
+bool LeaseholderImpl::resolved_meanwhile(const TxnId& txn) {
+  const Resolution& resolution = *resolutions_.find(txn)->second;
+  return resolution.keys.empty() && !resolution.left_behind &&
+         state_.runs.of(txn, KeySpan::all()).empty();
+}
+
 Task<bool> LeaseholderImpl::resolve_once(TxnId txn, Bytes anchor, CancelToken token) {
+  if (resolved_meanwhile(txn)) co_return true;
   const bool waits = resolutions_.find(txn)->second->waits;
   Result<TxnRecord> record = co_await resolver_.outcome(txn, anchor, waits, token);
+  if (resolved_meanwhile(txn)) co_return true;
   if (!record.ok() && !waits) co_return false;
   if (planted_.intents_stay) co_return false;
   if (!record.ok()) {
@@ -827,17 +840,6 @@ void LeaseholderImpl::count_request(NodeId gateway) {
                              [](const auto& entry, NodeId node) { return entry.first < node; });
   if (it == gateways.end() || it->first != gateway) it = gateways.insert(it, {gateway, 0});
   ++it->second;
-}
-
-void LeaseholderImpl::count_rows(const ServedBatch& batch) {
-  if (batch.out.outcome != Outcome::kOk) return;
-  for (const Response& r : batch.out.responses) {
-    if (auto* get = std::get_if<GetResponse>(&r)) load_.rows_read += get->rows.size();
-    if (auto* scan = std::get_if<ScanResponse>(&r)) load_.rows_read += scan->rows.size();
-  }
-  for (const Request& r : batch.request.requests) {
-    if (auto* commit = std::get_if<CommitRequest>(&r)) load_.rows_written += commit->writes.size();
-  }
 }
 
 }  // namespace

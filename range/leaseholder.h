@@ -21,7 +21,7 @@
 namespace quorate::range {
 
 struct RangeLoad {
-  uint64_t requests = 0, rows_read = 0, rows_written = 0;
+  uint64_t requests = 0;
   std::vector<std::pair<NodeId, uint64_t>> by_gateway;  // sorted by node
 };
 

@@ -48,7 +48,8 @@ void ResolveQueue::forget(Target target, ResolveRequest request) {
 
 void ResolveQueue::start(RangeId range, Lane& lane) {
   if (std::exchange(lane.running, true)) return;
-  background_.spawn_now(run(range));
+  // Not at once: the other commits of the same log sync arrive in this turn of the executor.
+  background_.spawn(run(range));
 }
 
 Task<void> ResolveQueue::flush_later(RangeId range) {

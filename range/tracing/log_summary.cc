@@ -47,6 +47,7 @@ class EntryReader {
   EntrySummary read(const LogEntry& entry, Timestamp gc_threshold) {
     gc_threshold_ = gc_threshold;
     out_ = EntrySummary();
+    shared_ = false;
     out_.term = entry.term;
     out_.index = entry.index;
     out_.bytes = entry.payload->size();
@@ -72,6 +73,12 @@ class EntryReader {
   void name(std::string kind, std::string note = {}) {
     out_.kind = std::move(kind);
     out_.note = std::move(note);
+  }
+
+  // An entry that several transactions share names none.
+  void belongs_to(const TxnId& txn) {
+    shared_ = shared_ || (out_.txn && out_.txn != txn);
+    out_.txn = shared_ ? TxnId() : txn;
   }
 
   void read_command(const Command& command) {
@@ -106,8 +113,7 @@ class EntryReader {
         read_intent(r.key, r.value);
       } else if (r.keyspace == Keyspace::kIntent) {
         resolves = true;
-        if (const auto by = staged_by_.extract(Bytes(r.key)); by && !out_.txn)
-          out_.txn = by.mapped();
+        if (const auto by = staged_by_.extract(Bytes(r.key)); by) belongs_to(by.mapped());
       } else if (r.keyspace == Keyspace::kTxnRecord && r.op == Operation::kPut) {
         record = read_record(r.key, r.value);
       }
@@ -116,14 +122,17 @@ class EntryReader {
     if (stages) return name("stage");
     if (resolves) return name("resolve", versions ? "" : "staged writes or locks are removed");
     if (versions) return name("commit");
+    if (shared_) return name("record", "records of several transactions change");
     if (!record.empty()) return name("record", fmt::format("the transaction is {}", record));
     name("other", "internal records change");
   }
 
   std::string_view read_record(BytesView key, BytesView value) {
     Bytes anchor;
+    TxnId txn;
     const Result<TxnRecord> record = parse_record(value);
-    if (!record.ok() || !parse_txn_record_key(key, anchor, out_.txn)) return {};
+    if (!record.ok() || !parse_txn_record_key(key, anchor, txn)) return {};
+    belongs_to(txn);
     if (record->status == TxnStatus::kCommitted)
       return record->keys.empty() ? "committed and cleaned up" : "committed";
     return record->status == TxnStatus::kAborted ? "aborted" : "in progress";
@@ -140,7 +149,8 @@ class EntryReader {
     const Result<Intent> intent = parse_intent(value);
     if (!intent.ok()) return;
     if (staged_by_.size() >= kRowsRememberedMax) staged_by_.clear();
-    staged_by_[Bytes(key)] = out_.txn = intent->txn;
+    staged_by_[Bytes(key)] = intent->txn;
+    belongs_to(intent->txn);
     const RowChangeKind kind = intent->deleted ? RowChangeKind::kDelete : RowChangeKind::kUpsert;
     add_change(intent->lock_only ? RowChangeKind::kLock : kind, key, intent->value, intent->ts);
   }
@@ -173,6 +183,7 @@ class EntryReader {
   storage::Engine& engine_;
   Timestamp gc_threshold_;
   EntrySummary out_;
+  bool shared_ = false;
   std::map<Bytes, std::optional<Bytes>, std::less<>> rows_;
   std::map<Bytes, TxnId> staged_by_;
 };
