@@ -183,9 +183,13 @@ Task<void> SqlSkew::book(SqlClient* client, Random* random) {
 // The doctors in two parts, one of which may be empty; who is on call by the index; the bookings.
 std::vector<std::string> SqlSkew::questions(uint64_t first_wards) const {
   const std::string doctors = "SELECT ward, id, on_call, version FROM doctors WHERE ward ";
+  // Updates sign doctors off, so those are the GIN entries that an update can miss.
+  const std::string on_call =
+      uses_gin() ? "EXCEPT SELECT ward, id FROM doctors WHERE " + indexed("on_call", 0)
+                 : "WHERE on_call = 1";
   return {doctors + fmt::format("< {} ORDER BY ward, id", first_wards),
           doctors + fmt::format(">= {} ORDER BY ward, id", first_wards),
-          "SELECT ward, id FROM doctors WHERE " + indexed("on_call", 1) + " ORDER BY ward, id",
+          "SELECT ward, id FROM doctors " + on_call + " ORDER BY ward, id",
           "SELECT room, first, last, n FROM bookings"};
 }
 
