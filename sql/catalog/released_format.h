@@ -13,7 +13,7 @@ inline constexpr uint8_t kReleasedFormat = std::is_same_v<D, TableDescriptor> ? 
 bool has_later_formats(const CatalogSnapshot& catalog);
 
 Status needs_full_catalog(std::string_view name);
-// Fails for a type or function that release 0.1 lacks, unless the table had it `before`.
+// Fails for a type that release 0.1 lacks, unless the table had it `before`.
 Status check_released_features(const TableDescriptor& table, const TableDescriptor* before);
 
 // Gives `d` the format of release 0.1, or fails if that would lose anything.

@@ -101,4 +101,7 @@ Status mark_garbage(CatalogWriter& w, TableId storage);
 // Tables that a statement changes and that others may be using.
 std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
 
+// Checks the tables that `w` has changed (released_expressions.cc).
+Status check_released_expressions(CatalogWriter& w, const DdlContext& c);
+
 }  // namespace quorate::sql

@@ -18,8 +18,6 @@ namespace quorate::sql {
 using runtime::Task;
 
 static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
-// Checks the tables that `w` has changed (released_expressions.cc).
-Status check_released_expressions(CatalogWriter& w, const DdlContext& c);
 
 namespace {
 
