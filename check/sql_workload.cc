@@ -46,6 +46,10 @@ std::string tell(const Result<SqlAnswer>& answer) {
   }
   return out;
 }
+bool needs_upgrade(const Status& failure) {
+  return failure.message().find("needs cluster version") != std::string::npos;
+}
+
 }  // namespace
 
 int64_t sql_int(const std::optional<std::string>& value) {
@@ -97,6 +101,7 @@ Task<Result<SqlAnswer>> SqlWorkload::insist(SqlClient* client, std::string text)
       Result<SqlAnswer> answer = co_await client->query(text, kQueryPatience);
       if (answer.ok()) co_return std::move(answer);
       failure = answer.status();
+      if (needs_upgrade(failure)) co_return failure;
       if (perhaps_done && is_duplicate(failure.sqlstate())) co_return SqlAnswer();
       if (!client->connected() || failure.code() == StatusCode::kAmbiguous) perhaps_done = true;
       const bool refused = failure.code() == StatusCode::kInvalidArgument;
@@ -126,6 +131,14 @@ Task<Status> SqlWorkload::setup() {
   for (const std::string& statement : statements) {
     Result<SqlAnswer> done = co_await insist(&client, statement);
     if (!done.ok()) co_return done.status().with_context(statement);
+  }
+  const std::vector<std::string> optional = routines();
+  for (const std::string& statement : optional) {
+    Result<SqlAnswer> done = co_await insist(&client, statement);
+    has_routines_ = done.ok();
+    if (done.ok()) continue;
+    if (needs_upgrade(done.status())) break;
+    co_return done.status().with_context(statement);
   }
   began_ = env().executor->now();
   if (plain_) co_return Status();

@@ -24,6 +24,28 @@ std::vector<std::string> SqlBank::tables() const {
                       accounts_ - 1)};
 }
 
+// pay() first orders more than the bank holds. The trigger has credited that amount when the CHECK
+// refuses the debit, so the total is wrong unless the exception handler undoes the credit.
+std::vector<std::string> SqlBank::routines() const {
+  return {R"(CREATE OR REPLACE FUNCTION book() RETURNS trigger LANGUAGE plpgsql AS $$
+             BEGIN
+               UPDATE accounts SET balance = balance + NEW.amount WHERE id = NEW.dst;
+               UPDATE accounts SET balance = balance - NEW.amount WHERE id = NEW.src;
+               INSERT INTO receipts VALUES (NEW.n, NEW.src, NEW.dst, NEW.amount);
+               RETURN NEW;
+             END $$)",
+          "CREATE OR REPLACE VIEW payments AS SELECT * FROM receipts",
+          "CREATE OR REPLACE TRIGGER book INSTEAD OF INSERT ON payments FOR EACH ROW EXECUTE "
+          "FUNCTION book()",
+          R"(CREATE OR REPLACE FUNCTION pay(n int, src int, dst int, amount int) RETURNS void
+             LANGUAGE plpgsql AS $$
+             BEGIN
+               INSERT INTO payments VALUES (n, src, dst, 1000000);
+             EXCEPTION WHEN check_violation THEN
+               INSERT INTO payments VALUES (n, src, dst, amount);
+             END $$)"};
+}
+
 std::vector<std::string> SqlBank::splits() const {
   if (!split_) return {};
   return {fmt::format("ALTER TABLE accounts SPLIT AT VALUES ({})", accounts_ / 2),
@@ -32,8 +54,8 @@ std::vector<std::string> SqlBank::splits() const {
 
 class SqlBank::TransferScript : public SqlWorkload::Script {
  public:
-  TransferScript(Transfer t, uint64_t number, bool lock, bool at_once)
-      : t_(t), number_(number), lock_(lock), at_once_(at_once) {}
+  TransferScript(Transfer t, uint64_t number, bool lock, bool at_once, bool by_routine)
+      : t_(t), number_(number), lock_(lock), at_once_(at_once), by_routine_(by_routine) {}
   void begin() override { step_ = 0; }
   std::string next(const SqlAnswer& answer) override {
     switch (step_++) {
@@ -44,6 +66,10 @@ class SqlBank::TransferScript : public SqlWorkload::Script {
         if (answer.rows.size() != 1 || sql_int(answer.rows[0][0]) < t_.amount) {
           give_up = true;
           return {};
+        }
+        if (by_routine_) {
+          step_ += 2;
+          return fmt::format("SELECT pay({}, {}, {}, {})", number_, t_.from, t_.to, t_.amount);
         }
         if (at_once_) {
           ++step_;
@@ -68,7 +94,7 @@ class SqlBank::TransferScript : public SqlWorkload::Script {
  private:
   const Transfer t_;
   const uint64_t number_;
-  const bool lock_, at_once_;
+  const bool lock_, at_once_, by_routine_;
   int step_ = 0;
 };
 
@@ -108,7 +134,7 @@ Task<void> SqlBank::transfer(SqlClient* client, Random* random) {
   transfers_.push_back(t);
   const bool lock = random->chance(lock_chance_);
   const bool at_once = random->chance(0.3);
-  TransferScript script(t, number, lock, at_once);
+  TransferScript script(t, number, lock, at_once, has_routines() && number % 4 == 3);
   std::string begin = "BEGIN";
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (done.ok())

@@ -197,7 +197,8 @@ Status SessionImpl::RoutineHost::subtransaction(const std::function<Status()>& w
   if (!done.ok() && routine::can_be_caught(done)) {
     s_.eval_.journal.suspended = nullptr;
     s_.world_.settled();
-    Status undone = savepoint(kRollbackTo);
+    Status undone =
+        s_.node_.client.planted.handler_keeps_writes ? Status() : savepoint(kRollbackTo);
     if (undone.ok()) undone = Fiber::wait(s_.need_catalog());
     if (!undone.ok()) return aborted(undone.message(), undone.sqlstate());
   }
