@@ -604,8 +604,12 @@ Result<std::unique_ptr<Query>> Analyzer::copy_target(const PgQuery__RangeVar& na
   auto q = std::make_unique<Query>();
   q->command = from ? Command::kInsert : Command::kSelect;
   ScopeGuard scope(*this, q.get());
-  if (TablePtr t = find_table(context_, name.schemaname, name.relname);
-      t && t->view && !has_instead_trigger(*t, q->command))
+  const TablePtr t = find_table(context_, name.schemaname, name.relname);
+  if (t && t->materialized)
+    return fail(sqlstate::kWrongObjectType, std::string("cannot copy ") + (from ? "to" : "from") +
+                                                " materialized view \"" + t->name + "\"")
+        .with_hint(from ? "" : "Try the COPY (SELECT ...) TO variant.");
+  if (t && t->view && !has_instead_trigger(*t, q->command))
     return fail(sqlstate::kWrongObjectType,
                 std::string("cannot copy ") + (from ? "to" : "from") + " view \"" + t->name + "\"")
         .with_hint(from ? "To enable copying to a view, provide an INSTEAD OF INSERT trigger."

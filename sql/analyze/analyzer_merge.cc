@@ -78,10 +78,11 @@ Result<std::unique_ptr<Query>> Analyzer::merge(const PgQuery__MergeStmt& s) {
   q->command = Command::kMerge;
   ScopeGuard scope(*this, q.get());
   RETURN_IF_ERROR(with_clause(s.with_clause));
-  if (TablePtr t = find_table(context_, s.relation->schemaname, s.relation->relname); t && t->view)
+  if (TablePtr t = find_table(context_, s.relation->schemaname, s.relation->relname);
+      t && t->query())
     return fail(sqlstate::kFeatureNotSupported,
                 "cannot execute MERGE on relation \"" + t->name + "\"")
-        .with_detail("This operation is not supported for views.");
+        .with_detail(std::string("This operation is not supported for ") + t->noun() + "s.");
   RETURN_IF_ERROR(open_target(*s.relation, false));
   RETURN_IF_ERROR(from_clause(&s.source_relation, 1));
   if (scope->items.back().name == scope->items[0].name)

@@ -28,6 +28,12 @@ bool casts_in_place(const Query& q, uint32_t target) {
   return !q.distinct && !used_by_order(q, target);
 }
 
+Status check_not_materialized(const Relation& r) {
+  if (!r.table || !r.table->materialized) return {};
+  return invalid_argument("cannot lock rows in materialized view \"" + r.table->name + "\"",
+                          sqlstate::kWrongObjectType);
+}
+
 // `whole`: its sub-queries in FROM are locked too.
 Status check_lockable(const Query& q, const std::string& clause, bool whole) {
   const char* clash = q.left                                 ? "UNION/INTERSECT/EXCEPT"
@@ -41,9 +47,12 @@ Status check_lockable(const Query& q, const std::string& clause, bool whole) {
   if (clash != nullptr)
     return invalid_argument(clause + " is not allowed with " + clash,
                             sqlstate::kFeatureNotSupported);
-  for (const Relation& r : q.relations)
-    if (whole && r.kind == Relation::Kind::kSubquery)
+  if (!whole) return {};
+  for (const Relation& r : q.relations) {
+    RETURN_IF_ERROR(check_not_materialized(r));
+    if (r.kind == Relation::Kind::kSubquery)
       RETURN_IF_ERROR(check_lockable(*r.subquery, clause, true));
+  }
   return {};
 }
 
@@ -221,6 +230,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
     for (uint32_t r : lock.relations)
       if (const auto& inner = q.relations[r].subquery)
         RETURN_IF_ERROR(check_lockable(*inner, name, true));
+    for (uint32_t r : lock.relations) RETURN_IF_ERROR(check_not_materialized(q.relations[r]));
     for (uint32_t r : lock.relations) access.need_lock(q.relations[r]);
     q.locks.push_back(std::move(lock));
   }

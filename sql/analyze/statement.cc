@@ -5,10 +5,12 @@ extern "C" {
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
 #include "values/types/interval.h"
 
@@ -290,20 +292,49 @@ Result<StatementBody> vacuum(Analyzer& a, const PgQuery__VacuumStmt& s) {
   return StatementBody(std::move(out));
 }
 
+// A lock reaches the tables of a view, with the rights of its owner, and the partitions of a table.
+Status add_locked_tables(const AnalyzeContext& context, const TablePtr& named, bool only,
+                         LockTableStatement* out) {
+  constexpr int kAccessShare = 1, kRowExclusive = 3;
+  const uint32_t changes = privilege::kUpdate | privilege::kDelete | privilege::kTruncate;
+  const uint32_t needed = out->mode == kAccessShare    ? privilege::kSelect
+                          : out->mode == kRowExclusive ? changes | privilege::kInsert
+                                                       : changes;
+  RETURN_IF_ERROR(require_privilege(context, named->oid, needed));
+  const CatalogSnapshot& catalog = *context.catalog;
+  std::set<Oid> seen;
+  const auto add = [&](const TablePtr& t) {
+    if (seen.insert(t->oid).second) out->tables.push_back(t);
+  };
+  add(named);
+  if (only && !named->view) return {};
+  for (size_t i = out->tables.size() - 1; i < out->tables.size(); ++i) {
+    const TablePtr t = out->tables[i];
+    for (Oid partition : t->partitions) add(catalog.table(partition));
+    if (!t->view) continue;
+    const Rights rights(catalog, context.database,
+                        t->view->security_invoker ? context.role : t->ownership.owner);
+    for (const auto& [location, source] : t->view->sources) {
+      const TablePtr read = catalog.table(source.oid);
+      if (!read || read->materialized) continue;
+      RETURN_IF_ERROR(rights.require(catalog, read->oid, needed));
+      add(read);
+    }
+  }
+  return {};
+}
+
 Result<StatementBody> lock_table(Analyzer& a, const PgQuery__LockStmt& s) {
   LockTableStatement out;
   out.mode = s.mode;
   out.nowait = s.nowait != 0;
   for (size_t i = 0; i < s.n_relations; ++i) {
-    ASSIGN_OR_RETURN(TablePtr t, a.table_of(*s.relations[i]->range_var));
-    if (t->view) return unimplemented("LOCK TABLE of a view");
-    constexpr int kAccessShare = 1, kRowExclusive = 3;
-    const uint32_t changes = privilege::kUpdate | privilege::kDelete | privilege::kTruncate;
-    RETURN_IF_ERROR(require_privilege(a.context(), t->oid,
-                                      s.mode == kAccessShare    ? privilege::kSelect
-                                      : s.mode == kRowExclusive ? changes | privilege::kInsert
-                                                                : changes));
-    out.tables.push_back(std::move(t));
+    const PgQuery__RangeVar& name = *s.relations[i]->range_var;
+    ASSIGN_OR_RETURN(const TablePtr t, a.table_of(name));
+    if (t->materialized)
+      return a.fail(sqlstate::kWrongObjectType, "cannot lock relation \"" + t->name + "\"")
+          .with_detail("This operation is not supported for materialized views.");
+    RETURN_IF_ERROR(add_locked_tables(a.context(), t, !name.inh, &out));
   }
   return StatementBody(std::move(out));
 }
