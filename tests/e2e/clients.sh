@@ -81,7 +81,7 @@ for client; do
     [[ ,$over_tls, != *,$client,* ]] ||
       export PGSSLMODE=verify-full PGSSLROOTCERT=$certs/ca.crt NODE_EXTRA_CA_CERTS=$certs/ca.crt
     run "$client"
-  ) >"$cluster_dir/$client.got" || failed=1
+  ) >"$cluster_dir/$client.got" || { echo "$client: exit status $?"; failed=1; }
   compare "clients/$client"
 done
 [ $failed = 0 ] || exit 1

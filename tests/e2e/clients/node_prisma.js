@@ -28,4 +28,5 @@ model Book {
   const pulled = await prisma.pull();
   console.log(pulled.schema.files[0].content, pulled.warnings);
   console.log(JSON.stringify(await prisma.push('')));
+  process.stdout.write('', () => process.exit()); // the engine never releases its connection
 })();
