@@ -17,7 +17,9 @@ void ReaderLock::lock() {
     spin_pause();
   writer_.store(true);
   for (Stripe& stripe : stripes_) {
-    for (int n = 0; const uint32_t readers = stripe.readers.load(); ++n) {
+    for (int n = 0;; ++n) {
+      const uint32_t readers = stripe.readers.load();
+      if (readers == 0) break;
       if (n < kWaitPauses)
         spin_pause();
       else
