@@ -49,6 +49,16 @@ void Nemesis::crash_others(size_t wiped) {
   }
 }
 
+static bool has_quorum_without(const range::RangeDescriptor& descriptor, NodeId lost) {
+  size_t voters = 0, staying = 0;
+  for (const range::ReplicaDescriptor& r : descriptor.replicas) {
+    if (r.role == range::ReplicaRole::kLearner) continue;
+    ++voters;
+    if (r.node != lost) ++staying;
+  }
+  return staying * 2 > voters;
+}
+
 // All replicas of all ranges but those of `lost`, which runs on host `victim` if at all, are there
 // and have applied whatever is known to be committed.
 bool Nemesis::can_spare(size_t victim, NodeId lost) {
@@ -71,6 +81,7 @@ bool Nemesis::can_spare(size_t victim, NodeId lost) {
     }
   }
   for (const auto& [id, seen] : ranges) {
+    if (!has_quorum_without(seen.descriptor, lost)) return false;
     for (const range::ReplicaDescriptor& r : seen.descriptor.replicas) {
       if (r.node == lost) continue;
       const range::Replica* replica = nullptr;
@@ -94,6 +105,7 @@ bool Nemesis::can_lose(size_t victim, RangeId changing) {
     if (node == nullptr) return false;
     for (const auto& [id, replica] : node->store().replicas()) {
       if (!replica->started()) return false;
+      if (!has_quorum_without(replica->descriptor(), cluster_.node(victim)->id())) return false;
       if (id == changing) continue;
       if (replica->conf().joint()) return false;
       for (const range::ReplicaDescriptor& r : replica->descriptor().replicas) {

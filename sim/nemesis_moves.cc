@@ -271,7 +271,12 @@ Task<void> Nemesis::run_move(Nemesis* nemesis, size_t host, Bytes at, std::vecto
     change.steps.push_back({raft::ConfChangeOp::kAddVoter, r->replica, r->store});
   }
   std::vector<NodeId> left;
-  for (size_t n = 0; n < after.replicas.size() && after.replicas.size() > wanted;) {
+  // A learner that an earlier move left behind takes no voter's place.
+  const auto voters = [&after] {
+    return std::ranges::count(after.replicas, range::ReplicaRole::kVoter,
+                              &range::ReplicaDescriptor::role);
+  };
+  for (size_t n = 0; n < after.replicas.size() && std::cmp_greater(voters(), wanted);) {
     const range::ReplicaDescriptor r = after.replicas[n];
     if (r.replica == replica->id() || std::find(to.begin(), to.end(), r.node) != to.end()) {
       ++n;
