@@ -30,6 +30,10 @@ std::string sampled_error(BytesView fields) {
 }  // namespace
 
 void TransactionSample::add(Step step) {
+  // A syntax error quotes a token, which may be the password that the text hides.
+  if (step.text.empty() || step.text.ends_with("PASSWORD ********"))
+    for (std::string* text : {&step.outcome, &error})
+      text->resize(std::min(text->size(), text->find(" at or near ")));
   shorten_sampled(step.text);
   shorten_sampled(step.outcome);
   shorten_sampled(error);
