@@ -465,6 +465,7 @@ Result<ExprPtr> Analyzer::inline_block(const Node* n) {
                 "language \"" + language + "\" does not support inline code execution");
   if (language != "plpgsql")
     return fail(sqlstate::kUndefinedObject, "language \"" + language + "\" does not exist");
+  RETURN_IF_ERROR(require_language(context(), language));
   RoutineDescriptor block;
   block.oid = kInlineBlock;
   std::vector<ExprPtr> args;

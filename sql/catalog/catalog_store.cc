@@ -3,6 +3,7 @@
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/language.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
@@ -165,6 +166,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<TypeDescriptor>(value, into);
     case ObjectKind::kRole:
       return decode_into<RoleDescriptor>(value, into);
+    case ObjectKind::kLanguage:
+      return decode_into<LanguageDescriptor>(value, into);
     case ObjectKind::kExtension:
       return decode_into<ExtensionDescriptor>(value, into);
     default:

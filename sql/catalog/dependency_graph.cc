@@ -103,6 +103,7 @@ std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid dat
     if (s->owner_table != 0) out.list.push_back({{s->oid}, s->owner_table, s->owner_column, true});
   }
   for (const auto& [oid, object] : catalog.objects()) {
+    if (object->kind() == ObjectKind::kLanguage) continue;
     const SchemaDescriptor* schema = catalog.schema(object->parent);
     if ((schema != nullptr ? schema->database : object->parent) == database) out.add_object(object);
   }

@@ -52,6 +52,7 @@ enum class ObjectKind : char {
   kRoutine = 'f',
   kRole = 'u',
   kExtension = 'x',
+  kLanguage = 'l',
 };
 
 struct ObjectDescriptor {

@@ -34,6 +34,8 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
                        o->ownership};
     if (o->kind() == ObjectKind::kType)
       return Securable{oid, AclKind::kType, "type", o->name, o->parent, o->ownership};
+    if (o->kind() == ObjectKind::kLanguage)
+      return Securable{oid, AclKind::kLanguage, "language", o->name, 0, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};
   }
   if (const DatabaseDescriptor* d = database_by_oid(catalog, oid))

@@ -268,16 +268,13 @@ void fill_collation(const Source&, Rows* out) {
   }
 }
 
-void fill_language(const Source&, Rows* out) {
-  const auto add = [&](Oid oid, std::string_view name, bool trusted) {
-    out->add({num(oid), text(name), num(kSuperuser), flag(false), flag(trusted), num(0), num(0),
-              num(0), null()});
-  };
-  add(12, "internal", false);
-  add(13, "c", false);
-  add(14, "sql", true);
-  out->add({num(kPlpgsqlLanguage), text("plpgsql"), num(kSuperuser), flag(true), flag(true), num(0),
-            num(0), num(0), null()});
+void fill_language(const Source& s, Rows* out) {
+  for (const BuiltinLanguage& l : kLanguages) {
+    const ObjectPtr stored = s.catalog.object(stored_language(s.catalog, s.database, l.name));
+    out->add({num(l.oid), text(l.name), num(kSuperuser), flag(l.oid == kPlpgsqlLanguage),
+              flag(l.trusted), num(0), num(0), num(0),
+              stored ? acl_datum(s.catalog, stored->ownership.acl) : null()});
+  }
 }
 
 constexpr Filler kTypesFillers[] = {

@@ -1,14 +1,14 @@
 // Routines and triggers of users in the system catalogs, and their definitions as SQL.
 #pragma once
 
+#include "sql/catalog/language.h"
 #include "sql/catalog/routine.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/rows.h"
 
 namespace quorate::sql::system {
 
-inline constexpr Oid kTriggerClass = 2620, kUserOperatorClass = 2617, kUserCastClass = 2605,
-                     kPlpgsqlLanguage = 13703;
+inline constexpr Oid kTriggerClass = 2620, kUserOperatorClass = 2617, kUserCastClass = 2605;
 
 // --- fill_routines.cc ---
 // pg_proc, pg_operator or pg_cast. The first for null.

@@ -6,6 +6,7 @@ extern "C" {
 
 #include "sql/analyze/access/access_statement.h"
 #include "sql/analyze/routine/statement.h"
+#include "sql/catalog/language.h"
 #include "values/types/text_io.h"
 #include "values/types/user_oid.h"
 
@@ -33,6 +34,7 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_ROUTINE, AclKind::kRoutine, "routine"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR, AclKind::kRoutine, "operator"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, AclKind::kLanguage, "language"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TYPE, AclKind::kType, "type"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN, AclKind::kType, "domain"}};
 
@@ -210,6 +212,8 @@ class AccessAnalyzer {
         return schema(string_of(&n));
       case AclKind::kDatabase:
         return database(string_of(&n));
+      case AclKind::kLanguage:
+        return unimplemented("ALTER LANGUAGE");
       case AclKind::kType:
         return type(what, n);
       case AclKind::kRoutine: {
@@ -391,6 +395,8 @@ class AccessAnalyzer {
     for (const Node* n : Nodes(s.objects, s.n_objects)) {
       if (s.targtype == PG_QUERY__GRANT_TARGET_TYPE__ACL_TARGET_ALL_IN_SCHEMA)
         RETURN_IF_ERROR(all_in_schema(*what, string_of(n), &out->objects));
+      else if (what->kind == AclKind::kLanguage)
+        out->languages.push_back(string_of(n));
       else
         RETURN_IF_ERROR(keep(object(*what, *n), &out->objects.emplace_back()));
     }

@@ -2,6 +2,7 @@
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/routines.h"
+#include "sql/catalog/language.h"
 #include "sql/catalog/privileges.h"
 
 namespace quorate::sql {
@@ -87,6 +88,11 @@ Status require_schema_usage(const AnalyzeContext& context, std::string_view sche
   if (context.role == kPostgresRole) return {};
   const SchemaDescriptor* d = context.catalog->schema(context.database, schema);
   return d != nullptr ? require_privilege(context, d->oid, privilege::kUsage) : Status();
+}
+
+Status require_language(const AnalyzeContext& context, std::string_view name) {
+  const Oid stored = stored_language(present_catalog(context), context.database, name);
+  return require_privilege(context, stored, privilege::kUsage);
 }
 
 Status require_checkpoint_role(const AnalyzeContext& context) {

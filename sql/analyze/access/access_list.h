@@ -39,6 +39,7 @@ class AccessList {
 Status require_privilege(const AnalyzeContext& context, Oid object, uint32_t privileges);
 // USAGE, if there is such a schema.
 Status require_schema_usage(const AnalyzeContext& context, std::string_view schema);
+Status require_language(const AnalyzeContext& context, std::string_view name);
 Status require_checkpoint_role(const AnalyzeContext& context);
 // The default of an identity column needs no privilege on its sequence.
 void trust_identity_default(const TableDescriptor& table, std::string_view sql, Expr* e);

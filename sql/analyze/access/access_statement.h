@@ -53,6 +53,7 @@ struct GrantPrivileges {
   uint32_t privileges = 0;
   std::map<std::string, uint32_t> columns;
   std::vector<Oid> objects, grantees;
+  std::vector<std::string> languages;  // these may have no descriptor yet
 };
 struct AlterDefaultPrivileges {
   std::vector<Oid> roles, schemas;

@@ -269,6 +269,7 @@ Status RoutineAnalyzer::body(const PgQuery__CreateFunctionStmt& s, RoutineDescri
   if (language == "c" || language == "internal") return unimplemented("LANGUAGE " + language);
   if (language != "sql" && language != "plpgsql")
     return a_.fail(sqlstate::kUndefinedObject, "language \"" + language + "\" does not exist");
+  RETURN_IF_ERROR(require_language(a_.context(), language));
   r->language = language == "sql" ? Language::kSql : Language::kPlpgsql;
   if (const PgQuery__DefElem* as = options["as"]) {
     if (s.sql_body != nullptr) return invalid("duplicate function body specified");

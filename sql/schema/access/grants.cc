@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "sql/catalog/language.h"
 #include "sql/schema/access/steps.h"
 
 namespace quorate::sql::access_steps {
@@ -142,6 +143,22 @@ Status grant_on(CatalogWriter& w, DdlContext& c, const GrantPrivileges& s,
   return s.columns.empty() ? Status() : unimplemented("a column privilege on a sequence");
 }
 
+Result<Oid> store_language(CatalogWriter& w, const DdlContext& c, const std::string& name) {
+  ASSIGN_OR_RETURN(const BuiltinLanguage language, language_named(name));
+  if (!language.trusted)
+    return ddl_error(sqlstate::kWrongObjectType, "language \"" + name + "\" is not trusted")
+        .with_detail(
+            "GRANT and REVOKE are not allowed on untrusted languages, because only "
+            "superusers can use untrusted languages.");
+  if (const Oid stored = stored_language(w.data(), c.database, name)) return stored;
+  LanguageDescriptor d;
+  d.parent = c.database;
+  d.name = name;
+  ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
+  RETURN_IF_ERROR(w.put(d));
+  return d.oid;
+}
+
 // An entry for all schemas replaces the built-in default; one for a schema adds to it.
 Acl neutral_acl(const DefaultAcl& d, Oid role) {
   return d.schema == 0 ? default_acl(d.kind, role) : Acl();
@@ -150,7 +167,11 @@ Acl neutral_acl(const DefaultAcl& d, Oid role) {
 }  // namespace
 
 Status run(CatalogWriter& w, DdlContext& c, const GrantPrivileges& s) {
-  for (Oid oid : s.objects) RETURN_IF_ERROR(grant_on(w, c, s, *find_securable(w.data(), oid)));
+  std::vector<Oid> objects = s.objects;
+  for (const std::string& name : s.languages) {
+    ASSIGN_OR_RETURN(objects.emplace_back(), store_language(w, c, name));
+  }
+  for (Oid oid : objects) RETURN_IF_ERROR(grant_on(w, c, s, *find_securable(w.data(), oid)));
   return {};
 }
 

@@ -1,5 +1,6 @@
 // The catalogs of roles and privileges.
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/language.h"
 #include "sql/system/access/access.h"
 #include "sql/system/session_lists.h"
 #include "values/types/user_oid.h"
@@ -99,11 +100,14 @@ void add_role_dependencies(Oid database, Oid catalog, Oid object, ColumnId colum
 }
 
 void fill_shared_dependencies(const Source& s, Rows* out) {
-  constexpr Oid kDefaultAclClass = 826;
+  constexpr Oid kDefaultAclClass = 826, kLanguageCatalog = 2612;
   for (const DatabaseDescriptor* d : s.catalog.databases()) {
     add_role_dependencies(0, kDatabaseClass, d->oid, 0, d->ownership, out);
     for (const Securable& o : securables_in(s.catalog, d->oid)) {
-      if (o.kind == AclKind::kOther) continue;
+      if (o.kind == AclKind::kLanguage)
+        add_role_dependencies(d->oid, kLanguageCatalog, language_named(o.name)->oid, 0, o.ownership,
+                              out);
+      if (o.kind == AclKind::kOther || o.kind == AclKind::kLanguage) continue;
       const TablePtr t = s.catalog.table(o.oid);
       const Oid catalog = o.kind == AclKind::kSchema    ? kNamespaceClass
                           : o.kind == AclKind::kType    ? kTypeClass

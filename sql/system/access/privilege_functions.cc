@@ -1,4 +1,5 @@
 // has_*_privilege(), pg_has_role() and the functions that make an aclitem.
+#include "sql/catalog/language.h"
 #include "sql/system/access/access.h"
 #include "values/functions/quote.h"
 #include "values/types/date_time_fields.h"
@@ -67,9 +68,10 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
     case AclKind::kDatabase:
       if (const auto* d = r.view().catalog().database(name)) return d->oid;
       return not_found("database \"" + name + "\" does not exist", sqlstate::kInvalidCatalogName);
-    case AclKind::kLanguage:
-      if (name == "sql" || name == "plpgsql" || name == "c" || name == "internal") return Oid{0};
-      return not_found("language \"" + name + "\" does not exist");
+    case AclKind::kLanguage: {
+      ASSIGN_OR_RETURN(const BuiltinLanguage language, language_named(name));
+      return language.oid;
+    }
     case AclKind::kTablespace:
       if (name == "pg_default" || name == "pg_global") return Oid{0};
       return not_found("tablespace \"" + name + "\" does not exist");
@@ -83,7 +85,11 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
                                                  const Datum& v) {
   ASSIGN_OR_RETURN(Oid id, v.holds_int() ? Result<Oid>(as_oid(v))
                                          : object_named(r, kind, std::string(v.as_bytes())));
-
+  if (kind == AclKind::kLanguage) {
+    const auto* language = std::ranges::find(kLanguages, id, &BuiltinLanguage::oid);
+    if (language == std::end(kLanguages)) return std::optional<Securable>();
+    id = stored_language(r.view().catalog(), r.view().database(), language->name);
+  }
   std::optional<Securable> out = find_securable(r.view().catalog(), defining_object(id));
   if (out && out->kind == kind) return out;
   out = Securable{id, kind, "", "", 0, {}};
