@@ -285,6 +285,16 @@ double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::Store
   return e.rows;
 }
 
+std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& table,
+                                                const sql::IndexDescriptor& index,
+                                                runtime::StoreLock* lock) {
+  const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
+                                    : runtime::StoreLock::Hold();
+  if (!runtime::may_read_store()) return std::nullopt;
+  const Bytes prefix = range::keys::index_prefix(table.storage, index.id);
+  return static_cast<int64_t>(node_.store().engine().span_stats(KeySpan::prefix(prefix)).bytes);
+}
+
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
   constexpr int kTries = 20;
   for (const Bytes& key : keys) {

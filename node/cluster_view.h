@@ -32,8 +32,12 @@ class ClusterView : public sql::ClusterInfo {
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
 
   // From this node's own replicas; looked at anew every few seconds.
-  // A session reactor may call this one member, and gives the store lock.
+  // A session reactor may call these two members, and gives the store lock.
   double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
+  // Nothing if the store stays locked.
+  std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
+                                     const sql::IndexDescriptor& index,
+                                     runtime::StoreLock* lock = nullptr);
 
   static constexpr runtime::RpcMethod kStatusMethod = 10;
   static constexpr runtime::RpcMethod kEventsMethod = 50;

@@ -129,6 +129,9 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     return view_->transfer_lease(range, node);
   };
   services_->table_rows = [this](const sql::TableDescriptor& t) { return view_->table_rows(t); };
+  services_->index_bytes = [this](const auto& t, const auto& i) {
+    return view_->index_bytes(t, i);
+  };
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
   });

@@ -72,6 +72,10 @@ struct SessionReactors::Parts {
     services.table_rows = [&node](const sql::TableDescriptor& table) {
       return node.view_.table_rows(table, &node.cores_.store_lock());
     };
+    services.index_bytes = [&node](const auto& table, const auto& index) {
+      return node.view_.index_bytes(table, index, &node.cores_.store_lock());
+    };
+    services.started_micros = node.services_.started_micros;
     services.auth = node.services_.auth;
     services.demo = node.services_.demo;
     services.cluster_activity = node.services_.cluster_activity;

@@ -312,6 +312,10 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
   ASSIGN_OR_RETURN(left, coerce_argument(std::move(left), Type{op->left, -1}));
   out->args.push_back(std::move(left));
   for (auto& i : items) {
+    // A regclass is compared as an oid, but read as a name.
+    if (op->right == oid::kOid && items.size() > 1) {
+      ASSIGN_OR_RETURN(i, coerce_argument(std::move(i), Type{*common, -1}));
+    }
     ASSIGN_OR_RETURN(ExprPtr item, coerce_argument(std::move(i), Type{op->right, -1}));
     out->args.push_back(std::move(item));
   }

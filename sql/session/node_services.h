@@ -80,6 +80,9 @@ struct NodeServices {
   std::function<double(const TableDescriptor&)> table_rows = [](const TableDescriptor&) {
     return 1000.0;
   };
+  // An estimate of the bytes that this node stores of an index. Empty: this server can't tell.
+  std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
+  uint64_t started_micros = client.env().clock->wall_micros();
   // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
   std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
   SessionDirectory directory;  // of the whole node

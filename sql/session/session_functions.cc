@@ -60,6 +60,10 @@ std::vector<std::string> SessionWorld::search_path() const {
   return path;
 }
 
+static CatalogFacts catalog_facts(const NodeServices& node, Oid role) {
+  return {role, node.index_bytes, static_cast<int64_t>(node.started_micros) - kEpochMicros};
+}
+
 int64_t SessionWorld::clock_micros() {
   return static_cast<int64_t>(node_.client.env().clock->wall_micros()) - kEpochMicros;
 }
@@ -388,15 +392,13 @@ std::vector<SettingRow> SessionWorld::all_settings() {
 // --- names ---
 
 CatalogReader SessionWorld::reader() const {
-  return CatalogReader(catalog, database, search_path(),
-                       {.role = roles.current(), .index_bytes = {}});
+  return CatalogReader(catalog, database, search_path(), catalog_facts(node_, roles.current()));
 }
 
 Result<Oid> SessionWorld::resolve(Oid type, std::string_view name) const {
   if (catalog != nullptr) return reader().resolve(type, name);
   // Bind reads its parameters before the statement has taken a catalog.
-  return CatalogReader(present(), database, search_path(),
-                       {.role = roles.current(), .index_bytes = {}})
+  return CatalogReader(present(), database, search_path(), catalog_facts(node_, roles.current()))
       .resolve(type, name);
 }
 

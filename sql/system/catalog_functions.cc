@@ -224,7 +224,8 @@ Result<Datum> object_in_words(const CatalogReader& r, Args a) {
 enum class Part : uint8_t { kTable, kIndexes, kAll };
 
 std::optional<int64_t> bytes_of(const CatalogReader& r, const Relation& relation, Part part) {
-  if (!r.facts().index_bytes || !relation.table) return std::nullopt;
+  if (!r.facts().index_bytes) return std::nullopt;
+  if (!relation.table || relation.kind == 'v') return 0;
   if (relation.index != nullptr) return r.facts().index_bytes(*relation.table, *relation.index);
   int64_t sum = 0;
   const auto& indexes = relation.table->indexes;
@@ -321,6 +322,8 @@ Result<Datum> to_regtype(const CatalogReader&, Args a) {
   return type.ok() ? num(type->oid) : null();
 }
 
+Result<Datum> start_time(const CatalogReader& r, Args) { return num(r.facts().node_start); }
+
 Result<Datum> filenode(const CatalogReader& r, Args a) {
   std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
   return relation && relation->kind != 'v' ? num(relation->oid) : null();
@@ -369,6 +372,7 @@ constexpr Entry kCalls[] = {
     {"pg_partition_ancestors", partition_ancestors},
     {"pg_partition_root", partition_root},
     {"pg_partition_tree", partition_tree},
+    {"pg_postmaster_start_time", start_time},
     {"pg_relation_filenode", filenode},
     {"pg_relation_is_publishable", is_publishable},
     {"pg_relation_size", relation_size<Part::kTable>},
