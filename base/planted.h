@@ -90,19 +90,20 @@ struct PlantedBugs {
   QUORATE_PLANTED(removed_leaves_at_once);  // replica-id: no quorum is asked whether it is removed
   QUORATE_PLANTED(
       forget_tombstone);  // replica-id: a removal leaves nothing behind that tells of it
-  QUORATE_PLANTED(newcomer_votes_anew);  // voters without rows: what it had promised is forgotten
-  QUORATE_PLANTED(newcomer_unbound);     // voters without rows: not bound to the leader at birth
-  QUORATE_PLANTED(forget_homes);         // identity: who lived at an address is not kept
-  QUORATE_PLANTED(silent_displaces);     // identity: a number nobody has spoken under displaces
-  QUORATE_PLANTED(write_past_latches);   // latches: a write does not wait for those under way
-  QUORATE_PLANTED(scan_unnoted);         // scan-yield: what a scan has covered may be written to
-  QUORATE_PLANTED(refresh_unnoted);      // refresh: it leaves nothing in the timestamp cache
-  QUORATE_PLANTED(forget_locked_reads);  // locks-save-work: nor does a commit for what it locked
-  QUORATE_PLANTED(orphan_locks_stay);    // orphan-locks: a dead coordinator's locks stay
-  QUORATE_PLANTED(resolve_as_aborted);   // prevent-then-abort: intents that are met always go
-  QUORATE_PLANTED(never_sweep);          // prevent-then-abort: nobody looks for what is left behind
-  QUORATE_PLANTED(intents_stay);         // prevent-then-abort: intents that are met are left
-  QUORATE_PLANTED(damaged_goes_on);      // damaged-replica: one whose log is damaged speaks again
+  QUORATE_PLANTED(newcomer_votes_anew);    // voters without rows: what it had promised is forgotten
+  QUORATE_PLANTED(newcomer_unbound);       // voters without rows: not bound to the leader at birth
+  QUORATE_PLANTED(forget_homes);           // identity: who lived at an address is not kept
+  QUORATE_PLANTED(silent_displaces);       // identity: a number nobody has spoken under displaces
+  QUORATE_PLANTED(write_past_latches);     // latches: a write does not wait for those under way
+  QUORATE_PLANTED(sharer_answered_early);  // shared-entry: a command does not await its entry
+  QUORATE_PLANTED(scan_unnoted);           // scan-yield: what a scan has covered may be written to
+  QUORATE_PLANTED(refresh_unnoted);        // refresh: it leaves nothing in the timestamp cache
+  QUORATE_PLANTED(forget_locked_reads);    // locks-save-work: nor does a commit for what it locked
+  QUORATE_PLANTED(orphan_locks_stay);      // orphan-locks: a dead coordinator's locks stay
+  QUORATE_PLANTED(resolve_as_aborted);     // prevent-then-abort: intents that are met always go
+  QUORATE_PLANTED(never_sweep);      // prevent-then-abort: nobody looks for what is left behind
+  QUORATE_PLANTED(intents_stay);     // prevent-then-abort: intents that are met are left
+  QUORATE_PLANTED(damaged_goes_on);  // damaged-replica: one whose log is damaged speaks again
 
   // txn
   QUORATE_PLANTED(refresh_skipped);       // refresh: reads are taken for unchanged without asking
@@ -140,6 +141,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(deferred_unique_unchecked);  // COMMIT does not check a deferred UNIQUE
   QUORATE_PLANTED(gin_entry_missing);          // an update leaves out a new GIN entry
   QUORATE_PLANTED(anti_join_ignores_null);     // NOT IN is planned as NOT EXISTS
+  QUORATE_PLANTED(program_past_own_writes);    // a leaseholder aggregates overwritten rows
   QUORATE_PLANTED(handler_keeps_writes);       // a caught exception keeps its block's writes
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole

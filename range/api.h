@@ -36,6 +36,7 @@
 #include "base/status.h"
 #include "base/timestamp.h"
 #include "range/descriptor.h"
+#include "range/scan_program.h"
 #include "range/trace_event.h"
 
 namespace quorate::range {
@@ -220,17 +221,20 @@ struct ScanRequest {
   LockMode lock = LockMode::kNone;
   WaitPolicy wait = WaitPolicy::kBlock;
   bool keys_only = false;
+  std::optional<ScanProgram> program;  // not with a lock
   template <class A>
   void serialize(A& a) {
-    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only);
+    a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only,
+      proto::since(Version::kFullCatalog, program));
   }
 };
 struct ScanResponse {
-  RowSet rows;                    // in the scan's direction
-  std::optional<KeySpan> resume;  // what is still to be read; nullopt: all was read
+  RowSet rows;                         // in the scan's direction
+  std::optional<KeySpan> resume;       // what is still to be read; nullopt: all was read
+  std::optional<ScanSummary> summary;  // of the request's program
   template <class A>
   void serialize(A& a) {
-    a(rows, resume);
+    a(rows, resume, proto::since(Version::kFullCatalog, summary));
   }
 };
 

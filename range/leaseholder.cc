@@ -160,7 +160,7 @@ class LeaseholderImpl final : public Leaseholder {
   runtime::Executor& executor_;
   Latches latches_;
   RangeState state_;
-  SharedProposals shared_{context_};
+  SharedProposals shared_{context_, planted_};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
   // Among session reactors: guards the lease's bookkeeping, load_, state_.reads and state_.locks.

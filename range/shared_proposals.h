@@ -7,6 +7,7 @@
 
 #include <memory>
 
+#include "base/planted.h"
 #include "range/replica_context.h"
 
 namespace quorate::range {
@@ -19,7 +20,8 @@ class SharedProposals {
  public:
   static constexpr size_t kSharedBytesMax = 64u << 10;
 
-  explicit SharedProposals(ReplicaContext& context) : context_(context) {}
+  explicit SharedProposals(ReplicaContext& context, PlantedBugs planted = {})
+      : context_(context), planted_(planted) {}
 
   // Like ReplicaContext::propose, for a command without a trigger. Sharers get the same outcome.
   runtime::Task<Status> propose(Command command);
@@ -31,6 +33,7 @@ class SharedProposals {
   class Owner;
 
   ReplicaContext& context_;
+  const PlantedBugs planted_;
   std::weak_ptr<Entry> open_;  // not proposed yet
   bool closed_ = false;
 };

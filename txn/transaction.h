@@ -65,6 +65,10 @@ struct ScanOptions : ReadOptions {
   uint64_t rows_max =
       0;  // of one chunk; 0: as many as the limits allow. A hint: the caller's LIMIT
   bool keys_only = false;
+  // For the leaseholder, if the transaction has no buffered write in its way. Rows may come back
+  // unfiltered; the others are in `*summary`, which starts empty. Only scan() uses these.
+  const range::ScanProgram* program = nullptr;
+  range::ScanSummary* summary = nullptr;
 };
 
 // What EXPLAIN ANALYZE tells.

@@ -374,7 +374,8 @@ Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
     }
     KeySpan left;
     Result<RowSet> rows = co_await scan_range(options, &left);
-    if (!rows.ok() || rows->size() > 0 || left.empty()) {
+    const bool consumed = options.program != nullptr && options.summary->rows() > 0;
+    if (!rows.ok() || rows->size() > 0 || consumed || left.empty()) {
       if (rows.ok() && runs_.active()) {
         Status confirmed = co_await confirm_runs();
         if (!confirmed.ok()) co_return confirmed;
@@ -406,6 +407,9 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     request.lock = options.lock;
     request.wait = options.wait;
     request.keys_only = options.keys_only;
+    if (options.program != nullptr &&
+        (!buffer_.overlaps(here) || channel_.node().options.bugs.program_past_own_writes))
+      request.program = *options.program;
     BatchResponse response = co_await channel_.send(target->id, target->generation,
                                                     one(std::move(request)), channel_.token);
     if (response.outcome != Outcome::kOk || at != channel_.header.read_ts) {
@@ -416,6 +420,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     auto& got = std::get<ScanResponse>(response.responses[0]);
     Status taken = take_scan(options, std::move(here), at, &got, rest);
     if (!taken.ok()) co_return taken;
+    if (options.program != nullptr && got.summary) *options.summary = std::move(*got.summary);
     co_return std::move(got.rows);
   }
 }

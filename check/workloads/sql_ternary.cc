@@ -55,6 +55,16 @@ std::string ternary_query(Random* random) {
       from, condition, "UNION ALL SELECT x.id, y.id, 1");
 }
 
+// The groups that differ when OFFSET keeps filter and aggregates from the leaseholder.
+std::string pushdown_query(Random* random) {
+  const std::string table = expand_ternary("#T", random);
+  return fmt::format(
+      "SELECT k FROM ({0} {1} {2} UNION ALL {0} (TABLE {1} OFFSET 0) t {2}) two (k, n, s, m) "
+      "GROUP BY k, n, s, m HAVING count(*) <> 2",
+      "SELECT b, count(*), sum(a), max(a) FROM", table,
+      expand_ternary("WHERE b #O #N GROUP BY b", random));
+}
+
 }  // namespace
 
 std::vector<std::string> SqlTernary::tables() const {
@@ -79,18 +89,19 @@ Task<void> SqlTernary::step(SqlClient* client, Random* random) {
   std::vector<std::string> texts;
   texts.push_back(expand_ternary(writes ? "#W" : "SET LOCAL enable_seqscan = #B", random));
   texts.push_back(writes ? expand_ternary("#W", random) : ternary_query(random));
+  if (writes && random->chance(0.3)) texts.push_back(pushdown_query(random));
   Statements script(texts);
   const std::string begin = begin_view(!writes);
   const Status done = co_await transact(client, random, &script, begin);
   if (done.ok() && !script.answers.back().rows.empty())
-    find("the parts are not the whole: " + texts[0] + "; " + texts[1], script.trail);
+    find("the parts are not the whole: " + texts[0] + "; " + texts.back(), script.trail);
 }
 
 // Also shows that the queries are valid: a step takes any error for a fault.
 Task<Result<std::string>> SqlTernary::judge(SqlClient* client) {
   Random random(1);
   for (int i = 0; i < 5; ++i) {
-    const std::string query = ternary_query(&random);
+    const std::string query = i == 0 ? pushdown_query(&random) : ternary_query(&random);
     CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, query));
     if (!answer.rows.empty()) co_return "the parts are not the whole: " + query;
   }

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
 
 namespace quorate::range {
@@ -107,8 +108,13 @@ Verdict locked_row(Scan& s, BytesView key) {
   return Verdict::kDone;
 }
 
+// Rows that a program consumed count too: a LIMIT reads no further than without one. In a chunk of
+// the largest size they count less, which saves round trips.
 bool full(const Scan& s) {
-  return s.out.rows.size() >= s.rows_max || s.out.rows.bytes() >= s.bytes_max;
+  constexpr uint64_t kConsumedPerRow = 8;
+  uint64_t consumed = s.out.summary ? s.out.summary->rows() : 0;
+  if (s.rows_max == limits::kScanRowsMax) consumed /= kConsumedPerRow;
+  return s.out.rows.size() + consumed >= s.rows_max || s.out.rows.bytes() >= s.bytes_max;
 }
 
 // Ends this step with `rest` still unread. `all`: the rest counts as read from now on, because the
@@ -139,6 +145,8 @@ Verdict read_step(Scan& s) {
   auto laid = OwnRunsIterator::create(e, e.view->rows(options), s.step, s.request.reverse);
   if (!laid.ok()) return e.fail(laid.status());
   const std::unique_ptr<OwnRunsIterator> it = std::move(*laid);
+  std::optional<ProgramRunner> program;
+  if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);
   size_t rows = 0;
   for (; it->valid(); it->next()) {
     if (full(s)) break;
@@ -148,6 +156,7 @@ Verdict read_step(Scan& s) {
       stop_at(s, s.rest_from(it->key()), true);
       return Verdict::kYield;
     }
+    if (program && program->consume(it->value())) continue;
     if (!s.locking() || it->own()) {
       s.out.rows.add(it->key(), s.request.keys_only ? BytesView() : it->value(), it->ts());
       continue;
@@ -193,6 +202,8 @@ Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out,
     progress.rest = request.span;
     out.rows.clear();
     out.resume.reset();
+    out.summary.reset();
+    if (request.program && request.lock == LockMode::kNone) out.summary.emplace();
   }
   auto bounded = [](uint64_t wanted, uint64_t most) {
     return wanted == 0 ? most : std::min<uint64_t>(wanted, most);

@@ -91,6 +91,8 @@ constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kVoterOutgoi
 constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
 constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
 constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPass; }
+constexpr ValueForm last_value(ValueForm) { return ValueForm::kDecimal; }
+constexpr PartialFunction last_value(PartialFunction) { return PartialFunction::kMax; }
 constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }
 constexpr CommitKind last_value(CommitKind) { return CommitKind::kStage; }
 constexpr Outcome last_value(Outcome) { return Outcome::kNeedTimestamp; }

@@ -72,6 +72,7 @@ struct WithState;  // sql/exec/with_state.h
 // Counted by EXPLAIN ANALYZE, one a plan node.
 struct NodeCounters {
   uint64_t rows = 0, loops = 0;
+  uint64_t at_leaseholder = 0;  // of a scan's rows: those removed or aggregated there
   runtime::Duration startup_time{0}, time{0};  // until the first batch, and in all
 };
 

@@ -241,12 +241,14 @@ struct NodeFigures {
     startup_time = milliseconds(s.node != nullptr ? c.startup_time : c.time) / runs;
     time = milliseconds(c.time) / runs;
     rows = static_cast<double>(c.rows) / runs;
-    if (s.filtered && counters->contains(s.node))
-      removed = static_cast<double>(counters->at(s.node).rows) / runs - rows;
+    if (!counters->contains(s.node)) return;
+    const NodeCounters& own = counters->at(s.node);
+    if (s.filtered) removed = static_cast<double>(own.rows) / runs - rows;
+    at_leaseholder = static_cast<double>(own.at_leaseholder) / runs;
   }
   static constexpr double kRowCost = 0.01;  // PostgreSQL's cpu_tuple_cost
   static constexpr int kVariableWidth = 32;
-  double startup_cost, cost, startup_time = 0, time = 0, rows = 0, removed = 0;
+  double startup_cost, cost, startup_time = 0, time = 0, rows = 0, removed = 0, at_leaseholder = 0;
   int width = 0;
   uint64_t loops = 0;
 };
@@ -274,6 +276,9 @@ void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCou
   for (const auto& [name, text] : s.details) lines->push_back(indent + name + ": " + text);
   if (f.removed > 0)
     lines->push_back(fmt::format("{}Rows Removed by Filter: {:.0f}", indent, f.removed));
+  if (f.at_leaseholder > 0)
+    lines->push_back(
+        fmt::format("{}Rows Handled by Leaseholder: {:.0f}", indent, f.at_leaseholder));
   for (const ShownNode& child : s.children) print_text(child, options, counters, indent, lines);
 }
 
@@ -376,6 +381,7 @@ void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCou
       json->text(name, text);
   }
   if (counters != nullptr && s.filtered) json->number("Rows Removed by Filter", f.removed);
+  if (f.at_leaseholder > 0) json->number("Rows Handled by Leaseholder", f.at_leaseholder);
   if (!s.children.empty()) {
     json->open("Plans", "[");
     for (const ShownNode& child : s.children) print_json(child, options, counters, json);

@@ -11,6 +11,7 @@
 
 #include "base/mark.h"
 #include "sql/exec/keyed_rows.h"
+#include "sql/exec/pushdown.h"
 
 namespace quorate::sql {
 namespace {
@@ -92,10 +93,12 @@ class LateArguments {
   std::optional<size_t> last_group_;
 };
 
-class Aggregate : public Operator {
+class Aggregate : public Operator, PartialSink {
  public:
   Aggregate(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {
+    if (node.pushdown) input_->send_partials_to(this);
+  }
   ~Aggregate() override { drop_groups(); }
 
   runtime::Task<Status> open() override {
@@ -249,12 +252,33 @@ class Aggregate : public Operator {
       late_is_full_ |= late_groups_->full();
       return Status();
     }
+    return step_all(group_of_key(), f);
+  }
+
+  // Finds or adds the group that key_ and scratch_ describe.
+  size_t group_of_key() {
     auto [it, fresh] = index_.try_emplace(key_, groups_.size());
     if (fresh) {
       held_.add(key_.size() + 56);
       add_group(scratch_, number_);
     }
-    return step_all(it->second, f);
+    return it->second;
+  }
+
+  bool takes_partials() const override { return !full_ && !is_crowded(); }
+  Status add_partial(std::span<const Datum> group, std::span<const Value> values) override {
+    scratch_.assign(group.begin(), group.end());
+    bool null = false;
+    hash_key(node_.group_types, scratch_, &key_, &null);
+    const size_t at = group.empty() ? 0 : group_of_key();
+    for (size_t a = 0; a < values.size(); ++a) {
+      if (values[a].count == 0) continue;
+      const AggregateStep& step = node_.aggregates[a];
+      set_types(step);
+      RETURN_IF_ERROR(step.info->ops.add_partial(*context_.eval, groups_[at].held[a].state,
+                                                 values[a].count, values[a].result));
+    }
+    return Status();
   }
 
   Status step_all(size_t group, const Frame& f, size_t first = 0) {

@@ -14,6 +14,7 @@ class Filter : public Operator {
     next_ = batch_.rows();
     return input_->open();
   }
+  void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);

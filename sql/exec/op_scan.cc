@@ -2,6 +2,8 @@
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/pushdown.h"
+#include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
 namespace {
@@ -56,6 +58,8 @@ class TableScan : public Operator {
     co_return Status();
   }
 
+  void send_partials_to(PartialSink* sink) override { sink_ = sink; }
+
  private:
   Status find_spans(const Frame& f) {
     index_ = node_.range.index;
@@ -101,11 +105,8 @@ class TableScan : public Operator {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     scan_.rows_max = chunk_rows_;
     index_chunk_ = std::make_shared<range::RowSet>();
-    if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get())) {
-      auto read = co_await context_.txn->scan(scan_, &scan_.span);
-      if (!read.ok()) co_return of_relation(read.status(), *node_.table);
-      *index_chunk_ = std::move(*read);
-    }
+    if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get()))
+      CO_RETURN_IF_ERROR(co_await request_chunk());
     if (scan_.span.empty())
       next_span();
     else
@@ -122,6 +123,32 @@ class TableScan : public Operator {
     }
     if (try_fetch(keys)) co_return Status();
     co_return co_await fetch(std::move(keys));
+  }
+
+  runtime::Task<Status> request_chunk() {
+    std::optional<range::ScanProgram> program;
+    if (node_.pushdown && context_.client != nullptr &&
+        context_.client->active(Version::kFullCatalog))
+      program = scan_program(node_, frame({}), sink_ != nullptr && sink_->takes_partials());
+    range::ScanSummary summary;
+    txn::ScanOptions options = scan_;
+    options.program = program ? &*program : nullptr;
+    options.summary = &summary;
+    auto read = co_await context_.txn->scan(std::move(options), &scan_.span);
+    if (!read.ok()) co_return of_relation(read.status(), *node_.table);
+    *index_chunk_ = std::move(*read);
+    co_return program ? take_summary(summary) : Status();
+  }
+
+  Status take_summary(const range::ScanSummary& summary) {
+    for (const range::PartialGroup& group : summary.groups)
+      RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
+    if (!context_.instrument) return Status();
+    context_.counters[&node_].rows += summary.rows();
+    context_.counters[&node_].at_leaseholder += summary.rows();
+    if (const PlanNode* filter = node_.pushdown->whole_filter)
+      context_.counters[filter].rows += summary.aggregated;
+    return Status();
   }
 
   runtime::Task<Status> search_chunk() {
@@ -180,6 +207,7 @@ class TableScan : public Operator {
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
   std::unique_ptr<GinSearch> search_;
+  PartialSink* sink_ = nullptr;
   size_t index_ = 0;
   bool covered_ = false, done_ = false;
   uint64_t chunk_rows_ = kFirstChunk;

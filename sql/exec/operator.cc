@@ -64,6 +64,7 @@ class Measured final : public Operator {
     if (s.ok()) counters_.rows += out->rows();
     co_return s;
   }
+  void send_partials_to(PartialSink* sink) override { inner_->send_partials_to(sink); }
 
  private:
   void count_since(runtime::Instant begun) {

@@ -11,6 +11,8 @@ namespace quorate::sql {
 // tells whether the statement is cancelled.
 runtime::Task<Status> breathe(ExecContext& context);
 
+class PartialSink;  // sql/exec/pushdown.h
+
 class Operator {
  public:
   Operator(const PlanNode& node, ExecContext& context, const Frame* outer);
@@ -19,6 +21,8 @@ class Operator {
   virtual runtime::Task<Status> open() = 0;
   // Fills `out` (reset by the callee); no rows: the end.
   virtual runtime::Task<Status> next(RowBatch* out) = 0;
+  // Lets the scan at or below this operator give partial aggregates to `sink` in place of rows.
+  virtual void send_partials_to(PartialSink*) {}
   const PlanNode& node() const { return node_; }
 
   // NOWAIT's error names the relation, as PostgreSQL's does; others stay as they are.

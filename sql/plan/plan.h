@@ -59,6 +59,7 @@ enum class NodeKind : uint8_t {
 struct AppendStep;  // these three: sql/plan/partition_tree.h
 class PartitionConstraint;
 class PartitionTree;
+struct Pushdown;  // sql/plan/pushdown.h
 struct PlanNode;
 using PlanPtr = std::unique_ptr<PlanNode>;
 
@@ -273,6 +274,7 @@ struct PlanNode {
 
   const SystemTable* system_table = nullptr;
   std::shared_ptr<const AppendStep> append;
+  std::shared_ptr<const Pushdown> pushdown;  // kTableScan, and the kAggregate that it works for
 
   // kSort, kDistinct, kLimit (`sort`: WITH TIES)
   std::vector<SortKey> sort;

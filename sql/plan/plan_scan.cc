@@ -1,6 +1,7 @@
 // The nodes that read one table.
 #include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
+#include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
 namespace {
@@ -187,6 +188,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
     node.used = range::kAllColumns;
   }
   ASSIGN_OR_RETURN(out, add_filter(std::move(out), rest));
+  if (!rest.empty()) push_down_filter(out.node.get(), relation, rest, scope(nullptr, outer_));
   if (node.kind == NodeKind::kTableScan && !rest.empty())
     out.node->rows = std::clamp(rows * estimator_.share(conjuncts, given_), 1.0, node.rows);
   return out;

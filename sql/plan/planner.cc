@@ -6,6 +6,7 @@
 #include "sql/catalog/types.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
+#include "sql/plan/pushdown.h"
 #include "sql/plan/rewrite.h"
 #include "values/functions/quote.h"
 #include "values/types/collation.h"
@@ -334,6 +335,7 @@ Status QueryPlanner::aggregate(Planned* p) {
     note += (note.empty() ? "" : ", ") + describe(query_, *key, parents_);
   if (!note.empty()) node->notes.push_back("Group Key: " + note);
   node->children.push_back(std::move(p->node));
+  push_down_aggregates(node.get());
   p->node = std::move(node);
   p->layout = std::move(layout);
   if (query_.having) {

@@ -52,6 +52,9 @@ plans "SELECT * FROM a WHERE id > 7000 AND s = 'n1'" "a_s_idx"
 plan=$(sql 1 "EXPLAIN (ANALYZE, FORMAT JSON) SELECT * FROM b WHERE v = 3")
 expect "$(sql 1 "SELECT '$plan'::jsonb #>> '{0,Plan,Rows Removed by Filter}'")" 5994 "JSON"
 
+plan=$(sql 1 "EXPLAIN ANALYZE SELECT sum(a) FROM b WHERE v < 500")
+[[ $plan =~ rows=3000\ loops.*Filter:\ 3000.*Leaseholder:\ (5744|6000) ]] || fail "no pushdown in $plan"
+
 eventually 3 "$(tuples unasked)" 700
 expect "$(sql 3 "$(tuples spared)")" -1 "autovacuum_enabled"
 node_kill 3

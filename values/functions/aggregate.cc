@@ -30,6 +30,7 @@ struct Count : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return Datum::of_int(n); }
+  void count_more(int64_t rows) { n += rows; }
   Status merge(EvalContext&, const Count& o) {
     n += o.n;
     return {};
@@ -50,6 +51,7 @@ struct SumInt : NoHeap {
     return {};
   }
   Result<Datum> finish(EvalContext&) { return any ? Datum::of_int(sum) : Datum::null(); }
+  void count_more(int64_t) {}
   Status merge(EvalContext& ctx, const SumInt& o) {
     const Datum v = Datum::of_int(o.sum);
     return o.any ? step(ctx, Args(&v, 1)) : Status();
@@ -65,6 +67,7 @@ struct WideSum : NoHeap {
     sum += a[0].as_int();
     return {};
   }
+  void count_more(int64_t rows) { n += rows; }
   Status merge(EvalContext&, const WideSum& o) {
     n += o.n;
     sum += o.sum;
@@ -96,6 +99,7 @@ struct NumericSum {
     return {};
   }
   size_t memory() const { return sum.heap_bytes(); }
+  void count_more(int64_t rows) { n += rows; }
   Status merge(EvalContext& ctx, const NumericSum& o) {
     if (o.n == 0) return {};
     RETURN_IF_ERROR(step(ctx, Args(&o.sum, 1)));
@@ -248,6 +252,7 @@ struct Extreme {
   }
   Result<Datum> finish(EvalContext&) { return best; }
   size_t memory() const { return best.heap_bytes(); }
+  void count_more(int64_t) {}
   Status merge(EvalContext& ctx, const Extreme& o) {
     return o.best.is_null() ? Status() : step(ctx, Args(&o.best, 1));
   }

@@ -1,4 +1,5 @@
 // The operations of an aggregate whose state is an object with step, finish and memory.
+// With count_more, one step can stand for several rows.
 #pragma once
 
 #include <new>
@@ -22,6 +23,13 @@ constexpr AggregateOps ops() {
   if constexpr (requires { &State::merge; }) {
     o.merge = [](EvalContext& ctx, void* s, const void* later) -> Status {
       return static_cast<State*>(s)->merge(ctx, *static_cast<const State*>(later));
+    };
+  }
+  if constexpr (requires { &State::count_more; }) {
+    o.add_partial = [](EvalContext& ctx, void* s, int64_t count, const Datum& result) -> Status {
+      RETURN_IF_ERROR(static_cast<State*>(s)->step(ctx, {&result, 1}));
+      static_cast<State*>(s)->count_more(count - 1);
+      return {};
     };
   }
   o.destroy = [](void* s) { static_cast<State*>(s)->~State(); };

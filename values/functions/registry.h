@@ -114,6 +114,8 @@ struct AggregateOps {
   Status (*step)(EvalContext&, void* state, std::span<const Datum> args) = nullptr;
   // As if the rows of `later` were stepped. Null where that would not give exactly the same.
   Status (*merge)(EvalContext&, void* state, const void* later) = nullptr;
+  // As if `count` rows were stepped whose sum, minimum or maximum is `result`. Null for most.
+  Status (*add_partial)(EvalContext&, void* state, int64_t count, const Datum& result) = nullptr;
   // The value so far; more steps may follow. Null is a value.
   Result<Datum> (*finish)(EvalContext&, void* state) = nullptr;
   void (*destroy)(void* state) = nullptr;

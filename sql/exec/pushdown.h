@@ -1,0 +1,27 @@
+// Turns a scan's Pushdown (sql/plan/pushdown.h) into the leaseholder's program, and reads its
+// results.
+#pragma once
+
+#include "sql/plan/plan.h"
+
+namespace quorate::sql {
+
+// The aggregation above a scan.
+class PartialSink {
+ public:
+  struct Value {
+    int64_t count = 0;
+    Datum result;
+  };
+  virtual ~PartialSink() = default;
+  // False while it has no memory for more groups.
+  virtual bool takes_partials() const = 0;
+  virtual Status add_partial(std::span<const Datum> group, std::span<const Value> values) = 0;
+};
+
+// Nothing if the values are too many or one fails. The plan's filter then does all the work.
+std::optional<range::ScanProgram> scan_program(const PlanNode& scan, const Frame& frame,
+                                               bool with_aggregates);
+Status deliver_partial(const PlanNode& scan, const range::PartialGroup& group, PartialSink* sink);
+
+}  // namespace quorate::sql
