@@ -33,6 +33,20 @@ Task<Status> split_at(KvNode* node, uint64_t n) {
   co_return unavailable("the range keeps changing");
 }
 
+// Destroys the caller of a write between its proposal and its application.
+Task<Status> abandon_write(KvNode* node, range::Replica* replica, uint64_t n) {
+  const auto write = [](KvNode* at, Bytes key) -> Task<void> {
+    (void)co_await at->system().put(std::move(key), "abandoned", Timestamp());
+  };
+  const auto& log = replica->group().core().log();
+  const LogIndex before = log.last_index();
+  runtime::TaskScope caller(*node->env().executor);
+  caller.spawn(write(node, row(n)));
+  while (caller.size() > 0 && log.last_index() == before)
+    (void)co_await runtime::sleep_for(caller.executor(), std::chrono::microseconds(10));
+  co_return caller.size() > 0 ? Status() : internal_error("the write has ended");
+}
+
 class ClusterTest : public ClusterFixture {
  protected:
   Status put(size_t node, uint64_t n, Bytes value) {
@@ -51,6 +65,17 @@ class ClusterTest : public ClusterFixture {
     return host;
   }
 };
+
+// The caller was the background task of another range's lease, which ended. The write's latches
+// stayed, and every later read of its rows timed out.
+TEST_F(ClusterTest, a_write_whose_caller_is_destroyed_releases_its_rows) {
+  form(1);
+  size_t host = 0;
+  range::Replica* replica = leader(RangeId(3), &host);
+  ASSERT_NE(replica, nullptr);
+  ASSERT_TRUE(cluster->run(host, abandon_write(cluster->node(host), replica, 7)).ok());
+  EXPECT_EQ(get(host, 7), "abandoned");
+}
 
 TEST_F(ClusterTest, nodes_form_a_cluster_and_serve_from_everywhere) {
   form(1);

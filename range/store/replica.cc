@@ -188,8 +188,12 @@ void Replica::note_change(const raft::Proposed& proposed) {
 
 runtime::Task<Status> Replica::propose(Command command) {
   if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger)) {
-    CO_RETURN_IF_ERROR(
-        co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience));
+    const Status room =
+        co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience);
+    // Any other code would mean that it may still be applied (safety: write-ends).
+    if (!room.ok())
+      co_return unavailable("range " + range().to_string() +
+                            ": waiting for a checkpoint: " + room.message());
   }
   if (group_ == nullptr)
     co_return unavailable("range " + range().to_string() + ": replica was removed from this node");

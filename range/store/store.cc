@@ -1,11 +1,13 @@
 #include "range/store/store.h"
 
 #include "base/mark.h"
+#include "range/eval/latch_plan.h"
 #include "range/keys.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"
 #include "runtime/fault_points.h"
+#include "runtime/shield.h"
 
 namespace quorate::range {
 namespace {
@@ -16,6 +18,12 @@ constexpr auto kRoomPause = std::chrono::seconds(1);
 constexpr runtime::Duration kSnapshotRest = std::chrono::milliseconds(50);
 constexpr runtime::Duration kSnapshotRestMax = std::chrono::seconds(2);
 constexpr size_t kSnapshotsFailedMax = 1000;
+
+runtime::Task<BatchResponse> serve_by(std::shared_ptr<Leaseholder> leaseholder,
+                                      std::shared_ptr<const BatchRequest> request,
+                                      runtime::CancelToken token) {
+  co_return co_await leaseholder->serve(std::move(request), std::move(token));
+}
 
 raft::ConfState conf_of(const RangeDescriptor& descriptor) {
   raft::ConfState conf;
@@ -323,7 +331,14 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     }
     co_return response;
   }
-  response = co_await leaseholder->serve(std::move(request), std::move(token));
+  if (may_write(*request)) {
+    // A write that went with its caller would never release its latches (safety: write-ends).
+    runtime::Shield<BatchResponse> write(
+        scope_, serve_by(leaseholder, std::move(request), std::move(token)));
+    response = co_await write;
+  } else {
+    response = co_await leaseholder->serve(std::move(request), std::move(token));
+  }
   if (response.outcome == Outcome::kError && response.error.code() == StatusCode::kCorruption)
     suspects_.insert(range);
   if (response.outcome == Outcome::kRangeMismatch) {
