@@ -152,7 +152,7 @@ class LeaseholderImpl final : public Leaseholder {
   bool resolved_meanwhile(const TxnId& txn);
   void end_resolution(const TxnId& txn, bool resolved);
 
-  void count_request(NodeId gateway);
+  void count_request(NodeId gateway, uint64_t weight = 1);
 
   ReplicaContext& context_;
   ConflictResolver& resolver_;
@@ -163,9 +163,9 @@ class LeaseholderImpl final : public Leaseholder {
   SharedProposals shared_{context_, planted_};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
-  // Among session reactors: guards the lease's bookkeeping, load_, state_.reads and state_.locks.
-  Mutex readers_;
-  bool runs_uncertain_ = false;  // a proposal's fate was unknown
+  // Among session reactors: guards load_, state_.reads and state_.locks. On its own cache line.
+  alignas(64) Mutex readers_;
+  alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
   bool closed_ = false;
   NodeId successor_;
   Bytes sweep_from_;  // where the next sweep goes on; empty: from the start
@@ -288,17 +288,24 @@ MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
   return MutexLock(nullptr);
 }
 
+// Session reactors count a sample of their plain reads, so that they seldom write shared memory.
+constexpr uint64_t kReadsPerSample = 16;
+bool is_load_sample(Timestamp read_ts) {
+  return (read_ts.packed * 0x9e3779b97f4a7c15) <= UINT64_MAX / kReadsPerSample;
+}
+
 // What admit() and may_serve() look at, for a read that does not wait.
 bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
   if (closed_ || runs_uncertain_ || !e.read_ts) return false;
   if (!context_.clock().update(e.read_ts).ok()) return false;
-  LeaseView lease;
-  {
-    const MutexLock lock(e.reads_mutex);
-    lease = context_.lease(e.read_ts);
+  if (e.reads_mutex == nullptr) {
     count_request(gateway);
+  } else if (is_load_sample(e.read_ts)) {
+    const MutexLock lock(e.reads_mutex);
+    count_request(gateway, kReadsPerSample);
   }
+  const LeaseView lease = context_.lease(e.read_ts);
   if (!lease.held) return false;
   if (e.below_gc_threshold(e.read_ts)) return false;
   set_uncertainty(e, lease);
@@ -832,14 +839,14 @@ Status LeaseholderImpl::import_locks(BytesView bytes) {
   return Status();
 }
 
-void LeaseholderImpl::count_request(NodeId gateway) {
-  ++load_.requests;
+void LeaseholderImpl::count_request(NodeId gateway, uint64_t weight) {
+  load_.requests += weight;
   if (!gateway) return;
   auto& gateways = load_.by_gateway;
   auto it = std::lower_bound(gateways.begin(), gateways.end(), gateway,
                              [](const auto& entry, NodeId node) { return entry.first < node; });
   if (it == gateways.end() || it->first != gateway) it = gateways.insert(it, {gateway, 0});
-  ++it->second;
+  it->second += weight;
 }
 
 }  // namespace

@@ -9,10 +9,12 @@
 //    carries a clock at or above everything it served; or
 //  - the leader's store restarted (a greater epoch): what it served lies below its durable clock
 //  bound.
+#include <atomic>
 #include <utility>
 
 #include "base/check.h"
 #include "base/mark.h"
+#include "base/shared.h"
 #include "raft/core/raft.h"
 
 namespace quorate::raft {
@@ -36,24 +38,27 @@ Timestamp Raft::promised_by(ReplicaId id) const {
   return counts ? promise.until : Timestamp();
 }
 
+// Readers under the store lock call the next three functions at once. Nothing else changes
+// meanwhile, so they all store the same values (safety: store-lock).
 Timestamp Raft::support_until() const {
   if (!leads()) return Timestamp();
-  if (support_cached_version_ != support_->version()) {
-    support_cached_ =
-        quorum_value(conf_, [this](ReplicaId id) { return promised_by(id); }, Timestamp::max());
-    support_cached_version_ = support_->version();
+  const std::atomic_ref cached_version(support_cached_version_);
+  if (cached_version.load() != support_->version()) {
+    const auto promised = [this](ReplicaId id) { return promised_by(id); };
+    store_shared(support_cached_, quorum_value(conf_, promised, Timestamp::max()));
+    cached_version.store(support_->version());
   }
-  return support_cached_;
+  return load_shared(support_cached_);
 }
 
 Timestamp Raft::lease_until() const {
   if (!leads() || stopped_serving_) return Timestamp();
-  return std::max(relied_on_, support_until());
+  return std::max(load_shared(relied_on_), support_until());
 }
 
 void Raft::note_relied_on(Timestamp until) {
   CHECK(until <= lease_until());
-  relied_on_.forward(until);
+  if (until > load_shared(relied_on_)) store_shared(relied_on_, until);
 }
 
 bool Raft::may_serve() const {

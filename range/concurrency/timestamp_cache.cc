@@ -45,7 +45,7 @@ void TimestampCache::Mark::add(Timestamp ts, ColumnSet more, uint64_t by) {
 
 void TimestampCache::add(BytesView key, Timestamp ts, ColumnSet columns, const TxnId& txn) {
   if (ts <= low_water_) return;
-  if (++adds_since_growth_ > 8 * slots_.size() && slots_.size() < limits::kTimestampCacheSlotsMax)
+  if (slots_.size() < limits::kTimestampCacheSlotsMax && ++adds_since_growth_ > 8 * slots_.size())
     grow();
   Slot& slot = slots_[hash_of(key) & (slots_.size() - 1)];
   // A mark that lies below the low-water mark says nothing any more: its columns start anew.
