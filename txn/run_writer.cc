@@ -24,6 +24,8 @@ namespace {
 
 // Runs that are on their way beside each other.
 constexpr size_t kBeside = 4;
+// A run is checked, and later published, in one step of the store.
+constexpr size_t kRunRowsMax = 8192;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
 constexpr auto kHeartbeat = std::chrono::seconds(1);
 constexpr int kResolveTriesMax = 40;
@@ -45,6 +47,12 @@ Task<void> keep_alive(NodeParts* node, TxnHeader header, Timestamp begun) {
       co_return;  // the commit will find out
     }
   }
+}
+
+// A local range evaluates a run in its sender's step, so each run gets a step of its own.
+Task<Status> after_yields(runtime::Executor* executor, size_t yields, Task<Status> task) {
+  for (size_t n = 0; n < yields; ++n) co_await runtime::yield(*executor);
+  co_return co_await task;
 }
 
 }  // namespace
@@ -147,7 +155,7 @@ Status RunWriter::cut_pile(Pile* pile, bool all, std::vector<Cut>* out, WriteBuf
     }
     builder.add(BytesView(pile->rows).substr(at, end - at));
     last = row.key;
-    if (builder.bytes() >= whole) finish();
+    if (builder.bytes() >= whole || builder.rows() >= kRunRowsMax) finish();
   }
   if (builder.rows() > 0) finish();
   piled_ -= pile->rows.size();
@@ -158,6 +166,7 @@ Status RunWriter::cut_pile(Pile* pile, bool all, std::vector<Cut>* out, WriteBuf
 }
 
 Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
+  runtime::Executor& executor = channel_.node().sender.executor();
   while (!empty() && (all || full())) {
     std::vector<Cut> cuts;
     const bool everything = all || piled_ >= bytes_max();
@@ -169,9 +178,8 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
     for (size_t i = 0; i < cuts.size();) {
       std::vector<Task<Status>> sends;
       for (; i < cuts.size() && sends.size() < kBeside; ++i)
-        sends.push_back(lay(std::move(cuts[i])));
-      std::vector<Status> sent =
-          co_await runtime::when_all(channel_.node().sender.executor(), std::move(sends));
+        sends.push_back(after_yields(&executor, sends.size() + 1, lay(std::move(cuts[i]))));
+      std::vector<Status> sent = co_await runtime::when_all(executor, std::move(sends));
       for (Status& s : sent) {
         if (!s.ok()) co_return std::move(s);
       }

@@ -20,11 +20,28 @@ using storage::RunRow;
 // Where committed rows lie much closer than the run's, they are looked up one by one.
 constexpr size_t kWalkFactor = 4;
 
+// An earlier run of the transaction, searched for ascending keys.
+struct EarlierRun {
+  uint64_t sequence = 0;
+  RunReader run;
+  size_t at = 0;
+  BytesView head = run.key(0);  // of row `at`
+
+  std::optional<RunRow> find(BytesView key) {
+    for (size_t steps = 0; at < run.rows() && head < key; ++steps) {
+      at = steps < kWalkFactor ? at + 1 : run.lower_bound(key);
+      if (at < run.rows()) head = run.key(at);
+    }
+    if (at == run.rows() || head != key) return std::nullopt;
+    return run.row(at);
+  }
+};
+
 struct Lay {
   Evaluation& e;
   const LayRunRequest& request;
   const RunReader& run;
-  std::vector<std::pair<uint64_t, RunReader>> own;  // earlier runs that overlap; the latest first
+  std::vector<EarlierRun> own;  // those that overlap; the latest first
   Timestamp floor;
   std::optional<Bytes> taken;
 };
@@ -52,7 +69,7 @@ Verdict meet_others(Lay& l) {
     auto reader = open_run(e, stored);
     if (!reader.ok()) return e.fail(reader.status());
     if (other.txn == e.txn.id) {
-      l.own.emplace_back(other.sequence, *reader);
+      l.own.push_back({other.sequence, *reader});
       continue;
     }
     for (size_t i = l.run.lower_bound(other.first); i < l.run.rows(); ++i) {
@@ -64,12 +81,12 @@ Verdict meet_others(Lay& l) {
     }
   }
   std::sort(l.own.begin(), l.own.end(),
-            [](const auto& a, const auto& b) { return a.first > b.first; });
+            [](const auto& a, const auto& b) { return a.sequence > b.sequence; });
   return Verdict::kDone;
 }
 
-std::optional<RunRow> own_row(const Lay& l, BytesView key) {
-  for (const auto& [sequence, run] : l.own) {
+std::optional<RunRow> own_row(Lay& l, BytesView key) {
+  for (EarlierRun& run : l.own) {
     if (auto row = run.find(key)) return row;
   }
   return std::nullopt;
@@ -77,22 +94,16 @@ std::optional<RunRow> own_row(const Lay& l, BytesView key) {
 
 Verdict check_row(Lay& l, const RunRow& row, const std::optional<storage::Version>& newest) {
   if (newest) l.floor.forward(newest->ts);
-  if (!l.own.empty()) {
-    // What the transaction has written itself is what counts, and was checked then.
-    if (auto mine = own_row(l, row.key)) {
-      if (row.absent && !mine->deleted) l.taken = Bytes(row.key);
-      return Verdict::kDone;
-    }
-  }
+  if (!row.absent && (!row.base || base_holds(l.e, *row.base, newest))) return Verdict::kDone;
+  // What the transaction has written itself is what counts, and was checked then.
+  const std::optional<RunRow> mine = own_row(l, row.key);
   if (row.absent) {
-    if (newest && !newest->deleted) l.taken = Bytes(row.key);
+    if (mine ? !mine->deleted : newest && !newest->deleted) l.taken = Bytes(row.key);
     return Verdict::kDone;
   }
-  if (row.base && !base_holds(l.e, *row.base, newest)) {
-    return l.e.fail_at(row.key,
-                       concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
-  }
-  return Verdict::kDone;
+  if (mine) return Verdict::kDone;
+  return l.e.fail_at(row.key,
+                     concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
 }
 
 Verdict check_rows(Lay& l) {

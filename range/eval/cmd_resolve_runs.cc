@@ -7,21 +7,24 @@ namespace quorate::range {
 
 namespace {
 constexpr size_t kDropMax = 1000;
-}
+constexpr size_t kPublishRowsMax = 8192;  // they enter the memtable in one step
+}  // namespace
 
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
                           ResolveRunsResponse& out) {
   if (request.status != TxnStatus::kCommitted && request.status != TxnStatus::kAborted)
     return e.fail(internal_error("only finished transactions can be resolved"));
   const std::vector<Bytes> keys = e.state.runs.of(request.txn, request.span);
-  uint64_t bytes = 0;
+  uint64_t bytes = 0, rows = 0;
   size_t done = 0;
   const size_t bytes_max = e.context.limits().publish_bytes;
-  for (; done < keys.size() && done < kDropMax && bytes < bytes_max; ++done) {
+  for (; done < keys.size() && done < kDropMax && bytes < bytes_max && rows < kPublishRowsMax;
+       ++done) {
     const RunRecord& run = *e.state.runs.find(keys[done]);
     if (request.status == TxnStatus::kCommitted && run.staged == request.commit_ts) {
       e.writes.publish_run(keys[done], request.commit_ts);
       bytes += run.bytes;
+      rows += run.rows;
     } else {
       e.writes.remove(storage::Keyspace::kRun, keys[done]);
       e.writes.remove(storage::Keyspace::kRunBody, keys[done]);

@@ -38,6 +38,7 @@ class WriteOperator : public Operator {
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
+        if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       }
       if (one_of_several()) {
         context_.with->unfinished.push_back(&writer_);
@@ -53,6 +54,7 @@ class WriteOperator : public Operator {
   }
 
  protected:
+  static constexpr size_t kWriteCost = 8;  // in rows read
   virtual runtime::Task<Status> write(RowBatch& batch) = 0;
   bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
 
