@@ -52,6 +52,10 @@ quorate_page(live node kLivePage)
 
 # The linker keeps the first copy of a template that it meets: hot rooms come first.
 quorate_program(quorate server/quorate_main.cc storage raft range txn values sql pgwire runtime_real runtime base server sim bench)
+# The sanitizers bring their own allocator.
+if(NOT QUORATE_SANITIZE)
+  target_link_libraries(quorate PRIVATE jemalloc)
+endif()
 quorate_program(tpcc bench/tpcc_main.cc bench)
 quorate_program(floor bench/floor/floor_main.cc bench_floor CLI11::CLI11 Threads::Threads)
 
