@@ -114,7 +114,7 @@ struct Filler {
       case Field::CPPTYPE_UINT64:
         return add ? r->AddUInt64(m, f, large) : r->SetUInt64(m, f, large);
       case Field::CPPTYPE_UINT32:
-        return r->SetUInt32(m, f, 2 + next % 200);
+        return add ? r->AddUInt32(m, f, 2 + next % 200) : r->SetUInt32(m, f, 2 + next % 200);
       case Field::CPPTYPE_INT64:
         return r->SetInt64(m, f, -static_cast<int64_t>(large));
       case Field::CPPTYPE_INT32:

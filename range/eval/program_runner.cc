@@ -1,7 +1,5 @@
 #include "range/eval/program_runner.h"
 
-#include <protozero/varint.hpp>
-
 namespace quorate::range {
 namespace {
 
@@ -26,7 +24,7 @@ std::optional<StoredNumber> read_number(ValueForm form, BytesView in) {
   uint64_t bits = 0;
   if (form == ValueForm::kInteger) {
     for (size_t i = 0; i < in.size(); ++i) bits |= (byte(i) & 0x7f) << (7 * i);
-    return StoredNumber{protozero::decode_zigzag64(bits), 0};
+    return StoredNumber{static_cast<int64_t>((bits >> 1) ^ -(bits & 1)), 0};  // zigzag
   }
   if (in.size() < 2 || byte(0) > 1 || byte(1) > kScaleMax) return std::nullopt;
   for (size_t i = 2; i < in.size(); ++i) bits |= byte(i) << (8 * (i - 2));
