@@ -64,13 +64,14 @@ Result<Datum> order(EvalContext&, Args a) {
   int c = By::compare(a[0], a[1]);
   return Datum::of_int(c < 0 ? -1 : c > 0);
 }
+// Of equal values (1.0 and 1.00) the second counts, as in PostgreSQL.
 template <class By>
 Result<Datum> larger(EvalContext&, Args a) {
-  return By::compare(a[0], a[1]) >= 0 ? a[0] : a[1];
+  return By::compare(a[0], a[1]) > 0 ? a[0] : a[1];
 }
 template <class By>
 Result<Datum> smaller(EvalContext&, Args a) {
-  return By::compare(a[0], a[1]) <= 0 ? a[0] : a[1];
+  return By::compare(a[0], a[1]) < 0 ? a[0] : a[1];
 }
 
 // Text, in the order of the call's collation.

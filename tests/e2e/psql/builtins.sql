@@ -64,3 +64,7 @@ DROP TABLE account, xy;
 DROP SCHEMA public CASCADE;
 \dx p*
 SELECT array_fill(ARRAY[1], ARRAY[2]);
+
+-- Values that are equal but look different.
+SELECT x, sind(x), tand(x), cotd(x) FROM unnest('{-0,0,-180,180,-360,360}'::float8[]) x;
+SELECT float8smaller('-0', 0), float4larger(0, '-0'), numeric_larger(1.0, 1.00), interval_smaller('1 day', '24 hours');

@@ -39,7 +39,7 @@ OnCircle on_circle(double degrees) {
   const double x = half > 90 ? 180 - half : half;
   const double sine = x <= 30 ? small_sine(x) : small_cosine(90 - x);
   const double cosine = x <= 60 ? small_cosine(x) : small_sine(90 - x);
-  return {turn < 0 ? -sine : sine, half > 90 ? -cosine : cosine};
+  return {std::signbit(turn) ? -sine : sine, half > 90 ? -cosine : cosine};
 }
 double ratio_on_circle(double x, bool inverse) {
   const OnCircle p = on_circle(std::fmod(x, 360)), unit = on_circle(45);
