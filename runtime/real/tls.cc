@@ -1,10 +1,11 @@
 #include "runtime/real/tls.h"
 
+#include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <sys/stat.h>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ssl.hpp>
+#include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/error.hpp>
 #include <cerrno>
 #include <mutex>
 #include <system_error>
@@ -139,40 +140,56 @@ Result<std::shared_ptr<net::ssl::context>> load_context(const std::string& direc
   return context;
 }
 
-// The layer below ssl::stream.
+// Where OpenSSL reads and writes records. ssl::stream would copy each through two more buffers and
+// clear OpenSSL's error queue for each call (docs/decisions/0005-asio.md).
 struct MemoryLayer {
-  using lowest_layer_type = MemoryLayer;
-  using executor_type = net::io_context::executor_type;
-  MemoryLayer& lowest_layer() { return *this; }
-  executor_type get_executor() const { return io->get_executor(); }
-
-  size_t read_some(net::mutable_buffer into, ErrorCode& error) {
-    error = in.empty() ? ErrorCode(net::error::would_block) : ErrorCode();
-    const size_t size = in.copy(static_cast<char*>(into.data()), into.size());
-    in.remove_prefix(size);
-    return size;
-  }
-  size_t write_some(net::const_buffer from, ErrorCode& error) {
-    error.clear();
-    out->append(static_cast<const char*>(from.data()), from.size());
-    return from.size();
-  }
-
-  std::shared_ptr<net::io_context> io;
   Bytes* out;
-  BytesView in;
+  BytesView in = {};
+  bool starved = false;  // a read found nothing
+
+  static int read(BIO* bio, char* into, size_t size, size_t* done) {
+    auto& layer = *static_cast<MemoryLayer*>(BIO_get_data(bio));
+    *done = layer.in.copy(into, size);
+    layer.in.remove_prefix(*done);
+    if (*done > 0) return 1;
+    layer.starved = true;
+    BIO_set_retry_read(bio);
+    return 0;
+  }
+  static int write(BIO* bio, const char* from, size_t size, size_t* done) {
+    static_cast<MemoryLayer*>(BIO_get_data(bio))->out->append(from, size);
+    *done = size;
+    return 1;
+  }
+  static const BIO_METHOD* make_method() {
+    BIO_METHOD* method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "memory layer");
+    CHECK(method != nullptr);
+    BIO_meth_set_read_ex(method, read);
+    BIO_meth_set_write_ex(method, write);
+    BIO_meth_set_ctrl(method, [](BIO*, int command, auto number, void*) -> decltype(number) {
+      return command == BIO_CTRL_FLUSH ? 1 : 0;
+    });
+    return method;
+  }
+  void attach(SSL* ssl) {
+    static const BIO_METHOD* const kMethod = make_method();
+    BIO* bio = BIO_new(kMethod);
+    CHECK(bio != nullptr);
+    BIO_set_data(bio, this);
+    BIO_set_init(bio, 1);
+    SSL_set_bio(ssl, bio, bio);
+  }
 };
 
-class AsioSession final : public TlsSession {
+class MemorySession final : public TlsSession {
  public:
-  AsioSession(std::shared_ptr<net::io_context> io, std::shared_ptr<net::ssl::context> context,
-              TlsRole role)
-      : context_(std::move(context)),
-        stream_(MemoryLayer{std::move(io), &output, {}}, *context_),
-        side_(role == TlsRole::kDialNode ? net::ssl::stream_base::client
-                                         : net::ssl::stream_base::server) {
-    SSL* ssl = stream_.native_handle();
-    SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS);  // an allocation for each record
+  MemorySession(std::shared_ptr<net::ssl::context> context, TlsRole role)
+      : context_(std::move(context)), ssl_(SSL_new(context_->native_handle()), SSL_free) {
+    SSL* ssl = ssl_.get();
+    CHECK(ssl != nullptr);
+    layer_.attach(ssl);
+    SSL_set_read_ahead(ssl, 1);  // a record's header and body in one call
+    (role == TlsRole::kDialNode ? SSL_set_connect_state : SSL_set_accept_state)(ssl);
     if (role == TlsRole::kAcceptClient)
       SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
     else
@@ -181,45 +198,46 @@ class AsioSession final : public TlsSession {
 
   // For the dialling side: the peer must be this host, and need not be a node.
   bool expect_host(const std::string& host) {
-    SSL* ssl = stream_.native_handle();
+    SSL* ssl = ssl_.get();
     SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int verified, X509_STORE_CTX*) { return verified; });
     return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1;
   }
 
   Status decrypt(BytesView received, Bytes& plain) override {
-    stream_.next_layer().in = received;
-    ErrorCode error;
-    if (!established_) {
-      stream_.handshake(side_, error);
-      established_ = !error && SSL_is_init_finished(stream_.native_handle()) == 1;
-      if (!error && !established_) error = net::error::connection_aborted;
-    }
+    SSL* ssl = ssl_.get();
+    layer_.in = received;
+    layer_.starved = false;
+    if (!established_) established_ = SSL_do_handshake(ssl) == 1;
+    bool ok = established_;
     char record[kRecordBytes];
-    while (!error) {
-      plain.append(record, stream_.read_some(net::buffer(record), error));
-      if (!error && all_read(received)) error = net::error::would_block;
+    while (ok && (!layer_.in.empty() || SSL_has_pending(ssl) == 1)) {
+      size_t size = 0;
+      ok = SSL_read_ex(ssl, record, sizeof record, &size) == 1;
+      if (ok) plain.append(record, size);
     }
-    stream_.next_layer().in = {};
-    if (output.size() > kUnsentBytesMax) error = net::error::no_buffer_space;
-    if (error == net::error::would_block) return {};
-    return error == net::error::eof ? not_found("end of stream") : failure(error);
+    layer_.in = {};
+    if (output.size() > kUnsentBytesMax) return failure("the peer does not read");
+    if (ok || layer_.starved) return {};
+    if (established_ && (SSL_get_shutdown(ssl) & SSL_RECEIVED_SHUTDOWN) && ERR_peek_error() == 0)
+      return not_found("end of stream");
+    return failure(reason());
   }
 
   bool established() const override { return established_; }
 
   Status encrypt(BytesView plain) override {
-    ErrorCode error;
-    net::write(stream_, net::buffer(plain.data(), plain.size()), error);
-    return error ? failure(error) : Status();
+    size_t size = 0;
+    if (plain.empty() || SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &size) == 1)
+      return {};
+    return failure(reason());
   }
 
   void shut_down() override {
-    ErrorCode ignored;
-    if (!failed_) stream_.shutdown(ignored);
+    if (!failed_ && SSL_shutdown(ssl_.get()) < 0) ERR_clear_error();
   }
 
   TlsClient client() override {
-    SSL* ssl = stream_.native_handle();
+    SSL* ssl = ssl_.get();
     TlsClient out;
     out.details = details_of(ssl);
     out.binding = end_point_binding(SSL_get_certificate(ssl));
@@ -228,24 +246,22 @@ class AsioSession final : public TlsSession {
   }
 
  private:
-  // Saves a last call into OpenSSL. Asio passes it all of a small input at once.
-  bool all_read(BytesView received) {
-    SSL* ssl = stream_.native_handle();
-    return received.size() <= kRecordBytes && stream_.next_layer().in.empty() &&
-           SSL_has_pending(ssl) == 0 && BIO_ctrl_pending(SSL_get_rbio(ssl)) == 0;
+  const char* reason() const {
+    const auto verdict = SSL_get_verify_result(ssl_.get());
+    if (verdict != X509_V_OK) return X509_verify_cert_error_string(verdict);
+    const char* text = ERR_reason_error_string(ERR_peek_last_error());
+    return text != nullptr ? text : "connection ended";
   }
 
-  Status failure(const ErrorCode& error) {
+  Status failure(const std::string& why) {
     failed_ = true;
-    const auto verdict = SSL_get_verify_result(stream_.native_handle());
-    const std::string why =
-        verdict == X509_V_OK ? error.message() : X509_verify_cert_error_string(verdict);
+    ERR_clear_error();
     return unavailable("TLS: " + why, sqlstate::kConnectionFailure);
   }
 
   const std::shared_ptr<net::ssl::context> context_;
-  net::ssl::stream<MemoryLayer> stream_;
-  const net::ssl::stream_base::handshake_type side_;
+  MemoryLayer layer_{&output};
+  const std::unique_ptr<SSL, void (*)(SSL*)> ssl_;
   bool established_ = false, failed_ = false;
 };
 
@@ -263,13 +279,11 @@ class Directory final : public Certificates {
 
   std::unique_ptr<TlsSession> session(TlsRole role) override {
     const std::lock_guard lock(mutex_);
-    return std::make_unique<AsioSession>(io_, context_, role);
+    return std::make_unique<MemorySession>(context_, role);
   }
 
  private:
   const std::string path_;
-  // Never runs: ssl::stream needs one for timers that only its asynchronous calls use.
-  const std::shared_ptr<net::io_context> io_ = std::make_shared<net::io_context>();
   std::mutex loading_, mutex_;
   std::shared_ptr<net::ssl::context> context_;  // under mutex_
 };
@@ -285,8 +299,8 @@ Result<std::unique_ptr<TlsSession>> client_session(const std::string& ca_file,
   tls_internal::ErrorCode error;
   context->load_verify_file(ca_file, error);
   if (error) return tls_internal::bad_file(ca_file, error.message());
-  auto session = std::make_unique<tls_internal::AsioSession>(
-      std::make_shared<boost::asio::io_context>(), std::move(context), TlsRole::kDialNode);
+  auto session =
+      std::make_unique<tls_internal::MemorySession>(std::move(context), TlsRole::kDialNode);
   if (!session->expect_host(host)) return invalid_argument("invalid host name \"" + host + "\"");
   return std::unique_ptr<TlsSession>(std::move(session));
 }
