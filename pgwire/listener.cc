@@ -37,7 +37,10 @@ Status PgListener::listen(const std::string& address) {
 }
 
 Task<void> PgListener::accept_all() {
-  for (;;) {
+  // In a burst, clients that were told to go must get to leave before the flood limit is reached.
+  constexpr uint64_t kAcceptsPerStep = 64;
+  for (uint64_t n = 1;; ++n) {
+    if (n % kAcceptsPerStep == 0) co_await runtime::yield(*env_.executor);
     Result<std::unique_ptr<runtime::Stream>> stream =
         co_await listener_->accept(runtime::CancelToken());
     if (!stream.ok()) co_return;
