@@ -1,10 +1,8 @@
 #include "runtime/real/machine_cores.h"
 
 #include <sched.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <fstream>
 #include <string>
 
@@ -54,21 +52,6 @@ std::vector<int> allowed_cpus() {
     if (CPU_ISSET(cpu, &set)) cpus.push_back(cpu);
   }
   return cpus;
-}
-
-double idle_core_seconds() {
-  const cpu_set_t set = allowed_cores();
-  std::ifstream in("/proc/stat");
-  double ticks = 0;
-  for (std::string line; std::getline(in, line) && line.starts_with("cpu");) {
-    unsigned core = 0;
-    double idle = 0, waiting = 0;
-    if (line.starts_with("cpu ")) continue;  // the sum
-    if (std::sscanf(line.c_str(), "cpu%u %*f %*f %*f %lf %lf", &core, &idle, &waiting) == 3 &&
-        CPU_ISSET(core, &set))
-      ticks += idle + waiting;
-  }
-  return ticks / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 }  // namespace quorate::runtime

@@ -1,4 +1,4 @@
-// How many processors this process may count on, and how idle they are.
+// How many processors this process may count on.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,5 @@ namespace quorate::runtime {
 uint32_t machine_cores();
 // The processors of the calling thread's affinity mask.
 std::vector<int> allowed_cpus();
-// Seconds that the processors of the mask have been idle since boot, together. 0: not known.
-double idle_core_seconds();
 
 }  // namespace quorate::runtime

@@ -2,26 +2,34 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <utility>
 
 namespace quorate::runtime {
 namespace {
 
-constexpr double kBusyThread = 0.75, kIdleCoresLeast = 0.15;
-// More threads stay from the first ratio of rates on. From the second on it was not luck.
-constexpr double kGain = 1.15, kClearGain = 1.4;
+constexpr double kBusyThread = 0.6;
+// More threads stay from this ratio of rates on. One that is off it by the second factor is clear.
+constexpr double kGain = 1.05, kClear = 1.25;
 // Rates that differ by less than the first are steady; by more than the second, another load.
 constexpr double kSteady = 1.3, kOtherLoad = 2;
-constexpr std::chrono::seconds kPauseLeast{3}, kUpPauseFirst{10}, kClearPause{30};
-constexpr std::chrono::minutes kUpPauseMost{10}, kDownPauseMost{2};
+constexpr Duration kPauseLeast = std::chrono::milliseconds(500),
+                   kPauseMost = std::chrono::minutes(2);
 
 bool rates_within(double ratio, double a, double b) { return a < b * ratio && b < a * ratio; }
 
 }  // namespace
 
-void Placement::Pause::lengthen(Instant now, Duration least, Duration most) {
-  length = std::clamp(2 * length, least, most);
-  until = now + length;
+bool Placement::Step::pays() const { return gain.value_or(0) > kGain; }
+
+void Placement::Step::record(double measured, Instant now) {
+  // A stall in one window must not outweigh the next trials.
+  measured = std::clamp(measured, 1 / kOtherLoad, kOtherLoad);
+  const bool agrees = !gain || pays() == (measured > kGain);
+  gain = gain ? std::sqrt(*gain * measured) : measured;
+  const int factor = rates_within(kClear, *gain, kGain) ? 2 : 4;
+  pause = agrees ? std::min(factor * std::max(pause, kPauseLeast), kPauseMost) : kPauseLeast;
+  next_trial = now + pause;
 }
 
 void Placement::begin_trial(uint32_t reactors, double rate) {
@@ -34,22 +42,26 @@ const char* Placement::decide(const Window& w) {
   const double last_rate = std::exchange(last_rate_, w.rate);
   if (!rates_within(kOtherLoad, w.rate, judged_rate_) &&
       !rates_within(kOtherLoad, last_rate, judged_rate_))
-    up_ = down_ = Pause{judged_at_ + kPauseLeast};
+    steps_.clear();
   const uint32_t fewer = reactors_ <= 2 ? 0 : std::bit_floor(reactors_ - 1);
   const double busy_with_fewer =
       fewer == 0 ? w.store_busy + w.sessions_busy : w.sessions_busy / fewer;
-  if (reactors_ > 0 && (busy_with_fewer < kRoomy || w.clients < 2)) {
+  const bool roomy = busy_with_fewer < kRoomy || w.clients < 2;
+  if (std::exchange(was_roomy_, roomy) && roomy && reactors_ > 0) {
     reactors_ = fewer;
+    steps_.erase(fewer);
     return "the load has fallen";
   }
+  if (roomy || !rates_within(kSteady, w.rate, last_rate)) return nullptr;
+  const double rate = (w.rate + last_rate) / 2;
   const double busy = reactors_ == 0 ? w.store_busy : w.sessions_busy / reactors_;
   if (reactors_ < limit_ && w.clients > std::max(reactors_, 1u) && busy >= kBusyThread &&
-      w.idle >= kIdleCoresLeast && w.end >= up_.until && rates_within(kSteady, w.rate, last_rate)) {
-    begin_trial(std::clamp(2 * reactors_, 2u, limit_), std::max(w.rate, last_rate));
+      w.end >= steps_[reactors_].next_trial) {
+    begin_trial(std::clamp(2 * reactors_, 2u, limit_), rate);
     return "trying more threads";
   }
-  if (reactors_ > 0 && w.end >= down_.until) {
-    begin_trial(fewer, (w.rate + last_rate) / 2);
+  if (reactors_ > 0 && w.end >= steps_[fewer].next_trial) {
+    begin_trial(fewer, rate);
     return "trying fewer threads";
   }
   return nullptr;
@@ -60,17 +72,10 @@ const char* Placement::judge(const Window& w) {
   const bool went_up = reactors_ > before;
   const double with_more = went_up ? w.rate : judged_rate_;
   const double with_fewer = went_up ? judged_rate_ : w.rate;
-  const bool more_win = with_more > kGain * with_fewer;
-  judged_at_ = w.end;
-  last_rate_ = judged_rate_ = more_win ? with_more : with_fewer;
-  if (more_win) {
-    if (went_up) down_ = {};
-    down_.lengthen(w.end, with_more > kClearGain * with_fewer ? kClearPause : kPauseLeast,
-                   kDownPauseMost);
-  } else {
-    up_.lengthen(w.end, kUpPauseFirst, kUpPauseMost);
-  }
-  if (more_win == went_up) return nullptr;
+  Step& step = steps_[std::min(before, reactors_)];
+  step.record(with_fewer > 0 ? with_more / with_fewer : kOtherLoad, w.end);
+  last_rate_ = judged_rate_ = step.pays() ? with_more : with_fewer;
+  if (step.pays() == went_up) return nullptr;
   reactors_ = before;
   return went_up ? "more threads finished no more work" : "fewer threads finished less work";
 }

@@ -1,12 +1,15 @@
 // Over how many session reactors a node spreads its sessions: 0, 2, 4, 8, ... up to a limit.
 //
-// More threads cost wakes, and can make a node slower. So a step up is a trial: it is made when
-// the sessions' threads are busy and the machine is not, and taken back unless the next window
-// finishes more transactions. A step down is tried now and then, since the load changes and a trial
-// may have been lucky. A step that was taken back waits twice as long each time.
+// More threads cost wakes, and can make a node slower. So each step between two numbers is measured:
+// a trial runs one window on its other side and compares the rates. Trials go up when the sessions'
+// threads are busy, and down now and then, since the load changes.
+//
+// One window is noisy. So a step's gain is averaged over its trials, which follow each other quickly
+// at first, and ever more seldom while they agree.
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 
 #include "runtime/executor.h"
@@ -19,10 +22,10 @@ class Placement {
     Instant end;
     double rate = 0;  // transactions a second
     size_t clients = 0;
-    double store_busy = 0, sessions_busy = 0, idle = 0;  // in cores
+    double store_busy = 0, sessions_busy = 0;  // in threads that run or are ready to
   };
-  // A thread that works for less of its time has room.
-  static constexpr double kRoomy = 0.6;
+  // A thread that is busy for less of its time has room.
+  static constexpr double kRoomy = 0.4;
 
   explicit Placement(uint32_t limit) : limit_(limit) {}
   uint32_t reactors() const { return reactors_; }
@@ -30,10 +33,12 @@ class Placement {
   const char* decide(const Window& window);
 
  private:
-  struct Pause {
-    Instant until;
-    Duration length{0};
-    void lengthen(Instant now, Duration least, Duration most);
+  struct Step {
+    std::optional<double> gain;  // rate with more threads over rate with fewer
+    Duration pause{0};
+    Instant next_trial;
+    bool pays() const;
+    void record(double measured, Instant now);
   };
   const char* judge(const Window& window);
   void begin_trial(uint32_t reactors, double rate);
@@ -43,8 +48,8 @@ class Placement {
   std::optional<uint32_t> before_trial_;
   double last_rate_ = 0;    // of the window before
   double judged_rate_ = 0;  // before the running trial, or of the last one's winner
-  Instant judged_at_;
-  Pause up_, down_;
+  bool was_roomy_ = false;
+  std::map<uint32_t, Step> steps_;  // for the present load, by their lower number
 };
 
 }  // namespace quorate::runtime

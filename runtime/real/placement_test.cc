@@ -2,12 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include <cmath>
 #include <map>
+
+#include "runtime/random.h"
 
 namespace quorate::runtime {
 namespace {
 
-// A node whose threads are always busy, and whose rate depends on their number alone.
+// A node whose threads are always busy, and whose rate depends on their number and on noise.
 struct PlacedNode {
   // How many of the windows ran with each number of reactors.
   std::map<uint32_t, int> run(int windows, const std::map<uint32_t, double>& rates) {
@@ -15,15 +18,17 @@ struct PlacedNode {
     for (int i = 0; i < windows; ++i) {
       const uint32_t n = placement.reactors();
       ++spent[n];
-      now = now + std::chrono::milliseconds(300);
-      placement.decide({now, rates.at(n), clients, n == 0 ? busy : 0, busy * n, idle});
+      now = now + std::chrono::milliseconds(150);
+      const double rate = rates.at(n) * std::pow(noise, 2 * random.uniform() - 1);
+      placement.decide({now, rate, clients, n == 0 ? busy : 0, busy * n});
     }
     return spent;
   }
   Placement placement{6};
+  Random random{1};
   Instant now{std::chrono::hours(1)};
   size_t clients = 32;
-  double busy = 1, idle = 1;
+  double busy = 1, noise = 1;  // a window's rate is off by up to this factor
 };
 
 const std::map<uint32_t, double> kScales = {{0, 100}, {2, 190}, {4, 350}, {6, 500}};
@@ -38,7 +43,8 @@ TEST(Placement, grows_while_that_pays_and_folds_when_the_load_falls) {
 
 TEST(Placement, a_step_that_does_not_pay_is_tried_ever_more_seldom) {
   PlacedNode node;
-  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 110}})[2], 5);
+  EXPECT_EQ(node.run(1000, {{0, 100}, {2, 100}})[2], 8);
+  EXPECT_LE(node.run(1000, {{0, 100}, {2, 100}})[2], 2);
   EXPECT_GT(node.run(1000, {{0, 300}, {2, 500}, {4, 450}})[2], 970);
 }
 
@@ -48,11 +54,23 @@ TEST(Placement, another_load_is_judged_anew) {
   EXPECT_GT(node.run(100, {{0, 50}, {2, 45}, {4, 40}, {6, 35}})[0], 85);
 }
 
-TEST(Placement, needs_idle_cores_and_several_clients) {
-  PlacedNode full, lonely;
-  full.idle = 0.05;
+// In runs of 15 s, with windows that differ by more than the gain.
+TEST(Placement, noise_seldom_keeps_it_on_the_wrong_side) {
+  for (const double with_two : {70.0, 140.0}) {
+    int right = 0;
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+      PlacedNode node{.placement = Placement(2), .random = Random(seed), .noise = 1.35};
+      right += node.run(100, {{0, 100}, {2, with_two}})[with_two > 100 ? 2 : 0];
+    }
+    EXPECT_GT(right, 8500) << with_two;
+  }
+}
+
+TEST(Placement, needs_a_busy_thread_and_several_clients) {
+  PlacedNode roomy, lonely;
+  roomy.busy = 0.5;
   lonely.clients = 1;
-  EXPECT_EQ(full.run(100, kScales)[0], 100);
+  EXPECT_EQ(roomy.run(100, kScales)[0], 100);
   EXPECT_EQ(lonely.run(100, kScales)[0], 100);
 }
 

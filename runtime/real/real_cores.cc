@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <pthread.h>
 
-#include <ctime>
 #include <future>
 #include <thread>
 
@@ -16,20 +15,13 @@ namespace quorate::runtime {
 namespace {
 
 // After a change, for sessions to move and to plan their statements again.
-constexpr Duration kSettleTime = std::chrono::milliseconds(100);
+constexpr Duration kSettleTime = std::chrono::milliseconds(50);
 // A busy window goes on until it has enough transactions to compare.
-constexpr Duration kWindowStep = std::chrono::milliseconds(300),
+constexpr Duration kWindowStep = std::chrono::milliseconds(150),
                    kWindowMost = std::chrono::seconds(10);
 constexpr uint64_t kWindowTransactions = 100;
-// In cores: above it, sessions that could not move back are at work.
+// In threads: above it, sessions that could not move back are at work.
 constexpr double kStragglersBusy = 0.01;
-
-double cpu_seconds(pthread_t thread) {
-  clockid_t clock;
-  timespec time{};
-  if (::pthread_getcpuclockid(thread, &clock) == 0) ::clock_gettime(clock, &time);
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
-}
 
 // A node that gets only some of the processors can't know which of them are free.
 std::vector<int> cpus_to_bind(uint32_t cores) {
@@ -70,6 +62,7 @@ struct RealCores::Thread {
     ::pthread_setname_np(::pthread_self(), fmt::format("sessions-{}", core).c_str());
     const RunningOn running(core);
     reactor.adopt();
+    load.emplace();
     adopted.set_value();
     reactor.run();
     last();
@@ -82,6 +75,7 @@ struct RealCores::Thread {
   PosixDisk files;
   Env env;
   std::promise<void> adopted;
+  std::optional<ThreadLoad> load;
   Callback last;
   std::thread thread;
 };
@@ -118,9 +112,8 @@ void RealCores::stop(CoreId core, Callback last) {
 }
 
 RealCores::Reading RealCores::read(ClientLoad load) const {
-  Reading r{store_.now(), load, cpu_seconds(::pthread_self())};
-  for (const auto& t : threads_) r.sessions += cpu_seconds(t->thread.native_handle());
-  if (busy_) r.idle = idle_core_seconds();
+  Reading r{store_.now(), load, store_load_->seconds()};
+  for (const auto& t : threads_) r.sessions += t->load->seconds();
   return r;
 }
 
@@ -137,11 +130,8 @@ Task<Placement::Window> RealCores::measure(const std::function<ClientLoad()>* lo
     w.clients = now.load.clients;
     w.store_busy = (now.store - first.store) / seconds;
     w.sessions_busy = (now.sessions - first.sessions) / seconds;
-    // Where the system does not tell, the trial alone decides.
-    w.idle = busy_ && now.idle == 0 ? 1 : (now.idle - first.idle) / seconds;
     const bool busy = w.store_busy + w.sessions_busy >= Placement::kRoomy;
     if (busy && finished < kWindowTransactions && now.at - first.at < kWindowMost) continue;
-    busy_ = busy;
     co_return w;
   }
 }
@@ -152,6 +142,7 @@ Task<Spread> RealCores::next_spread(std::function<ClientLoad()> load) {
     store_.lock().set_open(true);
     co_return Spread{limit(), options_.spread == SpreadMode::kShuffle, cpus_};
   }
+  if (!store_load_) store_load_.emplace();
   (void)co_await sleep_for(store_, kSettleTime);
   for (;;) {
     const Placement::Window w = co_await measure(&load);

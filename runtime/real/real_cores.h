@@ -3,12 +3,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "runtime/cores.h"
 #include "runtime/real/helper_pool.h"
 #include "runtime/real/placement.h"
 #include "runtime/real/real_env.h"
+#include "runtime/real/thread_load.h"
 
 namespace quorate::runtime {
 
@@ -30,7 +32,7 @@ class RealCores final : public Cores {
   struct Reading {
     Instant at;
     ClientLoad load;
-    double store = 0, sessions = 0, idle = 0;
+    double store = 0, sessions = 0;
   };
   Reading read(ClientLoad load) const;
   Task<Placement::Window> measure(const std::function<ClientLoad()>* load);
@@ -41,7 +43,7 @@ class RealCores final : public Cores {
   const RealEnvOptions options_;
   const std::vector<int> cpus_;  // see Spread
   Placement placement_;
-  bool busy_ = false;  // in the last window; only then is the machine's idle time read
+  std::optional<ThreadLoad> store_load_;  // made on the store's thread
   std::vector<std::unique_ptr<Thread>> threads_;
 };
 
