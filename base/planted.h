@@ -37,6 +37,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(forget_change_committed);  // membership: who has applied a change forgets it
   QUORATE_PLANTED(apply_without_limit);      // limits: applied whatever the memtables hold
   QUORATE_PLANTED(propose_without_limit);    // limits: however much is not committed yet
+  QUORATE_PLANTED(pace_the_quorum);          // prompt-quorum: followers that commits need wait too
   // storage
   QUORATE_PLANTED(log_recycled_record);  // record-life: what a segment held before is replayed
   QUORATE_PLANTED(log_torn_tail);        // record-life: the readable part of a torn batch counts

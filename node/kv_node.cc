@@ -177,6 +177,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   store_options.engine = options_.engine;
   store_options.engine.planted = options_.planted;
   store_options.raft_tick = options_.raft_tick;
+  store_options.raft_pace = options_.raft_pace;
   store_options.append_bytes = options_.append_bytes;
   store_options.limits = options_.limits;
   store_options.liveness = options_.liveness;

@@ -46,6 +46,7 @@ struct KvNodeOptions {
   runtime::Duration clock_patience = std::chrono::seconds(60);  // with one that is beyond that
   storage::EngineOptions engine;
   runtime::Duration raft_tick = std::chrono::milliseconds(100);
+  runtime::Duration raft_pace = std::chrono::milliseconds(10);  // raft/core/pacer.h
   size_t append_bytes = 1u << 20;  // entries of one Raft message; at least one goes
   range::RangeLimits limits;
   range::Liveness::Options liveness;

@@ -36,6 +36,7 @@ constexpr PlantedName kPlanted[] = {
     {"forget_change_committed", &PlantedBugs::forget_change_committed},
     {"apply_without_limit", &PlantedBugs::apply_without_limit},
     {"propose_without_limit", &PlantedBugs::propose_without_limit},
+    {"pace_the_quorum", &PlantedBugs::pace_the_quorum},
     {"log_recycled_record", &PlantedBugs::log_recycled_record},
     {"log_torn_tail", &PlantedBugs::log_torn_tail},
     {"log_vote_lost", &PlantedBugs::log_vote_lost},

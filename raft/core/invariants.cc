@@ -19,6 +19,11 @@ void Invariants::check(const Raft& raft) {
   if (raft.leads()) check_leader(raft);
 }
 
+bool Invariants::has_prompt_quorum(const Raft& raft) {
+  const auto is_prompt = [&raft](ReplicaId id) { return raft.progress_.at(id).paced ? 0 : 1; };
+  return quorum_value(raft.conf_, is_prompt, 1) == 1;
+}
+
 void Invariants::check_role(const Raft& raft) {
   switch (raft.role_) {
     case Role::kFollower:
@@ -56,6 +61,7 @@ void Invariants::check_leader(const Raft& raft) {
     CHECK(pr.match <= raft.log_.last_index());
     CHECK(pr.next <= raft.log_.last_index().next());
   }
+  CHECK(has_prompt_quorum(raft));
   const bool counts_synced = !raft.config_.planted.count_self_unsynced;
   auto own = raft.progress_.find(raft.config_.self);
   CHECK(own == raft.progress_.end() || !counts_synced ||

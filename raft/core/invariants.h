@@ -13,6 +13,8 @@ class Invariants {
  public:
   // The state by itself: terms and roles, log bounds, progress, bindings.
   static void check(const Raft& raft);
+  // Of a leader: the voters that it does not pace make a quorum (safety: prompt-quorum).
+  static bool has_prompt_quorum(const Raft& raft);
 
  private:
   static void check_role(const Raft& raft);

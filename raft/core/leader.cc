@@ -149,12 +149,56 @@ void Raft::send_heartbeat(ReplicaId to, Progress& pr, const ReadIndexQueue::Read
   send(std::move(m));
 }
 
+void Raft::send_appends(ReplicaId to, Progress& pr) {
+  pr.paced = false;
+  while (send_append(to, pr, false) && pr.state == Progress::State::kReplicate) {
+  }
+}
+
+void Raft::send_or_pace(ReplicaId to, Progress& pr) {
+  if (pr.next > log_.last_index() || !may_pace(to, pr)) return send_appends(to, pr);
+  MARK("raft: a follower waits for the end of a period");
+  pr.paced = true;
+}
+
+// True if the leader and followers that the pacer prefers make a quorum (safety: prompt-quorum).
+bool Raft::may_pace(ReplicaId id, const Progress& pr) const {
+  const Pacer* pacer = config_.pacer;
+  if (pacer == nullptr || !pacer->running || pr.state != Progress::State::kReplicate) return false;
+  if (conf_.joint() || !conf_.voters.contains(id) || id == transferee_) return false;
+  size_t prompt = 1;
+  for (const auto& [other, its] : progress_) {
+    if (other == id || other == config_.self || !conf_.voters.contains(other)) continue;
+    prompt += its.state == Progress::State::kReplicate && !its.paced &&
+              !held_back_.contains(other) &&
+              pacer->prefers(conf_.store_of(other), conf_.store_of(id));
+  }
+  return prompt >= majority_of(conf_.voters.size()) || config_.planted.pace_the_quorum;
+}
+
+// Tells the pacer of a voter that holds `match` before a quorum does.
+void Raft::rank_answer(ReplicaId from, LogIndex match) {
+  if (config_.pacer == nullptr || !conf_.voters.contains(from)) return;
+  size_t holders = 1;
+  for (const auto& [other, its] : progress_)
+    holders += other != from && other != config_.self && its.match >= match && conf_.votes(other);
+  if (holders < majority_of(conf_.voters.size())) config_.pacer->note_prompt(conf_.store_of(from));
+}
+
+bool Raft::paces() const {
+  return std::ranges::any_of(progress_, [](const auto& entry) { return entry.second.paced; });
+}
+
+void Raft::end_pacing() {
+  for (auto& [id, pr] : progress_) {
+    if (pr.paced) send_appends(id, pr);
+  }
+}
+
 void Raft::broadcast_append() {
   append_due_ = false;
   for (auto& [id, pr] : progress_) {
-    if (id == config_.self) continue;
-    while (send_append(id, pr, false) && pr.state == Progress::State::kReplicate) {
-    }
+    if (id != config_.self) send_or_pace(id, pr);
   }
 }
 
@@ -225,9 +269,9 @@ void Raft::on_append_answer(const Message& m) {
       pr.window.free_to(m.index);
       break;
   }
+  if (news) rank_answer(m.from, m.index);
   advance_commit();
-  while (send_append(m.from, pr, false) && pr.state == Progress::State::kReplicate) {
-  }
+  send_or_pace(m.from, pr);
   if (m.from == transferee_) offer_hand_over();
 }
 

@@ -70,6 +70,7 @@ void Raft::conf_changed() {
   }
   if (!leads()) return;
   advance_commit();  // the new quorum may be smaller
+  end_pacing();      // or need who waits
   for (auto& [id, pr] : progress_) {
     if (id != config_.self) send_append(id, pr, pr.state == Progress::State::kProbe);
   }

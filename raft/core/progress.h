@@ -53,6 +53,7 @@ struct Progress {
   LogIndex known_commit;       // the greatest that it has confirmed
   StoreEpoch accepted_epoch;   // bound to us in this term under this epoch; zero: not bound
   bool recent_active = false;  // answered since the last election timeout
+  bool paced = false;          // entries wait for the end of the pacer's period
   InflightWindow window;
 
   bool paused() const;

@@ -40,6 +40,7 @@
 #include "base/planted.h"
 #include "base/status.h"
 #include "raft/core/log_view.h"
+#include "raft/core/pacer.h"
 #include "raft/core/progress.h"
 #include "raft/core/quorum.h"
 #include "raft/core/read_index.h"
@@ -62,6 +63,7 @@ struct Config {
   size_t inflight_bytes_max = 16u << 20;
   size_t uncommitted_bytes_max = 64u << 20;  // beyond it proposals are refused
   size_t apply_bytes_max = 4u << 20;         // committed entries of one Ready (at least one)
+  Pacer* pacer = nullptr;                    // null: all followers get entries at once
   PlantedBugs planted;
 };
 
@@ -151,6 +153,9 @@ class Raft {
   // space). They go on to promise, and count for what they had acknowledged.
   void hold_back(std::set<ReplicaId> followers) { held_back_ = std::move(followers); }
   const std::set<ReplicaId>& held_back() const { return held_back_; }
+  // Whether a follower's entries wait for the end of the pacer's period, and that end.
+  bool paces() const;
+  void end_pacing();
   // Sends the commit index to followers that no append has told; tick() does it after commit_ticks.
   void flush_commit();
   // Entries that a follower waits for were brought from the disk.
@@ -254,6 +259,10 @@ class Raft {
   bool send_append(ReplicaId to, Progress& pr, bool even_if_empty);
   bool send_snapshot(ReplicaId to, Progress& pr);
   void send_heartbeat(ReplicaId to, Progress& pr, const ReadIndexQueue::Read* read);
+  void send_appends(ReplicaId to, Progress& pr);
+  void send_or_pace(ReplicaId to, Progress& pr);
+  bool may_pace(ReplicaId id, const Progress& pr) const;
+  void rank_answer(ReplicaId from, LogIndex match);
   void broadcast_append();
   void tell_reads(std::vector<ReadIndexQueue::Read> reads);
   Refusal read_refusal() const;

@@ -158,7 +158,8 @@ MultiRaft::Counters::Counters(Metrics& m)
 
 MultiRaft::~MultiRaft() { scope_.cancel_all(); }
 
-Group& MultiRaft::add(const Config& config, const Start& start, GroupClient& client) {
+Group& MultiRaft::add(Config config, const Start& start, GroupClient& client) {
+  if (options_.pace > runtime::Duration::zero()) config.pacer = &pacer_;
   auto group = std::make_unique<Group>(*this, config, start, client);
   Group& added = *group;
   bool fresh = groups_.emplace(config.range, Slot{std::move(group), next_incarnation_++}).second;
@@ -260,6 +261,7 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
     if (!group.core_->has_ready()) break;
     Ready ready = group.core_->ready();
     post_messages(group, ready.messages);
+    if (std::exchange(group.hurried_, false)) group.core_->end_pacing();
     if (ready.snapshot) {
       group.installing_ = true;
       scope_.spawn(install(range, incarnation, std::move(ready)));
@@ -277,6 +279,7 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
     if (ready.write == 0 && ready.committed.empty() && ready.messages.empty() && !ready.soft_state)
       break;
   }
+  if (group.core_->paces()) paced_.insert(range);
   auto wanted = group.log_->take_wanted();
   if (wanted && !group.fetching_) {
     group.fetching_ = true;
@@ -349,6 +352,7 @@ bool MultiRaft::flush_outbox() {
   if (outbox_.empty()) return false;
   std::map<StoreId, std::vector<Message>> outbox;
   outbox.swap(outbox_);
+  bool replicates = false;
   const Timestamp now = clock_.now();
   for (auto& [to, messages] : outbox) {
     if (counters_ != nullptr) counters_->messages.add(messages.size());
@@ -357,6 +361,7 @@ bool MultiRaft::flush_outbox() {
     for (Message& m : messages) {
       m.clock = std::max(m.clock, now);
       for (const Entry& e : m.entries) bytes += e.bytes();
+      replicates |= !m.entries.empty();
       frame.messages.push_back(std::move(m));
       if (bytes >= kFrameEntryBytes) {
         send_(to, proto::encode(frame));
@@ -366,7 +371,24 @@ bool MultiRaft::flush_outbox() {
     }
     if (!frame.messages.empty()) send_(to, proto::encode(frame));
   }
+  if (replicates && options_.pace > runtime::Duration::zero() &&
+      !std::exchange(pacer_.running, true))
+    scope_.spawn_now(pace_loop());
   return true;
+}
+
+// Periods follow each other until one passes in which nobody had to wait.
+runtime::Task<void> MultiRaft::pace_loop() {
+  while (pacer_.running) {
+    (void)co_await runtime::sleep_for(*env_.executor, options_.pace);
+    pacer_.running = !paced_.empty() || drive_posted_;  // that round may find one who waits
+    for (RangeId range : std::exchange(paced_, {})) {
+      Group* group = find(range);
+      if (group == nullptr) continue;
+      group->core_->end_pacing();
+      mark(*group);
+    }
+  }
 }
 
 runtime::Task<void> MultiRaft::persist(std::vector<Write> writes, bool sent) {

@@ -8,8 +8,9 @@
 //                       └───────────────────────────────┘
 //
 // Whatever becomes ready within one step of the executor shares a round, so that many groups share
-// a sync and a frame; nothing is ever delayed to make batches larger. What promises something
-// leaves only after its sync (the cores keep it back). Groups with nothing to do are not ticked.
+// a sync and a frame. Only entries that no commit waits for are delayed to make batches larger
+// (raft/core/pacer.h). What promises something leaves only after its sync (the cores keep it back).
+// Groups with nothing to do are not ticked.
 //
 // Belongs to the store's executor. A failed sync stops everything: `on_failure` is called once,
 // nothing is sent or applied any more (safety: sync-failed).
@@ -73,6 +74,8 @@ class Group {
   void note_relied_on(Timestamp until) { core_->note_relied_on(until); }
   void report_snapshot(ReplicaId to, bool received);
   void hold_back(std::set<ReplicaId> followers);
+  // The proposals so far go to all followers in this round.
+  void hurry() { hurried_ = true; }
   void step(Message message);
   // Where a replica lives when the configuration does not say (yet).
   void learn_store(ReplicaId replica, StoreId store) { stores_[replica] = store; }
@@ -96,6 +99,7 @@ class Group {
   bool quiet_ = false;       // not ticked
   bool installing_ = false;  // a snapshot is being installed: no round until then
   bool fetching_ = false;
+  bool hurried_ = false;
 };
 
 class MultiRaft {
@@ -105,6 +109,7 @@ class MultiRaft {
   struct Options {
     StoreId store;
     runtime::Duration tick = std::chrono::milliseconds(100);
+    runtime::Duration pace{0};  // the pacer's period; zero: no follower is paced
   };
 
   MultiRaft(runtime::Env& env, storage::LogStore& log, runtime::Hlc& clock,
@@ -112,7 +117,7 @@ class MultiRaft {
             std::function<void(Status)> on_failure);
   ~MultiRaft();
 
-  Group& add(const Config& config, const Start& start, GroupClient& client);
+  Group& add(Config config, const Start& start, GroupClient& client);
   void remove(RangeId range);
   Group* find(RangeId range);
   void start();  // begins ticking
@@ -156,6 +161,7 @@ class MultiRaft {
   runtime::Task<void> fetch(RangeId range, uint64_t incarnation, LogIndex low, LogIndex high,
                             size_t bytes_max);
   runtime::Task<void> tick_loop();
+  runtime::Task<void> pace_loop();
   void fail(Status status);
   Group* find(RangeId range, uint64_t incarnation);
 
@@ -175,6 +181,8 @@ class MultiRaft {
   std::vector<RangeId> dirty_;
   std::map<StoreId, std::vector<Message>> outbox_;
   std::set<RangeId> stalled_;  // have something to apply when there is room
+  Pacer pacer_;
+  std::set<RangeId> paced_;  // have entries for the end of its period
   bool waiting_for_room_ = false;
   bool drive_posted_ = false;
   bool failed_ = false;

@@ -213,8 +213,10 @@ runtime::Task<Status> Replica::propose(Command command) {
   name_proposal(command);
   auto payload = std::make_shared<const Bytes>(encode(command));
   raft::Proposed proposed = group_->propose(payload);
-  if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_))
+  if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_)) {
     group_->on_progress = [this] { return watch_->update(group_->core(), descriptor_); };
+    group_->hurry();  // the trace times every replica
+  }
   if (split != nullptr) note_change(proposed);
   co_return co_await wait_applied(proposed, std::move(payload));
 }

@@ -142,7 +142,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
     if (on_failure) on_failure(std::move(why));
   };
   CO_RETURN_IF_ERROR(co_await liveness_->start());
-  raft::MultiRaft::Options raft_options{options_.id, options_.raft_tick};
+  raft::MultiRaft::Options raft_options{options_.id, options_.raft_tick, options_.raft_pace};
   raft_ = std::make_unique<raft::MultiRaft>(
       env_, engine_->log(), clock_, liveness_->view(), raft_options,
       [this](StoreId to, Bytes frame) {

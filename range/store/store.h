@@ -63,6 +63,7 @@ class Store {
     NodeId node;
     storage::EngineOptions engine;
     runtime::Duration raft_tick = std::chrono::milliseconds(100);
+    runtime::Duration raft_pace{0};
     size_t append_bytes = 1u << 20;  // of one message to a follower
     RangeLimits limits;
     Liveness::Options liveness;

@@ -7,6 +7,7 @@
 
 #include "base/archive.h"
 #include "base/crc32c.h"
+#include "raft/core/invariants.h"
 #include "range/command.h"
 #include "range/eval/records.h"
 #include "range/keys.h"
@@ -114,6 +115,8 @@ void Watch::look_at(range::Replica& replica, size_t node) {
                          term.leader.value, replica.id().value, core.term().value));
     }
     term.leader = replica.id();
+    if (!raft::Invariants::has_prompt_quorum(core))
+      report(fmt::format("r{}: commits wait for a paced follower", replica.range().value));
     look_at_lease(seen, replica, node);
   }
   look_at_log(seen, replica, node);
