@@ -43,6 +43,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(log_torn_tail);        // record-life: the readable part of a torn batch counts
   QUORATE_PLANTED(log_vote_lost);        // checkpoint-whole: checkpoints leave hard states out
   QUORATE_PLANTED(checkpoint_unsynced);  // checkpoint-whole: what the log has not synced goes in
+  QUORATE_PLANTED(seal_before_rows);     // checkpoint-whole: applied indexes go before all rows
   QUORATE_PLANTED(install_keeps_rows);   // install-snapshot: what the span held before stays
   QUORATE_PLANTED(
       install_over_memtable);            // install-snapshot: what was applied is not flushed first
@@ -56,6 +57,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(skip_refresh);             // refresh: every read counts as unchanged
   QUORATE_PLANTED(skip_compare);             // refresh: what has changed counts as equal unread
   QUORATE_PLANTED(commit_twice);             // commit-once: a resend does not look for the record
+  QUORATE_PLANTED(spend_every_record);       // commit-once: a record goes though a resend may come
   QUORATE_PLANTED(ignore_lost_locks);        // locks-save-work: a write's base is not checked
   QUORATE_PLANTED(recover_without_prevent);  // prevent-then-abort: a missing write may still land
   QUORATE_PLANTED(serve_past_lease);         // support-epoch: a lease is served past its end

@@ -383,6 +383,9 @@ struct CommitRequest {
   // The earliest expiry of the descriptor leases used (safety: schema-steps); a later commit is
   // refused.
   Timestamp deadline = Timestamp::max();
+  // Not on the wire. kOnePhase: no copy was sent before or has left this node. If it succeeds, its
+  // sender learns so, and nobody will ask for its record (safety: commit-once).
+  bool only_copy = false;
   template <class A>
   void serialize(A& a) {
     a(kind, attempt, first_attempt, writes, all_keys, refresh, runs, locked_reads, commit_ts,

@@ -535,6 +535,8 @@ void LeaseholderImpl::take_effect(ServedBatch& batch) {
           id, aborted("the transaction released its locks while it waited for one"));
     state_.locks.release_all(id, false);
   }
+  if (!effects.spent_record.empty())
+    state_.spent_records.push_back(std::move(effects.spent_record));
   take_runs_effect(batch);
   for (const auto& [id, key] : effects.resolved) state_.locks.release(key, id);
   for (const auto& [id, key] : effects.resolved) {

@@ -38,6 +38,12 @@ bool commits(const BatchRequest& request) {
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
 }
 
+void note_leaves_node(BatchRequest& request) {
+  for (Request& r : request.requests) {
+    if (auto* commit = std::get_if<CommitRequest>(&r)) commit->only_copy = false;
+  }
+}
+
 // Mostly short; now and then longer than anybody who meets a staging has patience with it.
 runtime::Duration draw_late(runtime::Random& random) {
   if (random.chance(0.3)) return std::chrono::milliseconds(random.below(8'000));
@@ -278,7 +284,10 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     if (request.use_count() > 1) request = std::make_shared<BatchRequest>(*request);
     request->generation = generation;
     request->now = clock_.now();
-    if (to != cluster_.self()) request->patience_ms = patience_left(deadline, way_back);
+    if (to != cluster_.self()) {
+      request->patience_ms = patience_left(deadline, way_back);
+      note_leaves_node(*request);
+    }
     trace.sends();
     response = co_await deliver_with_faults(to, request, deadline, token);
     trace.answered(to, response);

@@ -49,6 +49,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.3)) l.gc_records = size_t{8} << random.below(6);
   if (random.chance(0.3)) l.cleared_rows = 1 + random.below(2);
   if (random.chance(0.3)) n.upkeep.split_bytes = size_t{4'096} << random.below(5);
+  if (random.chance(0.4)) n.engine.checkpoint_rows = size_t{2} << random.below(6);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.

@@ -212,5 +212,73 @@ TEST_F(ClusterTest, a_one_row_update_is_one_proposal_one_sync_a_replica_and_one_
   EXPECT_GE(spent(leader, kNames[0]), kUpdates);
 }
 
+TEST_F(ClusterTest, records_stay_only_of_commits_that_may_be_sent_again) {
+  form(9);
+  const size_t leader = leader_of(RangeId(3));
+  const auto records = [&] {
+    const auto view = cluster->node(leader)->store().engine().view();
+    size_t count = 0;
+    for (auto it = view->plains(storage::Keyspace::kTxnRecord, {row(0), row(255)}); it->valid();
+         it->next())
+      ++count;
+    return count;
+  };
+  ASSERT_TRUE(write_rows(leader, 0, 20, "v").ok());
+  EXPECT_EQ(records(), 1u);
+  ASSERT_TRUE(write_rows((leader + 1) % 3, 0, 20, "w").ok());
+  EXPECT_EQ(records(), 20u);
+}
+
+class PacingTest : public ClusterTest {
+ protected:
+  void SetUp() override {
+    SimCluster::Options options;
+    options.node.raft_pace = kPace;
+    form(10, options);
+    leader = leader_of(RangeId(3));
+    near = (leader + 1) % 3;
+    far = (leader + 2) % 3;
+    delay(near, std::chrono::milliseconds(1));
+    delay(far, std::chrono::milliseconds(5));
+    commit(5);
+  }
+  void delay(size_t follower, runtime::Duration one_way) {
+    runtime::SimLinkFaults link;
+    link.delay_min = link.delay_max = one_way;
+    world->network().set_link(cluster->host(leader), cluster->host(follower), link);
+    world->network().set_link(cluster->host(follower), cluster->host(leader), link);
+  }
+  // How long they take, one after the other.
+  runtime::Duration commit(uint64_t count) {
+    const runtime::Instant began = world->now();
+    EXPECT_TRUE(write_rows(leader, 0, count, "v").ok());
+    return world->now() - began;
+  }
+  uint64_t syncs(size_t node) {
+    return cluster->env(node).metrics().counter("quorate_log_syncs_total").value();
+  }
+  LogIndex last_index(size_t node) {
+    return cluster->node(node)->store().engine().log().last_index(RangeId(3));
+  }
+
+  static constexpr std::chrono::milliseconds kPace{50};
+  size_t leader = 0, near = 0, far = 0;
+};
+
+TEST_F(PacingTest, the_slower_follower_syncs_once_a_period_and_then_has_all) {
+  const uint64_t near_before = syncs(near), far_before = syncs(far);
+  EXPECT_LT(commit(200), 200 * std::chrono::milliseconds(5));
+  EXPECT_GE(syncs(near) - near_before, 200u);
+  EXPECT_LT(syncs(far) - far_before, 40u);
+  world->run_for(kPace + std::chrono::milliseconds(6));
+  EXPECT_EQ(last_index(far), last_index(leader));
+}
+
+TEST_F(PacingTest, a_follower_that_stalls_costs_one_period) {
+  delay(near, std::chrono::seconds(1));
+  EXPECT_LT(commit(1), kPace + std::chrono::milliseconds(15));
+  EXPECT_LT(commit(20), 20 * std::chrono::milliseconds(15));
+}
+
 }  // namespace
 }  // namespace quorate::sim

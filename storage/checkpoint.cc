@@ -9,9 +9,6 @@
 namespace quorate::storage {
 namespace {
 
-// History entries that one checkpoint's sweeps look at: few, as they hold LMDB's one writer, but
-// more than it has written, or history would grow without end.
-constexpr size_t kSweepEntriesLeast = 50'000, kSweepEntriesPerWritten = 3;
 constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 
 void note_damaged(BytesView stored, CheckpointOutput& output) {
@@ -149,20 +146,17 @@ Status write_plain(Keyspace keyspace, const MemRow& row, CheckpointWriter& write
   return writer.put(at, encoded);
 }
 
-Status write_memtable(const CheckpointInput& input, CheckpointWriter& writer, BucketEditor& buckets,
-                      CheckpointOutput& output) {
-  RowWriter rows(input, writer, buckets, output);
+Status write_seal(const CheckpointInput& input, CheckpointWriter& writer) {
   Bytes encoded;
   for (Keyspace keyspace : kKeyspaces) {
-    for (const MemRow* r = input.memtable->first(keyspace); r != nullptr; r = r->next) {
-      RETURN_IF_ERROR(keyspace == Keyspace::kRow ? rows.write(*r)
-                                                 : write_plain(keyspace, *r, writer, encoded));
-    }
+    if (keyspace == Keyspace::kRow) continue;
+    for (const MemRow* r = input.memtable->first(keyspace); r != nullptr; r = r->next)
+      RETURN_IF_ERROR(write_plain(keyspace, *r, writer, encoded));
   }
   for (auto [range, index] : input.memtable->applied) {
     RETURN_IF_ERROR(writer.put(meta_applied_key(range), encode(index)));
   }
-  return Status();
+  return write_log_changes(*input.seal, writer);
 }
 
 // Drops what the threshold allows in history that no write has touched. Ends at a row's border, so
@@ -249,9 +243,11 @@ Status write_log_changes(const DurableLog::Changes& changes, CheckpointWriter& w
 Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
                         CheckpointOutput& output) {
   BucketEditor buckets(*input.buckets);
-  RETURN_IF_ERROR(write_memtable(input, writer, buckets, output));
-  RETURN_IF_ERROR(write_log_changes(input.log, writer));
-  size_t budget = kSweepEntriesLeast + kSweepEntriesPerWritten * output.history_written;
+  RowWriter rows(input, writer, buckets, output);
+  for (const MemRow* r = input.rows_from; r != input.rows_until; r = r->next)
+    RETURN_IF_ERROR(rows.write(*r));
+  if (input.seal) RETURN_IF_ERROR(write_seal(input, writer));
+  size_t budget = input.sweep_entries;
   for (GcThresholds::Sweep& sweep : input.thresholds.due_sweeps()) {
     if (budget == 0) break;
     RETURN_IF_ERROR(sweep_history(sweep, budget, writer, output));

@@ -1,5 +1,10 @@
-// What one checkpoint writes: a frozen memtable and the log's small facts, in one transaction
-// (safety: checkpoint-whole). Runs on a helper thread: everything it reads is its own or frozen.
+// One transaction of a checkpoint. Runs on a helper thread: everything it reads is its own or frozen.
+//
+//   rows ─► rows ─► last rows, plain keys, applied indexes, the log's facts ─► sweep ─► sweep
+//
+// LMDB keeps a copy of each page that a transaction changes, in memory and in the file. So rows and
+// sweeps go in parts. Only the one that seals the checkpoint counts for a restart; rows that went
+// before it are replayed over themselves (safety: checkpoint-whole).
 //
 // A row whose stored version is damaged stops nothing, since the replica may be needed until others
 // can do without it: its new versions are written above the damaged bytes, which stay in history,
@@ -17,7 +22,9 @@ namespace quorate::storage {
 
 struct CheckpointInput {
   std::shared_ptr<const Memtable> memtable;  // frozen
-  DurableLog::Changes log;
+  const MemRow *rows_from = nullptr, *rows_until = nullptr;
+  std::optional<DurableLog::Changes> seal;
+  size_t sweep_entries = 0;  // of history, to look at
   GcThresholds thresholds;
   std::shared_ptr<const Buckets> buckets;
   PlantedBugs planted;

@@ -13,6 +13,16 @@ constexpr runtime::Duration kRetryDelay = std::chrono::seconds(1);  // after a f
 // Between checkpoints while the disk is short of space: what was removed is free only after two.
 constexpr runtime::Duration kAgeWithoutSpace = std::chrono::seconds(2);
 constexpr runtime::Duration kLogPollDelay = std::chrono::milliseconds(2);
+// History entries that one checkpoint's sweeps look at: few, as they hold LMDB's one writer, but
+// more than it has written, or history would grow without end.
+constexpr size_t kSweepEntriesLeast = 50'000, kSweepEntriesPerWritten = 3;
+// A sweep goes through neighbours, so it changes fewer pages than as many rows do.
+constexpr size_t kSweepEntriesPerRow = 8;
+
+const MemRow* advance(const MemRow* row, size_t count) {
+  for (; row != nullptr && count > 0; --count) row = row->next;
+  return row;
+}
 
 }  // namespace
 
@@ -91,9 +101,41 @@ runtime::Task<Status> EngineImpl::flush() {
   std::shared_ptr<const Memtable> memtable = frozen_;
   Status waited = co_await wait_for_log(memtable);
   if (!waited.ok()) co_return waited;
-  auto input = std::make_shared<CheckpointInput>();
-  input->memtable = memtable;
-  input->log = log_->changes_for_checkpoint();
+  const size_t part_sweep = kSweepEntriesPerRow * options_.checkpoint_rows;
+  size_t sweep_left = kSweepEntriesLeast;
+  const MemRow* next = memtable->first(Keyspace::kRow);
+  do {
+    auto part = std::make_shared<CheckpointInput>();
+    part->memtable = memtable;
+    part->rows_from = next;
+    part->rows_until = next = advance(next, options_.checkpoint_rows);
+    if (next == nullptr || options_.planted.seal_before_rows) {
+      part->seal = log_->changes_for_checkpoint();
+      part->sweep_entries = std::min(sweep_left, part_sweep);
+      sweep_left -= part->sweep_entries;
+    }
+    MARK_IF(next != nullptr, "storage: a checkpoint writes rows ahead of its seal");
+    CO_ASSIGN_OR_RETURN(const size_t history, co_await write_part(std::move(part)));
+    sweep_left += kSweepEntriesPerWritten * history;
+  } while (next != nullptr);
+  frozen_.reset();
+  room_.wake_all();
+  // A hundred thousand small frees: not on the executor.
+  runtime::Callback free = [memtable = std::move(memtable)]() mutable { memtable.reset(); };
+  co_await env_.disk->run_blocking(std::move(free));
+  while (sweep_left > 0 && !thresholds_.due_sweeps().empty()) {
+    auto part = std::make_shared<CheckpointInput>();
+    part->sweep_entries = std::min(sweep_left, part_sweep);
+    sweep_left -= part->sweep_entries;
+    const Result<size_t> swept = co_await write_part(std::move(part));
+    // The checkpoint stands without it.
+    if (!swept.ok()) break;
+  }
+  co_return failed_;
+}
+
+// Gives the number of history entries that it wrote.
+runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointInput> input) {
   input->thresholds = thresholds_;
   input->buckets = buckets_;
   input->planted = options_.planted;
@@ -101,7 +143,7 @@ runtime::Task<Status> EngineImpl::flush() {
   auto fill = [input, output](CheckpointWriter& w) { return write_checkpoint(*input, w, *output); };
   Status written = co_await checkpoint_->write(std::move(fill));
   if (!written.ok()) {
-    log_->checkpoint_failed(input->log);
+    if (input->seal) log_->checkpoint_failed(*input->seal);
     // A full disk passes; anything else is for good.
     if (written.code() == StatusCode::kResourceExhausted) co_return written;
     co_return note_failure(written.with_context("the checkpoint"));
@@ -110,15 +152,12 @@ runtime::Task<Status> EngineImpl::flush() {
   buckets_ = std::make_shared<const Buckets>(std::move(output->buckets));
   if (damaged_.empty()) damaged_ = std::move(output->damaged);
   for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
-  for (auto [range, index] : memtable->applied) checkpointed_[range] = index;
-  log_->checkpointed(input->log, memtable->applied);
-  frozen_.reset();
-  input.reset();
-  room_.wake_all();
-  // A hundred thousand small frees: not on the executor.
-  runtime::Callback free = [memtable = std::move(memtable)]() mutable { memtable.reset(); };
-  co_await env_.disk->run_blocking(std::move(free));
-  co_return Status();
+  if (input->seal) {
+    for (auto [range, index] : input->memtable->applied) checkpointed_[range] = index;
+    log_->checkpointed(*input->seal, input->memtable->applied);
+  }
+  input->memtable.reset();
+  co_return output->history_written;
 }
 
 runtime::Task<Status> EngineImpl::write_extra(

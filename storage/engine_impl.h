@@ -62,6 +62,7 @@ class EngineImpl : public Engine {
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
   runtime::Task<Status> flush();  // with the turn
+  runtime::Task<Result<size_t>> write_part(std::shared_ptr<CheckpointInput> input);
   runtime::Task<Status> wait_for_log(std::shared_ptr<const Memtable> memtable);
   bool log_covers(const Memtable& memtable) const;
   // One transaction besides the checkpoints', with the log's facts in it. `edit` may change them.

@@ -107,6 +107,7 @@ TEST_P(Differential, reads_agree_with_a_map_over_checkpoints_restarts_and_crashe
   const uint64_t seed = static_cast<uint64_t>(GetParam());
   EngineOptions options = StoreWorld::small_options();
   options.memtable_bytes = 400u << 10;  // one arena chunk and a little
+  if (seed % 2 == 0) options.checkpoint_rows = 1 + seed % 7;
   StoreWorld s(seed, options);
   runtime::Random random(seed * 77 + 1);
   ASSERT_TRUE(s.open().ok());
@@ -242,6 +243,52 @@ TEST(Engine, a_checkpoint_that_finds_the_disk_full_is_tried_again_and_loses_noth
   EXPECT_EQ((*s.engine->view()->get("a", at(9)))->value, "1");
   EXPECT_TRUE(s.checkpoint().ok());
   EXPECT_EQ(s.engine->checkpointed_index(kRange), LogIndex(1));
+}
+
+// The first parts are in LMDB when the power goes, and the applied index is not.
+TEST(Engine, rows_ahead_of_the_seal_are_replayed_over_themselves) {
+  constexpr uint64_t kKeys = 10;
+  for (uint64_t parts = 1; parts <= 3; ++parts) {
+    EngineOptions options = StoreWorld::small_options();
+    options.checkpoint_rows = 2;
+    StoreWorld s(parts, options);
+    ASSERT_TRUE(s.open().ok());
+    Model model;
+    for (uint64_t ts = 1; ts <= 3; ++ts) {
+      if (ts == 2) {
+        ASSERT_TRUE(s.checkpoint().ok());
+      }
+      WriteBatch batch;
+      for (uint64_t n = 0; n < kKeys; ++n) {
+        batch.put_version(key_of(n), at(ts), std::to_string(ts));
+        model.put(key_of(n), ts, std::to_string(ts));
+      }
+      s.commit(kRange, batch);
+    }
+    const auto expect_all = [&] {
+      for (uint64_t ts = 1; ts <= 3; ++ts)
+        compare_scan(*s.engine->view(), model, KeySpan::all(), ts, ts, false);
+    };
+    const uint64_t until = s.checkpoint_disk->writes + parts;
+    const auto checkpoint = [](Engine* e) -> runtime::Task<void> {
+      (void)co_await e->checkpoint_now();
+    };
+    runtime::TaskScope scope(s.env->executor());
+    scope.spawn(checkpoint(s.engine.get()));
+    ASSERT_TRUE(s.world.run_until([&] { return s.checkpoint_disk->writes >= until; },
+                                  std::chrono::seconds(10)));
+    expect_all();
+    s.env->crash(runtime::SimCrash::kPower);
+    scope.cancel_all();
+    s.shut();
+    ASSERT_TRUE(s.open().ok());
+    EXPECT_EQ(s.engine->applied_index(kRange), LogIndex(1));
+    EXPECT_EQ((*s.engine->view()->newest(key_of(0)))->value, "3");
+    ASSERT_TRUE(s.replay(kRange).ok());
+    expect_all();
+    ASSERT_TRUE(s.checkpoint().ok());
+    expect_all();
+  }
 }
 
 TEST(Engine, proposers_wait_while_a_full_memtable_meets_a_frozen_one) {

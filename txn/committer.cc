@@ -183,7 +183,7 @@ Task<Committer::Step> Committer::one_phase(Part part) {
   if (channel_.node().options.bugs.refresh_skipped) part.request.refresh.clear();
   part.request.kind = CommitKind::kOnePhase;
   part.request.commit_ts = elsewhere ? proved_ : Timestamp::max();
-  one_phase_sent_ = true;
+  part.request.only_copy = !std::exchange(one_phase_sent_, true);
   BatchResponse response = co_await send(std::move(part));
   step = judge(response);
   if (step.kind == Step::kCommitted) {

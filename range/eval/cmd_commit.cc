@@ -61,8 +61,19 @@ void write_versions(Evaluation& e, const CommitRequest& request, Timestamp ts) {
   record.commit_ts = ts;
   record.attempt = request.attempt;
   record.heartbeat = ts;
-  e.writes.put(storage::Keyspace::kTxnRecord, txn_record_key(e.txn.anchor, e.txn.id),
-               encode(record));
+  Bytes key = txn_record_key(e.txn.anchor, e.txn.id);
+  e.writes.put(storage::Keyspace::kTxnRecord, key, encode(record));
+  if (request.only_copy || e.planted.spend_every_record) e.effects.spent_record = std::move(key);
+}
+
+// They need no latch: only garbage collection touches them, which removes them too.
+void remove_spent_records(Evaluation& e) {
+  for (const Bytes& key : e.state.spent_records) {
+    MARK("range: a commit removes a spent record");
+    if (e.context.descriptor().span.contains(key))  // else it was split off
+      e.writes.remove(storage::Keyspace::kTxnRecord, key);
+  }
+  e.state.spent_records.clear();
 }
 
 }  // namespace
@@ -103,6 +114,7 @@ Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse&
 
   keep_locked_reads(e, request.locked_reads, ts);
   write_versions(e, request, ts);
+  remove_spent_records(e);
   e.write_ts = ts;
   e.effects.unlocked.push_back(e.txn.id);
   out.commit_ts = ts;

@@ -45,6 +45,9 @@ struct RangeState {
   bool intents_uncertain = false;
   // Where the collection of records goes on; empty: the next one begins from the start.
   Bytes collect_from;
+  // Keys of commit records that nobody will ask for. The next commit removes them, so they seldom
+  // reach a checkpoint. If the lease ends first, they are collected like others.
+  std::vector<Bytes> spent_records;
   // Transactions whose records the last collection found old and not finished: nobody may be left
   // who ends them. With their anchors.
   std::map<TxnId, Bytes> left_behind;
@@ -73,7 +76,8 @@ struct Effects {
   std::set<std::pair<TxnId, Bytes>> resolved;     // intents that are gone, with their locks
   std::vector<std::pair<Bytes, RunRecord>> runs;  // laid, or staged; by stored key
   std::vector<Bytes> runs_gone;
-  TxnId runs_ended;  // a finished transaction that has no run here any more
+  Bytes spent_record;  // see RangeState
+  TxnId runs_ended;    // a finished transaction that has no run here any more
 };
 
 // How far a long read has come.
