@@ -26,6 +26,8 @@ inline constexpr size_t kTxnBufferBytesMax = 256u << 20;
 // Buffered writes above which a transaction sends them to their ranges as sorted runs. A commit of
 // intents must fit into one entry of each range's log.
 inline constexpr size_t kTxnSpillBytes = 8u << 20;
+// Buffered rows above which a transaction commits as sorted runs, which take many short steps.
+inline constexpr size_t kTxnCommitRowsMax = 3000;
 // The rows of one sorted run, which is one entry of a range's log.
 inline constexpr size_t kRunBytes = 1u << 20;
 // Rows of a bulk load that wait at the coordinator until they are sent; those that come out of
@@ -65,6 +67,8 @@ inline constexpr size_t kRecentCommitsMax = 2048;
 inline constexpr size_t kRefreshComparesMax = 64;
 // Rows a scan reads before it lets other work of its executor run.
 inline constexpr size_t kScanYieldRows = 256;
+// Locks that an unlock releases before it does the same.
+inline constexpr size_t kUnlockYieldRows = 4096;
 // Abandoned transactions a range keeps watch on at once; beyond it the oldest watch starts anew.
 inline constexpr size_t kPushWatchesMax = 1024;
 // Transaction records that one garbage collection command looks at; the next one goes on.

@@ -299,10 +299,7 @@ std::vector<LockInfo> KvNode::local_locks() {
   for (const auto& [range, replica] : store_->replicas()) {
     auto leaseholder = replica->leaseholder();
     if (leaseholder == nullptr) continue;
-    std::vector<LockInfo> locks = leaseholder->locks();
-    for (LockInfo& lock : locks) {
-      if (!lock.waiters.empty()) out.push_back(std::move(lock));
-    }
+    for (LockInfo& lock : leaseholder->contended_locks()) out.push_back(std::move(lock));
   }
   return out;
 }

@@ -90,6 +90,7 @@ class LeaseholderImpl final : public Leaseholder {
   Bytes export_locks() override;
   Status import_locks(BytesView blob) override;
   std::vector<LockInfo> locks() const override { return state_.locks.list(); }
+  std::vector<LockInfo> contended_locks() const override { return state_.locks.list(true); }
   std::vector<LockUse> lock_uses(const LockQuery& q) const override { return state_.locks.uses(q); }
   Kept kept() const override {
     return {state_.recent.size(), state_.reads.spans(), state_.reads.slots(), state_.runs.size()};

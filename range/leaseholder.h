@@ -91,6 +91,7 @@ class Leaseholder {
   virtual Status import_locks(BytesView blob) = 0;
 
   virtual std::vector<LockInfo> locks() const = 0;
+  virtual std::vector<LockInfo> contended_locks() const = 0;  // those that somebody waits for
   virtual std::vector<LockUse> lock_uses(const LockQuery& query) const = 0;
   // Ends the waits of a deadlock's victim in this range with 40P01; false where it has none.
   virtual bool abort_waits(TxnId victim, Status reason) = 0;

@@ -14,6 +14,7 @@ struct RangeLimits {
   size_t recent_commits = limits::kRecentCommitsMax;
   size_t refresh_compares = limits::kRefreshComparesMax;
   size_t scan_yield_rows = limits::kScanYieldRows;
+  size_t unlock_yield_rows = limits::kUnlockYieldRows;
   size_t runs = limits::kRangeRunsMax;
   size_t publish_bytes = limits::kPublishBytesMax;
   size_t gc_records = limits::kGcRecordsMax;

@@ -50,6 +50,8 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.3)) l.cleared_rows = 1 + random.below(2);
   if (random.chance(0.3)) n.upkeep.split_bytes = size_t{4'096} << random.below(5);
   if (random.chance(0.4)) n.engine.checkpoint_rows = size_t{2} << random.below(6);
+  if (random.chance(0.3)) l.unlock_yield_rows = 1 + random.below(4);
+  if (random.chance(0.15)) n.txn.commit_rows_max = 1 + random.below(8);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.

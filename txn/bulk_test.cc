@@ -22,6 +22,7 @@ class BulkTest : public testing::Test {
     NodeOptions options;
     options.node = NodeId(node);
     options.spill_bytes = 2'000;
+    options.commit_rows_max = 5;
     options.run_bytes = 300;
     options.load_bytes_max = 3'000;
     return std::make_unique<NodeClient>(ranges_, ranges_.clock(), ranges_.replica(0).env(),
@@ -101,6 +102,25 @@ TEST_F(BulkTest, is_seen_as_a_whole_when_it_has_committed_and_leaves_nothing) {
   settle();
   EXPECT_EQ(runs(), 0u);
   EXPECT_TRUE(ranges_.engine().plains(storage::Keyspace::kRunBody).empty());
+}
+
+TEST_F(BulkTest, many_buffered_rows_commit_as_runs_unless_a_read_has_changed) {
+  for (const bool changed : {false, true}) {
+    const int from = changed ? 10 : 0;
+    auto t = client_->begin({});
+    EXPECT_EQ(scan(*t, false, {key_of(100), key_of(101)}), "");
+    ASSERT_TRUE(write(*t, from, from + 6, "a").ok());
+    if (changed) {
+      auto other = client_->begin({});
+      ASSERT_TRUE(write(*other, 100, 101, "b").ok());
+      ASSERT_TRUE(run(other->commit()).ok());
+    }
+    ASSERT_EQ(runs(), 0u);
+    ASSERT_TRUE(run(t->commit()).ok());
+    EXPECT_EQ(runs() > 0, !changed);
+    settle();
+  }
+  EXPECT_EQ(others_see(), "ax12 bx1 ");
 }
 
 TEST_F(BulkTest, rolled_back_it_is_gone) {

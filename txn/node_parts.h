@@ -17,6 +17,7 @@ struct NodeOptions {
   uint64_t incarnation = 0;  // locks of an earlier one are dropped (orphan-locks)
   size_t buffer_bytes_max = limits::kTxnBufferBytesMax;
   size_t spill_bytes = limits::kTxnSpillBytes;
+  size_t commit_rows_max = limits::kTxnCommitRowsMax;
   size_t run_bytes = limits::kRunBytes;
   size_t load_bytes_max = limits::kTxnLoadBytesMax;
   PlantedBugs bugs;

@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/keys.h"
+#include "runtime/stepped_sort.h"
 #include "txn/ender.h"
 #include "txn/retry.h"
 
@@ -24,8 +25,9 @@ namespace {
 
 // Runs that are on their way beside each other.
 constexpr size_t kBeside = 4;
-// A run is checked, and later published, in one step of the store.
-constexpr size_t kRunRowsMax = 8192;
+// A run is checked, and later published, in one step of the store. But a range takes only so many
+// runs (limits::kRangeRunsMax), so those of a very large load are bounded by their bytes alone.
+constexpr size_t kRunRowsMax = 4096, kShortRunsMax = 2000;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
 constexpr auto kHeartbeat = std::chrono::seconds(1);
 constexpr int kResolveTriesMax = 40;
@@ -47,6 +49,28 @@ Task<void> keep_alive(NodeParts* node, TxnHeader header, Timestamp begun) {
       co_return;  // the commit will find out
     }
   }
+}
+
+// A row of a pile. Rows with different ranks are in the order of those.
+struct PiledRow {
+  uint64_t rank = 0;  // eight bytes of the key, after those that all keys of the pile share
+  BytesView key;
+  uint32_t at = 0;
+  bool operator<(const PiledRow& o) const { return rank != o.rank ? rank < o.rank : key < o.key; }
+};
+
+PiledRow piled_row(BytesView rows, uint32_t at, size_t shared) {
+  RunRow row;
+  size_t end = 0;
+  CHECK(storage::parse_run_row(rows, at, row, &end));
+  uint64_t rank = 0;
+  row.key.substr(shared).copy(reinterpret_cast<char*>(&rank), sizeof rank);
+  return {__builtin_bswap64(rank), row.key, at};
+}
+
+Task<Status> let_others_run(runtime::Executor* executor) {
+  co_await runtime::yield(*executor);
+  co_return Status();
 }
 
 // A local range evaluates a run in its sender's step, so each run gets a step of its own.
@@ -105,25 +129,30 @@ bool RunWriter::sent_after(uint64_t sequence) const {
                      [&](const RunRef& r) { return r.sequence > sequence; });
 }
 
-// Sorts the pile where it must, and cuts it into runs.
-Status RunWriter::cut_pile(Pile* pile, bool all, std::vector<Cut>* out, WriteBuffer* numbers,
-                           uint64_t fixed) {
+// Of equal keys the one that came later stays behind.
+Task<Status> RunWriter::sort_pile(Pile* pile, size_t prefix_bytes) {
+  runtime::Executor* executor = &channel_.node().sender.executor();
+  std::vector<PiledRow> order;
+  order.reserve(pile->offsets.size());
+  for (uint32_t at : pile->offsets) {
+    order.push_back(piled_row(pile->rows, at, prefix_bytes));
+    if (order.size() % runtime::kSortStepItems == 0) co_await runtime::yield(*executor);
+  }
+  Task<Status> sorting =
+      runtime::stepped_sort(&order, std::less<>(), [executor] { return let_others_run(executor); });
+  CO_RETURN_IF_ERROR(co_await sorting);
+  std::ranges::transform(order, pile->offsets.begin(), &PiledRow::at);
+  co_return Status();
+}
+
+// Sorts the pile where it must, and cuts it into runs, one a step.
+Task<Status> RunWriter::cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cut>* out,
+                                 WriteBuffer* numbers, uint64_t fixed) {
   const size_t whole = run_bytes();
-  if (pile->offsets.empty()) return Status();
-  if (!all && pile->rows.size() < (pile->sorted ? kBeside * whole : bytes_max() / 4))
-    return Status();
-  std::vector<std::pair<BytesView, uint32_t>> order;
+  const size_t rows_max = laid_.size() < kShortRunsMax ? kRunRowsMax : SIZE_MAX;
+  if (!pile->sorted) CO_RETURN_IF_ERROR(co_await sort_pile(pile, prefix_bytes));
   RunRow row;
   size_t end = 0;
-  if (!pile->sorted) {
-    order.reserve(pile->offsets.size());
-    for (uint32_t at : pile->offsets) {
-      CHECK(storage::parse_run_row(pile->rows, at, row, &end));
-      order.emplace_back(row.key, at);
-    }
-    // Of equal keys the one that came later stays behind.
-    std::sort(order.begin(), order.end());
-  }
   storage::RunBuilder builder;
   Cut cut;
   BytesView last;
@@ -136,16 +165,17 @@ Status RunWriter::cut_pile(Pile* pile, bool all, std::vector<Cut>* out, WriteBuf
     cut = Cut();
   };
   for (size_t i = 0; i < pile->offsets.size(); ++i) {
-    const uint32_t at = pile->sorted ? pile->offsets[i] : order[i].second;
+    const uint32_t at = pile->offsets[i];
     CHECK(storage::parse_run_row(pile->rows, at, row, &end));
-    if (!pile->sorted && i + 1 < order.size() && order[i + 1].first == row.key) {
-      RunRow next;
-      size_t next_end = 0;
-      CHECK(storage::parse_run_row(pile->rows, order[i + 1].second, next, &next_end));
+    RunRow next;
+    size_t next_end = 0;
+    if (!pile->sorted && i + 1 < pile->offsets.size() &&
+        storage::parse_run_row(pile->rows, pile->offsets[i + 1], next, &next_end) &&
+        next.key == row.key) {
       if (next.absent && !row.deleted) {
         MARK("txn: a load has one key twice");
         taken_ = {Bytes(next.key), Bytes(next.value)};
-        return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation, "duplicate key");
+        co_return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation, "duplicate key");
       }
       continue;
     }
@@ -155,14 +185,16 @@ Status RunWriter::cut_pile(Pile* pile, bool all, std::vector<Cut>* out, WriteBuf
     }
     builder.add(BytesView(pile->rows).substr(at, end - at));
     last = row.key;
-    if (builder.bytes() >= whole || builder.rows() >= kRunRowsMax) finish();
+    if (builder.bytes() < whole && builder.rows() < rows_max) continue;
+    finish();
+    co_await runtime::yield(channel_.node().sender.executor());
   }
   if (builder.rows() > 0) finish();
   piled_ -= pile->rows.size();
   pile->rows.clear();
   pile->offsets.clear();
   pile->sorted = true;
-  return Status();
+  co_return Status();
 }
 
 Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
@@ -171,8 +203,12 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
     std::vector<Cut> cuts;
     const bool everything = all || piled_ >= bytes_max();
     sorted_full_ = false;
-    for (auto& [prefix, pile] : piles_)
-      CO_RETURN_IF_ERROR(cut_pile(&pile, everything, &cuts, numbers, fixed));
+    for (auto& entry : piles_) {
+      Pile& pile = entry.second;
+      const size_t least = pile.sorted ? kBeside * run_bytes() : bytes_max() / 4;
+      if (pile.offsets.empty() || (!everything && pile.rows.size() < least)) continue;
+      CO_RETURN_IF_ERROR(co_await cut_pile(&pile, entry.first.size(), &cuts, numbers, fixed));
+    }
     if (cuts.empty()) co_return Status();
     if (!begun_) CO_RETURN_IF_ERROR(co_await begin(cuts.front().first));
     for (size_t i = 0; i < cuts.size();) {

@@ -48,25 +48,27 @@ Task<Status> TransactionImpl::settle() {
 // yet, so that it counts as later.
 Task<Status> TransactionImpl::spill() {
   RunWriter::Piles loaded = runs_.take_piles();
+  runtime::Executor& executor = channel_.node().sender.executor();
+  const size_t step = channel_.node().options.commit_rows_max;
+  const auto pile = [this](const Bytes& key, const WriteBuffer::Version& v,
+                           std::optional<Timestamp> base) {
+    auto locked = locked_keys_.find(key);
+    if (locked != locked_keys_.end() && locked->second.mode != LockMode::kKeyShared)
+      base = locked->second.version;
+    runs_.add({key, v.value, v.deleted, false, base});
+    if (locked == locked_keys_.end()) return;
+    // The run is the lock from now on.
+    locked_bytes_ -= key.size() + 64;
+    locked_keys_.erase(locked);
+  };
   uint64_t above = 0;
   for (uint64_t last : buffer_.parts()) {
-    buffer_.each_of_part(
-        above, last,
-        [&](const Bytes& key, const WriteBuffer::Version& v, std::optional<Timestamp> base) {
-          auto locked = locked_keys_.find(key);
-          if (locked != locked_keys_.end() && locked->second.mode != LockMode::kKeyShared)
-            base = locked->second.version;
-          runs_.add({key, v.value, v.deleted, false, base});
-          if (locked == locked_keys_.end()) return;
-          // The run is the lock from now on.
-          locked_bytes_ -= key.size() + 64;
-          locked_keys_.erase(locked);
-        });
-    above = last;
+    while ((above = buffer_.each_of_part(above, last, step, pile)) < last)
+      co_await runtime::yield(executor);
     Status sent = co_await runs_.send(true, &buffer_, last);
     if (!sent.ok()) co_return sent;
   }
-  buffer_.forget_writes();
+  while (buffer_.forget_writes(step)) co_await runtime::yield(executor);
   runs_.put_back(std::move(loaded));
   co_return Status();
 }
@@ -92,6 +94,17 @@ void TransactionImpl::undo_runs_above(uint64_t mark) {
     MARK("txn: runs are undone to a savepoint");
     channel_.header.own.undone.emplace_back(mark + 1, buffer_.sequence());
   }
+}
+
+// An ordinary commit is evaluated in one step of the store, so one of many rows goes as runs. Those
+// commit at the present time. If reads have changed by now, only an ordinary commit can succeed.
+Task<bool> TransactionImpl::commits_as_runs() {
+  ReadSet& proved = options_.isolation == Isolation::kSerializable ? reads_ : checks_;
+  std::vector<range::ReadSpan> reads = proved.reads([](const Bytes&) { return false; });
+  const Timestamp now = channel_.node().sender.clock().now();
+  const Status unchanged = co_await refresher_.prove(std::move(reads), now, channel_.token);
+  MARK_IF(!unchanged.ok(), "txn: a large commit stays whole since its reads have changed");
+  co_return unchanged.ok();
 }
 
 Task<Status> TransactionImpl::commit_bulk() {

@@ -347,10 +347,11 @@ Task<Status> TransactionImpl::commit() {
   if (channel_.trace) channel_.trace->begins_commit();
   // The commit must come after all that any statement has read.
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
-  if (runs_.active() || !runs_.empty() || buffer_.bytes() > channel_.node().options.spill_bytes)
-    co_return co_await commit_bulk();
-  CommitWork work = commit_work();
   NodeParts& node = channel_.node();
+  bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
+  if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
+  if (bulk) co_return co_await commit_bulk();
+  CommitWork work = commit_work();
   if (work.writes.empty()) {
     commit_ts_ = channel_.header.read_ts;
     co_await rollback();  // lets locks go; there is nothing else

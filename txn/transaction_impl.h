@@ -111,6 +111,7 @@ class TransactionImpl : public Transaction {
 
   // transaction_bulk.cc
   runtime::Task<Status> spill();
+  runtime::Task<bool> commits_as_runs();
   runtime::Task<Status> commit_bulk();
   // Runs sent after `mark` do not count any more.
   void undo_runs_above(uint64_t mark);

@@ -189,10 +189,12 @@ std::vector<uint64_t> WriteBuffer::parts() const {
   return out;
 }
 
-void WriteBuffer::forget_writes() {
-  rows_.clear();
+bool WriteBuffer::forget_writes(size_t most) {
+  if (!rows_.empty()) forgotten_ = std::exchange(rows_, {});
   undo_.clear();
   bytes_ = 0;
+  for (; most > 0 && !forgotten_.empty(); --most) forgotten_.erase(forgotten_.begin());
+  return !forgotten_.empty();
 }
 
 void WriteBuffer::clear() {

@@ -75,23 +75,27 @@ class WriteBuffer {
   // and the statement's beginning divide the writes into, ascending; parts without a write are left
   // out.
   std::vector<uint64_t> parts() const;
-  // Every write of the part that ends with `last`, in the order of writing: of a key written twice
-  // the later one counts.
+  // Up to `most` writes after number `above` of the part that ends with `last`, in the order of
+  // writing: of a key written twice the later one counts. Gives the number to go on after.
   template <class Each>
-  void each_of_part(uint64_t above, uint64_t last, Each each) const {
+  uint64_t each_of_part(uint64_t above, uint64_t last, size_t most, Each each) const {
     auto u = std::lower_bound(undo_.begin(), undo_.end(), above + 1,
                               [](const Undo& a, uint64_t s) { return a.sequence < s; });
     for (; u != undo_.end() && u->sequence <= last; ++u) {
+      if (most-- == 0) return u->sequence - 1;
       for (const Version& v : u->row->second.versions) {
         if (v.sequence == u->sequence) each(u->row->first, v, u->row->second.base);
       }
     }
+    return last;
   }
-  // The writes are kept elsewhere from now on; marks stay.
-  void forget_writes();
+  // The writes are kept elsewhere from now on; marks stay. Frees up to `most` rows, and must be called
+  // again while it returns true.
+  bool forget_writes(size_t most);
   uint64_t next_sequence() { return ++sequence_; }
   uint64_t sequence() const { return sequence_; }
   bool empty() const { return rows_.empty(); }
+  size_t rows() const { return rows_.size(); }
   size_t bytes() const { return bytes_; }
   // What the commit writes, by key: the last version of each row, with all columns that any version
   // changed. Rows that were made and removed again are left out.
@@ -119,6 +123,7 @@ class WriteBuffer {
 
   const size_t bytes_max_;
   Rows rows_;
+  Rows forgotten_;               // not freed yet
   std::vector<Undo> undo_;       // by sequence
   std::vector<uint64_t> marks_;  // ascending
   uint64_t sequence_ = 0;        // the last number given; never goes back

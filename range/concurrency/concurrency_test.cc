@@ -125,6 +125,23 @@ TEST(LockTable, a_released_lock_goes_to_the_first_and_then_to_all_sharers) {
   EXPECT_TRUE(w.locks.empty());
 }
 
+TEST(LockTable, many_locks_go_in_pieces_but_not_those_of_intents) {
+  LockWorld w;
+  ASSERT_TRUE(w.locks.try_lock("a", txn(1), kX));
+  w.locks.add_staged("b", txn(1));
+  for (const char* key : {"c", "d", "k"}) ASSERT_TRUE(w.locks.try_lock(key, txn(1), kX));
+  EXPECT_TRUE(w.locks.list(true).empty());
+  w.start("two", 2, kX);
+  EXPECT_EQ(w.locks.list(true).size(), 1u);
+  EXPECT_FALSE(w.locks.release_some(txn(1).id, 5));
+  EXPECT_TRUE(w.locks.release_some(txn(1).id, 2));
+  w.settle();
+  EXPECT_EQ(w.done["two"], "ok");
+  EXPECT_FALSE(w.locks.release_some(txn(1).id, 2));
+  EXPECT_EQ(w.locks.to_string(),
+            "a: [T1 exclusive]\nb: [T1 exclusive staged]\nk: [T2 exclusive]\n");
+}
+
 TEST(LockTable, a_lost_lock_goes_to_the_first_unless_it_stands_for_an_intent) {
   LockWorld w;
   ASSERT_TRUE(w.locks.try_lock("k", txn(1), kX));

@@ -313,6 +313,25 @@ void LockTable::release_all(const TxnId& txn, bool staged) {
   }
 }
 
+bool LockTable::release_some(const TxnId& txn, size_t count) {
+  const auto it = held_.find(txn);
+  if (it == held_.end() || it->second.size() <= count) return false;
+  std::vector<Lock*>& held = it->second;
+  std::vector<Lock*> dropped;
+  for (; dropped.size() < count && !held.back()->find(txn)->staged; held.pop_back())
+    dropped.push_back(held.back());
+  let_go(dropped, txn);
+  return dropped.size() == count;
+}
+
+// Of locks that are off the transaction's list already.
+void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
+  for (Lock* lock : locks) {
+    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
+    grant(*lock);
+  }
+}
+
 void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
                               const std::function<bool(BytesView)>& gone) {
   auto held = held_.find(txn);
@@ -330,10 +349,7 @@ void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
     return true;
   });
   if (held->second.empty()) held_.erase(held);
-  for (Lock* lock : dropped) {
-    std::erase_if(lock->holders, [&](const Holder& h) { return h.txn.id == txn; });
-    grant(*lock);
-  }
+  let_go(dropped, txn);
 }
 
 std::optional<Bytes> LockTable::held_by_others(BytesView first, BytesView last, const TxnId& txn,
@@ -391,9 +407,11 @@ void LockTable::split_off(BytesView at, LockTable& right) {
   }
 }
 
-std::vector<LockInfo> LockTable::list() const {
+std::vector<LockInfo> LockTable::list(bool only_contended) const {
   std::vector<LockInfo> out;
+  if (only_contended && waits_.empty()) return out;
   for (const auto& [key, lock] : locks_) {
+    if (only_contended && lock.queue.empty()) continue;
     for (const Holder& h : lock.holders) {
       LockInfo info{key, h.mode, h.txn, {}, {}};
       for (const Waiter* w : lock.queue) {

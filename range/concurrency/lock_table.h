@@ -74,6 +74,9 @@ class LockTable {
   void lose(BytesView key);
   // All of the transaction's locks; those that stand for intents only where `staged` says so.
   void release_all(const TxnId& txn, bool staged);
+  // If it holds more than `count`: its latest ones, up to that many or to one that stands for an
+  // intent. True if it has released that many.
+  bool release_some(const TxnId& txn, size_t count);
 
   // What the transaction holds in [first, last] and `gone` names, since a run of its stands for it
   // now; not what stands for intents. Where others wait it stays, as the run's: they would be
@@ -92,7 +95,7 @@ class LockTable {
   // Moves what lies at or above `at` to `right`, whose waiters are woken here first.
   void split_off(BytesView at, LockTable& right);
 
-  std::vector<LockInfo> list() const;
+  std::vector<LockInfo> list(bool only_contended = false) const;
   // A waiter comes once for each holder in its way, or else for the head of its queue.
   std::vector<LockUse> uses(const LockQuery& query) const;
   // Unreplicated locks, for a hand-over; import() adds them where nobody holds anything.
@@ -132,6 +135,7 @@ class LockTable {
   Lock& make(BytesView key);
   void hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged);
   void drop_holder(Lock& lock, const TxnId& txn);
+  void let_go(const std::vector<Lock*>& locks, const TxnId& txn);
   bool drop_orphans(Lock& lock);
   void grant(Lock& lock);  // may erase it
   void enqueue(Lock& lock, Waiter& waiter);

@@ -122,7 +122,10 @@ Verdict check_rows(Lay& l) {
     }
     if (walked > kWalkFactor * l.run.rows()) break;
     std::optional<storage::Version> newest;
-    if (there->valid() && there->key() == row.key) {
+    const bool exists = there->valid() && there->key() == row.key;
+    if (exists && !there->value().empty()) {
+      newest = storage::Version{there->ts(), false, there->value()};
+    } else if (exists) {
       // The iterator does not tell tombstones from empty rows.
       auto version = e.view->newest(row.key);
       if (!version.ok()) return e.fail(version.status());

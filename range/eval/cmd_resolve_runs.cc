@@ -7,7 +7,7 @@ namespace quorate::range {
 
 namespace {
 constexpr size_t kDropMax = 1000;
-constexpr size_t kPublishRowsMax = 8192;  // they enter the memtable in one step
+constexpr size_t kPublishRowsMax = 4096;  // they enter the memtable in one step
 }  // namespace
 
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
@@ -18,10 +18,10 @@ Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
   uint64_t bytes = 0, rows = 0;
   size_t done = 0;
   const size_t bytes_max = e.context.limits().publish_bytes;
-  for (; done < keys.size() && done < kDropMax && bytes < bytes_max && rows < kPublishRowsMax;
-       ++done) {
+  for (; done < keys.size() && done < kDropMax && bytes < bytes_max; ++done) {
     const RunRecord& run = *e.state.runs.find(keys[done]);
     if (request.status == TxnStatus::kCommitted && run.staged == request.commit_ts) {
+      if (rows > 0 && rows + run.rows > kPublishRowsMax) break;
       e.writes.publish_run(keys[done], request.commit_ts);
       bytes += run.bytes;
       rows += run.rows;

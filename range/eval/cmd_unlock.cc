@@ -1,10 +1,15 @@
 // Ends the transaction's locks of this range. Those that stand for intents end with the intents.
+#include "base/mark.h"
 #include "range/eval/evaluation.h"
 
 namespace quorate::range {
 
 Verdict eval_unlock(Evaluation& e) {
   if (!e.txn.id) return e.fail(internal_error("unlocking needs a transaction"));
+  if (e.may_yield && e.state.locks.release_some(e.txn.id, e.context.limits().unlock_yield_rows)) {
+    MARK("range: a long unlock lets others run");
+    return Verdict::kYield;
+  }
   e.effects.unlocked.push_back(e.txn.id);
   return Verdict::kDone;
 }

@@ -1,6 +1,7 @@
 #include "sql/exec/row_sorter.h"
 
 #include "base/mark.h"
+#include "runtime/stepped_sort.h"
 
 namespace quorate::sql {
 
@@ -8,22 +9,7 @@ using runtime::Task;
 
 namespace {
 
-// Rows that are sorted or merged in one step.
-constexpr size_t kStepRows = 16'384;
 constexpr size_t kPartsAtOnceMax = 64;
-
-// Merges [from, middle) and [middle, to) of `in` into `out`, a piece at a time.
-struct Halves {
-  size_t a, middle, b, to, at;
-};
-template <class Before>
-void merge_piece(const Before& before, const std::vector<RankedRow>& in, Halves* h,
-                 std::vector<RankedRow>* out) {
-  for (const size_t stop = std::min(h->to, h->at + kStepRows); h->at < stop; ++h->at) {
-    const bool second = h->a == h->middle || (h->b < h->to && before(in[h->b], in[h->a]));
-    (*out)[h->at] = in[second ? h->b++ : h->a++];
-  }
-}
 
 }  // namespace
 
@@ -173,30 +159,9 @@ Task<Status> RowSorter::relieve() {
   co_return co_await write_part();
 }
 
-// As std::stable_sort, but in steps.
 Task<Status> RowSorter::sort() {
-  const size_t count = rows_.rows();
-  const RowOrder<RowStore> before(keys_, rows_, count, &order_);
-  for (size_t from = 0; from < count; from += kStepRows) {
-    if (from > 0) CO_RETURN_IF_ERROR(co_await breathe(context_));
-    const auto begin = order_.begin() + static_cast<std::ptrdiff_t>(from);
-    std::stable_sort(begin, begin + static_cast<std::ptrdiff_t>(std::min(kStepRows, count - from)),
-                     before);
-  }
-  if (count <= kStepRows) co_return Status();
-  std::vector<RankedRow> merged(count);
-  for (size_t half = kStepRows; half < count; half *= 2) {
-    for (size_t from = 0; from < count; from += 2 * half) {
-      const size_t middle = std::min(count, from + half), to = std::min(count, middle + half);
-      Halves halves{from, middle, middle, to, from};
-      while (halves.at < to) {
-        merge_piece(before, order_, &halves, &merged);
-        CO_RETURN_IF_ERROR(co_await breathe(context_));
-      }
-    }
-    order_.swap(merged);
-  }
-  co_return Status();
+  const RowOrder<RowStore> before(keys_, rows_, rows_.rows(), &order_);
+  return runtime::stepped_sort(&order_, before, [this] { return breathe(context_); });
 }
 
 void RowSorter::keep_first() {

@@ -7,6 +7,7 @@
 // level. Deferred ones are left to the transaction (deferred_checks.h).
 #pragma once
 
+#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_set.h>
 
 #include "sql/exec/execution.h"
@@ -15,6 +16,9 @@
 namespace quorate::sql {
 
 struct PartitionLeaf;  // sql/plan/partition_tree.h
+
+// A tree, since a hash table of a large statement's keys would hold the reactor while it grows.
+using KeySet = absl::btree_set<Bytes>;
 
 // One index entry of a row.
 struct IndexEntry {
@@ -93,7 +97,7 @@ class RowWriter {
 
   // Where a statement has several writers (WITH), the one that writes holds the keys of all.
   struct Keys {
-    absl::flat_hash_set<Bytes> written, removed, touched;
+    KeySet written, removed, touched;
   };
   void swap_keys(Keys* keys) {
     shares_keys_ = true;
@@ -225,9 +229,9 @@ class RowWriter {
   // Of a partition: the writer that its rows come through, and what it is to that one.
   RowWriter* router_ = nullptr;
   const PartitionLeaf* leaf_ = nullptr;
-  bool moving_ = false;  // a row is on its way between two of this table's leaves
-  absl::flat_hash_set<Bytes> written_, removed_;  // keys, by this statement
-  absl::flat_hash_set<Bytes> touched_;
+  bool moving_ = false;       // a row is on its way between two of this table's leaves
+  KeySet written_, removed_;  // by this statement
+  KeySet touched_;
   absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_
   std::map<Bytes, Image> images_;             // where write_.remembers_rows
   size_t gin_entries_ = 0;                    // since relieve_entries()
