@@ -5,12 +5,14 @@ Durability is equal everywhere: every commit waits for fdatasync (PostgreSQL's f
 their defaults), and replicated ones for a second machine's disk as well.
 """
 
+import contextlib
 import glob
 import os
 import pwd
 import signal
 import socket
 import subprocess
+import tempfile
 import time
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -306,3 +308,16 @@ def make(name, directory):
     if name.split("/")[0] in ("floor", "floor+2"):
         return Floor(directory, name)
     raise SystemExit(f"compare: no such system: {name} (pg, pg+2, pg-ser, q1, q3, floor, floor+2)")
+
+
+@contextlib.contextmanager
+def running(name):
+    """One system, started from nothing in a temporary directory."""
+    with tempfile.TemporaryDirectory(prefix="quorate-bench-") as directory:
+        os.chmod(directory, 0o755)
+        system = make(name, directory)
+        try:
+            system.start()
+            yield system
+        finally:
+            system.stop()

@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""The memory of each system's servers while sysbench writes, in MB. One system after the other.
+
+Pages that processes share count once. Mapped files are page cache, which the kernel takes back under pressure;
+page cache that is not mapped, such as that of PostgreSQL's files, does not show.
+"""
+
+import argparse
+import re
+from collections import Counter
+from pathlib import Path
+
+import systems
+import workloads
+
+HOLDERS = {"Pss_Anon": "private", "Pss_Shmem": "shared", "Pss_File": "mapped files"}
+
+
+def megabytes(pids: list[int]) -> Counter[str]:
+    kilobytes: Counter[str] = Counter()
+    for pid in systems.tree(pids):
+        try:
+            text = Path(f"/proc/{pid}/smaps_rollup").read_text()
+        except OSError:
+            continue  # it has ended
+        kilobytes.update({name: int(size) for name, size in re.findall(r"(\w+): +(\d+) kB", text)})
+    return Counter({name: round(kilobytes[name] / 1024) for name in HOLDERS})
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./dev bench memory", description=__doc__)
+    parser.add_argument("--systems", default="pg,q1", help="as in compare")
+    parser.add_argument("--workload", default="oltp_write_only")
+    parser.add_argument("--rows", type=int, default=400_000, help="about 250 bytes each")
+    parser.add_argument("--clients", type=int, default=8)
+    parser.add_argument("--seconds", type=int, default=600)
+    parser.add_argument("--samples", type=int, default=10)
+    args = parser.parse_args()
+    workload = workloads.Sysbench(args.workload, args.rows)
+    step = max(1, args.seconds // args.samples)
+    print("| system | seconds | tx/s | " + " | ".join(HOLDERS.values()) + " | sum |\n" + "|---" * 7 + "|")
+    for name in args.systems.split(","):
+        with systems.running(name) as system:
+            workload.prepare(system, args)
+            for seconds in range(step, args.seconds + 1, step):
+                rate = workload.run(system, args.clients, step).tps
+                used = megabytes(system.pids())
+                cells = [seconds, round(rate), *used.values(), used.total()]
+                print(f"| {system.name} |" + "".join(f" {cell:,} |" for cell in cells), flush=True)
+
+
+if __name__ == "__main__":
+    main()
