@@ -9,8 +9,11 @@ namespace quorate::runtime {
 namespace {
 
 constexpr double kBusyThread = 0.6;
-// More threads stay from this ratio of rates on. One that is off it by the second factor is clear.
-constexpr double kGain = 1.05, kClear = 1.25;
+// More threads stay from this ratio of rates on. Work that stays on the store's thread then costs
+// wakes, so leaving that thread must gain at least the second number times the share of such work.
+constexpr double kGain = 1.03, kGainPerStoreShare = 0.4;
+// A gain that is off the required one by this factor is clear.
+constexpr double kClear = 1.2;
 // Rates that differ by less than the first are steady; by more than the second, another load.
 constexpr double kSteady = 1.3, kOtherLoad = 2;
 constexpr Duration kPauseLeast = std::chrono::milliseconds(500),
@@ -20,14 +23,14 @@ bool rates_within(double ratio, double a, double b) { return a < b * ratio && b 
 
 }  // namespace
 
-bool Placement::Step::pays() const { return gain.value_or(0) > kGain; }
+bool Placement::Step::pays() const { return gain.value_or(0) > 1; }
 
 void Placement::Step::record(double measured, Instant now) {
   // A stall in one window must not outweigh the next trials.
   measured = std::clamp(measured, 1 / kOtherLoad, kOtherLoad);
-  const bool agrees = !gain || pays() == (measured > kGain);
+  const bool agrees = !gain || pays() == (measured > 1);
   gain = gain ? std::sqrt(*gain * measured) : measured;
-  const int factor = rates_within(kClear, *gain, kGain) ? 2 : 4;
+  const int factor = rates_within(kClear, *gain, 1) ? 2 : 4;
   pause = agrees ? std::min(factor * std::max(pause, kPauseLeast), kPauseMost) : kPauseLeast;
   next_trial = now + pause;
 }
@@ -38,6 +41,8 @@ void Placement::begin_trial(uint32_t reactors, double rate) {
 }
 
 const char* Placement::decide(const Window& w) {
+  if (reactors_ > 0 && w.store_busy + w.sessions_busy > 0)
+    store_share_ = w.store_busy / (w.store_busy + w.sessions_busy);
   if (before_trial_) return judge(w);
   const double last_rate = std::exchange(last_rate_, w.rate);
   if (!rates_within(kOtherLoad, w.rate, judged_rate_) &&
@@ -72,12 +77,14 @@ const char* Placement::judge(const Window& w) {
   const bool went_up = reactors_ > before;
   const double with_more = went_up ? w.rate : judged_rate_;
   const double with_fewer = went_up ? judged_rate_ : w.rate;
-  Step& step = steps_[std::min(before, reactors_)];
-  step.record(with_fewer > 0 ? with_more / with_fewer : kOtherLoad, w.end);
+  const uint32_t fewer = std::min(before, reactors_);
+  const double required = std::max(kGain, fewer == 0 ? 1 + kGainPerStoreShare * store_share_ : 0);
+  Step& step = steps_[fewer];
+  step.record(with_fewer > 0 ? with_more / with_fewer / required : kOtherLoad, w.end);
   last_rate_ = judged_rate_ = step.pays() ? with_more : with_fewer;
   if (step.pays() == went_up) return nullptr;
   reactors_ = before;
-  return went_up ? "more threads finished no more work" : "fewer threads finished less work";
+  return went_up ? "more threads gained too little" : "fewer threads finished less work";
 }
 
 }  // namespace quorate::runtime

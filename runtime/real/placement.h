@@ -34,7 +34,7 @@ class Placement {
 
  private:
   struct Step {
-    std::optional<double> gain;  // rate with more threads over rate with fewer
+    std::optional<double> gain;  // of more threads, as a multiple of what is required
     Duration pause{0};
     Instant next_trial;
     bool pays() const;
@@ -48,6 +48,7 @@ class Placement {
   std::optional<uint32_t> before_trial_;
   double last_rate_ = 0;    // of the window before
   double judged_rate_ = 0;  // before the running trial, or of the last one's winner
+  double store_share_ = 0;  // of all work, when sessions were last spread
   bool was_roomy_ = false;
   std::map<uint32_t, Step> steps_;  // for the present load, by their lower number
 };

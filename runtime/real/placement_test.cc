@@ -20,7 +20,7 @@ struct PlacedNode {
       ++spent[n];
       now = now + std::chrono::milliseconds(150);
       const double rate = rates.at(n) * std::pow(noise, 2 * random.uniform() - 1);
-      placement.decide({now, rate, clients, n == 0 ? busy : 0, busy * n});
+      placement.decide({now, rate, clients, n == 0 ? busy : store_busy, busy * n});
     }
     return spent;
   }
@@ -28,7 +28,8 @@ struct PlacedNode {
   Random random{1};
   Instant now{std::chrono::hours(1)};
   size_t clients = 32;
-  double busy = 1, noise = 1;  // a window's rate is off by up to this factor
+  double busy = 1, store_busy = 0;  // the latter while sessions are spread
+  double noise = 1;                 // a window's rate is off by up to this factor
 };
 
 const std::map<uint32_t, double> kScales = {{0, 100}, {2, 190}, {4, 350}, {6, 500}};
@@ -46,6 +47,14 @@ TEST(Placement, a_step_that_does_not_pay_is_tried_ever_more_seldom) {
   EXPECT_EQ(node.run(1000, {{0, 100}, {2, 100}})[2], 8);
   EXPECT_LE(node.run(1000, {{0, 100}, {2, 100}})[2], 2);
   EXPECT_GT(node.run(1000, {{0, 300}, {2, 500}, {4, 450}})[2], 970);
+}
+
+TEST(Placement, a_small_gain_is_not_worth_it_where_the_store_does_much) {
+  PlacedNode reads, writes;
+  writes.store_busy = 1;
+  const std::map<uint32_t, double> rates = {{0, 100}, {2, 112}, {4, 100}};
+  EXPECT_GT(reads.run(1000, rates)[2], 970);
+  EXPECT_GT(writes.run(1000, rates)[0], 970);
 }
 
 TEST(Placement, another_load_is_judged_anew) {
