@@ -1,5 +1,7 @@
 #include "runtime/real/reader_lock.h"
 
+#include <sched.h>
+
 #include <chrono>
 #include <thread>
 
@@ -7,7 +9,7 @@
 
 namespace quorate::runtime {
 namespace {
-constexpr std::chrono::microseconds kShortSpin{20}, kLongSpin{10'000};
+constexpr std::chrono::microseconds kShortSpin{100}, kLongSpin{10'000};
 // The writer's pauses: for spinning readers to come in, and for readers to leave before it sleeps.
 constexpr int kYieldPauses = 32, kWaitPauses = 1'000;
 }  // namespace
@@ -15,6 +17,7 @@ constexpr int kYieldPauses = 32, kWaitPauses = 1'000;
 void ReaderLock::lock() {
   for (int n = 0; n < kYieldPauses && spinning_.load(std::memory_order_relaxed) > 0; ++n)
     spin_pause();
+  writer_cpu_.store(::sched_getcpu(), std::memory_order_relaxed);
   writer_.store(true);
   for (Stripe& stripe : stripes_) {
     for (int n = 0;; ++n) {
@@ -44,7 +47,10 @@ bool ReaderLock::enter(Patience patience) {
   spinning_.fetch_add(1, std::memory_order_relaxed);
   bool entered = false;
   while (!entered && is_open() && std::chrono::steady_clock::now() < until) {
-    if (patience == Patience::kLong) std::this_thread::yield();
+    // On the writer's processor, spinning would only keep it from finishing.
+    if (patience == Patience::kLong ||
+        writer_cpu_.load(std::memory_order_relaxed) == ::sched_getcpu())
+      std::this_thread::yield();
     entered = enter_now();
   }
   spinning_.fetch_sub(1, std::memory_order_relaxed);

@@ -1,5 +1,5 @@
 // The store lock on real threads. The store reactor is its one writer and has it from the start.
-// Readers only spin; the writer alone may sleep. Readers count themselves in separate cache lines,
+// Readers only spin or yield; the writer alone may sleep. Readers count themselves in separate cache lines,
 // so that they don't slow each other down.
 #pragma once
 
@@ -29,6 +29,7 @@ class alignas(64) ReaderLock final : public StoreLock {
 
   std::array<Stripe, 8> stripes_;
   std::atomic<bool> writer_{true};
+  std::atomic<int> writer_cpu_{-1};  // where it last took the lock
   std::atomic<uint32_t> spinning_{0};
   std::atomic<bool> open_{false};
 };
