@@ -89,22 +89,21 @@ void owe_those(CatalogManager* manager, const std::vector<Oid>& tables) {
   }
 }
 
-// Takes tables out of everybody's use, and ids for what may be made of them.
+// Takes tables out of everybody's use, all or none, and ids for what may be made of them.
 Task<Status> take_offline(DdlContext* c, std::vector<Oid> tables) {
   Timestamp until = c->manager->client().now().add_micros(kOfflineMicros);
   for (;;) {
-    CO_RETURN_IF_ERROR(co_await c->manager->wait_online(tables, c->cancel));
-    bool held = false;
+    if (!c->under_block) CO_RETURN_IF_ERROR(co_await c->manager->wait_online(tables, c->cancel));
+    std::vector<Oid> held;
     Step step = [&tables, &held, c, until](CatalogWriter& w) -> Status {
-      held = false;
+      for (Oid oid : tables)
+        if (TablePtr t = w.data().table(oid); t && t->offline_until > w.txn()->read_timestamp())
+          held.push_back(oid);
+      if (!held.empty()) return failed_precondition("another schema change holds the table");
       c->reserved.clear();
       for (Oid oid : tables) {
         TablePtr old = w.data().table(oid);
         if (!old) continue;
-        if (old->offline_until > w.txn()->read_timestamp()) {
-          held = true;
-          return {};
-        }
         TableDescriptor t = *old;
         t.offline_until = until;
         t.offline_by = c->manager->node();
@@ -116,15 +115,18 @@ Task<Status> take_offline(DdlContext* c, std::vector<Oid> tables) {
       return {};
     };
     auto version = co_await publish(c, step);
+    if (!held.empty()) {
+      MARK("sql: a schema change finds its table held");
+      if (!c->under_block) continue;
+      // The holder needs the block's lock to finish.
+      c->held_by_others = std::move(held);
+      co_return aborted("could not serialize access due to a concurrent schema change");
+    }
     if (!version.ok()) {
       MARK("sql: a schema change may hold tables without knowing");
       // It may have happened.
       for (Oid oid : tables) c->manager->owe(oid, until);
       co_return version.status();
-    }
-    if (held) {
-      MARK("sql: a schema change finds its table held");
-      continue;
     }
     c->offline.insert(c->offline.end(), tables.begin(), tables.end());
     c->offline_until = c->offline_until ? std::min(c->offline_until, until) : until;

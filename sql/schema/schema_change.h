@@ -55,7 +55,9 @@ struct DdlContext {
   std::vector<Status> notices;
   // Tables that a block has taken offline.
   std::vector<Oid> offline;
-  // While it does so: publications are made under its lock.
+  // Why a block's statement failed with 40001: it may wait for these once it has given up its lock.
+  std::vector<Oid> held_by_others;
+  // While a block takes tables: publications are made under its lock.
   bool under_block = false;
   // Until when they are: the deadline of what is done with them.
   Timestamp offline_until;

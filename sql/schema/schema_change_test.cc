@@ -346,6 +346,43 @@ TEST_F(SchemaChanges, rolled_back_truncate_gives_the_table_back) {
   EXPECT_EQ(entries("t", 0), 2u);
 }
 
+Task<void> change(const Ddl* ddl, DdlContext* c) {
+  const Status s = co_await execute_ddl(ddl, c);
+  EXPECT_TRUE(s.ok()) << s.to_string();
+}
+
+TEST_F(SchemaChanges, change_that_finds_its_second_table_held_does_not_keep_its_first) {
+  ASSERT_EQ(error("CREATE TABLE a (x int)"), "ok");
+  ASSERT_EQ(error("CREATE TABLE b (x int)"), "ok");
+  auto one = bind("TRUNCATE b"), both = bind("TRUNCATE a, b");
+  ASSERT_TRUE(one.ok() && both.ok());
+  const Timestamp start = client_.now();
+  DdlContext first = ddl_context(), second = ddl_context();
+  runtime::TaskScope scope(client_.executor());
+  scope.spawn(change(&*one, &first));
+  scope.spawn(change(&*both, &second));
+  while (scope.size() > 0) ASSERT_TRUE(client_.executor().step());
+  EXPECT_LT(client_.now(), start.add_micros(60'000'000)) << "it waited for its own hold to expire";
+}
+
+TEST_F(SchemaChanges, block_does_not_wait_under_its_lock_for_a_table_that_another_holds) {
+  ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");
+  auto bound = bind("TRUNCATE t");
+  ASSERT_TRUE(bound.ok());
+  DdlContext first = ddl_context(), second = ddl_context();
+  Status s;
+  for (DdlContext* c : {&first, &second}) {
+    auto txn = client_.begin({});
+    txn->begin_statement();
+    CatalogWriter writer(txn.get(), client_);
+    s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, c));
+    run_task(client_.executor(), txn->rollback());
+  }
+  EXPECT_EQ(s.sqlstate(), sqlstate::kSerializationFailure);
+  EXPECT_EQ(second.held_by_others, std::vector<Oid>{table("t")->oid});
+  EXPECT_TRUE(second.offline.empty());
+}
+
 // The commit that took it may have come to be after the node's new life had looked around.
 TEST_F(SchemaChanges, what_an_earlier_life_of_the_node_holds_is_given_back) {
   ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");

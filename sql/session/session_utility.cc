@@ -567,14 +567,28 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
         std::holds_alternative<AlterTable>(*d))
       world_.forget_own();
     if (s.ok()) break;
-    // Taking a table offline changes the catalog under the transaction's snapshot: where it has
-    // done nothing yet, it begins again.
+    // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
+    // another change: where the transaction has done nothing yet, it begins again.
+    std::vector<Oid> held = std::exchange(ddl_context_.held_by_others, {});
     bool again = s.code() == StatusCode::kAborted && statements_in_txn_ == 0 &&
-                 savepoints_.empty() && attempt < 10 && txn_->can_restart(s);
+                 savepoints_.empty() && (!held.empty() || (attempt < 10 && txn_->can_restart(s)));
     if (!again) co_return s;
     writer_.reset();
     world_.writer = nullptr;
-    CO_RETURN_IF_ERROR(co_await txn_->restart());
+    if (held.empty()) {
+      CO_RETURN_IF_ERROR(co_await txn_->restart());
+      continue;
+    }
+    MARK("sql: a block gives way to another schema change");
+    co_await txn_->rollback();
+    txn_.reset();
+    CO_RETURN_IF_ERROR(co_await bring_online(&ddl_context_));
+    {
+      const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
+      CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(held), cancel_.token()));
+    }
+    CO_RETURN_IF_ERROR(co_await need_txn());
+    attempt = 0;
   }
   ++statements_in_txn_;
   txn_->note_results_seen();
