@@ -7,7 +7,9 @@ page cache that is not mapped, such as that of PostgreSQL's files, does not show
 
 import argparse
 import re
+import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import systems
@@ -40,12 +42,13 @@ def main() -> None:
     step = max(1, args.seconds // args.samples)
     print("| system | seconds | tx/s | " + " | ".join(HOLDERS.values()) + " | sum |\n" + "|---" * 7 + "|")
     for name in args.systems.split(","):
-        with systems.running(name) as system:
+        with systems.running(name) as system, ThreadPoolExecutor(1) as pool:
             workload.prepare(system, args)
             for seconds in range(step, args.seconds + 1, step):
-                rate = workload.run(system, args.clients, step).tps
+                run = pool.submit(workload.run, system, args.clients, step)
+                time.sleep(0.95 * step)  # PostgreSQL's backends, and their pages, go with the clients
                 used = megabytes(system.pids())
-                cells = [seconds, round(rate), *used.values(), used.total()]
+                cells = [seconds, round(run.result().tps), *used.values(), used.total()]
                 print(f"| {system.name} |" + "".join(f" {cell:,} |" for cell in cells), flush=True)
 
 
