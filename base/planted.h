@@ -99,6 +99,11 @@ struct PlantedBugs {
   QUORATE_PLANTED(silent_displaces);       // identity: a number nobody has spoken under displaces
   QUORATE_PLANTED(write_past_latches);     // latches: a write does not wait for those under way
   QUORATE_PLANTED(sharer_answered_early);  // shared-entry: a command does not await its entry
+  QUORATE_PLANTED(answer_after_one_part);  // all-parts: a colocated commit awaits its anchor alone
+  QUORATE_PLANTED(part_never_undone);      // all-parts: a part in doubt always counts as committed
+  QUORATE_PLANTED(part_unlatched);         // all-parts: a new lease serves rows that are in doubt
+  QUORATE_PLANTED(part_denied_early);      // all-parts: a part that is under way is called lost
+  QUORATE_PLANTED(parts_unproved);         // refresh: a colocated commit proves only at its anchor
   QUORATE_PLANTED(scan_unnoted);           // scan-yield: what a scan has covered may be written to
   QUORATE_PLANTED(refresh_unnoted);        // refresh: it leaves nothing in the timestamp cache
   QUORATE_PLANTED(forget_locked_reads);    // locks-save-work: nor does a commit for what it locked
@@ -119,6 +124,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(stage_in_doubt);        // commit-once: staged though one range may have it whole
   QUORATE_PLANTED(write_past_lost_lock);  // locks-save-work: a row is written as it is found
   QUORATE_PLANTED(checks_unproved);       // locks-save-work: constraints are not in the refresh set
+  QUORATE_PLANTED(probe_unnoted);         // interleaved-scan: gaps between prefixes are not read
   QUORATE_PLANTED(savepoint_keeps_writes);  // savepoints: buffered writes are not taken back
   QUORATE_PLANTED(undone_runs_stay);        // flushed-writes: nor are those that were flushed
   // sql

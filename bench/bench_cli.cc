@@ -53,6 +53,8 @@ void load_flags(CLI::App* app, Flags& f) {
   app->add_flag("--drop", f.load.drop_first, "drop the tables first when they exist");
   app->add_flag("--no-foreign-keys", f.no_foreign_keys, "leave the foreign keys out");
   app->add_flag("--insert", f.load.use_insert, "multi-row INSERT in place of COPY");
+  app->add_flag("--interleave", f.load.interleave,
+                "store all rows of a warehouse together (Quorate: WITH (interleave))");
   app->add_flag("--split", f.load.split,
                 "split each table into one range per warehouse (Quorate: SPLIT AT)");
   app->add_option("--batch-rows", f.load.batch_rows, "rows per COPY")

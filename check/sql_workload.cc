@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/ordered_encoding.h"
-#include "range/keys.h"
+#include "range/interleaving.h"
 #include "runtime/sync.h"
 
 namespace quorate::check {
@@ -50,6 +50,12 @@ bool needs_upgrade(const Status& failure) {
   return failure.message().find("needs cluster version") != std::string::npos;
 }
 
+constexpr std::string_view kGroup = "workload";  // of interleaved tables
+
+bool may_interleave(const std::string& statement) {
+  return statement.starts_with("CREATE TABLE") && statement.find("PARTITION BY") == statement.npos;
+}
+
 }  // namespace
 
 int64_t sql_int(const std::optional<std::string>& value) {
@@ -63,6 +69,7 @@ SqlWorkload::SqlWorkload(Random& random)
     cancel_chance_ = 0.002 * static_cast<double>(1 + impatience_.below(20));
   if (impatience_.chance(0.3))
     leave_chance_ = 0.001 * static_cast<double>(1 + impatience_.below(10));
+  interleaves_ = Random(random).fork("interleave").chance(0.25);
   limits_chance_ = 0.2 * static_cast<double>(impatience_.below(3));
 }
 
@@ -129,6 +136,13 @@ Task<Status> SqlWorkload::setup() {
   if (!plain_)
     for (std::string& split : splits()) statements.push_back(std::move(split));
   for (const std::string& statement : statements) {
+    if (interleaves() && may_interleave(statement)) {
+      std::string with = fmt::format("{} WITH (interleave = {})", statement, kGroup);
+      const Result<SqlAnswer> made = co_await insist(&client, std::move(with));
+      if (made.ok()) continue;
+      if (!needs_upgrade(made.status())) co_return made.status().with_context(statement);
+      interleaves_ = false;
+    }
     Result<SqlAnswer> done = co_await insist(&client, statement);
     if (!done.ok()) co_return done.status().with_context(statement);
   }
@@ -172,6 +186,14 @@ Bytes SqlWorkload::split_key(Random& random) const {
   if (ids_.empty()) return range::keys::tables_span().start;
   const TableId table = ids_[random.below(ids_.size())];
   const uint64_t index = 1 + random.below(random.chance(0.7) ? 1 : 3);
+  if (interleaves_ && random.chance(0.7)) {
+    namespace keys = range::keys;
+    Bytes key = keys::interleaved_index_prefix(
+        table, IndexId(index), keys::group_number(kGroup, keys::PrefixType::kInteger));
+    key += '\x01';
+    put_ordered_i64(static_cast<int64_t>(random.below(key_columns() == 1 ? 64 : 8)), key);
+    return random.chance(0.7) ? keys::stored_bound(key) : keys::stored_key(key);
+  }
   Bytes key = range::keys::index_prefix(table, IndexId(index));
   if (!random.chance(0.8)) return key;
   for (size_t i = key_columns(); i > 0; --i)

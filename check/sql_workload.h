@@ -48,6 +48,7 @@ class SqlWorkload : public Workload {
   // Each transaction asks for a level of its own, in the simulator.
   void ask_for_any() { asks_for_any_ = true; }
   bool asks_for_any() const { return asks_for_any_; }
+  bool interleaves() const { return interleaves_ && !plain_; }
   Level level() const { return level_; }
   // Begins a transaction whose statements are to see one state: also where the workload is judged
   // by READ COMMITTED's rules, at which they would not.
@@ -138,7 +139,8 @@ class SqlWorkload : public Workload {
   Level level_ = Level::kSerializable;
   bool plain_ = false;
   bool has_routines_ = false;
-  runtime::Instant began_;  // its tables are there since then
+  bool interleaves_ = false;  // its tables
+  runtime::Instant began_;    // its tables are there since then
   uint64_t pause_most_micros_ = 40'000;
   runtime::Random impatience_;
   double cancel_chance_ = 0, leave_chance_ = 0;  // of a statement

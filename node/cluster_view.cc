@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/proto.h"
+#include "node/index_size.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/catalog/index_keys.h"
 
 namespace quorate::node {
 namespace {
@@ -276,8 +278,7 @@ double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::Store
   const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
                                     : runtime::StoreLock::Hold();
   if (!runtime::may_read_store()) return e.rows;
-  const Bytes prefix = range::keys::index_prefix(table.storage, table.indexes[0].id);
-  e.rows = static_cast<double>(node_.store().engine().span_stats(KeySpan::prefix(prefix)).rows);
+  e.rows = static_cast<double>(index_size(node_.store().engine(), sql::primary_prefix(table)).rows);
   e.until = now + std::chrono::seconds(5);
   const auto estimates = estimates_.lock();
   if (estimates->size() > kEstimatesMax) estimates->clear();
@@ -291,8 +292,8 @@ std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& tabl
   const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
                                     : runtime::StoreLock::Hold();
   if (!runtime::may_read_store()) return std::nullopt;
-  const Bytes prefix = range::keys::index_prefix(table.storage, index.id);
-  return static_cast<int64_t>(node_.store().engine().span_stats(KeySpan::prefix(prefix)).bytes);
+  const Bytes prefix = sql::index_prefix(table, index);
+  return static_cast<int64_t>(index_size(node_.store().engine(), prefix).bytes);
 }
 
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {

@@ -212,8 +212,8 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   txn_options.node = identity_.node;
   txn_options.incarnation = incarnation;
   txn_options.bugs = options_.planted;
+  txn_options.gate = &version_.gate();
   txn_ = std::make_unique<txn::NodeClient>(*router_, clock_, env_, txn_options);
-  txn_->gate = &version_.gate();
   upkeep_ =
       std::make_unique<range::Upkeep>(env_, clock_, *cluster_, *store_, *router_, options_.upkeep);
   full_stores_ = std::make_unique<range::FullStores>(env_, *cluster_, *store_);

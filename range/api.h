@@ -14,7 +14,8 @@
 // so far (Refresh). Locking reads see the newest committed version; where that is above read_ts
 // they answer kNeedTimestamp too, and keep the lock.
 //
-// Writes exist only at the coordinator until COMMIT. Then either one kOnePhase Commit, or Commits
+// Writes exist only at the coordinator until COMMIT. Then either one kOnePhase Commit, which alone
+// may name further ranges of the same store, or Commits
 // of kind kStage in every range that is written, at one timestamp that is proved beforehand; the
 // anchor's carries the list of all keys. Nothing is written where a range needs a higher timestamp:
 // kNeedTimestamp.
@@ -142,6 +143,10 @@ class RowSet {
   size_t bytes() const { return data_.size() + items_.size() * sizeof(Item); }
   void add(BytesView key, BytesView value, Timestamp ts) { push(key, value, ts, true); }
   void add_absent(BytesView key, Timestamp tombstone) { push(key, {}, tombstone, false); }
+  // To be rewritten in place.
+  std::span<char> key_bytes(size_t i) {
+    return {data_.data() + items_[i].key_offset, items_[i].key_size};
+  }
   // Keeps its memory for the next answer.
   void clear() {
     data_.clear();
@@ -358,12 +363,29 @@ struct KeepPendingRequest {
 };
 
 enum class CommitKind : uint8_t {
-  kOnePhase = 1,     // all writes of the transaction lie in this range
+  kOnePhase = 1,     // all writes of the transaction lie in this range and in `others`
   kStageAnchor = 2,  // intents, and the STAGING record that lists `all_keys`
   kStage = 3,        // intents only
 };
 
-struct CommitRequest {
+// What a commit does in one range.
+struct CommitRows {
+  std::vector<RowWrite> writes;
+  std::vector<ReadSpan> refresh;  // reads that must hold up to the commit timestamp
+  // Below SERIALIZABLE: keys locked and not written; see safety: locks-save-work.
+  std::vector<Bytes> locked_reads;
+};
+
+// Of a colocated commit (range/colocated_commit.h), in a range other than the anchor's.
+struct CommitPart : CommitRows {
+  RangeId range;
+  template <class A>
+  void serialize(A& a) {
+    a(range, writes, refresh, locked_reads);
+  }
+};
+
+struct CommitRequest : CommitRows {
   CommitKind kind = CommitKind::kOnePhase;
   // The coordinator's clock at the first send of this attempt, the same on every resend: what was
   // collected after it can't be written again (safety: record-mark).
@@ -371,12 +393,9 @@ struct CommitRequest {
   // The attempt of the transaction's first commit, zero where that is this one: since then a record
   // may have been made, and told COMMITTED, and collected (safety: record-mark).
   Timestamp first_attempt;
-  std::vector<RowWrite> writes;
-  std::vector<Bytes> all_keys;    // kStageAnchor: every key that is staged, in all ranges
-  std::vector<ReadSpan> refresh;  // reads in this range that must hold up to the commit timestamp
-  std::vector<RunRef> runs;       // kStage: runs that are staged at commit_ts
-  std::vector<Bytes>
-      locked_reads;  // below SERIALIZABLE: keys locked and not written; see safety: locks-save-work
+  std::vector<Bytes> all_keys;     // kStageAnchor: every key that is staged, in all ranges
+  std::vector<RunRef> runs;        // kStage: runs that are staged at commit_ts
+  std::vector<CommitPart> others;  // kOnePhase: in ranges with the same leaseholder store
   // kOnePhase: the greatest commit timestamp that is proved for reads elsewhere (max: none
   // elsewhere). kStage*: the commit timestamp, exactly.
   Timestamp commit_ts;
@@ -389,7 +408,7 @@ struct CommitRequest {
   template <class A>
   void serialize(A& a) {
     a(kind, attempt, first_attempt, writes, all_keys, refresh, runs, locked_reads, commit_ts,
-      deadline);
+      deadline, proto::since(Version::kFullCatalog, others));
   }
   Timestamp earliest_attempt() const { return first_attempt ? first_attempt : attempt; }
 };
@@ -503,6 +522,18 @@ struct QueryIntentResponse {
   }
 };
 
+// Has the range applied its part of a colocated commit? Answered by a QueryIntentResponse, for good;
+// kUnavailable while the part may still be applied.
+struct QueryPartRequest {
+  Bytes range_start;  // a range keeps its start through all splits
+  Term term;          // in which the part was proposed
+  Timestamp stamp;
+  template <class A>
+  void serialize(A& a) {
+    a(range_start, term, stamp);
+  }
+};
+
 // Tells the anchor that the coordinator of this commit lives and goes on: nobody may take it for
 // abandoned for a while. Writes nothing, so that it passes commands that are held up.
 struct HeartbeatRequest {
@@ -568,10 +599,11 @@ struct EmptyResponse {
   void serialize(A&) {}
 };
 
-using Request = std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequest, EndTxnRequest,
-                             ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest,
-                             SplitRequest, TransferLeaseRequest, GcRequest, HeartbeatRequest,
-                             LayRunRequest, ResolveRunsRequest, KeepPendingRequest, ClearRequest>;
+using Request =
+    std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequest, EndTxnRequest,
+                 ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest, SplitRequest,
+                 TransferLeaseRequest, GcRequest, HeartbeatRequest, LayRunRequest,
+                 ResolveRunsRequest, KeepPendingRequest, ClearRequest, QueryPartRequest>;
 using Response = std::variant<EmptyResponse, GetResponse, ScanResponse, RefreshResponse,
                               CommitResponse, EndTxnResponse, PushResponse, QueryIntentResponse,
                               LayRunResponse, ResolveRunsResponse, ClearResponse>;

@@ -4,6 +4,7 @@
 
 #include "range/command.h"
 #include "range/eval/records.h"
+#include "range/keys.h"
 
 namespace quorate::range {
 namespace {
@@ -53,6 +54,15 @@ TEST(FrozenFormats, intent) {
   expect_frozen(
       Intent(),
       "0100000000000000000000000000000000000000000000000000000000000000ffffffffffffffffff010000");
+}
+
+TEST(FrozenFormats, part_record) {
+  const PartRecord record{1, {2, 3}, Timestamp(4), Timestamp(5), "a", {"b"}, {{"c", Term(6)}}};
+  expect_frozen(record, "01020304000000000000000500000000000000016101016201016306");
+  EXPECT_EQ(to_hex(keys::part_record_key(RangeId(1), Timestamp(2))),
+            "0000000000000001700000000000000002");
+  EXPECT_EQ(to_hex(keys::newest_part_key(RangeId(1), Term(2))),
+            "00000000000000016e0000000000000002");
 }
 
 TEST(FrozenFormats, txn_record) {

@@ -51,6 +51,18 @@ Bytes range_record_key(RangeId range, RangeRecord record) {
   return key;
 }
 
+Bytes part_record_key(RangeId range, Timestamp stamp) {
+  Bytes key = range_record_key(range, RangeRecord::kPart);
+  put_ordered_u64(stamp.packed, key);
+  return key;
+}
+
+Bytes newest_part_key(RangeId range, Term term) {
+  Bytes key = range_record_key(range, RangeRecord::kNewestPart);
+  put_ordered_u64(term.value, key);
+  return key;
+}
+
 KeySpan range_records_span(RangeId range) {
   Bytes start, end;
   put_ordered_u64(range.value, start);
@@ -61,10 +73,12 @@ KeySpan range_records_span(RangeId range) {
 bool parse_table_key(BytesView key, TableId& table, IndexId& index, BytesView& rest) {
   uint32_t t = 0;
   uint8_t high = 0, low = 0;
-  if (key.empty() || key[0] != kTablePrefix) return false;
+  const bool interleaved = key.starts_with(kIndexFormPrefix);
+  if (!interleaved && !key.starts_with(kTablePrefix)) return false;
   key.remove_prefix(1);
   if (!take_ordered_u32(key, t) || !take_ordered_u8(key, high) || !take_ordered_u8(key, low))
     return false;
+  if (uint32_t group = 0; interleaved && !take_ordered_u32(key, group)) return false;
   table = TableId(t);
   index = IndexId(static_cast<uint64_t>(high) << 8 | low);
   rest = key;

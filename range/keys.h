@@ -3,6 +3,7 @@
 //   01 ...              the directory: descriptors of all ranges, by start key     range 1 at birth
 //   02 ...              the system's own rows: nodes, ids, transaction status      range 2
 //   10 table index ...  rows of SQL tables, the catalog's own tables among them    range 3
+//   11 group ...        rows of interleaved tables (range/interleaving.h)          range 3
 //
 // table: 4 bytes, index: 2 bytes, big-endian; then the index columns, order-preserving
 // (sql/catalog/row_codec).
@@ -11,12 +12,15 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/span.h"
+#include "base/timestamp.h"
 
 namespace quorate::range::keys {
 
 inline constexpr char kDirectoryPrefix = '\x01';
 inline constexpr char kSystemPrefix = '\x02';
 inline constexpr char kTablePrefix = '\x10';
+inline constexpr char kInterleavedPrefix = '\x11';
+inline constexpr char kIndexFormPrefix = '\x12';  // never stored
 
 // The directory's row for the range that starts at `start`.
 Bytes directory_key(BytesView start);
@@ -35,11 +39,15 @@ enum class RangeRecord : char {
   kDescriptor = 'd',  // RangeDescriptor
   kConf = 'c',        // raft::ConfState as of the applied index
   kGc = 'g',          // GcTrigger: threshold and record mark in force
+  kPart = 'p',        // and a stamp: PartRecord
+  kNewestPart = 'n',  // and a term: the stamp of the newest part applied in it
 };
 Bytes range_record_key(RangeId range, RangeRecord record);
+Bytes part_record_key(RangeId range, Timestamp stamp);
+Bytes newest_part_key(RangeId range, Term term);
 KeySpan range_records_span(RangeId range);
 
-// False when the key is not a table's row.
+// False when the key is not a table's row. That of an interleaved table must be in the index form.
 bool parse_table_key(BytesView key, TableId& table, IndexId& index, BytesView& rest);
 
 }  // namespace quorate::range::keys

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/commit_parts.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
@@ -85,7 +86,14 @@ class LeaseholderImpl final : public Leaseholder {
   bool try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept override;
   bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) noexcept override;
   void close(NodeId successor_hint) override;
-  void abandon() override { resolving_.cancel_all(); }
+  CommitParts& join_commit(NodeId gateway) override {
+    count_request(gateway);
+    return parts_;
+  }
+  void abandon() override {
+    resolving_.cancel_all();
+    parts_.abandon();
+  }
   std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) override;
   Bytes export_locks() override;
   Status import_locks(BytesView blob) override;
@@ -162,6 +170,7 @@ class LeaseholderImpl final : public Leaseholder {
   Latches latches_;
   RangeState state_;
   SharedProposals shared_{context_, planted_};
+  CommitParts parts_{context_, resolver_, latches_, state_, planted_};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
   // Among session reactors: guards load_, state_.reads and state_.locks. On its own cache line.
@@ -266,6 +275,13 @@ bool LeaseholderImpl::admit(ServedBatch& batch) {
   e.read_ts = request.txn.read_ts ? request.txn.read_ts : context_.clock().now();
   batch.out.responses.reserve(request.requests.size());
   if (!may_serve(batch)) return false;
+  // Both would wait for the part's latches, and all commits behind them.
+  if (parts_.in_doubt() && (std::holds_alternative<SplitRequest>(request.requests[0]) ||
+                            std::holds_alternative<GcRequest>(request.requests[0]))) {
+    answer_error(batch, unavailable("range " + context_.descriptor().id.to_string() +
+                                    " is waiting for the outcome of a commit"));
+    return false;
+  }
   set_uncertainty(e, batch.lease);
   return true;
 }
@@ -298,7 +314,7 @@ bool is_load_sample(Timestamp read_ts) {
 // What admit() and may_serve() look at, for a read that does not wait.
 bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
-  if (closed_ || runs_uncertain_ || !e.read_ts) return false;
+  if (closed_ || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
   if (!context_.clock().update(e.read_ts).ok()) return false;
   if (e.reads_mutex == nullptr) {
     count_request(gateway);
@@ -387,6 +403,7 @@ Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
   Evaluation& e = batch.eval;
   std::unique_ptr<storage::ReadView> view = context_.engine().view();
   e.view = view.get();
+  if (!parts_.health().ok()) return e.fail(parts_.health());
   if (runs_uncertain_) {
     MARK("range: runs are looked up after a proposal of unknown fate");
     Status loaded = state_.runs.load(*view, context_.descriptor().span);
@@ -432,6 +449,8 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
     return eval_push(e, *r, into(std::in_place_type<PushResponse>));
   if (auto* r = std::get_if<QueryIntentRequest>(&request))
     return eval_query_intent(e, *r, into(std::in_place_type<QueryIntentResponse>));
+  if (auto* r = std::get_if<QueryPartRequest>(&request))
+    return eval_query_part(e, *r, into(std::in_place_type<QueryIntentResponse>));
   if (auto* r = std::get_if<LayRunRequest>(&request))
     return eval_lay_run(e, *r, into(std::in_place_type<LayRunResponse>));
   if (auto* r = std::get_if<ResolveRunsRequest>(&request))
@@ -529,13 +548,7 @@ void LeaseholderImpl::take_effect(ServedBatch& batch) {
         state_.intents >= static_cast<uint64_t>(-effects.intents));
   if (!state_.intents_uncertain) state_.intents += static_cast<uint64_t>(effects.intents);
   for (const Bytes& key : effects.staged) state_.locks.add_staged(key, txn);
-  for (const TxnId& id : effects.unlocked) {
-    // The request of a cancelled statement may still be queued. Nobody would release its lock.
-    if (state_.locks.is_waiting(id))
-      state_.locks.abort_waits(
-          id, aborted("the transaction released its locks while it waited for one"));
-    state_.locks.release_all(id, false);
-  }
+  for (const TxnId& id : effects.unlocked) state_.unlock(id);
   if (!effects.spent_record.empty())
     state_.spent_records.push_back(std::move(effects.spent_record));
   take_runs_effect(batch);
@@ -641,6 +654,7 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
 void LeaseholderImpl::close(NodeId successor_hint) {
   closed_ = true;
   shared_.close();
+  parts_.close();
   successor_ = successor_hint;
   latches_.close(unavailable("lease was lost"));
   state_.locks.wake_all();

@@ -20,6 +20,8 @@
 
 namespace quorate::range {
 
+class CommitParts;
+
 struct RangeLoad {
   uint64_t requests = 0;
   std::vector<std::pair<NodeId, uint64_t>> by_gateway;  // sorted by node
@@ -39,6 +41,8 @@ class ConflictResolver {
   // record forget them, as its coordinator would.
   virtual runtime::Task<Status> finish(TxnId txn, Bytes anchor, TxnRecord record,
                                        runtime::CancelToken token) = 0;
+  virtual runtime::Task<Result<bool>> part_applied(QueryPartRequest query,
+                                                   runtime::CancelToken token) = 0;
 };
 
 class Leaseholder {
@@ -72,6 +76,9 @@ class Leaseholder {
   };
   virtual bool try_get(const Reader& reader, const GetView& get, GetResponse* out) = 0;
   virtual bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) = 0;
+
+  // For a commit that this range has a part in (range/colocated_commit.h).
+  virtual CommitParts& join_commit(NodeId gateway) = 0;
 
   // Answers everything that waits with kNotLeaseholder; serve() does so from now on. Proposals in
   // flight are still answered by their outcome.

@@ -159,6 +159,17 @@ Task<Status> Pusher::finish(TxnId txn, Bytes anchor, TxnRecord record, CancelTok
   co_return Status();
 }
 
+Task<Result<bool>> Pusher::part_applied(QueryPartRequest query, CancelToken token) {
+  const TxnHeader nobody;
+  std::vector<Request> requests;
+  requests.emplace_back(query);
+  CO_ASSIGN_OR_RETURN(std::vector<Response> answer,
+                      co_await send(query.range_start, nobody, std::move(requests), token));
+  const auto* part = std::get_if<QueryIntentResponse>(&answer[0]);
+  if (part == nullptr) co_return internal_error("unexpected response to a query for a part");
+  co_return part->found;
+}
+
 Task<Result<std::vector<Response>>> Pusher::send(Bytes key, TxnHeader txn,
                                                  std::vector<Request> requests, CancelToken token) {
   for (int i = 0; i < kMismatchesMax; ++i) {

@@ -31,6 +31,8 @@ class Pusher : public ConflictResolver {
                                            runtime::CancelToken token) override;
   runtime::Task<Status> finish(TxnId txn, Bytes anchor, TxnRecord record,
                                runtime::CancelToken token) override;
+  runtime::Task<Result<bool>> part_applied(QueryPartRequest query,
+                                           runtime::CancelToken token) override;
 
  private:
   runtime::Task<Result<TxnRecord>> recover(TxnId txn, Bytes anchor, TxnRecord record,

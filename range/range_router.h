@@ -25,6 +25,7 @@ class RangeRouter : public Router {
   runtime::Task<Result<RangeDescriptor>> locate(Bytes key, runtime::CancelToken token) override;
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
+  NodeId likely_leaseholder(RangeId range) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
   SystemKv& system() { return system_; }
@@ -43,7 +44,6 @@ class RangeRouter : public Router {
   };
   // In milliseconds, at least one.
   uint64_t patience_left(runtime::Instant deadline, runtime::Duration way_back) const;
-  NodeId likely_leaseholder(RangeId range);
   NodeId choose(const RangeDescriptor& descriptor, NodeId hint, size_t attempt) const;
   runtime::Task<BatchResponse> deliver(NodeId to, std::shared_ptr<const BatchRequest> request,
                                        runtime::Instant deadline, runtime::CancelToken token);

@@ -42,6 +42,11 @@ class ReplicaContext {
   // applied. kAmbiguous: unknown. Proposals of one range are applied in the order of these calls,
   // or not at all.
   virtual runtime::Task<Status> propose(Command command) = 0;
+  // Whether propose_now() may be called with this command in the same step.
+  virtual bool may_propose(const Command& command) = 0;
+  // Like propose(), but the entry is in the leader's log when the call returns. The task is to be
+  // started in the same step.
+  virtual runtime::Task<Status> propose_now(Command command) = 0;
   // The command with this `id_low` is traced (range/tracing/proposal_watch.h).
   virtual void watch_proposal(uint64_t) {}
   // What a quorum of its stores has, as far as is known (range/store/full_stores.h).

@@ -35,6 +35,8 @@ class Router {
     runtime::StoreLock::Hold hold;  // on a session reactor
   };
   virtual Local local(BytesView) { return {}; }
+  // The node that probably holds the lease; zero: not known.
+  virtual NodeId likely_leaseholder(RangeId) { return {}; }
   // Outcome is kOk, kError, kRangeMismatch or kNeedTimestamp.
   virtual runtime::Task<BatchResponse> send(BatchRequest request, runtime::CancelToken token) = 0;
 };

@@ -18,7 +18,19 @@ StorePort::StorePort(runtime::Env& env, RangeRouter& router, runtime::Inbox& sto
 
 void StorePort::drop_stale_copies() {
   const uint64_t version = router_.cache_version();
-  if (std::exchange(version_, version) != version) copies_.clear();
+  if (std::exchange(version_, version) == version) return;
+  copies_.clear();
+  leases_.clear();
+}
+
+// A wrong answer costs a round trip, so it is not worth the store lock every time.
+NodeId StorePort::likely_leaseholder(RangeId range) {
+  constexpr runtime::Duration kFresh = std::chrono::milliseconds(20);
+  Lease& lease = leases_[range];
+  if (lease.holder && executor_.now() < lease.stale) return lease.holder;
+  if (const runtime::StoreLock::Hold hold = lock_.try_hold())
+    lease = {router_.likely_leaseholder(range), executor_.now() + kFresh};
+  return lease.holder;
 }
 
 const RangeDescriptor* StorePort::cached(BytesView key) {

@@ -18,6 +18,7 @@ class StorePort final : public Router {
   runtime::Task<Result<RangeDescriptor>> locate(Bytes key, runtime::CancelToken token) override;
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
+  NodeId likely_leaseholder(RangeId range) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
  private:
@@ -32,6 +33,11 @@ class StorePort final : public Router {
   Counter &calls_, &refusals_;
   // Part of the router's cache at that version, by start key.
   std::map<Bytes, RangeDescriptor, std::less<>> copies_;
+  struct Lease {
+    NodeId holder;
+    runtime::Instant stale;
+  };
+  std::map<RangeId, Lease> leases_;  // dropped with copies_
   uint64_t version_ = 0;
 };
 

@@ -32,6 +32,7 @@ enum class FaultPoint : uint8_t {
   kForgetLock,      // range/eval: a lock that is in the way was lost
   kHoldSnapshot,    // range/store/store: a snapshot is not made for seconds
   kFailCheck,       // sql/session: a check of a statement fails
+  kLoseAppends,     // raft/driver: the entries of one group reach no follower at first
   kCount,
 };
 

@@ -52,6 +52,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.4)) n.engine.checkpoint_rows = size_t{2} << random.below(6);
   if (random.chance(0.3)) l.unlock_yield_rows = 1 + random.below(4);
   if (random.chance(0.15)) n.txn.commit_rows_max = 1 + random.below(8);
+  n.txn.colocated_commits = random.chance(0.75);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.

@@ -19,6 +19,9 @@ using range::TxnRecord;
 using range::TxnStatus;
 using runtime::Task;
 
+// Ranges in one colocated commit. Each part lists all others, and all are evaluated in one step.
+constexpr size_t kColocatedPartsMax = 64;
+
 Committer::Committer(TxnChannel& channel, CommitWork work)
     : channel_(channel), work_(std::move(work)), refresher_(channel) {
   CHECK(!work_.writes.empty());
@@ -68,15 +71,18 @@ Task<Status> Committer::run() {
     s = co_await group(&parts);
     if (!s.ok()) co_return co_await end_unknown(std::move(s));
     Step step;
-    if (parts.size() == 1 && !staged_) {
-      step = co_await one_phase(std::move(parts[0]));
+    const bool several = parts.size() > 1;
+    const NodeId holder = common_leaseholder(parts);
+    if (!staged_ && (!several || holder)) {
+      step = co_await one_phase(std::move(parts), holder);
     } else {
       if (!heartbeat_) heartbeat_.emplace(node, channel_.header.id, anchor_);
       step = co_await stage(std::move(parts));
     }
     switch (step.kind) {
       case Step::kCommitted:
-        (staged_ ? node.counters.parallel : node.counters.one_phase).add();
+        (staged_ || several ? node.counters.parallel : node.counters.one_phase).add();
+        if (several && !staged_) node.counters.colocated.add();
         co_return Status();
       case Step::kFailed:
         co_return co_await end_unknown(std::move(step.status));
@@ -157,40 +163,88 @@ Task<Status> Committer::raise(Timestamp need) {
   co_return co_await prove(target_);
 }
 
-// Reads in the written range are proved by the commit itself, at whatever timestamp it takes; reads
-// elsewhere bound that timestamp.
-Task<Committer::Step> Committer::one_phase(Part part) {
-  Step step;
-  const KeySpan span = part.target.span;
+// The node that may take all parts in one request; zero: none. A trace follows one entry a request.
+NodeId Committer::common_leaseholder(const std::vector<Part>& parts) {
+  NodeParts& node = channel_.node();
+  const VersionGate* gate = node.options.gate;
+  if (declined_ || channel_.trace || !node.options.colocated_commits) return {};
+  if (parts.size() > kColocatedPartsMax) return {};
+  if (gate != nullptr && !gate->active(Version::kFullCatalog)) return {};
+  const NodeId holder = node.sender.likely_leaseholder(parts[0].target.id);
+  for (size_t i = 1; i < parts.size(); ++i) {
+    if (node.sender.likely_leaseholder(parts[i].target.id) != holder) return {};
+  }
+  return holder;
+}
+
+// Gives each part the reads in its range, and adds parts for other ranges of `holder` that were read.
+// True: reads are left that the commit does not prove.
+Task<Result<bool>> Committer::add_reads(std::vector<Part>* parts, NodeId holder) {
+  RangeSender& sender = channel_.node().sender;
+  std::vector<ReadSpan> others;
+  for (const ReadSpan& read : work_.reads) {
+    const auto part = std::ranges::find_if(
+        *parts, [&](const Part& p) { return p.target.span.contains(read.span); });
+    (part == parts->end() ? others : part->request.refresh).push_back(read);
+  }
+  if (others.empty()) co_return false;
+  CO_ASSIGN_OR_RETURN(std::vector<SpanGroup> groups,
+                      co_await sender.group_spans(std::move(others), {}));
   bool elsewhere = false;
-  for (const ReadSpan& r : work_.reads) elsewhere = elsewhere || !span.contains(r.span);
-  if (elsewhere) {
-    Status s = co_await prove(target_);
-    if (!s.ok()) {
-      step.kind = Step::kFailed;
-      step.status = std::move(s);
-      co_return step;
+  for (SpanGroup& group : groups) {
+    auto part =
+        std::ranges::find_if(*parts, [&](const Part& p) { return p.target.id == group.target.id; });
+    if (part == parts->end()) {
+      if (!holder || parts->size() >= kColocatedPartsMax ||
+          sender.likely_leaseholder(group.target.id) != holder) {
+        elsewhere = true;
+        continue;
+      }
+      part = parts->insert(part, Part{std::move(group.target), {}});
     }
+    std::ranges::move(group.reads, std::back_inserter(part->request.refresh));
   }
-  for (const ReadSpan& r : work_.reads) {
-    if (!span.overlaps(r.span)) continue;
-    ReadSpan& here = part.request.refresh.emplace_back(r);
-    here.span.start = std::max(here.span.start, span.start);
-    if (!span.end.empty() && (here.span.end.empty() || here.span.end > span.end)) {
-      here.span.end = span.end;
-    }
+  co_return elsewhere;
+}
+
+// Reads in the parts' ranges are proved by the commit itself, at whatever timestamp it takes; reads
+// elsewhere bound that timestamp.
+Task<Committer::Step> Committer::one_phase(std::vector<Part> parts, NodeId holder) {
+  Step step;
+  const Result<bool> elsewhere = co_await add_reads(&parts, holder);
+  step.status = elsewhere.status();
+  if (elsewhere.ok() && *elsewhere) step.status = co_await prove(target_);
+  if (!step.status.ok()) {
+    step.kind = Step::kFailed;
+    co_return step;
   }
-  if (channel_.node().options.bugs.refresh_skipped) part.request.refresh.clear();
-  part.request.kind = CommitKind::kOnePhase;
-  part.request.commit_ts = elsewhere ? proved_ : Timestamp::max();
-  part.request.only_copy = !std::exchange(one_phase_sent_, true);
-  BatchResponse response = co_await send(std::move(part));
+  std::vector<KeySpan> spans;
+  std::vector<range::CommitPart> others;
+  Part anchor;
+  for (Part& part : parts) {
+    if (channel_.node().options.bugs.refresh_skipped) part.request.refresh.clear();
+    spans.push_back(part.target.span);
+    if (!part.request.writes.empty() && part.target.span.contains(anchor_))
+      anchor = std::move(part);
+    else
+      others.push_back({std::move(part.request), part.target.id});
+  }
+  anchor.request.kind = CommitKind::kOnePhase;
+  anchor.request.others = std::move(others);
+  anchor.request.commit_ts = *elsewhere ? proved_ : Timestamp::max();
+  anchor.request.only_copy = !std::exchange(one_phase_sent_, true);
+  BatchResponse response = co_await send(std::move(anchor));
+  declined_ = declined_ || (parts.size() > 1 && response.outcome == Outcome::kRangeMismatch);
   step = judge(response);
   if (step.kind == Step::kCommitted) {
     commit_ts_ = std::get<CommitResponse>(response.responses[0]).commit_ts;
-    unlocked_ = span;
+    unlocked_ = std::move(spans);
   }
   co_return step;
+}
+
+bool Committer::unlocked(const KeySpan& span) const {
+  return std::ranges::any_of(unlocked_, [&](const KeySpan& s) { return s.contains(span); });
 }
 
 Task<Committer::Step> Committer::stage(std::vector<Part> parts) {
@@ -237,7 +291,7 @@ Task<Committer::Step> Committer::stage(std::vector<Part> parts) {
   co_return step;
 }
 
-// A one-phase commit went out before the range was split, and its answer is not known. Nothing else
+// A one-phase commit went out before, and a copy of it may have succeeded. Nothing else
 // may be staged before the anchor tells whether it happened: staged here, it can't happen any more.
 Task<Committer::Step> Committer::stage_anchor_first(Part part) {
   staged_ = true;

@@ -3,7 +3,10 @@
 // All writes in one range: one batch (kOnePhase), which the range evaluates and applies as a whole
 // at the smallest timestamp it can, together with the proof of the reads that lie there.
 //
-// Several ranges: the commit timestamp is chosen and everything read is proved up to it first; then
+// Several ranges whose leases are on one node: the same, with the other ranges' parts in the same
+// request (range/colocated_commit.h). If that node declines, the commit is staged.
+//
+// Otherwise the commit timestamp is chosen and everything read is proved up to it first; then
 // all ranges are staged at that timestamp beside each other, the anchor's with the record that
 // lists all keys. When all have answered the transaction is committed, and finish_commit()
 // (ender.h) makes that explicit behind the answer.
@@ -44,8 +47,8 @@ class Committer {
   Timestamp attempt() const { return attempt_; }
   // Some range may hold an intent: the end must be told to all keys.
   bool staged() const { return staged_; }
-  // Where a one-phase commit ended the transaction's locks; otherwise empty().
-  const KeySpan& unlocked() const { return unlocked_; }
+  // Whether a one-phase commit ended the transaction's locks in this span.
+  bool unlocked(const KeySpan& span) const;
   // For finish_commit() and finish_abort().
   std::vector<Bytes> keys() const;
 
@@ -62,7 +65,9 @@ class Committer {
   Step judge(range::BatchResponse& response);
   static Step worse(Step a, Step b);
   runtime::Task<Status> group(std::vector<Part>* parts);
-  runtime::Task<Step> one_phase(Part part);
+  NodeId common_leaseholder(const std::vector<Part>& parts);
+  runtime::Task<Result<bool>> add_reads(std::vector<Part>* parts, NodeId holder);
+  runtime::Task<Step> one_phase(std::vector<Part> parts, NodeId holder);
   runtime::Task<Step> stage(std::vector<Part> parts);
   runtime::Task<Step> stage_anchor_first(Part part);
   runtime::Task<range::BatchResponse> send(Part part);
@@ -80,7 +85,8 @@ class Committer {
   Timestamp target_;  // stage at it; one phase: at least it
   Timestamp proved_;  // work_.reads hold up to it
   Timestamp commit_ts_;
-  KeySpan unlocked_{Bytes(1, '\0'), Bytes(1, '\0')};
+  std::vector<KeySpan> unlocked_;
+  bool declined_ = false;  // a colocated commit was
   bool staged_ = false;
   std::optional<Heartbeat> heartbeat_;  // from the first staging on
   bool one_phase_sent_ = false;

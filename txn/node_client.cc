@@ -1,5 +1,6 @@
 #include "txn/node_client.h"
 
+#include "txn/interleaved_reads.h"
 #include "txn/transaction_impl.h"
 
 namespace quorate::txn {
@@ -48,6 +49,11 @@ range::TxnHeader NodeClient::read_header() {
 }
 
 bool NodeClient::try_get(std::span<const Bytes> keys, ColumnSet columns, range::RowSet* out) {
+  if (any_in_index_form(keys)) {
+    if (!try_get(stored_keys(keys), columns, out)) return false;
+    to_index_form(out);
+    return true;
+  }
   const range::Router::Local local = parts_.sender.local(keys[0]);
   if (local.leaseholder == nullptr) return false;
   const range::TxnHeader header = read_header();
@@ -61,6 +67,8 @@ bool NodeClient::try_get(std::span<const Bytes> keys, ColumnSet columns, range::
 
 bool NodeClient::try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) {
   if (options.span.empty()) return false;
+  if (range::keys::in_index_form(options.span.start))
+    return try_scan_interleaved(*this, options, rest, out);
   const range::Router::Local local = parts_.sender.local(options.span.start);
   if (local.leaseholder == nullptr) return false;
   const range::TxnHeader header = read_header();

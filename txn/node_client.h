@@ -12,7 +12,9 @@ namespace quorate::txn {
 class NodeClient : public Client {
  public:
   NodeClient(range::Router& router, runtime::Hlc& clock, runtime::Env& env, NodeOptions options)
-      : Client(options.bugs), parts_(router, clock, env, options), env_(env) {}
+      : Client(options.bugs), parts_(router, clock, env, options), env_(env) {
+    gate = options.gate;
+  }
   // For a session reactor. `first` is the store reactor's, after its share().
   NodeClient(range::Router& router, runtime::Env& env, NodeClient& first)
       : Client(first.planted),

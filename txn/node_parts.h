@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "base/planted.h"
+#include "base/version.h"
 #include "txn/admission.h"
 #include "txn/range_sender.h"
 #include "txn/resolve_queue.h"
@@ -20,6 +21,8 @@ struct NodeOptions {
   size_t commit_rows_max = limits::kTxnCommitRowsMax;
   size_t run_bytes = limits::kRunBytes;
   size_t load_bytes_max = limits::kTxnLoadBytesMax;
+  bool colocated_commits = true;  // else commits over several ranges are always staged
+  const VersionGate* gate = nullptr;
   PlantedBugs bugs;
 };
 
@@ -29,6 +32,8 @@ struct NodeCounters {
         committed(m.counter("quorate_txn_committed_total", "Transactions committed with writes")),
         one_phase(m.counter("quorate_txn_one_phase_total", "Commits within one range")),
         parallel(m.counter("quorate_txn_parallel_total", "Commits over several ranges")),
+        colocated(m.counter("quorate_txn_colocated_total",
+                            "Commits over several ranges that one node made in one round")),
         aborted(m.counter("quorate_txn_aborted_total", "Failures with 40001 or 40P01")),
         ambiguous(m.counter("quorate_txn_ambiguous_total", "Commits with unknown outcome")),
         restarts(m.counter("quorate_txn_restarts_total", "Automatic transaction retries")),
@@ -39,8 +44,8 @@ struct NodeCounters {
         in_place(m.counter("quorate_txn_in_place_total", "Non-transactional reads served locally")),
         commit_lost(m.counter("quorate_txn_commit_lost_total",
                               "Acknowledged commits later found aborted; must be 0")) {}
-  Counter &begun, &committed, &one_phase, &parallel, &aborted, &ambiguous, &restarts, &refreshes,
-      &refresh_failed, &requests, &in_place, &commit_lost;
+  Counter &begun, &committed, &one_phase, &parallel, &colocated, &aborted, &ambiguous, &restarts,
+      &refreshes, &refresh_failed, &requests, &in_place, &commit_lost;
 };
 
 struct NodeParts {

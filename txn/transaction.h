@@ -4,7 +4,7 @@
 // Every member that reads takes effect at the transaction's read timestamp and sees the
 // transaction's own buffered writes. Writes are kept here until commit(). All on the
 // session's executor; one operation at a time, except that gets and scans of one statement may run
-// beside each other.
+// beside each other. Keys of interleaved tables come and go in the index form (range/interleaving.h).
 //
 // Errors: kAborted (40001, 40P01): nothing happened, run the transaction again (the transaction is
 // then dead: only rollback() may follow, except after a savepoint where rollback_to() may).
@@ -147,7 +147,7 @@ class Transaction {
   virtual runtime::Task<Status> relieve() = 0;
   // The end of a statement that loads.
   virtual runtime::Task<Status> settle() = 0;
-  virtual const std::pair<Bytes, Bytes>& taken() const = 0;
+  virtual std::pair<Bytes, Bytes> taken() const = 0;
 
   // --- savepoints ---
   virtual uint64_t savepoint() = 0;  // a mark; nested marks in order

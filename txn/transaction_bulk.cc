@@ -1,5 +1,6 @@
 // How a transaction that outgrows its buffer writes: sorted runs (run_writer), and its COMMIT.
 #include "base/mark.h"
+#include "range/interleaving.h"
 #include "txn/bulk_committer.h"
 #include "txn/ender.h"
 #include "txn/retry.h"
@@ -10,7 +11,13 @@ namespace quorate::txn {
 using runtime::Task;
 using storage::RunRow;
 
+std::pair<Bytes, Bytes> TransactionImpl::taken() const {
+  return {range::keys::index_form(runs_.taken().first), runs_.taken().second};
+}
+
 Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent) {
+  if (range::keys::in_index_form(key))
+    return load(range::keys::stored_key(key), value, must_be_absent);
   RETURN_IF_ERROR(usable(true));
   RETURN_IF_ERROR(WriteBuffer::check_sizes(key, value));
   loading_ = true;

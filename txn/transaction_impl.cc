@@ -1,6 +1,7 @@
 #include "txn/transaction_impl.h"
 
 #include "base/mark.h"
+#include "range/interleaving.h"
 #include "runtime/fault_points.h"
 #include "txn/committer.h"
 #include "txn/retry.h"
@@ -262,11 +263,14 @@ Task<Status> TransactionImpl::raise(Timestamp need) {
 Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
                             std::optional<Timestamp> base) {
   RETURN_IF_ERROR(usable(true));
+  if (range::keys::in_index_form(key))
+    return buffer_.put(range::keys::stored_key(key), value, changed, base);
   return buffer_.put(key, value, changed, base);
 }
 
 Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
   RETURN_IF_ERROR(usable(true));
+  if (range::keys::in_index_form(key)) return buffer_.remove(range::keys::stored_key(key), base);
   return buffer_.remove(key, base);
 }
 
@@ -378,7 +382,7 @@ Task<Status> TransactionImpl::commit() {
     co_await end_behind(std::move(rest));
   } else if (s.ok()) {
     std::erase_if(locked_ranges_,
-                  [&](const auto& locked) { return committer.unlocked().contains(locked.second); });
+                  [&](const auto& locked) { return committer.unlocked(locked.second); });
   }
   if (!s.ok()) {
     (void)fail(s);

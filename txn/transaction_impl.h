@@ -69,7 +69,7 @@ class TransactionImpl : public Transaction {
   Status load(BytesView key, BytesView value, bool must_be_absent) override;
   runtime::Task<Status> relieve() override;
   runtime::Task<Status> settle() override;
-  const std::pair<Bytes, Bytes>& taken() const override { return runs_.taken(); }
+  std::pair<Bytes, Bytes> taken() const override;
 
   uint64_t savepoint() override;
   Status rollback_to(uint64_t mark) override;
@@ -118,7 +118,10 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> confirm_runs();
 
   // transaction_reads.cc
-  bool try_get_stored(std::span<const Bytes> keys, const ReadOptions& options, range::RowSet* out);
+  runtime::Task<Result<range::RowSet>> get_stored(std::vector<Bytes> keys, ReadOptions options);
+  runtime::Task<Result<range::RowSet>> scan_stored(ScanOptions options, KeySpan* rest);
+  bool try_get_in_range(std::span<const Bytes> keys, const ReadOptions& options,
+                        range::RowSet* out);
   runtime::Task<Result<range::RowSet>> get_one(Bytes key, ReadOptions options);
   runtime::Task<Result<range::RowSet>> get_many(std::vector<Bytes> keys, ReadOptions options);
   runtime::Task<Status> get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "txn/interleaved_reads.h"
 #include "txn/retry.h"
 #include "txn/transaction_impl.h"
 
@@ -150,6 +151,11 @@ Task<Status> TransactionImpl::handle(BatchResponse response, int n) {
 }
 
 Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions options) {
+  if (any_in_index_form(keys)) return get_interleaved(this, std::move(keys), options);
+  return get_stored(std::move(keys), options);
+}
+
+Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOptions options) {
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   if (!runs_.active()) {
@@ -166,16 +172,21 @@ Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions o
 // Without a wait: see txn/transaction.h.
 bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& options,
                               RowSet* out) {
+  if (any_in_index_form(keys)) {
+    if (!try_get(stored_keys(keys), options, out)) return false;
+    to_index_form(out);
+    return true;
+  }
   // What is read beside own runs is confirmed, which waits.
   if (runs_.active() || !usable(options.lock != LockMode::kNone).ok()) return false;
-  if (buffer_.empty()) return try_get_stored(keys, options, out);
+  if (buffer_.empty()) return try_get_in_range(keys, options, out);
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
     if (buffer_.find(key, buffer_.statement()) == nullptr) others.push_back(key);
   }
-  if (others.size() == keys.size()) return try_get_stored(keys, options, out);
+  if (others.size() == keys.size()) return try_get_in_range(keys, options, out);
   RowSet stored;
-  if (!others.empty() && !try_get_stored(others, options, &stored)) return false;
+  if (!others.empty() && !try_get_in_range(others, options, &stored)) return false;
   out->clear();
   size_t next = 0;
   for (const Bytes& key : keys) {
@@ -190,8 +201,8 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
 }
 
 // Of keys that the transaction has not written.
-bool TransactionImpl::try_get_stored(std::span<const Bytes> keys, const ReadOptions& options,
-                                     RowSet* out) {
+bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOptions& options,
+                                       RowSet* out) {
   const range::Router::Local local = channel_.node().sender.local(keys[0]);
   if (local.leaseholder == nullptr) return false;
   if (takes_lock(options)) {
@@ -365,6 +376,12 @@ Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> 
 
 // One range after the other until there are rows to give.
 Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
+  if (range::keys::in_index_form(options.span.start))
+    return scan_interleaved(this, std::move(options), rest, channel_.node().options.bugs);
+  return scan_stored(std::move(options), rest);
+}
+
+Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* rest) {
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   while (true) {
@@ -458,6 +475,8 @@ Status TransactionImpl::take_scan(const ScanOptions& options, KeySpan covered, T
 // Without a wait: see txn/transaction.h.
 bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet* out) {
   if (options.rows_max == 0 || options.rows_max > limits::kScanYieldRows) return false;
+  if (range::keys::in_index_form(options.span.start))
+    return try_scan_interleaved(*this, options, rest, out);
   if (runs_.active() || options.span.empty() || !usable(options.lock != LockMode::kNone).ok())
     return false;
   const range::Router::Local local = channel_.node().sender.local(options.span.start);

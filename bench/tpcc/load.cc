@@ -155,7 +155,8 @@ struct Loader {
 
   void customers(int64_t w, int64_t d) {
     TableWriter out = writer("customer");
-    TableWriter history = writer("history");
+    TableWriter history =
+        writer("history (h_c_id, h_c_d_id, h_c_w_id, h_d_id, h_w_id, h_date, h_amount, h_data)");
     for (int64_t c = 1; c <= 3000; ++c) {
       const int64_t name = c <= 1000 ? c - 1 : random.last_name_number_at_load();
       out.add(w).add(d).add(c).text(random.a_string(8, 16)).text("OE").text(last_name(name));
@@ -286,6 +287,8 @@ void load(const LoadOptions& options) {
   if (options.drop_first)
     run_all(client, "dropping tables", drop_table_statements(), options.quiet);
   run_all(client, "creating tables", create_table_statements(), options.quiet);
+  if (options.interleave)
+    run_all(client, "interleaving tables", interleave_statements(), options.quiet);
   fill(options);
   run_all(client, "creating indexes", create_index_statements(), options.quiet);
   if (options.foreign_keys)

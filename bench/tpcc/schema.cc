@@ -51,6 +51,17 @@ std::vector<std::string> create_table_statements() {
   };
 }
 
+std::vector<std::string> interleave_statements() {
+  // The specification gives history no key.
+  std::vector<std::string> out = {
+      "ALTER TABLE history ADD h_id uuid DEFAULT gen_random_uuid(), ADD PRIMARY KEY (h_w_id, "
+      "h_id)"};
+  for (const char* table : {"warehouse", "district", "customer", "history", "orders", "new_order",
+                            "stock", "order_line"})
+    out.push_back("ALTER TABLE " + std::string(table) + " SET (interleave = warehouse)");
+  return out;
+}
+
 std::vector<std::string> create_index_statements() {
   return {
       "CREATE INDEX customer_by_name ON customer (c_w_id, c_d_id, c_last, c_first)",

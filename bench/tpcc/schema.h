@@ -9,6 +9,8 @@
 namespace quorate::bench {
 
 std::vector<std::string> create_table_statements();
+// Of the empty tables: all rows of a warehouse are stored together. Quorate alone.
+std::vector<std::string> interleave_statements();
 std::vector<std::string> create_index_statements();
 std::vector<std::string> foreign_key_statements();
 // Of tables and indexes that begin with a warehouse's number: a range a warehouse.

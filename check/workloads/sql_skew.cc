@@ -36,8 +36,10 @@ std::vector<std::string> SqlSkew::tables() const {
                  : "CREATE INDEX ON doctors (on_call, ward)",
       "CREATE TABLE bookings (n int PRIMARY KEY, room int NOT NULL, first int NOT NULL, last "
       "int NOT NULL)",
-      uses_gin() ? "CREATE INDEX ON bookings USING gin ((ARRAY[room]))"
-                 : "CREATE INDEX ON bookings (room, first)",
+      // Without an index on the room, a search goes from prefix to prefix.
+      interleaves() ? "CREATE INDEX ON bookings (n, room)"
+      : uses_gin()  ? "CREATE INDEX ON bookings USING gin ((ARRAY[room]))"
+                    : "CREATE INDEX ON bookings (room, first)",
       fmt::format("INSERT INTO doctors SELECT w, i, 1, 0 FROM generate_series(0, {}) w, "
                   "generate_series(0, {}) i",
                   wards_ - 1, doctors_ - 1)};

@@ -127,6 +127,7 @@ struct Name {
   std::string_view operator()(const range::ResolveRequest&) const { return "Resolve"; }
   std::string_view operator()(const range::PushRequest&) const { return "Push"; }
   std::string_view operator()(const range::QueryIntentRequest&) const { return "QueryIntent"; }
+  std::string_view operator()(const range::QueryPartRequest&) const { return "QueryPart"; }
   std::string_view operator()(const range::HeartbeatRequest&) const { return "Heartbeat"; }
   std::string_view operator()(const range::LayRunRequest&) const { return "LayRun"; }
   std::string_view operator()(const range::ResolveRunsRequest&) const { return "ResolveRuns"; }

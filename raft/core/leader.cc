@@ -47,20 +47,26 @@ LogIndex Raft::append_own(EntryType type, Payload payload) {
   return index;
 }
 
-Proposed Raft::propose_entry(EntryType type, Payload payload) {
-  if (!leads()) return {Refusal::kNotLeader, {}, {}};
+Refusal Raft::refusal(size_t payload_bytes) const {
+  if (!leads()) return Refusal::kNotLeader;
   if (transferee_) {
     MARK("raft: a proposal while leadership moves");
-    return {Refusal::kTransferring, {}, {}};
+    return Refusal::kTransferring;
   }
-  const size_t bytes = (payload ? payload->size() : 0) + Entry::kOverheadBytes;
-  if (bytes > limits::kEntryBytesMax) return {Refusal::kTooLarge, {}, {}};
+  const size_t bytes = payload_bytes + Entry::kOverheadBytes;
+  if (bytes > limits::kEntryBytesMax) return Refusal::kTooLarge;
   // One entry always goes, else a large one could never.
   if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > config_.uncommitted_bytes_max &&
       !config_.planted.propose_without_limit) {
     MARK("raft: too much is uncommitted");
-    return {Refusal::kTooMuchUncommitted, {}, {}};
+    return Refusal::kTooMuchUncommitted;
   }
+  return Refusal::kNone;
+}
+
+Proposed Raft::propose_entry(EntryType type, Payload payload) {
+  if (const Refusal refused = refusal(payload ? payload->size() : 0); refused != Refusal::kNone)
+    return {refused, {}, {}};
   return {Refusal::kNone, hard_.term, append_own(type, std::move(payload))};
 }
 

@@ -129,6 +129,7 @@ class Raft {
   // ticked; catch-up ticks are not owed.
   void tick(Timestamp now);
   Proposed propose(Payload payload);
+  Refusal refusal(size_t payload_bytes) const;  // that propose() would give
   Proposed propose_conf_change(const ConfChange& change);
   // Brings `to` up to date, refusing proposals meanwhile; then Ready::hand_over_to tells the driver
   // to stop serving and to call hand_over(). Given up after an election timeout.

@@ -3,6 +3,7 @@
 #include "base/archive.h"
 #include "base/mark.h"
 #include "raft/driver/raft_frame.h"
+#include "runtime/fault_points.h"
 #include "runtime/sync.h"
 
 namespace quorate::raft {
@@ -260,6 +261,8 @@ void MultiRaft::drive_group(Group& group, std::vector<Write>& writes) {
     if (stalled) apply_later(range);
     if (!group.core_->has_ready()) break;
     Ready ready = group.core_->ready();
+    if (!ready.entries.empty() && runtime::fires(env_.faults, runtime::FaultPoint::kLoseAppends))
+      std::erase_if(ready.messages, [](const Message& m) { return !m.entries.empty(); });
     post_messages(group, ready.messages);
     if (std::exchange(group.hurried_, false)) group.core_->end_pacing();
     if (ready.snapshot) {

@@ -27,6 +27,12 @@ std::pair<TxnId, NodeId> RecentCommits::last_writer(BytesView key, ColumnSet col
   return {};
 }
 
+void RecentCommits::disown(const TxnId& txn) {
+  for (Entry& e : entries_) {
+    if (e.txn == txn) e.txn = TxnId();
+  }
+}
+
 bool RecentCommits::wrote(const TxnId& txn, BytesView key, Timestamp ts) const {
   for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest >= ts; ++e) {
     if (e->ts == ts && e->txn == txn && e->key == key) return true;

@@ -40,6 +40,7 @@ class RecentCommits {
   }
   // Has `txn` meant to write `key` at `ts`? Whether it did, the rows tell.
   bool wrote(const TxnId& txn, BytesView key, Timestamp ts) const;
+  void disown(const TxnId& txn);  // its versions were undone
   // Who else last changed one of these columns since `reader` began, and its coordinator; or zeros.
   std::pair<TxnId, NodeId> last_writer(BytesView key, ColumnSet columns,
                                        const TxnHeader& reader) const;

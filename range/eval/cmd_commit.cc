@@ -12,9 +12,6 @@
 
 namespace quorate::range {
 
-namespace {
-
-// Sets *answered where an earlier send, or a recovery, decided the outcome already.
 Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitResponse& out,
                        bool* answered) {
   *answered = false;
@@ -48,14 +45,51 @@ Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitRespon
   UNREACHABLE("transaction status");
 }
 
-void write_versions(Evaluation& e, const CommitRequest& request, Timestamp ts) {
-  for (const RowWrite& w : request.writes) {
+Verdict check_rows(Evaluation& e, const CommitRows& rows, Timestamp* lowest) {
+  if (Status s = check_limits(e, rows); !s.ok()) return e.fail(std::move(s));
+  lowest->forward(raise_perhaps(e, rows));
+  for (const RowWrite& w : rows.writes) {
+    if (Verdict v = check_write(e, w, lowest); v != Verdict::kDone) return v;
+  }
+  for (const Bytes& key : rows.locked_reads) {
+    if (Verdict v = check_locked_read(e, key, lowest); v != Verdict::kDone) return v;
+  }
+  return Verdict::kDone;
+}
+
+Verdict check_bounds(Evaluation& e, const CommitRequest& request, Timestamp ts) {
+  if (ts > request.deadline) {
+    MARK("range: a commit beyond its view of the schema");
+    return e.fail(aborted("could not serialize access: a table definition changed concurrently"));
+  }
+  if (ts > request.commit_ts && !e.planted.commit_above_proof) {
+    MARK("range: a commit above what is proved elsewhere");
+    e.need.forward(ts);
+  }
+  return Verdict::kDone;
+}
+
+Verdict prove_reads(Evaluation& e, const CommitRows& rows, Timestamp ts) {
+  std::optional<Bytes> conflict;
+  Progress progress;
+  const Verdict v = prove_unchanged(e, rows.refresh, ts, progress, &conflict);
+  if (v != Verdict::kDone || !conflict) return v;
+  MARK("range: what a commit has read has changed");
+  return e.fail_at(*conflict, read_changed(*conflict));
+}
+
+void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
+  keep_locked_reads(e, rows.locked_reads, ts);
+  for (const RowWrite& w : rows.writes) {
     if (w.deleted)
       e.writes.delete_version(w.key, ts);
     else
       e.writes.put_version(w.key, ts, w.value);
     e.state.recent.add(w.key, ts, w.deleted ? kAllColumns : w.changed, e.txn.id, e.txn.coordinator);
   }
+}
+
+void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp ts) {
   TxnRecord record;
   record.status = TxnStatus::kCommitted;
   record.commit_ts = ts;
@@ -74,46 +108,24 @@ void remove_spent_records(Evaluation& e) {
       e.writes.remove(storage::Keyspace::kTxnRecord, key);
   }
   e.state.spent_records.clear();
+  for (const Bytes& key : e.state.spent_parts) e.writes.remove(storage::Keyspace::kRange, key);
+  e.state.spent_parts.clear();
 }
-
-}  // namespace
 
 Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out) {
   if (!e.txn.id || !e.context.descriptor().span.contains(e.txn.anchor))
     return e.fail(internal_error("a commit needs its transaction's anchor in this range"));
+  if (!request.others.empty())
+    return e.fail(internal_error("a colocated commit must be the only request in its batch"));
   bool answered = false;
   Verdict v = consult_record(e, request, out, &answered);
   if (v != Verdict::kDone || answered) return v;
-  if (Status s = check_limits(e, request); !s.ok()) return e.fail(std::move(s));
-
   Timestamp ts = e.read_ts;
-  ts.forward(raise_perhaps(e, request));
-  for (const RowWrite& w : request.writes) {
-    if (v = check_write(e, w, &ts); v != Verdict::kDone) return v;
-  }
-  for (const Bytes& key : request.locked_reads) {
-    if (v = check_locked_read(e, key, &ts); v != Verdict::kDone) return v;
-  }
-  if (ts > request.deadline) {
-    MARK("range: a commit beyond its view of the schema");
-    return e.fail(aborted("could not serialize access: a table definition changed concurrently"));
-  }
-  if (ts > request.commit_ts && !e.planted.commit_above_proof) {
-    MARK("range: a commit above what is proved elsewhere");
-    e.need.forward(ts);
-    return Verdict::kDone;
-  }
-  std::optional<Bytes> conflict;
-  Progress progress;
-  if (v = prove_unchanged(e, request.refresh, ts, progress, &conflict); v != Verdict::kDone)
-    return v;
-  if (conflict) {
-    MARK("range: what a commit has read has changed");
-    return e.fail_at(*conflict, read_changed(*conflict));
-  }
-
-  keep_locked_reads(e, request.locked_reads, ts);
-  write_versions(e, request, ts);
+  if (v = check_rows(e, request, &ts); v != Verdict::kDone) return v;
+  if (v = check_bounds(e, request, ts); v != Verdict::kDone || e.need) return v;
+  if (v = prove_reads(e, request, ts); v != Verdict::kDone) return v;
+  write_rows(e, request, ts);
+  write_commit_record(e, request, ts);
   remove_spent_records(e);
   e.write_ts = ts;
   e.effects.unlocked.push_back(e.txn.id);

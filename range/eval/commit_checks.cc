@@ -80,7 +80,7 @@ void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp 
   for (const Bytes& key : keys) e.state.reads.add(key, ts, kAllColumns, e.txn.id);
 }
 
-Status check_limits(Evaluation& e, const CommitRequest& request) {
+Status check_limits(Evaluation& e, const CommitRows& request) {
   bool grows = false, changes = false;
   for (const RowWrite& w : request.writes) {
     if (w.key.size() > limits::kKeyBytesMax)
@@ -97,7 +97,7 @@ Status check_limits(Evaluation& e, const CommitRequest& request) {
   return changes ? check_space(e, grows) : Status();
 }
 
-Timestamp raise_perhaps(Evaluation& e, const CommitRequest& request) {
+Timestamp raise_perhaps(Evaluation& e, const CommitRows& request) {
   if (request.writes.empty() ||
       !runtime::fires(e.context.env().faults, runtime::FaultPoint::kRaiseCommit))
     return Timestamp();

@@ -19,11 +19,11 @@ bool base_holds(const Evaluation& e, Timestamp base, const std::optional<storage
 // In the simulator, now and then: what the first row's write must be above as if it had just been
 // read. Noted as such a read is, since what a range refuses, a copy that comes later must not find
 // free.
-Timestamp raise_perhaps(Evaluation& e, const CommitRequest& request);
+Timestamp raise_perhaps(Evaluation& e, const CommitRows& request);
 // 53100 where a store of the range has no room left.
 Status check_space(Evaluation& e, bool grows);
 // Sizes, space, the descriptor leases' deadline.
-Status check_limits(Evaluation& e, const CommitRequest& request);
+Status check_limits(Evaluation& e, const CommitRows& request);
 // Records of one of the transaction's attempts may have been collected: that none is there, or one
 // that somebody made since to bar it, does not tell that it was not committed (safety:
 // record-mark).
@@ -33,5 +33,17 @@ Status attempt_too_old();
 // What a record of an earlier send, or of whoever recovered the transaction, says to a commit.
 Status aborted_by_others();
 Status read_changed(BytesView key);
+
+// The steps of eval_commit(), in order. A colocated commit takes them in several ranges.
+// Sets *answered where an earlier send, or a recovery, decided the outcome already.
+Verdict consult_record(Evaluation& e, const CommitRequest& request, CommitResponse& out,
+                       bool* answered);
+Verdict check_rows(Evaluation& e, const CommitRows& rows, Timestamp* lowest);
+// Sets e.need where `ts` is above what the coordinator has proved elsewhere.
+Verdict check_bounds(Evaluation& e, const CommitRequest& request, Timestamp ts);
+Verdict prove_reads(Evaluation& e, const CommitRows& rows, Timestamp ts);
+void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts);
+void write_commit_record(Evaluation& e, const CommitRequest& request, Timestamp ts);
+void remove_spent_records(Evaluation& e);
 
 }  // namespace quorate::range

@@ -1,10 +1,17 @@
 #include "range/eval/evaluation.h"
 
-#include "range/keys.h"
+#include "range/interleaving.h"
 #include "runtime/fault_points.h"
 #include "runtime/store_lock.h"
 
 namespace quorate::range {
+
+void RangeState::unlock(const TxnId& txn) {
+  // The request of a cancelled statement may still be queued. Nobody would release its lock.
+  if (locks.is_waiting(txn))
+    locks.abort_waits(txn, aborted("the transaction released its locks while it waited for one"));
+  locks.release_all(txn, false);
+}
 
 Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped) {
   *skipped = false;
@@ -57,7 +64,8 @@ std::string describe_key(BytesView key) {
   TableId table;
   IndexId index;
   BytesView rest;
-  if (!keys::parse_table_key(key, table, index, rest)) return "key " + escape_bytes(key);
+  const Bytes seen = keys::index_form(key);
+  if (!keys::parse_table_key(seen, table, index, rest)) return "key " + escape_bytes(key);
   return "table " + table.to_string() + ", index " + index.to_string() + ", key " +
          escape_bytes(rest);
 }

@@ -36,6 +36,8 @@ struct RangeState {
       : locks(executor, std::move(alive), limits.lock_waiters),
         reads(low_water),
         recent(low_water, limits.recent_commits) {}
+  // The transaction has ended here.
+  void unlock(const TxnId& txn);
   LockTable locks;
   TimestampCache reads;
   RecentCommits recent;
@@ -48,6 +50,7 @@ struct RangeState {
   // Keys of commit records that nobody will ask for. The next commit removes them, so they seldom
   // reach a checkpoint. If the lease ends first, they are collected like others.
   std::vector<Bytes> spent_records;
+  std::vector<Bytes> spent_parts;  // likewise, of PartRecords
   // Transactions whose records the last collection found old and not finished: nobody may be left
   // who ends them. With their anchors.
   std::map<TxnId, Bytes> left_behind;
@@ -175,6 +178,7 @@ Verdict eval_push(Evaluation& e, const PushRequest& request, PushResponse& out);
 Verdict eval_heartbeat(Evaluation& e, const HeartbeatRequest& request);
 Verdict eval_query_intent(Evaluation& e, const QueryIntentRequest& request,
                           QueryIntentResponse& out);
+Verdict eval_query_part(Evaluation& e, const QueryPartRequest& request, QueryIntentResponse& out);
 Verdict eval_lay_run(Evaluation& e, const LayRunRequest& request, LayRunResponse& out);
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
                           ResolveRunsResponse& out);

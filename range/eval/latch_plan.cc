@@ -40,14 +40,18 @@ struct Plan {
   void operator()(const RefreshRequest& r) {
     for (const ReadSpan& s : r.reads) read(s.span, r.to);
   }
+  // For a commit at a timestamp between the two.
+  void rows(const CommitRows& r, Timestamp least, Timestamp most) {
+    for (const RowWrite& w : r.writes) out.push_back(Latch::key(kRows, kWrite, w.key, least));
+    for (const Bytes& key : r.locked_reads) out.push_back(Latch::key(kRows, kWrite, key, least));
+    for (const ReadSpan& s : r.refresh) read(s.span, most);
+  }
   void operator()(const CommitRequest& r) {
     const bool staged = r.kind != CommitKind::kOnePhase;
     const Timestamp ts = staged ? r.commit_ts : read_ts;
-    for (const RowWrite& w : r.writes) out.push_back(Latch::key(kRows, kWrite, w.key, ts));
-    for (const Bytes& key : r.locked_reads) out.push_back(Latch::key(kRows, kWrite, key, ts));
+    rows(r, ts, r.commit_ts);
     for (const RunRef& run : r.runs)
       out.push_back(Latch::span(kRows, kWrite, {run.first, key_successor(run.last)}, ts));
-    for (const ReadSpan& s : r.refresh) read(s.span, r.commit_ts);
     if (r.kind != CommitKind::kStage) record(txn.anchor, txn.id);
   }
   // A reader of any time may have met the intent: it waits until the intent is gone.
@@ -78,6 +82,7 @@ struct Plan {
   void operator()(const QueryIntentRequest& r) {
     out.push_back(Latch::key(kRows, kRead, r.key, Timestamp::max()));
   }
+  void operator()(const QueryPartRequest&) {}
   void operator()(const UnlockRequest&) {}
   void operator()(const HeartbeatRequest&) {}
   // Nothing may be in flight when the range is cut.
@@ -113,6 +118,7 @@ struct FreeToEvaluate {
   }
   bool operator()(const UnlockRequest&) const { return true; }
   bool operator()(const HeartbeatRequest&) const { return true; }
+  bool operator()(const QueryPartRequest&) const { return true; }
   template <class Writes>
   bool operator()(const Writes&) const {
     UNREACHABLE("write request in a read-only batch");
@@ -141,10 +147,14 @@ struct LiesIn {
   bool operator()(const ClearRequest& r) const { return span.overlaps(r.span); }
   bool operator()(const KeepPendingRequest&) const { return span.contains(txn.anchor); }
   bool operator()(const RefreshRequest& r) const { return reads(r.reads); }
-  bool operator()(const CommitRequest& r) const {
+  bool rows(const CommitRows& r) const {
     return std::all_of(r.writes.begin(), r.writes.end(),
                        [&](const RowWrite& w) { return span.contains(w.key); }) &&
-           keys(r.locked_reads) && reads(r.refresh) &&
+           keys(r.locked_reads) && reads(r.refresh);
+  }
+  bool operator()(const QueryPartRequest& r) const { return span.start == r.range_start; }
+  bool operator()(const CommitRequest& r) const {
+    return rows(r) &&
            std::all_of(r.runs.begin(), r.runs.end(),
                        [&](const RunRef& run) { return run_inside(run.first, run.last); }) &&
            (r.kind == CommitKind::kStage || span.contains(txn.anchor));
@@ -182,6 +192,19 @@ std::vector<Latch> latches_of(const BatchRequest& batch, Timestamp read_ts, cons
   std::vector<Latch> out;
   for (const Request& r : batch.requests) std::visit(Plan{batch.txn, read_ts, range, out}, r);
   return out;
+}
+
+std::vector<Latch> latches_of_part(const CommitRows& rows, const TxnHeader& txn, Timestamp most) {
+  std::vector<Latch> out;
+  Plan plan{txn, txn.read_ts, KeySpan::all(), out};
+  plan.rows(rows, txn.read_ts, most);
+  // At the anchor it guards the record. In all ranges it keeps garbage collection away.
+  if (!rows.writes.empty()) plan.record(txn.anchor, txn.id);
+  return out;
+}
+
+bool lies_in(const CommitRows& rows, const KeySpan& span) {
+  return LiesIn{span, TxnHeader()}.rows(rows);
 }
 
 bool free_to_evaluate(const Latches& latches, const BatchRequest& batch, Timestamp read_ts) {

@@ -84,4 +84,28 @@ Result<std::optional<Intent>> load_intent(storage::ReadView& view, BytesView key
 Result<Intent> parse_intent(BytesView value);
 Result<TxnRecord> parse_record(BytesView value);
 
+// A range's part of a colocated commit, kept until all parts are known to be applied
+// (range/commit_parts.h).
+struct PartRecord {
+  struct Other {
+    Bytes range_start;
+    Term term;
+    template <class A>
+    void serialize(A& a) {
+      a(range_start, term);
+    }
+  };
+  uint8_t format = 1;
+  TxnId txn;
+  Timestamp commit_ts;
+  Timestamp stamp;          // the store's clock when the parts were proposed
+  Bytes anchor;             // of the commit record, if this part holds it
+  std::vector<Bytes> keys;  // written by this part
+  std::vector<Other> others;
+  template <class A>
+  void serialize(A& a) {
+    a(format, txn, commit_ts, stamp, anchor, keys, others);
+  }
+};
+
 }  // namespace quorate::range

@@ -1,7 +1,7 @@
 #include "range/store/replica.h"
 
 #include "base/mark.h"
-#include "range/keys.h"
+#include "range/interleaving.h"
 #include "range/store/full_stores.h"
 #include "range/store/store.h"
 #include "range/tracing/proposal_watch.h"
@@ -187,6 +187,8 @@ void Replica::note_change(const raft::Proposed& proposed) {
 }
 
 runtime::Task<Status> Replica::propose(Command command) {
+  // The lease may be lost and won again during the wait: the command was evaluated in this one.
+  const Term evaluated_in = lease_term_;
   if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger)) {
     const Status room =
         co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience);
@@ -198,7 +200,7 @@ runtime::Task<Status> Replica::propose(Command command) {
   if (group_ == nullptr)
     co_return unavailable("range " + range().to_string() + ": replica was removed from this node");
   const raft::Raft& core = group_->core();
-  if (!core.may_serve() || handing_over_ || core.term() != lease_term_) {
+  if (!core.may_serve() || handing_over_ || core.term() != evaluated_in) {
     MARK("range: a command is not proposed since the lease is lost");
     co_return unavailable("range " + range().to_string() + ": this node lost the lease");
   }
@@ -208,10 +210,7 @@ runtime::Task<Status> Replica::propose(Command command) {
   const auto* split = std::get_if<SplitTrigger>(&command.trigger);
   if (split != nullptr && (changing() || split->left.generation != descriptor_.generation + 1))
     co_return refuse_change();
-  command.lease_term = core.term();
-  command.clock = clock().now();
-  name_proposal(command);
-  auto payload = std::make_shared<const Bytes>(encode(command));
+  auto payload = payload_of(command);
   raft::Proposed proposed = group_->propose(payload);
   if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_)) {
     group_->on_progress = [this] { return watch_->update(group_->core(), descriptor_); };
@@ -219,6 +218,29 @@ runtime::Task<Status> Replica::propose(Command command) {
   }
   if (split != nullptr) note_change(proposed);
   co_return co_await wait_applied(proposed, std::move(payload));
+}
+
+std::shared_ptr<const Bytes> Replica::payload_of(Command& command) {
+  command.lease_term = group_->core().term();
+  command.clock = clock().now();
+  name_proposal(command);
+  return std::make_shared<const Bytes>(encode(command));
+}
+
+bool Replica::may_propose(const Command& command) {
+  constexpr size_t kHeaderBytesMax = 64;  // of a command without a trigger
+  if (group_ == nullptr || handing_over_) return false;
+  const raft::Raft& core = group_->core();
+  return core.may_serve() && core.term() == lease_term_ &&
+         command.operations.size() <= limits::kEntryBytesMax / 2 &&
+         core.refusal(command.operations.size() + kHeaderBytesMax) == raft::Refusal::kNone &&
+         !runtime::fires(env().faults, runtime::FaultPoint::kRefuseProposal);
+}
+
+runtime::Task<Status> Replica::propose_now(Command command) {
+  const raft::Proposed proposed = group_->propose(payload_of(command));
+  CHECK(proposed.ok());
+  return wait_applied(proposed);
 }
 
 void Replica::watch_proposal(uint64_t id) {
@@ -443,6 +465,10 @@ Bytes Replica::on_hand_over(ReplicaId to) {
 runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   const RangeDescriptor before = descriptor_;
   Bytes at = request.at.empty() ? engine().middle_key(before.span) : request.at;
+  // Interleaved rows of one prefix stay together while the range has other prefixes below them.
+  if (const BytesView prefix = keys::through_prefix(at);
+      request.at.empty() && !prefix.empty() && prefix > before.span.start)
+    at.resize(prefix.size());
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }

@@ -65,6 +65,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   // The same, relied on by nobody: for status and checkers.
   LeaseView look_at_lease(Timestamp ts) const;
   runtime::Task<Status> propose(Command command) override;
+  bool may_propose(const Command& command) override;
+  runtime::Task<Status> propose_now(Command command) override;
   void watch_proposal(uint64_t id) override;
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
@@ -98,6 +100,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   Status refuse_change() const;
   void note_change(const raft::Proposed& proposed);
   void name_proposal(Command& command);
+  std::shared_ptr<const Bytes> payload_of(Command& command);
   runtime::Task<Status> wait_applied(raft::Proposed proposed,
                                      std::shared_ptr<const Bytes> payload = nullptr);
   runtime::Task<void> propose_again_if_slow(std::shared_ptr<Pending> pending,

@@ -1,6 +1,7 @@
 #include "range/store/store.h"
 
 #include "base/mark.h"
+#include "range/colocated_commit.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
 #include "range/store/full_stores.h"
@@ -331,7 +332,16 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     }
     co_return response;
   }
-  if (may_write(*request)) {
+  if (const CommitRequest* commit = colocated_commit_of(*request)) {
+    std::vector<std::shared_ptr<Leaseholder>> holders{leaseholder};
+    for (const CommitPart& part : commit->others) {
+      const Replica* other = find(part.range);
+      holders.push_back(other == nullptr ? nullptr : other->leaseholder());
+    }
+    runtime::Shield<BatchResponse> write(
+        scope_, commit_colocated(std::move(holders), std::move(request), std::move(token)));
+    response = co_await write;
+  } else if (may_write(*request)) {
     // A write that went with its caller would never release its latches (safety: write-ends).
     runtime::Shield<BatchResponse> write(
         scope_, serve_by(leaseholder, std::move(request), std::move(token)));

@@ -1,5 +1,7 @@
 #include "range/testing/local_ranges.h"
 
+#include "range/colocated_commit.h"
+
 namespace quorate::range {
 
 using runtime::CancelToken;
@@ -128,6 +130,13 @@ Task<BatchResponse> LocalRanges::send(BatchRequest request, CancelToken token) {
   for (;;) {
     // Held over the call: its lease may go meanwhile.
     std::shared_ptr<Leaseholder> leaseholder = find(request.range)->leaseholder;
+    if (const CommitRequest* commit = colocated_commit_of(request)) {
+      std::vector<std::shared_ptr<Leaseholder>> holders{leaseholder};
+      for (const CommitPart& part : commit->others)
+        holders.push_back(find(part.range)->leaseholder);
+      auto batch = std::make_shared<const BatchRequest>(std::move(request));
+      co_return co_await commit_colocated(std::move(holders), std::move(batch), token);
+    }
     BatchResponse response = co_await leaseholder->serve(request, token);
     if (response.outcome != Outcome::kNotLeaseholder) co_return response;
     (void)co_await runtime::sleep_for(env_.executor(), std::chrono::milliseconds(1));

@@ -64,6 +64,10 @@ class LocalReplica : public ReplicaContext {
     return {held, term, lease_start, Timestamp::max(), NodeId()};
   }
   runtime::Task<Status> propose(Command command) override;
+  bool may_propose(const Command&) override { return true; }
+  runtime::Task<Status> propose_now(Command command) override {
+    return propose(std::move(command));
+  }
   Timestamp gc_threshold() const override { return threshold; }
   Timestamp record_mark() const override { return mark; }
   runtime::Task<Status> admin_split(SplitRequest request) override;

@@ -38,6 +38,8 @@ constexpr FaultPointInfo kInfos[] = {
      0.5},
     {FaultPoint::kFailCheck, "point-fail-check",
      "a check fails while a statement is parsed, analyzed, planned or run", 0.01},
+    {FaultPoint::kLoseAppends, "point-lose-appends",
+     "the messages of one range are lost while those of other ranges arrive", 0.05},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

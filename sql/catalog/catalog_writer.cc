@@ -2,6 +2,7 @@
 
 #include "base/sqlstate.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
@@ -190,6 +191,10 @@ Status CatalogWriter::write(D d) {
 }
 
 Status CatalogWriter::put(TableDescriptor d) {
+  RETURN_IF_ERROR(check_interleave(d));
+  // The older format drops storage parameters, and this one tells where the rows are.
+  if (!interleave_name(d).empty() && keeps_way_back(client_, published_data_))
+    return needs_full_catalog(d.name);
   d.version = new_version();
   if (!data_->table(d.oid))
     d.ownership =

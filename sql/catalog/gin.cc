@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "range/keys.h"
+#include "sql/catalog/index_keys.h"
 #include "values/types/array.h"
 #include "values/types/json.h"
 #include "values/types/key_encoding.h"
@@ -172,7 +173,7 @@ Bytes gin_prefix(const TableDescriptor& table, size_t index, uint64_t term) {
 Result<Bytes> gin_key(const TableDescriptor& table, size_t index, uint64_t term,
                       BytesView primary_key) {
   Bytes key = gin_prefix(table, index, term);
-  key += primary_key.substr(range::keys::index_prefix(table.storage, table.indexes[0].id).size());
+  key += primary_key.substr(primary_prefix(table).size());
   if (key.size() > limits::kKeyBytesMax)
     return resource_exhausted(fmt::format("index row size {} exceeds maximum {} for index \"{}\"",
                                           key.size(), limits::kKeyBytesMax,

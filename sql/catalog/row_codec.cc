@@ -28,9 +28,9 @@
 #include <absl/container/inlined_vector.h>
 
 #include "base/limits.h"
-#include "range/keys.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
@@ -247,7 +247,7 @@ class RowCodecImpl final : public RowCodec {
   IndexLayout layout(const IndexDescriptor& index) const {
     IndexLayout out;
     out.name = index.name.empty() ? table_->name : index.name;
-    out.prefix = range::keys::index_prefix(table_->storage, index.id);
+    out.prefix = index_prefix(*table_, index);
     out.unique = index.unique;
     out.nulls_distinct = !index.nulls_not_distinct;
     out.ordinal.assign(row_width(), kNowhere);

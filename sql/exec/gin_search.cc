@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "range/keys.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/exec/operator.h"
 
 namespace quorate::sql {
@@ -101,7 +101,7 @@ runtime::Task<Status> GinSearch::read(List* list) {
 }
 
 runtime::Task<Status> GinSearch::next(size_t count, std::vector<Bytes>* keys) {
-  const Bytes primary = range::keys::index_prefix(node_.table->storage, node_.table->indexes[0].id);
+  const Bytes primary = primary_prefix(*node_.table);
   size_t agreeing = 0;  // groups that stand at the position
   for (size_t i = 0; keys->size() < count; i = (i + 1) % groups_.size()) {
     Group& group = groups_[i];

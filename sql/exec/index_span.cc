@@ -1,6 +1,6 @@
 #include "sql/exec/index_span.h"
 
-#include "range/keys.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/plan/access_path.h"
 #include "values/types/array.h"
 #include "values/types/key_encoding.h"
@@ -15,7 +15,7 @@ constexpr char kAfterValuesTag = '\x02';
 }  // namespace
 
 KeySpan whole_index(const TableDescriptor& table, size_t index) {
-  return KeySpan::prefix(range::keys::index_prefix(table.storage, table.indexes[index].id));
+  return KeySpan::prefix(index_prefix(table, table.indexes[index]));
 }
 
 Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCodec& codec,

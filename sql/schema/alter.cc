@@ -1,4 +1,5 @@
 // ALTER TABLE on a table that nobody else uses.
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
@@ -49,6 +50,8 @@ class Alteration {
     RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
     RETURN_IF_ERROR(settle_triggers(w_.data(), &t_));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
+    RETURN_IF_ERROR(check_interleave(t_));
+    if (interleave_group(t_) != interleave_group(*old_)) rewrite();
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
@@ -85,7 +88,7 @@ class Alteration {
     for (Oid oid : to->referenced_by)
       if (TablePtr child = w_.data().table(oid); child && oid != to->oid)
         RETURN_IF_ERROR(prove_foreign_keys(child, to, &out));
-    if (rewritten) out.garbage.push_back(old_->storage);
+    if (rewritten) out.garbage.push_back(old_);
     out.tables.push_back(t_);
     return out;
   }

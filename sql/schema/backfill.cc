@@ -5,9 +5,11 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
+#include "txn/interleaved_reads.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -55,8 +57,7 @@ class Backfiller {
       : job_(std::move(job)),
         from_(RowCodec::create(job_->from)),
         to_(RowCodec::create(job_->to)),
-        rest_(KeySpan::prefix(
-            range::keys::index_prefix(job_->from->storage, job_->from->indexes[0].id))) {
+        rest_(KeySpan::prefix(primary_prefix(*job_->from))) {
     for (uint32_t i = 0; i < from_->row_width(); ++i) wanted_.push_back(i);
   }
 
@@ -108,8 +109,7 @@ class Backfiller {
     for (size_t index : job_->indexes) {
       if (job_->to->indexes[index].deferrable == Deferrable::kNo) continue;
       txn->begin_statement();
-      KeySpan all = KeySpan::prefix(
-          range::keys::index_prefix(job_->to->storage, job_->to->indexes[index].id));
+      KeySpan all = KeySpan::prefix(index_prefix(*job_->to, job_->to->indexes[index]));
       CO_ASSIGN_OR_RETURN(const auto twice,
                           co_await find_duplicate(txn, to_.get(), index, std::move(all)));
       if (twice) co_return taken(twice->first, twice->second);
@@ -496,7 +496,8 @@ constexpr uint64_t kGarbageTablesMax = 100;
 struct Dropped {
   Bytes key;  // on the list
   Timestamp at;
-  KeySpan rows;
+  TableId storage;
+  uint32_t group = 0;  // of an interleaved table
 };
 
 Task<Result<std::vector<Dropped>>> list_garbage(txn::Client* client) {
@@ -513,20 +514,44 @@ Task<Result<std::vector<Dropped>>> list_garbage(txn::Client* client) {
     uint64_t id = 0;
     BytesView tail = list->key(i).substr(list->key(i).size() - 8);
     if (!take_ordered_u64(tail, id)) co_return corruption("the list of dropped tables");
-    out.push_back({Bytes(list->key(i)), list->ts(i),
-                   KeySpan::prefix(range::keys::table_prefix(TableId(id)))});
+    out.push_back({Bytes(list->key(i)), list->ts(i), TableId(id)});
+    if (BytesView value = list->value(i);
+        !value.empty() && !take_ordered_u32(value, out.back().group))
+      co_return corruption("the list of dropped tables");
   }
   co_await txn->rollback();
   co_return std::move(out);
 }
 
-Task<Status> remove_table(txn::Client* client, const Dropped* table) {
-  KeySpan rest = table->rows;
+Task<Status> clear_span(txn::Client* client, KeySpan rest, Timestamp dropped) {
   while (!rest.empty()) {
-    CO_ASSIGN_OR_RETURN(rest, co_await client->clear(std::move(rest), table->at));
+    CO_ASSIGN_OR_RETURN(rest, co_await client->clear(std::move(rest), dropped));
     // In nobody's way.
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*client->env().executor, kGarbagePause, {}));
   }
+  co_return Status();
+}
+
+// A prefix without any live row is not found. What it holds is collected as old versions are.
+Task<Status> clear_sections(txn::Client* client, const Dropped* table) {
+  const txn::ScanOptions forward;
+  for (KeySpan rest = range::keys::group_span(table->group);;) {
+    auto txn = client->begin({});
+    txn->begin_statement();
+    CO_ASSIGN_OR_RETURN(const Bytes next, co_await txn::probe(txn.get(), rest, &forward));
+    co_await txn->rollback();
+    if (next.empty()) co_return Status();
+    const BytesView prefix = range::keys::through_prefix(next);
+    CO_RETURN_IF_ERROR(
+        co_await clear_span(client, range::keys::table_section(prefix, table->storage), table->at));
+    rest.start = prefix_successor(prefix);
+  }
+}
+
+Task<Status> remove_table(txn::Client* client, const Dropped* table) {
+  KeySpan rows = KeySpan::prefix(range::keys::table_prefix(table->storage));
+  CO_RETURN_IF_ERROR(co_await clear_span(client, std::move(rows), table->at));
+  if (table->group != 0) CO_RETURN_IF_ERROR(co_await clear_sections(client, table));
   auto txn = client->begin({});
   txn->begin_statement();
   CO_RETURN_IF_ERROR(txn->remove(table->key, table->at));

@@ -10,7 +10,7 @@ namespace quorate::sql {
 struct Change {
   std::vector<TableDescriptor> tables;  // to be put when the jobs are done
   std::vector<std::shared_ptr<const BackfillJob>> jobs;
-  std::vector<TableId> garbage;
+  std::vector<TablePtr> garbage;
 };
 
 // Nothing in these needs rows.
@@ -97,7 +97,7 @@ runtime::Task<Status> undo_index(DdlContext* c, const IndexBuild* build);
 // The entry of CatalogManager::owed() for a build that failed and is still to be undone.
 std::pair<Oid, Timestamp> owed_build(const IndexBuild& build);
 
-Status mark_garbage(CatalogWriter& w, TableId storage);
+Status mark_garbage(CatalogWriter& w, const TableDescriptor& table);
 // Tables that a statement changes and that others may be using.
 std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
 

@@ -153,7 +153,7 @@ Status remove_whole(CatalogWriter& w, Oid object) {
     std::erase(changed.partitions, object);
     RETURN_IF_ERROR(w.put(std::move(changed)));
   }
-  return mark_garbage(w, t->storage);
+  return mark_garbage(w, *t);
 }
 
 Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {

@@ -1,6 +1,7 @@
 #include "sql/schema/schema_change.h"
 
 #include "base/mark.h"
+#include "range/interleaving.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/extension.h"
@@ -206,7 +207,7 @@ Task<Status> apply_alter(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     if (*rows > 0) CO_RETURN_IF_ERROR(note_numbers(*w, *job, *rows));
   }
   for (auto& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
-  for (TableId storage : change->garbage) CO_RETURN_IF_ERROR(mark_garbage(*w, storage));
+  for (const TablePtr& old : change->garbage) CO_RETURN_IF_ERROR(mark_garbage(*w, *old));
   co_return check_released_expressions(*w, *c);
 }
 
@@ -745,8 +746,11 @@ Task<Status> free_abandoned(CatalogManager* manager) {
 Result<std::vector<Bytes>> split_keys(const SplitAt& split) {
   auto codec = RowCodec::create(split.table);
   std::vector<Bytes> out;
-  for (const auto& row : split.rows)
-    RETURN_IF_ERROR(codec->encode_prefix(split.index, row, &out.emplace_back()));
+  for (const auto& row : split.rows) {
+    Bytes key;
+    RETURN_IF_ERROR(codec->encode_prefix(split.index, row, &key));
+    out.push_back(range::keys::stored_bound(key));
+  }
   return out;
 }
 

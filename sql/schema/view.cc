@@ -74,7 +74,7 @@ Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshVie
   const TablePtr old = lookup_table(w.data(), c, s.name);
   if (!old || !old->materialized) return no_relation(&c, s.name, false);
   TableDescriptor t = *old;
-  RETURN_IF_ERROR(mark_garbage(w, t.storage));
+  RETURN_IF_ERROR(mark_garbage(w, t));
   t.storage = TableId(c.reserved.back());
   c.reserved.pop_back();
   t.populated = s.with_data;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "range/keys.h"
 #include "runtime/contain.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/statistics/sample.h"
 #include "sql/statistics/store.h"
@@ -43,7 +43,7 @@ std::vector<TablePtr> permanent_tables(const CatalogSnapshot& catalog) {
 
 // Only a leaseholder can read in place.
 bool leads_first_range(txn::Client& client, const TableDescriptor& table) {
-  const Bytes key = range::keys::index_prefix(table.storage, table.indexes[0].id);
+  const Bytes key = primary_prefix(table);
   range::RowSet none;
   return client.try_get({&key, 1}, range::kAllColumns, &none);
 }

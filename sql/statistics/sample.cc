@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "range/keys.h"
 #include "runtime/random.h"
 #include "runtime/sync.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/row_codec.h"
 #include "values/types/key_encoding.h"
 
@@ -196,7 +196,7 @@ Task<Result<StatisticsPtr>> sample_table(txn::Client* client, TablePtr table,
   out->taken = client->now();
   if (options.automatic) out->taken = out->taken.add_micros(-kSampleLag.count());
   RowSample sample(table);
-  KeySpan rest = KeySpan::prefix(range::keys::index_prefix(table->storage, table->indexes[0].id));
+  KeySpan rest = KeySpan::prefix(primary_prefix(*table));
   while (!rest.empty()) {
     const runtime::Instant begun = executor->now();
     CO_ASSIGN_OR_RETURN(const range::RowSet rows,

@@ -1,7 +1,8 @@
 #include "sql/system/key_text.h"
 
-#include "range/keys.h"
+#include "range/interleaving.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
 
@@ -36,6 +37,14 @@ std::string column_values(const TableDescriptor& table, const IndexDescriptor& i
   return out + hex_tail(rest);
 }
 
+bool may_hold(const KeySpan& span, const TableDescriptor& table) {
+  return std::ranges::any_of(table.indexes, [&](const IndexDescriptor& index) {
+    const bool interleaved = keys::in_index_form(index_prefix(table, index));
+    return span.overlaps(interleaved ? keys::group_span(interleave_group(table))
+                                     : KeySpan::prefix(keys::table_prefix(table.storage)));
+  });
+}
+
 }  // namespace
 
 KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
@@ -56,7 +65,7 @@ const KeyText::Named* KeyText::find(BytesView key) const {
   TableId table;
   IndexId index;
   BytesView rest;
-  if (!keys::parse_table_key(key, table, index, rest)) return nullptr;
+  if (!keys::parse_table_key(keys::index_form(key), table, index, rest)) return nullptr;
   auto it = tables_.find(table);
   return it == tables_.end() ? nullptr : &it->second;
 }
@@ -75,7 +84,7 @@ std::string KeyText::tables_in(const KeySpan& span) const {
   std::string out;
   size_t count = 0;
   for (const auto& [id, named] : tables_) {
-    if (!span.overlaps(KeySpan::prefix(keys::table_prefix(id)))) continue;
+    if (!may_hold(span, *named.table)) continue;
     if (++count <= kTablesShown) out += (out.empty() ? "" : ", ") + named.name;
   }
   if (count > kTablesShown) out += " and " + std::to_string(count - kTablesShown) + " more";
@@ -87,7 +96,8 @@ std::string KeyText::key(BytesView key) const {
   TableId table;
   IndexId index;
   BytesView rest;
-  if (keys::parse_table_key(key, table, index, rest)) {
+  const Bytes seen = keys::index_form(key);
+  if (keys::parse_table_key(seen, table, index, rest)) {
     const Named* named = find(key);
     if (named != nullptr) {
       for (const IndexDescriptor& i : named->table->indexes) {
@@ -111,6 +121,15 @@ std::string KeyText::key(BytesView key) const {
       }
       return "/tables/" + to_hex(tail);
     }
+    case keys::kInterleavedPrefix:
+      for (const auto& [id, named] : tables_) {
+        const TableDescriptor& t = *named.table;
+        const Bytes group = keys::group_span(interleave_group(t)).start;
+        if (!key.starts_with(group)) continue;
+        return "/interleave/" + std::string(interleave_name(t)) +
+               column_values(t, t.indexes[0], key.substr(group.size()));
+      }
+      return "/interleave" + hex_tail(tail);
     default:
       return "\\x" + to_hex(key);
   }

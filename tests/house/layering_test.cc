@@ -46,7 +46,9 @@ const std::vector<Room>& rooms() {
         {"values/types/", {"base/"}},
         {"values/functions/", {"base/", "values/types/"}},
         {"pgwire/", {"base/", "runtime/", "sql/session/", "values/types/"}},
-        {"check/", {"base/", "runtime/", "range/keys", "txn/", "pgwire/codec", "pgwire/scram"}},
+        {"check/",
+         {"base/", "runtime/", "range/keys", "range/interleaving", "txn/", "pgwire/codec",
+          "pgwire/scram"}},
         {"bench/", {"base/"}},
     };
     // Each of these may include all that stands before it.
@@ -57,8 +59,8 @@ const std::vector<Room>& rooms() {
       }
     };
     // Of range/, sql/ knows the plain data only.
-    stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/descriptor",
-           "range/row_view", "range/trace_"},
+    stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
+           "range/descriptor", "range/row_view", "range/trace_"},
           {"sql/catalog/", "sql/statistics/", "sql/parse/", "sql/analyze/", "sql/eval/",
            "sql/plan/", "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/session/",
            "sql/testing/", "sql/"});

@@ -129,7 +129,7 @@ class MapTransaction : public Transaction {
     if (!taken_) co_return Status();
     co_return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation, "duplicate key");
   }
-  const std::pair<Bytes, Bytes>& taken() const override {
+  std::pair<Bytes, Bytes> taken() const override {
     static const std::pair<Bytes, Bytes> kNothing;
     return taken_ ? *taken_ : kNothing;
   }

@@ -7,13 +7,14 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/parameters.h"
+#include "sql/catalog/index_keys.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {
 
 struct ParameterRule {
-  enum class Kind : uint8_t { kBool, kInteger, kReal, kCheckOption, kCleanup };
+  enum class Kind : uint8_t { kBool, kInteger, kReal, kCheckOption, kCleanup, kName };
   std::string_view name;
   ParametersOf of;
   Kind kind;
@@ -24,6 +25,7 @@ const ParameterRule* find_parameter(std::string_view name, ParametersOf of) {
   using enum ParametersOf;
   using enum ParameterRule::Kind;
   static constexpr ParameterRule kRules[] = {
+      {kInterleaveParameter, kTable, kName},
       {"fillfactor", kTable, kInteger, 10, 100},
       {"toast_tuple_target", kTable, kInteger, 128, 8160},
       {"parallel_workers", kTable, kInteger, 0, 1024},
@@ -90,6 +92,7 @@ Status check_parameter(const ParameterRule& rule, const std::string& value) {
     return invalid_argument("invalid value for " + kind + option + ": " + value);
   };
   if (rule.kind == kBool) return parameter_flag(value) ? Status() : invalid("boolean");
+  if (rule.kind == kName) return value.empty() ? invalid("string") : Status();
   if (rule.kind == kCheckOption) {
     if (word == "local" || word == "cascaded") return {};
     return invalid("enum").with_detail("Valid values are \"local\" and \"cascaded\".");

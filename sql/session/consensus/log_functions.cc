@@ -1,6 +1,7 @@
 // quorate.raft_log() and quorate.range_of().
 #include <fmt/format.h>
 
+#include "range/interleaving.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/session/consensus/consensus_info.h"
 #include "sql/session/consensus/wording.h"
@@ -105,7 +106,7 @@ Result<Bytes> primary_key_from(const TablePtr& table, std::span<const Datum> tex
   }
   Bytes key;
   RETURN_IF_ERROR(RowCodec::create(table)->encode_prefix(0, values, &key));
-  return key;
+  return range::keys::stored_key(key);
 }
 
 }  // namespace

@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "range/keys.h"
+#include "range/interleaving.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
 #include "sql/catalog/row_codec.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
@@ -38,8 +39,11 @@ RowNames::Place RowNames::place(BytesView key) const {
   Place out;
   TableId table;
   IndexId index;
-  if (range::keys::is_vital(key) || !range::keys::parse_table_key(key, table, index, out.values))
+  const Bytes seen = range::keys::index_form(key);
+  BytesView values;
+  if (range::keys::is_vital(key) || !range::keys::parse_table_key(seen, table, index, values))
     return out;
+  out.values = values;
   out.table = table_stored_as(table);
   if (out.table == nullptr) return out;
   for (const IndexDescriptor& i : out.table->indexes)
@@ -57,6 +61,7 @@ std::string RowNames::relation(BytesView key) const {
   if (key[0] == range::keys::kSystemPrefix) return "the system's data";
   if (range::keys::is_vital(key)) return "the catalog";
   const Place p = place(key);
+  if (p.table == nullptr && range::keys::through_prefix(key) == key) return "interleaved tables";
   if (p.index == nullptr) return "a dropped or uncommitted relation";
   const SchemaDescriptor* schema = catalog_->schema(p.table->schema);
   const std::string prefix =
@@ -66,7 +71,8 @@ std::string RowNames::relation(BytesView key) const {
 }
 
 std::string RowNames::row(BytesView key) const {
-  Place p = place(key);
+  const Place p = place(key);
+  BytesView rest = p.values;
   const std::string name = relation(key);
   if (p.index == nullptr) return "a row of " + name;
   if (p.values.empty()) return name;
@@ -76,12 +82,12 @@ std::string RowNames::row(BytesView key) const {
   }
   if (is_gin(*p.index)) {
     if (p.values.size() <= sizeof(uint64_t)) return name;
-    Bytes primary = range::keys::index_prefix(p.table->storage, p.table->indexes[0].id);
+    Bytes primary = primary_prefix(*p.table);
     primary += p.values.substr(sizeof(uint64_t));
     return name + " for " + row(primary);
   }
   for (const IndexColumn& c : p.index->columns) {
-    if (p.values.empty()) break;
+    if (rest.empty()) break;
     const ColumnDescriptor* column = p.table->column(c.column);
     const bool rowid = c.column == kRowidColumn;
     const Type type = column != nullptr ? column->type : rowid ? Type{oid::kInt8, -1} : c.type;
@@ -90,7 +96,7 @@ std::string RowNames::row(BytesView key) const {
     Datum value;
     // Not every type's value can be read back from a key.
     if (is_user_type(stored_as(type.oid)) ||
-        !decode_key(type, p.values, c.descending, c.nulls_first, &value).ok())
+        !decode_key(type, rest, c.descending, c.nulls_first, &value).ok())
       return name + values + "...";
     const std::string text =
         value.is_null() ? "NULL" : key_literal(to_text(Type{stored_as(type.oid), -1}, value, io_));

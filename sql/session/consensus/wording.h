@@ -25,7 +25,7 @@ class RowNames {
   struct Place {
     TablePtr table;
     const IndexDescriptor* index = nullptr;  // null: the key is of no known index
-    BytesView values;
+    Bytes values;
   };
   Place place(BytesView key) const;
   TablePtr table_stored_as(TableId id) const;

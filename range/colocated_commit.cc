@@ -1,0 +1,253 @@
+#include "range/colocated_commit.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "base/mark.h"
+#include "range/commit_parts.h"
+#include "range/eval/commit_checks.h"
+#include "range/eval/latch_plan.h"
+#include "range/tracing/batch_trace.h"
+#include "runtime/sync.h"
+
+namespace quorate::range {
+namespace {
+
+using runtime::CancelToken;
+using runtime::Task;
+
+class ColocatedCommit {
+ public:
+  ColocatedCommit(const BatchRequest& batch, Leaseholder& anchor)
+      : batch_(batch), request_(*colocated_commit_of(batch)) {
+    add(anchor, request_);
+  }
+  void add(Leaseholder& holder, const CommitRows& rows) {
+    parts_.emplace_back(holder.join_commit(batch_.gateway), rows, batch_.txn);
+  }
+  Task<BatchResponse> run(CancelToken token);
+  BatchResponse decline();
+
+ private:
+  struct Part {
+    Part(CommitParts& r, const CommitRows& w, const TxnHeader& txn)
+        : range(r), rows(w), eval(r.evaluation(txn)) {}
+    CommitParts& range;
+    const CommitRows& rows;
+    Evaluation eval;
+    Latches::Guard guard;
+    Term term;
+    std::optional<PartRecord> record;  // where other ranges are written too
+  };
+
+  ReplicaContext& context() { return parts_[0].eval.context; }
+  BatchResponse answer(Outcome outcome);
+  BatchResponse fail(Status error);
+  BatchResponse refuse(Part& part, Verdict verdict);
+  BatchResponse succeed(Timestamp commit_ts);
+  bool may_serve();
+  std::optional<BatchResponse> evaluate();
+  std::vector<Command> commands();
+  Task<BatchResponse> propose();
+
+  const BatchRequest& batch_;
+  const CommitRequest& request_;
+  std::deque<Part> parts_;      // the anchor's first
+  std::vector<Part*> written_;  // those that have an entry
+  Timestamp ts_;
+};
+
+BatchResponse ColocatedCommit::answer(Outcome outcome) {
+  BatchResponse out;
+  out.outcome = outcome;
+  out.store = context().store();
+  out.now = context().clock().peek();
+  return out;
+}
+
+BatchResponse ColocatedCommit::decline() {
+  MARK("range: a colocated commit is declined");
+  return answer(Outcome::kRangeMismatch);
+}
+
+BatchResponse ColocatedCommit::fail(Status error) {
+  BatchResponse out = answer(Outcome::kError);
+  out.error = std::move(error);
+  return out;
+}
+
+// A staged commit knows how to wait, and whose replica is damaged.
+BatchResponse ColocatedCommit::refuse(Part& part, Verdict verdict) {
+  if (verdict != Verdict::kFailed || part.eval.error.code() == StatusCode::kCorruption)
+    return decline();
+  BatchResponse out = fail(std::move(part.eval.error));
+  if (!part.eval.conflict.empty()) report_conflict(batch_, part.eval, out);
+  return out;
+}
+
+BatchResponse ColocatedCommit::succeed(Timestamp commit_ts) {
+  for (Part& part : parts_) part.eval.state.unlock(batch_.txn.id);
+  BatchResponse out = answer(Outcome::kOk);
+  out.responses.emplace_back(CommitResponse{commit_ts});
+  out.proposals = static_cast<uint32_t>(written_.size());
+  return out;
+}
+
+bool ColocatedCommit::may_serve() {
+  for (Part& part : parts_) {
+    const LeaseView lease = part.eval.context.lease(batch_.txn.read_ts);
+    if (!part.range.open() || !lease.held) return false;
+    if (!lies_in(part.rows, part.eval.context.descriptor().span)) return false;
+    part.term = lease.term;
+  }
+  return context().descriptor().span.contains(batch_.txn.anchor);
+}
+
+Task<BatchResponse> ColocatedCommit::run(CancelToken token) {
+  const runtime::Instant deadline =
+      context().env().executor->now() + std::chrono::milliseconds(batch_.patience_ms);
+  if (!context().clock().update(std::max(batch_.now, batch_.txn.read_ts)).ok()) co_return decline();
+  if (context().engine().write_stalled()) {
+    Status room = co_await context().engine().wait_for_room(token, deadline);
+    if (!room.ok()) co_return fail(std::move(room));
+  }
+  if (!may_serve()) co_return decline();
+  // All are queued in one step, so two such commits wait for each other in one direction only.
+  for (Part& part : parts_) {
+    part.guard =
+        part.range.latches().enqueue(latches_of_part(part.rows, batch_.txn, request_.commit_ts),
+                                     batch_.txn.id, batch_.txn.coordinator);
+  }
+  for (Part& part : parts_) {
+    if (part.guard.granted()) continue;
+    MARK("range: a colocated commit waits for latches");
+    Status latched = co_await part.range.latches().wait(part.guard, token, deadline);
+    if (!may_serve()) co_return decline();
+    if (!latched.ok()) co_return fail(std::move(latched));
+  }
+  if (std::optional<BatchResponse> ended = evaluate()) co_return std::move(*ended);
+  co_return co_await propose();
+}
+
+// nullopt: the commit may be written at ts_.
+std::optional<BatchResponse> ColocatedCommit::evaluate() {
+  const std::unique_ptr<storage::ReadView> view = context().engine().view();
+  for (Part& part : parts_) part.eval.view = view.get();
+  CommitResponse earlier;
+  bool answered = false;
+  if (Verdict v = consult_record(parts_[0].eval, request_, earlier, &answered); v != Verdict::kDone)
+    return refuse(parts_[0], v);
+  if (answered) return succeed(earlier.commit_ts);
+  ts_ = batch_.txn.read_ts;
+  for (Part& part : parts_) {
+    if (Verdict v = check_rows(part.eval, part.rows, &ts_); v != Verdict::kDone)
+      return refuse(part, v);
+  }
+  if (Verdict v = check_bounds(parts_[0].eval, request_, ts_); v != Verdict::kDone)
+    return refuse(parts_[0], v);
+  if (parts_[0].eval.need) {
+    BatchResponse out = answer(Outcome::kNeedTimestamp);
+    out.need = parts_[0].eval.need;
+    return out;
+  }
+  for (Part& part : parts_) {
+    if (part.eval.planted.parts_unproved && &part != &parts_[0]) continue;
+    if (Verdict v = prove_reads(part.eval, part.rows, ts_); v != Verdict::kDone)
+      return refuse(part, v);
+  }
+  return std::nullopt;
+}
+
+// One for each of written_.
+std::vector<Command> ColocatedCommit::commands() {
+  context().clock().forward(ts_);
+  for (Part& part : parts_) {
+    write_rows(part.eval, part.rows, ts_);
+    if (!part.rows.writes.empty()) written_.push_back(&part);
+  }
+  write_commit_record(parts_[0].eval, request_, ts_);
+  const Timestamp stamp = context().clock().now();
+  std::vector<Command> out;
+  for (Part* part : written_) {
+    if (written_.size() > 1) {
+      PartRecord& record = part->record.emplace();
+      record.txn = batch_.txn.id;
+      record.commit_ts = ts_;
+      record.stamp = stamp;
+      if (part == &parts_[0]) record.anchor = batch_.txn.anchor;
+      for (const RowWrite& w : part->rows.writes) record.keys.push_back(w.key);
+      for (Part* other : written_) {
+        if (other != part)
+          record.others.push_back({other->eval.context.descriptor().span.start, other->term});
+      }
+      write_part_record(part->eval, record, part->term);
+    }
+    remove_spent_records(part->eval);
+    Command& command = out.emplace_back();
+    command.lease_term = part->term;
+    command.operations = part->eval.writes.bytes();
+  }
+  return out;
+}
+
+Task<BatchResponse> ColocatedCommit::propose() {
+  std::vector<Command> entries = commands();
+  // All or none: a range tells whether it has a part by the newest stamp it has applied.
+  for (size_t i = 0; i < written_.size(); ++i) {
+    if (!written_[i]->eval.context.may_propose(entries[i])) co_return decline();
+  }
+  std::vector<Task<Status>> proposals;
+  for (size_t i = 0; i < written_.size(); ++i) {
+    Part& part = *written_[i];
+    part.range.latches().raise(part.guard, ts_);
+    part.guard.keep_if_dropped();
+    proposals.push_back(part.eval.context.propose_now(std::move(entries[i])));
+  }
+  // The timestamp cache holds what these have proved.
+  for (Part& part : parts_) {
+    if (part.rows.writes.empty()) part.guard.release();
+  }
+  if (parts_[0].eval.planted.answer_after_one_part) proposals.resize(1);
+  const std::vector<Status> applied =
+      co_await runtime::when_all(*context().env().executor, std::move(proposals));
+  if (std::ranges::all_of(applied, &Status::ok)) {
+    MARK_IF(written_.size() > 1, "range: a colocated commit writes several ranges");
+    for (Part* part : written_) {
+      part->guard.release();
+      if (part->record) part->range.committed(*part->record);
+    }
+    if (Bytes& spent = parts_[0].eval.effects.spent_record; !spent.empty())
+      parts_[0].eval.state.spent_records.push_back(std::move(spent));
+    co_return succeed(ts_);
+  }
+  MARK("range: a colocated commit of unknown fate");
+  // A range whose own entry is not confirmed has lost its lease. Its latches stay.
+  for (size_t i = 0; i < applied.size(); ++i) {
+    Part& part = *written_[i];
+    if (applied[i].ok()) part.range.decide(std::move(*part.record), std::move(part.guard));
+  }
+  const Status& failure = *std::ranges::find_if_not(applied, &Status::ok);
+  co_return fail(ambiguous("a commit may have happened: " + failure.message()));
+}
+
+}  // namespace
+
+const CommitRequest* colocated_commit_of(const BatchRequest& batch) {
+  if (batch.requests.size() != 1) return nullptr;
+  const auto* commit = std::get_if<CommitRequest>(&batch.requests[0]);
+  return commit != nullptr && !commit->others.empty() ? commit : nullptr;
+}
+
+Task<BatchResponse> commit_colocated(std::vector<std::shared_ptr<Leaseholder>> holders,
+                                     std::shared_ptr<const BatchRequest> batch, CancelToken token) {
+  const std::vector<CommitPart>& others = colocated_commit_of(*batch)->others;
+  CHECK(holders.size() == others.size() + 1 && holders[0] != nullptr);
+  ColocatedCommit commit(*batch, *holders[0]);
+  for (size_t i = 0; i < others.size(); ++i) {
+    if (holders[i + 1] == nullptr) co_return commit.decline();
+    commit.add(*holders[i + 1], others[i]);
+  }
+  co_return co_await commit.run(std::move(token));
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,170 @@
+#include "range/commit_parts.h"
+
+#include "base/mark.h"
+#include "range/keys.h"
+
+namespace quorate::range {
+namespace {
+
+using runtime::Task;
+using storage::Keyspace;
+
+constexpr runtime::Duration kAskPauseFirst = std::chrono::milliseconds(5);
+constexpr runtime::Duration kAskPauseMost = std::chrono::milliseconds(200);
+// An idle range removes its spent records by an entry of their own after this time.
+constexpr runtime::Duration kRemovalDelay = std::chrono::seconds(1);
+
+// The latch on a transaction record also keeps garbage collection and splits away.
+std::vector<Latch> latches_of(const PartRecord& record) {
+  std::vector<Latch> out;
+  for (const Bytes& key : record.keys)
+    out.push_back(Latch::key(LatchSpace::kRows, LatchMode::kWrite, key, record.commit_ts));
+  out.push_back(Latch::key(LatchSpace::kRecords, LatchMode::kWrite,
+                           txn_record_key(record.anchor, record.txn), Timestamp()));
+  return out;
+}
+
+}  // namespace
+
+void write_part_record(Evaluation& e, const PartRecord& record, Term term) {
+  const RangeId range = e.context.descriptor().id;
+  e.writes.put(Keyspace::kRange, keys::part_record_key(range, record.stamp), encode(record));
+  e.writes.put(Keyspace::kRange, keys::newest_part_key(range, term), encode(record.stamp));
+}
+
+CommitParts::CommitParts(ReplicaContext& context, ConflictResolver& resolver, Latches& latches,
+                         RangeState& state, PlantedBugs planted)
+    : context_(context),
+      resolver_(resolver),
+      latches_(latches),
+      state_(state),
+      planted_(planted),
+      tasks_(*context.env().executor) {
+  health_ = load();
+}
+
+Status CommitParts::load() {
+  const std::unique_ptr<storage::ReadView> view = context_.engine().view();
+  const Bytes prefix = keys::range_record_key(context_.descriptor().id, keys::RangeRecord::kPart);
+  auto it = view->plains(Keyspace::kRange, KeySpan::prefix(prefix));
+  for (; it->valid(); it->next()) {
+    PartRecord record;
+    RETURN_IF_ERROR(decode(it->value(), record));
+    MARK("range: a lease begins with a part in doubt");
+    Latches::Guard guard = latches_.enqueue(latches_of(record), record.txn);
+    if (planted_.part_unlatched) guard.release();
+    decide(std::move(record), std::move(guard));
+  }
+  return it->status();
+}
+
+void CommitParts::close() {
+  closed_ = true;
+  cancel_.cancel(unavailable("lease was lost"));
+}
+
+Evaluation CommitParts::evaluation(const TxnHeader& txn) {
+  return {.context = context_,
+          .state = state_,
+          .planted = planted_,
+          .txn = txn,
+          .read_ts = txn.read_ts};
+}
+
+void CommitParts::committed(const PartRecord& record) {
+  if (closed_) return;
+  state_.spent_parts.push_back(keys::part_record_key(context_.descriptor().id, record.stamp));
+  if (!std::exchange(removing_, true)) tasks_.spawn(remove_spent_later());
+}
+
+Task<void> CommitParts::remove_spent_later() {
+  (void)co_await runtime::sleep_for(*context_.env().executor, kRemovalDelay, cancel_.token());
+  removing_ = false;
+  if (closed_ || state_.spent_parts.empty()) co_return;
+  storage::WriteBatch writes;
+  for (const Bytes& key : std::exchange(state_.spent_parts, {}))
+    writes.remove(Keyspace::kRange, key);
+  (void)co_await propose(writes);  // else the next lease decides them again
+}
+
+void CommitParts::decide(PartRecord record, Latches::Guard guard) {
+  if (guard.valid()) guard.keep_if_dropped();
+  if (closed_) return;
+  ++undecided_;
+  tasks_.spawn(settle(std::move(record), std::move(guard)));
+}
+
+// It need not wait for `guard`: only records of committed parts can be ahead of it.
+Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
+  for (auto pause = kAskPauseFirst; !closed_; pause = std::min(2 * pause, kAskPauseMost)) {
+    const Result<bool> whole = co_await all_applied(record);
+    if (closed_) break;
+    Status ended = whole.status();
+    if (whole.ok() && !*whole && !planted_.part_never_undone) {
+      ended = co_await undo(record);
+    } else if (whole.ok()) {
+      MARK("range: a part in doubt is committed");
+      committed(record);
+    }
+    if (ended.ok()) {
+      guard.release();
+      --undecided_;
+      break;
+    }
+    if (ended.code() == StatusCode::kCorruption && whole.ok()) health_ = ended;
+    (void)co_await runtime::sleep_for(*context_.env().executor, pause, cancel_.token());
+  }
+}
+
+// False if one range says no, even if another does not answer.
+Task<Result<bool>> CommitParts::all_applied(const PartRecord& record) {
+  std::vector<Task<Result<bool>>> asked;
+  for (const PartRecord::Other& other : record.others) {
+    const QueryPartRequest query{other.range_start, other.term, record.stamp};
+    asked.push_back(resolver_.part_applied(query, cancel_.token()));
+  }
+  const std::vector<Result<bool>> answers =
+      co_await runtime::when_all(*context_.env().executor, std::move(asked));
+  Result<bool> out = true;
+  for (const Result<bool>& answer : answers) {
+    if (answer.ok() && !*answer) co_return false;
+    if (!answer.ok()) out = answer;
+  }
+  co_return out;
+}
+
+// The rows before are still there: no collection has passed the latches since the part was written.
+Task<Status> CommitParts::undo(const PartRecord& record) {
+  MARK("range: a part in doubt is undone");
+  storage::WriteBatch writes;
+  {
+    const std::unique_ptr<storage::ReadView> view = context_.engine().view();
+    for (const Bytes& key : record.keys) {
+      CO_ASSIGN_OR_RETURN(const auto before, view->get(key, record.commit_ts.prev()));
+      if (before && !before->deleted)
+        writes.put_version(key, record.commit_ts, before->value);
+      else
+        writes.delete_version(key, record.commit_ts);
+    }
+  }
+  // A staging of the same transaction must not take these versions for its own.
+  state_.recent.disown(record.txn);
+  // Another copy of the commit may still come: it fails like the first.
+  if (!record.anchor.empty()) {
+    TxnRecord aborted;
+    aborted.status = TxnStatus::kAborted;
+    aborted.attempt = aborted.heartbeat = record.stamp;
+    writes.put(Keyspace::kTxnRecord, txn_record_key(record.anchor, record.txn), encode(aborted));
+  }
+  writes.remove(Keyspace::kRange, keys::part_record_key(context_.descriptor().id, record.stamp));
+  co_return co_await propose(writes);
+}
+
+Task<Status> CommitParts::propose(const storage::WriteBatch& writes) {
+  Command command;
+  command.lease_term = context_.lease(Timestamp()).term;
+  command.operations = writes.bytes();
+  return context_.propose(std::move(command));
+}
+
+}  // namespace quorate::range
