@@ -534,6 +534,40 @@ TEST_F(ReplacementTest, a_childs_rows_stay_when_its_damaged_parent_is_a_child_no
   lose_and_split(host, RangeId(500), RangeId(501));
 }
 
+// Seen by `sql-copy` 237: the new voter bound itself to the last leader, whose store lived on with
+// a damaged replica and so never released it.
+TEST_F(ReplacementTest, a_voter_without_rows_votes_when_the_last_leader_is_damaged) {
+  const RangeId child(500);
+  SimCluster::Options options;
+  options.node.upkeep.log_entries_kept = 1;
+  options.node.engine.segment_bytes = size_t{64} << 10;
+  ClusterFixture::form(27, std::move(options));
+  put(0, "before");
+  size_t host = 0, at = 0;
+  range::Replica* parent = leader(RangeId(3), &host);
+  ASSERT_NE(parent, nullptr);
+  const size_t empty = (host + 1) % 3, damaged = (host + 2) % 3;
+  cluster->kill(empty, SimCrash::kProcess);
+  ASSERT_TRUE(cluster->run(host, split_at(parent, row(kRows / 2), child)).ok());
+  put(host, "after");
+  ASSERT_TRUE(cluster->run(host, hand_over(leader(child, &at), cluster->node(damaged)->id())).ok());
+  // The parent's log lets go of the split, so that a snapshot brings no child.
+  for (int i = 0; i < 10; ++i) {
+    put(host, "after");
+    checkpoint_now(host);
+    world->run_for(std::chrono::seconds(1));
+  }
+  storage::LogStore& log = cluster->node(damaged)->store().engine().log();
+  log.set_damaged(child);
+  ASSERT_TRUE(cluster->run(damaged, log.sync()).ok());
+  cluster->kill(damaged, SimCrash::kProcess);
+  cluster->start(damaged);
+  cluster->start(empty);
+  ASSERT_TRUE(wait_up(damaged));
+  expect_logs_healed(damaged);
+  EXPECT_EQ(count(host, "after"), kRows);
+}
+
 // Of rows that nobody reads.
 TEST_F(ReplacementTest, a_follower_whose_rows_have_changed_on_disk_is_replaced) {
   for (const bool exchanged : {false, true}) {

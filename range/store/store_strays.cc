@@ -67,8 +67,8 @@ runtime::Task<Result<Bytes>> Store::on_voter_query(Bytes request) {
 
 // A member of a range that never had its rows: a split's child, say, whose parent came here by a
 // snapshot from past the split. Those who have rows may need its vote, since the leader, who would
-// send it a snapshot, is gone (docs/decisions/0014). It begins with an empty log, and bound as the
-// candidate is, to the last leader that it followed: that leader may count this store among those
+// send it a snapshot, is gone (docs/decisions/0014). It begins with an empty log. If the candidate
+// has only followed the range's first leader, it is bound to that one, which may count this store among those
 // who are bound to it, since all children are born so (safety: child-lease), and while it is
 // supported from here nobody else gets a vote.
 runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
@@ -113,7 +113,10 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
     log.reset(range, self, LogIndex(0), Term(0));
     raft::LeaderBinding binding = known.binding;
     if (binding.leader && binding.store != options_.id && !options_.planted.newcomer_unbound) {
-      binding.epoch = liveness_->supported_epoch(binding.store).value_or(StoreEpoch());
+      // A later leader never counted this store. Its replica may be damaged and release nobody.
+      binding.epoch = binding.term == kBirthTerm
+                          ? liveness_->supported_epoch(binding.store).value_or(StoreEpoch())
+                          : StoreEpoch();
       start.hard_state.term = binding.term;
       start.hard_state.vote = binding.leader;
       start.hard_state.binding = binding;
