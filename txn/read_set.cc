@@ -55,11 +55,10 @@ void ReadSet::add(ReadSpan read) {
         bytes_ -= cost(last);
         (follows ? last.span.end : last.span.start) = follows ? read.span.end : read.span.start;
         bytes_ += cost(last);
-        sorted_ = sorted_ && reads_.size() == 1;
+        sorted_ = std::min(sorted_, reads_.size() - 1);
         return;
       }
     }
-    if (read.span.start < last.span.start) sorted_ = false;
   }
   bytes_ += cost(read);
   reads_.push_back(std::move(read));
@@ -73,17 +72,30 @@ void ReadSet::advance(Timestamp to) {
 void ReadSet::clear() {
   reads_.clear();
   bytes_ = 0;
-  sorted_ = true;
+  sorted_ = 0;
+}
+
+// By pointers, since a span is costly to move, and only what came since the last time.
+void ReadSet::sort() {
+  const auto before = [](const ReadSpan* a, const ReadSpan* b) {
+    const int order = a->span.start.compare(b->span.start);
+    return order != 0 ? order < 0 : end_less(a->span, b->span);
+  };
+  if (std::ranges::is_sorted(reads_, before, [](const ReadSpan& r) { return &r; })) return;
+  std::vector<ReadSpan*> order;
+  order.reserve(reads_.size());
+  for (ReadSpan& r : reads_) order.push_back(&r);
+  const auto added = order.begin() + static_cast<ptrdiff_t>(sorted_);
+  std::sort(added, order.end(), before);
+  std::inplace_merge(order.begin(), added, order.end(), before);
+  std::vector<ReadSpan> sorted;
+  sorted.reserve(reads_.capacity());
+  for (ReadSpan* r : order) sorted.push_back(std::move(*r));
+  reads_ = std::move(sorted);
 }
 
 void ReadSet::compact() {
-  if (!sorted_) {
-    std::sort(reads_.begin(), reads_.end(), [](const ReadSpan& a, const ReadSpan& b) {
-      if (a.span.start != b.span.start) return a.span.start < b.span.start;
-      return end_less(a.span, b.span);
-    });
-    sorted_ = true;
-  }
+  sort();
   size_t kept = 0;
   bytes_ = 0;
   for (size_t i = 0; i < reads_.size(); ++i) {
@@ -100,6 +112,7 @@ void ReadSet::compact() {
     ++kept;
   }
   reads_.resize(kept);
+  sorted_ = kept;
   for (const ReadSpan& r : reads_) bytes_ += cost(r);
 }
 
@@ -123,6 +136,7 @@ void ReadSet::coarsen() {
       reads_[kept++] = std::move(joined);
     }
     reads_.resize(kept);
+    sorted_ = kept;
   }
 }
 

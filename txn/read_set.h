@@ -48,6 +48,7 @@ class ReadSet {
     return s.end.size() == s.start.size() + 1 && s.end.back() == '\0' && s.end.starts_with(s.start);
   }
   void add(range::ReadSpan read);
+  void sort();
   void compact();  // sorts, and merges what overlaps with equal columns
   void coarsen();
 
@@ -55,7 +56,7 @@ class ReadSet {
   std::vector<range::ReadSpan> reads_;
   size_t bytes_ = 0;
   uint64_t additions_ = 0;
-  bool sorted_ = true;
+  size_t sorted_ = 0;  // so many at the front are in order
 };
 
 }  // namespace quorate::txn

@@ -27,7 +27,7 @@ namespace {
 constexpr size_t kBeside = 4;
 // A run is checked, and later published, in one step of the store. But a range takes only so many
 // runs (limits::kRangeRunsMax), so those of a very large load are bounded by their bytes alone.
-constexpr size_t kRunRowsMax = 4096, kShortRunsMax = 2000;
+constexpr size_t kRunRowsMax = 2048, kShortRunsMax = 2000;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
 constexpr auto kHeartbeat = std::chrono::seconds(1);
 constexpr int kResolveTriesMax = 40;

@@ -1,5 +1,7 @@
 #include "range/concurrency/lock_table.h"
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 
 #include "base/limits.h"
@@ -337,17 +339,21 @@ void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
   auto held = held_.find(txn);
   if (held == held_.end()) return;
   std::vector<Lock*> dropped;
-  std::erase_if(held->second, [&](Lock* lock) {
-    if (lock->key < first || lock->key > last || lock->find(txn)->staged || !gone(lock->key))
-      return false;
-    if (!lock->queue.empty()) {
+  for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
+    Lock& lock = it->second;
+    Holder* own = lock.find(txn);
+    if (own == nullptr || own->staged || !gone(lock.key)) continue;
+    if (lock.queue.empty()) {
+      dropped.push_back(&lock);
+    } else {
       MARK("range: a lock that a run makes good is waited for");
-      lock->find(txn)->staged = true;
-      return false;
+      own->staged = true;
     }
-    dropped.push_back(lock);
-    return true;
-  });
+  }
+  if (dropped.empty()) return;
+  // By address: a large transaction's other locks are not in the processor's cache.
+  const absl::flat_hash_set<const Lock*> addresses(dropped.begin(), dropped.end());
+  std::erase_if(held->second, [&](const Lock* lock) { return addresses.contains(lock); });
   if (held->second.empty()) held_.erase(held);
   let_go(dropped, txn);
 }

@@ -7,7 +7,7 @@ namespace quorate::range {
 
 namespace {
 constexpr size_t kDropMax = 1000;
-constexpr size_t kPublishRowsMax = 4096;  // they enter the memtable in one step
+constexpr size_t kPublishRowsMax = 2048;  // they enter the memtable in one step
 }  // namespace
 
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,

@@ -158,6 +158,7 @@ class Insert : public WriteOperator {
     for (NewRow& row : rows) {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       if (node_.conflict != nullptr) {
+        if (tired(kConflictCost)) CO_RETURN_IF_ERROR(co_await breathe());
         CO_ASSIGN_OR_RETURN(bool handled, co_await settle_conflict(row));
         if (handled) continue;
         if (context_.calls_routines) writer_.first_touch(row.values);
@@ -171,7 +172,8 @@ class Insert : public WriteOperator {
   // RETURNING's xmax.
   const Datum inserted_[1] = {Datum::of_int(0)}, updated_[1] = {Datum::of_int(1)};
   static constexpr size_t kLoadAfterRows = 4096;
-  size_t written_ = 0;  // one by one
+  static constexpr size_t kConflictCost = 4 * kWriteCost;  // the other row is read by itself
+  size_t written_ = 0;                                     // one by one
 
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {

@@ -293,6 +293,17 @@ bool RowWriter::first_touch(std::span<const Datum> row) {
   return touched_.insert(std::move(key)).second;
 }
 
+// Only such entries are looked for among the statement's own writes.
+bool RowWriter::is_key(const IndexEntry& e) const {
+  return e.index == 0 || write_.table->indexes[e.index].unique;
+}
+
+void RowWriter::note_removed(const IndexEntry& e) {
+  if (!is_key(e)) return;
+  top().removed_.insert(e.key);
+  top().written_.erase(e.key);
+}
+
 runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* removals) {
   const NewestRows newest = see_newest();
   txn::ReadOptions options;
@@ -366,8 +377,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     std::optional<Timestamp> base;
     if (b.index == 0) base = version;
     CO_RETURN_IF_ERROR(context_.txn->remove(b.key, base));
-    top().removed_.insert(b.key);
-    top().written_.erase(b.key);
+    note_removed(b);
   }
   for (const IndexEntry& e : updated->entries) {
     const IndexEntry* b = nullptr;
@@ -382,7 +392,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     if (stays && e.index == 0 && !half) base = version;
     CO_RETURN_IF_ERROR(
         context_.txn->put(e.key, e.value, stays && !moved ? changed : range::kAllColumns, base));
-    if (!stays) top().written_.insert(e.key);
+    if (!stays && is_key(e)) top().written_.insert(e.key);
   }
   CO_RETURN_IF_ERROR(
       write_gin({before[0].key, old}, {updated->entries[0].key, updated->values}, &differs));
@@ -413,8 +423,7 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
     std::optional<Timestamp> base;
     if (e.index == 0) base = version;
     CO_RETURN_IF_ERROR(context_.txn->remove(e.key, base));
-    top().removed_.insert(e.key);
-    top().written_.erase(e.key);
+    note_removed(e);
   }
   CO_RETURN_IF_ERROR(write_gin({entries[0].key, old}, {}));
   if (write_.remembers_rows && !triggers_)

@@ -152,6 +152,8 @@ class RowWriter {
                                      const Bytes* origin);
   // While a unique index is built, rows with the same key may exist: drops those entries from a list of removals that belong to another row.
   runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
+  bool is_key(const IndexEntry& e) const;
+  void note_removed(const IndexEntry& e);
   bool may_be_shared(const IndexEntry& e) const {
     return e.probed && write_.table->indexes[e.index].state != SchemaState::kPublic;
   }
