@@ -21,6 +21,8 @@ class ColocatedCommit {
   ColocatedCommit(const BatchRequest& batch, Leaseholder& anchor)
       : batch_(batch), request_(*colocated_commit_of(batch)) {
     add(anchor, request_);
+    store_ = context().store();
+    clock_ = &context().clock();
   }
   void add(Leaseholder& holder, const CommitRows& rows) {
     parts_.emplace_back(holder.join_commit(batch_.gateway), rows, batch_.txn);
@@ -40,6 +42,7 @@ class ColocatedCommit {
     std::optional<PartRecord> record;  // where other ranges are written too
   };
 
+  // After a wait, only for a part that is still open: a removed replica does not outlive all waits.
   ReplicaContext& context() { return parts_[0].eval.context; }
   BatchResponse answer(Outcome outcome);
   BatchResponse fail(Status error);
@@ -55,13 +58,15 @@ class ColocatedCommit {
   std::deque<Part> parts_;      // the anchor's first
   std::vector<Part*> written_;  // those that have an entry
   Timestamp ts_;
+  StoreId store_;
+  runtime::Hlc* clock_ = nullptr;
 };
 
 BatchResponse ColocatedCommit::answer(Outcome outcome) {
   BatchResponse out;
   out.outcome = outcome;
-  out.store = context().store();
-  out.now = context().clock().peek();
+  out.store = store_;
+  out.now = clock_->peek();
   return out;
 }
 
@@ -95,9 +100,9 @@ BatchResponse ColocatedCommit::succeed(Timestamp commit_ts) {
 
 bool ColocatedCommit::may_serve() {
   for (Part& part : parts_) {
+    if (!part.range.open()) return false;
     const LeaseView lease = part.eval.context.lease(batch_.txn.read_ts);
-    if (!part.range.open() || !lease.held) return false;
-    if (!lies_in(part.rows, part.eval.context.descriptor().span)) return false;
+    if (!lease.held || !lies_in(part.rows, part.eval.context.descriptor().span)) return false;
     part.term = lease.term;
   }
   return context().descriptor().span.contains(batch_.txn.anchor);
