@@ -12,7 +12,11 @@ import statistics
 import systems
 from workloads import TPCC, call
 
-LAYOUTS: dict[str, list[str]] = {"one range": [], "split": ["--split"], "split, interleaved": ["--split", "--interleave"]}
+LAYOUTS: dict[str, list[str]] = {
+    "one range": [],
+    "split": ["--split"],
+    "split, interleaved": ["--split", "--interleave"],
+}
 
 
 def run(system: systems.System, args: argparse.Namespace) -> tuple[float, float]:
