@@ -53,6 +53,8 @@ Verdict eval_clear(Evaluation& e, const ClearRequest& request, ClearResponse& ou
     e.writes.delete_version(rows->key(), at);
   }
   if (!rows->status().ok()) return e.fail(rows->status());
+  // The sender may not know of a split yet.
+  if (out.rest.empty() && options.span.end != request.span.end) out.rest = options.span.end;
   return Verdict::kDone;
 }
 

@@ -142,8 +142,10 @@ struct LiesIn {
   bool operator()(const GetRequest& r) const { return keys(r.keys); }
   bool operator()(const ScanRequest& r) const { return span.contains(r.span); }
   bool operator()(const LayRunRequest& r) const { return run_inside(r.first, r.last); }
-  // Whatever of the span lies here.
-  bool operator()(const ResolveRunsRequest& r) const { return span.overlaps(r.span); }
+  // Its sender takes the answer for the whole span, and then lets the transaction's record go. Runs
+  // in a half that was split off would count as aborted (safety: flushed-writes).
+  bool operator()(const ResolveRunsRequest& r) const { return span.contains(r.span); }
+  // Whatever of the span lies here; the answer tells where the rest begins.
   bool operator()(const ClearRequest& r) const { return span.overlaps(r.span); }
   bool operator()(const KeepPendingRequest&) const { return span.contains(txn.anchor); }
   bool operator()(const RefreshRequest& r) const { return reads(r.reads); }

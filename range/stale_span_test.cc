@@ -1,0 +1,47 @@
+// Requests over a span whose range has split since the sender looked it up.
+#include <gtest/gtest.h>
+
+#include "range/testing/local_ranges.h"
+
+namespace quorate::range {
+namespace {
+
+class StaleSpanTest : public ::testing::Test {
+ protected:
+  runtime::Task<void> serve(BatchRequest batch, BatchResponse* out) {
+    *out = co_await ranges_.serve(Bytes(1, 'a'), std::move(batch));
+  }
+  BatchResponse send_to_left_half(Request request) {
+    BatchRequest batch;
+    batch.requests.push_back(std::move(request));
+    BatchResponse response;
+    runtime::TaskScope tasks(ranges_.executor());
+    tasks.spawn_now(serve(std::move(batch), &response));
+    ranges_.world().run_for(std::chrono::milliseconds(10));
+    return response;
+  }
+
+  LocalRanges ranges_{1, {"", "m"}};
+};
+
+// Seen by `sql-copy` 673: the coordinator took all runs for published, its record was collected,
+// and the right half dropped its runs as aborted.
+TEST_F(StaleSpanTest, runs_are_not_resolved_for_a_span_beyond_the_range) {
+  ResolveRunsRequest request{{1, 1}, {"a", "z"}, TxnStatus::kCommitted, Timestamp(5)};
+  EXPECT_EQ(send_to_left_half(request).outcome, Outcome::kRangeMismatch);
+  request.span.end = "m";
+  EXPECT_EQ(send_to_left_half(request).responses.size(), 1u);
+}
+
+TEST_F(StaleSpanTest, a_clear_tells_that_the_rest_begins_at_the_ranges_end) {
+  ranges_.replica(0).threshold = Timestamp(9);
+  const auto rest_of = [&](const KeySpan& span) {
+    const BatchResponse response = send_to_left_half(ClearRequest{span, Timestamp(5)});
+    return std::get<ClearResponse>(response.responses.at(0)).rest;
+  };
+  EXPECT_EQ(rest_of({"a", "z"}), "m");
+  EXPECT_EQ(rest_of({"a", "c"}), "");
+}
+
+}  // namespace
+}  // namespace quorate::range
