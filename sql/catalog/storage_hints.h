@@ -1,4 +1,6 @@
-// What DDL says about PostgreSQL's storage. It changes nothing here, and is kept for the catalogs and for dumps. Stored by the table, since format 5.
+// What DDL says about PostgreSQL's storage. It is kept for the catalogs and for dumps, and changes
+// nothing here, but for the parameter `interleave` (sql/catalog/index_keys.h). Stored by the table,
+// since format 5.
 #pragma once
 
 #include <cstdint>
