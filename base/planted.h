@@ -152,6 +152,16 @@ struct PlantedBugs {
   QUORATE_PLANTED(anti_join_ignores_null);     // NOT IN is planned as NOT EXISTS
   QUORATE_PLANTED(program_past_own_writes);    // a leaseholder aggregates overwritten rows
   QUORATE_PLANTED(handler_keeps_writes);       // a caught exception keeps its block's writes
+  QUORATE_PLANTED(storage_id_reused);          // own-storage: a rewrite takes an id that is in use
+  QUORATE_PLANTED(scan_before_wait);           // scan-after-wait: a block keeps its old snapshot
+  QUORATE_PLANTED(locked_table_not_taken);     // ddl-in-blocks: DROP and LOCK leave writers in
+  QUORATE_PLANTED(cascade_source_not_taken);   // ddl-in-blocks: a cascade writes a taken table
+  QUORATE_PLANTED(used_version_given_back);    // version-kept: an error gives back a used version
+  QUORATE_PLANTED(expired_version_renewed);    // lease-fence: an old version outlives its expiry
+  QUORATE_PLANTED(doubt_gives_version_back);   // version-kept: so does a commit of unknown outcome
+  QUORATE_PLANTED(commit_below_catalog);       // commit-above-catalog: rows older than their table
+  QUORATE_PLANTED(changed_row_untested);       // changed-row: a sub-query is not tested again
+  QUORATE_PLANTED(moved_row_skipped);          // changed-row: a row whose key changed is skipped
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

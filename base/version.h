@@ -12,11 +12,12 @@ enum class Version : uint32_t {
   kFirstRelease = 1,  // release 0.1
   kProtobuf = 2,      // Protobuf between nodes; stores only what release 0.1 can read
   kFullCatalog = 3,   // the descriptor formats, objects and types that release 0.1 lacks
+  kThirdRelease = 4,  // what release 0.2 can't read
 };
 
 // This binary works in a cluster whose version is in this range.
 inline constexpr Version kOldestVersion = Version::kProtobuf;
-inline constexpr Version kNewestVersion = Version::kFullCatalog;
+inline constexpr Version kNewestVersion = Version::kThirdRelease;
 
 constexpr uint32_t version_number(Version version) { return static_cast<uint32_t>(version); }
 
