@@ -155,7 +155,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(storage_id_reused);          // own-storage: a rewrite takes an id that is in use
   QUORATE_PLANTED(scan_before_wait);           // scan-after-wait: a block keeps its old snapshot
   QUORATE_PLANTED(locked_table_not_taken);     // ddl-in-blocks: DROP and LOCK leave writers in
-  QUORATE_PLANTED(cascade_source_not_taken);   // ddl-in-blocks: a cascade writes a taken table
+  QUORATE_PLANTED(reached_table_unlisted);     // ddl-in-blocks: a cascade writes a taken table
   QUORATE_PLANTED(used_version_given_back);    // version-kept: an error gives back a used version
   QUORATE_PLANTED(expired_version_renewed);    // lease-fence: an old version outlives its expiry
   QUORATE_PLANTED(doubt_gives_version_back);   // version-kept: so does a commit of unknown outcome

@@ -5,7 +5,7 @@
 #include "runtime/contain.h"
 #include "runtime/sync.h"
 #include "sql/catalog/released_format.h"
-#include "sql/schema/backfill.h"
+#include "sql/schema/garbage.h"
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
 #include "sql/session/txn_status.h"
@@ -102,7 +102,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   }
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
   scope_.spawn(report_health(&kv_));
-  catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id());
+  catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), options_.catalog);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token));
   view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
   admin_ = std::make_unique<Admin>(kv_, *view_);
@@ -164,7 +164,11 @@ runtime::Task<std::vector<sql::SessionRow>> Node::sessions() {
 // transactions. Every node does it, where
 // it finds something to do; one that fails, or is in another's way, tries again later.
 runtime::Task<void> Node::collect_garbage() {
+  Status warned = unavailable("not yet");
   for (;;) {
+    if (!warned.ok())
+      warned = co_await runtime::contained(&env_, "looking for shared storage",
+                                           sql::warn_of_shared_storage(catalog_.get()));
     const auto pause = kGarbageInterval + std::chrono::milliseconds(env_.random->below(1000));
     Status slept = co_await runtime::sleep_for(*env_.executor, pause);
     if (!slept.ok()) co_return;
@@ -172,7 +176,7 @@ runtime::Task<void> Node::collect_garbage() {
                                                sql::free_abandoned(catalog_.get()));
     if (!freed.ok()) env_.log.debug("could not release abandoned tables: {}", freed.message());
     Status removed = co_await runtime::contained(&env_, "removing dropped tables",
-                                                 sql::remove_garbage(&kv_.txn()));
+                                                 sql::remove_garbage(catalog_.get()));
     if (!removed.ok()) env_.log.debug("could not remove dropped tables: {}", removed.message());
     for (bool again = true; again;) {
       auto more = co_await runtime::contained(&env_, "removing old outcomes",

@@ -30,6 +30,7 @@ struct NodeOptions {
   std::string http_listen;  // empty: no HTTP
   bool insecure = false;    // the live page warns of --insecure
   sql::StatementSpace space;
+  sql::CatalogOptions catalog;
   std::function<void(std::string)> write_span;  // see sql::NodeServices
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node

@@ -147,7 +147,7 @@ constexpr PlantedName kPlanted[] = {
     {"storage_id_reused", &PlantedBugs::storage_id_reused},
     {"scan_before_wait", &PlantedBugs::scan_before_wait},
     {"locked_table_not_taken", &PlantedBugs::locked_table_not_taken},
-    {"cascade_source_not_taken", &PlantedBugs::cascade_source_not_taken},
+    {"reached_table_unlisted", &PlantedBugs::reached_table_unlisted},
     {"used_version_given_back", &PlantedBugs::used_version_given_back},
     {"expired_version_renewed", &PlantedBugs::expired_version_renewed},
     {"doubt_gives_version_back", &PlantedBugs::doubt_gives_version_back},

@@ -22,6 +22,7 @@ Task<Status> BulkCommitter::run() {
   if (!s.ok()) co_return co_await give_up(std::move(s));
   target_ = channel_.header.read_ts;
   if (work_.floor) target_.forward(work_.floor.next());
+  if (work_.deadline.after) target_.forward(work_.deadline.after.next());
   int raises = 0;
   for (int n = 0; n < kRegroupsMax + kRaisesMax; ++n) {
     // Now, and not the least timestamp that would do: rows that lie in many ranges are read in any

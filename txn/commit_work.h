@@ -15,6 +15,7 @@ namespace quorate::txn {
 struct CommitDeadline {
   Timestamp fixed = Timestamp::max();
   std::shared_ptr<const Timestamp> renewed;  // null: there is none
+  Timestamp after;                           // the commit's timestamp is above it
   Timestamp now() const { return renewed ? std::min(fixed, load_shared(*renewed)) : fixed; }
 };
 

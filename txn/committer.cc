@@ -26,6 +26,7 @@ Committer::Committer(TxnChannel& channel, CommitWork work)
     : channel_(channel), work_(std::move(work)), refresher_(channel) {
   CHECK(!work_.writes.empty());
   target_ = channel_.header.read_ts;
+  if (work_.deadline.after) target_.forward(work_.deadline.after.next());
   for (const RowWrite& w : work_.writes) {
     if (w.base && *w.base) target_.forward(w.base->next());
   }

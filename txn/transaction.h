@@ -115,6 +115,10 @@ class Transaction {
   virtual bool can_retry_statement(const Status& failure) const = 0;
   virtual void retry_statement() = 0;
 
+  // Later reads see all that was committed up to that time. Above READ COMMITTED this refreshes the
+  // earlier reads: 40001 if one has changed.
+  virtual runtime::Task<Status> advance(Timestamp to) = 0;
+
   // --- reads ---
   // One item a key, in order; absent ones where there is no row.
   virtual runtime::Task<Result<range::RowSet>> get(std::vector<Bytes> keys,

@@ -237,6 +237,14 @@ Task<Status> TransactionImpl::restart() {
   co_return Status();
 }
 
+Task<Status> TransactionImpl::advance(Timestamp to) {
+  if (to <= channel_.header.read_ts) co_return Status();
+  CO_RETURN_IF_ERROR(usable(false));
+  (void)channel_.node().sender.clock().update(to);
+  if (options_.isolation == Isolation::kReadCommitted) reads_.clear();
+  co_return co_await raise(to);
+}
+
 Task<Status> TransactionImpl::raise(Timestamp need) {
   for (int n = 0; n < kRaisesMax; ++n) {
     if (need <= channel_.header.read_ts) co_return Status();
@@ -357,7 +365,7 @@ Task<Status> TransactionImpl::commit() {
   if (bulk) co_return co_await commit_bulk();
   CommitWork work = commit_work();
   if (work.writes.empty()) {
-    commit_ts_ = channel_.header.read_ts;
+    commit_ts_ = std::max(channel_.header.read_ts, deadline_.after.next());
     co_await rollback();  // lets locks go; there is nothing else
     co_return Status();
   }

@@ -55,6 +55,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> restart() override;
   bool can_retry_statement(const Status& failure) const override;
   void retry_statement() override;
+  runtime::Task<Status> advance(Timestamp to) override;
 
   runtime::Task<Result<range::RowSet>> get(std::vector<Bytes> keys, ReadOptions options) override;
   bool try_get(std::span<const Bytes> keys, const ReadOptions& options,

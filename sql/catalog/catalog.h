@@ -20,6 +20,12 @@ class CatalogSnapshot {
   virtual uint64_t version() const = 0;
   // Raised by each renewal while somebody holds this version: read it by load_shared().
   virtual const Timestamp& lease_expiry() const = 0;
+  // Keeps the lease until its present expiry has passed, also if nobody holds the version any more.
+  virtual void prolong_lease() const = 0;
+  // The commit timestamp of the version.
+  virtual Timestamp published_at() const = 0;
+  // Whether another table has the same storage. Only release 0.2 could make it so.
+  virtual bool shares_storage(const TableDescriptor& table) const = 0;
 
   virtual const DatabaseDescriptor* database(std::string_view name) const = 0;
   virtual const SchemaDescriptor* schema(Oid database, std::string_view name) const = 0;

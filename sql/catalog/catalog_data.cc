@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/catalog/storage_use.h"
+
 namespace quorate::sql {
 
 Oid CatalogData::find(const ByName& names, Oid parent, std::string_view name) {
@@ -118,6 +120,18 @@ TablePtr CatalogData::table_of_part(Oid oid) const {
 bool CatalogData::relation_exists(Oid schema, std::string_view name) const {
   return find(table_names_, schema, name) != 0 || find(sequence_names_, schema, name) != 0 ||
          find(index_names_, schema, name) != 0;
+}
+
+bool CatalogData::shares_storage(const TableDescriptor& table) const {
+  return shared_storage_.contains(table.storage) && has_storage(table) &&
+         tables_by_storage(*this).count(table.storage) > 1;
+}
+
+void CatalogData::set_published(uint64_t version, Timestamp at) {
+  version_ = version;
+  published_at_ = at;
+  for (const SharedStorage& shared : shared_storage(*this, {}))
+    shared_storage_.insert(shared.storage);
 }
 
 void CatalogData::put(DatabaseDescriptor d) {

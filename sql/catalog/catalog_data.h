@@ -4,6 +4,7 @@
 // CatalogPtr it does not change any more. Copies share the descriptors.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <set>
 #include <string>
@@ -15,6 +16,7 @@ namespace quorate::sql {
 // When the right to use a version ends; raised by each renewal while somebody uses the version.
 struct LeaseTerm {
   Timestamp expiry;
+  mutable std::atomic<bool> prolonged = false;  // set by a session, taken by the node's manager
 };
 
 class CatalogData final : public CatalogSnapshot {
@@ -24,6 +26,11 @@ class CatalogData final : public CatalogSnapshot {
     static constexpr Timestamp kNever = Timestamp::max();
     return lease_ ? lease_->expiry : kNever;
   }
+  void prolong_lease() const override {
+    if (lease_) lease_->prolonged = true;
+  }
+  Timestamp published_at() const override { return published_at_; }
+  bool shares_storage(const TableDescriptor& table) const override;
   const DatabaseDescriptor* database(std::string_view name) const override;
   const SchemaDescriptor* schema(Oid database, std::string_view name) const override;
   const SchemaDescriptor* schema(Oid oid) const override;
@@ -46,7 +53,8 @@ class CatalogData final : public CatalogSnapshot {
   bool relation_exists(Oid schema, std::string_view name) const;
 
   // --- building ---
-  void set_version(uint64_t version) { version_ = version; }
+  // After all descriptors of a stored version have been put.
+  void set_published(uint64_t version, Timestamp at);
   void set_lease(std::shared_ptr<const LeaseTerm> lease) { lease_ = std::move(lease); }
   // Adds or replaces; the name may have changed.
   void put(DatabaseDescriptor d);
@@ -70,6 +78,8 @@ class CatalogData final : public CatalogSnapshot {
   static Oid find(const ByName& names, Oid parent, std::string_view name);
 
   uint64_t version_ = 0;
+  Timestamp published_at_;
+  std::set<TableId> shared_storage_;  // as published
   std::shared_ptr<const LeaseTerm> lease_;
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;

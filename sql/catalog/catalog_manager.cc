@@ -110,9 +110,18 @@ Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
   }
 }
 
-bool CatalogManager::old_ones_given_back() const {
+bool CatalogManager::is_needed(Held* held) {
+  if (!held->users.expired()) return true;
+  if (held->term->prolonged.exchange(false)) {
+    MARK("sql: a commit of unknown outcome keeps its version of the catalog");
+    held->needed_until = held->term->expiry;
+  }
+  return held->needed_until > client_.now();
+}
+
+bool CatalogManager::old_ones_given_back() {
   for (size_t i = 0; i + 1 < held_.size(); ++i)
-    if (held_[i].users.expired()) {
+    if (!is_needed(&held_[i])) {
       MARK("sql: an old version of the catalog is given back");
       return true;
     }
@@ -141,27 +150,47 @@ Task<Status> CatalogManager::lease_once() {
   std::shared_ptr<CatalogData> fresh;
   std::shared_ptr<LeaseTerm> term;
   if (!current_ || current_->version() != row->head.version) {
-    auto loaded = co_await catalog_store::load(txn.get(), row->head.version);
+    auto loaded = co_await catalog_store::load(txn.get(), *row);
     if (!loaded.ok()) co_return loaded.status();
     fresh = std::make_shared<CatalogData>(std::move(loaded).value());
     term = std::make_shared<LeaseTerm>();
     fresh->set_lease(term);
   }
+  // The write rests on this read, so a delayed earlier renewal can't land on top of it.
+  std::vector<Bytes> key{catalog_store::lease_key(node_)};
+  CO_ASSIGN_OR_RETURN(const range::RowSet before, co_await txn->get(std::move(key), {}));
   std::vector<Held> next;
-  for (size_t i = 0; i < held_.size(); ++i) {
-    bool newest = i + 1 == held_.size();
-    // The present version is in use until its successor stands in its place.
-    const bool used = !held_[i].users.expired() && !client_.planted.lease_given_back_early;
-    if ((newest && !fresh) || used) next.push_back(held_[i]);
+  txn::CommitDeadline deadline;
+  for (Held& h : held_) {
+    if (h.version != row->head.version) {
+      // The present version is in use until its successor stands in its place.
+      if (!is_needed(&h) || client_.planted.lease_given_back_early) continue;
+      if (!client_.planted.expired_version_renewed) {
+        if (h.term->expiry <= client_.now()) {
+          MARK("sql: an old version of the catalog has expired");
+          continue;
+        }
+        deadline.fixed = std::min(deadline.fixed, h.term->expiry);
+      }
+    }
+    next.push_back(h);
   }
-  if (fresh) next.push_back({fresh->version(), term, fresh});
-  Timestamp expiry = client_.now().add_micros(micros(options_.lease));
+  if (fresh) next.push_back({fresh->version(), term, fresh, Timestamp()});
+  // After all commits under the versions that are given back.
+  deadline.after = client_.now();
+  const Timestamp expiry = deadline.after.add_micros(micros(options_.lease));
   NodeLease lease;
   for (const Held& h : next) lease.versions.emplace_back(h.version, expiry);
   CO_RETURN_IF_ERROR(
-      txn->put(catalog_store::lease_key(node_), encode(lease), range::kAllColumns, std::nullopt));
+      txn->put(catalog_store::lease_key(node_), encode(lease), range::kAllColumns, before.ts(0)));
+  txn->set_deadline(std::move(deadline));
   CO_RETURN_IF_ERROR(co_await txn->commit());
-  for (Held& h : next) store_shared(h.term->expiry, expiry);
+  for (Held& h : next) {
+    store_shared(h.term->expiry, expiry);
+    // It may have been noted during the commit.
+    const auto known = std::ranges::find(held_, h.version, &Held::version);
+    if (known != held_.end()) h.needed_until = known->needed_until;
+  }
   held_ = std::move(next);
   if (!fresh) co_return Status();
   current_ = std::move(fresh);
@@ -222,8 +251,8 @@ Task<Status> CatalogManager::catch_up() {
 
 namespace {
 
-// Whether a live lease on a version before `version` is left.
-Task<Result<bool>> old_lease_lives(txn::Client* client, uint64_t version) {
+// A time at which no live lease on a version before `version` is left, or zero.
+Task<Result<Timestamp>> without_old_leases(txn::Client* client, uint64_t version) {
   txn::TxnOptions read_only;
   read_only.read_only = true;
   auto txn = client->begin(read_only);
@@ -243,28 +272,32 @@ Task<Result<bool>> old_lease_lives(txn::Client* client, uint64_t version) {
     }
     options.span = rest;
   }
+  now = txn->read_timestamp();
   co_await txn->rollback();
-  co_return lives;
+  co_return lives ? Timestamp() : now;
 }
 
 }  // namespace
 
-Task<Status> CatalogManager::wait_for_leases(uint64_t version, runtime::CancelToken token) {
+Task<Result<Timestamp>> CatalogManager::wait_for_leases(uint64_t version,
+                                                        runtime::CancelToken token,
+                                                        runtime::Instant until) {
   if (inbox_ != nullptr) {
-    auto call = call_first(token, [version](CatalogManager& m, runtime::CancelToken t) {
-      return m.wait_for_leases(version, t);
+    auto call = call_first(token, [version, until](CatalogManager& m, runtime::CancelToken t) {
+      return m.wait_for_leases(version, t, until);
     });
     co_return co_await call;
   }
   runtime::Duration pause = std::chrono::milliseconds(2);
-  if (client_.planted.change_waits_for_nobody) co_return Status();
+  if (client_.planted.change_waits_for_nobody) co_return client_.now();
   for (;;) {
     if (!current_ || current_->version() < version || old_ones_given_back()) {
       Status s = co_await lease_once();
       (void)s;  // tried again below
     }
-    auto lives = co_await old_lease_lives(&client_, version);
-    if (lives.ok() && !*lives) co_return Status();
+    const Result<Timestamp> free = co_await without_old_leases(&client_, version);
+    if (free.ok() && *free) co_return free;
+    if (executor_.now() >= until) co_return Timestamp();
     MARK("sql: a schema change waits for old leases");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, pause, token));
     pause = std::min<runtime::Duration>(pause * 2, options_.poll);

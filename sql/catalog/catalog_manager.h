@@ -8,7 +8,8 @@
 // A lease is a row {node, (version, expiry)...}. It is written by a transaction that reads the
 // head, so after a version was published nobody can take a lease on an older one; and every
 // transaction that used a snapshot commits before lease_expiry() or not at all. Hence a version
-// whose leases have all been given back or have expired is out of use for ever.
+// whose leases have all been given back or have expired is out of use for ever. A lease on any
+// version but the newest is therefore renewed only before it expires (safety: lease-fence).
 //
 // The store reactor's manager holds the node's leases. That of a session reactor follows it: it has
 // the same version at every moment, and has leases taken by a call.
@@ -63,8 +64,10 @@ class CatalogManager {
   // already.
   runtime::Task<Status> catch_up();
   // Waits until no live lease on a version before `version` is left anywhere. The caller holds no
-  // snapshot.
-  runtime::Task<Status> wait_for_leases(uint64_t version, runtime::CancelToken token = {});
+  // snapshot. Gives a time after all commits under those leases; zero if `until` came first.
+  runtime::Task<Result<Timestamp>> wait_for_leases(
+      uint64_t version, runtime::CancelToken token = {},
+      runtime::Instant until = runtime::Instant::never());
   // Waits until none of these tables is held offline by another's schema change.
   runtime::Task<Status> wait_online(std::vector<Oid> tables, runtime::CancelToken token = {});
 
@@ -90,6 +93,7 @@ class CatalogManager {
     uint64_t version;
     std::shared_ptr<LeaseTerm> term;
     std::weak_ptr<const CatalogData> users;
+    Timestamp needed_until;  // by a commit of unknown outcome
   };
   const std::shared_ptr<const CatalogData>& newest() const;
   template <class Work>
@@ -97,7 +101,8 @@ class CatalogManager {
   runtime::Task<void> run();
   runtime::Task<Status> lease_once();
   runtime::Task<Result<bool>> head_changed();
-  bool old_ones_given_back() const;
+  bool is_needed(Held* held);
+  bool old_ones_given_back();
 
   txn::Client& client_;
   const NodeId node_;

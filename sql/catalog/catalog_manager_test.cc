@@ -58,7 +58,7 @@ TEST(CatalogManager, change_is_seen_by_all_nodes_and_waits_for_who_holds_the_old
   runtime::TaskScope scope(client.executor());
   struct Waiter {
     static Task<void> run(CatalogManager* m, uint64_t version, bool* drained) {
-      Status s = co_await m->wait_for_leases(version);
+      const Result<Timestamp> s = co_await m->wait_for_leases(version);
       *drained = s.ok();
     }
   };
@@ -82,6 +82,38 @@ TEST(CatalogManager, node_that_died_keeps_nobody_waiting_beyond_its_lease) {
   uint64_t version = 0;
   ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
   ASSERT_TRUE(run_task(client.executor(), a.wait_for_leases(version)).ok());
+}
+
+TEST(CatalogManager, expired_version_is_renewed_only_if_it_is_the_newest) {
+  for (const bool changes : {false, true}) {
+    txn::MapClient client;
+    CatalogOptions paused;
+    paused.poll = paused.renew = std::chrono::hours(1);
+    CatalogManager a(client, NodeId(1), paused);
+    ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
+    const CatalogPtr held = a.snapshot();
+    ASSERT_TRUE(run_task(client.executor(), wait_some(&client, 13'000)).ok());
+    uint64_t version = 0;
+    ASSERT_TRUE(!changes || run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+    ASSERT_TRUE(run_task(client.executor(), a.refresh()).ok());
+    EXPECT_EQ(held->lease_expiry() > client.now(), !changes);
+  }
+}
+
+TEST(CatalogManager, commit_of_unknown_outcome_keeps_its_version_until_its_deadline) {
+  txn::MapClient client;
+  CatalogManager a(client, NodeId(1));
+  ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
+  const Timestamp deadline = a.snapshot()->lease_expiry();
+  {
+    const UsedVersions::Doubt unresolved(UsedVersions(), a.snapshot());
+  }
+  uint64_t version = 0;
+  ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+  const Result<Timestamp> free = run_task(client.executor(), a.wait_for_leases(version));
+  ASSERT_TRUE(free.ok());
+  EXPECT_GE(*free, deadline);
+  EXPECT_LT(*free, deadline.add_micros(1'000'000));
 }
 
 TEST(CatalogManager, rolled_back_change_leaves_nothing) {

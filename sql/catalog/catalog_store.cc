@@ -109,9 +109,8 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
   co_return txn->remove(key, rows->ts(0));
 }
 
-runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, uint64_t version, Bases* bases) {
+runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Bases* bases) {
   CatalogData data;
-  data.set_version(version);
   txn::ScanOptions options;
   options.span = descriptors_span();
   while (!options.span.empty()) {
@@ -129,6 +128,7 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, uint64_t version,
     }
     options.span = rest;
   }
+  data.set_published(head.head.version, head.base.value_or(Timestamp()));
   co_return data;
 }
 

@@ -102,7 +102,7 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
 // By oid: the timestamp of the version that was read, for txn::Transaction::put.
 using Bases = std::map<Oid, Timestamp>;
 // All descriptors at the transaction's timestamp.
-runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, uint64_t version,
+runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head,
                                         Bases* bases = nullptr);
 
 Bytes encode_descriptor(const DatabaseDescriptor& d);

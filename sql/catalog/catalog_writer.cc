@@ -1,5 +1,7 @@
 #include "sql/catalog/catalog_writer.h"
 
+#include "base/mark.h"
+#include "base/ordered_encoding.h"
 #include "base/sqlstate.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
@@ -17,6 +19,7 @@ struct Newest {
   catalog_store::HeadRow row;
   CatalogData data;
   catalog_store::Bases bases;
+  std::vector<Garbage> garbage;
 };
 
 runtime::Task<Result<Newest>> read_newest(txn::Client* client) {
@@ -29,9 +32,10 @@ runtime::Task<Result<Newest>> read_newest(txn::Client* client) {
   if (!row->present) co_return unavailable("the cluster has no catalog yet");
   Newest out;
   out.row = *row;
-  auto data = co_await catalog_store::load(reader.get(), row->head.version, &out.bases);
+  auto data = co_await catalog_store::load(reader.get(), *row, &out.bases);
   if (!data.ok()) co_return data.status();
   out.data = std::move(data).value();
+  CO_ASSIGN_OR_RETURN(out.garbage, co_await list_garbage(reader.get()));
   CO_RETURN_IF_ERROR(co_await reader->commit());
   co_return out;
 }
@@ -72,49 +76,53 @@ runtime::Task<Status> CatalogWriter::lock() {
 runtime::Task<Status> CatalogWriter::begin() {
   if (begun_) co_return Status();
   CO_RETURN_IF_ERROR(co_await lock());
-  CO_RETURN_IF_ERROR(co_await load());
-  for (const auto& [oid, version] : expected_) {
-    TablePtr now = data_->table(oid);
-    if (now == nullptr || now->version != version) {
-      co_return Status(StatusCode::kAborted, sqlstate::kSerializationFailure,
-                       "could not serialize access due to a concurrent schema change");
-    }
+  CO_RETURN_IF_ERROR(co_await load(std::nullopt));
+  if (expected_ != nullptr) {
+    CO_RETURN_IF_ERROR(expected_->check(*data_));
+  } else {
+    // An older snapshot would find a table empty that was rewritten during the wait for the lock.
+    CO_RETURN_IF_ERROR(co_await txn_->advance(head_base_));
   }
   begun_ = true;
   co_return Status();
 }
 
-runtime::Task<Status> CatalogWriter::load() {
+runtime::Task<Status> CatalogWriter::load(std::optional<uint64_t> version) {
   Result<Newest> newest(unavailable("not read"));
   for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
     newest = co_await read_newest(&client_);
     if (newest.ok() || newest.status().code() != StatusCode::kAborted) break;
   }
   if (!newest.ok()) co_return newest.status();
-  const Oid next_oid = head_.next_oid;
+  if (version && newest->row.head.version != *version) co_return concurrent_schema_change();
+  // Release 0.2 could give a table an id that the head had not reached.
+  uint64_t next_oid = std::max(head_.next_oid, newest->row.head.next_oid);
+  for (const auto& [storage, table] : tables_by_storage(newest->data))
+    next_oid = std::max(next_oid, storage.value + 1);
+  for (const Garbage& g : newest->garbage) next_oid = std::max(next_oid, g.storage.value + 1);
   head_ = newest->row.head;
-  head_.next_oid = std::max(head_.next_oid, next_oid);
+  head_.next_oid = static_cast<Oid>(next_oid);
+  garbage_ = std::move(newest->garbage);
   head_base_ = newest->row.base.value_or(Timestamp());
   bases_ = std::move(newest->bases);
   published_data_ = std::move(newest->data);
   co_return replay();
 }
 
-runtime::Task<Status> CatalogWriter::rebase(const std::vector<Oid>& tables) {
-  CO_RETURN_IF_ERROR(co_await load());
-  // Nobody else writes these rows, and no publication on our behalf will again.
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
-  std::vector<Bytes> keys;
-  for (Oid oid : tables) keys.push_back(catalog_store::descriptor_key(oid));
-  auto rows = co_await txn_->get(std::move(keys), options);
-  co_return rows.status();
+runtime::Task<Status> CatalogWriter::rebase(uint64_t published) {
+  if (published < new_version()) co_return Status();
+  if (published > new_version()) {
+    MARK("sql: a block has lost the lock on schema changes");
+    co_return concurrent_schema_change();
+  }
+  co_return co_await load(published);
 }
 
 Status CatalogWriter::replay() {
   data_ = std::make_shared<CatalogData>(published_data_);
   published_.reset();
   for (const Change& c : changes_) {
+    if (c.garbage) continue;
     if (c.descriptor.empty())
       data_->remove(c.oid);
     else
@@ -134,19 +142,68 @@ bool CatalogWriter::is_own(Oid oid) const {
   return !bases_.contains(oid) && (data_->table(oid) != nullptr || data_->sequence(oid) != nullptr);
 }
 
-bool CatalogWriter::has_changed(Oid oid) const {
-  return bases_.contains(oid) && std::any_of(changes_.begin(), changes_.end(),
-                                             [&](const Change& c) { return c.oid == oid; });
-}
-
 CatalogPtr CatalogWriter::snapshot() {
   CHECK(begun_);
   if (!published_) published_ = std::make_shared<const CatalogData>(*data_);
   return published_;
 }
 
+// Only now, so that a table that this transaction has changed can still be taken offline beside it.
+Status CatalogWriter::write_descriptors() {
+  std::map<Oid, BytesView> last;
+  for (const Change& c : changes_)
+    if (!c.garbage) last[c.oid] = c.descriptor;
+  for (auto [oid, descriptor] : last) {
+    const Bytes key = catalog_store::descriptor_key(oid);
+    if (descriptor.empty()) {
+      if (bases_.contains(oid)) RETURN_IF_ERROR(txn_->remove(key, base(oid)));
+      continue;
+    }
+    Bytes renumbered;
+    if (const TablePtr t = data_->table(oid); t && t->version != new_version()) {
+      TableDescriptor d = *t;
+      d.version = new_version();
+      descriptor = renumbered = catalog_store::encode_descriptor(d);
+    }
+    RETURN_IF_ERROR(txn_->put(key, descriptor, range::kAllColumns, base(oid)));
+  }
+  return {};
+}
+
+// safety: own-storage
+Status CatalogWriter::write_garbage() {
+  const auto before = tables_by_storage(published_data_), after = tables_by_storage(*data_);
+  const auto refuse = [this](const TableDescriptor& t) {
+    if (client_.planted.storage_id_reused) return Status();
+    return internal_error("table \"" + t.name + "\" would share its storage");
+  };
+  for (const auto& [storage, t] : after) {
+    if (const TablePtr old = published_data_.table(t->oid); old && old->storage == storage)
+      continue;
+    if (after.count(storage) > 1 || before.contains(storage) ||
+        std::ranges::binary_search(garbage_, storage, {}, &Garbage::storage))
+      RETURN_IF_ERROR(refuse(*t));
+  }
+  for (const Change& c : changes_) {
+    if (!c.garbage) continue;
+    const TableId storage = c.garbage->storage;
+    if (const auto user = after.find(storage); user != after.end()) {
+      // Of two tables that share storage, the last one takes it along.
+      if (before.count(storage) < 2) RETURN_IF_ERROR(refuse(*user->second));
+      continue;
+    }
+    Bytes value;
+    if (c.garbage->group != 0) put_ordered_u32(c.garbage->group, value);
+    RETURN_IF_ERROR(
+        txn_->put(catalog_store::garbage_key(storage), value, range::kAllColumns, std::nullopt));
+  }
+  return {};
+}
+
 Status CatalogWriter::seal() {
   if (!begun_) return {};
+  RETURN_IF_ERROR(write_garbage());
+  RETURN_IF_ERROR(write_descriptors());
   CatalogHead next = head_;
   next.version = new_version();
   return txn_->put(catalog_store::head_key(), encode(next), range::kAllColumns, head_base_);
@@ -157,6 +214,17 @@ Result<Oid> CatalogWriter::allocate_oid() {
   if (head_.next_oid > kObjectOidMax)
     return resource_exhausted("out of object identifiers", sqlstate::kProgramLimitExceeded);
   return head_.next_oid++;
+}
+
+Result<TableId> CatalogWriter::allocate_storage() {
+  if (client_.planted.storage_id_reused) return TableId(head_.next_oid);
+  ASSIGN_OR_RETURN(const Oid id, allocate_oid());
+  return TableId(id);
+}
+
+void CatalogWriter::discard_storage(const TableDescriptor& table) {
+  if (has_storage(table))
+    changes_.push_back({0, {}, false, Garbage{table.storage, {}, interleave_group(table)}});
 }
 
 // Zero: no row can be there, the oid was just allocated.
@@ -181,10 +249,7 @@ Status CatalogWriter::write(D d) {
       if (has_converted_key(*data_, d)) return needs_full_catalog(d.name);
     }
   }
-  Bytes encoded = catalog_store::encode_descriptor(d);
-  RETURN_IF_ERROR(
-      txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
-  changes_.push_back({d.oid, std::move(encoded)});
+  changes_.push_back({d.oid, catalog_store::encode_descriptor(d)});
   data_->put(std::move(d));
   published_.reset();
   return {};
@@ -218,10 +283,7 @@ Status CatalogWriter::put(const ObjectDescriptor& d) {
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
   if (d.parent != 0 && !data_->object(d.oid))
     owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), creator_);
-  Bytes encoded = catalog_store::encode_descriptor(*owned);
-  RETURN_IF_ERROR(
-      txn_->put(catalog_store::descriptor_key(d.oid), encoded, range::kAllColumns, base(d.oid)));
-  changes_.push_back({d.oid, std::move(encoded)});
+  changes_.push_back({d.oid, catalog_store::encode_descriptor(*owned)});
   published_.reset();
   return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
 }
@@ -247,7 +309,6 @@ bool CatalogWriter::has_restarted(Oid sequence) const {
 
 Status CatalogWriter::remove(Oid oid) {
   CHECK(begun_);
-  RETURN_IF_ERROR(txn_->remove(catalog_store::descriptor_key(oid), base(oid)));
   if (data_->sequence(oid))
     RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_holders_key(oid), std::nullopt));
   changes_.push_back({oid, {}});

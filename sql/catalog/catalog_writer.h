@@ -3,14 +3,16 @@
 // begin() waits until nobody else changes schemas, keeps others out until the transaction ends, and
 // reads the newest version, beside the transaction: so that publications made meanwhile on its
 // behalf (tables taken offline, sql/schema) take nothing from under it; rebase() follows them.
-// Changes are written through the transaction and are seen in snapshot(), which is what the
-// transaction's later statements resolve names against. seal() goes before the commit, which
-// publishes new_version(); a rollback leaves nothing.
+// Changes are seen in snapshot(), which is what the transaction's later statements resolve names
+// against. seal() writes them before the commit, which publishes new_version(); a rollback leaves
+// nothing.
 //
 // Belongs to the session whose transaction it is; dies with it.
 #pragma once
 
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/storage_use.h"
+#include "sql/catalog/used_versions.h"
 
 namespace quorate::sql {
 
@@ -22,16 +24,16 @@ class CatalogWriter {
       : txn_(txn), client_(client), lock_(lock) {}
   CatalogWriter(const CatalogWriter&) = delete;
 
-  // Tables that earlier statements of the transaction used, by oid and version: begin() fails with
-  // 40001 where another one's change of them was published meanwhile.
-  void expect(std::map<Oid, uint64_t> tables) { expected_ = std::move(tables); }
+  // What earlier statements of the transaction used: begin() fails with 40001 where another one's
+  // change of it was published meanwhile. Otherwise begin() moves the transaction past the version.
+  void expect(const UsedVersions* used) { expected_ = used; }
   // Idempotent, both. 55P03 or a wait for another schema change, by the transaction's lock timeout.
   runtime::Task<Status> lock();
   runtime::Task<Status> begin();
   bool begun() const { return begun_; }
-  // After publications on this transaction's behalf, which changed `tables`: reads anew, and moves
-  // the transaction's timestamp past them (40001 where it can't be moved).
-  runtime::Task<Status> rebase(const std::vector<Oid>& tables);
+  // After a publication on this transaction's behalf: reads anew. 40001 if the lock was lost and
+  // another change came between.
+  runtime::Task<Status> rebase(uint64_t published);
 
   const CatalogData& data() const { return *data_; }
   // Immutable; a new one after each change.
@@ -40,6 +42,9 @@ class CatalogWriter {
   uint64_t new_version() const { return head_.version + 1; }
 
   Result<Oid> allocate_oid();
+  Result<TableId> allocate_storage();
+  // The table's present storage becomes garbage.
+  void discard_storage(const TableDescriptor& table);
   // New relations, types and routines get this owner and its default privileges.
   void set_creator(Oid role) { creator_ = role; }
   Status put(TableDescriptor d);  // raises its version
@@ -51,11 +56,10 @@ class CatalogWriter {
   // Puts the descriptor, makes `next` the next value, and voids the blocks of all nodes.
   Status restart(SequenceDescriptor d, int64_t next);
   bool has_restarted(Oid sequence) const;
+  // XX000 if tables would newly share storage, with each other or with garbage.
   Status seal();
   // Whether the table or sequence was made by this transaction: nobody else can know it.
   bool is_own(Oid oid) const;
-  // Whether this transaction has changed what others know.
-  bool has_changed(Oid oid) const;
 
   // How far changes have come; rollback_to() takes back what came after, as the transaction's
   // rollback to a savepoint has done.
@@ -69,8 +73,11 @@ class CatalogWriter {
     Oid oid;
     Bytes descriptor;  // empty: removed
     bool restarts = false;
+    std::optional<Garbage> garbage = {};  // instead of the above
   };
-  runtime::Task<Status> load();
+  runtime::Task<Status> load(std::optional<uint64_t> version);
+  Status write_descriptors();
+  Status write_garbage();
   Status replay();
   Timestamp base(Oid oid) const;
   template <class D>
@@ -81,10 +88,11 @@ class CatalogWriter {
   const Lock lock_;
   Oid creator_ = kPostgresRole;
   bool locked_ = false, begun_ = false;
-  std::map<Oid, uint64_t> expected_;
+  const UsedVersions* expected_ = nullptr;
   CatalogHead head_;
   Timestamp head_base_;
   catalog_store::Bases bases_;
+  std::vector<Garbage> garbage_;
   CatalogData published_data_;  // as read; data_ is that with changes_
   std::shared_ptr<CatalogData> data_;
   CatalogPtr published_;

@@ -99,6 +99,7 @@ struct ExecContext {
   std::vector<Datum> init_values;
   WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;
+  bool skips_damaged_rows = false;
   bool instrument = false;  // EXPLAIN ANALYZE
 };
 

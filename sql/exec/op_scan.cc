@@ -127,7 +127,7 @@ class TableScan : public Operator {
 
   runtime::Task<Status> request_chunk() {
     std::optional<range::ScanProgram> program;
-    if (node_.pushdown && context_.client != nullptr &&
+    if (node_.pushdown && context_.client != nullptr && !context_.skips_damaged_rows &&
         context_.client->active(Version::kFullCatalog))
       program = scan_program(node_, frame({}), sink_ != nullptr && sink_->takes_partials());
     range::ScanSummary summary;
@@ -189,10 +189,12 @@ class TableScan : public Operator {
       // At READ COMMITTED a row may have gone between its index entry and itself.
       if (!chunk_->present(position_)) continue;
       const BytesView key = chunk_->key(position_), value = chunk_->value(position_);
-      if (covered_ && index_ != 0) {
-        RETURN_IF_ERROR(node_.codec->decode_index(index_, key, value, node_.columns, scratch_));
-      } else {
-        RETURN_IF_ERROR(node_.codec->decode_primary(key, value, node_.columns, scratch_));
+      Status decoded = covered_ && index_ != 0
+                           ? node_.codec->decode_index(index_, key, value, node_.columns, scratch_)
+                           : node_.codec->decode_primary(key, value, node_.columns, scratch_);
+      if (!decoded.ok()) {
+        if (context_.skips_damaged_rows && decoded.code() == StatusCode::kCorruption) continue;
+        return decoded;
       }
       std::span<Datum> row = out->add();
       for (size_t i = 0; i < node_.columns.size(); ++i)

@@ -52,6 +52,9 @@ class Alteration {
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
     RETURN_IF_ERROR(check_interleave(t_));
     if (interleave_group(t_) != interleave_group(*old_)) rewrite();
+    if (rewrites_) {
+      ASSIGN_OR_RETURN(t_.storage, w_.allocate_storage());
+    }
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
@@ -66,9 +69,9 @@ class Alteration {
     job->from = std::move(from);
     job->to = to;
     job->schema = w_.data().schema(to->schema)->name;
-    bool rewritten = to->storage != old_->storage;
     for (size_t i = 0; i < to->indexes.size(); ++i)
-      if (rewritten || is_new(to->indexes[i].id)) job->indexes.push_back(i);
+      if (rewrites_ || is_new(to->indexes[i].id)) job->indexes.push_back(i);
+    if (!job->indexes.empty()) RETURN_IF_ERROR(check_own_storage(w_.data(), *to));
     ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(to, w_.snapshot()));
     job->converted = converted_;
     for (size_t at : not_null_)
@@ -88,7 +91,7 @@ class Alteration {
     for (Oid oid : to->referenced_by)
       if (TablePtr child = w_.data().table(oid); child && oid != to->oid)
         RETURN_IF_ERROR(prove_foreign_keys(child, to, &out));
-    if (rewritten) out.garbage.push_back(old_);
+    if (rewrites_) out.garbage.push_back(old_);
     out.tables.push_back(t_);
     return out;
   }
@@ -191,12 +194,7 @@ class Alteration {
   uint32_t newest_column() const { return static_cast<uint32_t>(t_.columns.size() - 1); }
 
   // Rows are written anew, under another id.
-  void rewrite() {
-    if (t_.storage != old_->storage) return;
-    CHECK(!c_.reserved.empty());
-    t_.storage = TableId(c_.reserved.back());
-    c_.reserved.pop_back();
-  }
+  void rewrite() { rewrites_ = true; }
 
   // The value that the rows already there have: the default, evaluated once, or for each of them
   // where it is volatile.
@@ -560,6 +558,7 @@ class Alteration {
   std::vector<std::pair<uint32_t, CompiledExpr>> computed_, converted_;
   std::set<size_t> retyped_;
   std::vector<Oid> new_keys_;
+  bool rewrites_ = false;
 };
 
 }  // namespace

@@ -1,15 +1,12 @@
 #include "sql/schema/backfill.h"
 
 #include "base/mark.h"
-#include "base/ordered_encoding.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
-#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
-#include "txn/interleaved_reads.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -25,8 +22,6 @@ constexpr size_t kChunkEntries = 20000;
 constexpr int kPieceChunks = 32;
 // Rows between two records of an index build's progress.
 constexpr uint64_t kCheckpointRows = 8000;
-// Between two chunks of rows that nobody waits to be gone.
-constexpr runtime::Duration kGarbagePause = std::chrono::milliseconds(2);
 
 std::string column_list(const TableDescriptor& t, const std::vector<uint32_t>& positions) {
   std::string out;
@@ -486,88 +481,6 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.settle(txn));
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_deferrable_keys(txn));
   co_return work.rows();
-}
-
-namespace {
-
-// Tables of the list that one walk over it looks at.
-constexpr uint64_t kGarbageTablesMax = 100;
-
-struct Dropped {
-  Bytes key;  // on the list
-  Timestamp at;
-  TableId storage;
-  uint32_t group = 0;  // of an interleaved table
-};
-
-Task<Result<std::vector<Dropped>>> list_garbage(txn::Client* client) {
-  auto txn = client->begin({});
-  txn->begin_statement();
-  txn::ScanOptions options;
-  options.span = catalog_store::garbage_span();
-  options.rows_max = kGarbageTablesMax;
-  KeySpan rest;
-  auto list = co_await txn->scan(options, &rest);
-  if (!list.ok()) co_return list.status();
-  std::vector<Dropped> out;
-  for (size_t i = 0; i < list->size(); ++i) {
-    uint64_t id = 0;
-    BytesView tail = list->key(i).substr(list->key(i).size() - 8);
-    if (!take_ordered_u64(tail, id)) co_return corruption("the list of dropped tables");
-    out.push_back({Bytes(list->key(i)), list->ts(i), TableId(id)});
-    if (BytesView value = list->value(i);
-        !value.empty() && !take_ordered_u32(value, out.back().group))
-      co_return corruption("the list of dropped tables");
-  }
-  co_await txn->rollback();
-  co_return std::move(out);
-}
-
-Task<Status> clear_span(txn::Client* client, KeySpan rest, Timestamp dropped) {
-  while (!rest.empty()) {
-    CO_ASSIGN_OR_RETURN(rest, co_await client->clear(std::move(rest), dropped));
-    // In nobody's way.
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*client->env().executor, kGarbagePause, {}));
-  }
-  co_return Status();
-}
-
-// A prefix without any live row is not found. What it holds is collected as old versions are.
-Task<Status> clear_sections(txn::Client* client, const Dropped* table) {
-  const txn::ScanOptions forward;
-  for (KeySpan rest = range::keys::group_span(table->group);;) {
-    auto txn = client->begin({});
-    txn->begin_statement();
-    CO_ASSIGN_OR_RETURN(const Bytes next, co_await txn::probe(txn.get(), rest, &forward));
-    co_await txn->rollback();
-    if (next.empty()) co_return Status();
-    const BytesView prefix = range::keys::through_prefix(next);
-    CO_RETURN_IF_ERROR(
-        co_await clear_span(client, range::keys::table_section(prefix, table->storage), table->at));
-    rest.start = prefix_successor(prefix);
-  }
-}
-
-Task<Status> remove_table(txn::Client* client, const Dropped* table) {
-  KeySpan rows = KeySpan::prefix(range::keys::table_prefix(table->storage));
-  CO_RETURN_IF_ERROR(co_await clear_span(client, std::move(rows), table->at));
-  if (table->group != 0) CO_RETURN_IF_ERROR(co_await clear_sections(client, table));
-  auto txn = client->begin({});
-  txn->begin_statement();
-  CO_RETURN_IF_ERROR(txn->remove(table->key, table->at));
-  co_return co_await txn->commit();
-}
-
-}  // namespace
-
-Task<Status> remove_garbage(txn::Client* client) {
-  CO_ASSIGN_OR_RETURN(const auto list, co_await list_garbage(client));
-  for (const Dropped& table : list) {
-    Status removed = co_await remove_table(client, &table);
-    // Where it may still be read, another time.
-    if (!removed.ok() && removed.code() != StatusCode::kUnavailable) co_return removed;
-  }
-  co_return Status();
 }
 
 }  // namespace quorate::sql

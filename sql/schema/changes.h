@@ -3,6 +3,8 @@
 
 #include "sql/schema/backfill.h"
 #include "sql/schema/names.h"
+#include "sql/schema/needed_tables.h"
+#include "sql/schema/publication.h"
 
 namespace quorate::sql {
 
@@ -87,19 +89,12 @@ Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const TablePtr& tabl
 Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid table,
                                        const std::string& column);
 
-// Makes one change in a transaction of its own; `step` may run more than once.
-runtime::Task<Status> publish_change(DdlContext* c, std::function<Status(CatalogWriter&)> step);
-
 // An online index build, from its published descriptor to the public index. Its steps may be repeated, also by two nodes at once.
 runtime::Task<Status> advance_index(DdlContext* c, IndexBuild* build);
 // Removes the index, unless it is public, and the record.
 runtime::Task<Status> undo_index(DdlContext* c, const IndexBuild* build);
 // The entry of CatalogManager::owed() for a build that failed and is still to be undone.
 std::pair<Oid, Timestamp> owed_build(const IndexBuild& build);
-
-Status mark_garbage(CatalogWriter& w, const TableDescriptor& table);
-// Tables that a statement changes and that others may be using.
-std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
 
 // Checks the tables that `w` has changed (released_expressions.cc).
 Status check_released_expressions(CatalogWriter& w, const DdlContext& c);

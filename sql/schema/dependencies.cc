@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
@@ -153,7 +154,8 @@ Status remove_whole(CatalogWriter& w, Oid object) {
     std::erase(changed.partitions, object);
     RETURN_IF_ERROR(w.put(std::move(changed)));
   }
-  return mark_garbage(w, *t);
+  w.discard_storage(*t);
+  return {};
 }
 
 Status remove_part(CatalogWriter& w, DdlContext& c, ObjectPart part) {
@@ -283,13 +285,22 @@ Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<O
   return {};
 }
 
-std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& c,
-                                     const std::vector<Oid>& objects) {
+std::vector<Oid> tables_of_drop(const CatalogData& data, const DdlContext& c,
+                                const std::vector<Oid>& objects, bool cascade) {
   std::vector<Oid> out;
-  for (const Dependency& d : find_dependents(data, c, whole_objects(data, objects)))
-    if (d.dependent.kind != PartKind::kWhole && d.dependent.kind != PartKind::kForeignKey &&
-        data.table(d.dependent.object))
-      out.push_back(d.dependent.object);
+  const auto add = [&](ObjectPart part) {
+    const TablePtr t = data.table(part.object);
+    if (!t || part.kind == PartKind::kForeignKey) return;
+    const bool unused = t->composite || is_temporary_schema(data, t->schema) ||
+                        c.manager->client().planted.locked_table_not_taken;
+    if (part.kind != PartKind::kWhole || !unused) out.push_back(t->oid);
+  };
+  const std::vector<ObjectPart> roots = whole_objects(data, objects);
+  if (roots.empty()) return out;
+  for (const Dependency& d : find_dependents(data, c, roots)) {
+    if (cascade || d.automatic) add(d.dependent);
+  }
+  for (const ObjectPart& root : roots) add(root);
   return out;
 }
 

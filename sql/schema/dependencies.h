@@ -20,9 +20,10 @@ std::string describe_object(const CatalogData& data, const DdlContext& c, Oid ob
 // `cascade`, and is 2BP01 without.
 Status drop_with_dependents(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& objects,
                             bool cascade);
-// The tables that would lose a part other than a foreign key: nobody may use them meanwhile.
-std::vector<Oid> tables_losing_parts(const CatalogData& data, const DdlContext& c,
-                                     const std::vector<Oid>& objects);
+// The tables and views that would go, or lose a part other than a foreign key: nobody may use them
+// meanwhile. Temporary ones that go have no other user.
+std::vector<Oid> tables_of_drop(const CatalogData& data, const DdlContext& c,
+                                const std::vector<Oid>& objects, bool cascade);
 
 // DROP COLUMN: the same for what depends on the column outside its table.
 Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, ColumnId column,

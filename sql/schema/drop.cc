@@ -1,7 +1,5 @@
 // DROP, TRUNCATE, RENAME.
-#include "base/ordered_encoding.h"
 #include "sql/analyze/analyze.h"
-#include "sql/catalog/index_keys.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -91,13 +89,6 @@ Status find_schema_to_drop(CatalogWriter& w, DdlContext& c, const ObjectName& na
 
 }  // namespace
 
-Status mark_garbage(CatalogWriter& w, const TableDescriptor& table) {
-  Bytes value;  // the group, if its rows are interleaved
-  if (const uint32_t group = interleave_group(table)) put_ordered_u32(group, value);
-  return w.txn()->put(catalog_store::garbage_key(table.storage), value, range::kAllColumns,
-                      std::nullopt);
-}
-
 std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema) {
   std::vector<Oid> out;
   for (const auto& t : catalog.tables(schema.database))
@@ -182,7 +173,7 @@ Status drop_database(CatalogWriter& w, DdlContext& c, const DropDatabase& s) {
     return ddl_error(sqlstate::kWrongObjectType, "cannot drop a template database");
   Oid oid = d->oid;
   for (const auto& t : w.data().tables(oid)) {
-    RETURN_IF_ERROR(mark_garbage(w, *t));
+    w.discard_storage(*t);
     RETURN_IF_ERROR(w.remove(t->oid));
   }
   for (const auto& q : w.data().sequences(oid)) RETURN_IF_ERROR(w.remove(q->oid));
@@ -221,9 +212,8 @@ Status truncate_tables(CatalogWriter& w, DdlContext& c, const Truncate& s) {
   }
   for (Oid oid : list) {
     TableDescriptor t = *w.data().table(oid);
-    RETURN_IF_ERROR(mark_garbage(w, t));
-    ASSIGN_OR_RETURN(Oid storage, w.allocate_oid());
-    t.storage = TableId(storage);
+    w.discard_storage(t);
+    ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
     RETURN_IF_ERROR(w.put(std::move(t)));
     if (!s.restart_identity) continue;
     for (const auto& q : w.data().sequences(c.database)) {

@@ -234,7 +234,7 @@ std::vector<Oid> tables_of_routine_change(const CatalogData& data, const DdlCont
   if (const auto* s = std::get_if<CreateTrigger>(&statement.body)) return {s->table->oid};
   if (const auto* s = std::get_if<AlterTrigger>(&statement.body)) return {s->table};
   if (const auto* s = std::get_if<DropRoutines>(&statement.body); s && s->cascade)
-    return tables_losing_parts(data, c, s->routines);
+    return tables_of_drop(data, c, s->routines, true);
   return {};
 }
 

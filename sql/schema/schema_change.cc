@@ -4,7 +4,6 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
-#include "sql/catalog/extension.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -18,133 +17,14 @@ namespace quorate::sql {
 
 using runtime::Task;
 
-static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl);
-
 namespace {
 
-using Step = std::function<Status(CatalogWriter&)>;
-constexpr int64_t kOfflineMicros = 600'000'000;
-
-bool may_repeat(const Status& s) {
-  return s.code() == StatusCode::kAborted || s.code() == StatusCode::kUnavailable;
-}
-
-// The newest version, with nobody left on one before it: two versions are in use at most.
-Task<Result<uint64_t>> settle(DdlContext* c) {
-  CO_RETURN_IF_ERROR(co_await c->manager->refresh());
-  uint64_t version = 0;
-  {
-    CatalogPtr now = c->manager->snapshot();
-    if (!now) co_return unavailable("the schema lease has expired");
-    version = now->version();
-  }
-  CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(version, c->cancel));
-  co_return version;
-}
-
-// One transaction that changes the catalog and nothing else. Gives the version it made.
-Task<Result<uint64_t>> publish(DdlContext* c, Step step) {
-  for (;;) {
-    auto version = co_await settle(c);
-    if (!version.ok()) co_return version.status();
-    auto txn = c->manager->client().begin({});
-    txn->set_cancel(c->cancel);
-    txn->begin_statement();
-    CatalogWriter writer(
-        txn.get(), c->manager->client(),
-        c->under_block ? CatalogWriter::Lock::kHeldByBlock : CatalogWriter::Lock::kTake);
-    size_t notices = c->notices.size();
-    Status s = co_await writer.begin();
-    bool overtaken = s.ok() && writer.new_version() != *version + 1;
-    if (s.ok() && !overtaken) s = step(writer);
-    if (s.ok() && !overtaken) s = writer.seal();
-    if (!s.ok() || overtaken) {
-      co_await txn->rollback();
-      c->notices.resize(notices);
-      MARK_IF(overtaken, "sql: a schema change is overtaken");
-      if (overtaken || may_repeat(s)) continue;
-      co_return s;
-    }
-    uint64_t made = writer.new_version();
-    txn->set_deadline({c->offline_until ? c->offline_until : Timestamp::max(), c->fence});
-    s = co_await txn->commit();
-    if (may_repeat(s)) {
-      MARK("sql: a schema change is published again");
-      c->notices.resize(notices);
-      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*c->manager->client().env().executor,
-                                                     std::chrono::milliseconds(5), c->cancel));
-      continue;
-    }
-    if (!s.ok()) co_return s;
-    CO_RETURN_IF_ERROR(co_await c->manager->refresh());
-    co_return made;
-  }
-}
-
-void owe_those(CatalogManager* manager, const std::vector<Oid>& tables) {
-  CatalogPtr now = manager->last_known();
-  for (Oid oid : tables) {
-    TablePtr t = now ? now->table(oid) : nullptr;
-    if (t && t->offline_until && t->offline_by == manager->node())
-      manager->owe(oid, t->offline_until);
-  }
-}
-
-// Takes tables out of everybody's use, all or none, and ids for what may be made of them.
-Task<Status> take_offline(DdlContext* c, std::vector<Oid> tables) {
-  Timestamp until = c->manager->client().now().add_micros(kOfflineMicros);
-  for (;;) {
-    if (!c->under_block) CO_RETURN_IF_ERROR(co_await c->manager->wait_online(tables, c->cancel));
-    std::vector<Oid> held;
-    Step step = [&tables, &held, c, until](CatalogWriter& w) -> Status {
-      for (Oid oid : tables)
-        if (TablePtr t = w.data().table(oid); t && t->offline_until > w.txn()->read_timestamp())
-          held.push_back(oid);
-      if (!held.empty()) return failed_precondition("another schema change holds the table");
-      c->reserved.clear();
-      for (Oid oid : tables) {
-        TablePtr old = w.data().table(oid);
-        if (!old) continue;
-        TableDescriptor t = *old;
-        t.offline_until = until;
-        t.offline_by = c->manager->node();
-        t.next_index = IndexId(t.next_index.value + 32);
-        ASSIGN_OR_RETURN(Oid storage, w.allocate_oid());
-        c->reserved.push_back(storage);
-        RETURN_IF_ERROR(w.put(std::move(t)));
-      }
-      return {};
-    };
-    auto version = co_await publish(c, step);
-    if (!held.empty()) {
-      MARK("sql: a schema change finds its table held");
-      if (!c->under_block) continue;
-      // The holder needs the block's lock to finish.
-      c->held_by_others = std::move(held);
-      co_return aborted("could not serialize access due to a concurrent schema change");
-    }
-    if (!version.ok()) {
-      MARK("sql: a schema change may hold tables without knowing");
-      // It may have happened.
-      for (Oid oid : tables) c->manager->owe(oid, until);
-      co_return version.status();
-    }
-    c->offline.insert(c->offline.end(), tables.begin(), tables.end());
-    c->offline_until = c->offline_until ? std::min(c->offline_until, until) : until;
-    co_return co_await c->manager->wait_for_leases(*version, c->cancel);
-  }
-}
-
-Status clear_offline(CatalogWriter& w, const std::vector<Oid>& tables) {
-  for (Oid oid : tables) {
-    TablePtr old = w.data().table(oid);
-    if (!old || !old->offline_until) continue;
-    TableDescriptor t = *old;
-    t.offline_until = Timestamp();
-    t.offline_by = NodeId();
-    RETURN_IF_ERROR(w.put(std::move(t)));
-  }
-  return {};
+// Whether the change holds all tables that it needs as the catalog stands now: since it took them
+// one may have come, or an index of another, or another node may have freed one.
+bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
+  c.taken->forget_freed(data);
+  return std::ranges::all_of(tables_alone(data, c, ddl),
+                             [&](Oid t) { return c.taken->contains(t); });
 }
 
 // What needs no rows.
@@ -207,7 +87,7 @@ Task<Status> apply_alter(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     if (*rows > 0) CO_RETURN_IF_ERROR(note_numbers(*w, *job, *rows));
   }
   for (auto& t : change->tables) CO_RETURN_IF_ERROR(w->put(t));
-  for (const TablePtr& old : change->garbage) CO_RETURN_IF_ERROR(mark_garbage(*w, *old));
+  for (const TablePtr& old : change->garbage) w->discard_storage(*old);
   co_return check_released_expressions(*w, *c);
 }
 
@@ -222,19 +102,21 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
     co_await txn->rollback();
     co_return Status();
   }
+  if (status.ok()) status = co_await txn->advance(c->taken->free_since());
   if (status.ok()) status = authorize_ddl(writer, *c, *ddl);
   if (status.ok()) status = co_await apply_alter(ddl, &writer, c);
-  if (status.ok()) status = clear_offline(writer, c->offline);
+  if (status.ok()) status = c->taken->clear_marks(writer);
   if (status.ok()) status = writer.seal();
   if (!status.ok()) {
     co_await txn->rollback();
     co_return status;
   }
-  // None where IF EXISTS found no table to take.
-  txn->set_deadline({c->offline_until ? c->offline_until : Timestamp::max(), c->fence});
+  txn->set_deadline({c->taken->deadline(), c->fence});
   CO_RETURN_IF_ERROR(co_await txn->commit());
-  c->offline.clear();
-  co_return co_await c->manager->refresh();
+  c->taken->clear();
+  // The change stands: an error would have it made again.
+  (void)co_await c->manager->refresh();
+  co_return Status();
 }
 
 // --- CREATE INDEX ---
@@ -246,7 +128,7 @@ IndexDescriptor* index_of(TableDescriptor& t, Oid oid) {
 }
 
 Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaState state) {
-  Step step = [table, index, state](CatalogWriter& w) -> Status {
+  CatalogStep step = [table, index, state](CatalogWriter& w) -> Status {
     TablePtr old = w.data().table(table);
     if (!old)
       return ddl_error(sqlstate::kUndefinedTable, "the table was dropped during CREATE INDEX");
@@ -292,6 +174,7 @@ Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, Schema
   if (old->partition_key)
     return ddl_error(sqlstate::kSerializationFailure,
                      "could not serialize access due to a concurrent schema change");
+  RETURN_IF_ERROR(check_own_storage(w.data(), *old));
   *table = old->oid;
   *index = 0;
   if (!s.name.empty() && s.if_not_exists && w.data().relation_exists(old->schema, s.name)) {
@@ -312,7 +195,7 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   build.started = c->manager->client().now();
   build.node = c->manager->node();
   build.pid = c->pid;
-  Step step = [&build, s, c](CatalogWriter& w) -> Status {
+  CatalogStep step = [&build, s, c](CatalogWriter& w) -> Status {
     RETURN_IF_ERROR(begin_index(w, *c, *s, SchemaState::kDeleteOnly, &build.table, &build.index));
     return build.index != 0 ? put_index_build(w.txn(), build) : Status();
   };
@@ -352,158 +235,30 @@ Task<Status> create_index_in(const CreateIndex* s, CatalogWriter* w, DdlContext*
   co_return rows.status();
 }
 
-std::vector<Oid> older_tables(const std::vector<Oid>& tables, const CatalogWriter* w,
-                              const DdlContext& c) {
-  std::vector<Oid> out;
-  for (Oid oid : tables) {
-    bool own = w != nullptr && w->begun() && w->is_own(oid);
-    bool held = std::find(c.offline.begin(), c.offline.end(), oid) != c.offline.end();
-    if (!own && !held) out.push_back(oid);
+// Takes the tables that the block needs from now on, and moves it past their last writer (safety:
+// scan-after-wait). A cancelled or failed call is completed by the next.
+Task<Status> take_in_block(std::vector<Oid> tables, CatalogWriter* w, DdlContext* c) {
+  std::erase_if(tables, [&](Oid oid) {
+    return w->data().table(oid) == nullptr || w->is_own(oid) || c->taken->contains(oid);
+  });
+  std::ranges::sort(tables);
+  tables.erase(std::unique(tables.begin(), tables.end()), tables.end());
+  CO_RETURN_IF_ERROR(co_await w->rebase(c->taken->version()));
+  if (!tables.empty()) {
+    CO_RETURN_IF_ERROR(co_await c->taken->take(c, std::move(tables), true));
+    CO_RETURN_IF_ERROR(co_await w->rebase(c->taken->version()));
   }
-  return out;
-}
-
-// Tables that a block takes beside those that a statement needs, since a later statement may need
-// them when their descriptions have changed: what is renamed, and both ends of foreign keys that
-// may go with a drop.
-void add_neighbours(const CatalogData& data, const DdlContext& c, const Ddl& ddl,
-                    std::vector<Oid>* tables) {
-  const auto add = [&](const ObjectName& name) {
-    TablePtr t = lookup_table(data, c, name);
-    if (t == nullptr) return;
-    for (const auto& key : t->foreign_keys) tables->push_back(key.referenced_table);
-    tables->insert(tables->end(), t->referenced_by.begin(), t->referenced_by.end());
-  };
-  if (const auto* s = std::get_if<DropObjects>(&ddl)) {
-    for (const auto& n : s->names) add(n);
-  } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {
-    for (const auto& a : s->actions) {
-      if (std::holds_alternative<DropColumn>(a) || std::holds_alternative<DropConstraint>(a))
-        return add(s->name);
-    }
-  } else if (const auto* s = std::get_if<CreateView>(&ddl)) {
-    if (TablePtr t = lookup_table(data, c, s->name); t && t->view && s->replace)
-      tables->push_back(t->oid);
-  } else if (const auto* s = std::get_if<Comment>(&ddl)) {
-    size_t position = 0;
-    if (s->kind == Comment::Kind::kSchema || s->kind == Comment::Kind::kDatabase) return;
-    if (TablePtr t = lookup_table(data, c, s->name)) tables->push_back(t->oid);
-    if (TablePtr t = lookup_index(data, c, s->name, &position)) tables->push_back(t->oid);
-  } else if (const auto* s = std::get_if<Rename>(&ddl)) {
-    size_t position = 0;
-    TablePtr t = s->kind == Rename::Kind::kIndex ? lookup_index(data, c, s->name, &position)
-                                                 : lookup_table(data, c, s->name);
-    const bool of_table = s->kind != Rename::Kind::kSchema && s->kind != Rename::Kind::kDatabase;
-    if (of_table && t != nullptr) tables->push_back(t->oid);
-  }
-}
-
-bool may_rewrite(const TableDescriptor& t, const AlterAction& action) {
-  if (const auto* a = std::get_if<AddColumn>(&action)) return !a->column.generated_sql.empty();
-  if (const auto* a = std::get_if<DropConstraint>(&action)) return a->name == t.indexes[0].name;
-  if (const auto* a = std::get_if<DropColumn>(&action)) {
-    const ColumnDescriptor* column = t.column(std::string_view(a->name));
-    return column != nullptr &&
-           std::ranges::count(t.indexes[0].columns, column->id, &IndexColumn::column) > 0;
-  }
-  return std::holds_alternative<SetColumnType>(action) ||
-         std::holds_alternative<RebuildTable>(action);
-}
-
-// Tables that the block needs from now on.
-Task<Status> take_offline_in(std::vector<Oid> tables, CatalogWriter* w, DdlContext* c) {
-  for (Oid oid : tables) {
-    // What the block has written of it rests on the row that this would write.
-    if (w->has_changed(oid))
-      co_return unimplemented(
-          "changing a table whose definition was already changed in this transaction");
-  }
-  c->under_block = true;
-  Status taken = co_await take_offline(c, tables);
-  c->under_block = false;
-  CO_RETURN_IF_ERROR(taken);
-  w->txn()->set_deadline({c->offline_until, nullptr});
-  co_return co_await w->rebase(tables);
+  CO_RETURN_IF_ERROR(co_await c->taken->wait_until_free(c));
+  if (c->manager->client().planted.scan_before_wait) co_return Status();
+  co_return co_await w->txn()->advance(c->taken->free_since());
 }
 
 }  // namespace
 
-std::vector<Oid> tables_of(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
-  if (const auto* s = std::get_if<AccessChange>(&ddl)) return tables_cut_by(data, c, *s->statement);
-  std::vector<Oid> out;
-  if (const auto* s = std::get_if<RoutineChange>(&ddl))
-    out = tables_of_routine_change(data, c, *s->statement);
-  auto add = [&](const ObjectName& name) {
-    if (TablePtr t = lookup_table(data, c, name)) out.push_back(t->oid);
-  };
-  auto add_parents = [&](const std::vector<ForeignKeyDefinition>& keys) {
-    for (const auto& k : keys) add(k.referenced);
-  };
-  if (const auto* s = std::get_if<CreateTable>(&ddl)) {
-    add_parents(s->foreign_keys);
-  } else if (const auto* s = std::get_if<RefreshView>(&ddl)) {
-    add(s->name);
-  } else if (const auto* s = std::get_if<AlterType>(&ddl)) {
-    out = tables_to_prove(data, c, *s);
-  } else if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->cascade) {
-    out = s->objects;
-    for (const ObjectName& n : s->names) {
-      if (s->kind != DropKind::kSchema)
-        add(n);
-      else if (const SchemaDescriptor* schema = data.schema(c.database, n.name))
-        out.push_back(schema->oid);
-    }
-    out = tables_losing_parts(data, c, out);
-  } else if (const auto* s = std::get_if<ChangeExtension>(&ddl); s != nullptr && s->cascade) {
-    for (const std::string& name : s->names)
-      if (const ObjectPtr e = installed_extension(data, c.database, name)) out.push_back(e->oid);
-    out = tables_losing_parts(data, c, out);
-  } else if (const auto* s = std::get_if<Truncate>(&ddl)) {
-    for (const auto& n : s->names)
-      for (const TablePtr& t : with_partitions(data, lookup_table(data, c, n)))
-        out.push_back(t->oid);
-    // Tables may refer to themselves and to each other.
-    for (size_t i = 0; s->cascade && i < out.size(); ++i)
-      for (Oid child : referencing_tables(data, data.table(out[i])))
-        if (std::find(out.begin(), out.end(), child) == out.end()) out.push_back(child);
-  } else if (const auto* s = std::get_if<AlterTable>(&ddl)) {
-    add(s->name);
-    for (const auto& a : s->actions) {
-      // Rows may move or keys change, under those who check a foreign key.
-      if (const TablePtr t = lookup_table(data, c, s->name); t && may_rewrite(*t, a)) {
-        for (const auto& key : t->foreign_keys) out.push_back(key.referenced_table);
-        out.insert(out.end(), t->referenced_by.begin(), t->referenced_by.end());
-      }
-      if (const auto* x = std::get_if<AddColumn>(&a)) add_parents(x->foreign_keys);
-      if (const auto* x = std::get_if<AddConstraint>(&a))
-        if (const auto* k = std::get_if<ForeignKeyDefinition>(&x->constraint)) add(k->referenced);
-    }
-  }
-  // Who does not know yet that an index is gone reads it, and who knows writes no more to it.
-  if (const auto* s = std::get_if<DropObjects>(&ddl); s != nullptr && s->kind == DropKind::kIndex) {
-    size_t position = 0;
-    for (const auto& n : s->names)
-      if (TablePtr t = lookup_index(data, c, n, &position)) out.push_back(t->oid);
-  }
-  add_partition_tables(data, c, ddl, &out);
-  std::sort(out.begin(), out.end());
-  out.erase(std::unique(out.begin(), out.end()), out.end());
-  return out;
-}
-
 // Once a change is told, nobody goes by what was before: a row that somebody writes into a table
 // that was dropped and made anew would be lost. The change stands, whether or not this is seen.
 static Task<void> wait_for_all(DdlContext* c, uint64_t version) {
-  Status seen = co_await c->manager->wait_for_leases(version, c->cancel);
-  (void)seen;
-}
-
-// Whether the change holds all tables that it needs as the catalog stands now: since it took them
-// one may have come, or an index of another.
-static bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
-  for (Oid oid : tables_of(data, c, ddl))
-    if (std::find(c.offline.begin(), c.offline.end(), oid) == c.offline.end()) return false;
-  return true;
+  (void)co_await c->manager->wait_for_leases(version, c->cancel);
 }
 
 Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
@@ -516,6 +271,8 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
     co_return co_await create_index_alone(s, c);
   if (std::holds_alternative<SplitAt>(*ddl))
     co_return internal_error("SPLIT AT must be executed by the session");
+  TakenTables taken(c->manager);
+  c->taken = &taken;
   Status done;
   for (bool again = true; again;) {
     std::vector<Oid> tables;
@@ -527,25 +284,27 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       }
       done = authorize_ddl(static_cast<const CatalogData&>(*now), *c, *ddl);
       if (!done.ok()) break;
-      tables = tables_of(static_cast<const CatalogData&>(*now), *c, *ddl);
+      tables = tables_alone(static_cast<const CatalogData&>(*now), *c, *ddl);
     }
     if (!tables.empty()) {
-      done = co_await take_offline(c, std::move(tables));
+      done = co_await taken.take(c, std::move(tables), false);
+      if (done.ok()) done = co_await taken.wait_until_free(c);
       if (!done.ok()) break;
     }
     bool missing = false;
     if (of_partitions || std::holds_alternative<AlterTable>(*ddl) ||
-        (std::holds_alternative<AlterType>(*ddl) && !c->offline.empty())) {
+        (std::holds_alternative<AlterType>(*ddl) && !taken.empty())) {
       done = co_await alter_alone(ddl, c, &missing);
     } else {
-      Step step = [ddl, c, &missing](CatalogWriter& w) -> Status {
+      CatalogStep step = [ddl, c, &missing](CatalogWriter& w) -> Status {
         missing = !holds_all(w.data(), *c, *ddl);
         if (missing) return {};
         RETURN_IF_ERROR(apply_simple(w, *c, *ddl));
-        return clear_offline(w, c->offline);
+        return c->taken->clear_marks(w);
       };
       auto version = co_await publish(c, step);
       done = version.status();
+      if (done.ok() && !missing) taken.clear();
       const auto* view = std::get_if<CreateView>(ddl);
       const bool takes_away =
           (view != nullptr && view->replace) || std::holds_alternative<AccessChange>(*ddl) ||
@@ -555,22 +314,16 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
           std::holds_alternative<RoutineChange>(*ddl) || std::holds_alternative<Rename>(*ddl);
       if (done.ok() && !missing && takes_away) co_await wait_for_all(c, *version);
     }
-    // Once more from the beginning: what was written stands under ids that are used up.
     again = (missing || may_repeat(done)) && !c->cancel.cancelled();
     if (again) {
       MARK("sql: a schema change begins anew");
-      CO_RETURN_IF_ERROR(co_await bring_online(c));
+      done = co_await taken.give_back();
+      if (!done.ok()) break;
     }
     if (missing && !again) done = c->cancel.status();
   }
-  if (done.ok()) {
-    c->offline.clear();
-    c->offline_until = Timestamp();
-  }
-  if (!done.ok()) {
-    Status freed = co_await bring_online(c);
-    (void)freed;  // the first error is the one to tell
-  }
+  (void)co_await taken.give_back();  // the first error is the one to tell
+  c->taken = nullptr;
   co_return done;
 }
 
@@ -595,22 +348,15 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     auto version = co_await settle(c);
     if (!version.ok()) co_return version.status();
     CO_RETURN_IF_ERROR(co_await w->begin());
+    c->taken->forget_freed(w->data());
   }
   CO_RETURN_IF_ERROR(authorize_ddl(*w, *c, *ddl));
-  std::vector<Oid> tables = tables_of(w->data(), *c, *ddl);
-  if (const auto* s = std::get_if<AccessChange>(ddl))
-    for (Oid oid : tables_of_access(w->data(), *c, *s->statement)) tables.push_back(oid);
-  if (const auto* s = std::get_if<CreateIndex>(ddl))
-    if (TablePtr t = lookup_table(w->data(), *c, s->table)) tables.push_back(t->oid);
-  add_neighbours(w->data(), *c, *ddl, &tables);
-  std::sort(tables.begin(), tables.end());
-  tables.erase(std::unique(tables.begin(), tables.end()), tables.end());
-  tables = older_tables(tables, w, *c);
-  if (!tables.empty()) CO_RETURN_IF_ERROR(co_await take_offline_in(tables, w, c));
-  if (c->reserved.empty()) {
-    CO_ASSIGN_OR_RETURN(Oid storage, w->allocate_oid());
-    c->reserved.push_back(storage);
-  }
+  std::vector<Oid> tables = tables_in_block(w->data(), *c, *ddl);
+  c->taken->changes_schema |=
+      !creates_temporary_relation(*ddl) && !std::holds_alternative<DropTemporary>(*ddl);
+  if (c->taken->changes_schema && !c->manager->client().planted.locked_table_not_taken)
+    tables.insert(tables.end(), c->taken->locked.begin(), c->taken->locked.end());
+  CO_RETURN_IF_ERROR(co_await take_in_block(std::move(tables), w, c));
   if (std::holds_alternative<AlterTable>(*ddl) || std::holds_alternative<AlterType>(*ddl) ||
       changes_partitions(w->data(), *c, *ddl)) {
     CO_RETURN_IF_ERROR(co_await apply_alter(ddl, w, c));
@@ -619,19 +365,19 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
   } else {
     CO_RETURN_IF_ERROR(apply_simple(*w, *c, *ddl));
   }
-  co_return clear_offline(*w, c->offline);
+  co_return c->taken->clear_marks(*w);
 }
 
-Task<Status> publish_change(DdlContext* c, Step step) {
-  auto version = co_await publish(c, step);
-  co_return version.status();
+Task<Status> take_locked_tables(CatalogWriter* w, DdlContext* c) {
+  if (c->manager->client().planted.locked_table_not_taken) co_return Status();
+  CO_RETURN_IF_ERROR(co_await take_in_block(c->taken->locked, w, c));
+  co_return c->taken->clear_marks(*w);
 }
 
 Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
   const Oid table = build->table, index = build->index;
   const PlantedBugs planted = c->manager->client().planted;
-  const uint64_t version = c->manager->last_known()->version();
-  CO_RETURN_IF_ERROR(co_await c->manager->wait_for_leases(version, c->cancel));
+  CO_RETURN_IF_ERROR(co_await settle(c));
   if (!planted.index_without_write_only) {
     auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
     if (!writing.ok()) co_return writing.status();
@@ -644,103 +390,28 @@ Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
 }
 
 Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
-  return publish_change(c, [build](CatalogWriter& w) -> Status {
+  CatalogStep step = [build](CatalogWriter& w) -> Status {
     RETURN_IF_ERROR(remove_index_build(w.txn(), build->index));
     if (build->unfinished_in(w.data()) == nullptr) return {};
     TableDescriptor t = *w.data().table(build->table);
     std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == build->index; });
     return w.put(std::move(t));
-  });
+  };
+  const Result<uint64_t> version = co_await publish(c, step);
+  co_return version.status();
 }
 
 Task<Status> finish_block(DdlContext* c) {
   Status known = co_await c->manager->refresh();
-  // A rollback to a savepoint has taken back that a table is free again.
-  if (CatalogPtr now = c->manager->snapshot()) {
-    std::erase_if(c->offline, [&](Oid oid) {
-      TablePtr t = now->table(oid);
-      return t == nullptr || !t->offline_until;
-    });
-  }
   uint64_t version = 0;
-  if (CatalogPtr newest = c->manager->last_known()) version = newest->version();
-  Status freed = co_await bring_online(c);
+  if (const CatalogPtr newest = c->manager->last_known()) {
+    version = newest->version();
+    // Marks are left where a rollback to a savepoint has taken back their removal.
+    if (known.ok()) c->taken->forget_freed(*newest);
+  }
+  Status freed = co_await c->taken->give_back();
   if (known.ok()) co_await wait_for_all(c, version);
   co_return known.ok() ? freed : known;
-}
-
-Task<Status> bring_online(DdlContext* c) {
-  c->offline_until = Timestamp();
-  if (c->offline.empty()) co_return Status();
-  std::vector<Oid> tables = std::move(c->offline);
-  c->offline.clear();
-  // A client that went away leaves the tables to others all the same.
-  const runtime::CancelToken cancel = std::exchange(c->cancel, {});
-  const std::shared_ptr<const Timestamp> fence = std::exchange(c->fence, nullptr);
-  Step step = [tables](CatalogWriter& w) { return clear_offline(w, tables); };
-  auto version = co_await publish(c, step);
-  c->cancel = cancel;
-  c->fence = fence;
-  if (!version.ok()) {
-    MARK("sql: a table is owed");
-    owe_those(c->manager, tables);
-  }
-  co_return version.status();
-}
-
-namespace {
-
-std::vector<TablePtr> offline_tables(const CatalogData& data, Timestamp now) {
-  std::vector<TablePtr> out;
-  for (const auto& database : data.databases()) {
-    for (TablePtr& t : data.tables(database->oid))
-      if (t->offline_until > now) out.push_back(std::move(t));
-  }
-  return out;
-}
-
-}  // namespace
-
-void abandon(const DdlContext& c) { owe_those(c.manager, c.offline); }
-
-Task<Status> free_abandoned(CatalogManager* manager) {
-  std::vector<TablePtr> offline;
-  if (CatalogPtr now = manager->snapshot())
-    offline = offline_tables(static_cast<const CatalogData&>(*now), manager->client().now());
-  std::set<std::pair<Oid, Timestamp>>& owed = manager->owed();
-  std::erase_if(owed, [&](const auto& o) { return o.second <= manager->client().now(); });
-  std::set<std::pair<Oid, Timestamp>> abandoned;
-  for (const TablePtr& t : offline) {
-    if (t->offline_by == manager->node()) {
-      const std::pair hold{t->oid, t->offline_until};
-      const bool earlier_incarnation =
-          t->offline_until < manager->began().add_micros(kOfflineMicros);
-      if (earlier_incarnation || owed.contains(hold)) abandoned.insert(hold);
-      MARK_IF(earlier_incarnation, "sql: a table that an earlier life held is freed");
-      continue;
-    }
-    CO_ASSIGN_OR_RETURN(const bool gone, co_await manager->gone(t->offline_by));
-    if (gone) {
-      MARK("sql: a table that a dead node held is freed");
-      abandoned.emplace(t->oid, t->offline_until);
-    }
-  }
-  offline.clear();
-  if (abandoned.empty()) co_return Status();
-  DdlContext context;
-  context.manager = manager;
-  Step step = [&abandoned](CatalogWriter& w) -> Status {
-    std::vector<Oid> tables;
-    for (const auto& [oid, until] : abandoned) {
-      TablePtr t = w.data().table(oid);
-      if (t && t->offline_until == until) tables.push_back(oid);
-    }
-    return clear_offline(w, tables);
-  };
-  auto version = co_await publish(&context, step);
-  if (!version.ok()) co_return version.status();
-  for (const auto& hold : abandoned) owed.erase(hold);
-  co_return Status();
 }
 
 Result<std::vector<Bytes>> split_keys(const SplitAt& split) {

@@ -16,8 +16,8 @@
 // In a block (execute_ddl_in): the change belongs to the session's transaction and is seen by its
 // later statements through CatalogWriter::snapshot(). From its first change on a block keeps other
 // schema changes out; older tables are taken offline, in transactions of their own, when a
-// statement needs them, and stay so until the block ends: after COMMIT the session calls
-// finish_block(), after ROLLBACK bring_online().
+// statement needs them, and stay so until the block ends (taken_tables.h): after COMMIT the session
+// calls finish_block(), after ROLLBACK TakenTables::give_back().
 //
 // The session holds no CatalogPtr while either runs, or the change waits for itself.
 #pragma once
@@ -25,9 +25,11 @@
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/catalog_writer.h"
+#include "sql/schema/taken_tables.h"
 
 namespace quorate::sql {
 
+// Of one statement, and made anew for each.
 struct DdlContext {
   CatalogManager* manager = nullptr;
   Oid database = 0;
@@ -53,35 +55,26 @@ struct DdlContext {
   std::shared_ptr<const Timestamp> fence;
   // Notices in order (SQLSTATE 00000 and a message), for the client.
   std::vector<Status> notices;
-  // Tables that a block has taken offline.
-  std::vector<Oid> offline;
+  // Whether IF NOT EXISTS has found the relation.
+  bool skipped_existing() const {
+    return std::ranges::count(notices, sqlstate::kDuplicateTable, &Status::sqlstate) > 0;
+  }
+  // Those of its block, or of the change if it is alone.
+  TakenTables* taken = nullptr;
+  // Whether a session whose transaction began before that time waits for a lock of this one.
+  std::function<runtime::Task<bool>(Timestamp)> blocks_older_transaction;
   // Why a block's statement failed with 40001: it may wait for these once it has given up its lock.
   std::vector<Oid> held_by_others;
-  // While a block takes tables: publications are made under its lock.
-  bool under_block = false;
-  // Until when they are: the deadline of what is done with them.
-  Timestamp offline_until;
-  // Ids for rewritten tables, taken in a transaction that has committed: a change that fails leaves
-  // rows under an id that nobody gets again.
-  std::vector<Oid> reserved;
 };
 
 runtime::Task<Status> execute_ddl(const Ddl* ddl, DdlContext* context);
 runtime::Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* writer, DdlContext* context);
 
+// LOCK TABLE in a block that has changed the schema: takes the tables at once.
+runtime::Task<Status> take_locked_tables(CatalogWriter* writer, DdlContext* context);
+
 // After a block with DDL: its version is known to this node before the session goes on.
 runtime::Task<Status> finish_block(DdlContext* context);
-// After a rolled back block: its tables are free again. Where that can't be done just now
-// free_abandoned() does it.
-runtime::Task<Status> bring_online(DdlContext* context);
-
-// A session that ends in a block: its tables are given back in the background.
-void abandon(const DdlContext& context);
-
-// Gives back tables that a schema change holds of which nothing is left: its node is gone, or is
-// this one and owes them, or held them in an earlier life; that life's last commit may come to be
-// long after this one began. Called in the background by every node.
-runtime::Task<Status> free_abandoned(CatalogManager* manager);
 
 // Finishes index builds whose node is gone or has restarted, and removes those that failed here and could not be undone then. Called in the background by every node, one call at a time.
 runtime::Task<Status> resume_index_builds(CatalogManager* manager);

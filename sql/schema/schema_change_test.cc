@@ -2,9 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 #include "runtime/sync.h"
 #include "sql/catalog/row_codec.h"
-#include "sql/schema/backfill.h"
+#include "sql/schema/garbage.h"
 #include "txn/testing/map_client.h"
 
 namespace quorate::sql {
@@ -25,6 +27,7 @@ class SchemaChanges : public testing::Test {
     c.database_name = "postgres";
     c.search_path = {"public"};
     c.user = "postgres";
+    c.taken = &taken_.emplace_back(&manager_);
     return c;
   }
   AnalyzeContext analyze_context() {
@@ -116,6 +119,7 @@ class SchemaChanges : public testing::Test {
 
   txn::MapClient client_;
   CatalogManager manager_;
+  std::deque<TakenTables> taken_;
   std::vector<std::string> notices_;
 };
 
@@ -231,7 +235,7 @@ TEST_F(SchemaChanges, primary_key_on_a_filled_table_moves_its_rows) {
   EXPECT_TRUE(t->columns[0].not_null);
   EXPECT_FALSE(t->offline_until);
   EXPECT_EQ(entries("t", 0), 1100u);
-  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&client_)).ok());
+  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
 }
 
 TEST_F(SchemaChanges, failed_constraint_leaves_the_table_as_it_was_and_online) {
@@ -271,7 +275,7 @@ TEST_F(SchemaChanges, truncate_empties_and_old_rows_are_removed_later) {
   TablePtr old = table("t");
   ASSERT_EQ(error("TRUNCATE t"), "ok");
   EXPECT_EQ(entries("t", 0), 0u);
-  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&client_)).ok());
+  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
   auto left = run_task(client_.executor(), count(&client_, old, 0));
   EXPECT_EQ(*left, 0u);
 }
@@ -332,18 +336,78 @@ TEST_F(SchemaChanges, rolled_back_truncate_gives_the_table_back) {
   auto bound = bind("TRUNCATE t");
   ASSERT_TRUE(bound.ok());
   Status s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, &c));
-  if (!s.ok() && txn->can_restart(s)) {
-    // As a session does with a block whose first statement this is.
-    ASSERT_TRUE(run_task(client_.executor(), txn->restart()).ok());
-    txn->begin_statement();
-    s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, &c));
-  }
   ASSERT_TRUE(s.ok()) << s.to_string();
   EXPECT_TRUE(table("t")->offline_until);
   run_task(client_.executor(), txn->rollback());
-  ASSERT_TRUE(run_task(client_.executor(), bring_online(&c)).ok());
+  ASSERT_TRUE(run_task(client_.executor(), c.taken->give_back()).ok());
   EXPECT_FALSE(table("t")->offline_until);
   EXPECT_EQ(entries("t", 0), 2u);
+}
+
+// Gives the table that storage, past the writer's check, as release 0.2 could.
+Task<Status> share_storage(CatalogManager* manager, TablePtr table, TableId storage) {
+  TableDescriptor t = *table;
+  t.storage = storage;
+  auto txn = manager->client().begin({});
+  txn->begin_statement();
+  CatalogWriter writer(txn.get(), manager->client());
+  CO_RETURN_IF_ERROR(co_await writer.begin());
+  CO_RETURN_IF_ERROR(writer.seal());
+  CO_RETURN_IF_ERROR(txn->put(catalog_store::descriptor_key(t.oid),
+                              catalog_store::encode_descriptor(t), range::kAllColumns,
+                              std::nullopt));
+  CO_RETURN_IF_ERROR(co_await txn->commit());
+  co_return co_await manager->refresh();
+}
+
+TEST_F(SchemaChanges, commit_is_refused_where_storage_would_be_shared) {
+  for (const char* name : {"a", "b", "gone"})
+    ASSERT_EQ(error(std::string("CREATE TABLE ") + name + " (x int)"), "ok");
+  const TableId garbage = table("gone")->storage;
+  ASSERT_EQ(error("DROP TABLE gone"), "ok");
+  for (const TableId storage : {table("a")->storage, garbage}) {
+    auto txn = client_.begin({});
+    txn->begin_statement();
+    CatalogWriter writer(txn.get(), client_);
+    ASSERT_TRUE(run_task(client_.executor(), writer.begin()).ok());
+    TableDescriptor t = *table("b");
+    t.storage = storage;
+    ASSERT_TRUE(writer.put(t).ok());
+    EXPECT_EQ(writer.seal().message(), "table \"b\" would share its storage");
+  }
+}
+
+TEST_F(SchemaChanges, one_of_two_tables_that_share_storage_is_dropped_without_harm) {
+  ASSERT_EQ(error("CREATE TABLE a (x int PRIMARY KEY, y text)"), "ok");
+  ASSERT_EQ(error("CREATE TABLE b (x int PRIMARY KEY, y text)"), "ok");
+  fill("a", {1, 2});
+  ASSERT_TRUE(
+      run_task(client_.executor(), share_storage(&manager_, table("b"), table("a")->storage)).ok());
+  EXPECT_EQ(error("CREATE INDEX ON a (y)"),
+            "XX001 cannot change table \"a\" because it shares its storage");
+  ASSERT_EQ(error("DROP TABLE b"), "ok");
+  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
+  EXPECT_EQ(entries("a", 0), 2u);
+  EXPECT_EQ(error("CREATE INDEX ON a (y)"), "ok");
+}
+
+TEST_F(SchemaChanges, garbage_that_a_table_names_is_not_cleared) {
+  ASSERT_EQ(error("CREATE TABLE a (x int PRIMARY KEY, y text)"), "ok");
+  ASSERT_EQ(error("CREATE TABLE b (x int PRIMARY KEY, y text)"), "ok");
+  const TableId garbage = table("b")->storage;
+  ASSERT_EQ(error("DROP TABLE b"), "ok");
+  ASSERT_TRUE(run_task(client_.executor(), share_storage(&manager_, table("a"), garbage)).ok());
+  fill("a", {1, 2});
+  ASSERT_TRUE(run_task(client_.executor(), remove_garbage(&manager_)).ok());
+  EXPECT_EQ(entries("a", 0), 2u);
+}
+
+TEST_F(SchemaChanges, new_table_passes_over_storage_that_is_ahead_of_the_head) {
+  ASSERT_EQ(error("CREATE TABLE a (x int)"), "ok");
+  const TableId ahead(table("a")->oid + 1);
+  ASSERT_TRUE(run_task(client_.executor(), share_storage(&manager_, table("a"), ahead)).ok());
+  ASSERT_EQ(error("CREATE TABLE b (x int)"), "ok");
+  EXPECT_NE(table("b")->storage, ahead);
 }
 
 Task<void> change(const Ddl* ddl, DdlContext* c) {
@@ -380,7 +444,7 @@ TEST_F(SchemaChanges, block_does_not_wait_under_its_lock_for_a_table_that_anothe
   }
   EXPECT_EQ(s.sqlstate(), sqlstate::kSerializationFailure);
   EXPECT_EQ(second.held_by_others, std::vector<Oid>{table("t")->oid});
-  EXPECT_TRUE(second.offline.empty());
+  EXPECT_TRUE(second.taken->empty());
 }
 
 // The commit that took it may have come to be after the node's new life had looked around.

@@ -109,10 +109,9 @@ runtime::Task<Status> drop_orphaned_schemas(CatalogManager* manager) {
   if (orphans.empty()) co_return Status();
   DdlContext context;
   context.manager = manager;
-  std::function<Status(CatalogWriter&)> step = [&](CatalogWriter& w) {
-    return drop_whole_schemas(w, context, orphans);
-  };
-  co_return co_await publish_change(&context, step);
+  CatalogStep step = [&](CatalogWriter& w) { return drop_whole_schemas(w, context, orphans); };
+  const Result<uint64_t> version = co_await publish(&context, step);
+  co_return version.status();
 }
 
 }  // namespace quorate::sql

@@ -74,9 +74,8 @@ Status empty_materialized_view(CatalogWriter& w, DdlContext& c, const RefreshVie
   const TablePtr old = lookup_table(w.data(), c, s.name);
   if (!old || !old->materialized) return no_relation(&c, s.name, false);
   TableDescriptor t = *old;
-  RETURN_IF_ERROR(mark_garbage(w, t));
-  t.storage = TableId(c.reserved.back());
-  c.reserved.pop_back();
+  w.discard_storage(t);
+  ASSIGN_OR_RETURN(t.storage, w.allocate_storage());
   t.populated = s.with_data;
   return w.put(std::move(t));
 }

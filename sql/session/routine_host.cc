@@ -386,18 +386,17 @@ Status SessionImpl::RoutineHost::check_body(Statement* statement, const ParsedSt
                 : Status();
 }
 
-Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl) {
+Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl, const DdlContext& c) {
   if (in_schema_change_) return unimplemented("a schema change inside another one");
-  release_catalog();
   if (!running()) return {};
   const auto& data = static_cast<const CatalogData&>(*s_.catalog_);
-  std::vector<Oid> tables = tables_of(data, s_.ddl_context_, ddl);
+  std::vector<Oid> tables = tables_of(data, c, ddl);
   std::vector<ObjectName> names;
   if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
   if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == DropKind::kTable)
     names = s->names;
   for (const ObjectName& name : names)
-    if (const TablePtr t = lookup_table(data, s_.ddl_context_, name)) tables.push_back(t->oid);
+    if (const TablePtr t = lookup_table(data, c, name)) tables.push_back(t->oid);
   const auto* create = std::get_if<CreateTable>(&ddl);
   for (Oid oid : tables)
     if ((create == nullptr || create->partition_of) && runner.uses_table(oid))
@@ -411,12 +410,13 @@ Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl) {
   return {};
 }
 
-std::vector<TablePtr> SessionImpl::RoutineHost::truncated_with_triggers(const Ddl& ddl) const {
+std::vector<TablePtr> SessionImpl::RoutineHost::truncated_with_triggers(const Ddl& ddl,
+                                                                        const DdlContext& c) const {
   std::vector<TablePtr> out;
   if (!std::holds_alternative<Truncate>(ddl)) return out;
   const auto& data = static_cast<const CatalogData&>(*s_.catalog_);
-  if (!authorize_ddl(data, s_.ddl_context_, ddl).ok()) return out;
-  for (Oid oid : tables_of(data, s_.ddl_context_, ddl))
+  if (!authorize_ddl(data, c, ddl).ok()) return out;
+  for (Oid oid : truncated_tables(data, c, std::get<Truncate>(ddl)))
     if (std::ranges::any_of(data.table(oid)->triggers, [](const TriggerDescriptor& t) {
           return t.fires_on(TriggerEvent::kTruncate);
         }))
@@ -424,7 +424,8 @@ std::vector<TablePtr> SessionImpl::RoutineHost::truncated_with_triggers(const Dd
   return out;
 }
 
-Status SessionImpl::RoutineHost::truncate(const Ddl& ddl, const std::vector<TablePtr>& tables) {
+Status SessionImpl::RoutineHost::truncate(const Ddl& ddl, const std::vector<TablePtr>& tables,
+                                          DdlContext* c) {
   RETURN_IF_ERROR(Fiber::wait(s_.need_txn()));
   RETURN_IF_ERROR(Fiber::wait(s_.settle_portals(CachedStatement())));
   s_.begin_statement();
@@ -441,8 +442,7 @@ Status SessionImpl::RoutineHost::truncate(const Ddl& ddl, const std::vector<Tabl
                         .begin(static_cast<uint8_t>(TriggerEvent::kTruncate), {}));
   }
   ++s_.statements_in_txn_;
-  s_.fill_ddl_context();
-  RETURN_IF_ERROR(Fiber::wait(s_.ddl_in_block(&ddl)));
+  RETURN_IF_ERROR(Fiber::wait(s_.ddl_in_block(&ddl, c)));
   for (TableTriggers& t : triggers) RETURN_IF_ERROR(t.finish());
   return {};
 }

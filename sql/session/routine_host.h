@@ -54,10 +54,10 @@ class SessionImpl::RoutineHost final : public routine::Host {
   Result<std::pair<std::string, std::string>> setting_value(const std::string& name,
                                                             const std::vector<std::string>& values);
   // Before DDL in a transaction. 55006 if a statement around it uses one of its tables.
-  Status before_ddl(const Ddl& ddl);
+  Status before_ddl(const Ddl& ddl, const DdlContext& c);
   // Of a TRUNCATE: the tables that have triggers.
-  std::vector<TablePtr> truncated_with_triggers(const Ddl& ddl) const;
-  Status truncate(const Ddl& ddl, const std::vector<TablePtr>& tables);
+  std::vector<TablePtr> truncated_with_triggers(const Ddl& ddl, const DdlContext& c) const;
+  Status truncate(const Ddl& ddl, const std::vector<TablePtr>& tables, DdlContext* c);
 
   routine::Runner runner{*this};
   ResultSink* client = nullptr;    // of the running call of the session

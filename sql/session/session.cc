@@ -98,7 +98,6 @@ SessionImpl::~SessionImpl() {
   // Executions look at the transaction, which rolls back by itself.
   portals_.clear();
   txn_.reset();
-  if (!ddl_context_.offline.empty()) abandon(ddl_context_);
   release_temporary_schema();
 }
 

@@ -86,6 +86,7 @@ Task<Status> SessionImpl::await_missing(ExecContext* exec) {
     const auto* data = dynamic_cast<const CatalogData*>(catalog_.get());
     if (data == nullptr || writer_ != nullptr || modes_.as_of) return;
     if (routines_->running()) routines_->release_catalog();
+    used_.give_back(world_.database, txn_ != nullptr && txn_->has_writes());
     auto copy = std::make_shared<CatalogData>(*data);
     copy->set_lease(std::make_shared<LeaseTerm>());
     exec->system.catalog = world_.catalog = catalog_ = std::move(copy);
@@ -107,6 +108,7 @@ Task<Status> SessionImpl::renew_snapshot() {
     if (entry.second->execution != nullptr) co_return Status();
   if (txn_->isolation() == txn::Isolation::kReadCommitted) {
     drop_catalog();
+    used_.clear();
     co_return co_await need_catalog();
   }
   if (txn_->stats().requests > 0 || !savepoints_.empty()) co_return Status();

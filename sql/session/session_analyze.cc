@@ -46,7 +46,7 @@ Task<Status> SessionImpl::analyze_tables(const VacuumStatement* s, Invocation r)
   SampleOptions options;
   options.cancel = cancel_.token();
   // What rests on a transaction's writes is committed or rolled back with them.
-  if (txn_ != nullptr && txn_->has_writes()) {
+  if (txn_ != nullptr && has_writes()) {
     options.txn = txn_.get();
     begin_statement();
   }

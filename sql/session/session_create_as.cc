@@ -24,12 +24,12 @@ Task<Status> SessionImpl::create_table_as(CreateTableAsStatement* s, Invocation 
   }
   Ddl table = s->table;
   claim_temporary_schema(table);
-  fill_ddl_context();
-  CO_RETURN_IF_ERROR(co_await ddl_in_block(&table));
-  std::vector<Status> notices = std::exchange(ddl_context_.notices, {});
-  for (const Status& n : notices) notice(r.sink, "NOTICE", n);
-  // A notice tells that the table was there before.
-  if (!notices.empty() || !s->with_data) co_return co_await finish(r, r.statement->tag);
+  DdlContext c = ddl_context();
+  const Status created = co_await ddl_in_block(&table, &c);
+  const bool existed = c.skipped_existing();
+  tell_notices(&c, r.sink);
+  CO_RETURN_IF_ERROR(created);
+  if (existed || !s->with_data) co_return co_await finish(r, r.statement->tag);
 
   AnalyzeContext context = analyze_context();
   if (s->execute) context.params = types;

@@ -11,6 +11,7 @@
 //   session_notify.cc       LISTEN and NOTIFY (with notify/)
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
+//   session_lock_table.cc   LOCK TABLE
 //   session_create_as.cc    CREATE TABLE ... AS
 //   session_temporary.cc    the temporary schema, ON COMMIT
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
@@ -172,6 +173,8 @@ class SessionImpl final : public Session {
   // --- session_prepare.cc ---
   runtime::Task<Status> need_catalog();
   void drop_catalog();
+  // Before a wait for somebody who may wait for the transaction's versions of the catalog.
+  void give_back_catalog();
   // A statement's defect, where a fault point wants one (base/defect.h).
   void perhaps_fail_check() const;
   const std::string& cache_prefix();
@@ -246,6 +249,9 @@ class SessionImpl final : public Session {
   bool has_modes() const { return modes_.isolation || modes_.read_only || modes_.deferrable; }
   bool in_block() const { return block_ == Block::kExplicit || block_ == Block::kFailed; }
   runtime::Task<Status> need_txn();
+  // Whether the open transaction may read with catalog_ as they are; else fit_catalog().
+  bool catalog_fits();
+  runtime::Task<Status> fit_catalog();
   void begin_statement();
   // Commits what is open and leaves the session idle, whatever comes of it.
   runtime::Task<Status> commit_all();
@@ -253,7 +259,9 @@ class SessionImpl final : public Session {
   runtime::Task<Status> commit_txn();
   runtime::Task<void> rollback_all();
   runtime::Task<void> end_transaction(bool committed);
-  bool changes_schema() const { return writer_ != nullptr || !ddl_context_.offline.empty(); }
+  bool changes_schema() const { return writer_ != nullptr || (taken_ && !taken_->empty()); }
+  // Descriptors are written only at COMMIT.
+  bool has_writes() const { return writer_ != nullptr || txn_->has_writes(); }
   void forget_transaction(bool committed);
   // After an error of a statement.
   runtime::Task<void> failed();
@@ -349,12 +357,18 @@ class SessionImpl final : public Session {
   runtime::Task<Status> sql_deallocate(const DeallocateStatement* s, Invocation r);
   runtime::Task<Status> explain(const ExplainStatement* s, Invocation r);
   runtime::Task<Status> vacuum(const VacuumStatement* s, Invocation r);
-  runtime::Task<Status> lock_tables(const LockTableStatement* s, Invocation r);
-  void fill_ddl_context();
+  DdlContext ddl_context();
+  void join_block(DdlContext* c);
+  void tell_notices(DdlContext* c, ResultSink* sink);
   runtime::Task<Status> ddl(const Ddl* d, Invocation r);
-  runtime::Task<Status> ddl_in_block(const Ddl* d);
+  runtime::Task<Status> ddl_in_block(const Ddl* d, DdlContext* c);
   runtime::Task<Status> split_ranges(const SplitAt* s, Invocation r);
   runtime::Task<Result<Description>> describe_utility(const CachedStatement* s);
+
+  // --- session_lock_table.cc ---
+  runtime::Task<Status> lock_tables(const LockTableStatement* s, Invocation r);
+  runtime::Task<Result<bool>> wait_for_table_locks(const LockTableStatement* s);
+  TakenTables& taken();
 
   // --- session_create_as.cc ---
   runtime::Task<Status> create_table_as(CreateTableAsStatement* s, Invocation r);
@@ -362,8 +376,8 @@ class SessionImpl final : public Session {
   runtime::Task<Status> empty_concurrently(const Ddl* d);
   runtime::Task<Result<uint64_t>> fill_materialized_view(const ObjectName* name);
   runtime::Task<Result<uint64_t>> insert_rows(const Query* insert, std::span<const Datum> params);
-  runtime::Task<Status> create_schema_elements(const CreateSchema* s);
-  runtime::Task<Status> create_schema_element(const std::string* sql);
+  runtime::Task<Status> create_schema_elements(const CreateSchema* s, ResultSink* sink);
+  runtime::Task<Status> create_schema_element(const std::string* sql, ResultSink* sink);
 
   // --- session_temporary.cc ---
   bool has_temporary_schema() const { return !world_.temporary_schema.empty(); }
@@ -420,9 +434,9 @@ class SessionImpl final : public Session {
   DeferredChecks deferred_{&node_.memory};
   CatalogPtr catalog_;                     // the version that this transaction's statements use
   bool catalog_unleased_ = false;          // see choose_catalog()
-  Timestamp deadline_ = Timestamp::max();  // of versions used before that
+  UsedVersions used_;                      // those before catalog_
   std::unique_ptr<CatalogWriter> writer_;  // where the transaction changes the catalog
-  DdlContext ddl_context_;
+  std::optional<TakenTables> taken_;       // by this transaction
   bool temporary_schema_published_ = false;
 
   TemporaryUse temporary_use_;  // by all statements and portals

@@ -75,14 +75,14 @@ Task<Status> SessionImpl::materialize(const Ddl* d, Invocation r) {
   if (r.commits && !in_block() && txn_ == nullptr)
     modes_.isolation = range::Isolation::kReadCommitted;
   if (block_ == Block::kNone) block_ = Block::kImplicit;
+  DdlContext c = ddl_context();
   Task<Status> empty =
-      refresh != nullptr && refresh->concurrently ? empty_concurrently(d) : ddl_in_block(d);
+      refresh != nullptr && refresh->concurrently ? empty_concurrently(d) : ddl_in_block(d, &c);
   CO_RETURN_IF_ERROR(co_await empty);
-  const std::vector<Status> notices = std::exchange(ddl_context_.notices, {});
-  for (const Status& n : notices) notice(r.sink, "NOTICE", n);
+  const bool existed = c.skipped_existing();
+  tell_notices(&c, r.sink);
   std::string tag(r.statement->tag);
-  // A notice tells that the view was there before.
-  if (create != nullptr ? create->with_data && notices.empty() : refresh->with_data) {
+  if (create != nullptr ? create->with_data && !existed : refresh->with_data) {
     const ObjectName* name = create != nullptr ? &create->name : &refresh->name;
     CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await fill_materialized_view(name));
     if (create != nullptr) tag = "SELECT " + std::to_string(rows);
@@ -91,24 +91,17 @@ Task<Status> SessionImpl::materialize(const Ddl* d, Invocation r) {
 }
 
 Task<Status> SessionImpl::empty_concurrently(const Ddl* d) {
+  const DdlContext c = ddl_context();
   TablePtr view;
   for (;;) {
-    CO_RETURN_IF_ERROR(authorize_ddl(static_cast<const CatalogData&>(*catalog_), ddl_context_, *d));
+    CO_RETURN_IF_ERROR(authorize_ddl(static_cast<const CatalogData&>(*catalog_), c, *d));
     AnalyzeContext context = analyze_context();
     CO_ASSIGN_OR_RETURN(view, view_to_refresh(context, std::get<RefreshView>(*d)));
     CO_RETURN_IF_ERROR(refresh_insert(*view, context).status());
-    std::vector<Oid> held = context.used_tables;
-    std::erase_if(held, [&](Oid oid) {
-      const TablePtr t = catalog_->table(oid);
-      return !t || t->offline_until <= node_.client.now() ||
-             std::ranges::count(ddl_context_.offline, oid) > 0;
-    });
-    if (held.empty()) break;
-    if (statements_in_txn_ > 0)
-      co_return aborted("could not serialize access due to a concurrent schema change");
+    CO_RETURN_IF_ERROR(check_own_storage(*catalog_, *view));
     context.catalog = nullptr;
-    drop_catalog();
-    CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(held), cancel_.token()));
+    CO_ASSIGN_OR_RETURN(const bool waited, co_await wait_for_tables(context.used_tables));
+    if (!waited) break;
     CO_RETURN_IF_ERROR(co_await need_catalog());
   }
   CO_RETURN_IF_ERROR(co_await need_txn());

@@ -75,7 +75,7 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
   if (statement.plan == nullptr || statement.plan->in_place == InPlace::kNo) return false;
   const bool alone = block_ == Block::kNone && txn_ == nullptr && commits && !has_modes();
   // A block's first statement is admitted, which may have to wait.
-  if (!alone && (block_ != Block::kExplicit || txn_ == nullptr)) return false;
+  if (!alone && (block_ != Block::kExplicit || txn_ == nullptr || !catalog_fits())) return false;
   Running running(*this);
   note_query(portal.prepared->text);
   if (!alone) begin_statement();

@@ -111,7 +111,7 @@ Task<Result<CatalogPtr>> SessionImpl::past_catalog() {
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return past_error(row.status());
   if (!row->present) co_return bad_moment("the timestamp is too far in the past");
-  auto loaded = co_await catalog_store::load(txn.get(), row->head.version);
+  auto loaded = co_await catalog_store::load(txn.get(), *row);
   if (!loaded.ok()) co_return past_error(loaded.status());
   co_await txn->rollback();
   const CatalogPtr known = node_.catalog.last_known();

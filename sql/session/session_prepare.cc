@@ -1,5 +1,6 @@
 // From text to a statement that can run.
 #include "runtime/fault_points.h"
+#include "sql/analyze/reached_tables.h"
 #include "sql/parse/lift.h"
 #include "sql/parse/statement_shape.h"
 #include "sql/session/changed_result.h"
@@ -63,6 +64,14 @@ void SessionImpl::drop_catalog() {
   world_.catalog.reset();
   catalog_unleased_ = false;
   world_.in_past = false;
+  if (txn_ == nullptr) used_.clear();
+}
+
+void SessionImpl::give_back_catalog() {
+  if (writer_ == nullptr && statements_in_txn_ > 0 && catalog_ != nullptr) used_.keep(catalog_);
+  used_.give_back(world_.database, txn_->has_writes());
+  routines_->release_catalog();
+  drop_catalog();
 }
 
 const std::string& SessionImpl::cache_prefix() {
@@ -141,8 +150,7 @@ bool SessionImpl::may_be_stale(const Status& failure) const {
 // one, what is missing in this one may exist: that is another error than its absence.
 Task<Result<bool>> SessionImpl::catch_up() {
   const uint64_t before = catalog_->version();
-  if (statements_in_txn_ > 0)
-    deadline_ = std::min(deadline_, load_shared(catalog_->lease_expiry()));
+  if (statements_in_txn_ > 0 && !node_.client.planted.used_version_given_back) used_.keep(catalog_);
   drop_catalog();
   Status s = co_await node_.catalog.catch_up();
   if (s.ok()) s = co_await need_catalog();
@@ -185,6 +193,8 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   ASSIGN_OR_RETURN(std::unique_ptr<Query> query, analyze(parsed, context));
   notices_ = std::move(context.notices);
   *used = std::move(context.used_tables);
+  if (!node_.client.planted.reached_table_unlisted)
+    RETURN_IF_ERROR(add_reached_tables(*catalog_, *query, used));
   perhaps_fail_check();
   const TypeScope types(eval_.io);
   ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
@@ -199,10 +209,7 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
 Task<Result<bool>> SessionImpl::wait_for_tables(std::vector<Oid> used) {
   std::vector<Oid> waiting;
   for (Oid oid : used) {
-    bool ours =
-        writer_ != nullptr &&
-        (writer_->is_own(oid) || std::find(ddl_context_.offline.begin(), ddl_context_.offline.end(),
-                                           oid) != ddl_context_.offline.end());
+    const bool ours = writer_ != nullptr && (writer_->is_own(oid) || taken_->contains(oid));
     TablePtr t = catalog_->table(oid);
     if (!ours && t != nullptr && t->offline_until > node_.client.now()) waiting.push_back(oid);
   }
@@ -210,9 +217,10 @@ Task<Result<bool>> SessionImpl::wait_for_tables(std::vector<Oid> used) {
   // The change waits until nobody uses an older version: we may not.
   if (txn_ != nullptr && statements_in_txn_ > 0) {
     if (routines_->running()) routines_->offline_tables = waiting;
-    co_return aborted("could not serialize access due to a concurrent schema change");
+    co_return concurrent_schema_change();
   }
   drop_catalog();
+  used_.clear();
   const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
   CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(waiting), cancel_.token()));
   co_return true;
@@ -227,15 +235,20 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
         "current transaction is aborted, commands ignored until end of transaction block",
         sqlstate::kInFailedSqlTransaction);
   }
+  CatalogPtr before;
   for (bool caught_up = false;;) {
     if (needs_catalog) CO_RETURN_IF_ERROR(co_await need_catalog());
     std::vector<Oid> used;
     Result<StatementRef> made = make_now(parsed, params, infer, &used);
     if (!made.ok() && !caught_up && may_be_stale(made.status())) {
       caught_up = true;
+      if (statements_in_txn_ > 0 && !node_.client.planted.used_version_given_back)
+        before = catalog_;
       CO_ASSIGN_OR_RETURN(const bool newer, co_await catch_up());
       if (newer) continue;
     }
+    // The newer version did not help, and in it the transaction's own tables may be offline.
+    if (!made.ok() && before != nullptr) world_.catalog = catalog_ = before;
     if (!made.ok() || used.empty() || modes_.as_of) co_return made;
     CO_ASSIGN_OR_RETURN(const bool waited, co_await wait_for_tables(std::move(used)));
     if (!waited) co_return made;

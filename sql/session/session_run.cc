@@ -28,6 +28,7 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->memory.restrict_to(settings.statement_memory);
   exec->sort_share = std::min(settings.work_mem, node_.space.share_max);
   exec->hash_share = std::min(settings.hash_mem(), node_.space.share_max);
+  exec->skips_damaged_rows = settings.skip_damaged_rows;
   exec->files = node_.files.get();
   temporary_use_.limit = settings.temp_file_limit;
   exec->temporary_use = &temporary_use_;
@@ -167,6 +168,7 @@ Task<Status> SessionImpl::start_over(Status failure, int attempt, Invocation* r)
   portals_.erase(std::string());
   trace_retry(failure);
   deferred_.forget_checks();
+  used_.clear();
   const WaitScope wait(world_.waiting, wait_event::kRetry);
   if (attempt >= 2) {
     int64_t most = int64_t{500} << std::min(attempt, 8);

@@ -50,9 +50,9 @@ Task<Status> SessionImpl::discard_temporary() {
     release_temporary_schema();
     co_return Status();
   }
-  fill_ddl_context();
+  DdlContext c = ddl_context();
   const Ddl drop = DropTemporary();
-  co_return co_await ddl_in_block(&drop);
+  co_return co_await ddl_in_block(&drop, &c);
 }
 
 Result<PlanRef> SessionImpl::plan_emptying(const TableDescriptor& table) {
@@ -69,7 +69,8 @@ Result<PlanRef> SessionImpl::plan_emptying(const TableDescriptor& table) {
 Task<Status> SessionImpl::run_on_commit_actions() {
   if (writer_ != nullptr && writer_->begun()) {
     begin_statement();
-    CO_RETURN_IF_ERROR(drop_at_commit(*writer_, ddl_context_));
+    DdlContext c = ddl_context();
+    CO_RETURN_IF_ERROR(drop_at_commit(*writer_, c));
   }
   CO_RETURN_IF_ERROR(co_await need_catalog());
   const std::vector<TablePtr> tables = catalog_->tables(world_.database);

@@ -35,7 +35,10 @@ Status no_savepoint(const std::string& name) {
 // --- the transaction of txn/ ---
 
 Task<Status> SessionImpl::need_txn() {
-  if (txn_ != nullptr) co_return Status();
+  if (txn_ != nullptr) {
+    if (catalog_fits()) co_return Status();
+    co_return co_await fit_catalog();
+  }
   if (catalog_unleased_) {
     modes_.read_only = true;
     show_modes();
@@ -60,7 +63,28 @@ Task<Status> SessionImpl::need_txn() {
     }
   }
   if (writer_ == nullptr) CO_RETURN_IF_ERROR(co_await need_catalog());
-  co_return Status();
+  if (catalog_fits()) co_return Status();
+  co_return co_await fit_catalog();
+}
+
+bool SessionImpl::catalog_fits() {
+  if (catalog_ == nullptr || writer_ != nullptr || modes_.as_of || catalog_unleased_) return true;
+  if (statements_in_txn_ == 0) return catalog_->published_at() <= txn_->read_timestamp();
+  if (used_.gave_back()) return false;
+  if (txn_->isolation() != txn::Isolation::kReadCommitted) return true;
+  // A new snapshot may be past a rewrite once the lease has expired. Zero: see await_missing().
+  const Timestamp expiry = load_shared(catalog_->lease_expiry());
+  return !expiry || node_.client.now() < expiry;
+}
+
+Task<Status> SessionImpl::fit_catalog() {
+  // An older snapshot would find a table empty that was rewritten since.
+  if (statements_in_txn_ == 0) co_return co_await txn_->advance(catalog_->published_at());
+  if (used_.gave_back()) co_return used_.resume(*catalog_);
+  MARK("sql: a statement finds its version of the catalog expired");
+  CO_RETURN_IF_ERROR(co_await node_.catalog.refresh());
+  if (catalog_fits()) co_return Status();
+  co_return concurrent_schema_change().with_detail("The transaction outlived its schema lease.");
 }
 
 void SessionImpl::begin_statement() {
@@ -82,11 +106,18 @@ Task<Status> SessionImpl::commit_txn() {
     std::vector<Oid> all;
     CO_RETURN_IF_ERROR(co_await run_deferred_checks(std::move(all)));
   }
-  if (has_temporary_schema() && txn_->has_writes())
-    CO_RETURN_IF_ERROR(co_await run_on_commit_actions());
-  txn::CommitDeadline deadline{deadline_, nullptr};
-  if (writer_ == nullptr && catalog_ != nullptr && !node_.client.planted.lease_outlived)
-    deadline.renewed = std::shared_ptr<const Timestamp>(catalog_, &catalog_->lease_expiry());
+  if (has_temporary_schema() && has_writes()) CO_RETURN_IF_ERROR(co_await run_on_commit_actions());
+  const PlantedBugs& planted = node_.client.planted;
+  // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
+  const bool leased = writer_ == nullptr && txn_->has_writes();
+  if (leased && used_.gave_back()) {
+    CO_RETURN_IF_ERROR(co_await need_catalog());
+    CO_RETURN_IF_ERROR(used_.resume(*catalog_));
+  }
+  txn::CommitDeadline deadline;
+  if (leased && !planted.lease_outlived) deadline = used_.deadline(catalog_);
+  if (planted.commit_below_catalog) deadline.after = Timestamp();
+  if (taken_) deadline.fixed = std::min(deadline.fixed, taken_->deadline());
   if (const auto fence = world_.locks.fence()) deadline.fixed = std::min(deadline.fixed, *fence);
   if (writer_ != nullptr) CO_RETURN_IF_ERROR(writer_->seal());
   CO_RETURN_IF_ERROR(world_.record_commit());
@@ -99,7 +130,11 @@ Task<Status> SessionImpl::commit_txn() {
   txn_->set_deadline(std::move(deadline));
   commit_untold_ = txn_->has_writes();
   const WaitScope wait(world_.waiting, wait_event::kCommit);
+  UsedVersions::Doubt doubt(used_, leased ? catalog_ : nullptr);
   if (s.ok()) s = co_await txn_->commit();
+  if (s.code() != StatusCode::kAmbiguous || planted.doubt_gives_version_back) doubt.resolve();
+  // safety: commit-above-catalog
+  CHECK(!s.ok() || !leased || !catalog_ || txn_->commit_timestamp() > catalog_->published_at());
   world_.locks.end_commit(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) commit_untold_ = false;
   if (s.code() == StatusCode::kAmbiguous && node_.client.planted.unknown_as_failed)
@@ -154,11 +189,11 @@ void SessionImpl::forget_transaction(bool committed) {
   deferred_.reset();
   routines_->offline_tables.clear();
   transaction_time_fixed_ = false;
-  deadline_ = Timestamp::max();
   const bool modes_were_set = has_modes();
   modes_ = TransactionModes();
   const bool block = block_ != Block::kNone;
   block_ = Block::kNone;
+  if (!changes_schema()) taken_.reset();
   drop_catalog();
   if (block || modes_were_set) show_modes();
 }
@@ -170,14 +205,14 @@ Task<void> SessionImpl::end_transaction(bool committed) {
     writer_.reset();
     world_.writer = nullptr;
     world_.forget_own();
-    Status s;
-    if (committed)
-      s = co_await finish_block(&ddl_context_);
-    else
-      s = co_await bring_online(&ddl_context_);
-    // The change itself stands or is undone; what is left here is done by its deadline.
-    (void)s;
-    ddl_context_.offline.clear();
+    DdlContext c;
+    c.manager = &node_.catalog;
+    c.cancel = cancel_.token();
+    c.taken = &*taken_;
+    Task<Status> rest = committed ? finish_block(&c) : taken_->give_back();
+    // The change itself stands or is undone; what is left here is done in the background.
+    (void)co_await rest;
+    taken_.reset();
     note_temporary_schema();
   }
   if (!world_.analyzed.empty()) co_await share_statistics(committed);

@@ -1,9 +1,9 @@
 // Statements that are not plans.
 #include "sql/analyze/analyze.h"
-#include "sql/catalog/catalog_store.h"
-#include "sql/catalog/temporary_schema.h"
+#include "sql/analyze/reached_tables.h"
 #include "sql/exec/explain.h"
 #include "sql/session/auth/restricted.h"
+#include "sql/session/monitor/blocked_sessions.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 
@@ -58,6 +58,8 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
     if (bound.ok() && !modes_.as_of &&
         (std::holds_alternative<CopyStatement>(bound->body) ||
          std::holds_alternative<ExplainStatement>(bound->body))) {
+      if (const auto* copy = std::get_if<CopyStatement>(&bound->body))
+        CO_RETURN_IF_ERROR(add_reached_tables(*catalog_, *copy->query, &used));
       CO_ASSIGN_OR_RETURN(const bool waited, co_await wait_for_tables(std::move(used)));
       if (!waited) break;
       CO_RETURN_IF_ERROR(co_await need_catalog());
@@ -410,74 +412,48 @@ Task<Status> SessionImpl::vacuum(const VacuumStatement* s, Invocation r) {
   co_return co_await finish(r, r.statement->tag);
 }
 
-// Those who lock a table wait for each other as their modes say. Statements of others take no lock
-// on the table: what they change is found at COMMIT (40001), which only SERIALIZABLE promises. The
-// modes that ordinary statements take are therefore nobody's hindrance.
-Task<Status> SessionImpl::lock_tables(const LockTableStatement* s, Invocation r) {
-  constexpr int kRowExclusive = 3, kShare = 5;  // PostgreSQL's numbers
-  if (!in_block()) {
-    co_return Status(StatusCode::kFailedPrecondition, sqlstate::kNoActiveSqlTransaction,
-                     "LOCK TABLE can only be used in transaction blocks");
-  }
-  if (s->mode <= kRowExclusive) co_return co_await finish(r, r.statement->tag);
-  // Writers do not wait for the lock, so only SERIALIZABLE keeps its promise.
-  if (s->mode >= kShare && txn_ == nullptr) {
-    modes_.isolation = range::Isolation::kSerializable;
-    modes_.uncommitted = false;
-    show_modes();
-  }
-  CO_RETURN_IF_ERROR(co_await need_txn());
-  if (is_read_only()) {
-    co_return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
-                     "cannot execute LOCK TABLE in a read-only transaction");
-  }
-  if (s->mode >= kShare && txn_->isolation() != range::Isolation::kSerializable)
-    co_return unimplemented("LOCK TABLE after a query below SERIALIZABLE");
-  const auto mode = s->mode == kShare ? txn::LockMode::kShared : txn::LockMode::kExclusive;
-  const auto wait = s->nowait ? txn::WaitPolicy::kNoWait : txn::WaitPolicy::kBlock;
-  begin_statement();
-  for (const TablePtr& table : s->tables) {
-    Status locked = co_await catalog_store::lock_table(txn_.get(), table->oid, mode, wait);
-    if (locked.sqlstate() == sqlstate::kLockNotAvailable && s->nowait) {
-      co_return Status(locked.code(), locked.sqlstate(),
-                       "could not obtain lock on relation \"" + table->name + "\"");
-    }
-    CO_RETURN_IF_ERROR(locked);
-  }
-  ++statements_in_txn_;
-  txn_->note_results_seen();
-  co_return co_await finish(r, r.statement->tag);
-}
-
 // --- DDL ---
 
-void SessionImpl::fill_ddl_context() {
-  ddl_context_.manager = &node_.catalog;
-  ddl_context_.database = world_.database;
-  ddl_context_.database_name = world_.database_name;
-  ddl_context_.search_path = world_.search_path();
-  ddl_context_.user = world_.user;
-  ddl_context_.pid = world_.pid;
-  ddl_context_.sequence_value.reset();
-  ddl_context_.role = world_.roles.current();
-  ddl_context_.session_role = world_.roles.session();
-  ddl_context_.check_setting = [this](const auto& name, const auto& values) {
+DdlContext SessionImpl::ddl_context() {
+  DdlContext c;
+  c.manager = &node_.catalog;
+  c.database = world_.database;
+  c.database_name = world_.database_name;
+  c.search_path = world_.search_path();
+  c.user = world_.user;
+  c.pid = world_.pid;
+  c.role = world_.roles.current();
+  c.session_role = world_.roles.session();
+  c.check_setting = [this](const auto& name, const auto& values) {
     return check_stored_setting(name, values);
   };
-  ddl_context_.io = &eval_.io;
-  ddl_context_.eval = &eval_;
-  ddl_context_.await_missing = [this] { return world_.await_missing(); };
-  ddl_context_.use_catalog = [this](CatalogPtr c) { world_.catalog = std::move(c); };
-  ddl_context_.cancel = cancel_.token();
+  c.io = &eval_.io;
+  c.eval = &eval_;
+  c.await_missing = [this] { return world_.await_missing(); };
+  c.use_catalog = [this](CatalogPtr used) { world_.catalog = std::move(used); };
+  c.cancel = cancel_.token();
+  return c;
+}
+
+void SessionImpl::join_block(DdlContext* c) {
+  c->taken = &taken();
+  c->blocks_older_transaction = [this](Timestamp t) {
+    return blocks_older_transaction(&world_, t);
+  };
+}
+
+void SessionImpl::tell_notices(DdlContext* c, ResultSink* sink) {
+  for (const Status& n : std::exchange(c->notices, {}))
+    notice(sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
 }
 
 Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
   claim_temporary_schema(*d);
-  fill_ddl_context();
+  DdlContext c = ddl_context();
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
-  const std::vector<TablePtr> triggered = routines_->truncated_with_triggers(*d);
+  const std::vector<TablePtr> triggered = routines_->truncated_with_triggers(*d, c);
   const auto* schema = std::get_if<CreateSchema>(d);
   const bool has_elements = schema != nullptr && !schema->elements.empty();
   const bool alone = r.commits && !has_elements && triggered.empty() && !dropped_at_commit &&
@@ -494,7 +470,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (const auto* alter = std::get_if<AlterSequence>(d)) {
     if (const SequencePtr q =
             find_sequence(analyze_context(), alter->name.schema, alter->name.name)) {
-      CO_ASSIGN_OR_RETURN(ddl_context_.sequence_value, co_await world_.settle_sequence(q));
+      CO_ASSIGN_OR_RETURN(c.sequence_value, co_await world_.settle_sequence(q));
     }
   }
   // The functions of an index run as the table's owner, and leave no setting changed.
@@ -511,57 +487,48 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
   if (alone) {
     drop_catalog();
     CO_RETURN_IF_ERROR(world_.locks.begin_commit());
-    ddl_context_.fence = world_.locks.fence();
-    s = co_await execute_ddl(d, &ddl_context_);
+    c.fence = world_.locks.fence();
+    s = co_await execute_ddl(d, &c);
     note_temporary_schema();
-    ddl_context_.fence = nullptr;
     world_.locks.end_commit(s);
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(*d, r.statement->tag));
     if (triggered.empty())
-      s = co_await ddl_in_block(d);
+      s = co_await ddl_in_block(d, &c);
     else
-      s = routines_->truncate(*d, triggered);
-    if (s.ok() && has_elements) s = co_await create_schema_elements(schema);
+      s = routines_->truncate(*d, triggered, &c);
+    tell_notices(&c, r.sink);
+    if (s.ok() && has_elements) s = co_await create_schema_elements(schema, r.sink);
   }
   if (as_owner) settings_.rollback_to(settings_mark);
   as_owner.reset();
-  std::vector<Status> notices = std::move(ddl_context_.notices);
-  ddl_context_.notices.clear();
-  for (const Status& n : notices)
-    notice(r.sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
+  tell_notices(&c, r.sink);
   CO_RETURN_IF_ERROR(s);
   if (alone) {
-    ddl_context_.offline.clear();
     r.sink->complete(r.statement->tag);
     co_return Status();
   }
   co_return co_await finish(r, r.statement->tag);
 }
 
-Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
+Task<Status> SessionImpl::ddl_in_block(const Ddl* d, DdlContext* c) {
   CO_RETURN_IF_ERROR(co_await need_txn());
   if (!portals_.empty()) {
     CachedStatement writes;
     CO_RETURN_IF_ERROR(co_await settle_portals(writes));
   }
-  CO_RETURN_IF_ERROR(routines_->before_ddl(*d));
-  // What earlier statements used must still be so when others are kept from changing it.
-  std::map<Oid, uint64_t> used;
-  if (writer_ == nullptr && statements_in_txn_ > 0 && catalog_ != nullptr) {
-    for (const TablePtr& t : catalog_->tables(world_.database))
-      if (!is_temporary_schema(*catalog_, t->schema)) used[t->oid] = t->version;
-  }
+  CO_RETURN_IF_ERROR(routines_->before_ddl(*d, *c));
+  join_block(c);
   for (int attempt = 0;; ++attempt) {
     begin_statement();
+    give_back_catalog();
     if (writer_ == nullptr) {
       writer_ = std::make_unique<CatalogWriter>(txn_.get(), node_.catalog.client());
-      writer_->expect(used);
+      // What earlier statements used must still be so when others are kept from changing it.
+      if (statements_in_txn_ > 0) writer_->expect(&used_);
       world_.writer = writer_.get();
     }
-    drop_catalog();
-    Status s = co_await execute_ddl_in(d, writer_.get(), &ddl_context_);
-    if (ddl_context_.offline_until) deadline_ = std::min(deadline_, ddl_context_.offline_until);
+    Status s = co_await execute_ddl_in(d, writer_.get(), c);
     // These may have restarted a sequence.
     if (std::holds_alternative<AlterSequence>(*d) || std::holds_alternative<Truncate>(*d) ||
         std::holds_alternative<AlterTable>(*d))
@@ -569,12 +536,16 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
     if (s.ok()) break;
     // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
     // another change: where the transaction has done nothing yet, it begins again.
-    std::vector<Oid> held = std::exchange(ddl_context_.held_by_others, {});
+    std::vector<Oid> held = std::exchange(c->held_by_others, {});
     bool again = s.code() == StatusCode::kAborted && statements_in_txn_ == 0 &&
                  savepoints_.empty() && (!held.empty() || (attempt < 10 && txn_->can_restart(s)));
+    // A transaction that has not begun to change the catalog may go on as an ordinary one.
+    if (again || !writer_->begun()) {
+      writer_.reset();
+      world_.writer = nullptr;
+    }
     if (!again) co_return s;
-    writer_.reset();
-    world_.writer = nullptr;
+    c->notices.clear();
     if (held.empty()) {
       CO_RETURN_IF_ERROR(co_await txn_->restart());
       continue;
@@ -582,7 +553,7 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d) {
     MARK("sql: a block gives way to another schema change");
     co_await txn_->rollback();
     txn_.reset();
-    CO_RETURN_IF_ERROR(co_await bring_online(&ddl_context_));
+    CO_RETURN_IF_ERROR(co_await taken_->give_back());
     {
       const WaitScope wait(world_.waiting, wait_event::kSchemaChange);
       CO_RETURN_IF_ERROR(co_await node_.catalog.wait_online(std::move(held), cancel_.token()));

@@ -193,6 +193,7 @@ constexpr SettingInfo kSettings[] = {
             "The most memory that a statement may take."),
     integer("quorate.max_statement_time", "0", 0, kIntMax, kMs,
             "The upper bound of statement_timeout."),
+    boolean("quorate.skip_damaged_rows", "off", "Scans pass over rows that cannot be decoded."),
     integer("quorate.slow_statement_time", "100ms", -1, kIntMax, kMs,
             "Minimum duration of the statements in quorate.slow_statements."),
     boolean("quorate.trace_consensus", "off",

@@ -59,6 +59,15 @@ class MapTransaction : public Transaction {
     begin_statement();
   }
 
+  Task<Status> advance(Timestamp to) override {
+    if (to <= read_ts_) co_return Status();
+    for (const KeySpan& span : reads_)
+      if (client_.changed_since(span, read_ts_))
+        co_return failed_ = aborted("could not serialize access due to concurrent update");
+    read_ts_ = to;
+    co_return Status();
+  }
+
   Task<Result<RowSet>> get(std::vector<Bytes> keys, ReadOptions options) override {
     Status ready = co_await enter(options);
     if (!ready.ok()) co_return ready;

@@ -233,10 +233,9 @@ Status change_access(CatalogWriter& w, DdlContext& c, const AccessStatement& s) 
 std::vector<Oid> tables_cut_by(const CatalogData& data, const DdlContext& c,
                                const AccessStatement& s) {
   const auto* drop = std::get_if<DropOwned>(&s.body);
-  if (drop == nullptr || !drop->cascade ||
-      !access_steps::check_owned(data, c, drop->roles, "drop").ok())
-    return {};
-  std::vector<Oid> out = tables_losing_parts(data, c, access_steps::owned_by(data, c, drop->roles));
+  if (drop == nullptr || !access_steps::check_owned(data, c, drop->roles, "drop").ok()) return {};
+  std::vector<Oid> out =
+      tables_of_drop(data, c, access_steps::owned_by(data, c, drop->roles), drop->cascade);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;

@@ -307,9 +307,6 @@ void add_key_neighbours(const CatalogData& data, const TablePtr& t, std::vector<
 
 Status alter_member(CatalogWriter& w, DdlContext& c, Oid table,
                     const std::vector<AlterAction>& actions, const TableEdit& edit, Change* all) {
-  if (c.reserved.empty()) {  // the table is the transaction's own
-    ASSIGN_OR_RETURN(c.reserved.emplace_back(), w.allocate_oid());
-  }
   ASSIGN_OR_RETURN(Change change, alter_table(w, c, w.data().table(table), actions, edit));
   for (TableDescriptor& t : change.tables) RETURN_IF_ERROR(w.put(std::move(t)));
   all->jobs.insert(all->jobs.end(), change.jobs.begin(), change.jobs.end());

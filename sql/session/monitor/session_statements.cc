@@ -117,7 +117,7 @@ void SessionImpl::describe_work(SessionRow* row) const {
   if (row->xact_start != 0) row->isolation = settings_.find("transaction_isolation").value_or("");
   if (txn_ == nullptr) return;
   row->txn = txn_->id();
-  row->has_writes = txn_->has_writes();
+  row->has_writes = has_writes();
 }
 
 }  // namespace quorate::sql

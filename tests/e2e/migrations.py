@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+"""Schema changes in blocks and beside other sessions.
+
+    migrations.py PORT,PORT,PORT PID [CASE...]     PID: of the second node, which one case pauses
+
+Sessions a, b and c are at the three nodes. Where a case accepts an error, PostgreSQL has none.
+"""
+
+import os
+import signal
+import sys
+import time
+from collections.abc import Callable
+
+from sessions import Error, Session
+
+ports = [int(p) for p in sys.argv[1].split(",")]
+patience = 20 * int(os.environ.get("QUORATE_SLOWER", 1))
+Case = Callable[[Session, Session, Session], None]
+cases: list[Case] = []
+
+
+def case(function: Case) -> Case:
+    cases.append(function)
+    return function
+
+
+def expect(got: object, wanted: object) -> None:
+    assert got == wanted, f"expected {wanted!r}, got {got!r}"
+
+
+def do(s: Session, *statements: str) -> None:
+    for text in statements:
+        answer = s(text, patience)
+        assert not isinstance(answer, Error), f"{text}: {answer!r}"
+
+
+def done(s: Session) -> object:
+    return s.result(patience)
+
+
+def ids(s: Session, rest: str) -> list[int]:
+    rows = s(f"SELECT id FROM {rest} ORDER BY id", patience)
+    assert isinstance(rows, list), f"{rest}: {rows!r}"
+    return [int(row[0]) for row in rows]
+
+
+def table(s: Session) -> None:
+    """In a block, whose COMMIT waits until all nodes know the table."""
+    do(s, "BEGIN; CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1); COMMIT")
+
+
+def start_waiting(s: Session, text: str) -> None:
+    s.send(text)
+    assert s.waits(0.5), f"{text} did not wait: {done(s)!r}"
+
+
+@case
+def later_blocks_give_each_table_its_own_storage(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "BEGIN", "CREATE TABLE undone (id int)", "ROLLBACK")
+    for i, rewrite in enumerate(["ALTER TABLE t ALTER n TYPE bigint", "REINDEX TABLE t",
+                                 "ALTER TABLE t DROP CONSTRAINT t_pkey", "ALTER TABLE t ADD s serial"]):
+        do(a, "BEGIN", f"CREATE TABLE fresh{i} (id int PRIMARY KEY, v int)", rewrite, "COMMIT")
+        expect(ids(a, f"fresh{i}"), [])
+        do(a, f"DELETE FROM fresh{i}")
+        expect(ids(a, "t"), [1])
+
+
+@case
+def a_scan_sees_the_writers_that_it_waited_for(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(c, "SET enable_seqscan = off")
+    for i, (level, change) in enumerate([("READ COMMITTED", "CREATE INDEX ON t (n)"),
+                                         ("READ COMMITTED", "ALTER TABLE t ALTER n TYPE bigint"),
+                                         ("REPEATABLE READ", "REINDEX TABLE t")]):
+        do(b, "BEGIN", f"INSERT INTO t VALUES ({2 + 2 * i}, 1)")
+        do(a, f"BEGIN ISOLATION LEVEL {level}")
+        start_waiting(a, change)
+        do(b, f"INSERT INTO t VALUES ({3 + 2 * i}, 1)", "COMMIT")
+        assert not isinstance(done(a), Error)
+        do(a, "COMMIT")
+        expect(ids(c, "t WHERE n = 1"), list(range(1, 4 + 2 * i)))
+
+
+@case
+def a_change_that_timed_out_waits_again(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)")
+    do(a, "BEGIN", "CREATE TABLE other (id int)", "SAVEPOINT s", "SET LOCAL statement_timeout = 1500")
+    expect(a("ALTER TABLE t ALTER n TYPE bigint"), "57014")
+    do(a, "ROLLBACK TO s")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    do(b, "COMMIT")
+    expect(done(a), "ALTER TABLE")
+    do(a, "COMMIT")
+    expect(ids(c, "t"), [1, 2])
+
+
+@case
+def a_block_that_waited_for_another_sees_its_rewrite(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "BEGIN", "ALTER TABLE t ALTER n TYPE bigint")
+    do(b, "BEGIN ISOLATION LEVEL REPEATABLE READ")
+    start_waiting(b, "CREATE TABLE copy (id int)")
+    do(c, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SAVEPOINT s")
+    start_waiting(c, "SELECT id FROM t")
+    a.send("COMMIT")
+    expect(done(c), [["1"]])
+    do(c, "COMMIT")
+    expect(done(b), "CREATE TABLE")
+    expect(b("INSERT INTO copy SELECT id FROM t"), "INSERT 0 1")
+    do(b, "COMMIT")
+    expect(done(a), "COMMIT")
+
+
+@case
+def copy_drop_and_rename_keeps_writers_out(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    steps = ["LOCK TABLE t", "CREATE TABLE next (id bigint PRIMARY KEY, n int)"]
+    for i, first in enumerate([steps, steps[::-1]]):
+        do(a, "BEGIN", *first, "INSERT INTO next SELECT * FROM t")
+        start_waiting(b, f"INSERT INTO t VALUES ({2 + i}, 1)")
+        do(a, "DROP TABLE t", "ALTER TABLE next RENAME TO t", "COMMIT")
+        expect(done(b), "INSERT 0 1")
+        expect(ids(c, "t"), list(range(1, 3 + i)))
+
+
+@case
+def drop_keeps_writers_out(a: Session, b: Session, c: Session) -> None:
+    create = "CREATE SCHEMA IF NOT EXISTS inner_; CREATE TABLE inner_.t (id int)"
+    do(a, f"BEGIN; {create}; COMMIT")
+    for drop in ["DROP TABLE inner_.t", "DROP SCHEMA inner_ CASCADE"]:
+        do(a, "BEGIN", drop, create)
+        start_waiting(b, "INSERT INTO inner_.t VALUES (1)")
+        do(a, "COMMIT")
+        expect(done(b), "INSERT 0 1")
+        expect(ids(c, "inner_.t"), [1])
+    do(a, "DROP SCHEMA inner_ CASCADE")
+
+
+@case
+def a_table_that_the_block_has_changed_can_be_taken(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "CREATE SCHEMA other; CREATE TABLE other.child (id int REFERENCES t)")
+    do(a, "BEGIN", "DROP SCHEMA other CASCADE", "ALTER TABLE t ALTER n TYPE bigint", "COMMIT")
+    expect(ids(b, "t"), [1])
+
+
+@case
+def migrations_take_turns_by_lock_table(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "BEGIN", "LOCK TABLE t")
+    do(b, "BEGIN ISOLATION LEVEL SERIALIZABLE", "SELECT 1")
+    start_waiting(b, "LOCK TABLE t")
+    do(a, "CREATE TABLE first (id int)", "INSERT INTO t VALUES (2, 1)", "COMMIT")
+    expect(done(b), "LOCK TABLE")
+    expect(ids(b, "t"), [1, 2])
+    do(b, "CREATE TABLE second (id int)", "COMMIT")
+
+
+@case
+def a_change_does_not_wait_for_ever_for_its_own_waiter(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "BEGIN; CREATE TABLE old (id int); COMMIT", "BEGIN", "UPDATE t SET n = 2")
+    start_waiting(b, "UPDATE t SET n = n + 10")
+    answer = a("DROP TABLE old", patience)
+    assert answer in ("DROP TABLE", "40P01"), answer
+    do(a, "ROLLBACK")
+    expect(done(b), "UPDATE 1")
+
+
+@case
+def an_error_in_a_savepoint_keeps_the_writers_version(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)", "SAVEPOINT s")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    expect(b("SELECT * FROM nosuch"), "42P01")
+    do(b, "ROLLBACK TO s")
+    assert a.waits(0.7), "the rewrite went ahead"
+    do(b, "INSERT INTO t VALUES (3, 1)", "COMMIT")
+    expect(done(a), "ALTER TABLE")
+    expect(ids(c, "t"), [1, 2, 3])
+
+
+@case
+def failed_ddl_in_a_savepoint_loses_no_row(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)", "SAVEPOINT s")
+    start_waiting(a, "ALTER TABLE t ALTER n TYPE bigint")
+    expect(b("CREATE INDEX CONCURRENTLY ON t (n)"), "25001")
+    do(b, "ROLLBACK TO s")
+    a.waits(0.7)
+    answer = b("COMMIT", patience)
+    expect(done(a), "ALTER TABLE")
+    assert answer in ("COMMIT", "40001"), answer
+    expect(ids(c, "t"), [1, 2] if answer == "COMMIT" else [1])
+    # Without another change the block goes on.
+    do(b, "BEGIN", "INSERT INTO t VALUES (3, 1)", "SAVEPOINT s")
+    expect(b("CREATE INDEX CONCURRENTLY ON t (n)"), "25001")
+    do(b, "ROLLBACK TO s", "COMMIT")
+
+
+@case
+def foreign_keys_wait_for_the_tables_that_they_reach(a: Session, b: Session, c: Session) -> None:
+    do(a, """BEGIN; CREATE TABLE top (id int PRIMARY KEY, n int);
+             CREATE TABLE middle (id int PRIMARY KEY REFERENCES top ON UPDATE CASCADE);
+             CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES middle ON UPDATE CASCADE);
+             INSERT INTO top VALUES (1); INSERT INTO middle VALUES (1); INSERT INTO t VALUES (1, 1); COMMIT""")
+    do(a, "BEGIN", "CREATE INDEX ON t (up)")
+    do(c, "UPDATE top SET n = 1")
+    start_waiting(b, "UPDATE top SET id = 7")
+    do(a, "COMMIT")
+    expect(done(b), "UPDATE 1")
+    do(c, "SET enable_seqscan = off")
+    expect(ids(c, "t WHERE up = 7"), [1])
+    # A check must not find the parent in storage that a rewrite has left.
+    do(a, "INSERT INTO top VALUES (8)", "BEGIN", "ALTER TABLE top ADD s serial", "DELETE FROM top WHERE id = 8")
+    start_waiting(b, "INSERT INTO middle VALUES (8)")
+    do(a, "COMMIT")
+    expect(done(b), "23503")
+
+
+@case
+def a_paused_node_commits_nothing_to_old_storage(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(b, "BEGIN", "INSERT INTO t VALUES (2, 1)")
+    os.kill(int(sys.argv[2]), signal.SIGSTOP)
+    try:
+        while (answer := a("ALTER TABLE t ALTER n TYPE bigint", 3 * patience)) == "57P03":
+            pass
+        expect(answer, "ALTER TABLE")
+    finally:
+        os.kill(int(sys.argv[2]), signal.SIGCONT)
+    time.sleep(1.5)  # for the node to renew its leases
+    assert isinstance(b("COMMIT", patience), Error), "the commit succeeded"
+    expect(ids(c, "t"), [1])
+
+
+def main() -> int:
+    failures = 0
+    for function in cases:
+        if sys.argv[3:] and function.__name__ not in sys.argv[3:]:
+            continue
+        sessions = [Session(port) for port in ports]
+        try:
+            do(sessions[0], "DROP SCHEMA IF EXISTS work CASCADE; CREATE SCHEMA work")
+            for s in sessions:
+                do(s, "SET search_path = work", "SET default_transaction_isolation = 'read committed'")
+            function(*sessions)
+        except (AssertionError, RuntimeError) as e:
+            failures += 1
+            print(f"FAILED {function.__name__}: {e}", flush=True)
+        for s in sessions:
+            s.close()
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
