@@ -54,6 +54,12 @@ std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions op
   runtime::Random copy = *env.random;
   runtime::Random space = copy.fork("statement space");
   if (space.chance(0.3)) o.space.share_max = space.below(2'000);
+  // Leases on the catalog that a pause or a partition can outlast.
+  runtime::Random lease = copy.fork("catalog lease");
+  if (lease.chance(0.4)) {
+    o.catalog.lease = std::chrono::milliseconds(1'500 + lease.below(3'000));
+    o.catalog.renew = o.catalog.lease / 3;
+  }
   o.kv = std::move(options);
   return std::make_unique<SqlNode>(env, std::move(o));
 }

@@ -1,0 +1,52 @@
+// Migrations beside writers. The migrations rewrite, index, constrain, attach, and copy, drop and
+// rename, alone and in blocks at each level. None changes what the tables say. The writers change
+// two tables at once, at each level, with savepoints, errors, cascades and long pauses.
+//
+// A ledger outside the nodes judges: acknowledged writes exist, failed ones do not, unknown ones are
+// whole or absent. At every snapshot each index equals its table, and the foreign key holds.
+#pragma once
+
+#include "check/sql_workload.h"
+
+namespace quorate::check {
+
+class SqlMigrate : public SqlWorkload {
+ public:
+  explicit SqlMigrate(runtime::Random random);
+  std::string_view name() const override { return "sql-migrate"; }
+
+ protected:
+  std::vector<std::string> tables() const override;
+  std::vector<std::string> splits() const override;
+  std::vector<std::string> table_names() const override { return {"lines", "notes", "heads"}; }
+  runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
+  runtime::Task<Result<std::string>> judge(SqlClient* client) override;
+
+ private:
+  class Steps;
+  enum class Fate : uint8_t { kUnknown, kCommitted, kFailed };
+  // A row of `lines`, and its twin in `notes` or `parts`.
+  struct Entry {
+    Fate fate = Fate::kUnknown;
+    int64_t raised = 0, perhaps_raised = 0;
+  };
+
+  std::string begin_any(runtime::Random* random) const;
+  void add_migration(runtime::Random* random, bool in_block, std::vector<std::string>* out) const;
+  void add_detour(runtime::Random* random, std::vector<std::string>* out) const;
+  runtime::Task<void> migrate(SqlClient* client, runtime::Random* random);
+  runtime::Task<void> write(SqlClient* client, runtime::Random* random);
+  runtime::Task<void> retag(SqlClient* client, runtime::Random* random);
+  runtime::Task<void> look(SqlClient* client, runtime::Random* random);
+  // `ledger`: as it was before the snapshot. `final`: nothing has been written since.
+  static std::string judge_snapshot(const std::vector<SqlAnswer>& answers,
+                                    const std::vector<Entry>& ledger, bool final);
+
+  double migrate_chance_, block_chance_, detour_chance_, pause_chance_;
+  uint64_t kinds_;  // a bit for each kind of migration that this run makes
+  bool split_;
+  std::vector<Entry> entries_;  // by id
+  std::vector<Fate> sides_;     // tables that migrations create, by number
+};
+
+}  // namespace quorate::check
