@@ -322,6 +322,8 @@ Task<Result<bool>> CatalogManager::gone(NodeId node) {
   co_return !lives;
 }
 
+// The node's own poll brings the news. If each waiter read the head, the change's commit would be
+// pushed to a later timestamp again and again.
 Task<Status> CatalogManager::wait_online(std::vector<Oid> tables, runtime::CancelToken token) {
   for (;;) {
     bool waiting = !snapshot();
@@ -332,11 +334,6 @@ Task<Status> CatalogManager::wait_online(std::vector<Oid> tables, runtime::Cance
     if (!waiting) co_return Status();
     MARK("sql: a table's schema change is waited for");
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(5), token));
-    auto changed = co_await head_changed();
-    if (changed.ok() && *changed) {
-      Status s = co_await lease_once();
-      (void)s;  // tried again
-    }
   }
 }
 
