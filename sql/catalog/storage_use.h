@@ -1,0 +1,40 @@
+// Which tables and which garbage name a storage id. No two may (safety: own-storage), but release
+// 0.2 could make it so.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "sql/catalog/catalog.h"
+#include "txn/transaction.h"
+
+namespace quorate::sql {
+
+// The storage of a table that was dropped, truncated or rewritten. Its rows are still to be removed.
+struct Garbage {
+  TableId storage;
+  Timestamp since;
+  uint32_t group = 0;  // of an interleaved table
+};
+// All of it at the transaction's timestamp, by storage id.
+runtime::Task<Result<std::vector<Garbage>>> list_garbage(txn::Transaction* txn);
+
+inline bool has_storage(const TableDescriptor& t) {
+  return !t.view && !t.composite && !t.partition_key;
+}
+
+// The tables of all databases that have storage, by its id.
+std::multimap<TableId, TablePtr> tables_by_storage(const CatalogSnapshot& catalog);
+
+struct SharedStorage {
+  TableId storage;
+  std::vector<TablePtr> tables;  // at least one
+  bool garbage = false;          // it is also listed as garbage
+};
+std::vector<SharedStorage> shared_storage(const CatalogSnapshot& catalog,
+                                          std::span<const Garbage> garbage);
+
+// database.schema.table
+std::string full_name(const CatalogSnapshot& catalog, const TableDescriptor& table);
+
+}  // namespace quorate::sql
