@@ -139,7 +139,9 @@ void ActivityService::add_locks(const sql::ActivityRequest& request, sql::Activi
 Task<Result<Bytes>> ActivityService::on_gather(Bytes request) {
   sql::ActivityRequest wanted;
   CO_RETURN_IF_ERROR(proto::decode(request, wanted));
-  const sql::Activity answer = co_await of_this_node(std::move(wanted));
+  sql::Activity answer = co_await of_this_node(std::move(wanted));
+  if (!node_.txn().active(Version::kThirdRelease))
+    for (sql::SessionRow& session : answer.sessions) session.verifying.reset();
   co_return proto::encode(answer);
 }
 

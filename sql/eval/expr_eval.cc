@@ -2,6 +2,7 @@
 
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
+#include "values/functions/verify_function.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"
@@ -584,6 +585,7 @@ bool Compiler::choose(const Expr& e, Node& n) {
   n.negated = e.negated;
   compiled_so_far().routine_calls +=
       e.kind == ExprKind::kConst && e.index != 0;  // see called_routine()
+  if (e.function != nullptr) compiled_so_far().add(*e.function);
   compiled_so_far().user_type_values += is_user_type(e.type.oid);
   n.fields = e.fields;
   n.whole_value = e.whole_value;
@@ -786,6 +788,13 @@ bool CompiledExpr::is_plain_input() const {
 
 bool CompiledExpr::is_constant() const { return root_->run == eval_const; }
 const Datum* CompiledExpr::constant() const { return is_constant() ? &root_->value : nullptr; }
+
+void CompiledCounts::add(const FunctionInfo& function) {
+  if (function.volatility != Volatility::kVolatile) return;
+  const bool verifies = function.name == kVerifyName;
+  ++(verifies ? verify_calls : volatile_calls);
+  routine_calls += verifies;
+}
 
 CompiledCounts& compiled_so_far() {
   thread_local CompiledCounts counts;

@@ -63,6 +63,9 @@ class CompiledExpr {
 // the counts before and after its work to know whether the plan can reach a routine.
 struct CompiledCounts {
   uint64_t routine_calls = 0, user_type_values = 0;
+  // quorate.verify() also counts as a routine, but not as volatile.
+  uint64_t verify_calls = 0, volatile_calls = 0;
+  void add(const FunctionInfo& function);
 };
 CompiledCounts& compiled_so_far();
 

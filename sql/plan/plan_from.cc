@@ -123,6 +123,7 @@ Result<PlanPtr> QueryPlanner::plan_function(const Expr& function) {
     node->exprs.push_back(std::move(value));
   } else {
     node->width = std::max(1u, static_cast<uint32_t>(call.function->columns.size()));
+    compiled_so_far().add(*call.function);
     node->calls.push_back(std::move(call));
   }
   node->fields = function.fields;

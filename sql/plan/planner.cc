@@ -368,6 +368,7 @@ Status QueryPlanner::project(Planned* p) {
       call.args.push_back(std::move(c));
       call.arg_types.push_back(arg->type);
     }
+    compiled_so_far().add(*call.function);
     node->calls.push_back(std::move(call));
   }
   for (const Expr* e : sets) input.add_computed(e, slot++);

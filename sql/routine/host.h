@@ -54,6 +54,9 @@ class Host {
                              PlanRef plan, std::vector<Datum> params, bool scroll) = 0;
   virtual Result<UtilityResult> fetch(const FetchStatement& fetch) = 0;
   virtual Status close_cursor(const std::string& name) = 0;
+
+  // quorate.verify(); `relation` is null without an argument.
+  virtual Result<std::unique_ptr<RowGenerator>> verify(const Datum* relation) = 0;
 };
 
 // A conflict between transactions, a cancellation or a failure of the cluster ends the client's

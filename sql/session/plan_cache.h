@@ -31,6 +31,8 @@ struct CachedStatement {
   std::vector<Type> params;
   bool cacheable = true;
   bool reusable = true;  // as long as the catalog snapshot stays, be it a transaction's own
+  // It calls quorate.verify(), uses no table and changes nothing.
+  bool only_verifies = false;
   uint64_t catalog_version = 0;
   // Literals (positions in NormalizedText::literals) that are lifted, one a parameter; and those
   // that belong to the key. Where `plan` and `parsed` are empty this is a signpost.

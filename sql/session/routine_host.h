@@ -37,6 +37,8 @@ class SessionImpl::RoutineHost final : public routine::Host {
                      PlanRef plan, std::vector<Datum> params, bool scroll) override;
   Result<routine::UtilityResult> fetch(const FetchStatement& fetch) override;
   Status close_cursor(const std::string& name) override;
+  Result<std::unique_ptr<RowGenerator>> verify(
+      const Datum* relation) override;  // session_verify.cc
 
   // --- for the session ---
   bool running() const { return runner.depth > 0; }
@@ -64,8 +66,10 @@ class SessionImpl::RoutineHost final : public routine::Host {
   Variables* variables = nullptr;  // of the statement that is being analyzed
   bool top_level_call = false;
   std::vector<Oid> offline_tables;  // that made a routine's statement fail
+  std::weak_ptr<const VerifyProgress> verifying;
 
  private:
+  class Verifier;
   // Runs a statement as in a transaction block.
   Result<routine::UtilityResult> collect(
       const ParsedStatement& parsed, const std::function<runtime::Task<Status>(Invocation)>& run);

@@ -16,6 +16,7 @@
 //   session_cursor.cc       DECLARE, FETCH, MOVE, CLOSE
 //   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
+//   session_verify.cc       quorate.verify()
 //   monitor/                statement statistics, spans, other sessions
 //   consensus/              EXPLAIN (CONSENSUS), details of conflicts
 //   routine_host.cc         statements inside routines

@@ -187,7 +187,10 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   *used = std::move(context.used_tables);
   perhaps_fail_check();
   const TypeScope types(eval_.io);
+  const CompiledCounts before = compiled_so_far();
   ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
+  out->only_verifies = compiled_so_far().verify_calls != before.verify_calls &&
+                       compiled_so_far().volatile_calls == before.volatile_calls && used->empty();
   out->params = std::move(context.params);
   node_.statements.count_planned();
   out->reusable = !context.uncacheable;

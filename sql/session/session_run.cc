@@ -120,6 +120,12 @@ Status SessionImpl::check_writes(const CachedStatement& statement) const {
 }
 
 Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
+  // A read of the past holds no version of the catalog, which schema changes would wait for.
+  if (r->statement->only_verifies && r->commits && txn_ == nullptr && !modes_.as_of) {
+    modes_.as_of = node_.client.now();
+    modes_.read_only = true;
+    drop_catalog();
+  }
   CO_RETURN_IF_ERROR(co_await need_txn());
   CO_RETURN_IF_ERROR(check_writes(*r->statement));
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await settle_portals(*r->statement));

@@ -115,6 +115,17 @@ void add_open_transactions(const ActivityView& v, Rows* out) {
   }
 }
 
+void add_verify_progress(const ActivityView& v, Rows* out) {
+  for (const SessionRow& s : v.activity.sessions) {
+    if (!s.verifying || !v.sees(s.role)) continue;
+    const VerifyProgress& p = *s.verifying;
+    out->add({num(s.pid), counted(s.node_id), text(s.user), text(s.database), text_or_null(p.table),
+              text_or_null(p.phase), counted(p.tables_done), counted(p.tables_total),
+              counted(p.rows_done), counted(p.rows_estimated), counted(p.findings),
+              time_or_null(s.query_start)});
+  }
+}
+
 // --- locks ---
 
 void add_row_locks(const ActivityView& v, Rows* out) {
@@ -267,6 +278,7 @@ ClusterFill activity_fill(std::string_view schema, std::string_view name) {
     if (name == "statements") return fill_from_activity<&Part::statements, add_statement_totals>;
     if (name == "slow_statements") return fill_from_activity<&Part::slow, add_slow_statements>;
     if (name == "transactions") return fill_from_activity<&Part::sessions, add_open_transactions>;
+    if (name == "verify_progress") return fill_from_activity<&Part::sessions, add_verify_progress>;
     if (name == "contention") return fill_contention;
   }
   if (schema != "pg_catalog") return nullptr;

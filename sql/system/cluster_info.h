@@ -5,10 +5,12 @@
 // Answers are snapshots: each row was true at some moment of the call. One executor, the session's.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
+#include "base/proto.h"
 #include "base/span.h"
 #include "base/status.h"
 #include "runtime/task.h"
@@ -72,6 +74,18 @@ struct ChecksumRow {
 
 inline constexpr int32_t kPidsPerNode = 1'000'000;
 
+// Of a call of quorate.verify().
+struct VerifyProgress {
+  std::string table, phase;
+  uint64_t tables_done = 0, tables_total = 0;
+  uint64_t rows_done = 0, rows_estimated = 0;  // of the phase, and of the table
+  uint64_t findings = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(table, phase, tables_done, tables_total, rows_done, rows_estimated, findings);
+  }
+};
+
 struct SessionRow {
   int32_t pid = 0;
   uint32_t role = 0;  // that logged in
@@ -84,12 +98,13 @@ struct SessionRow {
   TxnId txn;
   bool has_writes = false;
   runtime::TlsDetails tls;
+  std::optional<VerifyProgress> verifying;
   std::vector<int32_t> blocked_by;  // not sent: the reader works it out
   template <class A>
   void serialize(A& a) {
     a(pid, role, user, database, application_name, client_addr, client_port, state, query,
       backend_start, xact_start, query_start, state_change, node_id, query_id, wait_event_type,
-      wait_event, isolation, txn, has_writes, tls);
+      wait_event, isolation, txn, has_writes, tls, proto::since(Version::kThirdRelease, verifying));
   }
 };
 

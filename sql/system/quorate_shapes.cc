@@ -16,6 +16,10 @@ constexpr Shape kQuorateShapes[] = {
      "job_id oid, command text, database_name text, table_name text, index_name text, "
      "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
      "started_at timestamptz"},
+    {13943, "verify_progress", 'v',
+     "pid int4, node_id int8, user_name text, database text, table_name text, phase text, "
+     "tables_done int8, tables_total int8, rows_done int8, rows_estimated int8, findings int8, "
+     "started_at timestamptz"},
     {13902, "locks", 'v',
      "range_id int8, table_name text, key text, transaction text, mode text, granted bool, "
      "since timestamptz"},

@@ -40,6 +40,7 @@ for name in $(grep -oE 'quorate_[a-z_]+' "$page"); do
   grep -q "^# HELP $name " metrics || fail "/metrics lacks $name"
 done
 expect "$(run "FROM quorate.nodes" | grep -c 127.0.0.1)" 3 "quorate.nodes"
+expect "$(run "quorate.verify()" 2>&1 || echo failed)" "" "quorate.verify()"
 expect "$(run tcp_keepalives_idle)" 20 "a setting in the connection string"
 
 run "node drain" || fail "drain"

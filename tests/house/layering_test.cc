@@ -62,8 +62,8 @@ const std::vector<Room>& rooms() {
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
            "range/descriptor", "range/row_view", "range/trace_"},
           {"sql/catalog/", "sql/statistics/", "sql/parse/", "sql/analyze/", "sql/eval/",
-           "sql/plan/", "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/session/",
-           "sql/testing/", "sql/"});
+           "sql/plan/", "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/verify/",
+           "sql/session/", "sql/testing/", "sql/"});
     Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
                        "txn/",  "values/",  "sql/",     "pgwire/"};
     t.push_back({"node/", product});

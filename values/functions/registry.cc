@@ -9,6 +9,7 @@
 #include "values/functions/families.h"
 #include "values/functions/library/extensions.h"
 #include "values/functions/registry_index.h"
+#include "values/functions/verify_function.h"
 #include "values/types/extended/type_ops.h"
 
 namespace quorate::sql {
@@ -30,7 +31,8 @@ const RegistryIndex& registry_index() {
           demo_functions(),        hash_functions(),        enum_functions(),
           json_record_functions(), bit_functions(),         network_functions(),
           quantity_functions(),    range_functions(),       shape_functions(),
-          ordering_functions(),    acl_functions(),         consensus_functions()}) {
+          ordering_functions(),    acl_functions(),         consensus_functions(),
+          verify_functions()}) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);

@@ -1,7 +1,7 @@
 // A session measures each statement of its client: statistics, slow statements, spans.
 #include "sql/exec/explain.h"
 #include "sql/parse/statement_shape.h"
-#include "sql/session/session_impl.h"
+#include "sql/session/routine_host.h"
 
 namespace quorate::sql {
 namespace {
@@ -115,6 +115,7 @@ void SessionImpl::describe_work(SessionRow* row) const {
     row->wait_event = event->name;
   }
   if (row->xact_start != 0) row->isolation = settings_.find("transaction_isolation").value_or("");
+  if (const auto progress = routines_->verifying.lock()) row->verifying = *progress;
   if (txn_ == nullptr) return;
   row->txn = txn_->id();
   row->has_writes = txn_->has_writes();
