@@ -49,6 +49,11 @@ std::string tell(const Result<SqlAnswer>& answer) {
 bool needs_upgrade(const Status& failure) {
   return failure.message().find("needs cluster version") != std::string::npos;
 }
+// As releases 0.1 and 0.2 do.
+bool lacks_verify(const Status& failure) {
+  return failure.sqlstate() == sqlstate::kUndefinedFunction &&
+         failure.message().find("quorate.verify") != std::string::npos;
+}
 
 constexpr std::string_view kGroup = "workload";  // of interleaved tables
 
@@ -108,7 +113,7 @@ Task<Result<SqlAnswer>> SqlWorkload::insist(SqlClient* client, std::string text)
       Result<SqlAnswer> answer = co_await client->query(text, kQueryPatience);
       if (answer.ok()) co_return std::move(answer);
       failure = answer.status();
-      if (needs_upgrade(failure)) co_return failure;
+      if (needs_upgrade(failure) || lacks_verify(failure)) co_return failure;
       if (perhaps_done && is_duplicate(failure.sqlstate())) co_return SqlAnswer();
       if (!client->connected() || failure.code() == StatusCode::kAmbiguous) perhaps_done = true;
       const bool refused = failure.code() == StatusCode::kInvalidArgument;
@@ -294,7 +299,25 @@ Task<Result<std::string>> SqlWorkload::check() {
   SqlClient client(env(), login_);
   Result<std::string> wrong = co_await judge(&client);
   if (!wrong.ok()) co_return "could not read the final state: " + wrong.status().message();
-  co_return std::move(wrong);
+  const Result<std::string> damage = co_await verify(&client);
+  const std::string found =
+      damage.ok() ? *damage : "quorate.verify() failed: " + damage.status().message();
+  co_return *wrong + (wrong->empty() || found.empty() ? "" : "; ") + found;
+}
+
+// On a real server only the workload's schema: there may be other tables, of any size.
+Task<Result<std::string>> SqlWorkload::verify(SqlClient* client) {
+  if (plain_) co_return std::string();
+  std::string text = "SELECT * FROM quorate.verify() LIMIT 3";
+  if (!login_.search_path.empty())
+    text =
+        "SELECT v.* FROM (SELECT oid FROM pg_class WHERE relkind IN ('r', 'm') AND relnamespace = "
+        "current_schema()::regnamespace OFFSET 0) c, quorate.verify(c.oid) v LIMIT 3";
+  const Result<SqlAnswer> found = co_await insist(client, std::move(text));
+  if (lacks_verify(found.status())) co_return std::string();
+  if (!found.ok()) co_return found.status();
+  if (found->rows.empty()) co_return std::string();
+  co_return "quorate.verify(): " + tell(found);
 }
 
 }  // namespace quorate::check

@@ -128,6 +128,8 @@ class SqlWorkload : public Workload {
 
  private:
   runtime::Task<void> connect(SqlClient* client, runtime::Random* random);
+  // What quorate.verify() finds.
+  runtime::Task<Result<std::string>> verify(SqlClient* client);
   runtime::Duration draw_patience();
   runtime::Task<Status> attempt(SqlClient* client, runtime::Random* random, Script* script,
                                 std::string begin);
