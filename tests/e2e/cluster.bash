@@ -5,6 +5,11 @@
 #   insist N "TEXT"  sql, again while a range has no leaseholder, where QUORATE_SLOWER lets a failover take longer
 #   wait_sql N       until node N answers
 #   within N         N times QUORATE_SLOWER: seconds that a build with a sanitizer may take where others take N
+#   cluster_verify [N...]       quorate.verify() must find nothing in any database, through the first of these nodes
+#                               that answers; by default, of all that run
+#   cluster_verify_last [N...]  the same for the last time: for a script that goes on to stop or damage its cluster
+# Every other script that has started a node ends with cluster_verify, and fails if no node answers. It connects as
+# `sql` does, with the PG* variables that are exported then, to $verify_host.
 # A sanitizer's report in a node's log fails the script, whatever else it found.
 quorate=${QUORATE_BUILD_DIR:-$(cd ../.. && pwd)/build}/quorate
 [ -x "$quorate" ] || { echo "skipped: $quorate is not built"; exit 77; }
@@ -59,14 +64,57 @@ wait_replicated() {
   done
   fail "not every range is on $nodes nodes"
 }
+verify_host=127.0.0.1
+verify_at_end=yes
+# Prints the first findings of each database, or an error.
+findings_through() {
+  local databases database
+  local ask=(psql -XqAtw -v ON_ERROR_STOP=1 -h "$verify_host" -p "$(sql_port "$1")" -U postgres)
+  local -x PGCONNECT_TIMEOUT=$(within 5) PGOPTIONS="-c statement_timeout=$(within 120)s"
+  databases=$("${ask[@]}" -d postgres -c 'SELECT datname FROM pg_database WHERE datallowconn') || return 1
+  while read -r database; do
+    PGDATABASE=$database "${ask[@]}" -c 'SELECT current_database(), * FROM quorate.verify() LIMIT 20' || return 1
+  done <<<"$databases"
+}
+# Prints what is wrong. It tries for a while, because a script may end with a failover.
+verdict_of_verify() {
+  local through=("$@") end=$((SECONDS + $(within 60))) n out="no node runs"
+  if [ $# = 0 ]; then
+    for n in $(printf '%s\n' "${!node_pid[@]}" | grep -x '[0-9]*' | sort -n); do
+      kill -0 "${node_pid[$n]}" 2>/dev/null || continue
+      # Number 0 is a demo, which holds nodes of its own.
+      if [ "$n" = 0 ]; then through+=(1 2 3); else through+=("$n"); fi
+    done
+  fi
+  while [ ${#through[@]} -gt 0 ] && [ $SECONDS -lt $end ]; do
+    for n in "${through[@]}"; do
+      out=$(findings_through "$n" 2>&1) && break 2
+    done
+    sleep 0.2
+  done
+  echo "$out"
+}
+cluster_verify() {
+  local wrong
+  wrong=$(verdict_of_verify "$@")
+  [ -z "$wrong" ] || fail "quorate.verify(): $wrong"
+}
+cluster_verify_last() {
+  cluster_verify "$@"
+  verify_at_end=
+}
 fail() {
+  verify_at_end=
   echo "FAILED: $*"
   for log in "$cluster_dir"/*.log; do echo "--- $log"; tail -15 "$log"; done
   exit 1
 }
 expect() { [ "$1" = "$2" ] || fail "${3:-}: expected \"$2\", got \"$1\""; }
 cluster_remove() {
-  local pid
+  local pid wrong=
+  # Whoever starts a node gives it a log.
+  if [ -n "$verify_at_end" ] && compgen -G "$cluster_dir/*.log" >/dev/null; then wrong=$(verdict_of_verify); fi
+  verify_at_end=yes
   for pid in "${node_pid[@]}"; do kill -9 "$pid" 2>/dev/null; done
   wait 2>/dev/null
   if grep -hE -A40 '(ERROR|WARNING): [A-Za-z]*Sanitizer|: runtime error: ' "$cluster_dir"/*.log 2>/dev/null; then
@@ -75,5 +123,6 @@ cluster_remove() {
     exit 1
   fi
   rm -rf "$cluster_dir"
+  [ -z "$wrong" ] || { echo "FAILED: quorate.verify() at the end: $wrong"; exit 1; }
 }
 trap cluster_remove EXIT

@@ -6,4 +6,5 @@ command -v python3 >/dev/null || { echo "skipped: no python3 on this machine"; e
 cluster_start
 wait_replicated
 python3 consensus.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" "${node_pid[2]},${node_pid[3]}" || fail "consensus.py"
+node_start 2  # a quorum for quorate.verify()
 echo "consensus: passed"

@@ -17,6 +17,7 @@ round() { # how sessions spread, workloads
   local checking=$!
   python3 cores.py sessions "$(sql_port 1)" "$http" || { kill "$checking"; fail "cores.py with --spread $1"; }
   wait "$checking" || fail "check with --spread $1"
+  cluster_verify_last
   python3 cores.py shutdown "$(sql_port 1)" "${node_pid[1]}" || fail "shutdown with --spread $1"
   wait "${node_pid[1]}"
   expect $? 0 "the node's exit code"

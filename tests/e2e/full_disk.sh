@@ -43,4 +43,5 @@ node_kill 1
 node_start 1
 wait_sql 1
 expect "$(sql 1 'SELECT count(*) FROM big')|$(sql 1 'SELECT count(*) FROM small')" "0|990" "after kill -9"
+cluster_verify_last
 echo "full disk: passed"

@@ -43,4 +43,5 @@ differ() {
     HAVING count(DISTINCT checksum) <> 1 OR count(checksum) <> 3) d"
 }
 await "ranges whose replicas differ" 0 differ
+cluster_verify_last
 echo "full store: passed"

@@ -13,4 +13,5 @@ for i in 1 2 3; do wait_sql "$i"; done
 wait_replicated
 /usr/bin/python3 monitoring.py "$cluster_dir" "$http" "$(sql_port 1),$(sql_port 2),$(sql_port 3)" "${node_pid[1]},${node_pid[3]}" ||
   fail "monitoring.py"
+kill -CONT "${node_pid[3]}"  # a quorum for quorate.verify()
 echo "monitoring: passed"

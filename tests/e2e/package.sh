@@ -94,5 +94,6 @@ has "$out" leaseholder
 refused "File exists" "${zip[@]}" a.zip
 has "$(PGPASSWORD=plain "${zip[@]}" -U plain b.zip)" "ranges.csv is missing: SQLSTATE 42501"
 
+cluster_verify_last
 kill "${node_pid[1]}" && wait "${node_pid[1]}" || fail "the node did not stop cleanly"
 echo ok

@@ -40,6 +40,7 @@ for delay in 0 0.01 0.02 0.03 0.05 0.1 0.2 0.4; do
   code=$?
   [ $code = 0 ] || [ $code = 143 ] || fail "SIGTERM after $delay s of a start: exit code $code"
 done
+cluster_verify_last 1
 # A store that can't be read, and nobody who has a copy: said in a word, and refused from then on.
 truncate -s 8192 "$cluster_dir/n1/store/lmdb/data.mdb"
 for i in $(seq 50); do

@@ -26,6 +26,7 @@ for release in ../stored/*/; do
     node_start $n
     wait_sql $n
     expect "$(contents $n)" "$before" "$release$how after a restart"
+    cluster_verify_last $n
     node_kill $n
   done
 done

@@ -20,6 +20,7 @@ nsenter -t "$far" -n ip link set there up
 "$quorate" start --data "$cluster_dir/n1" --sql "10.77.0.1:$(sql_port 1)" --rpc "127.0.0.1:$(rpc_port 1)" --single --insecure \
   >>"$cluster_dir/n1.log" 2>&1 &
 node_pid[1]=$!
+verify_host=10.77.0.1
 near() { psql -X -q -A -t -v ON_ERROR_STOP=1 -h 10.77.0.1 -p "$(sql_port 1)" -U postgres -d postgres -c "$1" 2>&1; }
 for _ in $(seq "$(within 300)"); do [ "$(near 'SELECT 1')" = 1 ] && break; sleep 0.1; done
 expect "$(near 'CREATE TABLE t (a int); INSERT INTO t VALUES (1)')" "" "making a table"
