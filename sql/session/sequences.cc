@@ -65,6 +65,13 @@ Status check_bounds(const SequenceDescriptor& s, int64_t value) {
                     s.name + "\" (" + std::to_string(s.min) + ".." + std::to_string(s.max) + ")");
 }
 
+// As many values as are used while a block is trusted, if `used` took `time`; at most twice as many.
+int64_t block_length(int64_t used, runtime::Duration time) {
+  used = std::min(used, SequenceCache::kBlockMax);
+  const int64_t expected = used * SequenceCache::kBlockTrust / std::max(time, runtime::Duration(1));
+  return std::min({expected, 2 * used, SequenceCache::kBlockMax});
+}
+
 }  // namespace
 
 Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* state,
@@ -107,6 +114,12 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
   const auto blocks = blocks_->lock();
   Block& b = blocks->of[sequence->oid];
   if (b.number == number && b.epoch != row.holders.epoch) b.left = b.length = 0;
+  // Another node has taken later values: ours would go backwards. A CACHE asks for just that.
+  if (b.number == number && b.left > 0 && sequence->cache == 1 &&
+      b.next + __int128{b.left - 1} * b.increment != row.state.last_value) {
+    MARK("sql: a block of a sequence is overtaken");
+    b.length -= std::exchange(b.left, 0);
+  }
   if (b.number != number || !b.usable(*sequence)) co_return std::optional<int64_t>();
   b.confirmed = std::max(b.confirmed, began);
   b.catalog_version = std::max(b.catalog_version, catalog_version);
@@ -164,9 +177,8 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
       if (!value.ok() && value.status().code() != StatusCode::kAborted) co_return value.status();
       continue;
     }
-    bool busy = known.length > 0 && executor.now() - known.taken < std::chrono::seconds(1);
-    int64_t wanted = busy ? std::min(known.length * 2, kBlockMax) : 1;
-    wanted = std::max(wanted, sequence->cache);
+    const int64_t wanted =
+        std::max(block_length(known.length, executor.now() - known.taken), sequence->cache);
     const uint64_t before = known.number;
     Block fresh;
     fresh.confirmed = executor.now();

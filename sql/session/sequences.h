@@ -4,8 +4,9 @@
 // taken; taking a block is a transaction of its own, so that nextval() of a transaction that rolls
 // back leaves a gap and nobody waits for anybody's end. The first block of a sequence that has been
 // quiet has one value (or the sequence's CACHE), so that small use counts 1, 2, 3 as in PostgreSQL;
-// each further block within a second is twice as long, up to kBlockMax. A node that stops leaves a
-// gap; values of different nodes interleave by blocks.
+// further blocks grow with the rate of use, up to kBlockMax. A node that stops leaves a gap. So does
+// one that finds, every kBlockTrust, that another node has taken a later block: values that are
+// drawn further apart than that ascend.
 //
 // setval() and RESTART begin a new epoch (SequenceHolders). A node reads the epoch again before it uses a block that it last confirmed kBlockTrust ago, or under an older catalog. So setval() waits that long where another node may hold a block, and a schema change need not wait.
 #pragma once
@@ -60,7 +61,7 @@ class SequenceCache {
   struct Block {
     int64_t next = 0;
     int64_t left = 0;    // values
-    int64_t length = 0;  // of the last block
+    int64_t length = 0;  // of the last block, without what was dropped
     runtime::Instant taken;
     uint64_t number = 0;  // of Blocks::taken
     int64_t increment = 0;
@@ -78,7 +79,7 @@ class SequenceCache {
     uint64_t forgotten = 0;  // how often blocks were
     uint64_t taken = 0;
   };
-  // The next value of the present block, if its epoch still holds.
+  // The next value of the present block, if its epoch still holds and it is the latest.
   runtime::Task<Result<std::optional<int64_t>>> confirm(SequencePtr sequence,
                                                         uint64_t catalog_version);
   runtime::Task<Status> set_once(SequencePtr sequence, int64_t value, bool is_called,
