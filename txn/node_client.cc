@@ -12,7 +12,10 @@ std::unique_ptr<Transaction> NodeClient::begin(TxnOptions options) {
 Timestamp NodeClient::oldest_read() const {
   Timestamp oldest;
   for (const auto& [id, header] : parts_.open) {
-    if (!oldest || header->read_ts < oldest) oldest = header->read_ts;
+    Timestamp read = header->read_ts;
+    // The commit proves the checks of its earlier statements, from their timestamps on.
+    if (header->isolation == Isolation::kReadCommitted) read = std::min(read, header->began);
+    if (!oldest || read < oldest) oldest = read;
   }
   return oldest;
 }

@@ -69,6 +69,12 @@ void ReadSet::advance(Timestamp to) {
   for (ReadSpan& r : reads_) r.from.forward(to);
 }
 
+void ReadSet::forget_from(Timestamp from) {
+  std::erase_if(reads_, [from](const ReadSpan& r) { return r.from >= from; });
+  sorted_ = 0;
+  compact();
+}
+
 void ReadSet::clear() {
   reads_.clear();
   bytes_ = 0;

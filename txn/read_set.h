@@ -24,6 +24,8 @@ class ReadSet {
   void add_span(KeySpan span, range::ColumnSet columns, range::ColumnSet stored, Timestamp at);
   // All of it is proved up to `to`.
   void advance(Timestamp to);
+  // Forgets what was read at `from` or later.
+  void forget_from(Timestamp from);
   void clear();
 
   bool empty() const { return reads_.empty(); }

@@ -97,7 +97,9 @@ class Transaction {
   // Between these two, other statements may run inside the present one, which then goes on reading
   // what it read before. With `own_writes`, reads in between see all that was written so far.
   virtual void suspend_statement(bool own_writes) = 0;
-  virtual void resume_statement() = 0;                      // does nothing where none is suspended
+  virtual void resume_statement() = 0;  // does nothing where none is suspended
+  // READ COMMITTED: moves the read timestamp to now. Own writes are seen as before.
+  virtual void renew_snapshot() = 0;
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;
   virtual void set_trace(std::shared_ptr<Trace>) {}  // null: tracing ends
@@ -110,13 +112,15 @@ class Transaction {
   virtual bool can_restart(const Status& failure) const = 0;
   virtual runtime::Task<Status> restart() = 0;
   // READ COMMITTED only: whether the failed statement alone can be run again, the earlier ones
-  // staying as they are, because nothing of this statement was seen. retry_statement() undoes its
-  // writes, takes a new read timestamp and stands for begin_statement().
+  // staying as they are, because nothing of this statement was seen. An ok `failure` asks for a
+  // statement that its caller gives up. retry_statement() undoes its writes, keeps its locks, takes
+  // a new read timestamp and stands for begin_statement().
   virtual bool can_retry_statement(const Status& failure) const = 0;
   virtual void retry_statement() = 0;
 
   // --- reads ---
-  // One item a key, in order; absent ones where there is no row.
+  // One item a key, in order; absent ones where there is no row. A key that is too long to be
+  // stored is absent, and is not locked.
   virtual runtime::Task<Result<range::RowSet>> get(std::vector<Bytes> keys,
                                                    ReadOptions options) = 0;
   // The same in place, without a coroutine: where all keys lie in one range that this node serves

@@ -100,6 +100,12 @@ void TransactionImpl::undo_runs_above(uint64_t mark) {
   if (runs_.sent_after(mark)) {
     MARK("txn: runs are undone to a savepoint");
     channel_.header.own.undone.emplace_back(mark + 1, buffer_.sequence());
+    // What was locked since may have been a row of these runs, with no version of its own.
+    for (auto at = locked_keys_.begin(); at != locked_keys_.end();) {
+      const bool undone = at->second.sequence > mark;
+      if (undone) locked_bytes_ -= at->first.size() + 64;
+      at = undone ? locked_keys_.erase(at) : std::next(at);
+    }
   }
 }
 

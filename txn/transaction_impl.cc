@@ -137,14 +137,20 @@ void TransactionImpl::begin_statement() {
   channel_.header.own.upto = buffer_.begin_statement();
   loading_ = false;
   statement_seen_ = false;
+  statement_retries_ = 0;
+  renew_snapshot();
+}
+
+void TransactionImpl::renew_snapshot() {
   if (options_.isolation != Isolation::kReadCommitted || options_.as_of) return;
   if (!suspended_.empty() && !suspended_.back())
-    suspended_.back() = Snapshot{channel_.header.read_ts, channel_.header.uncertainty, clock_era_,
-                                 std::move(reads_), channel_.exchange_observed({})};
+    suspended_.back() =
+        Snapshot{snapshot_taken_, channel_.header.read_ts, channel_.header.uncertainty,
+                 clock_era_,      std::move(reads_),       channel_.exchange_observed({})};
   // Each statement is bound in real time to what was committed before it.
   runtime::Hlc& clock = channel_.node().sender.clock();
   clock_era_ = clock.era();
-  channel_.header.read_ts = clock.now();
+  snapshot_taken_ = channel_.header.read_ts = clock.now();
   channel_.header.uncertainty = channel_.header.read_ts.add_micros(clock.max_offset_micros());
   channel_.forget_observed();
   reads_.clear();
@@ -170,6 +176,7 @@ void TransactionImpl::resume_statement() {
   if (std::optional<Snapshot>& outer = suspended_.back()) {
     inner_read_ts_ =
         std::max(inner_read_ts_, std::exchange(channel_.header.read_ts, outer->read_ts));
+    snapshot_taken_ = outer->taken;
     channel_.header.uncertainty = outer->uncertainty;
     clock_era_ = outer->clock_era;
     reads_ = std::move(outer->reads);
@@ -185,10 +192,14 @@ bool TransactionImpl::can_restart(const Status& failure) const {
 }
 
 bool TransactionImpl::can_retry_statement(const Status& failure) const {
+  if (options_.isolation != Isolation::kReadCommitted || options_.as_of ||
+      statement_retries_ >= kRestartsMax || channel_.token.cancelled())
+    return false;
+  if (failure.ok()) return state_ == State::kOpen;
+  // A failure among runs may have left earlier statements' writes half sent.
   return failure.code() == StatusCode::kAborted && state_ == State::kFailed && !commit_tried_ &&
          !lock_lost_ && failure.sqlstate() == sqlstate::kSerializationFailure && !statement_seen_ &&
-         options_.isolation == Isolation::kReadCommitted && !options_.as_of &&
-         restarts_ < kRestartsMax && !channel_.token.cancelled();
+         !runs_.active();
 }
 
 void TransactionImpl::retry_statement() {
@@ -196,12 +207,14 @@ void TransactionImpl::retry_statement() {
   CHECK(can_retry_statement(failure_));
   undo_runs_above(buffer_.statement());
   buffer_.undo_statement();
+  if (snapshot_taken_) checks_.forget_from(snapshot_taken_);
   state_ = State::kOpen;
   failure_ = Status();
-  ++restarts_;
   ++channel_.stats.retries;
   channel_.node().counters.restarts.add();
+  const uint64_t retries = statement_retries_ + 1;
   begin_statement();
+  statement_retries_ = retries;
 }
 
 // A record of the old id may say ABORTED for good, so the next attempt has a new one; locks of the

@@ -47,6 +47,7 @@ class TransactionImpl : public Transaction {
   void begin_statement() override;
   void suspend_statement(bool own_writes) override;
   void resume_statement() override;
+  void renew_snapshot() override;
   void set_cancel(runtime::CancelToken token) override { channel_.token = std::move(token); }
   void set_lock_timeout_ms(uint64_t ms) override { channel_.lock_timeout_ms = ms; }
   void set_trace(std::shared_ptr<Trace> trace) override;
@@ -97,6 +98,7 @@ class TransactionImpl : public Transaction {
   struct Locked {
     Timestamp version;  // the row's when it was first locked so
     LockMode mode;
+    uint64_t sequence;  // of the write buffer then
   };
   struct Slot;  // of a get over several ranges
 
@@ -135,14 +137,17 @@ class TransactionImpl : public Transaction {
   runtime::Task<Status> handle(range::BatchResponse response, int n);
   bool remembers() const;
   bool refreshes_check(const ReadOptions& options);
-  void note_point(BytesView key, const ReadOptions& options, Timestamp at);
+  void note_point(const range::RowSet& rows, size_t row, const ReadOptions& options, Timestamp at);
   void note_span(KeySpan span, const ReadOptions& options, Timestamp at);
   // Before a locking read is sent: it may take its locks and its answer be lost.
   void note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key, LockMode lock);
   // Below SERIALIZABLE: the lock on the row read as `row` of `rows` is relied on. 40001 where it
   // was held before at another version: it was lost in between, and others wrote.
-  Status note_locked(const range::RowSet& rows, size_t row, LockMode mode);
+  Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options);
+  // Adds the key's row to `out` if no range need be asked for it.
   bool own_row(BytesView key, range::RowSet& out) const;
+  // Whether the transaction has written the row, perhaps under a weaker lock than is asked for.
+  bool needs_stronger_lock(BytesView key, const ReadOptions& options) const;
 
   TxnOptions options_;
   TxnChannel channel_;
@@ -170,10 +175,12 @@ class TransactionImpl : public Transaction {
   bool seen_ = false;            // results of the transaction
   bool statement_seen_ = false;  // results of the present statement
   uint64_t restarts_ = 0;
-  uint64_t clock_era_ = 0;  // of the clock that read_ts was taken from
+  uint64_t statement_retries_ = 0;
+  Timestamp snapshot_taken_;  // READ COMMITTED: the read timestamp before any refresh
+  uint64_t clock_era_ = 0;    // of the clock that read_ts was taken from
   // One for each suspended statement. Set at READ COMMITTED, once another has begun inside it.
   struct Snapshot {
-    Timestamp read_ts, uncertainty;
+    Timestamp taken, read_ts, uncertainty;
     uint64_t clock_era;
     ReadSet reads;
     TxnChannel::Observed observed;

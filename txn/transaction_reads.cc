@@ -35,6 +35,8 @@ bool passed_over(const ReadOptions& options, const RowSet& rows, size_t row) {
          !rows.present(row);
 }
 
+bool too_long(BytesView key) { return key.size() > limits::kKeyBytesMax; }
+
 std::vector<Request> one(Request request) {
   std::vector<Request> out;
   out.push_back(std::move(request));
@@ -44,6 +46,10 @@ std::vector<Request> one(Request request) {
 }  // namespace
 
 bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
+  if (too_long(key)) {
+    out.add_absent(key, Timestamp());
+    return true;
+  }
   const WriteBuffer::Version* own = buffer_.find(key, buffer_.statement());
   if (own == nullptr) return false;
   if (own->deleted)
@@ -51,6 +57,14 @@ bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
   else
     out.add(key, own->value, buffer_.base(key));
   return true;
+}
+
+// Only an update takes less than the strongest lock.
+bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& options) const {
+  if (options.lock != LockMode::kExclusive || !takes_lock(options)) return false;
+  if (!buffer_.only_updated(key, buffer_.statement())) return false;
+  const auto locked = locked_keys_.find(key);
+  return locked == locked_keys_.end() || locked->second.mode != LockMode::kExclusive;
 }
 
 bool TransactionImpl::remembers() const {
@@ -66,8 +80,12 @@ bool TransactionImpl::refreshes_check(const ReadOptions& options) {
   return options.check && options_.isolation != Isolation::kSerializable && !options_.read_only;
 }
 
-void TransactionImpl::note_point(BytesView key, const ReadOptions& options, Timestamp at) {
+void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptions& options,
+                                 Timestamp at) {
   if (only_looks(options)) return;
+  const BytesView key = rows.key(row);
+  // At READ COMMITTED a lock shows the newest version: what was seen holds from there on.
+  if (takes_lock(options)) at.forward(rows.ts(row));
   if (remembers()) reads_.add_point(key, options.columns, options.stored, at);
   if (refreshes_check(options)) checks_.add_point(key, options.columns, options.stored, at);
 }
@@ -89,8 +107,11 @@ void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, B
   locked_ranges_.emplace_back(range, range_span);
 }
 
-Status TransactionImpl::note_locked(const RowSet& rows, size_t row, LockMode mode) {
+Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOptions& options) {
   if (options_.isolation == Isolation::kSerializable) return Status();
+  const LockMode mode = options.lock;
+  // A large load may refer to any number of its own rows. The commit proves the check itself.
+  if (options.check && mode == LockMode::kKeyShared && runs_.active()) return Status();
   const BytesView key = rows.key(row);
   const Timestamp version = rows.ts(row);
   auto at = locked_keys_.lower_bound(key);
@@ -98,7 +119,8 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, LockMode mod
     Locked& locked = at->second;
     // Others may change what is not the key of a row that is locked FOR KEY SHARE.
     if (locked.mode == LockMode::kKeyShared && mode != LockMode::kKeyShared)
-      locked = {version, mode};
+      locked.version = version;
+    locked.mode = std::max(locked.mode, mode);
     if (locked.mode == LockMode::kKeyShared) return Status();
     // A tombstone may have been collected meanwhile.
     if (locked.version == version || (!rows.present(row) && version == Timestamp()))
@@ -116,7 +138,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, LockMode mod
     return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
-  locked_keys_.emplace_hint(at, key, Locked{version, mode});
+  locked_keys_.emplace_hint(at, key, Locked{version, mode, buffer_.sequence()});
   return Status();
 }
 
@@ -159,7 +181,8 @@ Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOp
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   if (!runs_.active()) {
-    if (keys.size() == 1) co_return co_await get_one(std::move(keys[0]), options);
+    if (keys.size() == 1 && !needs_stronger_lock(keys[0], options))
+      co_return co_await get_one(std::move(keys[0]), options);
     co_return co_await get_many(std::move(keys), options);
   }
   Result<RowSet> rows = co_await get_many(std::move(keys), options);
@@ -179,10 +202,14 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   }
   // What is read beside own runs is confirmed, which waits.
   if (runs_.active() || !usable(options.lock != LockMode::kNone).ok()) return false;
+  if (std::ranges::any_of(keys, too_long)) return false;
   if (buffer_.empty()) return try_get_in_range(keys, options, out);
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
-    if (buffer_.find(key, buffer_.statement()) == nullptr) others.push_back(key);
+    if (buffer_.find(key, buffer_.statement()) == nullptr)
+      others.push_back(key);
+    else if (needs_stronger_lock(key, options))
+      return false;
   }
   if (others.size() == keys.size()) return try_get_in_range(keys, options, out);
   RowSet stored;
@@ -220,9 +247,9 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
   if (is_exclusive(options.lock)) floor_.forward(got_.floor);
   for (size_t i = 0; i < keys.size(); ++i) {
     if (passed_over(options, *out, i)) continue;
-    note_point(keys[i], options, channel_.header.read_ts);
+    note_point(*out, i, options, channel_.header.read_ts);
     // Too many: get() finds the same and tells.
-    if (takes_lock(options) && !note_locked(*out, i, options.lock).ok()) return false;
+    if (takes_lock(options) && !note_locked(*out, i, options).ok()) return false;
   }
   return true;
 }
@@ -262,10 +289,10 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     }
     auto& got = std::get<GetResponse>(response.responses[0]);
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
-    note_point(key, options, at);
+    note_point(got.rows, 0, options, at);
     if (takes_lock(options)) {
       if (is_exclusive(options.lock)) floor_.forward(got.floor);
-      Status s = note_locked(got.rows, 0, options.lock);
+      Status s = note_locked(got.rows, 0, options);
       if (!s.ok()) co_return s;
     }
     co_return std::move(got.rows);
@@ -287,7 +314,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   for (size_t i = 0; i < keys.size(); ++i) {
     slots[i].key = i;
     RowSet own;
-    if (!own_row(keys[i], own)) continue;
+    if (needs_stronger_lock(keys[i], options) || !own_row(keys[i], own)) continue;
     slots[i].rows = std::make_shared<RowSet>(std::move(own));
     slots[i].done = true;
   }
@@ -305,6 +332,8 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   RowSet out;
   out.reserve(slots.size(), bytes);
   for (const Slot& s : slots) {
+    // An own row whose lock was raised.
+    if (!passed_over(options, *s.rows, s.row) && own_row(keys[s.key], out)) continue;
     if (s.rows->present(s.row))
       out.add(s.rows->key(s.row), s.rows->value(s.row), s.rows->ts(s.row));
     else
@@ -349,8 +378,8 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
       slot.row = k - (*groups)[i].begin;
       slot.done = true;
       if (passed_over(options, *rows, slot.row)) continue;
-      note_point(views[k], options, at);
-      Status s = takes_lock(options) ? note_locked(*rows, slot.row, options.lock) : Status();
+      note_point(*rows, slot.row, options, at);
+      Status s = takes_lock(options) ? note_locked(*rows, slot.row, options) : Status();
       if (!s.ok()) co_return s;
     }
   }
@@ -451,8 +480,8 @@ Status TransactionImpl::take_scan(const ScanOptions& options, KeySpan covered, T
   const bool skips = options.wait == WaitPolicy::kSkipLocked && options.lock != LockMode::kNone;
   for (size_t i = 0; i < rows.size(); ++i) {
     // What was passed over under SKIP LOCKED was not read.
-    if (skips) note_point(rows.key(i), options, at);
-    if (options.lock != LockMode::kNone) RETURN_IF_ERROR(note_locked(rows, i, options.lock));
+    if (skips) note_point(rows, i, options, at);
+    if (options.lock != LockMode::kNone) RETURN_IF_ERROR(note_locked(rows, i, options));
   }
   std::optional<KeySpan> cut;
   if (buffer_.overlaps(covered)) {

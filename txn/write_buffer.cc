@@ -75,11 +75,6 @@ Status WriteBuffer::rollback_to(uint64_t mark) {
   return Status();
 }
 
-void WriteBuffer::undo_statement() {
-  marks_.erase(std::upper_bound(marks_.begin(), marks_.end(), statement_), marks_.end());
-  undo_above(statement_);
-}
-
 void WriteBuffer::undo_above(uint64_t sequence) {
   while (!undo_.empty() && undo_.back().sequence > sequence) {
     Rows::iterator row = undo_.back().row;
@@ -106,6 +101,13 @@ const WriteBuffer::Version* WriteBuffer::visible(const Row& row, uint64_t sequen
 const WriteBuffer::Version* WriteBuffer::find(BytesView key, uint64_t sequence) const {
   auto it = rows_.find(key);
   return it == rows_.end() ? nullptr : visible(it->second, sequence);
+}
+
+bool WriteBuffer::only_updated(BytesView key, uint64_t sequence) const {
+  auto it = rows_.find(key);
+  if (it == rows_.end() || visible(it->second, sequence) == nullptr) return false;
+  return std::ranges::none_of(it->second.versions,
+                              [](const Version& v) { return v.changed == range::kAllColumns; });
 }
 
 Timestamp WriteBuffer::base(BytesView key) const {

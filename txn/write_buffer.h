@@ -55,12 +55,14 @@ class WriteBuffer {
   // 3B001 for a mark that was released or undone.
   Status rollback_to(uint64_t mark);
   void release(uint64_t mark);
-  // Undoes the writes made since begin_statement(), and savepoints made since.
-  void undo_statement();
+  // Undoes the writes made since begin_statement().
+  void undo_statement() { undo_above(statement_); }
   bool has_savepoints() const { return !marks_.empty(); }
 
   // The write that a read at `sequence` sees, or nullptr. Valid until the next change.
   const Version* find(BytesView key, uint64_t sequence) const;
+  // Whether a read at `sequence` sees writes of the key, and each changed just some columns.
+  bool only_updated(BytesView key, uint64_t sequence) const;
   // The version that the first write of `key` was made from; zero when none was told.
   Timestamp base(BytesView key) const;
   bool overlaps(const KeySpan& span) const;

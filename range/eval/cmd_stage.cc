@@ -9,6 +9,7 @@
 // with the same writes.
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
+#include "range/eval/runs.h"
 
 namespace quorate::range {
 
@@ -82,9 +83,23 @@ Verdict stage_write(Evaluation& e, const CommitRequest& request, const RowWrite&
   return Verdict::kDone;
 }
 
+// A run keeps others from its rows until its transaction ends, even if it was undone.
+Result<bool> in_own_run(Evaluation& e, BytesView key) {
+  for (const auto& [stored, run] : e.state.runs.runs()) {
+    if (run.first > key) break;
+    if (run.txn != e.txn.id || run.last < key) continue;
+    ASSIGN_OR_RETURN(storage::RunReader reader, open_run(e, stored));
+    if (reader.find(key)) return true;
+  }
+  return false;
+}
+
 Verdict stage_locked_read(Evaluation& e, const CommitRequest& request, const Bytes& key,
                           Timestamp* lowest) {
   if (e.effects.staged.contains(key)) return Verdict::kDone;  // written, which is more
+  const Result<bool> in_run = in_own_run(e, key);
+  if (!in_run.ok()) return e.fail(in_run.status());
+  if (*in_run) return Verdict::kDone;  // the run is its lock
   Own own;
   if (Verdict v = own_intent(e, request, key, &own); v != Verdict::kDone || own.done) return v;
   auto foreign = e.foreign_intent(key);

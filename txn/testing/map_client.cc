@@ -28,6 +28,9 @@ class MapTransaction : public Transaction {
     statement_seen_ = false;
     buffer_.begin_statement();
     taken_.reset();
+    renew_snapshot();
+  }
+  void renew_snapshot() override {
     if (options_.isolation == Isolation::kReadCommitted && !options_.as_of) {
       read_ts_ = client_.now();
     }
@@ -49,7 +52,7 @@ class MapTransaction : public Transaction {
   }
 
   bool can_retry_statement(const Status& failure) const override {
-    return failure.code() == StatusCode::kAborted && !statement_seen_ &&
+    return (failure.ok() || (!failed_.ok() && !statement_seen_)) &&
            options_.isolation == Isolation::kReadCommitted && !options_.as_of;
   }
   void retry_statement() override {
