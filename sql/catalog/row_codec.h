@@ -19,6 +19,7 @@
 #include <span>
 #include <vector>
 
+#include "base/limits.h"
 #include "range/api.h"
 #include "sql/catalog/descriptor.h"
 
@@ -49,6 +50,12 @@ class RowCodec {
   // The key prefix for the first values.size() columns of an index; with all columns of a unique
   // index (and none null), or of the primary one, it is the whole key.
   virtual Status encode_prefix(size_t index, std::span<const Datum> values, Bytes* key) const = 0;
+  // The same for a search. The key may be too long to be stored: then no row has it.
+  Status encode_search(size_t index, std::span<const Datum> values, Bytes* key) const {
+    key->clear();
+    const Status encoded = encode_prefix(index, values, key);
+    return key->size() > limits::kKeyBytesMax ? Status() : encoded;
+  }
 
   // Decodes the wanted columns (positions in the row; others are left alone) from a primary entry.
   // Datums may be views of key and value.

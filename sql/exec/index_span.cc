@@ -12,6 +12,14 @@ namespace {
 constexpr char kValueTag = '\x01';
 constexpr char kAfterValuesTag = '\x02';
 
+// One byte more than any stored key has tells as much as a longer bound.
+std::optional<KeySpan> with_short_bounds(KeySpan span) {
+  for (Bytes* bound : {&span.start, &span.end})
+    if (bound->size() > limits::kKeyBytesMax) bound->resize(limits::kKeyBytesMax + 1);
+  if (span.start >= span.end) return std::nullopt;
+  return span;
+}
+
 }  // namespace
 
 KeySpan whole_index(const TableDescriptor& table, size_t index) {
@@ -27,9 +35,9 @@ Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCode
     if (values[i].is_null()) return std::optional<KeySpan>();
   }
   Bytes prefix;
-  RETURN_IF_ERROR(codec.encode_prefix(range.index, values, &prefix));
+  RETURN_IF_ERROR(codec.encode_search(range.index, values, &prefix));
   KeySpan span = KeySpan::prefix(prefix);
-  if (!range.next_not_null) return std::optional<KeySpan>(std::move(span));
+  if (!range.next_not_null) return with_short_bounds(std::move(span));
   span = {prefix + kValueTag, prefix + kAfterValuesTag};
   const bool descending = index.columns[values.size()].descending;
   for (const auto* bound : {&range.lower, &range.upper}) {
@@ -40,7 +48,7 @@ Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCode
     std::vector<Datum> with = values;
     with.push_back(v);
     Bytes key;
-    RETURN_IF_ERROR(codec.encode_prefix(range.index, with, &key));
+    RETURN_IF_ERROR(codec.encode_search(range.index, with, &key));
     const bool starts = (bound == &range.lower) != descending;
     // Everything that begins with `key` equals the bound in this column.
     if (starts) {
@@ -49,8 +57,7 @@ Result<std::optional<KeySpan>> index_span(const IndexRange& range, const RowCode
       span.end = std::min(span.end, (*bound)->inclusive ? prefix_successor(key) : key);
     }
   }
-  if (span.start >= span.end) return std::optional<KeySpan>();
-  return std::optional<KeySpan>(std::move(span));
+  return with_short_bounds(std::move(span));
 }
 
 Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec& codec,
@@ -87,6 +94,8 @@ Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec
                   : next.descending ? KeySpan{high.end, low.end}
                                     : KeySpan{low.start, high.start});
   }
+  for (KeySpan& span : std::exchange(out, {}))
+    if (auto cut = with_short_bounds(std::move(span))) out.push_back(std::move(*cut));
   std::ranges::sort(out, {}, &KeySpan::start);
   out.erase(std::ranges::unique(out, {}, &KeySpan::start).begin(), out.end());
   return out;

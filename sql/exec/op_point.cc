@@ -117,7 +117,7 @@ class PointGet : public Operator {
         break;
       }
       Bytes key;
-      RETURN_IF_ERROR(node_.codec->encode_prefix(node_.range.index, values, &key));
+      RETURN_IF_ERROR(node_.codec->encode_search(node_.range.index, values, &key));
       keys->push_back(std::move(key));
     }
     if (keys->size() > 1) {
@@ -137,7 +137,7 @@ class PointGet : public Operator {
       if (element.is_null()) continue;
       values.back() = element;
       Bytes key;
-      RETURN_IF_ERROR(node_.codec->encode_prefix(node_.range.index, values, &key));
+      RETURN_IF_ERROR(node_.codec->encode_search(node_.range.index, values, &key));
       keys->push_back(std::move(key));
     }
     return Status();
@@ -189,7 +189,7 @@ class LookupJoin : public Operator {
       }
       if (null) continue;
       Bytes key;
-      RETURN_IF_ERROR(node_.codec->encode_prefix(node_.range.index, values, &key));
+      RETURN_IF_ERROR(node_.codec->encode_search(node_.range.index, values, &key));
       auto [it, fresh] = known.emplace(std::move(key), static_cast<int64_t>(keys->size()));
       if (fresh) keys->push_back(it->first);
       (*place)[r] = it->second;

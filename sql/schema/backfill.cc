@@ -282,7 +282,7 @@ class Backfiller {
         if (!value) return missing(r);
         values.push_back(*value);
       }
-      RETURN_IF_ERROR(parents_[i]->encode_prefix(index, values, &r.key));
+      RETURN_IF_ERROR(parents_[i]->encode_search(index, values, &r.key));
       out->push_back(std::move(r));
     }
     return {};
