@@ -80,7 +80,8 @@ class PartAssigner {
     const std::span<Node* const> run(steps_.begin(),
                                      std::ranges::find_if_not(steps_, is_subscript));
     steps_ = steps_.subspan(run.size());
-    if (call->type.oid == oid::kInt2Vector || call->type.oid == oid::kOidVector)
+    if (call->type.oid == oid::kInt2Vector || call->type.oid == oid::kOidVector ||
+        call->type.oid == oid::kName)
       return a_.unsupported("this assignment to a part of a column", location_);
     if (call->type.oid == oid::kJsonb) {
       call->function = jsonb_assignment();

@@ -37,6 +37,15 @@ std::vector<const Target*> shown_targets(const Query& q) {
   return out;
 }
 
+// Rows of two types can be compared, but neither can be cast to the other's.
+bool mixes_row_types(const std::vector<ExprPtr>& left, const std::vector<const Target*>& right) {
+  for (size_t i = 0; i < left.size(); ++i) {
+    const Oid a = base_type(left[i]->type.oid), b = base_type(right[i]->expr->type.oid);
+    if (a != b && is_row_type(a) && is_row_type(b)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Query>> Analyzer::subquery(const Node* n, bool resolve_unknowns) {
@@ -116,7 +125,8 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   bool all = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK;
   std::string name = s.n_oper_name > 0 ? string_of(s.oper_name[s.n_oper_name - 1]) : "=";
   const bool one_row = s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__ROWCOMPARE_SUBLINK;
-  if ((name == "=" && !all && !one_row) || (name == "<>" && all)) {
+  if (((name == "=" && !all && !one_row) || (name == "<>" && all)) &&
+      !mixes_row_types(left, columns)) {
     compare_keys_for_ctid(&left, q.get());
     ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
     in->negated = all;
@@ -168,7 +178,7 @@ Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr
     if (const OperatorInfo* same = comparison_operator(ComparisonKind::kEqual, common)) op = same;
   }
   auto cast = [&](size_t column, ExprPtr e) {
-    return coerce(std::move(e), types[column], CastContext::kImplicit);
+    return coerce_argument(std::move(e), types[column]);
   };
   auto needed = [&](size_t column, const Expr& e) { return e.type.oid != types[column].oid; };
   ASSIGN_OR_RETURN(q, coerce_columns(std::move(q), cast, needed));

@@ -1,9 +1,11 @@
-// Assignment to subscripts of arrays and jsonb, and to fields.
+// Assignment to subscripts of arrays, shapes and jsonb, and to fields.
 #include <algorithm>
+#include <bit>
 
 #include "fmt/format.h"
 #include "values/functions/library/array_shapes.h"
 #include "values/functions/library/special_calls.h"
+#include "values/types/extended/type_ops.h"
 #include "values/types/json.h"
 #include "values/types/record.h"
 #include "values/types/text_io.h"
@@ -50,12 +52,28 @@ Result<std::vector<ArrayDimension>> assigned_region(const Array& v, Args subscri
   return out;
 }
 
+// A number of a point or line, or a point of a box or lseg, from 0 on. A null changes nothing.
+Result<Datum> assign_in_shape(const Datum& shape, Args subscripts, const Datum& value) {
+  if (shape.is_null() || value.is_null()) return shape;
+  if (subscripts.size() != 1) return subscript_error("wrong number of array subscripts");
+  const Bytes part = value.holds_bytes()
+                         ? Bytes(value.as_bytes())
+                         : big_endian(std::bit_cast<uint64_t>(value.as_double()), sizeof(double));
+  Bytes out(shape.as_bytes());
+  const auto at = static_cast<size_t>(subscripts[0].as_int());
+  if (at >= out.size() / part.size()) return subscript_error("array subscript out of range");
+  out.replace(at * part.size(), part.size(), part);
+  return Datum::of_bytes(out).own();
+}
+
 template <bool kSlice>
 Result<Datum> assign_in_array(EvalContext& ctx, Args a) {
   const Args subscripts = a.subspan(1, a.size() - 2);
   if (std::ranges::any_of(subscripts, &Datum::is_null))
     return invalid_argument("array subscript in assignment must not be null",
                             sqlstate::kNullValueNotAllowed);
+  if (type_info(ctx.result_type.oid).category == 'G')
+    return assign_in_shape(a[0], subscripts, a.back());
   if (kSlice && a.back().is_null()) return a[0];
   Array v = a[0].is_null() ? Array::of(element_type(ctx.result_type.oid), {}) : Array::open(a[0]);
   const std::vector<Datum> source =
