@@ -55,6 +55,7 @@ std::unique_ptr<FromNode> clone_from(const FromNode& n) {
   auto out = std::make_unique<FromNode>();
   out->relation = n.relation;
   out->join = n.join;
+  out->for_subquery = n.for_subquery;
   if (n.left) out->left = clone_from(*n.left);
   if (n.right) out->right = clone_from(*n.right);
   out->condition = clone_or_null(n.condition);

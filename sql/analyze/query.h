@@ -63,7 +63,8 @@ struct FromNode {
   std::optional<uint32_t> relation;  // a leaf
   JoinKind join = JoinKind::kInner;
   std::unique_ptr<FromNode> left, right;
-  ExprPtr condition;  // null: none. USING and NATURAL are put in here
+  ExprPtr condition;          // null: none. USING and NATURAL are put in here
+  bool for_subquery = false;  // a left join that gives a sub-query's value (sql/plan/rewrite.h)
 };
 
 struct Target {

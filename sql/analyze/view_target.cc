@@ -156,12 +156,8 @@ Status Analyzer::add_view_conditions() {
   all->kind = ExprKind::kAnd;
   all->type = Type{oid::kBool, -1};
   for (ViewTarget::Condition& c : scope_->view_target->conditions) {
-    if (c.checked && q.command != Command::kDelete) {
-      bool has_subquery = false;
-      walk(*c.expr, [&](const Expr& x) { has_subquery |= x.subquery != nullptr; });
-      if (has_subquery) return unsupported("WITH CHECK OPTION on a condition with a sub-query");
+    if (c.checked && q.command != Command::kDelete)
       q.view_checks.emplace_back(c.view, clone(*c.expr));
-    }
     all->args.push_back(std::move(c.expr));
   }
   if (q.command == Command::kInsert || all->args.empty()) return {};

@@ -205,16 +205,15 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
     if (checks_[i].side == Side::kChild)
       CO_RETURN_IF_ERROR(parent_key(up, values, context->eval->io, &keys.emplace_back()));
     else
-      CO_RETURN_IF_ERROR(up.codec->encode_prefix(up.index, values, &keys.emplace_back()));
+      CO_RETURN_IF_ERROR(up.codec->encode_search(up.index, values, &keys.emplace_back()));
   }
   if (keys.empty()) co_return Status();
   std::vector<Bytes> distinct = keys;
   std::ranges::sort(distinct);
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
-  const txn::ReadOptions options = parent_read_options(up, *context->txn);
   std::vector<Bytes> wanted = distinct;
   CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                      co_await context->txn->get(std::move(wanted), options));
+                      co_await read_parents(context->txn, &up, std::move(wanted)));
 
   for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i) {
     if (found.present(

@@ -1,12 +1,35 @@
 #include "sql/exec/execution.h"
 
 #include "base/defect.h"
+#include "base/mark.h"
+#include "sql/exec/deferred_checks.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/with_state.h"
 
 namespace quorate::sql {
 namespace {
+
+// How often a statement starts over: for conflicts, and in all. Rows that it waited for stay locked,
+// so only others can make it start over again.
+constexpr int kConflictAttemptsMax = 10, kStatementAttemptsMax = 100;
+
+std::string_view refused_command(const Plan& plan) {
+  switch (plan.command) {
+    case Command::kInsert:
+      return "INSERT";
+    case Command::kUpdate:
+      return "UPDATE";
+    case Command::kDelete:
+      return "DELETE";
+    case Command::kMerge:
+      return "MERGE";
+    case Command::kSelect:
+    case Command::kValues:
+      break;
+  }
+  return "SELECT";
+}
 
 class ExecutionImpl : public Execution {
  public:
@@ -18,13 +41,20 @@ class ExecutionImpl : public Execution {
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
-      if (!open_) {
-        open_ = true;
-        CO_RETURN_IF_ERROR(co_await run_init_plans());
-        CO_RETURN_IF_ERROR(co_await root_->open());
+      for (;;) {
+        Status s;
+        if (!open_) {
+          open_ = true;
+          CO_RETURN_IF_ERROR(check_read_only(*plan_, context_));
+          note_start();
+          s = co_await run_init_plans();
+          if (s.ok()) s = co_await root_->open();
+        }
+        if (s.ok()) s = context_.cancel.status();
+        if (s.ok()) s = co_await root_->next(out);
+        if (s.ok()) break;
+        if (!start_over(s)) co_return s;
       }
-      CO_RETURN_IF_ERROR(context_.cancel.status());
-      CO_RETURN_IF_ERROR(co_await root_->next(out));
     } catch (const Refusal& refusal) {
       co_return refusal.status();
     }
@@ -52,6 +82,47 @@ class ExecutionImpl : public Execution {
   }
 
  private:
+  struct Start {
+    TxnId txn;
+    SessionEffects::Mark effects;
+    DeferredChecks::Mark deferred;
+  };
+
+  void note_start() {
+    if (context_.effects == nullptr || context_.txn == nullptr ||
+        context_.txn->isolation() != txn::Isolation::kReadCommitted)
+      return;
+    // A query in a routine may share its caller's snapshot: then the caller starts over.
+    if (plan_->read_only && context_.routines->depth > 0) return;
+    start_ = Start{context_.txn->id(), context_.effects->mark_effects(), context_.deferred->mark()};
+  }
+
+  bool start_over(const Status& failure) {
+    const bool wanted = std::exchange(context_.run_again, false);
+    if (!start_ || failure.code() != StatusCode::kAborted ||
+        context_.attempt >= (wanted ? kStatementAttemptsMax : kConflictAttemptsMax))
+      return false;
+    // A procedure may have ended the transaction.
+    if (!context_.effects->can_undo_effects(start_->effects) || context_.txn->id() != start_->txn ||
+        !context_.txn->can_retry_statement(wanted ? Status() : failure))
+      return false;
+    const bool taken_back = context_.take_back_output && context_.take_back_output();
+    if (rows_ > 0 && !taken_back) return false;
+    MARK("sql: a statement starts over");
+    root_.reset();
+    with_.reset();
+    context_.txn->retry_statement();
+    context_.effects->undo_effects(start_->effects);
+    context_.deferred->rollback_to(start_->deferred);
+    context_.counters.clear();
+    context_.rows_written = rows_ = 0;
+    ++context_.attempt;
+    with_ = share_ctes();
+    root_ = make_operator(*plan_->root, context_, nullptr);
+    open_ = false;
+    return true;
+  }
+
   std::unique_ptr<WithState> share_ctes() {
     context_.with = nullptr;
     if (plan_->shared_ctes == 0) return nullptr;
@@ -78,6 +149,7 @@ class ExecutionImpl : public Execution {
   ExecContext& context_;
   std::unique_ptr<WithState> with_;
   OperatorPtr root_;
+  std::optional<Start> start_;  // where it may start over
   uint64_t rows_ = 0;
   bool open_ = false, finished_ = false;
 };
@@ -100,6 +172,20 @@ class NestingExecution final : public ExecutionImpl {
 };
 
 }  // namespace
+
+Status check_read_only(const Plan& plan, const ExecContext& context) {
+  if (plan.read_only || !context.read_only) return Status();
+  std::string what(refused_command(plan));
+  if (what == "SELECT" && plan.lock != range::LockMode::kNone)
+    what.append(" ").append(lock_clause(plan.lock));
+  return failed_precondition("cannot execute " + what + " in a read-only transaction",
+                             sqlstate::kReadOnlySqlTransaction);
+}
+
+Status run_statement_again(ExecContext& context) {
+  context.run_again = true;
+  return aborted("could not serialize access due to concurrent update");
+}
 
 std::unique_ptr<Execution> Execution::create(PlanRef plan, ExecContext& context) {
   context.calls_routines = plan->calls_routines;

@@ -4,6 +4,10 @@
 // reads and writes goes through one transaction; it holds no lock on anything else. Sorts, hash
 // tables and kept rows are counted (sql/exec/memory_budget.h); what outgrows its share goes to
 // temporary files.
+//
+// At READ COMMITTED an execution starts over by itself, at a new snapshot and with the locks that it
+// has, if it misses a row that may have moved or meets a conflict. It can while no row has left it
+// for good; after that the error is 40001.
 #pragma once
 
 #include <map>
@@ -76,6 +80,21 @@ struct NodeCounters {
   runtime::Duration startup_time{0}, time{0};  // until the first batch, and in all
 };
 
+// What a statement changes in its session, besides rows and deferred checks.
+class SessionEffects {
+ public:
+  struct Mark {
+    size_t settings = 0, notifications = 0, channels = 0;
+    // These can't be undone.
+    uint64_t irreversible_calls = 0;
+    size_t schema_changes = 0, cursors = 0;
+  };
+  virtual ~SessionEffects() = default;
+  virtual Mark mark_effects() const = 0;
+  virtual bool can_undo_effects(const Mark& mark) const = 0;
+  virtual void undo_effects(const Mark& mark) = 0;
+};
+
 struct ExecContext {
   txn::Transaction* txn = nullptr;
   EvalContext* eval = nullptr;
@@ -100,7 +119,20 @@ struct ExecContext {
   WithState* with = nullptr;  // the Execution's, where its plan has shared WITH queries
   std::map<const PlanNode*, NodeCounters> counters;
   bool instrument = false;  // EXPLAIN ANALYZE
+  bool read_only = false;   // the transaction is
+
+  SessionEffects* effects = nullptr;  // null: the statement is never run again
+  // Takes back the rows and notices that were given so far. False or empty: they have left.
+  std::function<bool()> take_back_output;
+  int attempt = 0;         // how often the statement has started over
+  bool run_again = false;  // see run_statement_again()
 };
+
+// 25006 if the plan writes or locks rows and the transaction is read-only. No execution runs such
+// a plan; only who must tell before the first row need ask.
+Status check_read_only(const Plan& plan, const ExecContext& context);
+// The error by which an operator makes its statement start over.
+Status run_statement_again(ExecContext& context);
 
 class Execution {
  public:

@@ -19,8 +19,6 @@ std::string foreign_key_text(const TableDescriptor& table, const std::vector<uin
   return "Key (" + names + ")=(" + texts + ")";
 }
 
-}  // namespace
-
 txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn) {
   txn::ReadOptions options;
   // Who changes other columns of the parent is not in the way. The proof at commit is enough where
@@ -33,6 +31,39 @@ txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transact
   for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
   if (step.parent->partition_key && options.stored == 0) options.columns = range::kAllColumns;
   return options;
+}
+
+// Who deletes a row locks the row, but its index entries only at commit. So the row is waited for
+// first, while no entry is held.
+runtime::Task<Status> lock_rows_of_entries(txn::Transaction* txn, const ParentStep* step,
+                                           std::vector<Bytes> keys) {
+  txn::ReadOptions look;
+  look.wait = txn::WaitPolicy::kSkipLocked;  // nothing rests on what it finds
+  CO_ASSIGN_OR_RETURN(const range::RowSet entries, co_await txn->get(std::move(keys), look));
+  std::vector<Bytes> rows;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (!entries.present(i)) continue;
+    CO_RETURN_IF_ERROR(step->codec->primary_key_of(step->index, entries.key(i), entries.value(i),
+                                                   &rows.emplace_back()));
+  }
+  if (rows.empty()) co_return Status();
+  const txn::ReadOptions options = parent_read_options(*step, *txn);
+  const Result<range::RowSet> locked = co_await txn->get(std::move(rows), options);
+  co_return locked.status();
+}
+
+}  // namespace
+
+runtime::Task<Result<range::RowSet>> read_parents(txn::Transaction* txn, const ParentStep* step,
+                                                  std::vector<Bytes> keys) {
+  if (step->index != 0 && txn->isolation() == txn::Isolation::kReadCommitted) {
+    std::vector<Bytes> entries = keys;
+    CO_RETURN_IF_ERROR(co_await lock_rows_of_entries(txn, step, std::move(entries)));
+  }
+  const txn::ReadOptions options = parent_read_options(*step, *txn);
+  range::RowSet found;
+  if (txn->try_get(keys, options, &found)) co_return std::move(found);
+  co_return co_await txn->get(std::move(keys), options);
 }
 
 bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
@@ -50,14 +81,14 @@ bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector
 
 Status parent_key(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
                   Bytes* key) {
-  if (step.conversions.empty()) return step.codec->encode_prefix(step.index, values, key);
+  if (step.conversions.empty()) return step.codec->encode_search(step.index, values, key);
   std::vector<Datum> converted;
   for (size_t i = 0; i < values.size(); ++i) {
     const std::optional<Datum> value = step.conversions[i].to_parent(values[i], io);
     if (!value) break;
     converted.push_back(*value);
   }
-  return step.codec->encode_prefix(step.index, converted, key);
+  return step.codec->encode_search(step.index, converted, key);
 }
 
 Status check_match_full(const TableDescriptor& child, const std::string& schema,
@@ -88,7 +119,8 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
     }
     Bytes prefix;
     CO_RETURN_IF_ERROR(
-        step->codec->encode_prefix(index, converted.empty() ? *values : converted, &prefix));
+        step->codec->encode_search(index, converted.empty() ? *values : converted, &prefix));
+    if (prefix.size() > limits::kKeyBytesMax) co_return Status();
     rest = KeySpan::prefix(prefix);
   } else {
     rest = whole_index(*step->child, 0);
@@ -99,6 +131,11 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
     txn::ScanOptions options;
     options.span = rest;
     options.check = true;
+    if (index == 0) {
+      options.stored = step->codec->stored_columns();
+      options.columns = 0;
+      for (uint32_t c : step->columns) options.columns |= range::column_bit(c);
+    }
     auto found = co_await context->txn->scan(std::move(options), &rest);
     if (!found.ok()) co_return found.status();
     for (size_t i = 0; i < found->size(); ++i) {

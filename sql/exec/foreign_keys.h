@@ -5,7 +5,9 @@
 
 namespace quorate::sql {
 
-txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn);
+// The parents' entries under these keys, which stay until the transaction ends.
+runtime::Task<Result<range::RowSet>> read_parents(txn::Transaction* txn, const ParentStep* step,
+                                                  std::vector<Bytes> keys);
 bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
             const IoContext& io);
 // The key of the parent's entry for a child's values; one that no entry has if the parent's types have no equal values.

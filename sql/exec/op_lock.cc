@@ -1,16 +1,72 @@
+#include "base/mark.h"
+#include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
+#include "sql/plan/partition_tree.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
 
-// Locks the rows that its input found, reads them again as they are under the lock, and lets
-// through those that still meet the condition (what PostgreSQL calls EvalPlanQual). With a LIMIT
-// above no more rows are locked at a time than it asks for. At SERIALIZABLE
-// and REPEATABLE READ nothing can have changed: the transaction has proved it, or has failed.
+// Nothing stored tells a deleted row from one whose key was changed. But a transaction that left no
+// row in the table has moved none, and a small table is searched for such rows.
+enum class GoneRow : uint8_t { kDeleted, kMayHaveMoved, kInOtherPartition, kUnknown };
+constexpr size_t kSearchedRowsMax = 2048;
+constexpr size_t kSearchRequestCost = 16;  // in rows
+// How often a statement starts over for rows of which that is not known. Without an end, a table
+// whose rows are deleted all the time would starve it.
+constexpr int kUnknownAttemptsMax = 3;
+
+runtime::Task<Result<GoneRow>> search_moved_rows(ExecContext* context,
+                                                 const PlanNode::LockTarget* target, BytesView key,
+                                                 Timestamp gone_at) {
+  txn::TxnOptions then;
+  then.as_of = gone_at;
+  const std::unique_ptr<txn::Transaction> past = context->client->begin(then);
+  past->begin_statement();
+  past->set_cancel(context->cancel);
+  const PartitionTree* const tree = target->partitions.get();
+  const size_t own_leaf = tree != nullptr ? tree->leaf_of_key(key) : 0;
+  GoneRow fate = GoneRow::kDeleted;
+  size_t searched = 0;
+  for (size_t t = 0; t < (tree != nullptr ? tree->leaves().size() : 1); ++t) {
+    KeySpan rest = whole_index(tree != nullptr ? *tree->leaves()[t].table : *target->table, 0);
+    while (!rest.empty()) {
+      if (searched >= kSearchedRowsMax) co_return GoneRow::kUnknown;
+      txn::ScanOptions options;
+      options.span = rest;
+      options.keys_only = true;
+      options.rows_max = kSearchedRowsMax - searched;
+      CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await past->scan(std::move(options), &rest));
+      for (size_t i = 0; i < rows.size(); ++i) {
+        if (rows.ts(i) != gone_at) continue;
+        if (t == own_leaf) co_return GoneRow::kMayHaveMoved;
+        fate = GoneRow::kInOtherPartition;
+      }
+      searched += std::max(rows.size(), kSearchRequestCost);
+    }
+  }
+  co_return fate;
+}
+
+bool identical_values(Type type, const Datum& a, const Datum& b) {
+  if (a.is_null() || b.is_null()) return a.is_null() == b.is_null();
+  Bytes x, y;
+  encode_value(type.oid, a, x);
+  encode_value(type.oid, b, y);
+  return x == y;
+}
+
+// Locks the rows that its input found, and reads them again as they are under the lock. One that has
+// changed meanwhile passes only if it still meets the condition (what PostgreSQL calls
+// EvalPlanQual); for one that may have moved, the statement starts over (safety: changed-row). Above
+// READ COMMITTED only SKIP LOCKED meets such rows: otherwise the transaction has proved its reads,
+// or has failed. With a LIMIT above no more rows are locked at a time than it asks for.
 class LockRows : public Operator {
  public:
   LockRows(const PlanNode& node, ExecContext& context, const Frame* outer)
-      : Operator(node, context, outer), input_(make_operator(*node.children[0], context, outer)) {}
+      : Operator(node, context, outer),
+        input_(make_operator(*node.children[0], context, outer)),
+        snapshot_(context.txn->read_timestamp()) {}
   runtime::Task<Status> open() override {
     batch_.reset(0);
     row_ = 0;
@@ -31,21 +87,27 @@ class LockRows : public Operator {
       if (row_ >= batch_.rows()) {
         CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
         row_ = 0;
-        if (batch_.rows() == 0) co_return Status();
+        if (batch_.rows() == 0) break;
       }
       const uint64_t wanted = given_ < at_a_time_ ? at_a_time_ - given_ : at_a_time_;
       const size_t end = static_cast<size_t>(
           std::min<uint64_t>(batch_.rows(), row_ + std::min<uint64_t>(wanted, batch_.rows())));
       std::vector<bool> keep(batch_.rows(), true);
+      changed_.clear();
       for (const auto& target : node_.locks) CO_RETURN_IF_ERROR(co_await lock(target, end, &keep));
+      if (starts_over_) {
+        // A write first locks its other rows, so that they stay for the next attempt.
+        if (!node_.with_version || context_.calls_routines) break;
+        row_ = end;
+        continue;
+      }
       for (const auto& pin : batch_.pins()) out->pin(pin);
       for (; row_ < end; ++row_) {
         if (node_.keeps_unmatched && batch_.row(row_)[node_.version_slot].is_null())
           keep[row_] = false;
-        if (keep[row_] && node_.recheck.valid()) {
-          Frame f = frame(batch_.row(row_));
-          keep[row_] = node_.recheck.holds(f);
-          CO_RETURN_IF_ERROR(f.error);
+        if (keep[row_] && changed_.contains(row_)) {
+          CO_ASSIGN_OR_RETURN(const bool holds, co_await recheck(row_));
+          keep[row_] = holds;
         }
         if (!keep[row_]) {
           if (!node_.keeps_unmatched) continue;
@@ -56,10 +118,15 @@ class LockRows : public Operator {
         ++given_;
       }
     }
+    if (starts_over_) co_return run_statement_again(context_);
     co_return Status();
   }
 
  private:
+  PlantedBugs planted() const {
+    return context_.client != nullptr ? context_.client->planted : PlantedBugs();
+  }
+
   // Rows row_ to `end` of the batch.
   runtime::Task<Status> lock(const PlanNode::LockTarget& target, size_t end,
                              std::vector<bool>* keep) {
@@ -72,7 +139,7 @@ class LockRows : public Operator {
         values[i] = batch_.row(r)[target.key_slots[i]];
         null |= values[i].is_null();
       }
-      if (null) continue;  // the nullable side of an outer join: there is no row
+      if (null || !(*keep)[r]) continue;  // null: MERGE found no row
       Bytes key;
       CO_RETURN_IF_ERROR(target.codec->encode_prefix(0, values, &key));
       keys.push_back(std::move(key));
@@ -91,29 +158,111 @@ class LockRows : public Operator {
     batch_.pin(rows);
     std::vector<Datum> scratch(target.codec->row_width());
     for (size_t i = 0; i < places.size(); ++i) {
-      if (!rows->present(i)) {
-        // It may have moved to another partition: to skip it could lose an update.
-        if (target.table->partition_key && target.wait != range::WaitPolicy::kSkipLocked)
-          co_return aborted("could not serialize access due to concurrent update");
-        (*keep)[places[i]] = false;
+      if (rows->present(i)) {
+        CO_RETURN_IF_ERROR(
+            target.codec->decode_primary(rows->key(i), rows->value(i), target.columns, scratch));
+        take_locked(target, scratch, rows->ts(i), places[i]);
         continue;
       }
-      CO_RETURN_IF_ERROR(
-          target.codec->decode_primary(rows->key(i), rows->value(i), target.columns, scratch));
-      std::span<Datum> row = batch_.row(places[i]);
-      for (size_t c = 0; c < target.columns.size(); ++c)
-        row[target.row_slots[c]] = scratch[target.columns[c]];
-      if (node_.with_version)
-        row[node_.version_slot] = Datum::of_int(static_cast<int64_t>(rows->ts(i).packed));
+      (*keep)[places[i]] = false;
+      if (target.may_move && target.wait != range::WaitPolicy::kSkipLocked && !starts_over_)
+        CO_RETURN_IF_ERROR(co_await judge_gone(&target, rows->key(i), rows->ts(i)));
     }
     co_return Status();
   }
 
+  // Puts the row as it was locked in the place of the one that was found.
+  void take_locked(const PlanNode::LockTarget& target, std::span<const Datum> locked,
+                   Timestamp version, size_t place) {
+    const std::span<Datum> row = batch_.row(place);
+    bool changed = version > snapshot_;
+    if (node_.with_version) {
+      const auto number = static_cast<int64_t>(version.packed);
+      changed = std::exchange(row[node_.version_slot], Datum::of_int(number)).as_int() != number;
+    }
+    std::set<uint32_t>* const slots = changed ? &changed_[place] : nullptr;
+    for (size_t c = 0; c < target.columns.size(); ++c) {
+      const uint32_t slot = target.row_slots[c];
+      const Datum& value = locked[target.columns[c]];
+      if (changed && !identical_values(node_.types[slot], row[slot], value)) slots->insert(slot);
+      row[slot] = value;
+    }
+  }
+
+  // Decides whether the statement starts over for a row that is no longer under its key.
+  runtime::Task<Status> judge_gone(const PlanNode::LockTarget* target, BytesView key,
+                                   Timestamp gone_at) {
+    if (planted().moved_row_skipped || target->relation == too_large_) co_return Status();
+    const std::pair<uint32_t, Timestamp> deletion(target->relation, gone_at);
+    if (deletions_.contains(deletion)) co_return Status();
+    CO_ASSIGN_OR_RETURN(const GoneRow fate,
+                        co_await search_moved_rows(&context_, target, key, gone_at));
+    if (fate == GoneRow::kInOtherPartition)
+      co_return aborted(
+          "tuple to be locked was already moved to another partition due to concurrent update");
+    if (fate == GoneRow::kDeleted)
+      deletions_.insert(deletion);
+    else if (fate == GoneRow::kUnknown && context_.attempt >= kUnknownAttemptsMax)
+      too_large_ = target->relation;
+    else
+      starts_over_ = true;
+    co_return Status();
+  }
+
+  // Whether a changed row still meets the condition. Its outer joins may become null.
+  runtime::Task<Result<bool>> recheck(size_t place) {
+    MARK("sql: a changed row is tested again");
+    const std::span<Datum> row = batch_.row(place);
+    std::set<uint32_t>& changed = changed_[place];
+    const Frame f = frame(row);
+    for (const Recheck& step : node_.rechecks) {
+      const bool concerned =
+          std::ranges::any_of(step.uses, [&](uint32_t slot) { return changed.contains(slot); });
+      // No other row would be joined in its place, which only READ COMMITTED allows.
+      if (concerned && step.nulls && context_.txn->isolation() != txn::Isolation::kReadCommitted)
+        co_return false;
+      bool holds = true;
+      if (step.query == nullptr) {
+        Datum value;
+        CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &value));
+        holds = !value.is_null() && value.as_bool();
+      } else if ((concerned || step.is_volatile) && !planted().changed_row_untested) {
+        CO_ASSIGN_OR_RETURN(holds, co_await run_query(&step, place));
+      }
+      if (holds) continue;
+      if (!step.nulls) co_return false;
+      for (uint32_t slot : *step.nulls)
+        if (!std::exchange(row[slot], Datum::null()).is_null()) changed.insert(slot);
+    }
+    co_return true;
+  }
+
+  runtime::Task<Result<bool>> run_query(const Recheck* step, size_t place) {
+    CO_RETURN_IF_ERROR(co_await breathe());
+    const std::span<Datum> row = batch_.row(place);
+    const Frame f = frame(row);
+    const OperatorPtr root = make_operator(*step->query, context_, &f);
+    CO_RETURN_IF_ERROR(co_await root->open());
+    RowBatch found;
+    CO_RETURN_IF_ERROR(co_await root->next(&found));
+    if (found.rows() == 0) co_return step->negated;
+    for (const auto& [from, to] : step->copies) {
+      row[to] = found.row(0)[from].own();
+      changed_[place].insert(to);
+    }
+    co_return !step->negated;
+  }
+
   OperatorPtr input_;
+  const Timestamp snapshot_;  // no row of the input was read before it
   RowBatch batch_;
   size_t row_ = 0;
   uint64_t given_ = 0;
-  uint64_t at_a_time_ = UINT64_MAX;  // rows; what a LIMIT above asks for
+  uint64_t at_a_time_ = UINT64_MAX;               // rows; what a LIMIT above asks for
+  std::map<size_t, std::set<uint32_t>> changed_;  // rows of the batch, and their slots that differ
+  std::set<std::pair<uint32_t, Timestamp>> deletions_;  // of a relation: commits that moved no row
+  std::optional<uint32_t> too_large_;  // a relation whose gone rows count as deleted
+  bool starts_over_ = false;
 };
 
 }  // namespace

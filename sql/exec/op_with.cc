@@ -88,7 +88,7 @@ class WritingWith : public Operator {
     context_.with->writing = false;
     for (RowWriter* writer : context_.with->unfinished) {
       // Foreign keys see what all parts, and the actions of earlier ones, have written.
-      context_.txn->begin_statement();
+      const NewestRows newest(context_.txn);
       writer->forget_rows();
       CO_RETURN_IF_ERROR(co_await writer->finish());
     }

@@ -27,6 +27,7 @@ class WriteOperator : public Operator {
         if (batch.rows() == 0) break;
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         CO_RETURN_IF_ERROR(co_await write(batch));
+        if (!to_check_.empty()) CO_RETURN_IF_ERROR(co_await check_views());
         for (const std::vector<Datum>& row : to_return_) {
           std::vector<Datum> values(node_.returning_exprs.size());
           const Frame f = frame(row);
@@ -62,6 +63,10 @@ class WriteOperator : public Operator {
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row) {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
+    if (!node_.write->view_checks.empty()) {
+      std::vector<Datum>& kept = to_check_.emplace_back();
+      for (const Datum& value : table_row) kept.push_back(value.own());
+    }
     if (!node_.returning) return Status();
     const size_t columns = node_.write->table->columns.size() + (node_.write->partitions ? 1 : 0);
     std::vector<Datum> row;
@@ -97,6 +102,20 @@ class WriteOperator : public Operator {
   RowWriter writer_;
 
  private:
+  runtime::Task<Status> check_views() {
+    for (const std::vector<Datum>& row : to_check_) {
+      const Frame f = frame(row);
+      for (const auto& check : node_.write->view_checks) {
+        Datum holds;
+        CO_RETURN_IF_ERROR(co_await compute(check.second, f, &holds));
+        if (holds.is_null() || !holds.as_bool()) co_return writer_.view_violation(check.first, row);
+      }
+    }
+    to_check_.clear();
+    co_return Status();
+  }
+
+  std::vector<std::vector<Datum>> to_check_;  // of this batch: see TableWrite::view_checks
   KeptRows returned_;
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;

@@ -65,4 +65,22 @@ class NewestRows {
   txn::Transaction* txn_;
 };
 
+// While it lives, reads at READ COMMITTED see what others have committed by now.
+class NewSnapshot {
+ public:
+  explicit NewSnapshot(txn::Transaction* txn)
+      : txn_(txn->isolation() == txn::Isolation::kReadCommitted ? txn : nullptr) {
+    if (txn_ == nullptr) return;
+    txn_->suspend_statement(false);
+    txn_->renew_snapshot();
+  }
+  ~NewSnapshot() {
+    if (txn_ != nullptr) txn_->resume_statement();
+  }
+  NewSnapshot(const NewSnapshot&) = delete;
+
+ private:
+  txn::Transaction* txn_;
+};
+
 }  // namespace quorate::sql

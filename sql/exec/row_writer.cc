@@ -76,6 +76,12 @@ std::string RowWriter::failing_row(std::span<const Datum> row) const {
   return std::string("Failing row contains (") + (all ? "" : names + ") = (") + out + ").";
 }
 
+Status RowWriter::view_violation(const std::string& view, std::span<const Datum> row) const {
+  return invalid_argument("new row violates check option for view \"" + view + "\"",
+                          sqlstate::kWithCheckOptionViolation)
+      .with_detail(failing_row(row));
+}
+
 Status RowWriter::check_row(std::span<const Datum> row) const {
   const TableDescriptor& table = *write_.table;
   for (size_t i = 0; i < table.columns.size(); ++i) {
@@ -95,10 +101,7 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
     f.context = context_.eval;
     Datum v;
     if (!check.condition.eval(f, &v)) return f.error;
-    if (check.of_view && (v.is_null() || !v.as_bool()))
-      return invalid_argument("new row violates check option for view \"" + check.name + "\"",
-                              sqlstate::kWithCheckOptionViolation)
-          .with_detail(failing_row(row));
+    if (check.of_view && (v.is_null() || !v.as_bool())) return view_violation(check.name, row);
     if (v.is_null() || v.as_bool()) continue;
     return Status(StatusCode::kInvalidArgument, sqlstate::kCheckViolation,
                   "new row for relation \"" + table.name + "\" violates check constraint \"" +
@@ -543,12 +546,9 @@ runtime::Task<Status> RowWriter::check_parents() {
     auto group = by_step.find(&step);
     if (group == by_step.end()) continue;
     std::vector<Bytes> keys;
-    const txn::ReadOptions options = parent_read_options(step, *context_.txn);
     for (const PendingParent* p : group->second) keys.push_back(p->key);
-    range::RowSet found;
-    if (!context_.txn->try_get(keys, options, &found)) {
-      CO_ASSIGN_OR_RETURN(found, co_await context_.txn->get(std::move(keys), options));
-    }
+    CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                        co_await read_parents(context_.txn, &step, std::move(keys)));
     for (size_t i = 0; i < group->second.size(); ++i) {
       const PendingParent& p = *group->second[i];
       if (found.present(i) && !top().removed_.contains(p.key)) continue;
@@ -568,6 +568,8 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
 
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   const NewestRows newest = see_newest();
+  // Whoever held the parent's lock before may have added children.
+  const NewSnapshot snapshot(context_.txn);
   const ChildStep& step = *pending.step;
   const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;
   std::vector<Bytes> keys, left;
@@ -618,8 +620,13 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* wri
     if (image != writer->images_.end()) {
       row = image->second.row;
     } else {
+      if (rows->present(i))
+        CO_RETURN_IF_ERROR(codec.decode_primary(rows->key(i), rows->value(i), all, row));
+      // It has left its parent, or its key, since it was found (safety: changed-row).
+      if (rows->ts(i) > context_.txn->read_timestamp() &&
+          !refers(*pending->step, row, pending->values, context_.eval->io))
+        co_return run_statement_again(context_);
       if (!rows->present(i)) continue;
-      CO_RETURN_IF_ERROR(codec.decode_primary(rows->key(i), rows->value(i), all, row));
       version = rows->ts(i);
     }
     CO_RETURN_IF_ERROR(co_await act_on_row(pending, writer, std::move(row), version, &keys[i]));

@@ -76,6 +76,7 @@ class RowWriter {
   bool has_many_entries() const { return gin_entries_ >= kGinEntriesPerRelief; }
   runtime::Task<Status> relieve_entries();
   Status duplicate_error(const NewRow& row, size_t entry) const;
+  Status view_violation(const std::string& view, std::span<const Datum> row) const;
   // The position of the entry's index in this table; past the end for that of a partition alone.
   size_t index_of(const IndexEntry& entry) const;
 

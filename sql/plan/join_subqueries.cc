@@ -318,6 +318,7 @@ ExprPtr join_groups(Query& q, Expr& e) {
   auto leaf = std::make_unique<FromNode>();
   leaf->relation = relation;
   q.from = make_join(JoinKind::kLeft, std::move(q.from), std::move(leaf), all_of(std::move(on)));
+  q.from->for_subquery = true;
   copy_collation(e, value.get());
   return value;
 }

@@ -210,6 +210,8 @@ struct TableWrite {
   std::shared_ptr<const RowCodec> codec;
   TableExpressions expressions;
   std::vector<CheckStep> checks;
+  // WITH CHECK OPTION, by the view's name, where a condition has a sub-query: tested after the write.
+  std::vector<std::pair<std::string, RowExpr>> view_checks;
   std::vector<ParentStep> parents;
   std::vector<ChildStep> children;
   // Tables that foreign keys' actions may write.
@@ -225,6 +227,20 @@ struct TableWrite {
   std::shared_ptr<const PartitionTree> partitions;
   std::vector<const TableWrite*> leaves;
   bool leaves_interrupt = false;  // a trigger may run between two inserted rows
+};
+
+// One part of a query's condition, to be tested again for a row that changed before it was locked
+// (safety: changed-row).
+struct Recheck {
+  CompiledExpr condition;
+  // In its place: whether this gives a row. It sees the locked row one level out.
+  PlanPtr query;
+  bool negated = false;
+  std::vector<uint32_t> uses;  // slots; if none has changed, the query is not run
+  bool is_volatile = false;    // it is run in any case
+  std::vector<std::pair<uint32_t, uint32_t>> copies;  // slots: from the query's row, to ours
+  // Of an outer join: where it fails, the row stays and these slots become null.
+  std::optional<std::vector<uint32_t>> nulls;
 };
 
 struct PlanNode {
@@ -313,17 +329,20 @@ struct PlanNode {
 
   // kLockRows: which slots hold the key columns is recomputed from the primary key's columns
   struct LockTarget {
+    uint32_t relation = 0;
     TablePtr table;
+    std::shared_ptr<const PartitionTree> partitions;
     std::shared_ptr<const RowCodec> codec;
     std::vector<uint32_t> key_slots;  // primary key's columns in the input row
     std::vector<uint32_t> row_slots;  // where `columns` of the row stand in the input row
     std::vector<uint32_t> columns;
     range::LockMode mode = range::LockMode::kExclusive;
     range::WaitPolicy wait = range::WaitPolicy::kBlock;
+    bool may_move = false;  // a row may meet the condition under another key too
   };
   std::vector<LockTarget> locks;
-  CompiledExpr recheck;          // the whole condition, over the row as locked
-  bool keeps_unmatched = false;  // a row that fails stays, with a null version
+  std::vector<Recheck> rechecks;  // the whole condition, in order
+  bool keeps_unmatched = false;   // a row that fails stays, with a null version
 
   // kInsert, kUpdate, kDelete
   std::unique_ptr<TableWrite> write;
@@ -375,7 +394,8 @@ struct Plan {
   std::vector<PlanColumn> columns;  // of the result; empty where rows are only counted
   std::vector<SubPlan> init_plans;  // run once, before the root, in order
   std::vector<Type> params;
-  bool read_only = true;  // writes nothing and locks nothing
+  bool read_only = true;                          // writes nothing and locks nothing
+  range::LockMode lock = range::LockMode::kNone;  // of a FOR UPDATE clause or its like
   uint32_t shared_ctes = 0;
   size_t partitions = 0;  // of the tables that it uses: its size grows with them
   bool writes_in_with = false;

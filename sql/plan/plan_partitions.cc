@@ -219,17 +219,6 @@ Result<Planned> QueryPlanner::plan_partitions(uint32_t relation,
   return out;
 }
 
-Status QueryPlanner::lock_by_address(uint32_t relation, const Layout& layout,
-                                     PlanNode::LockTarget* target) {
-  if (!target->table->partition_key) return {};
-  ASSIGN_OR_RETURN(PartitionTreePtr tree, partition_tree(target->table));
-  target->codec = address_codec(std::move(tree));
-  const auto slot = layout.column(relation, static_cast<uint32_t>(target->table->columns.size()));
-  CHECK(slot.has_value());
-  target->key_slots = {*slot};
-  return {};
-}
-
 Status QueryPlanner::add_partitions(TableWrite* write, TableWrite* root) {
   if (write->table->partition_of != 0) {
     ASSIGN_OR_RETURN(write->bound,

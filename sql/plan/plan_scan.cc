@@ -162,6 +162,7 @@ Result<Planned> QueryPlanner::plan_path(uint32_t relation, const TablePath& foun
   node.columns = found.used;
   node.covered = path.covered;
   node.reverse = path.reverse;
+  if (skips_locked(relation)) node.wait = range::WaitPolicy::kSkipLocked;
   RETURN_IF_ERROR(add_keys(path, scope(nullptr, outer_), &node));
   std::vector<const Expr*> keyed, rest = conjuncts;
   for (const ColumnCondition* c : path.conditions()) {

@@ -148,7 +148,18 @@ Result<std::unique_ptr<TableWrite>> QueryPlanner::table_write(const Relation& ta
   }
   std::sort(write->checks.begin(), write->checks.end(),
             [](const CheckStep& a, const CheckStep& b) { return a.name < b.name; });
+  const bool late = std::ranges::any_of(query_.view_checks,
+                                        [](const auto& c) { return has_subquery(*c.second); });
+  if (late && target.table->hidden_rowid) {
+    const auto id = static_cast<uint32_t>(target.table->columns.size());
+    row.add_column(query_.target, id, id);
+  }
   for (const auto& [view, check] : query_.view_checks) {
+    if (late) {
+      ASSIGN_OR_RETURN(RowExpr condition, row_expr(*check, row));
+      write->view_checks.emplace_back(view, std::move(condition));
+      continue;
+    }
     ASSIGN_OR_RETURN(CompiledExpr c, compile(*check, row));
     write->checks.push_back({view, std::move(c), true});
   }
@@ -394,37 +405,11 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
   const range::LockMode mode =
       keeps_keys(query_) ? range::LockMode::kNoKeyExclusive : range::LockMode::kExclusive;
   if (!lock_in_lookups(p.node.get(), mode, range::WaitPolicy::kBlock)) {
-    auto lock = make_node(NodeKind::kLockRows);
-    lock->width = p.node->width;
-    lock->types = p.node->types;
-    lock->rows = p.node->rows;
-    PlanNode::LockTarget t;
-    t.table = target.table;
-    t.codec = node->write->codec;
-    t.mode = mode;
-    for (const IndexColumn& c : target.table->indexes[0].columns) {
-      uint32_t position = columns;
-      for (uint32_t i = 0; i < columns; ++i) {
-        if (target.table->columns[i].id == c.column) position = i;
-      }
-      t.key_slots.push_back(node->target_slots[position]);
-    }
-    for (uint32_t i = 0; i < row_width; ++i) {
-      t.columns.push_back(i);
-      t.row_slots.push_back(node->target_slots[i]);
-    }
-    RETURN_IF_ERROR(lock_by_address(query_.target, p.layout, &t));
-    lock->locks.push_back(std::move(t));
-    lock->with_version = true;
-    lock->exprs.clear();
-    lock->keeps_unmatched = merge;
-    const ExprPtr& condition = merge ? query_.from->condition : query_.where;
-    if (condition && !runs_subquery(*condition)) {
-      ASSIGN_OR_RETURN(lock->recheck, compile(*condition, p.layout));
-    }
-    lock->version_slot = node->version_slot;
-    lock->children.push_back(std::move(p.node));
-    p.node = std::move(lock);
+    const std::vector<RowLock> locks{{mode, range::WaitPolicy::kBlock, {query_.target}}};
+    RETURN_IF_ERROR(add_lock_rows(locks, &p));
+    p.node->with_version = true;
+    p.node->version_slot = node->version_slot;
+    p.node->keeps_unmatched = merge;
   }
   std::vector<const Expr*> exprs;
   for (const Assignment& a : query_.assignments) exprs.push_back(a.expr.get());

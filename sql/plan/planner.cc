@@ -55,31 +55,6 @@ void collect_sets(const Expr& e, std::vector<const Expr*>* out) {
   }
 }
 
-void nullable_relations(const FromNode& n, bool nullable, std::set<uint32_t>* out) {
-  if (n.relation) {
-    if (nullable) out->insert(*n.relation);
-    return;
-  }
-  const bool left = n.join == JoinKind::kRight || n.join == JoinKind::kFull;
-  const bool right = n.join == JoinKind::kLeft || n.join == JoinKind::kFull;
-  nullable_relations(*n.left, nullable || left, out);
-  nullable_relations(*n.right, nullable || right, out);
-}
-
-// SKIP LOCKED: the lookups of a table only find what is to be locked.
-void find_unproved(PlanNode& node, const Relation& relation) {
-  const bool looks_up = node.kind == NodeKind::kTableScan || node.kind == NodeKind::kPointGet;
-  if (looks_up && node.table == relation.table && node.label == relation.alias)
-    node.wait = range::WaitPolicy::kSkipLocked;
-  if (node.append && node.table == relation.table && node.label == relation.alias) {
-    for (PlanNode* scan : scans_of(&node)) {
-      while (!scan->table) scan = scan->children[0].get();
-      scan->wait = range::WaitPolicy::kSkipLocked;
-    }
-  }
-  for (const PlanPtr& child : node.children) find_unproved(*child, relation);
-}
-
 // The relation's leaf, if only inner joins lie above it.
 const FromNode* inner_leaf(const FromNode& n, uint32_t relation) {
   if (n.relation) return n.relation == relation ? &n : nullptr;
@@ -110,19 +85,6 @@ PlanPtr node_above(NodeKind kind, PlanPtr input) {
   node->rows = input->rows;
   node->children.push_back(std::move(input));
   return node;
-}
-
-bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait) {
-  // A row can move between partitions and keep a primary key that only they have.
-  if (node->append && !node->table->indexes[0].primary) return false;
-  const std::vector<PlanNode*> scans = scans_of(node);
-  for (const PlanNode* scan : scans)
-    if (scan->kind != NodeKind::kPointGet || scan->range.index != 0) return false;
-  for (PlanNode* scan : scans) {
-    scan->lock = mode;
-    scan->wait = wait;
-  }
-  return true;
 }
 
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type) {
@@ -564,67 +526,6 @@ Status QueryPlanner::limit(Planned* p) {
   return Status();
 }
 
-// FOR UPDATE and its like: rows are read again under their lock, above everything that chooses
-// them.
-Status QueryPlanner::lock_rows(Planned* p) {
-  if (query_.locks.empty()) return Status();
-  state_.read_only = false;
-  std::set<uint32_t> nullable;
-  if (query_.from) nullable_relations(*query_.from, false, &nullable);
-  for (const RowLock& lock : query_.locks) {
-    for (uint32_t relation : lock.relations) {
-      if (query_.relations[relation].subquery) return unimplemented("a row lock on this sub-query");
-      if (!nullable.contains(relation)) continue;
-      return {StatusCode::kUnimplemented, sqlstate::kFeatureNotSupported,
-              std::string(lock_clause(lock.mode)) +
-                  " cannot be applied to the nullable side of an outer join"};
-    }
-  }
-  // One table, found by its whole key, nothing else to hold: the lookup itself locks.
-  if (query_.relations.size() == 1 && query_.locks.size() == 1 &&
-      lock_in_lookups(p->node.get(), query_.locks[0].mode, query_.locks[0].wait))
-    return Status();
-  auto node = make_node(NodeKind::kLockRows);
-  node->width = p->node->width;
-  node->types = p->node->types;
-  node->rows = p->node->rows;
-  for (const RowLock& lock : query_.locks) {
-    for (uint32_t relation : lock.relations) {
-      const Relation& r = query_.relations[relation];
-      if (r.kind != Relation::Kind::kTable) continue;
-      PlanNode::LockTarget target;
-      target.table = r.table;
-      target.codec = state_.context.codec(r.table);
-      target.mode = lock.mode;
-      target.wait = lock.wait;
-      if (lock.wait == range::WaitPolicy::kSkipLocked) find_unproved(*p->node, r);
-      for (const IndexColumn& c : r.table->indexes[0].columns) {
-        uint32_t position = static_cast<uint32_t>(r.table->columns.size());
-        for (uint32_t i = 0; i < r.table->columns.size(); ++i) {
-          if (r.table->columns[i].id == c.column) position = i;
-        }
-        auto slot = p->layout.column(relation, position);
-        if (!slot) return internal_error("a key column of a locked table is missing");
-        target.key_slots.push_back(*slot);
-      }
-      for (const auto& [key, slot] : p->layout.columns()) {
-        if (key.first != relation) continue;
-        target.columns.push_back(key.second);
-        target.row_slots.push_back(slot);
-      }
-      RETURN_IF_ERROR(lock_by_address(relation, p->layout, &target));
-      node->locks.push_back(std::move(target));
-    }
-  }
-  if (query_.where && !runs_subquery(*query_.where)) {
-    auto recheck = compile(*query_.where, p->layout);
-    if (recheck.ok()) node->recheck = std::move(*recheck);
-  }
-  node->children.push_back(std::move(p->node));
-  p->node = std::move(node);
-  return Status();
-}
-
 Result<Planned> QueryPlanner::plan_set_operation() {
   std::vector<const Query*> parents = parents_;
   parents.insert(parents.begin(), &query_);
@@ -754,6 +655,7 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
   out->command = query.command;
   out->init_plans = std::move(state.init_plans);
   out->read_only = reads && state.read_only;
+  out->lock = state.lock;
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
                         (compiled_so_far().user_type_values != before.user_type_values &&
                          a_domain_calls_routines(*context.catalog));

@@ -9,6 +9,7 @@
 //   plan_window.cc     window functions
 //   plan_with.cc       WITH queries that run once
 //   plan_write.cc      INSERT, UPDATE, DELETE
+//   plan_lock.cc       row locks, and what is tested again under them
 //   plan_merge.cc      the actions of MERGE
 //   plan_partitions.cc partitioned tables
 #pragma once
@@ -43,6 +44,8 @@ struct PlanState {
   std::set<uint32_t> decisive_params = {}, estimated_params = {};  // see Plan
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
   std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
+  range::LockMode lock = range::LockMode::kNone;  // see Plan
+  uint32_t recheck_depth = 0, nested_rechecks = 0;
 };
 
 class QueryPlanner {
@@ -181,6 +184,20 @@ class QueryPlanner {
   Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
 
+  // plan_lock.cc
+  struct ConditionPart;
+  Status lock_rows(Planned* p);
+  // Whether the relation's scans only find what SKIP LOCKED is then to lock.
+  bool skips_locked(uint32_t relation) const;
+  Status add_lock_rows(const std::vector<RowLock>& locks, Planned* p);
+  Result<PlanNode::LockTarget> lock_target(uint32_t relation, const Layout& layout);
+  void split_joins(const FromNode& node, const FromNode* nullable,
+                   std::vector<ConditionPart>* parts) const;
+  bool fixes_key(uint32_t relation, const std::vector<ConditionPart>& parts,
+                 const std::vector<uint32_t>& locked) const;
+  Result<Recheck> plan_recheck(const ConditionPart& part, const Layout& row);
+  Result<Planned> plan_for_row(const ConditionPart& part, const Layout& row);
+
   // plan_merge.cc
   Result<RowExpr> row_expr(const Expr& e, const Layout& layout);
   Status add_merge_steps(PlanNode* node, const Layout& layout);
@@ -195,7 +212,6 @@ class QueryPlanner {
                           const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
   Status add_key_conditions(uint32_t relation, const TableDescriptor& level,
                             const std::vector<const Expr*>& conjuncts, PartitionFilter* filter);
-  Status lock_by_address(uint32_t relation, const Layout& layout, PlanNode::LockTarget* target);
   Status add_partitions(TableWrite* write, TableWrite* root);
   Status add_declared_key(const ForeignKeyDescriptor& key, ChildStep* step, TableWrite* root);
 
@@ -215,7 +231,6 @@ class QueryPlanner {
   Status distinct(Planned* p);
   Status sort(Planned* p);
   Status limit(Planned* p);
-  Status lock_rows(Planned* p);
   Status sort_before_locks(Planned* p);
   Status add_sort_keys(PlanNode* node, const std::vector<uint32_t>& slots);
   Result<Planned> plan_set_operation();

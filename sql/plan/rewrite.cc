@@ -357,8 +357,6 @@ void rewrite_in_place(Query& q, const PlanContext& context) {
   if (!reads || q.set_operation != SetOperation::kNone) return;
   // The view of an INSTEAD OF trigger stays whole.
   if (q.command != Command::kSelect && q.relations[q.target].subquery) return;
-  // A locked row is judged again by WHERE, as it is then.
-  if (!q.locks.empty()) q.where = all_of(take_conditions(q));
   strengthen_joins(q);  // what no outer join can null is pulled up whatever it computes
   pull_up(q);
   strengthen_joins(q);
@@ -377,8 +375,7 @@ bool is_rewritable(const Query& q) {
     if (r.subquery || in(r.function)) return true;
   }
   const std::function<bool(const FromNode&)> in_joins = [&](const FromNode& n) {
-    if (!n.relation && (n.join != JoinKind::kInner ? q.where != nullptr : !q.locks.empty()))
-      return true;
+    if (!n.relation && n.join != JoinKind::kInner && q.where != nullptr) return true;
     return in(n.condition) || (n.left && in_joins(*n.left)) || (n.right && in_joins(*n.right));
   };
   if ((q.from && in_joins(*q.from)) || in(q.where) || in(q.having)) return true;

@@ -7,6 +7,14 @@ void Layout::append(const Layout& other, uint32_t offset) {
   for (const auto& [e, slot] : other.computed_) computed_.emplace_back(e, slot + offset);
 }
 
+void Layout::forget_computed(const std::vector<uint32_t>& relations) {
+  std::erase_if(computed_, [&](const auto& computed) {
+    return std::ranges::any_of(relations_of(*computed.first), [&](uint32_t r) {
+      return std::ranges::binary_search(relations, r);
+    });
+  });
+}
+
 std::optional<uint32_t> Layout::column(uint32_t relation, uint32_t column) const {
   auto it = columns_.find({relation, column});
   if (it == columns_.end()) return std::nullopt;

@@ -19,6 +19,8 @@ class Layout {
   void add_computed(const Expr* e, uint32_t slot) { computed_.emplace_back(e, slot); }
   // The other's slots, moved behind `offset` ones of ours.
   void append(const Layout& other, uint32_t offset);
+  // Forgets the computed values that use one of these relations (sorted).
+  void forget_computed(const std::vector<uint32_t>& relations);
   std::optional<uint32_t> column(uint32_t relation, uint32_t column) const;
   std::optional<uint32_t> computed(const Expr& e) const;
   std::optional<uint32_t> computed_itself(const Expr& e) const;  // not an equal one

@@ -247,7 +247,7 @@ Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
     RETURN_IF_ERROR(
         check_volatile(tag == "SELECT" && !p->plan->writes_in_with ? "SELECT FOR UPDATE" : tag));
   // Other functions read with the snapshot of the statement that called them.
-  if (routine_.volatility == 'v') RETURN_IF_ERROR(host_.begin_statement(*p->plan, tag));
+  if (routine_.volatility == 'v') RETURN_IF_ERROR(host_.begin_statement(*p->plan));
   running_ = nullptr;
   return p;
 }

@@ -43,8 +43,8 @@ class Host {
 
   virtual Result<PlanRef> plan(const ParsedStatement& parsed, Variables* variables,
                                bool* cacheable) = 0;
-  // Takes a new snapshot. 25006 if the plan may not run.
-  virtual Status begin_statement(const Plan& plan, std::string_view tag) = 0;
+  // Takes a new snapshot.
+  virtual Status begin_statement(const Plan& plan) = 0;
   virtual void fill_exec(ExecContext* exec, std::span<const Datum> params) = 0;
   virtual Result<UtilityResult> run_utility(const ParsedStatement& parsed,
                                             Variables* variables) = 0;

@@ -263,15 +263,10 @@ Result<PlanRef> SessionImpl::RoutineHost::plan(const ParsedStatement& parsed, Va
   return (*made)->plan;
 }
 
-Status SessionImpl::RoutineHost::begin_statement(const Plan& plan, std::string_view tag) {
+Status SessionImpl::RoutineHost::begin_statement(const Plan& plan) {
   if (!runner.may_wait) return {};
   if (!plan.read_only && in_schema_change_)
     return unimplemented("a function that writes during a schema change");
-  if (!plan.read_only && s_.is_read_only())
-    return failed_precondition(
-        fmt::format("cannot execute {} in a read-only transaction",
-                    tag == "SELECT" && !plan.writes_in_with ? "SELECT FOR UPDATE" : tag),
-        sqlstate::kReadOnlySqlTransaction);
   s_.begin_statement();
   s_.txn_->set_lock_timeout_ms(static_cast<uint64_t>(s_.settings_.typed().lock_timeout_ms));
   return {};

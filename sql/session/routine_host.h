@@ -6,7 +6,7 @@
 
 namespace quorate::sql {
 
-class SessionImpl::RoutineHost final : public routine::Host {
+class SessionImpl::RoutineHost final : public routine::Host, public SessionEffects {
  public:
   explicit RoutineHost(SessionImpl& session) : s_(session) {}
 
@@ -27,7 +27,7 @@ class SessionImpl::RoutineHost final : public routine::Host {
   bool may_end_transaction() const override { return top_level_call; }
   Status end_transaction(bool commit, bool chain) override;
   Result<PlanRef> plan(const ParsedStatement& parsed, Variables* names, bool* cacheable) override;
-  Status begin_statement(const Plan& plan, std::string_view tag) override;
+  Status begin_statement(const Plan& plan) override;
   void fill_exec(ExecContext* exec, std::span<const Datum> params) override {
     s_.fill_exec(exec, params);
   }
@@ -37,6 +37,11 @@ class SessionImpl::RoutineHost final : public routine::Host {
                      PlanRef plan, std::vector<Datum> params, bool scroll) override;
   Result<routine::UtilityResult> fetch(const FetchStatement& fetch) override;
   Status close_cursor(const std::string& name) override;
+
+  // --- statement_effects.cc ---
+  Mark mark_effects() const override;
+  bool can_undo_effects(const Mark& mark) const override;
+  void undo_effects(const Mark& mark) override;
 
   // --- for the session ---
   bool running() const { return runner.depth > 0; }

@@ -66,6 +66,7 @@ SessionImpl::SessionImpl(NodeServices* node, SessionOptions options)
   world_.database_name = options.database;
   world_.pid = options.backend_pid;
   world_.txn = &txn_;
+  world_.modes = &modes_;
   world_.client_addr = options.client_addr;
   world_.client_port = options.client_port;
   world_.list_prepared = [this] { return list_prepared(); };

@@ -20,7 +20,7 @@ std::string_view advisory_mode(bool shared) { return shared ? "ShareLock" : "Exc
 Task<Result<Datum>> SessionWorld::advisory_call(AwaitedCalls::Call call) {
   const std::string_view name = call.function;
   const bool for_transaction = name.find("_xact_") != std::string_view::npos;
-  session_locks_changed |= !for_transaction;
+  if (!for_transaction) ++irreversible_calls;
   if (call.args.empty()) {
     locks.unlock_all();
     co_await locks.await_releases(cancel);

@@ -149,6 +149,7 @@ Task<Status> SessionImpl::copy_to(CopyStatement* s, Invocation r) {
   begin_statement();
   ExecContext exec;
   fill_exec(&exec, r.params);
+  CO_RETURN_IF_ERROR(check_read_only(*plan, exec));
   std::unique_ptr<Execution> execution = Execution::create(plan, exec);
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   const size_t width = plan->columns.size();

@@ -91,6 +91,7 @@ Task<Status> SessionImpl::start_cursor(Portal* portal) {
   portal->made_at_mark = txn_->savepoint();
   txn_->release(portal->made_at_mark);
   fill_exec(&portal->exec, portal->params);
+  CO_RETURN_IF_ERROR(check_read_only(*portal->keyed, portal->exec));
   portal->execution = Execution::create(portal->keyed, portal->exec);
   portal->rows = std::make_unique<KeptRows>(portal->exec, portal->keyed->root->width);
   ++statements_in_txn_;

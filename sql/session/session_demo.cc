@@ -48,7 +48,7 @@ runtime::Task<Result<Datum>> SessionWorld::demo_call(AwaitedCalls::Call call) {
   words.emplace_back(call.function.substr(call.function.find('.') + 1));
   for (const int64_t number : call.args) words.push_back(std::to_string(number));
   if (words[0] == "cut" && call.args.size() == 3) words.back() = "one-way";
-  session_locks_changed = true;  // as with those, the statement must not be retried
+  ++irreversible_calls;  // as with those, the statement must not be retried
   runtime::Executor* executor = node_.client.env().executor;
   runtime::OneShot<Result<std::string>> answer(*executor);
   runtime::TaskScope scope(*executor);

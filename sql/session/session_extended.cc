@@ -332,7 +332,6 @@ Task<Status> SessionImpl::execute_some(Portal* portal, uint64_t rows_max, Result
   if (block_ == Block::kNone) block_ = Block::kImplicit;
   if (!portal->started) {
     CO_RETURN_IF_ERROR(co_await need_txn());
-    CO_RETURN_IF_ERROR(check_writes(statement));
     if (portals_.size() > 1) CO_RETURN_IF_ERROR(co_await settle_portals(statement));
     begin_statement();
     portal->started = true;

@@ -25,10 +25,6 @@ Status missing() {
       .with_hint("Call nextval(), setval(), pg_sleep() or txid_current() in a select list.");
 }
 
-bool is_read_only_txn(const std::unique_ptr<txn::Transaction>* txn) {
-  return txn != nullptr && *txn != nullptr && (*txn)->read_only();
-}
-
 Status read_only_call(std::string_view function) {
   return failed_precondition(
       "cannot execute " + std::string(function) + "() in a read-only transaction",
@@ -120,8 +116,7 @@ Result<int64_t> SessionWorld::nextval(Oid oid) {
 
 Result<int64_t> SessionWorld::next_value(Oid oid) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
-  if (is_read_only_txn(txn) && !is_temporary_schema(*catalog, s->schema))
-    return read_only_call("nextval");
+  if (is_read_only() && !is_temporary_schema(*catalog, s->schema)) return read_only_call("nextval");
   std::optional<int64_t> v;
   if (wanted_ && wanted_->done && !wanted_->set && wanted_->sequence->oid == oid) {
     v = wanted_->value;
@@ -166,8 +161,7 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
   }
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(require(oid, privilege::kUpdate));
-  if (is_read_only_txn(txn) && !is_temporary_schema(*catalog, s->schema))
-    return read_only_call("setval");
+  if (is_read_only() && !is_temporary_schema(*catalog, s->schema)) return read_only_call("setval");
   wanted_ = Wanted{.sequence = s, .set = true, .is_called = is_called, .value = value};
   return missing();
 }
@@ -365,8 +359,17 @@ Result<std::string> SessionWorld::setting(std::string_view name) {
 
 Result<std::string> SessionWorld::set_setting(std::string_view name, std::string_view value,
                                               bool local) {
+  const bool was_read_only = is_read_only();
   RETURN_IF_ERROR(settings_.set(name, value, local));
-  return setting(name);
+  ASSIGN_OR_RETURN(Settings::Shown shown, settings_.show(name));
+  if (shown.name == "transaction_read_only") {
+    if (was_read_only && shown.value != "on")
+      return failed_precondition("transaction read-write mode must be set before any query",
+                                 sqlstate::kActiveSqlTransaction);
+    modes->read_only = shown.value == "on";
+  }
+  if (shown.name == "default_transaction_read_only") modes->read_only = was_read_only;
+  return std::move(shown.value);
 }
 
 std::vector<SettingRow> SessionWorld::all_settings() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/random.h"
+#include "sql/analyze/statement.h"
 #include "sql/catalog/catalog_writer.h"
 #include "sql/session/advisory/session_locks.h"
 #include "sql/session/auth/session_roles.h"
@@ -41,6 +42,10 @@ class SessionWorld final : public SessionFunctions,
   CatalogWriter* writer = nullptr;
   // The session's open transaction, where it has one.
   const std::unique_ptr<txn::Transaction>* txn = nullptr;
+  TransactionModes* modes = nullptr;
+  bool is_read_only() const {
+    return modes->read_only.value_or(false) || (*txn != nullptr && (*txn)->read_only());
+  }
   std::string client_addr;
   int32_t client_port = 0;
   std::function<std::vector<PreparedRow>()> list_prepared;
@@ -58,7 +63,10 @@ class SessionWorld final : public SessionFunctions,
   advisory::SessionLocks locks;
   std::function<void()> before_lock_wait;
   // What the running statement has done with advisory locks.
-  bool lock_taken = false, session_locks_changed = false;
+  bool lock_taken = false;
+  // Counts calls that no rollback undoes, such as those for session locks: their statement is not
+  // run again.
+  uint64_t irreversible_calls = 0;
   notify::SessionChannels channels;
 
   SessionRoles roles;

@@ -19,6 +19,7 @@
 //   monitor/                statement statistics, spans, other sessions
 //   consensus/              EXPLAIN (CONSENSUS), details of conflicts
 //   routine_host.cc         statements inside routines
+//   statement_effects.cc    what is undone when a statement starts over
 //
 // State of a transaction:
 //
@@ -155,7 +156,7 @@ class SessionImpl final : public Session {
     notify::SessionChannels::Mark channels_mark = {};
   };
   // Of the open transaction, which SET TRANSACTION may have made read-only after it began.
-  bool is_read_only() const { return txn_->read_only() || modes_.read_only.value_or(false); }
+  bool is_read_only() const { return world_.is_read_only(); }
   // The client's statement that runs.
   struct Measured {
     StatementRef statement;
@@ -213,7 +214,6 @@ class SessionImpl final : public Session {
   runtime::Task<Status> run(Invocation r);
   runtime::Task<Status> run_plan(Invocation r);
   runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
-  Status check_writes(const CachedStatement& statement) const;
   void fill_exec(ExecContext* exec, std::span<const Datum> params);
   bool may_retry(const Status& failure, int attempt) const;
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);

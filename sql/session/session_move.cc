@@ -8,13 +8,13 @@
 // tests/house/session_move_test.cc checks:
 //
 //   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn
-//     list_prepared list_cursors
+//     list_prepared list_cursors modes
 //   of one transaction: modes_ statements_in_txn_ transaction_time_fixed_ savepoints_ deferred_
 //     catalog_ deadline_ writer_ ddl_context_ catalog writer number_ own_ in_past analyzed catalog_unleased_
 //     tracing_ obstacle_
 //   of one statement: commit_untold_ temporary_use_ described_ utility_columns_ described_formats_
 //     cancel_ query_logged_ notices_ warnings cancel before_lock_wait lock_taken
-//     session_locks_changed awaited_ wanted_ lease_move_ number_wanted_ status_wanted_ slept_
+//     irreversible_calls awaited_ wanted_ lease_move_ number_wanted_ status_wanted_ slept_
 //     sleeps_seen_ sleep_wanted_ definer_ restrictions_ applying_stored_
 //     measured_ waiting seen_activity activity_wanted_
 //   caches and buffers: spare_portal_ prefix_ prefix_fingerprint_ prefix_version_ key_ normalized_

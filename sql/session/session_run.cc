@@ -33,6 +33,8 @@ void SessionImpl::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->temporary_use = &temporary_use_;
   exec->deferred = &deferred_;
   exec->routines = &routines_->runner;
+  exec->read_only = is_read_only();
+  exec->effects = routines_.get();
   exec->await_missing = [this, exec] { return await_missing(exec); };
 }
 
@@ -67,10 +69,11 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
   const uint64_t mark = r.sink->mark();
   const size_t settings_mark = settings_.mark();
   const notify::SessionChannels::Mark channels_mark = world_.channels.mark();
+  const uint64_t irreversible_calls = world_.irreversible_calls;
   for (int attempt = 0;; ++attempt) {
     world_.warnings.clear();
     world_.settled();
-    world_.lock_taken = world_.session_locks_changed = false;
+    world_.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
     Status s = co_await run_plan_once(&r, &rows);
@@ -92,7 +95,7 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
       co_return Status();
     }
     if (modes_.as_of) co_return past_error(std::move(s));
-    if (world_.session_locks_changed) co_return s;  // no rollback undoes that
+    if (world_.irreversible_calls != irreversible_calls) co_return s;
     if (!may_retry(s, attempt) || (in_block() && !txn_->can_restart(s))) co_return s;
     if (!node_.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
     ++measured_.cost.retries;
@@ -109,19 +112,8 @@ Task<Status> SessionImpl::run_plan(Invocation r) {
   }
 }
 
-// 25006 in PostgreSQL's words, before anything is read.
-Status SessionImpl::check_writes(const CachedStatement& statement) const {
-  const Plan& plan = *statement.plan;
-  if (plan.read_only || !is_read_only()) return Status();
-  std::string what(statement.tag);
-  if (what == "SELECT" && !plan.writes_in_with) what = "SELECT FOR UPDATE";
-  return Status(StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
-                "cannot execute " + what + " in a read-only transaction");
-}
-
 Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   CO_RETURN_IF_ERROR(co_await need_txn());
-  CO_RETURN_IF_ERROR(check_writes(*r->statement));
   if (!portals_.empty()) CO_RETURN_IF_ERROR(co_await settle_portals(*r->statement));
   begin_statement();
   if (r->statement->plan->calls_routines && !routines_->running())
@@ -134,7 +126,7 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
   ResultShape shape = shape_of(statement, r->formats);
   const bool gives_rows = statement.gives_rows();
   if (gives_rows && r->describe) r->sink->describe(shape);
-  *rows = 0;
+  exec.take_back_output = [sink = r->sink, mark = r->sink->mark()] { return sink->rewind(mark); };
   for (;;) {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch_));
     perhaps_fail_check();
@@ -149,10 +141,8 @@ Task<Status> SessionImpl::run_plan_once(const Invocation* r, uint64_t* rows) {
         CO_RETURN_IF_ERROR(co_await r->sink->flush());
       }
     }
-    *rows += batch_.rows();
   }
-  if (statement.plan->command != Command::kSelect && statement.plan->command != Command::kValues)
-    *rows = execution->rows_affected();
+  *rows = execution->rows_affected();
   co_return Status();
 }
 

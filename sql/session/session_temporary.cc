@@ -81,6 +81,7 @@ Task<Status> SessionImpl::run_on_commit_actions() {
     begin_statement();
     ExecContext exec;
     fill_exec(&exec, {});
+    exec.read_only = false;  // it may have become so after its writes
     std::unique_ptr<Execution> execution = Execution::create(emptying, exec);
     RowBatch batch;
     do {

@@ -123,6 +123,8 @@ Task<Status> SessionImpl::finish(Invocation r, std::string_view tag) {
 Task<Status> SessionImpl::set_variable(const SetStatement* s, Invocation r) {
   using Kind = SetStatement::Kind;
   const bool alone = block_ == Block::kNone;
+  // A new default is for later transactions.
+  if (in_block() && !modes_.read_only) modes_.read_only = settings_.typed().default_read_only;
   switch (s->kind) {
     case Kind::kValue:
       if (s->is_local && alone) {
@@ -472,7 +474,6 @@ void SessionImpl::fill_ddl_context() {
 }
 
 Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
-  if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
   claim_temporary_schema(*d);
   fill_ddl_context();
   const auto* table = std::get_if<CreateTable>(d);
@@ -488,6 +489,7 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
         StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
         "cannot execute " + std::string(r.statement->tag) + " in a read-only transaction");
   }
+  if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
   const auto* view = std::get_if<CreateView>(d);
   if ((view != nullptr && view->materialized) || std::holds_alternative<RefreshView>(*d))
     co_return co_await materialize(d, r);

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Sessions at three nodes that wait for each other's row locks: deadlocks over ranges, timeouts, NOWAIT, SKIP LOCKED.
+# Sessions at three nodes that wait for each other's row locks: deadlocks over ranges, timeouts, NOWAIT, SKIP LOCKED,
+# and rows that change meanwhile.
 set -u
 cd "$(dirname "$0")" && source ./cluster.bash
 command -v python3 >/dev/null || { echo "skipped: no python3 on this machine"; exit 77; }
@@ -7,4 +8,5 @@ cluster_start
 wait_replicated
 sleep 1
 python3 locks.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" quorate || fail "locks.py"
+python3 changed_rows.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "changed_rows.py"
 echo "locks: passed"

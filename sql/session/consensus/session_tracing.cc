@@ -108,13 +108,14 @@ Task<Status> SessionImpl::explain_consensus(const ExplainStatement* s, Invocatio
   const uint64_t statements = statements_in_txn_;
   const size_t settings_mark = settings_.mark();
   const notify::SessionChannels::Mark channels_mark = world_.channels.mark();
-  if (!routines_->running()) world_.session_locks_changed = false;
+  const uint64_t irreversible_calls = world_.irreversible_calls;
   Status outcome;
   for (int attempt = 0; outcome.ok(); ++attempt) {
     outcome = co_await explain(s, r);
     if (outcome.ok() || txn_ == nullptr || routines_->running()) break;
     statements_in_txn_ = statements;
-    if (!may_retry(outcome, attempt) || !txn_->can_restart(outcome) || world_.session_locks_changed)
+    if (!may_retry(outcome, attempt) || !txn_->can_restart(outcome) ||
+        world_.irreversible_calls != irreversible_calls)
       break;
     trace_retry(outcome);
     world_.settled();

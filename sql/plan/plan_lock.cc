@@ -1,0 +1,273 @@
+// Row locks of FOR UPDATE and of writes, and what is tested again for a row that changed before it
+// was locked (safety: changed-row).
+//
+// The condition is taken from the query as it is planned, where sub-queries may have become joins.
+// So a sub-query that runs once keeps its value. As in PostgreSQL, a row stays joined with the rows
+// that it was joined with.
+#include <algorithm>
+
+#include "sql/plan/planner_impl.h"
+
+namespace quorate::sql {
+
+// A conjunct of WHERE or of a join, or a join that stands for a sub-query.
+struct QueryPlanner::ConditionPart {
+  const Expr* condition = nullptr;
+  const FromNode* subquery = nullptr;  // the join, whose condition that is
+  const FromNode* nullable = nullptr;  // what becomes null if it fails; null: the row goes
+};
+
+namespace {
+
+// Each level of locking sub-queries doubles the plans of those inside it.
+constexpr uint32_t kNestedRechecksMax = 1000;
+
+void nullable_relations(const FromNode& n, bool nullable, std::set<uint32_t>* out) {
+  if (n.relation) {
+    if (nullable) out->insert(*n.relation);
+    return;
+  }
+  const bool left = n.join == JoinKind::kRight || n.join == JoinKind::kFull;
+  const bool right = n.join == JoinKind::kLeft || n.join == JoinKind::kFull;
+  nullable_relations(*n.left, nullable || left, out);
+  nullable_relations(*n.right, nullable || right, out);
+}
+
+bool uses_any_of(const Expr& e, const std::vector<uint32_t>& relations) {
+  return std::ranges::any_of(relations_of(e),
+                             [&](uint32_t r) { return std::ranges::binary_search(relations, r); });
+}
+
+bool calls_volatile_function(const Expr& e) {
+  bool found = false;
+  walk(e, [&found](const Expr& x) {
+    found |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
+  });
+  return found;
+}
+
+// The columns alone, but for those of some relations (sorted).
+Layout columns_without(const Layout& layout, const std::vector<uint32_t>& relations) {
+  Layout out;
+  for (const auto& [column, slot] : layout.columns())
+    if (!std::ranges::binary_search(relations, column.first))
+      out.add_column(column.first, column.second, slot);
+  return out;
+}
+
+}  // namespace
+
+bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait) {
+  // A row can move between partitions and keep a primary key that only they have.
+  if (node->append && !node->table->indexes[0].primary) return false;
+  const std::vector<PlanNode*> scans = scans_of(node);
+  for (const PlanNode* scan : scans)
+    if (scan->kind != NodeKind::kPointGet || scan->range.index != 0) return false;
+  for (PlanNode* scan : scans) {
+    scan->lock = mode;
+    scan->wait = wait;
+  }
+  return true;
+}
+
+bool QueryPlanner::skips_locked(uint32_t relation) const {
+  return std::ranges::any_of(query_.locks, [relation](const RowLock& lock) {
+    return lock.wait == range::WaitPolicy::kSkipLocked &&
+           std::ranges::count(lock.relations, relation) > 0;
+  });
+}
+
+// FOR UPDATE and its like: rows are read again under their lock, above everything that chooses
+// them.
+Status QueryPlanner::lock_rows(Planned* p) {
+  if (query_.locks.empty()) return Status();
+  state_.read_only = false;
+  state_.lock = query_.locks[0].mode;
+  std::set<uint32_t> nullable;
+  if (query_.from) nullable_relations(*query_.from, false, &nullable);
+  for (const RowLock& lock : query_.locks) {
+    for (uint32_t relation : lock.relations) {
+      if (query_.relations[relation].subquery) return unimplemented("a row lock on this sub-query");
+      if (!nullable.contains(relation)) continue;
+      return {StatusCode::kUnimplemented, sqlstate::kFeatureNotSupported,
+              std::string(lock_clause(lock.mode)) +
+                  " cannot be applied to the nullable side of an outer join"};
+    }
+  }
+  // One table, found by its whole key, nothing else to hold: the lookup itself locks.
+  if (query_.relations.size() == 1 && query_.locks.size() == 1 &&
+      lock_in_lookups(p->node.get(), query_.locks[0].mode, query_.locks[0].wait))
+    return Status();
+  return add_lock_rows(query_.locks, p);
+}
+
+Result<PlanNode::LockTarget> QueryPlanner::lock_target(uint32_t relation, const Layout& layout) {
+  PlanNode::LockTarget target;
+  target.relation = relation;
+  target.table = query_.relations[relation].table;
+  const TableDescriptor& table = *target.table;
+  const auto hidden = static_cast<uint32_t>(table.columns.size());  // the row id, or the address
+  std::vector<uint32_t> key;
+  if (table.partition_key) {
+    ASSIGN_OR_RETURN(target.partitions, partition_tree(target.table));
+    target.codec = address_codec(target.partitions);
+    key.push_back(hidden);
+  } else {
+    target.codec = state_.context.codec(target.table);
+    for (const IndexColumn& c : table.indexes[0].columns)
+      key.push_back(
+          static_cast<uint32_t>(std::ranges::find(table.columns, c.column, &ColumnDescriptor::id) -
+                                table.columns.begin()));
+  }
+  for (uint32_t column : key) {
+    const std::optional<uint32_t> slot = layout.column(relation, column);
+    if (!slot) return internal_error("a key column of a locked table is missing");
+    target.key_slots.push_back(*slot);
+  }
+  for (const auto& [column, slot] : layout.columns()) {
+    if (column.first != relation) continue;
+    target.columns.push_back(column.second);
+    target.row_slots.push_back(slot);
+  }
+  return target;
+}
+
+// Lower joins come first, since what they make null counts for those above.
+void QueryPlanner::split_joins(const FromNode& node, const FromNode* nullable,
+                               std::vector<ConditionPart>* parts) const {
+  // No table below a full join is locked.
+  if (node.relation || node.join == JoinKind::kFull) return;
+  const bool mirrored = node.join == JoinKind::kRight;
+  split_joins(mirrored ? *node.right : *node.left, nullable, parts);
+  const FromNode& other = mirrored ? *node.left : *node.right;
+  // For a row of MERGE that fails, kLockRows says itself that it is not matched.
+  const bool of_merge = query_.command == Command::kMerge && &node == query_.from.get();
+  if (mirrored || (node.join == JoinKind::kLeft && !of_merge)) nullable = &other;
+  if (node.for_subquery || node.join == JoinKind::kSemi || node.join == JoinKind::kAnti) {
+    if (node.condition) parts->push_back({node.condition.get(), &node, nullable});
+    return;
+  }
+  split_joins(other, nullable, parts);
+  std::vector<const Expr*> conjuncts;
+  split_conjuncts(node.condition.get(), &conjuncts);
+  for (const Expr* e : conjuncts) parts->push_back({e, nullptr, nullable});
+}
+
+// Whether a row that meets the condition fails it under any other primary key.
+bool QueryPlanner::fixes_key(uint32_t relation, const std::vector<ConditionPart>& parts,
+                             const std::vector<uint32_t>& locked) const {
+  const TableDescriptor& table = *query_.relations[relation].table;
+  const auto stays = [&locked](const Expr& value) {
+    return !uses_any_of(value, locked) && !calls_volatile_function(value);
+  };
+  std::set<ColumnId> fixed;
+  for (const ConditionPart& part : parts) {
+    if (part.nullable != nullptr) continue;
+    if (part.subquery != nullptr && part.subquery->join == JoinKind::kAnti) continue;
+    std::vector<const Expr*> conjuncts;
+    split_conjuncts(part.condition, &conjuncts);
+    for (const Expr* e : conjuncts) {
+      const auto c = column_condition(*e, relation, table, stays);
+      if (c && c->kind == ComparisonKind::kEqual && !c->is_list() &&
+          c->column < table.columns.size())
+        fixed.insert(table.columns[c->column].id);
+    }
+  }
+  return std::ranges::all_of(table.indexes[0].columns,
+                             [&](const IndexColumn& c) { return fixed.contains(c.column); });
+}
+
+// The plan that gives a row if the part holds for `row`, which it sees one level out.
+Result<Planned> QueryPlanner::plan_for_row(const ConditionPart& part, const Layout& row) {
+  if (state_.recheck_depth > 0 && ++state_.nested_rechecks > kNestedRechecksMax)
+    return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex)
+        .with_hint("Its sub-queries that lock rows are nested too deeply.");
+  const auto plan_part = [&]() -> Result<Planned> {
+    if (part.subquery == nullptr)
+      return add_filter({make_node(NodeKind::kResult), {}}, {part.condition});
+    FromParts from;
+    RETURN_IF_ERROR(flatten(*part.subquery->right, &from));
+    split_conjuncts(part.condition, &from.conjuncts);
+    return join_items(std::move(from));
+  };
+  const RowScope around{&query_, &row, outer_};
+  const std::vector<uint32_t> given = std::exchange(given_, relations_with(row));
+  const bool ordered = order_given_;
+  where_.clear();
+  outer_ = &around;
+  ++state_.recheck_depth;
+  Result<Planned> planned = plan_part();
+  --state_.recheck_depth;
+  outer_ = around.outer;
+  order_given_ = ordered;
+  given_ = given;
+  return planned;
+}
+
+// `row` has no computed values: those are of the row as it was found.
+Result<Recheck> QueryPlanner::plan_recheck(const ConditionPart& part, const Layout& row) {
+  Recheck out;
+  if (part.nullable != nullptr) {
+    const std::vector<uint32_t> side = relations_in(*part.nullable);
+    out.nulls.emplace();
+    for (const auto& [column, slot] : row.columns())
+      if (std::ranges::binary_search(side, column.first)) out.nulls->push_back(slot);
+  }
+  for_each_column(*part.condition, 0, [&](uint32_t relation, uint32_t column) {
+    if (const auto slot = row.column(relation, column)) out.uses.push_back(*slot);
+  });
+  out.is_volatile = calls_volatile_function(*part.condition);
+  if (part.subquery == nullptr && !runs_subquery(*part.condition)) {
+    ASSIGN_OR_RETURN(out.condition, compile(*part.condition, row));
+    return out;
+  }
+  std::vector<uint32_t> inside;
+  if (part.subquery != nullptr) inside = relations_in(*part.subquery->right);
+  ASSIGN_OR_RETURN(Planned planned, plan_for_row(part, columns_without(row, inside)));
+  out.query = std::move(planned.node);
+  out.negated = part.subquery != nullptr && part.subquery->join == JoinKind::kAnti;
+  if (part.subquery == nullptr || !part.subquery->for_subquery) return out;
+  for (const auto& [column, from] : planned.layout.columns())
+    if (const auto to = row.column(column.first, column.second)) out.copies.emplace_back(from, *to);
+  return out;
+}
+
+Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p) {
+  p->node = node_above(NodeKind::kLockRows, std::move(p->node));
+  PlanNode& node = *p->node;
+  std::vector<uint32_t> locked;
+  for (const RowLock& lock : locks) {
+    for (uint32_t relation : lock.relations) {
+      if (query_.relations[relation].kind != Relation::Kind::kTable) continue;
+      ASSIGN_OR_RETURN(PlanNode::LockTarget target, lock_target(relation, p->layout));
+      target.mode = lock.mode;
+      target.wait = lock.wait;
+      node.locks.push_back(std::move(target));
+      locked = merged(std::move(locked), {relation});
+    }
+  }
+  std::vector<ConditionPart> parts;
+  if (query_.from) split_joins(*query_.from, nullptr, &parts);
+  std::vector<const Expr*> conjuncts;
+  split_conjuncts(query_.where.get(), &conjuncts);
+  for (const Expr* e : conjuncts) parts.push_back({e, nullptr, nullptr});
+
+  for (PlanNode::LockTarget& target : node.locks) {
+    const TableDescriptor& table = *target.table;
+    const bool keyed = table.partition_key ? table.indexes[0].primary : !table.hidden_rowid;
+    target.may_move = keyed ? !fixes_key(target.relation, parts, locked) : !!target.partitions;
+  }
+  const Layout row = columns_without(p->layout, {});
+  std::vector<uint32_t> changing = locked;
+  for (const ConditionPart& part : parts) {
+    const bool is_volatile = part.nullable == nullptr && calls_volatile_function(*part.condition);
+    if (!is_volatile && !uses_any_of(*part.condition, changing)) continue;
+    ASSIGN_OR_RETURN(node.rechecks.emplace_back(), plan_recheck(part, row));
+    if (part.nullable != nullptr)
+      changing = merged(std::move(changing), relations_in(*part.nullable));
+  }
+  p->layout.forget_computed(changing);
+  return Status();
+}
+
+}  // namespace quorate::sql

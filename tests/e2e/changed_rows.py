@@ -1,0 +1,296 @@
+#!/usr/bin/env python3
+"""Rows that change while a statement waits for them, large transactions, and ids from several nodes.
+
+    changed_rows.py PORT[,PORT...] [WORD]     sessions are spread over the ports; WORD chooses cases by name
+
+Every answer is also PostgreSQL 15's, but for those in AS_IF_LATER: there it is its answer to a statement that starts
+after the wait.
+"""
+
+import sys
+import time
+from typing import Any, Callable
+
+from sessions import Session
+
+PORTS = [int(p) for p in sys.argv[1].split(",")]
+CHOSEN = sys.argv[2] if len(sys.argv) > 2 else ""
+failures = 0
+
+TABLES = """
+CREATE TABLE item (code text PRIMARY KEY, kind int, stock int NOT NULL);
+CREATE TABLE kind (id int PRIMARY KEY, open bool NOT NULL);
+CREATE TABLE hold (kind int);
+CREATE TABLE part (id int PRIMARY KEY, kind int, stock int) PARTITION BY RANGE (id);
+CREATE TABLE part1 PARTITION OF part FOR VALUES FROM (0) TO (10);
+CREATE TABLE part2 PARTITION OF part FOR VALUES FROM (10) TO (20);
+CREATE TABLE owner (id int PRIMARY KEY, name text UNIQUE, note int);
+CREATE TABLE pet (id int PRIMARY KEY, owner int REFERENCES owner ON DELETE CASCADE, note int);
+CREATE TABLE card (id int PRIMARY KEY, name text REFERENCES owner (name));
+CREATE TABLE many (id int PRIMARY KEY, n int NOT NULL);
+CREATE TABLE log (code text);
+CREATE VIEW open_item AS SELECT * FROM item WHERE kind IN (SELECT id FROM kind WHERE open);
+CREATE FUNCTION note(c text) RETURNS int LANGUAGE sql AS 'INSERT INTO log VALUES (c) RETURNING 1';
+CREATE FUNCTION restock() RETURNS int LANGUAGE plpgsql AS $$
+DECLARE n int;
+BEGIN
+  PERFORM note('before');
+  UPDATE item SET stock = 0 WHERE kind = 1;
+  GET DIAGNOSTICS n = ROW_COUNT;
+  RETURN n;
+END $$;
+INSERT INTO kind VALUES (1, true), (2, false), (3, true);
+INSERT INTO hold VALUES (2);
+INSERT INTO many SELECT g, 0 FROM generate_series(1, 2500) g"""
+ROWS = """
+DELETE FROM item; DELETE FROM part; DELETE FROM card; DELETE FROM owner; DELETE FROM log;
+INSERT INTO item VALUES ('a', 1, 10), ('b', 1, 10), ('c', 2, 10);
+INSERT INTO part VALUES (1, 1, 10), (11, 1, 10);
+INSERT INTO owner VALUES (1, 'ann', 0), (2, 'bob', 0);
+INSERT INTO pet VALUES (1, 1, 0)"""
+
+CLOSE = "UPDATE item SET kind = 2 WHERE code = 'a'"
+SELL = "UPDATE item SET stock = 1 WHERE code = 'a'"
+RENAME = "UPDATE item SET code = 'z' WHERE code = 'b'"
+REMOVE = "DELETE FROM item WHERE code = 'b'"
+ITEMS = "SELECT * FROM item ORDER BY 1"
+# Each holds for kind 1 and not for kind 2.
+CONDITIONS = {
+    "IN": "kind IN (SELECT id FROM kind WHERE open)",
+    "IN under OR": "(kind IS NULL OR kind IN (SELECT id FROM kind WHERE open))",
+    "NOT IN": "kind NOT IN (SELECT kind FROM hold)",
+    "EXISTS": "EXISTS (SELECT FROM kind k WHERE k.id = item.kind AND open)",
+    "NOT EXISTS": "NOT EXISTS (SELECT FROM hold h WHERE h.kind = item.kind)",
+    "a value": "(SELECT open FROM kind k WHERE k.id = item.kind)",
+    "a count": "(SELECT count(*) FROM hold h WHERE h.kind = item.kind) = 0",
+    "ALL": "kind < ALL (SELECT kind FROM hold)",
+    "a join inside": "EXISTS (SELECT FROM kind k JOIN kind l ON l.id = k.id AND l.open WHERE k.id = item.kind)",
+    "the whole row": "(SELECT (item).kind = min(id) FROM kind)",
+    "a function that waits": "kind = 1 AND pg_sleep(0.001) IS NOT NULL",
+}
+
+# What the first session does, the statement that waits for it, its answer; a later query and its answer.
+Case = tuple[str, ...]
+CASES: dict[str, Case] = {}
+for name, condition in CONDITIONS.items():
+    CASES[f"UPDATE, {name}"] = (CLOSE, f"UPDATE item SET stock = 0 WHERE {condition} RETURNING code", "b")
+    CASES[f"FOR UPDATE, {name}"] = (
+        CLOSE, f"SELECT code FROM item WHERE {condition} ORDER BY 1 LIMIT 1 FOR UPDATE", "b")
+    CASES[f"still holds, {name}"] = (SELL, f"DELETE FROM item WHERE {condition} RETURNING code, stock", "a|1 b|10")
+CASES.update({
+    "a guard beside a sub-query": (
+        SELL, f"UPDATE item SET stock = stock - 8 WHERE code = 'a' AND stock >= 8 AND {CONDITIONS['a count']}",
+        "UPDATE 0"),
+    "a count that changes and holds": (
+        CLOSE, "SELECT code, (SELECT count(*) FROM hold h WHERE h.kind = item.kind) FROM item FOR SHARE",
+        "a|1 b|0 c|1"),
+    "a sub-query in ORDER BY": (
+        CLOSE, "SELECT code, (SELECT open FROM kind WHERE id = item.kind) FROM item ORDER BY 2 FOR UPDATE",
+        "a|f b|t c|f"),
+    "a sub-query keeps its answer": (
+        SELL + "; INSERT INTO log VALUES ('a')",
+        "UPDATE item SET kind = 3 WHERE code = 'a' AND NOT EXISTS (SELECT FROM log WHERE code = item.code)",
+        "UPDATE 1"),
+    "a sub-query that runs once": (
+        SELL, "DELETE FROM item WHERE stock >= (SELECT note('x'))", "DELETE 3", "SELECT count(*) FROM log", "1"),
+    "only changed rows call again": (
+        SELL, "UPDATE item SET kind = 3 WHERE note(code) = 1", "UPDATE 3", "SELECT * FROM log", "a a b c"),
+    "JOIN ON": (CLOSE, "SELECT code FROM item i JOIN kind k ON k.id = i.kind AND open FOR UPDATE OF i", "b"),
+    "UPDATE FROM": (CLOSE, "UPDATE item SET stock = 0 FROM kind k WHERE k.id = kind AND open RETURNING code", "b"),
+    "UPDATE FROM a sub-query": (
+        CLOSE, "UPDATE item SET stock = 0 FROM (SELECT id FROM kind WHERE open) k WHERE k.id = kind RETURNING code",
+        "b"),
+    "LEFT JOIN": (
+        CLOSE, "SELECT code, k.id FROM item i LEFT JOIN kind k ON k.id = i.kind FOR UPDATE OF i", "a| b|1 c|2"),
+    "RIGHT JOIN": (
+        CLOSE, "SELECT code, k.id FROM kind k RIGHT JOIN item i ON k.id = i.kind FOR SHARE OF i", "a| b|1 c|2"),
+    "two LEFT JOINs": (
+        CLOSE, "SELECT code, l.id FROM item i LEFT JOIN kind k ON k.id = i.kind LEFT JOIN kind l ON l.id = k.id "
+        "WHERE code < 'c' FOR UPDATE OF i", "a| b|1"),
+    "WHERE above a LEFT JOIN": (
+        CLOSE, "SELECT code FROM item i LEFT JOIN kind k ON k.id = i.kind WHERE coalesce(open, false) FOR UPDATE OF i",
+        "b"),
+    "a JOIN below a LEFT JOIN": (
+        CLOSE, "SELECT code FROM item i JOIN kind k ON k.id = i.kind AND open LEFT JOIN hold h ON h.kind = k.id "
+        "FOR UPDATE OF i", "b"),
+    "MERGE": (
+        CLOSE,
+        "MERGE INTO item USING (VALUES ('a')) s (c) ON code = c AND (SELECT open FROM kind WHERE id = item.kind) "
+        "WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES ('n', 3, 0)", "MERGE 1",
+        "SELECT code FROM item", "a b c n"),
+    "a view, written": (CLOSE, "UPDATE open_item SET stock = 0 RETURNING code", "b"),
+    "a view, locked": (CLOSE, "SELECT code FROM open_item FOR UPDATE", "b"),
+    "a writing WITH": (
+        CLOSE, "WITH k AS MATERIALIZED (SELECT id FROM kind WHERE open), "
+        "d AS (DELETE FROM item WHERE kind IN (SELECT id FROM k) RETURNING code) SELECT * FROM d", "b"),
+    "partitions": (
+        "UPDATE part SET kind = 2 WHERE id = 11",
+        "UPDATE part SET stock = 0 WHERE (SELECT open FROM kind k WHERE k.id = part.kind) RETURNING id", "1"),
+
+    "a new key, UPDATE": (
+        RENAME, "UPDATE item SET stock = stock + 1 WHERE kind = 1", "UPDATE 2", ITEMS, "a|1|11 c|2|10 z|1|11"),
+    "a new key, DELETE": (RENAME, "DELETE FROM item WHERE kind = 1 RETURNING code", "a z"),
+    "a new key, FOR UPDATE": (RENAME, "SELECT code FROM item WHERE kind = 1 FOR UPDATE", "a z"),
+    "a new key, MERGE": (
+        RENAME, "MERGE INTO item USING kind k ON kind = k.id AND open WHEN MATCHED THEN UPDATE SET stock = 0",
+        "MERGE 2"),
+    "a new key that is not wanted": (RENAME, "UPDATE item SET stock = 0 WHERE code = 'b' AND stock > 0", "UPDATE 0"),
+    "a new key, in a cursor": (
+        RENAME, "DECLARE c CURSOR FOR SELECT code FROM item FOR UPDATE; SAVEPOINT s; FETCH ALL c", "a c z",
+        "ROLLBACK TO s", "ROLLBACK"),
+    "a new key, in a function": (RENAME, "SELECT restock()", "2", "SELECT * FROM log", "before"),
+    "a new key, writes are undone": (
+        RENAME, "UPDATE item SET stock = note(code) WHERE note('-') = 1", "UPDATE 3",
+        "SELECT * FROM log WHERE code <> '-'", "a c z"),
+    "a new key, earlier writes stay": (
+        RENAME, "INSERT INTO log VALUES ('x'); WITH u AS (UPDATE item SET stock = 0 RETURNING code) "
+        "INSERT INTO log SELECT * FROM u", "INSERT 0 3", "SELECT * FROM log", "a c x z"),
+    "a new key in a partition": (
+        "UPDATE part SET id = 2 WHERE id = 1", "DELETE FROM part WHERE kind = 1 RETURNING id", "11 2"),
+    "a new partition": ("UPDATE part SET id = 12 WHERE id = 1", "UPDATE part SET stock = 0", "40001"),
+    "a new key in a large table": (
+        "UPDATE many SET id = 8000 WHERE id = 2400", "UPDATE many SET n = n + 1", "UPDATE 2500",
+        "SELECT min(n), max(n) FROM many", "1|1"),
+    "a new key after many rows": (
+        "UPDATE many SET id = id + 9000 WHERE id = 600", "SELECT 1 FROM many WHERE id % 9000 <= 600 FOR UPDATE",
+        " ".join("1" * 600)),
+    "deleted": (REMOVE, "UPDATE item SET stock = 0 WHERE note(code) = 1", "UPDATE 2", "SELECT * FROM log", "a b c"),
+    "deleted, under a session's lock": (
+        REMOVE, "SELECT code FROM item WHERE pg_try_advisory_lock(ascii(code)) FOR UPDATE", "a c"),
+    "deleted from a partition": ("DELETE FROM part WHERE id = 1", "UPDATE part SET stock = 0 RETURNING id", "11"),
+    "deleted from a large table": (
+        "DELETE FROM many WHERE id = 7", "DELETE FROM many WHERE id BETWEEN 6 AND 8", "DELETE 2"),
+
+    "a new child": ("INSERT INTO card VALUES (1, 'ann')", "DELETE FROM owner WHERE id = 1", "23503"),
+    "a new child, CASCADE": (
+        "INSERT INTO pet VALUES (2, 1)", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", ""),
+    "a child changes": ("UPDATE pet SET note = 1", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", ""),
+    "a child leaves": ("UPDATE pet SET owner = 2", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", "1|2|0"),
+    "a child's new key": ("UPDATE pet SET id = 5", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", ""),
+    "a parent goes": ("DELETE FROM owner WHERE id = 2", "INSERT INTO card VALUES (1, 'bob')", "23503"),
+    "a parent comes back": ("DELETE FROM owner WHERE id = 2; INSERT INTO owner VALUES (2, 'bob')",
+                            "SELECT FROM owner WHERE id = 2 FOR SHARE; INSERT INTO pet VALUES (2, 2)", "INSERT 0 1"),
+    "an updated parent goes": ("UPDATE owner SET note = 1 WHERE id = 2; DELETE FROM owner WHERE id = 2",
+                               "INSERT INTO pet VALUES (2, 2)", "23503"),
+    "a stronger lock on an own row": ("SELECT FROM owner WHERE id = 2 FOR KEY SHARE",
+                                      "UPDATE owner SET note = 1 WHERE id = 2; DELETE FROM owner WHERE id = 2",
+                                      "DELETE 1"),
+})
+# PostgreSQL does not test an anti join again, and computes SET before it waits.
+AS_IF_LATER = ("UPDATE, NOT EXISTS", "FOR UPDATE, NOT EXISTS", "a new key, writes are undone")
+
+
+def connect(node: int) -> Session:
+    s = Session(PORTS[node % len(PORTS)])
+    s("SET search_path = changed_rows; SET default_transaction_isolation = 'read committed'")
+    return s
+
+
+def text(answer: Any) -> str:
+    if isinstance(answer, list):
+        return " ".join(sorted("|".join(row) for row in answer))
+    return str(getattr(answer, "state", answer))
+
+
+def check(what: str, got: Any, wanted: str) -> None:
+    global failures
+    if text(got) != wanted:
+        failures += 1
+        print(f"FAILED {what}: expected {wanted[:200]!r}, got {repr(got)[:200]}", flush=True)
+
+
+def until(what: str, holds: Callable[[], bool]) -> None:
+    end = time.time() + 60
+    while not holds():
+        if time.time() > end:
+            raise RuntimeError(f"{what}: no end")
+        time.sleep(0.005)
+
+
+def start_waiting(what: str, s: Session, statement: str) -> None:
+    pid = text(s("SELECT pg_backend_pid()"))
+    s.send(statement)
+    until(what, lambda: s.ready(0.005) or text(watcher(f"SELECT pg_blocking_pids({pid}) <> '{{}}'")) == "t")
+
+
+def run_case(name: str, case: Case) -> None:
+    change, statement, wanted, *later = case
+    check(f"{name}: rows", watcher(ROWS), "INSERT 0 1")
+    first("BEGIN; " + change)
+    second("BEGIN")
+    start_waiting(name, second, statement)
+    check(f"{name}: its change", first("COMMIT"), "COMMIT")
+    check(name, second.result(60), wanted)
+    if later:
+        check(f"{name}: afterwards", second(later[0], 60), later[1])
+    check(f"{name}: its end", second("COMMIT", 60), "ROLLBACK" if wanted in ("23503", "40001") else "COMMIT")
+
+
+def own_row_waits() -> None:
+    for level in ("READ COMMITTED", "SERIALIZABLE"):
+        watcher(ROWS)
+        first("BEGIN; SELECT FROM owner WHERE id = 2 FOR KEY SHARE")
+        check(f"own row, {level}", second(f"BEGIN ISOLATION LEVEL {level}; UPDATE owner SET note = 1 WHERE id = 2"),
+              "UPDATE 1")
+        check(f"own row, skipped, {level}", second("SELECT id FROM owner FOR UPDATE SKIP LOCKED"), "1")
+        check(f"own row, NOWAIT, {level}", second("SELECT FROM owner WHERE id = 2 FOR UPDATE NOWAIT"), "55P03")
+        first("COMMIT")
+        second("ROLLBACK")
+
+
+def skip_locked() -> None:
+    """The row changes, and is free again, between the scan and the lock."""
+    for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"):
+        for name in ("IN", "IN under OR", "a count"):
+            watcher(ROWS)
+            first("SELECT pg_advisory_lock(1)")
+            second(f"BEGIN ISOLATION LEVEL {level}")
+            start_waiting(level, second, f"SELECT code FROM item WHERE code < 'b' AND {CONDITIONS[name]} "
+                          "AND pg_advisory_xact_lock(1) IS NOT NULL FOR UPDATE SKIP LOCKED")
+            first(CLOSE)
+            first("SELECT pg_advisory_unlock(1)")
+            answer = second.result()
+            if level == "READ COMMITTED" or text(answer) != "40001":
+                check(f"SKIP LOCKED, {name}, {level}", answer, "")
+            second("ROLLBACK")
+
+
+def large_transactions() -> None:
+    """Rows that have left the write buffer are locked, checked and undone."""
+    wide = "INSERT INTO owner SELECT g, NULL, 0 FROM generate_series(100, 4700) g"
+    for level in ("READ COMMITTED", "REPEATABLE READ"):
+        for name, statements in {
+            "children of a new parent":
+                "INSERT INTO owner VALUES (3); INSERT INTO pet SELECT g, 3 FROM generate_series(10, 4700) g",
+            "a lock on an own row": f"{wide}; SELECT FROM owner WHERE id IN (100, 4700) FOR UPDATE",
+            "an update is undone": f"{wide}; SAVEPOINT s; UPDATE owner SET note = 1 WHERE id > 4600; ROLLBACK TO s",
+            "a load is undone":
+                f"SAVEPOINT s; {wide}; SELECT FROM owner WHERE id = 4700 FOR SHARE; ROLLBACK TO s; "
+                "INSERT INTO owner VALUES (4700)",
+        }.items():
+            check(f"{name}, {level}", first(f"BEGIN ISOLATION LEVEL {level}; {statements}; COMMIT", 120), "COMMIT")
+            first("ROLLBACK; TRUNCATE owner, pet, card", 120)
+
+
+def ids_ascend() -> None:
+    first("SELECT count(nextval('ids')) FROM generate_series(1, 300)")
+    drawn = []
+    for s in (second, first, watcher, first):
+        drawn.append(int(text(s("SELECT nextval('ids')"))))
+        time.sleep(0.3)
+    check("ids ascend", str(drawn), str(sorted(drawn)))
+
+
+first, second, watcher = connect(0), connect(1), connect(2)
+first("DROP SCHEMA IF EXISTS changed_rows CASCADE", 120)
+check("tables", first(f"CREATE SCHEMA changed_rows; CREATE SEQUENCE ids; {TABLES}", 120), "INSERT 0 2500")
+for session in (second, watcher):
+    until("tables", lambda: text(session("SELECT count(*) FROM kind")) == "3")
+is_quorate = isinstance(first("SELECT FROM quorate.nodes"), list)
+for name, case in CASES.items():
+    if CHOSEN in name and (is_quorate or name not in AS_IF_LATER):
+        run_case(name, case)
+for test in (own_row_waits, skip_locked, ids_ascend, large_transactions):
+    if CHOSEN in test.__name__:
+        test()
+sys.exit(1 if failures else 0)
