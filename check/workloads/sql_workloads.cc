@@ -5,6 +5,7 @@
 #include "check/workloads/sql_bank.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
+#include "check/workloads/sql_guard.h"
 #include "check/workloads/sql_keys.h"
 #include "check/workloads/sql_notify.h"
 #include "check/workloads/sql_partition.h"
@@ -26,6 +27,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-skew", make_workload<SqlSkew>},           {"sql-tpcc", make_workload<SqlTpcc>},
       {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
       {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
+      {"sql-guard", make_workload<SqlGuard>},
   };
   return kKinds;
 }
