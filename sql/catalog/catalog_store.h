@@ -13,6 +13,7 @@
 //   table 9   notifications; see sql/session/notify/queue_store.h
 //   table 12  statistics; see sql/statistics/store.h
 //   table 15  index builds; see sql/catalog/index_build.h
+//   table 19  the secret for logins; see sql/session/auth/login_secret.h
 //
 // Schema changes are serialized by that lock, so a change knows the whole catalog as of its version
 // and checks names in memory. A lock may be lost with its leaseholder: then the head's version,

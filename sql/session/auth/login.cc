@@ -2,6 +2,7 @@
 
 #include "runtime/sync.h"
 #include "sql/catalog/role.h"
+#include "sql/session/auth/login_secret.h"
 #include "sql/session/session.h"
 #include "values/types/date_time.h"
 #include "values/types/date_time_fields.h"
@@ -30,12 +31,6 @@ Applicant look_up(const CatalogSnapshot& catalog, const AuthConfig& config,
                 {},
                 false};
   if (!config.rules) return out;
-  // A role without a password gets a salt too, the same at each attempt and on each node.
-  Bytes secret;
-  for (const RolePtr& r : all_roles(catalog))
-    if (secret.empty()) secret = r->verifier;
-  const Bytes mock = scram::hmac(secret.empty() ? config.secret : secret, o.user);
-  out.verifier = {scram::kIterations, mock.substr(0, scram::kSaltBytes), mock, mock};
   if (!out.role) return out;
   for (Oid role : roles_of(catalog, 0, out.role->oid, false))
     out.client.roles.push_back(role_name(catalog, role));
@@ -67,13 +62,32 @@ Result<std::string> method_for(const AuthConfig& config, const HbaClient& c,
   return not_authorized("no pg_hba.conf entry for " + who);
 }
 
-runtime::Task<Status> examine(const Applicant* a, const AuthConfig* config, const SessionOptions* o,
-                              int64_t now) {
+// A role without a password gets a salt too, the same at each attempt and on each node. The secret
+// is fetched whoever asks, so that the wait tells nothing. If that fails, roles can still log in.
+runtime::Task<scram::Verifier> mock_verifier(txn::Client* client, AuthConfig* config,
+                                             const std::string* user) {
+  if (!config->secret_is_shared) {
+    const Result<Bytes> shared = co_await login_secret(client);
+    if (shared.ok()) {
+      config->secret = *shared;
+      config->secret_is_shared = true;
+    } else {
+      client->env().log.warning("cannot read the login secret: {}", shared.status().message());
+    }
+  }
+  const Bytes mock = scram::hmac(config->secret, *user);
+  scram::Verifier out{scram::kIterations, mock.substr(0, scram::kSaltBytes), mock, mock};
+  co_return out;
+}
+
+runtime::Task<Status> examine(txn::Client* client, const Applicant* a, AuthConfig* config,
+                              const SessionOptions* o, int64_t now) {
   CO_ASSIGN_OR_RETURN(const std::string method, method_for(*config, a->client, o->channel));
   if (method != "trust" && method != "cert") {
     const bool usable = a->has_password && a->role->valid_until.value_or(INT64_MAX) >= now;
+    scram::Verifier verifier = co_await mock_verifier(client, config, &o->user);
+    if (a->has_password) verifier = a->verifier;
     // No proof fits an empty key, and the exchange looks as it always does.
-    scram::Verifier verifier = a->verifier;
     if (!usable) verifier.server_key.clear();
     auto asking = o->ask_password(&verifier, method == "password");
     CO_ASSIGN_OR_RETURN(const bool proved, co_await asking);
@@ -94,7 +108,7 @@ Counter& failed_logins(runtime::Env& env) {
                               "Clients that failed authentication");
 }
 
-runtime::Task<Result<Oid>> authenticate(CatalogManager* manager, const AuthConfig* config,
+runtime::Task<Result<Oid>> authenticate(CatalogManager* manager, AuthConfig* config,
                                         const SessionOptions* client) {
   runtime::Env& env = manager->client().env();
   const runtime::CancelToken never;
@@ -106,7 +120,7 @@ runtime::Task<Result<Oid>> authenticate(CatalogManager* manager, const AuthConfi
   catalog.reset();
   const int64_t now =
       config->rules ? static_cast<int64_t>(env.clock->wall_micros()) - kEpochMicros : 0;
-  const Status verdict = co_await examine(&applicant, config, client, now);
+  const Status verdict = co_await examine(&manager->client(), &applicant, config, client, now);
   if (verdict.ok()) co_return applicant.role->oid;
   // psql hangs up to ask its user for the password.
   if (verdict.sqlstate() == sqlstate::kConnectionFailure) co_return verdict;

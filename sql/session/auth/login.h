@@ -21,7 +21,9 @@ struct AuthConfig {
   std::function<Status()> reload;
   // For the first superuser, while the catalog has no password for it. Empty: none.
   std::string first_verifier;
-  Bytes secret;  // random
+  // Random: the node's own until the cluster's has been read (login_secret.h).
+  Bytes secret;
+  bool secret_is_shared = false;
   bool audit = false;
   // In a demo: a node without a quorum goes by the roles that it last knew.
   bool without_lease = false;
@@ -37,7 +39,7 @@ struct ChannelSecurity {
 };
 
 // The role that the client has proved to be. A refusal is counted, logged and delayed.
-runtime::Task<Result<Oid>> authenticate(CatalogManager* catalog, const AuthConfig* config,
+runtime::Task<Result<Oid>> authenticate(CatalogManager* catalog, AuthConfig* config,
                                         const SessionOptions* client);
 Counter& failed_logins(runtime::Env& env);
 
