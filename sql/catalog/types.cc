@@ -79,7 +79,7 @@ std::string CatalogTypes::name(Oid type) const {
   const CatalogPtr c = catalog();
   const TypeName n = name_of_type(*c, type);
   const SchemaDescriptor* schema = c->schema(n.schema);
-  if (schema == nullptr) return {};
+  if (schema == nullptr || (database() != 0 && schema->database != database())) return {};
   if (find_type_by_name(n.name) == nullptr && find("", n.name) == type)
     return quoted_identifier(n.name);
   return quoted_identifier(schema->name) + "." + quoted_identifier(n.name);

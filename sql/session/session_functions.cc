@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "runtime/sync.h"
+#include "sql/catalog/database_catalog.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/session/session.h"
 #include "sql/session/txn_status.h"
@@ -101,9 +102,9 @@ std::vector<std::string> SessionWorld::current_schemas(bool implicit) {
 // --- sequences ---
 
 Result<SequencePtr> SessionWorld::sequence(Oid oid) const {
-  SequencePtr s = catalog != nullptr ? catalog->sequence(oid) : nullptr;
+  SequencePtr s = catalog != nullptr ? DatabaseCatalog(*catalog, database).sequence(oid) : nullptr;
   if (s != nullptr) return s;
-  TablePtr t = catalog != nullptr ? catalog->table(oid) : nullptr;
+  TablePtr t = catalog != nullptr ? DatabaseCatalog(*catalog, database).table(oid) : nullptr;
   if (t != nullptr)
     return Status(StatusCode::kInvalidArgument, sqlstate::kWrongObjectType,
                   "\"" + t->name + "\" is not a sequence");

@@ -1,6 +1,7 @@
 #include "sql/system/catalog_functions.h"
 
 #include "sql/catalog/gin.h"
+#include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -248,6 +249,18 @@ Result<Datum> relation_size(const CatalogReader& r, Args a) {
   return bytes ? num(*bytes) : null();
 }
 
+Datum database_bytes(const CatalogReader& r, Oid database) {
+  int64_t sum = 0;
+  for (const TablePtr& t : r.view().catalog().tables(database)) {
+    Relation relation;
+    relation.table = t;
+    std::optional<int64_t> bytes = bytes_of(r, relation, Part::kAll);
+    if (!bytes) return null();
+    sum += *bytes;
+  }
+  return num(sum);
+}
+
 Result<Datum> database_size(const CatalogReader& r, Args a) {
   Oid oid = 0;
   for (const DatabaseDescriptor* d : r.view().catalog().databases())
@@ -257,15 +270,10 @@ Result<Datum> database_size(const CatalogReader& r, Args a) {
     return invalid_argument("database \"" + std::string(a[0].as_bytes()) + "\" does not exist",
                             sqlstate::kInvalidCatalogName);
   }
-  int64_t sum = 0;
-  for (const TablePtr& t : r.view().catalog().tables(oid)) {
-    Relation relation;
-    relation.table = t;
-    std::optional<int64_t> bytes = bytes_of(r, relation, Part::kAll);
-    if (!bytes) return null();
-    sum += *bytes;
-  }
-  return num(sum);
+  const Rights rights(r.view().catalog(), r.view().database(), r.facts().role);
+  if (!rights.acts_as(kReadAllStatsRole))
+    RETURN_IF_ERROR(rights.require(r.view().catalog(), oid, privilege::kConnect));
+  return database_bytes(r, oid);
 }
 
 // All databases are in pg_default.
@@ -281,8 +289,7 @@ Result<Datum> tablespace_size(const CatalogReader& r, Args a) {
   }
   int64_t sum = 0;
   for (const DatabaseDescriptor* d : r.view().catalog().databases()) {
-    const Datum database[] = {num(d->oid)};
-    ASSIGN_OR_RETURN(const Datum bytes, database_size(r, database));
+    const Datum bytes = database_bytes(r, d->oid);
     if (bytes.is_null()) return null();
     sum += bytes.as_int();
   }
@@ -313,8 +320,10 @@ template <Oid kType>
 Result<Datum> to_reg(const CatalogReader& r, Args a) {
   Result<Oid> oid = r.resolve(kType, a[0].as_bytes());
   if (oid.ok()) return num(*oid);
-  // What isn't there is null; a malformed name stays an error.
-  if (oid.status().sqlstate() == sqlstate::kInvalidName) return oid.status();
+  // What isn't there is null; a malformed or forbidden name stays an error.
+  if (oid.status().sqlstate() == sqlstate::kInvalidName ||
+      oid.status().sqlstate() == sqlstate::kInsufficientPrivilege)
+    return oid.status();
   return null();
 }
 Result<Datum> to_regtype(const CatalogReader&, Args a) {

@@ -103,8 +103,7 @@ std::optional<SchemaName> CatalogView::schema(std::string_view name) const {
 }
 std::string_view CatalogView::schema_name(Oid oid) const {
   if (oid == kPgCatalog) return "pg_catalog";
-  if (const SchemaDescriptor* s = catalog_.schema(oid); s != nullptr && s->database == database_)
-    return s->name;
+  if (const SchemaDescriptor* s = catalog_.schema(oid)) return s->name;
   for (const SchemaName& s : schemas())
     if (s.oid == oid) return s.name;
   return {};
@@ -124,11 +123,6 @@ std::vector<Relation> CatalogView::relations() const {
   std::vector<Relation> out = own_relations();
   for (const ShapedTable* t : shaped_tables()) out.push_back(of_system(t));
   return out;
-}
-
-TablePtr CatalogView::table_of_part(Oid oid) const {
-  const TablePtr t = catalog_.table_of_part(oid);
-  return t && !schema_name(t->schema).empty() ? t : nullptr;
 }
 
 std::optional<Relation> CatalogView::relation(Oid oid) const {

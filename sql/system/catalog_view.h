@@ -2,7 +2,7 @@
 // that PostgreSQL prints for them.
 #pragma once
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/database_catalog.h"
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/routine.h"
 #include "sql/system/system_tables.h"
@@ -29,7 +29,7 @@ class CatalogView {
  public:
   // `path`: the search path with pg_catalog in its place. The view lives no longer than `catalog`.
   CatalogView(const CatalogSnapshot& catalog, Oid database, std::vector<std::string> path = {})
-      : catalog_(catalog), database_(database), path_(std::move(path)) {}
+      : catalog_(catalog, database), database_(database), path_(std::move(path)) {}
 
   const CatalogSnapshot& catalog() const { return catalog_; }
   Oid database() const { return database_; }
@@ -47,7 +47,8 @@ class CatalogView {
   std::optional<Relation> relation(Oid schema, std::string_view name) const;
   // By the search path.
   std::optional<Relation> relation(std::string_view name) const;
-  TablePtr table_of_part(Oid oid) const;  // of an index, constraint or trigger
+  // Of an index, constraint or trigger.
+  TablePtr table_of_part(Oid oid) const { return catalog_.table_of_part(oid); }
   bool visible(const Relation& r) const;
   bool is_other_temporary(Oid schema) const;
   // As regclass shows it: quoted, and qualified where it isn't visible.
@@ -57,7 +58,7 @@ class CatalogView {
   std::string shown_expression(std::string_view sql) const;
 
  private:
-  const CatalogSnapshot& catalog_;
+  DatabaseCatalog catalog_;
   Oid database_;
   std::vector<std::string> path_;
 };

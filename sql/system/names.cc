@@ -1,6 +1,6 @@
 #include "sql/system/names.h"
 
-#include "sql/catalog/role.h"
+#include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/io_functions.h"
@@ -166,9 +166,15 @@ std::string procedure_name(Oid oid) {
 
 Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   const CatalogTypeScope types(&view_.catalog(), view_.database(), view_.path());
-  if (type == oid::kRegprocedure) return system::resolve_signature(view_, name);
-  ASSIGN_OR_RETURN(std::vector<std::string> parts, system::split_name(name));
+  const bool signature = type == oid::kRegprocedure;
+  ASSIGN_OR_RETURN(std::vector<std::string> parts,
+                   system::split_name(signature ? name.substr(0, name.find('(')) : name));
+  if (const auto in = parts.size() > 1 ? view_.schema(parts[parts.size() - 2]) : std::nullopt)
+    RETURN_IF_ERROR(Rights(*catalog_, view_.database(), facts_.role)
+                        .require(*catalog_, in->oid, privilege::kUsage));
   switch (type) {
+    case oid::kRegprocedure:
+      return system::resolve_signature(view_, name);
     case oid::kRegclass:
       return system::resolve_relation(view_, parts);
     case oid::kRegproc:

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "range/interleaving.h"
+#include "sql/catalog/database_catalog.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/session/consensus/consensus_info.h"
 #include "sql/session/consensus/wording.h"
@@ -121,7 +122,7 @@ Result<Datum> SessionWorld::consensus_function(std::string_view name, std::span<
     return awaited_.call(name, args);
   }
   const auto relation = static_cast<Oid>(args[0].as_int());
-  const TablePtr table = present()->table(relation);
+  const TablePtr table = DatabaseCatalog(*present(), database).table(relation);
   if (table == nullptr || table->view || table->composite || table->partition_key)
     return invalid_argument("quorate.range_of() needs a table that stores rows",
                             sqlstate::kWrongObjectType);

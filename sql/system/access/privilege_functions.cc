@@ -1,5 +1,6 @@
 // has_*_privilege(), pg_has_role() and the functions that make an aclitem.
 #include "sql/catalog/language.h"
+#include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "values/functions/quote.h"
 #include "values/types/date_time_fields.h"
@@ -106,7 +107,9 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
     out->oid = id;
   }
   if (kind == AclKind::kSchema) out->ownership.acl = Acl{{0, kPostgresRole, privilege::kUsage, 0}};
-  if (kind == AclKind::kDatabase || (kind == AclKind::kType && find_type(id) == nullptr) ||
+  const bool is_type = is_user_type(id) ? name_of_type(r.view().catalog(), id).schema != 0
+                                        : find_type(id) != nullptr;
+  if (kind == AclKind::kDatabase || (kind == AclKind::kType && !is_type) ||
       (kind == AclKind::kSchema && r.name_of(oid::kRegnamespace, id).empty()) ||
       (kind == AclKind::kRoutine && r.name_of(oid::kRegprocedure, id).empty()))
     out.reset();

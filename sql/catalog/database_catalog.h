@@ -1,0 +1,67 @@
+// The catalog as a session of one database may see it. OIDs are unique in the whole cluster, so
+// whatever looks up an OID that a client gave must look here.
+#pragma once
+
+#include "sql/catalog/catalog.h"
+
+namespace quorate::sql {
+
+// Finds by OID only the database's own objects, and those of the cluster, such as roles.
+class DatabaseCatalog final : public CatalogSnapshot {
+ public:
+  // `all` must outlive it.
+  DatabaseCatalog(const CatalogSnapshot& all, Oid database) : all_(all), database_(database) {}
+
+  const SchemaDescriptor* schema(Oid oid) const override {
+    const SchemaDescriptor* s = all_.schema(oid);
+    return s != nullptr && s->database == database_ ? s : nullptr;
+  }
+  TablePtr table(Oid oid) const override { return if_own(all_.table(oid)); }
+  TablePtr table_of_part(Oid oid) const override { return if_own(all_.table_of_part(oid)); }
+  SequencePtr sequence(Oid oid) const override { return if_own(all_.sequence(oid)); }
+  ObjectPtr object(Oid oid) const override {
+    ObjectPtr o = all_.object(oid);
+    return o && (o->parent == 0 || o->parent == database_ || schema(o->parent) != nullptr)
+               ? o
+               : nullptr;
+  }
+
+  uint64_t version() const override { return all_.version(); }
+  const Timestamp& lease_expiry() const override { return all_.lease_expiry(); }
+  const DatabaseDescriptor* database(std::string_view name) const override {
+    return all_.database(name);
+  }
+  const SchemaDescriptor* schema(Oid in, std::string_view name) const override {
+    return all_.schema(in, name);
+  }
+  TablePtr table(Oid in, std::string_view name) const override { return all_.table(in, name); }
+  TablePtr table_of_index(Oid in, std::string_view name, size_t* position) const override {
+    return all_.table_of_index(in, name, position);
+  }
+  SequencePtr sequence(Oid in, std::string_view name) const override {
+    return all_.sequence(in, name);
+  }
+  Oid owned_sequence(Oid of, ColumnId column) const override {
+    return all_.owned_sequence(of, column);
+  }
+  std::vector<const DatabaseDescriptor*> databases() const override { return all_.databases(); }
+  std::vector<const SchemaDescriptor*> schemas(Oid in) const override { return all_.schemas(in); }
+  std::vector<TablePtr> tables(Oid in) const override { return all_.tables(in); }
+  std::vector<SequencePtr> sequences(Oid in) const override { return all_.sequences(in); }
+  std::vector<ObjectPtr> objects(ObjectKind kind, Oid parent,
+                                 std::string_view name) const override {
+    return all_.objects(kind, parent, name);
+  }
+  const std::map<Oid, ObjectPtr>& objects() const override { return all_.objects(); }
+
+ private:
+  template <class Pointer>
+  Pointer if_own(Pointer relation) const {
+    return relation && schema(relation->schema) != nullptr ? relation : nullptr;
+  }
+
+  const CatalogSnapshot& all_;
+  Oid database_;
+};
+
+}  // namespace quorate::sql
