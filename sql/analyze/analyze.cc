@@ -11,7 +11,12 @@ namespace quorate::sql {
 
 Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, AnalyzeContext& context) {
   Analyzer a(statement, context);
+  a.enter_body();
   ASSIGN_OR_RETURN(auto q, a.query(statement.node()));
+  if (context.variables != nullptr && context.variables->new_body != nullptr) {
+    a.access.clear();  // checked when the routine is called
+    forget_ambiguous_stars(&context.variables->new_body->names);
+  }
   RETURN_IF_ERROR(a.finish_params(q.get()));
   return q;
 }
@@ -47,14 +52,15 @@ Result<std::vector<ExprPtr>> analyze_execute_args(const ExecuteStatement& statem
   return out;
 }
 
-Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
-                                      std::optional<Type> type, AnalyzeContext& context) {
+static Result<ExprPtr> bind_stored_text(std::string_view sql, TablePtr table,
+                                        std::optional<Type> type, AnalyzeContext& context,
+                                        bool needs_casts) {
   ASSIGN_OR_RETURN(auto list, parse("SELECT " + std::string(sql)));
   CHECK(list.size() == 1);
   const PgQuery__SelectStmt& s = *list[0].node()->select_stmt;
   CHECK(s.n_target_list == 1);
   Analyzer a(list[0], context);
-  a.read_stored_names();
+  a.read_stored_names(needs_casts);
   Query q;
   ScopeGuard scope(a, &q);
   RETURN_IF_ERROR(a.open_table(q, std::move(table)));
@@ -65,6 +71,13 @@ Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
   }
   RETURN_IF_ERROR(a.settle_collations(q, e.get()));
   return e;
+}
+
+Result<ExprPtr> bind_table_expression(std::string_view sql, TablePtr table,
+                                      std::optional<Type> type, AnalyzeContext& context) {
+  Result<ExprPtr> e = bind_stored_text(sql, table, type, context, false);
+  if (e.ok()) return e;
+  return bind_stored_text(sql, std::move(table), type, context, true);
 }
 
 }  // namespace quorate::sql

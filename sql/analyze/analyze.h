@@ -28,7 +28,8 @@ struct AnalyzeContext {
                                          // where it isn't named
   std::string user;
   Oid role = kPostgresRole, session_role = kPostgresRole;
-  CatalogPtr present;  // whose privileges count if `catalog` is of the past; else null
+  CatalogPtr present;          // whose privileges count if `catalog` is of the past; else null
+  Oid reader = kPostgresRole;  // of the past: the role outside all SECURITY DEFINER routines
   // The table that CREATE TABLE AS fills: the search path does not find it. If it is a materialized view, it can be written, and reading it runs its query.
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none

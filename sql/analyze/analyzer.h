@@ -22,6 +22,7 @@
 //   analyzer_merge.cc     MERGE
 //   analyzer_conflict.cc  the indexes that ON CONFLICT means
 //   analyzer_view.cc      views in FROM; view_target.cc: views that are written to
+//   analyzer_body.cc      the names in RETURN and BEGIN ATOMIC bodies
 //   analyze.cc            the doors; statement.cc, ddl.cc: everything that is not a query
 //
 // A Scope stands for one Query under construction; its parent is the query around it, so that the
@@ -161,6 +162,9 @@ struct ViewTarget {
 // Why a view with this query is not updatable; null if it is.
 const char* why_not_updatable(const Query& q, const ViewDefinition& view);
 
+// Columns of the same name can't be listed in place of a *.
+void forget_ambiguous_stars(ViewDefinition* names);
+
 struct RoutineMatch;  // analyzer_routines.cc
 
 struct Scope {
@@ -168,6 +172,7 @@ struct Scope {
   Query* query = nullptr;
   std::unique_ptr<ViewTarget> view_target;  // where the query writes through a view
   AccessList::Entry target_access = 0;
+  const ViewSource* target_source = nullptr;  // in a bound body: the target as it was then
   std::vector<ScopeItem> items;
   std::vector<Cte> ctes;
   const Cte* defining = nullptr;  // which of them is being analyzed
@@ -216,7 +221,13 @@ class Analyzer {
   Status at(Status s, int32_t location) const;
   Status unsupported(std::string_view construct, int32_t location = -1) const;
   // The text comes from a descriptor (sql/catalog/stored_names.h).
-  void read_stored_names() { stored_ = true; }
+  // It calls the functions of users' casts itself, unless it `needs_casts` for a changed type.
+  void read_stored_names(bool needs_casts = false) {
+    stored_ = true;
+    stored_needs_casts_ = needs_casts;
+  }
+  // Before a query that may stand in a routine: follows Variables::standard_body.
+  void enter_body();
   AnalyzeContext& context() { return context_; }
   AccessList access;  // checked by finish_params()
   void push(Scope* scope) {
@@ -439,6 +450,10 @@ class Analyzer {
                                                     std::vector<ScopeItem>* items);
   Result<std::unique_ptr<FromNode>> view_source(const PgQuery__RangeVar& v,
                                                 std::vector<ScopeItem>* items);
+  Result<std::unique_ptr<FromNode>> sequence_source(const PgQuery__RangeVar& v,
+                                                    const SequenceDescriptor& sequence,
+                                                    const std::string& schema,
+                                                    std::vector<ScopeItem>* items);
   void note_dependency(Oid relation, ColumnId column);
   void note_star(const ScopeItem& item, int32_t location);
   Result<Datum> read_literal(Type type, const std::string& text, int32_t location);
@@ -447,6 +462,18 @@ class Analyzer {
   Result<uint32_t> view_column(const std::string& name, int32_t location);
   void view_insert_columns();
   Status add_view_conditions();
+
+  // bodies of routines
+  // Of the view or the body whose text is being read; null: its names are looked up.
+  const ViewDefinition* bound_names() const;
+  bool is_later_cast(Oid function) const;
+  // Null where the search path decides.
+  TablePtr bound_table(const PgQuery__RangeVar& v) const;
+  void bind_target(const PgQuery__RangeVar& v, const TableDescriptor& table);
+  // Empty if the statement can't name it.
+  const std::string& target_column_name(const TableDescriptor& table, size_t at) const;
+  void note_target_column(const TableDescriptor& table, size_t at, int32_t location);
+  void note_target_reference(const ScopeColumn& c, int32_t location);
 
   // privileges on the target; `position` is in its table's columns
   void need_target_column(uint32_t privilege, uint32_t position);
@@ -475,6 +502,7 @@ class Analyzer {
   Status set_clause(Node* const* nodes, size_t n, std::vector<Assignment>* out);
   Result<ExprPtr> assigned_value(const Node* n, uint32_t column);
   Result<ExprPtr> default_of(uint32_t column);
+  std::vector<RelationColumn> target_relation_columns(const TableDescriptor& table) const;
   Result<uint32_t> open_target(const PgQuery__RangeVar& v, bool visible);
   Result<uint32_t> target_column(const std::string& name, int32_t location);
 
@@ -490,13 +518,17 @@ class Analyzer {
   ParsedStatement statement_;
   AnalyzeContext& context_;
   // So an Analyzer must not live across a co_await.
-  const CatalogTypeScope types_{context_.catalog.get(), context_.database, context_.search_path};
-  bool stored_ = false;
+  CatalogTypeScope types_{context_.catalog.get(), context_.database, context_.search_path};
+  bool stored_ = false, stored_needs_casts_ = false;
   std::vector<bool> literals_;  // parameters that stand for literal strings
   bool overriding_user_ = false, overriding_system_ = false;  // of the INSERT being read
   size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
-  ViewDefinition* new_view_ = nullptr;  // being bound
-  std::vector<TablePtr> open_views_;    // being expanded, outermost first
+  ViewDefinition* new_view_ = nullptr;  // being bound; also the names of new_body_
+  // At most one of the three is set, for a statement of a body in the standard's form.
+  BoundBody* new_body_ = nullptr;
+  const ViewDefinition* body_ = nullptr;
+  const RoutineDescriptor* unbound_body_ = nullptr;
+  std::vector<TablePtr> open_views_;  // being expanded, outermost first
   size_t view_nesting_ = 0, view_bytes_ = 0;
   Scope* scope_ = nullptr;
   size_t relations_ = 0;  // of the statement so far, the copies of WITH queries included

@@ -47,9 +47,14 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
   const TablePtr table = q.relations[q.target].table;
   const PgQuery__InferClause& infer = *c.infer;
   if (const std::string name = text_of(infer.conname); !name.empty()) {
-    for (uint32_t i = 0; i < table->indexes.size(); ++i)
-      if (table->indexes[i].constraint && table->indexes[i].name == name)
-        return std::vector<uint32_t>{i};
+    for (uint32_t i = 0; i < table->indexes.size(); ++i) {
+      const IndexDescriptor& index = table->indexes[i];
+      const std::string number = std::to_string(index.oid);
+      const bool bound = body_ != nullptr && body_->constants.at(infer.location).text == number;
+      if (!index.constraint || (!bound && index.name != name)) continue;
+      if (new_view_ != nullptr) new_view_->constants[infer.location] = {oid::kOid, number};
+      return std::vector<uint32_t>{i};
+    }
     return fail(sqlstate::kUndefinedObject,
                 "constraint \"" + name + "\" for table \"" + table->name + "\" does not exist");
   }
@@ -102,7 +107,8 @@ Result<std::vector<uint32_t>> Analyzer::arbiters(const PgQuery__OnConflictClause
                      has_keys(table, index, keys, classes, matcher, context_.catalog));
     if (fits) out.push_back(i);
   }
-  if (!out.empty()) return out;
+  // A dump makes a routine before the indexes that it needs.
+  if (!out.empty() || new_body_ != nullptr) return out;
   return fail(sqlstate::kInvalidColumnReference,
               "there is no unique or exclusion constraint matching the ON CONFLICT specification");
 }

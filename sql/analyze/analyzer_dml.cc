@@ -81,10 +81,26 @@ Status check_not_generated(const ColumnDescriptor& c, Command command) {
 Result<uint32_t> Analyzer::target_column(const std::string& name, int32_t location) {
   if (scope_->view_target) return view_column(name, location);
   const TableDescriptor& t = target_table();
-  for (uint32_t i = 0; i < t.columns.size(); ++i)
-    if (!t.columns[i].dropped && t.columns[i].name == name) return i;
+  for (uint32_t i = 0; i < t.columns.size(); ++i) {
+    if (target_column_name(t, i) != name) continue;
+    note_target_column(t, i, location);
+    return i;
+  }
   return fail(sqlstate::kUndefinedColumn,
               "column \"" + name + "\" of relation \"" + t.name + "\" does not exist", location);
+}
+
+std::vector<RelationColumn> Analyzer::target_relation_columns(const TableDescriptor& table) const {
+  std::vector<RelationColumn> out;
+  for (size_t i = 0; i < table.columns.size(); ++i) {
+    const ColumnDescriptor& c = table.columns[i];
+    // Behind a view, the statement names none of them.
+    if (scope_->view_target)
+      out.push_back({c.dropped ? "" : c.name, c.type});
+    else
+      out.push_back({target_column_name(table, i), c.type});
+  }
+  return out;
 }
 
 // Adds the table as relation 0 and names it; INSERT's is seen by RETURNING and ON CONFLICT only.
@@ -94,7 +110,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
     return fail(
         sqlstate::kFeatureNotSupported,
         fmt::format("relation \"{}\" cannot be the target of a modifying statement", v.relname));
-  if (context_.system_tables != nullptr) {
+  if (context_.system_tables != nullptr && bound_table(v) == nullptr) {
     std::string schema = v.schemaname != nullptr ? v.schemaname : "";
     const SystemTable* system =
         context_.system_tables->find(schema.empty() ? "pg_catalog" : schema, v.relname);
@@ -109,7 +125,9 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
                 "cannot change materialized view \"" + table->name + "\"");
   if (!v.inh) table = without_partitions(std::move(table));
   const SchemaDescriptor* s = context_.catalog->schema(table->schema);
-  std::string schema = s != nullptr ? s->name : "", name = table->name;
+  std::string schema = s != nullptr ? s->name : "", name = v.relname;
+  bind_target(v, *table);
+  if (scope_->target_source != nullptr) schema = scope_->target_source->schema;
   scope_->target_access = access.add(table, nullptr, open_views_, 0);
   if (table->view && !has_instead_trigger(*table, scope_->query->command)) {
     ASSIGN_OR_RETURN(ViewTarget target, view_target(table, scope_->query->command));
@@ -118,7 +136,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   }
   Relation r;
   r.kind = Relation::Kind::kTable;
-  for (const auto& c : table->columns) r.columns.push_back({c.dropped ? "" : c.name, c.type});
+  r.columns = target_relation_columns(*table);
   // An INSTEAD OF trigger gets the rows that the view's query gives.
   if (table->view && scope_->query->command != Command::kInsert) {
     r.kind = Relation::Kind::kSubquery;
@@ -407,8 +425,7 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
   TablePtr table = q.relations[q.target].table;
   Relation r;
   r.kind = Relation::Kind::kTable;
-  for (const auto& col : table->columns)
-    r.columns.push_back({col.dropped ? "" : col.name, col.type});
+  r.columns = target_relation_columns(*table);
   r.table = table;
   std::vector<ScopeItem> items;
   r.access = scope_->target_access;

@@ -122,15 +122,19 @@ Cte* Analyzer::find_cte(const std::string& name, uint32_t* levels) {
 
 Result<TablePtr> Analyzer::table_of(const PgQuery__RangeVar& v) {
   std::string schema = text_of(v.schemaname), name = text_of(v.relname);
-  if (!text_of(v.catalogname).empty() && text_of(v.catalogname) != context_.database_name)
+  TablePtr t = bound_table(v);
+  if (t) schema = context_.catalog->schema(t->schema)->name;
+  if (!t && !text_of(v.catalogname).empty() && text_of(v.catalogname) != context_.database_name)
     return fail(sqlstate::kFeatureNotSupported,
                 "cross-database references are not implemented: \"" + text_of(v.catalogname) + "." +
                     schema + "." + name + "\"",
                 v.location);
-  if (is_other_temporary_schema(context_.search_path, schema))
+  if (open_views_.empty() && is_other_temporary_schema(context_.search_path, schema))
     return fail(sqlstate::kFeatureNotSupported, "cannot access temporary tables of other sessions");
-  RETURN_IF_ERROR(at(require_schema_usage(context_, schema), v.location));
-  TablePtr t = find_table(context_, schema, name);
+  if (!t) {
+    RETURN_IF_ERROR(at(require_schema_usage(context_, schema), v.location));
+    t = find_table(context_, schema, name);
+  }
   if (t && t->composite)
     return fail(sqlstate::kWrongObjectType, "\"" + name + "\" is a composite type", v.location);
   if (t) {
@@ -210,6 +214,15 @@ Status Analyzer::open_table(Query& q, TablePtr table) {
   return add_relation(std::move(r), nullptr, name, "", &scope_->items).status();
 }
 
+Result<std::unique_ptr<FromNode>> Analyzer::sequence_source(const PgQuery__RangeVar& v,
+                                                            const SequenceDescriptor& sequence,
+                                                            const std::string& schema,
+                                                            std::vector<ScopeItem>* items) {
+  if (new_view_ != nullptr) new_view_->sources[v.location] = {sequence.oid, schema, {}};
+  note_dependency(sequence.oid, 0);
+  return add_relation(sequence_relation(sequence), v.alias, v.relname, schema, items);
+}
+
 Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v,
                                                       std::vector<ScopeItem>* items) {
   std::string schema = text_of(v.schemaname), name = text_of(v.relname);
@@ -219,7 +232,11 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
     ASSIGN_OR_RETURN(r, cte_reference(cte, levels, v.location));
     return add_relation(std::move(r), v.alias, name, "", items);
   }
-  if (!open_views_.empty()) return view_source(v, items);
+  if (bound_table(v) != nullptr) {
+    ASSIGN_OR_RETURN(TablePtr table, table_of(v));
+    return stored_relation(v, std::move(table), nullptr, items);
+  }
+  if (bound_names() != nullptr) return view_source(v, items);
   if (schema.empty() && variables() != nullptr &&
       (r.system_table = variables()->transition_table(name))) {
     r.kind = Relation::Kind::kSystemTable;
@@ -231,10 +248,10 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_var(const PgQuery__RangeVar& v
     return stored_relation(v, nullptr, t, items);
   if (SequencePtr sequence = find_sequence(context_, schema, name);
       sequence != nullptr && find_table(context_, schema, name) == nullptr) {
-    if (new_view_ != nullptr) return unsupported("a view that reads a sequence", v.location);
+    if (new_view_ != nullptr && new_body_ == nullptr)
+      return unsupported("a view that reads a sequence", v.location);
     RETURN_IF_ERROR(at(require_schema_usage(context_, schema), v.location));
-    return add_relation(sequence_relation(*sequence), v.alias, name,
-                        context_.catalog->schema(sequence->schema)->name, items);
+    return sequence_source(v, *sequence, context_.catalog->schema(sequence->schema)->name, items);
   }
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
   return stored_relation(v, std::move(table), nullptr, items);

@@ -79,7 +79,7 @@ Result<std::unique_ptr<Query>> Analyzer::merge(const PgQuery__MergeStmt& s) {
   ScopeGuard scope(*this, q.get());
   RETURN_IF_ERROR(with_clause(s.with_clause));
   if (TablePtr t = find_table(context_, s.relation->schemaname, s.relation->relname);
-      t && t->query())
+      t && t->query() && bound_table(*s.relation) == nullptr)
     return fail(sqlstate::kFeatureNotSupported,
                 "cannot execute MERGE on relation \"" + t->name + "\"")
         .with_detail(std::string("This operation is not supported for ") + t->noun() + "s.");

@@ -25,6 +25,7 @@ Status Analyzer::unsupported(std::string_view construct, int32_t location) const
 
 Analyzer::Analyzer(const ParsedStatement& statement, AnalyzeContext& context)
     : statement_(statement), context_(context) {
+  types_.hides_cast = [this](Oid function) { return is_later_cast(function); };
   if (context.infer_params) return;
   for (const Type& t : context.params) literals_.push_back(t.oid == oid::kUnknown);
 }
@@ -53,6 +54,7 @@ std::string string_of(const Node* n) {
 
 ExprPtr Analyzer::use_column(const ScopeColumn& c, uint32_t levels, int32_t location) {
   note_dependency(c.table_oid, c.number);
+  note_target_reference(c, location);
   access.need(c.access, privilege::kSelect, c.number);
   ExprPtr e = clone(*c.expr);
   shift_levels(*e, levels);

@@ -5,6 +5,7 @@
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
+#include "sql/analyze/unbound_body.h"
 
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -181,20 +182,27 @@ const Node* argument_value(const Node* n) {
   return n->node_case == PG_QUERY__NODE__NODE_NAMED_ARG_EXPR ? n->named_arg_expr->arg : n;
 }
 
-// Stored expressions and views call what they called when they were made.
+// Stored expressions, views and bodies in the standard's form call what they called when they were made.
 Result<std::vector<RoutinePtr>> Analyzer::routines_named(const std::string& schema,
                                                          const std::string& name, int32_t location,
                                                          bool operators) {
   std::vector<RoutinePtr> out;
   if (context_.catalog == nullptr) return out;
-  if (!stored_ && open_views_.empty()) {
+  if (unbound_body_ != nullptr && open_views_.empty()) {
+    out = routines_depended_on(*unbound_body_, context_, schema, name, operators);
+    const bool builtin = operators
+                             ? std::ranges::count(all_operators(), name, &OperatorInfo::name) > 0
+                             : is_function_name(name) || is_aggregate_name(name);
+    if (!out.empty() || (builtin && schema.empty())) return out;
+  }
+  if (!stored_ && bound_names() == nullptr) {
     out = routine_path(context_).find(schema, name, operators);
     if (!out.empty()) RETURN_IF_ERROR(at(require_schema_usage(context_, schema), location));
     return out;
   }
   Oid oid = stored_routine(name);
-  if (!open_views_.empty()) {
-    const auto& constants = open_views_.back()->view->constants;
+  if (bound_names() != nullptr) {
+    const auto& constants = bound_names()->constants;
     const auto bound = constants.find(location);
     oid = bound != constants.end() && bound->second.type == oid::kRegproc
               ? stored_routine(bound->second.text)
@@ -217,7 +225,7 @@ Result<ExprPtr> Analyzer::routine_call(const PgQuery__FuncCall& f, std::vector<E
   std::vector<Oid> given;
   for (const ExprPtr& a : *args) given.push_back(a->type.oid);
   std::vector<RoutineMatch> matches;
-  if (builtin && !named && open_views_.empty())
+  if (builtin && !named && bound_names() == nullptr)
     add_builtin_matches(name, given, f.func_variadic, &matches);
   for (const RoutinePtr& r : routines)
     if (auto m = match_routine(r, names, f.func_variadic, procedure))
@@ -396,7 +404,7 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   const std::vector<Oid> given = operands(left ? left->type.oid : 0, right->type.oid);
   std::vector<RoutineMatch> matches;
   for (const OperatorInfo& o : all_operators())
-    if (builtin && open_views_.empty() && o.name == name && (o.left != 0) == (left != nullptr))
+    if (builtin && bound_names() == nullptr && o.name == name && (o.left != 0) == (left != nullptr))
       add_match({nullptr, operands(o.left, o.right), {}}, &matches);
   for (const RoutinePtr& r : operators)
     if (r->parameters.size() == given.size()) add_match({r, r->input_types(), {}}, &matches);
@@ -433,7 +441,7 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
 Result<ExprPtr> Analyzer::column_or_call(const PgQuery__ColumnRef& ref) {
   Result<ExprPtr> column = column_ref(ref);
   if (ref.n_fields != 2 || column.status().sqlstate() != sqlstate::kUndefinedColumn ||
-      new_view_ != nullptr)
+      (new_view_ != nullptr && new_body_ == nullptr))
     return column;
   PgQuery__ColumnRef table = ref;
   table.n_fields = 1;

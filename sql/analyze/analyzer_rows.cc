@@ -101,9 +101,9 @@ Result<ExprPtr> Analyzer::whole_row(const ScopeItem& item, uint32_t levels, int3
     names.push_back(Datum::of_bytes(c.name));
   }
   // The row type also has the columns that are newer than the view being read.
-  const TablePtr source = r == nullptr || open_views_.empty() ? nullptr
-                          : r->table                          ? r->table
-                                                              : r->view;
+  const TablePtr source = r == nullptr || bound_names() == nullptr ? nullptr
+                          : r->table                               ? r->table
+                                                                   : r->view;
   for (uint32_t i = 0; source && i < source->columns.size(); ++i) {
     if (item.columns.empty() || !r->columns[i].name.empty() || source->columns[i].dropped) continue;
     access.need(item.columns[0].access, privilege::kSelect,
@@ -160,8 +160,8 @@ Result<ExprPtr> Analyzer::field(ExprPtr row, const std::string& name) {
 size_t Analyzer::fields_in_view(size_t count, int32_t location) {
   const int32_t key = -2 - location;
   if (new_view_ != nullptr) new_view_->constants[key] = {oid::kInt4, std::to_string(count)};
-  if (open_views_.empty()) return count;
-  const auto& constants = open_views_.back()->view->constants;
+  if (bound_names() == nullptr) return count;
+  const auto& constants = bound_names()->constants;
   const auto kept = constants.find(key);
   return kept == constants.end() ? count : std::min<size_t>(count, std::stoul(kept->second.text));
 }
@@ -216,7 +216,7 @@ Result<ExprPtr> Analyzer::coerce_row(ExprPtr row, Oid target, CastContext how) {
         .with_detail(detail);
   };
   // A stored text may be older than the last fields.
-  while ((stored_ || !open_views_.empty()) && row->args.size() < fields.size())
+  while ((stored_ || bound_names() != nullptr) && row->args.size() < fields.size())
     row->args.push_back(make_const(fields[row->args.size()].type, Datum::null()));
   if (row->args.size() != fields.size())
     return refuse(row->args.size() < fields.size() ? "Input has too few columns."

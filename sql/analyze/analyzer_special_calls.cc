@@ -101,8 +101,8 @@ bool Analyzer::calls_extension(const std::string& schema, const std::string& nam
   if (!f.ok()) return false;
   // Stored expressions and views were checked when they were made.
   if (context_.database == 0) return true;
-  if (!open_views_.empty()) {
-    const auto& bound = open_views_.back()->view->constants;
+  if (bound_names() != nullptr) {
+    const auto& bound = bound_names()->constants;
     return bound.contains(location) && bound.at(location).type == kExtensionCall;
   }
   const ObjectPtr extension =

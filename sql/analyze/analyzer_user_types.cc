@@ -32,8 +32,8 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
   const std::string name = string_of(t.names[t.n_names - 1]);
   const std::string schema = t.n_names > 1 ? string_of(t.names[t.n_names - 2]) : "";
   if (stored_ && schema == kStoredTypeSchema) return stored_type_oid(name);
-  if (!open_views_.empty()) {
-    const auto& constants = open_views_.back()->view->constants;
+  if (bound_names() != nullptr) {
+    const auto& constants = bound_names()->constants;
     if (const auto bound = constants.find(t.location); bound != constants.end())
       return bound->second.type;
   }

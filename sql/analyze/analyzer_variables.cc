@@ -41,7 +41,8 @@ Status no_such_relation(std::span<const std::string> name) {
 }  // namespace
 
 Variables* Analyzer::variables() const {
-  return stored_ || new_view_ != nullptr || !open_views_.empty() ? nullptr : context_.variables;
+  const bool in_view = (new_view_ != nullptr && new_body_ == nullptr) || !open_views_.empty();
+  return stored_ || in_view ? nullptr : context_.variables;
 }
 
 Result<ExprPtr> Analyzer::variable(const std::vector<std::string>& name, int32_t location) {
@@ -65,8 +66,10 @@ Result<ExprPtr> Analyzer::column_or_variable(const PgQuery__ColumnRef& ref) {
   if (found && variables()->conflict == Variables::Conflict::kVariable) return own;
   Result<ExprPtr> column = column_or_call(ref);
   if (!column.ok() && column.status().sqlstate() != sqlstate::kAmbiguousColumn &&
-      (found || !own.ok()))
+      (found || !own.ok())) {
+    if (new_body_ != nullptr) new_body_->parameters.insert(ref.location);
     return own;
+  }
   if (!column.ok() || !found || variables()->conflict == Variables::Conflict::kColumn)
     return column;
   return fail(sqlstate::kAmbiguousColumn,
@@ -85,6 +88,7 @@ Result<bool> Analyzer::expand_variable(const PgQuery__ColumnRef& ref, std::vecto
     return false;
   const auto fields = variables()->fields(name);
   if (!fields) return false;
+  if (new_body_ != nullptr) new_body_->parameters.insert(ref.location);
   name.emplace_back();
   for (size_t i = 0; i < fields->size(); ++i) {
     name.back() = (*fields)[i];

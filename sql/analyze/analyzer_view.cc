@@ -49,17 +49,20 @@ Result<std::unique_ptr<Query>> Analyzer::view_text_query(const std::string& sql)
   return q;
 }
 
+void forget_ambiguous_stars(ViewDefinition* names) {
+  std::erase_if(names->stars, [](const auto& star) {
+    std::vector<std::string> columns = star.second;
+    std::sort(columns.begin(), columns.end());
+    return std::adjacent_find(columns.begin(), columns.end()) != columns.end();
+  });
+}
+
 Result<std::unique_ptr<Query>> Analyzer::bind_view(ViewDefinition* view) {
   new_view_ = view;
   view_bytes_ = 0;
   auto q = view_text_query(view->sql);
   new_view_ = nullptr;
-  // Columns of the same name can't be listed.
-  std::erase_if(view->stars, [](const auto& star) {
-    std::vector<std::string> names = star.second;
-    std::sort(names.begin(), names.end());
-    return std::adjacent_find(names.begin(), names.end()) != names.end();
-  });
+  forget_ambiguous_stars(view);
   return q;
 }
 
@@ -78,13 +81,11 @@ Result<std::unique_ptr<Query>> Analyzer::view_query(const TablePtr& view) {
 
 Result<std::unique_ptr<FromNode>> Analyzer::view_source(const PgQuery__RangeVar& v,
                                                         std::vector<ScopeItem>* items) {
-  const auto& sources = open_views_.back()->view->sources;
+  const auto& sources = bound_names()->sources;
   const auto source = sources.find(v.location);
   if (source == sources.end()) return unsupported("a view that reads a sequence as a table");
-  if (TablePtr table = context_.catalog->table(source->second.oid)) {
-    use_table(table->oid);
-    return stored_relation(v, std::move(table), nullptr, items);
-  }
+  if (const SequencePtr sequence = context_.catalog->sequence(source->second.oid))
+    return sequence_source(v, *sequence, source->second.schema, items);
   CHECK(context_.system_tables != nullptr);
   const SystemTable* system = context_.system_tables->find(source->second.schema, v.relname);
   CHECK(system != nullptr);
@@ -130,8 +131,8 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
     for (const RelationColumn& c : r.columns) source.columns.push_back(c.name);
     new_view_->sources[v.location] = std::move(source);
     note_dependency(id, 0);
-  } else if (!open_views_.empty() && system == nullptr) {
-    const ViewSource& source = open_views_.back()->view->sources.at(v.location);
+  } else if (bound_names() != nullptr && system == nullptr) {
+    const ViewSource& source = bound_names()->sources.at(v.location);
     schema = source.schema;
     for (size_t i = 0; i < r.columns.size(); ++i)
       r.columns[i].name = i < source.columns.size() ? source.columns[i] : "";
@@ -169,8 +170,8 @@ void Analyzer::note_star(const ScopeItem& item, int32_t location) {
 Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t location) {
   const bool user = is_user_type(type.oid);
   if (user && stored_) return read_stored_constant(type.oid, text);
-  if (!open_views_.empty()) {
-    const auto& constants = open_views_.back()->view->constants;
+  if (bound_names() != nullptr) {
+    const auto& constants = bound_names()->constants;
     const auto bound = constants.find(location);
     if (bound != constants.end() && bound->second.type == type.oid)
       return user ? read_stored_constant(type.oid, bound->second.text)

@@ -24,6 +24,10 @@ class Variables {
   virtual Status add_output(const Expr& argument, const std::string& parameter) = 0;
 
   Conflict conflict = Conflict::kError;
+  // The routine, if its body is in the standard's form: the search path does not decide its names.
+  const RoutineDescriptor* standard_body = nullptr;
+  // Set while that body is being bound: here the names are recorded.
+  BoundBody* new_body = nullptr;
   // The statement is `SELECT (v)[i].f, x`, and is to give v with that part replaced by x.
   bool assigns_part = false;
 };

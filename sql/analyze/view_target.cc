@@ -40,6 +40,48 @@ Status inline_view_columns(ExprPtr& e, const std::vector<ExprPtr>& columns, size
   return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex);
 }
 
+Result<Datum> refuse_hidden_row(EvalContext&, std::span<const Datum> args) {
+  return failed_precondition(
+      fmt::format("conflicting row is not visible through view \"{}\"", args[0].as_bytes()),
+      sqlstate::kObjectNotInPrerequisiteState);
+}
+// Not in the registry, so no statement can name it.
+constexpr FunctionInfo kRefuseHiddenRow{
+    0,    "refuse_hidden_row", oid::kBool, {oid::kText}, Volatility::kVolatile,
+    true, refuse_hidden_row};
+
+ExprPtr truth_value(bool value) { return make_const(Type{oid::kBool, -1}, Datum::of_bool(value)); }
+
+// `first AND later`, where no part of `later` is evaluated for a row that fails `first`.
+ExprPtr only_after(ExprPtr first, ExprPtr later) {
+  bool has_subquery = false;
+  walk(*later, [&](const Expr& x) { has_subquery |= x.subquery != nullptr; });
+  if (!has_subquery)
+    return make_expr(ExprKind::kCase, oid::kBool, std::move(first), std::move(later),
+                     truth_value(false));
+  // Sub-queries may run before the CASE that they are in. So: (SELECT later WHERE first).
+  shift_levels(*first, 1);
+  shift_levels(*later, 1);
+  ExprPtr out = make_expr(ExprKind::kScalarSubquery, oid::kBool);
+  out->subquery = std::make_unique<Query>();
+  out->subquery->where = std::move(first);
+  out->subquery->targets.push_back({std::move(later), "?column?"});
+  return out;
+}
+
+// ON CONFLICT DO UPDATE fails for a row that a view hides, before its own condition sees the row.
+void refuse_hidden_conflicts(const ViewTarget& target, OnConflict* conflict) {
+  for (auto c = target.conditions.rbegin(); c != target.conditions.rend(); ++c) {
+    ExprPtr refusal = make_expr(ExprKind::kCall, oid::kBool,
+                                make_const(Type{oid::kText, -1}, Datum::of_bytes(c->view)));
+    refusal->function = &kRefuseHiddenRow;
+    ExprPtr visible = make_expr(ExprKind::kCase, oid::kBool, clone(*c->expr), truth_value(true),
+                                std::move(refusal));
+    conflict->where = conflict->where ? only_after(std::move(visible), std::move(conflict->where))
+                                      : std::move(visible);
+  }
+}
+
 Result<ViewTarget> reduce_view(const TablePtr& view, Query& q, Command command, bool cascaded,
                                size_t* nodes) {
   if (const char* why = why_not_updatable(q, *view->view))
@@ -114,23 +156,26 @@ void Analyzer::show_view_columns(ScopeItem* item) const {
   if (target == nullptr) return;
   item->columns.clear();
   for (size_t i = 0; i < target->columns.size(); ++i) {
+    const std::string& name = target_column_name(*target->view, i);
+    if (name.empty()) continue;
     ExprPtr e = clone(*target->columns[i]);
     visit_expr(*e, [&](Expr& x, uint32_t depth) {
       if (x.kind == ExprKind::kColumn && x.levels_up == depth) x.relation = *item->relation;
     });
-    item->columns.push_back({target->view->columns[i].name, std::move(e), target->view->oid,
-                             static_cast<int16_t>(i + 1)});
+    item->columns.push_back({name, std::move(e), target->view->oid, static_cast<int16_t>(i + 1)});
   }
 }
 
 Result<uint32_t> Analyzer::view_column(const std::string& name, int32_t location) {
   const ViewTarget& target = *scope_->view_target;
-  const ColumnDescriptor* column = target.view->column(std::string_view(name));
-  if (column == nullptr)
+  size_t at = 0;
+  while (at < target.columns.size() && target_column_name(*target.view, at) != name) ++at;
+  if (at == target.columns.size())
     return fail(sqlstate::kUndefinedColumn,
                 "column \"" + name + "\" of relation \"" + target.view->name + "\" does not exist",
                 location);
-  const Expr& e = *target.columns[column->id - 1];
+  note_target_column(*target.view, at, location);
+  const Expr& e = *target.columns[at];
   if (e.kind == ExprKind::kColumn) return e.index;
   const std::string verb = scope_->query->command == Command::kInsert ? "insert into" : "update";
   return fail(sqlstate::kFeatureNotSupported,
@@ -152,6 +197,8 @@ Status Analyzer::add_view_conditions() {
   if (!scope_->view_target) return {};
   Query& q = *scope_->query;
   CHECK(q.target == 0);
+  if (q.on_conflict && !q.on_conflict->do_nothing)
+    refuse_hidden_conflicts(*scope_->view_target, q.on_conflict.get());
   auto all = std::make_unique<Expr>();
   all->kind = ExprKind::kAnd;
   all->type = Type{oid::kBool, -1};
@@ -170,8 +217,7 @@ Status Analyzer::add_view_conditions() {
   while (scope_->view_target->barrier && all->args.size() > 1) {
     ExprPtr later = std::move(all->args.back());
     all->args.pop_back();
-    all->args.back() = make_expr(ExprKind::kCase, oid::kBool, std::move(all->args.back()),
-                                 std::move(later), make_const(all->type, Datum::of_bool(false)));
+    all->args.back() = only_after(std::move(all->args.back()), std::move(later));
   }
   q.where = all->args.size() == 1 ? std::move(all->args[0]) : std::move(all);
   return {};

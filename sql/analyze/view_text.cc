@@ -46,27 +46,42 @@ void visit_messages(const ProtobufCMessage* m,
 // Edits the stored text token by token.
 class ViewPrinter {
  public:
-  ViewPrinter(const TableDescriptor& view, const CatalogSnapshot& catalog,
+  ViewPrinter(std::string sql, const ViewDefinition& names, const CatalogSnapshot& catalog,
               const RelationNamer& name_of)
-      : table_(view),
-        view_(*view.query()),
+      : sql_(std::move(sql)),
+        view_(names),
         catalog_(catalog),
         name_of_(name_of),
-        tokens_(tokens_without_comments(view_.sql)),
+        tokens_(tokens_without_comments(sql_)),
         stars_(view_.stars) {
-    for (const ScannedToken& t : tokens_)
-      words_.push_back(view_.sql.substr(t.start, t.end - t.start));
-  }
-
-  std::string print() {
-    const Result<ParsedStatement> parsed = parse_one(view_.sql, nullptr);
+    for (size_t i = 0; i < tokens_.size(); ++i) words_.push_back(written(i));
+    Result<std::vector<ParsedStatement>> parsed = parse(sql_);
     CHECK(parsed.ok());
-    visit_messages(&parsed->node()->base, [this](const ProtobufCMessage* m) { collect(m); });
+    parsed_ = std::move(*parsed);
+    for (const ParsedStatement& s : parsed_)
+      visit_messages(&s.node()->base, [this](const ProtobufCMessage* m) { collect(m); });
     for (const PgQuery__RangeVar* v : relations_) edit_relation(*v);
     for (const auto& [location, constant] : view_.constants) edit_constant(location, constant);
+  }
+
+  std::string print(const TableDescriptor& table) {
     std::vector<std::string> names;
-    for (const ColumnDescriptor& c : table_.columns) names.push_back(c.name);
-    const bool named = names == view_.output_names || name_outputs(*parsed->node()->select_stmt);
+    for (const ColumnDescriptor& c : table.columns) names.push_back(c.name);
+    if (names == view_.output_names || name_outputs(*parsed_[0].node()->select_stmt, table))
+      return joined();
+    return "SELECT * FROM (" + joined() + ") " + quoted_identifier(table.name) + "(" +
+           identifier_list(names) + ")";
+  }
+
+  std::string print(const RoutineDescriptor& routine) {
+    edit_target_columns(routine.bound->target_columns);
+    for (int32_t location : routine.bound->parameters) edit_parameter(location, routine);
+    const bool returns = routine.form == RoutineDescriptor::Form::kReturn;
+    return joined().substr(returns ? std::string_view("SELECT ").size() : 0);
+  }
+
+ private:
+  std::string joined() {
     for (const auto& [location, columns] : stars_) {
       std::string list;
       for (const std::string& c : columns) list += (list.empty() ? "" : ", ") + c;
@@ -75,15 +90,21 @@ class ViewPrinter {
     std::string out;
     for (size_t i = 0; i < tokens_.size(); ++i) {
       if (words_[i].empty()) continue;
-      if (i > 0) out += view_.sql.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
+      if (i > 0) out += sql_.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
       out += words_[i];
     }
-    if (named) return out;
-    return "SELECT * FROM (" + out + ") " + quoted_identifier(table_.name) + "(" +
-           identifier_list(names) + ")";
+    return out;
   }
 
- private:
+  std::string written(size_t token) const {
+    return sql_.substr(tokens_[token].start, tokens_[token].end - tokens_[token].start);
+  }
+
+  const PgQuery__ColumnRef* reference_at(int32_t location) const {
+    const auto at = std::ranges::find(references_, location, &PgQuery__ColumnRef::location);
+    return at != references_.end() ? *at : nullptr;
+  }
+
   int kind(size_t token) const { return token < tokens_.size() ? tokens_[token].kind : 0; }
 
   size_t token_at(int32_t location) const {
@@ -122,6 +143,14 @@ class ViewPrinter {
       ctes_.insert(reinterpret_cast<const PgQuery__CommonTableExpr*>(m)->ctename);
     else if (m->descriptor == &pg_query__join_expr__descriptor)
       natural_ |= reinterpret_cast<const PgQuery__JoinExpr*>(m)->is_natural != 0;
+    else if (m->descriptor == &pg_query__insert_stmt__descriptor)
+      targets_.insert(reinterpret_cast<const PgQuery__InsertStmt*>(m)->relation->location);
+    else if (m->descriptor == &pg_query__update_stmt__descriptor)
+      targets_.insert(reinterpret_cast<const PgQuery__UpdateStmt*>(m)->relation->location);
+    else if (m->descriptor == &pg_query__delete_stmt__descriptor)
+      targets_.insert(reinterpret_cast<const PgQuery__DeleteStmt*>(m)->relation->location);
+    else if (m->descriptor == &pg_query__merge_stmt__descriptor)
+      targets_.insert(reinterpret_cast<const PgQuery__MergeStmt*>(m)->relation->location);
   }
 
   void edit_constant(int32_t location, const ViewConstant& constant) {
@@ -130,7 +159,10 @@ class ViewPrinter {
     if (constant.type == oid::kRegproc && stored_routine(constant.text) != 0) {
       if (kind(at) == PG_QUERY__TOKEN__OPERATOR) return;
       words_[at] = with_type_names(constant.text + "(");
-      words_[at].pop_back();
+      if (reference_at(location) != nullptr)  // t.f
+        words_[at] += written(at) + ")";
+      else
+        words_[at].pop_back();
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
@@ -143,12 +175,80 @@ class ViewPrinter {
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
+    if (constant.type == oid::kOid) return edit_constraint(at + 2, constant.text);
     if (constant.type == kExtensionCall && kind(at + 1) != '.') words_[at] = constant.text;
     if (kind(at) != PG_QUERY__TOKEN__SCONST) return;
     std::string text;
     if (constant.type == oid::kRegclass)
       text = name_of_(static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10)), false);
     words_[at] = quoted_literal(text.empty() ? constant.text : text);
+  }
+
+  // ON CONFLICT ON CONSTRAINT
+  void edit_constraint(size_t token, const std::string& number) {
+    const auto oid = static_cast<Oid>(std::strtoul(number.c_str(), nullptr, 10));
+    if (const TablePtr t = catalog_.table_of_part(oid))
+      for (const IndexDescriptor& index : t->indexes)
+        if (index.oid == oid) words_[token] = quoted_identifier(index.name);
+  }
+
+  void edit_target_columns(const std::vector<TargetColumnName>& columns) {
+    for (const TargetColumnName& c : columns) {
+      const std::string now = quoted_identifier(catalog_.table(c.table)->column(c.column)->name),
+                        before = quoted_identifier(c.name),
+                        table = quoted_identifier(c.qualifier) + ".";
+      if (now == before) continue;
+      const size_t at = token_at(c.location);
+      const PgQuery__ColumnRef* r = reference_at(c.location);
+      if (view_.stars.contains(c.location)) {
+        const std::vector<std::string>& list = view_.stars.at(c.location);
+        for (size_t i = 0; i < list.size(); ++i)
+          if (list[i] == table + before) stars_[c.location][i] = table + now;
+      } else if (!c.qualifier.empty()) {
+        if (r != nullptr && string_of(r->fields[r->n_fields - 1]) == c.name)
+          replace(at, name_end(at), table + now);
+      } else if (kind(at) == '(') {
+        edit_conflict_list(at, c.name, now);
+      } else {
+        words_[at] = now;
+      }
+    }
+  }
+
+  void edit_conflict_list(size_t open, const std::string& before, const std::string& now) {
+    for (size_t i = open + 1, depth = 1; depth > 0; ++i) {
+      const bool same = written(i) == quoted_identifier(before) ||
+                        written(i) == '"' + before + '"' ||
+                        upper_keyword(written(i)) == upper_keyword(quoted_identifier(before));
+      if (depth == 1 && same && (kind(i - 1) == '(' || kind(i - 1) == ',') && kind(i + 1) != '(')
+        words_[i] = now;
+      if (kind(i) == '(') ++depth;
+      if (kind(i) == ')') --depth;
+    }
+  }
+
+  // By its number, if the routine's name or a column of a written table no longer lets it be found.
+  void edit_parameter(int32_t location, const RoutineDescriptor& routine) {
+    const PgQuery__ColumnRef& r = *reference_at(location);
+    const auto number = [&](size_t part) {
+      size_t n = 0;
+      for (const RoutineParameter& p : routine.parameters) {
+        n += p.is_input();
+        if (p.is_input() && part < r.n_fields && p.name == string_of(r.fields[part]) &&
+            (part + 1 == r.n_fields || is_row_type(p.type)))
+          return n;
+      }
+      return size_t{0};
+    };
+    const size_t part = number(0) != 0 ? 0 : 1, at = token_at(location);
+    bool lost = part == 1 && routine.name != routine.bound->routine;
+    for (int32_t target : targets_) {
+      const ViewSource& source = view_.sources.at(target);
+      const std::string name = string_of(r.fields[0]);
+      lost |= r.n_fields == 1 && std::ranges::count(source.columns, name) == 0 &&
+              catalog_.table(source.oid)->column(std::string_view(name)) != nullptr;
+    }
+    if (lost) replace(at, at + 2 * part + 1, fmt::format("${}", number(part)));
   }
 
   // The names that the query needs for the table's present columns; none if it has them already.
@@ -186,6 +286,11 @@ class ViewPrinter {
     size_t begin = token_at(v.location), end = name_end(begin);
     std::string text = name_of_(source.oid, ctes_.contains(t ? t->name : v.relname));
     if (!t) return replace(begin, end, text);
+    if (targets_.contains(v.location)) {
+      const bool renamed = v.alias == nullptr && t->name != v.relname;
+      replace(begin, end, renamed ? text + " AS " + quoted_identifier(v.relname) : text);
+      return edit_references(v, source, *t, renamed);
+    }
     if (kind(begin - 1) == '(' && kind(begin - 2) == PG_QUERY__TOKEN__ONLY) --begin, ++end;
     if (kind(begin - 1) == PG_QUERY__TOKEN__ONLY) --begin;
     if (kind(end) == '*') ++end;
@@ -205,10 +310,15 @@ class ViewPrinter {
       --begin;
     }
     replace(begin, end, text);
+    edit_references(v, source, *t, aliased);
+  }
+
+  // Those of the form schema.table.column.
+  void edit_references(const PgQuery__RangeVar& v, const ViewSource& source,
+                       const TableDescriptor& t, bool aliased) {
     if (v.alias != nullptr) return;
-    // References of the form schema.table.column.
     const std::string schema =
-        aliased ? "" : quoted_identifier(catalog_.schema(t->schema)->name) + ".";
+        aliased ? "" : quoted_identifier(catalog_.schema(t.schema)->name) + ".";
     for (const PgQuery__ColumnRef* r : references_) {
       const size_t n = r->n_fields;
       if (n < 3 || string_of(r->fields[n - 2]) != v.relname ||
@@ -241,7 +351,7 @@ class ViewPrinter {
   }
 
   // Gives the select list the view's column names. False if other clauses may need the old ones.
-  bool name_outputs(const PgQuery__SelectStmt& s) {
+  bool name_outputs(const PgQuery__SelectStmt& s, const TableDescriptor& table) {
     if (s.n_from_clause == 0 || s.n_sort_clause + s.n_group_clause + s.n_distinct_clause > 0)
       return false;
     size_t column = 0;
@@ -249,11 +359,11 @@ class ViewPrinter {
       const PgQuery__ResTarget& r = *s.target_list[i]->res_target;
       const auto star = stars_.find(r.location);
       if (star != stars_.end()) {
-        for (std::string& reference : star->second) reference += output_alias(column++);
+        for (std::string& reference : star->second) reference += output_alias(table, column++);
         continue;
       }
       if (is_star(*r.val)) return false;
-      const std::string alias = output_alias(column++);
+      const std::string alias = output_alias(table, column++);
       if (alias.empty()) continue;
       size_t last = target_end(token_at(r.location)) - 1;
       if (r.name[0] != '\0') {
@@ -265,19 +375,21 @@ class ViewPrinter {
     return true;
   }
 
-  std::string output_alias(size_t column) const {
-    const std::string& name = table_.columns[column].name;
+  std::string output_alias(const TableDescriptor& table, size_t column) const {
+    const std::string& name = table.columns[column].name;
     return name == view_.output_names[column] ? "" : " AS " + quoted_identifier(name);
   }
 
-  const TableDescriptor& table_;
+  const std::string sql_;
   const ViewDefinition& view_;
   const CatalogSnapshot& catalog_;
   const RelationNamer& name_of_;
   const std::vector<ScannedToken> tokens_;
   std::map<int32_t, std::vector<std::string>> stars_;
   std::vector<std::string> words_;  // what is printed for each token
+  std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;
+  std::set<int32_t> targets_;  // the locations of those that are written
   std::vector<const PgQuery__ColumnRef*> references_;
   std::set<std::string> identifiers_, ctes_;
   bool natural_ = false;
@@ -318,7 +430,13 @@ std::string view_query_text(const ParsedStatement& create_view) {
 
 std::string shown_view_query(const TableDescriptor& view, const CatalogSnapshot& catalog,
                              const RelationNamer& name_of) {
-  return ViewPrinter(view, catalog, name_of).print();
+  return ViewPrinter(view.query()->sql, *view.query(), catalog, name_of).print(view);
+}
+
+std::string shown_routine_body(const RoutineDescriptor& routine, const CatalogSnapshot& catalog,
+                               const RelationNamer& name_of) {
+  if (!routine.bound) return routine.body;
+  return ViewPrinter(routine.statements(), routine.bound->names, catalog, name_of).print(routine);
 }
 
 }  // namespace quorate::sql

@@ -1,10 +1,11 @@
-// The text of a view's query: cut out of CREATE VIEW, and shown with today's names.
+// The text of a view's query: cut out of CREATE VIEW, and shown with today's names. So is the
+// bound body of a routine.
 #pragma once
 
 #include <functional>
 #include <string>
 
-#include "sql/catalog/catalog.h"
+#include "sql/catalog/routine.h"
 #include "sql/parse/parse.h"
 
 namespace quorate::sql {
@@ -18,5 +19,8 @@ using RelationNamer = std::function<std::string(Oid relation, bool qualified)>;
 // spelled out, and with aliases for what has been renamed.
 std::string shown_view_query(const TableDescriptor& view, const CatalogSnapshot& catalog,
                              const RelationNamer& name_of);
+// The same for RoutineDescriptor::body, if it is bound.
+std::string shown_routine_body(const RoutineDescriptor& routine, const CatalogSnapshot& catalog,
+                               const RelationNamer& name_of);
 
 }  // namespace quorate::sql

@@ -4,6 +4,7 @@
 
 #include "sql/catalog/extension.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/types.h"
 
@@ -21,16 +22,20 @@ struct DependencyList {
       if (called_function(*info, sql) != nullptr) list.push_back({part, on});
   }
 
+  void add_extension_calls(Oid object, const ViewDefinition& names) {
+    for (const auto& [location, constant] : names.constants)
+      if (constant.type == kExtensionCall)
+        add_text({object}, std::string(kExtensionPrefix) +
+                               constant.text.substr(constant.text.rfind('.') + 1) + "()");
+  }
+
   void add_table(const TableDescriptor& t) {
     list.push_back({{t.oid}, t.schema});
-    if (t.query())
+    if (t.query()) {
       for (const auto& [on, column] : t.query()->dependencies)
         list.push_back({{t.oid}, on, column});
-    if (t.query())
-      for (const auto& [location, constant] : t.query()->constants)
-        if (constant.type == kExtensionCall)
-          add_text({t.oid}, std::string(kExtensionPrefix) +
-                                constant.text.substr(constant.text.rfind('.') + 1) + "()");
+      add_extension_calls(t.oid, *t.query());
+    }
     for (auto c = t.columns.rbegin(); c != t.columns.rend(); ++c) {
       if (c->dropped) continue;
       const ObjectPart column =
@@ -79,6 +84,11 @@ struct DependencyList {
   void add_object(const ObjectPtr& o) {
     list.push_back({{o->oid}, o->parent});
     for (Oid on : o->depends_on) list.push_back({{o->oid}, on});
+    if (const RoutinePtr r = object_as<RoutineDescriptor>(o); r && r->bound) {
+      for (const auto& [on, column] : r->bound->names.dependencies)
+        if (column != 0) list.push_back({{o->oid}, on, column});
+      add_extension_calls(o->oid, r->bound->names);
+    }
     if (const TypePtr t = object_as<TypeDescriptor>(o)) {
       add_text({t->oid}, t->default_sql);
       for (const CheckDescriptor& c : t->checks)

@@ -147,6 +147,11 @@ Status denied_for(const Securable& object) {
   return denied("permission denied for " + object.noun + " " + object.name);
 }
 
+Status denied_in_past(const std::string& noun, const std::string& name) {
+  return denied("permission denied for " + noun + " " + name)
+      .with_detail("It was changed or dropped after the time that the transaction reads.");
+}
+
 Rights::Rights(const CatalogSnapshot& catalog, Oid database, Oid role) : role_(role) {
   if (role == kPostgresRole) return;  // it cannot lose the attribute
   const RolePtr r = find_role(catalog, role);
@@ -206,7 +211,8 @@ Status Rights::require_owner(const CatalogSnapshot& catalog, Oid object) const {
 }
 
 bool may_show(const IoContext& io, const TableDescriptor& table, ColumnId column) {
-  return current_rights(io).held(table, column) & privilege::kSelect;
+  const auto* source = dynamic_cast<const RightsSource*>(io.catalog);
+  return source == nullptr || source->may_read(table, column);
 }
 
 Rights current_rights(const IoContext& io) {

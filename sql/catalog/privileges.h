@@ -36,6 +36,8 @@ Ownership new_ownership(const CatalogSnapshot& catalog, Oid parent, AclKind kind
 
 Status denied(std::string message);  // 42501
 Status denied_for(const Securable& object);
+// For AS OF SYSTEM TIME: the object is no longer what it was.
+Status denied_in_past(const std::string& noun, const std::string& name);
 
 class Rights {
  public:
@@ -71,6 +73,8 @@ class RightsSource {
  public:
   virtual ~RightsSource() = default;
   virtual Rights rights() const = 0;
+  // Whether the current role may read the column now; `table` may be of the past.
+  virtual bool may_read(const TableDescriptor& table, ColumnId column) const = 0;
 };
 // Those of the current role; a superuser's where there is no session.
 Rights current_rights(const IoContext& io);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <span>
 
 #include "sql/catalog/catalog.h"
@@ -53,6 +54,33 @@ struct AggregateDefinition {
   }
 };
 
+// Where a body names a column of a table that it writes. Such a table can't be given column aliases.
+struct TargetColumnName {
+  int32_t location = 0;  // of the name, of a * that stood for it, or of ON CONFLICT's list
+  Oid table = 0;
+  ColumnId column = 0;
+  std::string qualifier;  // the table's name in the statement; empty where none may be written
+  std::string name;
+  template <class A>
+  void serialize(A& a) {
+    a(location, table, column, qualifier, name);
+  }
+};
+
+// What the names in a RETURN or BEGIN ATOMIC body meant when the routine was created. Locations are
+// byte offsets into RoutineDescriptor::statements().
+struct BoundBody {
+  ViewDefinition names;  // as for a view; its `sql` is empty
+  std::string routine;   // the name that may qualify parameters
+  // These two only serve to show the body.
+  std::vector<TargetColumnName> target_columns;
+  std::set<int32_t> parameters;  // where one is named
+  template <class A>
+  void serialize(A& a) {
+    a(names, names.grouped_keys, routine, target_columns, parameters);
+  }
+};
+
 struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   RoutineKind routine_kind = RoutineKind::kFunction;
   Language language = Language::kSql;
@@ -66,6 +94,9 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   // What stands in quotes, behind RETURN, or between BEGIN ATOMIC and END.
   std::string body;
   enum class Form : char { kQuoted = 'q', kReturn = 'r', kAtomic = 'a' } form = Form::kQuoted;
+  // Since format 2, which needs Version::kThirdRelease. For a body in the standard's form without it,
+  // see sql/analyze/unbound_body.h.
+  std::optional<BoundBody> bound;
   AggregateDefinition aggregate;
   Oid implementation = 0;  // the function of an operator or cast; 0: WITH INOUT
   CastContext cast_context = CastContext::kExplicit;
@@ -74,6 +105,8 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
   bool is_aggregate() const { return routine_kind == RoutineKind::kAggregate; }
   bool is_operator() const { return routine_kind == RoutineKind::kOperator; }
   bool is_cast() const { return routine_kind == RoutineKind::kCast; }
+  // The body of an SQL routine as text that can be parsed.
+  std::string statements() const { return (form == Form::kReturn ? "SELECT " : "") + body; }
   std::vector<Oid> input_types() const;
   const char* noun() const {
     return is_procedure()   ? "procedure"
@@ -92,6 +125,7 @@ struct RoutineDescriptor : ObjectOf<RoutineDescriptor, ObjectKind::kRoutine> {
     a(routine_kind, language, parameters, result, returns_set, volatility, parallel, strict,
       security_definer, leakproof, cost, rows, settings, body, form, aggregate, implementation,
       cast_context);
+    if (format >= 2) a(bound);
   }
 };
 using RoutinePtr = std::shared_ptr<const RoutineDescriptor>;
@@ -127,6 +161,8 @@ std::string type_list(std::span<const Oid> types, std::string_view separator);
 // Stored expressions call a routine by this prefix and its oid, so they follow a rename and don't
 // depend on the search path.
 inline constexpr std::string_view kStoredRoutinePrefix = "pg_routine_";
+// Stands for a new routine in its own body, until it has an OID.
+inline constexpr Oid kNewRoutine = UINT32_MAX;
 // 0 for other names.
 Oid stored_routine(std::string_view name);
 std::vector<Oid> routines_called(std::string_view stored_sql);

@@ -2,6 +2,8 @@
 // type is a TableDescriptor without rows. Array types are implied.
 #pragma once
 
+#include <functional>
+
 #include "sql/catalog/catalog.h"
 #include "values/types/user_type.h"
 
@@ -67,6 +69,13 @@ class CatalogTypeScope final : public CatalogTypes {
   CatalogTypeScope(const CatalogSnapshot* catalog, Oid database,
                    const std::vector<std::string>& path)
       : catalog_(catalog), database_(database), path_(path), scope_(catalog ? this : nullptr) {}
+
+  std::optional<CastInfo> cast(Oid source, Oid target) const override {
+    std::optional<CastInfo> found = CatalogTypes::cast(source, target);
+    return found && hides_cast && hides_cast(found->function) ? std::nullopt : found;
+  }
+  // Whether to ignore a user's cast that calls this function. May be empty.
+  std::function<bool(Oid function)> hides_cast;
 
  private:
   CatalogPtr catalog() const override { return CatalogPtr(CatalogPtr(), catalog_); }

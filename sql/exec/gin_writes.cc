@@ -15,6 +15,7 @@ Status RowWriter::write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>*
     if (differs != nullptr && !concerned(i, *differs)) continue;
     GinTerms before, after;
     if (!old.key.empty()) {
+      const WithoutExecuteCheck unchecked(context_.routines);
       Result<GinTerms> terms = write_.expressions.terms(table, i, old.values, context_.eval);
       // A row whose terms can't be computed has none in an index that is still being built.
       if (terms.ok())

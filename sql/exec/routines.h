@@ -27,14 +27,54 @@ class Routines : public RoutineCalls {
  public:
   // False if the function returned null. Else its row is put into `result`, if that has room.
   virtual Result<bool> fire(const TriggerCall& call, std::span<Datum> result) = 0;
+  // See RunsAsOwner. Gives what restores the role.
+  virtual Oid switch_role(Oid role) = 0;
+  // Runs an owner's expressions for another role, as that owner. Their functions can leave nothing
+  // in the session (SessionRoles::Restriction).
+  virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
 
-  size_t depth = 0;  // calls in progress
+  size_t depth = 0;            // calls in progress
+  size_t unchecked_depth = 0;  // see WithoutExecuteCheck
   // How many statements inside routines have written each table.
   std::map<Oid, uint64_t> writers;
   // Unfinished executions that call routines or run in one.
   std::vector<std::pair<const Plan*, ExecContext*>> executions;
 
   bool uses_table(Oid table) const;
+};
+
+// While it lives, the table's owner is the current role. Null: does nothing.
+class RunsAsOwner {
+ public:
+  RunsAsOwner(Routines* routines, const TableDescriptor& table)
+      : routines_(routines),
+        before_(routines != nullptr ? routines->switch_role(table.ownership.owner) : 0) {}
+  ~RunsAsOwner() {
+    if (routines_ != nullptr) routines_->switch_role(before_);
+  }
+  RunsAsOwner(const RunsAsOwner&) = delete;
+
+ private:
+  Routines* const routines_;
+  const Oid before_;
+};
+
+// While it lives, an expression's own calls need no EXECUTE. For the index entries of an old row,
+// which PostgreSQL does not compute. Null: does nothing.
+class WithoutExecuteCheck {
+ public:
+  explicit WithoutExecuteCheck(Routines* routines)
+      : routines_(routines),
+        before_(routines != nullptr ? std::exchange(routines->unchecked_depth, routines->depth + 1)
+                                    : 0) {}
+  ~WithoutExecuteCheck() {
+    if (routines_ != nullptr) routines_->unchecked_depth = before_;
+  }
+  WithoutExecuteCheck(const WithoutExecuteCheck&) = delete;
+
+ private:
+  Routines* const routines_;
+  const size_t before_;
 };
 
 // An entry of Routines::executions.

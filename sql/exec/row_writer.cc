@@ -134,6 +134,7 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
                                const std::vector<bool>* differs,
                                std::vector<IndexEntry>* entries) const {
   const TableDescriptor& table = *write_.table;
+  const WithoutExecuteCheck unchecked(for_removal ? context_.routines : nullptr);
   // Entries of a row before keep their memory.
   size_t made = 0;
   for (size_t i = 0; i < table.indexes.size(); ++i) {
@@ -574,6 +575,7 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   CO_RETURN_IF_ERROR(co_await referring_rows(&context_, &step, &pending.values, SIZE_MAX, &keys));
   RowWriter* writer = writer_of(step);
   if (triggers_ && action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict) {
+    const RunsAsOwner as_owner(context_.routines, *step.declared_on);
     const bool removes = pending.deleted && action == ForeignKeyAction::kCascade;
     CO_RETURN_IF_ERROR(writer->begin_action(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate,
                                             pending.deleted ? step.set_on_delete : step.columns));
@@ -603,6 +605,7 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
 runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* writer,
                                      std::vector<Bytes> keys) {
   CHECK(writer != nullptr);
+  const RunsAsOwner as_owner(context_.routines, *pending->step->declared_on);
   const RowCodec& codec = *pending->step->codec;
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;

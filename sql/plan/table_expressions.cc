@@ -51,8 +51,9 @@ Result<TableExpressions> TableExpressions::compile(const TablePtr& table,
   return out;
 }
 
-Status TableExpressions::generate(std::span<Datum> row, EvalContext* context) const {
+Status TableExpressions::generate(std::span<Datum> row, EvalContext* context, size_t first) const {
   for (const auto& [column, expression] : generated_) {
+    if (column < first) continue;
     Frame frame;
     frame.row = row;
     frame.context = context;

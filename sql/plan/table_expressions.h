@@ -17,8 +17,8 @@ class TableExpressions {
  public:
   static Result<TableExpressions> compile(const TablePtr& table, const CatalogPtr& catalog);
 
-  // Sets the generated columns from the others.
-  Status generate(std::span<Datum> row, EvalContext* context) const;
+  // Sets the generated columns from the others, beginning at position `first`.
+  Status generate(std::span<Datum> row, EvalContext* context, size_t first = 0) const;
 
   enum class Entry : uint8_t {
     kNone,  // the row does not satisfy the predicate

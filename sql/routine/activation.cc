@@ -82,6 +82,7 @@ Activation::Names::Names(Activation& owner, Source source, Prepared* prepared)
     : owner_(owner), source_(source), prepared_(prepared) {
   conflict = owner.program_->conflict;
   assigns_part = source.sql->assigns_part;
+  if (owner.routine_.form != RoutineDescriptor::Form::kQuoted) standard_body = &owner.routine_;
 }
 
 Reference Activation::Names::resolve(std::span<const std::string> name) const {

@@ -107,7 +107,8 @@ class SqlFunction final : public Activation {
   using Activation::Activation;
   // `rows`: of a set-returning function, else null.
   Result<Datum> run(RowSet* rows);
-  Status analyze_body(AnalyzeContext& context);
+  // With `bound`, records there what its names mean.
+  Status analyze_body(AnalyzeContext& context, BoundBody* bound, bool checks_result);
   std::string where() const override;
 
  private:

@@ -35,6 +35,11 @@ class Host {
   virtual Status nested(const std::function<Status()>& work) = 0;
   // Runs `work` with the routine's SET clauses and role.
   virtual Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) = 0;
+  // As those of Routines.
+  virtual Oid switch_role(Oid role) = 0;
+  virtual Status restricted(Oid owner, const std::function<Status()>& work) = 0;
+  // 42501 unless the role may call the routine. Role 0: the current one.
+  virtual Status may_call(const RoutineDescriptor& r, Oid role) = 0;
   // Undoes what `work` did if it fails with an error that can be caught.
   virtual Status subtransaction(const std::function<Status()>& work) = 0;
   // Whether the client's statement is a CALL or DO outside a transaction block.

@@ -15,8 +15,7 @@ constexpr std::pair<const char*, Oid> kTriggerVariables[] = {
 Status parse_sql_body(Program* p, int scope) {
   const RoutineDescriptor& r = *p->routine;
   p->conflict = Variables::Conflict::kColumn;
-  ASSIGN_OR_RETURN(auto list,
-                   parse((r.form == RoutineDescriptor::Form::kReturn ? "SELECT " : "") + r.body));
+  ASSIGN_OR_RETURN(auto list, parse(r.statements()));
   for (ParsedStatement& parsed : list) {
     Sql& s = p->sql.emplace_back();
     s.parsed = std::move(parsed);
@@ -77,7 +76,7 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
   const bool plpgsql = r.language == Language::kPlpgsql;
   int scope = kNone, unseen = kNone, number = 0;
   size_t inputs = 0;
-  p->add_name(&scope, r.name, kNone);
+  p->add_name(&scope, r.bound ? r.bound->routine : r.name, kNone);
   for (const RoutineParameter& parameter : r.parameters) {
     ASSIGN_OR_RETURN(Oid type, actual_type(r, arguments, parameter.type));
     if (type == oid::kRecord && parameter.is_input()) type = arguments[inputs];

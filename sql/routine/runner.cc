@@ -138,6 +138,8 @@ Result<Datum> Runner::call_from_expression(const EvalContext& caller, std::span<
   for (size_t i = 0; i < args.size(); ++i) types.push_back(caller.arg_types[i].oid);
   Datum result;
   RETURN_IF_ERROR(enter([&]() -> Status {
+    if (const RoutinePtr r = find_routine(*host.catalog(), oid); r && depth != unchecked_depth)
+      RETURN_IF_ERROR(host.may_call(*r, 0));
     ASSIGN_OR_RETURN(result, oid == kInlineBlock ? run_block(args[0].as_bytes(),
                                                              static_cast<int32_t>(args[1].as_int()))
                                                  : invoke(oid, args, types, rows));
@@ -217,6 +219,9 @@ Result<Datum> Runner::aggregate(const RoutineDescriptor& r, const Datum& rows,
     const FunctionInfo* builtin = find_function(function);
     return own ? own->strict : builtin != nullptr && builtin->strict;
   };
+  for (const Oid function : {a.transition, a.final_function})
+    if (const RoutinePtr own = find_routine(*host.catalog(), function))
+      RETURN_IF_ERROR(host.may_call(*own, r.ownership.owner));
   ASSIGN_OR_RETURN(const Oid state_type, actual_type(r, arguments, a.state_type));
   std::vector<Oid> types{state_type};
   for (Oid type : arguments) types.push_back(type);

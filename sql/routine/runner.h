@@ -20,6 +20,10 @@ class Runner final : public Routines {
                                                  std::span<const Datum> args) override;
   Result<bool> fire(const TriggerCall& call, std::span<Datum> result) override;
   int32_t trigger_depth() const override;
+  Oid switch_role(Oid role) override { return host.switch_role(role); }
+  Status restricted(Oid owner, const std::function<Status()>& work) override {
+    return host.restricted(owner, work);
+  }
 
   // Changes with the catalog.
   uint64_t generation();
@@ -63,8 +67,9 @@ class Runner final : public Routines {
   std::map<std::tuple<Oid, Oid, int32_t>, CompiledExpr> conversions_;
 };
 
-// CREATE FUNCTION's check of the body. Adds to `depends_on` what a body in the standard's form uses.
-// Positions of errors are in the body.
-Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema);
+// CREATE FUNCTION's check of the body. One in the standard's form is bound if that succeeds, and
+// what it uses is added to `depends_on`. Positions of errors are in the body.
+Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema,
+                bool checks_result);
 
 }  // namespace quorate::sql::routine

@@ -88,13 +88,14 @@ Result<Datum> SqlFunction::run(RowSet* rows) {
   return result;
 }
 
-Status SqlFunction::analyze_body(AnalyzeContext& context) {
+Status SqlFunction::analyze_body(AnalyzeContext& context, BoundBody* bound, bool checks_result) {
   std::optional<RowShape> last;
   for (Sql& sql : program_->sql) {
     last.reset();
     if (!sql.parsed.is_query()) continue;
     Prepared prepared;
     Names names(*this, {&sql}, &prepared);
+    names.new_body = bound;
     context.variables = &names;
     context.params.clear();
     const auto query = analyze(sql.parsed, context);
@@ -104,11 +105,12 @@ Status SqlFunction::analyze_body(AnalyzeContext& context) {
     for (const Target& t : (*query)->targets)
       if (!t.hidden) last->types.push_back(t.expr->type);
   }
-  if (program_->result == oid::kVoid) return {};
+  if (program_->result == oid::kVoid || !checks_result) return {};
   return check_result(last ? &*last : nullptr, empty_result()).status();
 }
 
-Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema) {
+Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema,
+                bool checks_result) {
   AnalyzeContext context = runner.host.analyze_context();
   auto checked = std::make_shared<RoutineDescriptor>(*r);
   // Polymorphic types are known only in a call: any type will do to check the syntax.
@@ -126,25 +128,28 @@ Status validate(Runner& runner, RoutineDescriptor* r, const std::string& schema)
   // The body may call the routine itself.
   const auto* data = dynamic_cast<const CatalogData*>(context.catalog.get());
   const SchemaDescriptor* home = context.catalog->schema(context.database, schema);
-  constexpr Oid kUnusedOid = UINT32_MAX;
+  checked->oid = kNewRoutine;
   if (data != nullptr && home != nullptr && r->body.find('(') != std::string::npos) {
     auto with_routine = std::make_shared<CatalogData>(*data);
     for (const RoutinePtr& old : routine_path(context).find(schema, r->name))
-      if (old->input_types() == types) with_routine->remove(old->oid);
-    checked->oid = kUnusedOid;
+      if (old->input_types() == types) checked->oid = old->oid;
     checked->parent = home->oid;
     with_routine->put(ObjectPtr(checked));
     context.catalog = std::move(with_routine);
   }
-  Status done = SqlFunction(runner, program, {}).analyze_body(context);
+  const bool standard = r->form != RoutineDescriptor::Form::kQuoted;
+  BoundBody bound;
+  bound.routine = r->name;
+  Status done = SqlFunction(runner, program, {})
+                    .analyze_body(context, standard ? &bound : nullptr, checks_result);
   if (!done.ok() && done.fields().position == 0)
     return std::move(done).with_where("SQL function \"" + r->name + "\"");
-  if (r->form == RoutineDescriptor::Form::kQuoted) return done;
-  for (const auto* used : {&context.used_tables, &context.used_routines})
-    for (Oid oid : *used)
-      if (oid != kUnusedOid && std::ranges::count(r->depends_on, oid) == 0)
-        r->depends_on.push_back(oid);
-  return done;
+  if (!done.ok() || !standard) return done;
+  for (const auto& [oid, column] : bound.names.dependencies)
+    if (oid != checked->oid && std::ranges::count(r->depends_on, oid) == 0)
+      r->depends_on.push_back(oid);
+  r->bound = std::move(bound);
+  return {};
 }
 
 }  // namespace quorate::sql::routine

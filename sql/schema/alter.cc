@@ -1,4 +1,5 @@
 // ALTER TABLE on a table that nobody else uses.
+#include "sql/analyze/stored_expr.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/schema/access/access.h"
@@ -71,6 +72,7 @@ class Alteration {
       if (rewritten || is_new(to->indexes[i].id)) job->indexes.push_back(i);
     ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(to, w_.snapshot()));
     job->converted = converted_;
+    job->old_columns = old_->columns.size();
     for (size_t at : not_null_)
       if (t_.columns[at].not_null) job->not_null.push_back(at);
     job->numbered = std::move(numbered_);
@@ -79,7 +81,7 @@ class Alteration {
     job->await_missing = c_.await_missing;
     for (const auto& check : to->checks) {
       ASSIGN_OR_RETURN(auto compiled, compile_check(check.expression_sql, to));
-      if (check.validated && (is_new_check(check.oid) || !converted_.empty()))
+      if (check.validated && (is_new_check(check.oid) || reads_converted(check, to)))
         job->checks.emplace_back(check.name, std::move(compiled));
     }
     if (!job->indexes.empty() || !job->not_null.empty() || !job->checks.empty())
@@ -117,6 +119,16 @@ class Alteration {
     }
     if (!job->foreign_keys.empty()) out->jobs.push_back(std::move(job));
     return {};
+  }
+
+  // Other checks still hold, and their functions are not to run as the caller without need.
+  bool reads_converted(const CheckDescriptor& check, const TablePtr& table) const {
+    if (converted_.empty()) return false;
+    const Result<ExprPtr> e = bind_stored(check.expression_sql, table, w_.snapshot());
+    std::set<uint32_t> read;
+    if (e.ok()) add_columns_read(**e, &read);
+    return !e.ok() ||
+           std::ranges::any_of(converted_, [&](const auto& c) { return read.contains(c.first); });
   }
 
   bool is_new(IndexId id) const {

@@ -9,6 +9,7 @@
 #include "sql/catalog/key_conversion.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/routines.h"
 #include "txn/interleaved_reads.h"
 #include "values/types/text_io.h"
 
@@ -59,6 +60,9 @@ class Backfiller {
         to_(RowCodec::create(job_->to)),
         rest_(KeySpan::prefix(primary_prefix(*job_->from))) {
     for (uint32_t i = 0; i < from_->row_width(); ++i) wanted_.push_back(i);
+    const auto computes = [this](size_t i) { return job_->to->indexes[i].has_expressions(); };
+    if (context()->session != nullptr && std::ranges::any_of(job_->indexes, computes))
+      routines_ = dynamic_cast<Routines*>(context()->session->routines);
   }
 
   Status open() {
@@ -92,7 +96,7 @@ class Backfiller {
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
       CO_RETURN_IF_ERROR(prove(row));
-      CO_RETURN_IF_ERROR(collect(row, &entries));
+      CO_RETURN_IF_ERROR(collect_as_owner(row, &entries));
       CO_RETURN_IF_ERROR(collect_references(row, &references));
     }
     CO_RETURN_IF_ERROR(co_await check_references(txn, std::move(references)));
@@ -173,7 +177,7 @@ class Backfiller {
     for (size_t i = 0; i < values.size(); ++i) row[job_->converted[i].first] = std::move(values[i]);
     for (const auto& column : job_->computed)
       CO_RETURN_IF_ERROR(co_await evaluate(&column.second, row, &row[column.first]));
-    co_return job_->expressions.generate(row, context());
+    co_return job_->expressions.generate(row, context(), job_->old_columns);
   }
 
   Task<Status> evaluate(const CompiledExpr* expression, std::span<const Datum> row,
@@ -221,6 +225,12 @@ class Backfiller {
             .with_constraint(name);
     }
     return {};
+  }
+
+  // Index expressions run as the table's owner. All others run as the caller, as in PostgreSQL.
+  Status collect_as_owner(std::span<const Datum> row, std::vector<Entry>* out) const {
+    if (routines_ == nullptr) return collect(row, out);
+    return routines_->restricted(job_->to->ownership.owner, [&] { return collect(row, out); });
   }
 
   Status collect(std::span<const Datum> row, std::vector<Entry>* out) const {
@@ -386,6 +396,7 @@ class Backfiller {
   std::shared_ptr<const BackfillJob> job_;
   std::shared_ptr<const RowCodec> from_, to_;
   std::vector<std::shared_ptr<const RowCodec>> parents_;
+  Routines* routines_ = nullptr;  // where an index has expressions
   KeySpan rest_;
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;

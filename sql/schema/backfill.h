@@ -36,6 +36,7 @@ struct BackfillJob {
   std::vector<std::pair<uint32_t, CompiledExpr>> computed;  // by position; volatile defaults
   // Columns that change their type, by position: each is computed from the row as it was.
   std::vector<std::pair<uint32_t, CompiledExpr>> converted;
+  size_t old_columns = 0;        // those that are generated keep their values
   TableExpressions expressions;  // of `to`; needed where there are `indexes`
   EvalContext* eval = nullptr;   // for all expressions
   std::function<runtime::Task<Status>()> await_missing;  // see ExecContext

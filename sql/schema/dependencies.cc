@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/stored_expr.h"
+#include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
@@ -15,10 +16,16 @@ namespace {
 
 constexpr size_t kDependentsShownMax = 100;
 
-bool view_uses(const TableDescriptor& t, Oid relation, ColumnId column) {
-  return t.query() &&
-         std::binary_search(t.query()->dependencies.begin(), t.query()->dependencies.end(),
-                            std::pair(relation, column));
+// The views and the routines with a bound body.
+std::vector<std::pair<Oid, const ViewDefinition*>> bound_queries(const CatalogData& data,
+                                                                 Oid database) {
+  std::vector<std::pair<Oid, const ViewDefinition*>> out;
+  for (const TablePtr& t : data.tables(database))
+    if (t->query()) out.emplace_back(t->oid, &*t->query());
+  for (const auto& [oid, object] : data.objects())
+    if (const RoutinePtr r = object_as<RoutineDescriptor>(object); r && r->bound)
+      out.emplace_back(oid, &r->bound->names);
+  return out;
 }
 
 using PartKind = ObjectPart::Kind;
@@ -306,10 +313,10 @@ Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescripto
       "constraint " + key.name + " on " + describe_object(w.data(), c, table.oid);
   std::vector<Oid> views;
   std::vector<Dependent> list;
-  for (const TablePtr& t : w.data().tables(c.database)) {
-    if (!t->query() || std::ranges::count(t->query()->grouped_keys, key.oid) == 0) continue;
-    views.push_back(t->oid);
-    list.push_back({describe_object(w.data(), c, t->oid), object});
+  for (const auto& [oid, names] : bound_queries(w.data(), c.database)) {
+    if (std::ranges::count(names->grouped_keys, key.oid) == 0) continue;
+    views.push_back(oid);
+    list.push_back({describe_object(w.data(), c, oid), object});
   }
   RETURN_IF_ERROR(report_dependents(c, object, list, cascade));
   return drop_with_dependents(w, c, views, true);
@@ -320,12 +327,16 @@ Status check_view_column_types(const CatalogData& data, const DdlContext& c,
   for (const ColumnDescriptor& before : data.table(changed.oid)->columns) {
     const ColumnDescriptor* now = changed.column(before.id);
     if (now != nullptr && now->type == before.type && now->collation == before.collation) continue;
-    for (const TablePtr& t : data.tables(c.database))
-      if (view_uses(*t, changed.oid, before.id))
-        return ddl_error(sqlstate::kFeatureNotSupported,
-                         "cannot alter type of a column used by a view or rule")
-            .with_detail("rule _RETURN on " + describe_object(data, c, t->oid) +
-                         " depends on column \"" + before.name + "\"");
+    for (const auto& [oid, names] : bound_queries(data, c.database)) {
+      if (!std::ranges::binary_search(names->dependencies, std::pair(changed.oid, before.id)))
+        continue;
+      const bool view = data.table(oid) != nullptr;
+      return ddl_error(sqlstate::kFeatureNotSupported,
+                       fmt::format("cannot alter type of a column used by a {}",
+                                   view ? "view or rule" : "function or procedure"))
+          .with_detail(fmt::format("{}{} depends on column \"{}\"", view ? "rule _RETURN on " : "",
+                                   describe_object(data, c, oid), before.name));
+    }
   }
   return {};
 }

@@ -32,7 +32,7 @@ Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, Column
 Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,
                            bool cascade);
 
-// 0A000 if a column that a view uses has another type in `changed` than in the catalog.
+// 0A000 if a column that a view or a bound body uses has another type in `changed` than in the catalog.
 Status check_view_column_types(const CatalogData& data, const DdlContext& c,
                                const TableDescriptor& changed);
 

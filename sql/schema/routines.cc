@@ -69,6 +69,23 @@ Status check_replacement(const CatalogData& data, const DdlContext& c, const Rou
   return {};
 }
 
+// Whether the columns that a bound body uses are still there.
+bool has_bound_columns(const CatalogData& data, const RoutineDescriptor& r) {
+  return !r.bound || std::ranges::all_of(r.bound->names.dependencies, [&](const auto& used) {
+    const TablePtr t = data.table(used.first);
+    const ColumnDescriptor* column = t ? t->column(used.second) : nullptr;
+    return column == nullptr || !column->dropped;
+  });
+}
+
+// Gives its OID to the calls of a new routine in its own body.
+void bind_own_calls(RoutineDescriptor* r) {
+  if (!r->bound) return;
+  for (auto& [location, constant] : r->bound->names.constants)
+    if (constant.type == oid::kRegproc && stored_routine(constant.text) == kNewRoutine)
+      constant.text = fmt::format("{}{}", kStoredRoutinePrefix, r->oid);
+}
+
 Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine& s) {
   const CatalogData& data = w.data();
   RoutineDescriptor r = s.routine;
@@ -81,9 +98,11 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
   for (Oid used : r.depends_on)
     if (const Oid o = defining_object(used); !data.object(o) && !data.table(o) && !data.sequence(o))
       return changed_since_analysis();
+  if (!has_bound_columns(data, r)) return changed_since_analysis();
   const RoutinePtr old = same_signature(data, r);
   if (old == nullptr) {
     ASSIGN_OR_RETURN(r.oid, w.allocate_oid());
+    bind_own_calls(&r);
     return w.put(r);
   }
   if (r.is_operator())
@@ -100,6 +119,7 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
   r.oid = old->oid;
   r.ownership = old->ownership;
   r.comment = old->comment;
+  bind_own_calls(&r);
   return w.put(r);
 }
 

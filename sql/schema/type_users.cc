@@ -3,6 +3,7 @@
 #include "sql/analyze/query_walk.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/dependency_graph.h"
+#include "sql/catalog/routine.h"
 #include "sql/schema/types.h"
 #include "values/functions/quote.h"
 
@@ -71,9 +72,12 @@ bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor
   const auto look = [&](const std::string& sql) { named |= sql.find(selection) != sql.npos; };
   for (const Dependency& d : all_dependencies(data, database)) {
     const TablePtr t = data.table(d.dependent.object);
-    if (t && t->query()) {
+    const RoutinePtr r = find_routine(data, d.dependent.object);
+    if (const ViewDefinition* names = t && t->query() ? &*t->query()
+                                      : r && r->bound ? &r->bound->names
+                                                      : nullptr) {
       const bool in_from = std::ranges::any_of(
-          t->query()->sources, [&](const auto& s) { return s.second.oid == row.oid; });
+          names->sources, [&](const auto& s) { return s.second.oid == row.oid; });
       named |= d.on == row.oid && d.column == field.id && !in_from;
     }
     if (!around.contains(d.on)) continue;
@@ -94,6 +98,10 @@ bool type_is_in_expression(const CatalogData& data, Oid database, Oid type) {
   return std::ranges::any_of(all_dependencies(data, database), [&](const Dependency& d) {
     if (!around.contains(d.on) || d.dependent.kind == ObjectPart::Kind::kColumn) return false;
     if (d.dependent.kind != ObjectPart::Kind::kWhole || data.table(d.dependent.object)) return true;
+    if (const RoutinePtr r = find_routine(data, d.dependent.object); r && r->bound)
+      return std::ranges::any_of(r->bound->names.constants, [&](const auto& c) {
+        return around.contains(c.second.type) && !c.second.text.empty();
+      });
     const TypePtr domain = type_descriptor(data, d.dependent.object);
     return domain && !domain->default_sql.empty();
   });

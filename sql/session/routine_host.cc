@@ -171,6 +171,14 @@ Status SessionImpl::RoutineHost::as_routine(const RoutineDescriptor& r,
   return done;
 }
 
+Status SessionImpl::RoutineHost::restricted(Oid owner, const std::function<Status()>& work) {
+  const SessionRoles::Restriction as_owner(s_.world_.roles, owner);
+  const size_t mark = s_.settings_.mark();
+  const Status done = work();
+  if (s_.settings_.mark() != mark) undo_settings(mark);
+  return done;
+}
+
 Result<std::pair<std::string, std::string>> SessionImpl::RoutineHost::setting_value(
     const std::string& name, const std::vector<std::string>& values) {
   const size_t mark = s_.settings_.mark();
@@ -372,18 +380,31 @@ Status SessionImpl::RoutineHost::check_body(Statement* statement, const ParsedSt
   auto* s = change != nullptr ? std::get_if<CreateRoutine>(&change->statement->body) : nullptr;
   if (s == nullptr || s->routine.language == Language::kInternal) return {};
   const bool checks = setting("check_function_bodies") != "off";
-  if (!checks && s->routine.form == RoutineDescriptor::Form::kQuoted) return {};
+  RoutineDescriptor& r = s->routine;
+  const bool quoted = r.form == RoutineDescriptor::Form::kQuoted;
+  if (!checks && quoted) return {};
   const TypeScope types(s_.eval_.io);
   const std::string schema =
       s->name.schema.empty() ? default_creation_schema(analyze_context()) : s->name.schema;
+  const auto validate = [&] { return routine::validate(runner, &r, schema, checks); };
   RoutineDescriptor only_settings;
-  only_settings.settings = s->routine.settings;
-  const Status done =
-      as_routine(only_settings, [&] { return routine::validate(runner, &s->routine, schema); });
-  const int32_t prefix =
-      s->routine.form == RoutineDescriptor::Form::kReturn ? std::ssize("SELECT") : 0;
-  return checks ? from_body(done, std::max(0, body_position(parsed, s->routine.body) - prefix))
-                : Status();
+  only_settings.settings = r.settings;
+  // As in PostgreSQL, SET clauses don't decide what a body in the standard's form means.
+  Status done = quoted ? as_routine(only_settings, validate) : validate();
+  // The dump of an unbound body has the names as they were written, and an empty search path.
+  if (!done.ok() && !checks && s_.world_.current_schemas(false).empty()) {
+    done = as_routine(only_settings, validate);
+    if (!done.ok() && client != nullptr)
+      s_.notice(client, "WARNING",
+                ddl_error(sqlstate::kWarning, "the body of \"" + r.name + "\" is not bound")
+                    .with_detail("Its names are looked up at each call: " + done.message() + ".")
+                    .with_hint("Create it again with the search path that it was written for."));
+    if (!done.ok()) return {};
+  }
+  if (!s_.node_.client.active(Version::kThirdRelease)) r.bound.reset();
+  if (r.bound) r.format = 2;
+  const int32_t prefix = r.form == RoutineDescriptor::Form::kReturn ? std::ssize("SELECT") : 0;
+  return from_body(done, std::max(0, body_position(parsed, r.body) - prefix));
 }
 
 Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/routine/runner.h"
+#include "sql/session/auth/call_rights.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -23,6 +24,11 @@ class SessionImpl::RoutineHost final : public routine::Host {
   Status await_missing() override;
   Status nested(const std::function<Status()>& work) override;
   Status as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) override;
+  Oid switch_role(Oid role) override { return s_.world_.roles.exchange_definer(role); }
+  Status restricted(Oid owner, const std::function<Status()>& work) override;
+  Status may_call(const RoutineDescriptor& r, Oid role) override {
+    return call_rights_.check(s_.world_, r, role);
+  }
   Status subtransaction(const std::function<Status()>& work) override;
   bool may_end_transaction() const override { return top_level_call; }
   Status end_transaction(bool commit, bool chain) override;
@@ -77,6 +83,7 @@ class SessionImpl::RoutineHost final : public routine::Host {
   uint64_t levels_ = 0, unnamed_cursors_ = 0;
   bool in_schema_change_ = false;
   std::string_view utility_tag_;
+  CallRights call_rights_;
 };
 
 }  // namespace quorate::sql

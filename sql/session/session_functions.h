@@ -67,6 +67,7 @@ class SessionWorld final : public SessionFunctions,
   // The catalog whose roles and privileges count. Never null.
   CatalogPtr present() const;
   Rights rights() const override;
+  bool may_read(const TableDescriptor& table, ColumnId column) const override;
   // 42501 unless the current role holds one of the privileges.
   Status require(Oid object, uint32_t privileges) const;
 

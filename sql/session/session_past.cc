@@ -115,8 +115,13 @@ Task<Result<CatalogPtr>> SessionImpl::past_catalog() {
   if (!loaded.ok()) co_return past_error(loaded.status());
   co_await txn->rollback();
   const CatalogPtr known = node_.catalog.last_known();
-  MARK_IF(known != nullptr && known->version() != loaded->version(),
-          "sql: the past is read by a catalog of its time");
+  // The name may have been another database's.
+  const DatabaseDescriptor* then = loaded->database(world_.database_name);
+  const DatabaseDescriptor* now = known->database(world_.database_name);
+  if (then != nullptr && (now == nullptr || now->oid != then->oid) &&
+      !Rights(*known, 0, world_.roles.outer()).superuser())
+    co_return denied_in_past("database", then->name);
+  MARK_IF(known->version() != loaded->version(), "sql: the past is read by a catalog of its time");
   co_return CatalogPtr(std::make_shared<const CatalogData>(std::move(*loaded)));
 }
 

@@ -102,6 +102,7 @@ AnalyzeContext SessionImpl::analyze_context() {
   c.role = world_.roles.current();
   c.session_role = world_.roles.session();
   if (world_.in_past) c.present = world_.present();
+  c.reader = world_.roles.outer();
   c.io = &eval_.io;
   c.variables = routines_->variables;
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
@@ -153,6 +154,10 @@ Task<Result<bool>> SessionImpl::catch_up() {
 // Analyzes and plans against the catalog at hand. `used`: tables that must be online.
 Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::vector<Type> params,
                                            bool infer, std::vector<Oid>* used) {
+  for (const Type& t : params)
+    if (is_user_type(t.oid) && world_.types.name(t.oid & ~Oid{1}).empty())
+      return not_found(fmt::format("type with OID {} does not exist", t.oid),
+                       sqlstate::kUndefinedObject);
   auto out = std::make_shared<CachedStatement>();
   out->parsed = parsed;
   out->tag = parsed.tag();

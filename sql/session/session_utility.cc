@@ -36,8 +36,9 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
                                            r);
   }
   CO_RETURN_IF_ERROR(co_await need_catalog());
-  // A view keeps what its names mean now, also if another node has just changed that.
-  if ((statement.tag == "CREATE VIEW" || statement.tag.ends_with("MATERIALIZED VIEW")) &&
+  // A view or a body keeps what its names mean now, also if another node has just changed that.
+  if ((statement.tag == "CREATE VIEW" || statement.tag.ends_with("MATERIALIZED VIEW") ||
+       statement.tag == "CREATE FUNCTION" || statement.tag == "CREATE PROCEDURE") &&
       txn_ == nullptr && !modes_.as_of) {
     Result<bool> newer = co_await catch_up();
     if (!newer.ok()) co_return newer.status();
@@ -497,17 +498,6 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
       CO_ASSIGN_OR_RETURN(ddl_context_.sequence_value, co_await world_.settle_sequence(q));
     }
   }
-  // The functions of an index run as the table's owner, and leave no setting changed.
-  std::optional<SessionRoles::Restriction> as_owner;
-  const size_t settings_mark = settings_.mark();
-  if (const auto* index = std::get_if<CreateIndex>(d))
-    if (const TablePtr t = find_table(analyze_context(), index->table.schema, index->table.name))
-      as_owner.emplace(world_.roles, t->ownership.owner);
-  if (const auto* alter = std::get_if<AlterTable>(d); alter && r.statement->tag == "REINDEX")
-    if (const TablePtr t = find_table(analyze_context(), alter->name.schema, alter->name.name)) {
-      CO_RETURN_IF_ERROR(check_one_index_owner(*catalog_, t));
-      as_owner.emplace(world_.roles, t->ownership.owner);
-    }
   if (alone) {
     drop_catalog();
     CO_RETURN_IF_ERROR(world_.locks.begin_commit());
@@ -524,8 +514,6 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
       s = routines_->truncate(*d, triggered);
     if (s.ok() && has_elements) s = co_await create_schema_elements(schema);
   }
-  if (as_owner) settings_.rollback_to(settings_mark);
-  as_owner.reset();
   std::vector<Status> notices = std::move(ddl_context_.notices);
   ddl_context_.notices.clear();
   for (const Status& n : notices)

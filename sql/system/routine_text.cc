@@ -4,6 +4,7 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
+#include "sql/system/views.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql::system {
@@ -41,10 +42,11 @@ std::string result_text(const CatalogView& view, const RoutineDescriptor& r) {
                         : fmt::format("{}{}", r.returns_set ? "SETOF " : "", format_type(r.result));
 }
 
-std::string body_text(const RoutineDescriptor& r) {
-  if (r.form == RoutineDescriptor::Form::kReturn) return "RETURN " + r.body;
+std::string body_text(const CatalogView& view, const RoutineDescriptor& r) {
+  if (r.form == RoutineDescriptor::Form::kReturn) return "RETURN " + routine_body(view, r);
   if (r.form == RoutineDescriptor::Form::kAtomic)
-    return r.body.empty() ? "BEGIN ATOMIC\nEND" : "BEGIN ATOMIC\n " + r.body + "\nEND";
+    return r.body.empty() ? "BEGIN ATOMIC\nEND"
+                          : "BEGIN ATOMIC\n " + routine_body(view, r) + "\nEND";
   std::string quote = fmt::format("${}", r.noun());
   while (r.body.find(quote) != std::string::npos) quote += 'x';
   return fmt::format("AS {0}${1}{0}$", quote, r.body);
@@ -89,7 +91,7 @@ Result<Datum> routine_definition(const CatalogView& view, const RoutineDescripto
   if (out.back() != '\n') out += '\n';
   for (const auto& [name, value] : r.settings)
     out += fmt::format(" SET {} TO {}\n", quoted_identifier(name), setting_text(name, value));
-  return text(out + body_text(r) + "\n");
+  return text(out + body_text(view, r) + "\n");
 }
 
 std::string trigger_definition(const CatalogView& view, const TableDescriptor& table,
@@ -147,7 +149,7 @@ std::optional<Result<Datum>> routine_function(const CatalogReader& reader, std::
   }
   const RoutinePtr r = find_routine(view.catalog(), oid);
   if (name == "pg_get_function_sqlbody")
-    return r && r->form != RoutineDescriptor::Form::kQuoted ? text(body_text(*r)) : null();
+    return r && r->form != RoutineDescriptor::Form::kQuoted ? text(body_text(view, *r)) : null();
   if (name == "pg_get_function_arg_default") {
     const int64_t at = args[1].as_int() - 1;
     const bool has =

@@ -50,13 +50,22 @@ void add_type_dependencies(const Source& s, Rows* depend) {
       add(kTypeClass, type, 0, t->oid, 'i');
     }
   }
+  for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
+    if (!r->bound) continue;
+    std::vector<Oid> keys = r->bound->names.grouped_keys;
+    for (const auto& [location, constant] : r->bound->names.constants)
+      if (constant.type == oid::kOid) keys.push_back(static_cast<Oid>(std::stoul(constant.text)));
+    for (Oid key : keys)
+      depend->add({num(kProcClass), num(r->oid), num(0), num(kConstraintClass), num(key), num(0),
+                   letter('n')});
+  }
   using Kind = ObjectPart::Kind;
   for (const Dependency& d : all_dependencies(s.catalog, s.database)) {
     const auto& [object, kind, id] = d.dependent;
     if (!is_user_type(d.on) && !is_user_type(object) && !find_routine(s.catalog, d.on) &&
         !find_routine(s.catalog, object))
       continue;
-    if (d.on == s.database) continue;
+    if (d.on == s.database || (d.column != 0 && find_routine(s.catalog, object))) continue;
     if (kind == Kind::kTrigger)
       add(kTriggerClass, id, 0, d.on, 'n');
     else if (kind == Kind::kCheck || kind == Kind::kIndex)

@@ -123,6 +123,23 @@ def bad_messages():
             assert b"C08P01" in client.makefile("rb").read(), message
 
 
+def foreign_types(admin):
+    """A parameter can't have the type of another database, whose labels and checks would come with it."""
+    other = connect(OURS, "postgres", "secret", "team")
+    [(enum,)] = run(other, "CREATE TYPE e AS ENUM ('hidden'); SELECT 'e'::regtype::oid")
+    HBA.write_text("host all all all trust\n")
+    run(admin, "SELECT pg_reload_conf()")
+    parse = b"\0SELECT enum_range($1)\0" + struct.pack("!hi", 1, enum)
+    for database, answer in ((b"team", b"1\0\0\0\4"), (b"postgres", b"C42704")):
+        start = b"\0\3\0\0user\0postgres\0database\0" + database + b"\0\0"
+        with socket.create_connection(("127.0.0.1", int(OURS)), timeout=30) as client:
+            client.sendall(struct.pack("!i", len(start) + 4) + start + b"P" + struct.pack("!i", len(parse) + 4) + parse
+                           + b"S\0\0\0\4X\0\0\0\4")
+            assert answer in client.makefile("rb").read(), database
+    HBA.write_text("host all all all scram-sha-256\n")
+    run(admin, "SELECT pg_reload_conf()")
+
+
 def crowds(admin):
     """Silent connections keep nobody out; sessions do, at their limit."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (4000, 4000))
@@ -169,6 +186,7 @@ def main():
     passwords(ours, theirs)
     bad_messages()
     limits(ours)
+    foreign_types(ours)
     crowds(ours)
 
 

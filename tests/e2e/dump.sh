@@ -12,8 +12,11 @@ ours=$(sql_port 1)
 
 load() { psql -X -q -v ON_ERROR_STOP=1 -p "$1" -d "$2" >/dev/null; }
 plain() { pg_dump -p "$1" -d "$2" "${@:3}" | grep -vE '^(-- Dumped|\\(un)?restrict)'; }
-# Quorate prints a view's query as it was written, so views are compared by their rows.
-contents() { plain "$@" | sed -E '/^CREATE (MATERIALIZED |OR REPLACE )?VIEW/,/;$/{/^CREATE/!d}' && psql -X -p "$1" -d "$2" -c 'TABLE a_stock' -c 'TABLE a_rare' -c 'TABLE a_sold'; }
+# Quorate prints the query of a view or a body as it was written, so these are compared by their rows.
+contents() {
+  plain "$@" | sed -E '/^CREATE ((MATERIALIZED |OR REPLACE )?VIEW|FUNCTION public.largest_crate)/,/;$/{/^CREATE/!d}' &&
+    psql -X -p "$1" -d "$2" -c 'TABLE a_stock' -c 'TABLE a_rare' -c 'TABLE a_sold' -c 'SELECT largest_crate()'
+}
 # same PORT DATABASE [OPTION...]
 same() {
   contents "$pg_port" original "${@:3}" >"$cluster_dir/expected" || fail "pg_dump of PostgreSQL"

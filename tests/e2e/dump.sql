@@ -72,6 +72,7 @@ ALTER DEFAULT PRIVILEGES FOR ROLE keeper IN SCHEMA cellar GRANT SELECT ON TABLES
 CREATE FUNCTION cellar.twice(n integer, by integer DEFAULT 2) RETURNS integer LANGUAGE sql IMMUTABLE STRICT RETURN (n * by);
 CREATE TABLE crate (size integer DEFAULT cellar.twice(3, 2) CHECK (cellar.twice(size, 2) > 0));
 CREATE INDEX ON crate (cellar.twice(size, 2));
+CREATE FUNCTION largest_crate() RETURNS integer RETURN (SELECT max(size) FROM crate);
 CREATE FUNCTION crates() RETURNS SETOF crate LANGUAGE sql SECURITY DEFINER ROWS 5 SET search_path = public, cellar AS 'TABLE crate';
 CREATE PROCEDURE pack(INOUT n integer) LANGUAGE plpgsql AS 'BEGIN INSERT INTO crate VALUES (n); END';
 CREATE FUNCTION grow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.size := NEW.size + 1; RETURN NEW; END';

@@ -12,6 +12,21 @@ const CatalogSnapshot& present_catalog(const AnalyzeContext& context) {
   return context.present ? *context.present : *context.catalog;
 }
 
+bool is_same_view(const TableDescriptor& then, const TablePtr& now) {
+  return now && now->view && encode(*now->view) == encode(*then.view) &&
+         now->view->security_barrier == then.view->security_barrier;
+}
+
+// Whose rights count for what a view reads. A view of the past lends its present owner's, and only
+// if it is still the same.
+Oid role_behind(TablePtr view, const AnalyzeContext& context) {
+  if (view && context.present) {
+    TablePtr now = context.present->table(view->oid);
+    view = is_same_view(*view, now) ? std::move(now) : nullptr;
+  }
+  return view && !view->view->security_invoker ? view->ownership.owner : context.role;
+}
+
 constexpr Oid kNextval = 1574;
 Result<Datum> identity_value(EvalContext& ctx, std::span<const Datum> args) {
   return ctx.session->catalog_function(kNextval, "nextval", args);
@@ -24,9 +39,7 @@ constexpr FunctionInfo kIdentityValue{
 
 AccessList::Entry AccessList::add(TablePtr table, const SystemTable* system,
                                   const std::vector<TablePtr>& views, uint32_t privileges) {
-  const bool as_owner = !views.empty() && !views.back()->view->security_invoker;
-  entries_.push_back(
-      {std::move(table), system, as_owner ? views.back()->ownership.owner : 0, {}, {}});
+  entries_.push_back({std::move(table), system, views.empty() ? nullptr : views.back(), {}, {}});
   entries_.back().needs[0] = privileges;
   return last();
 }
@@ -58,12 +71,33 @@ void AccessList::need_lock(const Relation& r) {
     for (const Relation& inner : r.subquery->relations) need_lock(inner);
 }
 
+// Reading the past gives no role more than it has now.
+Status AccessList::check_past(const Use& use, const AnalyzeContext& context) {
+  const CatalogSnapshot& present = *context.present;
+  const TableDescriptor& then = *use.table;
+  const TablePtr now = present.table(then.oid);
+  const bool lost = !now || std::ranges::any_of(use.needs, [&](const auto& need) {
+    const ColumnDescriptor* c = now->column(need.first);
+    return c != nullptr && c->dropped;
+  });
+  const bool moved = !lost && !use.view && (now->name != then.name || now->schema != then.schema);
+  if (!lost && !moved && (!then.view || is_same_view(then, now))) return {};
+  // A SECURITY DEFINER routine would show its caller what it no longer does.
+  const bool borrowed = !Rights(present, context.database, context.reader).acts_as(context.role);
+  const Rights rights(present, context.database, context.role);
+  if (borrowed || (lost && !rights.acts_as((now ? *now : then).ownership.owner)))
+    return denied_in_past(then.noun(), then.name);
+  return moved ? rights.require(present, now->schema, privilege::kUsage) : Status();
+}
+
 Status AccessList::check(const AnalyzeContext& context) const {
   for (const Use& use : entries_) {
     const CatalogSnapshot& catalog = present_catalog(context);
-    const Rights rights(catalog, context.database, use.role != 0 ? use.role : context.role);
+    if (context.present && use.table) RETURN_IF_ERROR(check_past(use, context));
+    const Rights rights(catalog, context.database, role_behind(use.view, context));
     if (rights.superuser()) continue;
     const TablePtr table = use.table ? catalog.table(use.table->oid) : nullptr;
+    if (use.table && !table && context.present) continue;  // its owner reads it
     if (use.table && !table) return denied("permission denied for table " + use.table->name);
     const Securable object = table ? *find_securable(catalog, table->oid)
                                    : system_securable(use.system->schema(), use.system->name());
@@ -96,7 +130,8 @@ Status require_language(const AnalyzeContext& context, std::string_view name) {
 }
 
 Status require_checkpoint_role(const AnalyzeContext& context) {
-  if (Rights(*context.catalog, context.database, context.role).acts_as(kCheckpointRole)) return {};
+  if (Rights(present_catalog(context), context.database, context.role).acts_as(kCheckpointRole))
+    return {};
   return denied("must be superuser or have privileges of pg_checkpoint to do CHECKPOINT");
 }
 
@@ -116,6 +151,9 @@ void Analyzer::need_target_column(uint32_t privilege, uint32_t position) {
         column = static_cast<ColumnId>(i + 1);
   }
   access.need(scope_->target_access, privilege, column);
+  if (column != kRowidColumn)
+    note_dependency(scope_->view_target ? scope_->view_target->view->oid : target_table().oid,
+                    column);
 }
 
 void Analyzer::need_written_columns() {

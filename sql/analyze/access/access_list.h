@@ -28,10 +28,12 @@ class AccessList {
   struct Use {
     TablePtr table;
     const SystemTable* system = nullptr;
-    Oid role = 0;  // a view's owner; 0: the current role
+    TablePtr view;  // whose query names it; null: the statement does
     std::map<ColumnId, uint32_t> needs;
     std::vector<ColumnId> base_columns;  // of a view
   };
+  static Status check_past(const Use& use, const AnalyzeContext& context);
+
   std::vector<Use> entries_;
 };
 

@@ -1,6 +1,5 @@
 #include "sql/session/auth/restricted.h"
 
-#include "sql/catalog/partition.h"
 #include "sql/catalog/privileges.h"
 #include "sql/schema/temporary.h"
 
@@ -24,17 +23,6 @@ Status check_restricted(const Statement& statement, std::string_view tag) {
     return {};
   return refuse(std::holds_alternative<CreateType>(*ddl) ? "create a type in a temporary schema"
                                                          : "create temporary table");
-}
-
-Status check_one_index_owner(const CatalogSnapshot& catalog, const TablePtr& table) {
-  for (const TablePtr& part : with_partitions(catalog, table)) {
-    for (const IndexDescriptor& index : part->indexes) {
-      if (part->ownership.owner == table->ownership.owner || !index.has_expressions()) continue;
-      return unimplemented("REINDEX of index expressions in a partition of another owner")
-          .with_hint("Reindex each partition by itself.");
-    }
-  }
-  return {};
 }
 
 }  // namespace quorate::sql

@@ -1,5 +1,6 @@
 #include "sql/session/auth/session_roles.h"
 
+#include "sql/catalog/database_catalog.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -64,9 +65,17 @@ Rights SessionWorld::rights() const {
                                           : Rights(*present(), database, roles.current());
 }
 
+bool SessionWorld::may_read(const TableDescriptor& table, ColumnId column) const {
+  if (!in_past) return (rights().held(table, column) & privilege::kSelect) != 0;
+  const TablePtr now = present()->table(table.oid);
+  const ColumnDescriptor* c = now ? now->column(column) : nullptr;
+  if (c == nullptr || c->dropped) return rights().superuser();
+  return (rights().held(*now, column) & privilege::kSelect) != 0;
+}
+
 Status SessionWorld::require(Oid object, uint32_t privileges) const {
-  return roles.current() == kPostgresRole ? Status()
-                                          : rights().require(*present(), object, privileges);
+  if (roles.current() == kPostgresRole) return {};
+  return rights().require(DatabaseCatalog(*present(), database), object, privileges);
 }
 
 std::vector<HbaRow> SessionWorld::hba_rules() const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "sql/catalog/privileges.h"
 #include "sql/session/settings.h"
@@ -25,6 +26,10 @@ class SessionRoles final : public SettingGuard {
   Oid session() const { return session_; }
   // Whose privileges count. Whatever keeps a plan must keep it for this role alone.
   Oid current() const { return definer_ != 0 ? definer_ : outer_; }
+  // The current role outside all SECURITY DEFINER routines.
+  Oid outer() const { return outer_; }
+  // As Switch, for who undoes it by another call with the result.
+  Oid exchange_definer(Oid role) { return std::exchange(definer_, role); }
 
   // Makes a role the current one while it lives, and forbids SET ROLE. Role 0 changes nothing.
   class Switch {
