@@ -63,7 +63,7 @@ class SessionImpl::RoutineHost::Verifier final : public verify::Host {
 
  private:
   Status take_snapshot() {
-    own_writes_ = s_.txn_->has_writes();
+    own_writes_ = s_.has_writes();
     txn::TxnOptions options;
     options.as_of = s_.txn_->read_timestamp();
     past_ = s_.node_.client.begin(options);
@@ -84,7 +84,7 @@ class SessionImpl::RoutineHost::Verifier final : public verify::Host {
     ASSIGN_OR_RETURN(const auto row, runtime::Fiber::wait(catalog_store::read_head(
                                          past_.get(), txn::LockMode::kNone)));
     if (row.head.version == known.version()) return known;
-    return runtime::Fiber::wait(catalog_store::load(past_.get(), row.head.version));
+    return runtime::Fiber::wait(catalog_store::load(past_.get(), row));
   }
 
   // Who owns it today, if it still exists.
