@@ -1,5 +1,5 @@
 # For sourcing: a PostgreSQL of the test's own, stopped and removed when the script ends. Leaves with 77
-# (skipped) where PostgreSQL is not installed. Sets PG_URL and PG_DATA, and pg_restart_hard.
+# (skipped) where PostgreSQL is not installed. Sets PG_URL and PG_DATA, and pg_restart_hard. $pg_settings goes to the server.
 pg_bin=$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -1)
 [ -n "$pg_bin" ] && [ -x "$pg_bin/initdb" ] || { echo "skipped: no PostgreSQL server on this machine (cmake/debian-packages-test.txt)"; exit 77; }
 pg_dir=$(mktemp -d)
@@ -17,7 +17,7 @@ pg_as() {
     "$@"
   fi
 }
-pg_options="-p $pg_port -k $pg_dir -c listen_addresses=127.0.0.1"
+pg_options="-p $pg_port -k $pg_dir -c listen_addresses=127.0.0.1 ${pg_settings:-}"
 pg_start() { pg_as "$pg_bin/pg_ctl" -D "$PG_DATA" -l "$pg_dir/log" -o "$pg_options" -w start >/dev/null; }
 pg_restart_hard() {
   pg_as "$pg_bin/pg_ctl" -D "$PG_DATA" -m immediate stop >/dev/null

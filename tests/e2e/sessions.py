@@ -13,6 +13,7 @@ import time
 _pq = ctypes.CDLL(ctypes.util.find_library("pq") or "libpq.so.5")
 for _name, _result, *_arguments in [
         ("PQconnectdb", ctypes.c_void_p, ctypes.c_char_p), ("PQstatus", ctypes.c_int, ctypes.c_void_p),
+        ("PQtransactionStatus", ctypes.c_int, ctypes.c_void_p),
         ("PQerrorMessage", ctypes.c_char_p, ctypes.c_void_p), ("PQfinish", None, ctypes.c_void_p),
         ("PQsendQuery", ctypes.c_int, ctypes.c_void_p, ctypes.c_char_p), ("PQsocket", ctypes.c_int, ctypes.c_void_p),
         ("PQconsumeInput", ctypes.c_int, ctypes.c_void_p), ("PQisBusy", ctypes.c_int, ctypes.c_void_p),
@@ -84,7 +85,8 @@ class Session:
                 return out
             status = _pq.PQresultStatus(r)
             if status == 7:
-                out = Error(_pq.PQresultErrorField(r, ord("C")).decode(), _pq.PQresultErrorField(r, ord("M")).decode())
+                out = Error((_pq.PQresultErrorField(r, ord("C")) or b"08006").decode(),
+                            (_pq.PQresultErrorField(r, ord("M")) or b"the connection was lost").decode())
                 out.detail, out.hint = ((_pq.PQresultErrorField(r, ord(f)) or b"").decode() for f in "DH")
             elif status == 2:
                 out = [[_pq.PQgetvalue(r, i, c).decode() for c in range(_pq.PQnfields(r))] for i in range(_pq.PQntuples(r))]
@@ -106,6 +108,12 @@ class Session:
                 return payload
             select.select([_pq.PQsocket(self.conn)], [], [], 0.1)
         return None
+
+    def in_block(self):
+        return _pq.PQtransactionStatus(self.conn) in (2, 3)
+
+    def in_failed_block(self):
+        return _pq.PQtransactionStatus(self.conn) == 3
 
     def is_closed(self):
         return _pq.PQstatus(self.conn) != 0
