@@ -57,6 +57,8 @@ elseif(QUORATE_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread)
   # GCC defines it, Clang 19 does not.
   add_compile_definitions($<$<CXX_COMPILER_ID:Clang>:__SANITIZE_THREAD__=1>)
+  # It does not model fences, and GCC warns of each. Asio's stand around handlers, which its mutex orders already.
+  add_compile_definitions(BOOST_ASIO_DISABLE_FENCED_BLOCK)
   add_link_options(-fsanitize=thread)
   set(QUORATE_SLOWER 10)
   set(QUORATE_TEST_ENVIRONMENT "TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1")
