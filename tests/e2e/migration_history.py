@@ -230,7 +230,7 @@ class History:
         elif kind < 9:
             row = ", ".join(str(self.random.randint(0, self.ids)) if c.name == "id" else self.cell(c)
                             for c in table.columns)
-            column = self.column(table)
+            column = self.pick([c for c in table.columns if c.name != "id" and not c.masked and not c.generated])
             yield (f"INSERT INTO {table.name} VALUES ({row}) ON CONFLICT (id) "
                    f"DO UPDATE SET {column.name} = excluded.{column.name}")
         elif kind < 14:

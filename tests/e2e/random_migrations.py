@@ -50,6 +50,8 @@ def answer(session: Session, statement: str) -> Any:
         result = session(statement, HANG_SECONDS)
     except RuntimeError as error:
         raise Difference("no answer", statement, "an answer", error) from error
+    except UnicodeDecodeError as error:
+        raise Difference("text that is not UTF-8", statement, "text", error) from error
     return sorted(result) if isinstance(result, list) else result
 
 
@@ -260,7 +262,7 @@ def shortest(options: argparse.Namespace, outcome: Outcome, difference: Differen
 
     def fail(scripts: list[list[str]]) -> list[bool]:
         outcomes = run_all(options, list(scripts), options.garbage_seconds if difference.late else 0)
-        found.update(zip(map(tuple, scripts), outcomes))
+        found.update((tuple(script), o) for script, o in zip(scripts, outcomes))
         return [o.difference is not None and o.difference.kind == difference.kind for o in outcomes]
 
     return found[tuple(shrink(outcome.script, fail, options.shrink_seconds))]
