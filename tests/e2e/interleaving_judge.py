@@ -1,0 +1,269 @@
+"""Judges what Quorate did with a schedule.
+
+Three things must hold, whatever else differs:
+  - the tables hold what the acknowledged writes say (`check_ledger`);
+  - each 40001 and 40P01 has a cause (`check_aborts`);
+  - PostgreSQL gives the same answers and tables when it is told the aborts, and statements that waited may start
+    later; or, above READ COMMITTED, when the committed transactions run one after another (`is_explained`).
+Besides, the first difference from PostgreSQL's own run must have a name, in ALLOWED or in KNOWN.
+"""
+
+import itertools
+import re
+from collections import Counter
+from dataclasses import dataclass
+from typing import Callable, Iterator, Optional
+
+from interleaving_player import HANG_SECONDS, Event, Fault, Server, Trace, committed, must, plain
+from interleaving_schedule import FIRST_TAGS, LEVELS, Schedule, Step
+
+ABORTS = ("40001", "40P01", "57014")
+ATTEMPTS = 150  # of PostgreSQL, to explain one run
+
+
+def lasting(transaction: list[Event]) -> list[Event]:
+    """Without what was rolled back to a savepoint."""
+    out: list[Event] = []
+    mark = 0
+    for event in transaction:
+        if event.answer == "SAVEPOINT":
+            mark = len(out)
+        elif event.step.sql.startswith("ROLLBACK TO"):
+            del out[mark:]
+        elif event.step.sql not in ("BEGIN", "COMMIT"):
+            out.append(event)
+    return out
+
+
+def check_ledger(server: Server, trace: Trace) -> None:
+    writes = [e for t in trace.transactions() if committed(t) for e in lasting(t) if e.step.writes]
+    cascades = any(e.answer and e.step.sql.startswith("DELETE FROM account") for e in writes)
+    for table, names in ("account", {"account", "solvent"}), ("entry", {"entry"}):
+        versions = Counter(dict.fromkeys(FIRST_TAGS[table], 0))
+        deleted = set()
+        for event in writes:
+            words = event.step.sql.split()
+            for row in event.answer if words[1 if words[0] == "UPDATE" else 2] in names else []:
+                if words[0] == "DELETE":
+                    deleted.add(row[0])
+                else:
+                    versions[row[0]] += words[0] == "UPDATE" or row[1] != "0"
+        expected = sorted([tag, str(n)] for tag, n in versions.items() if tag not in deleted)
+        got = [row[:2] for row in trace.tables[table]]
+        if got != expected and not (table == "entry" and cascades and all(row in expected for row in got)):
+            raise Fault("a write is lost or doubled", f"{table} has tags and versions {got}, not {expected}")
+    if any(int(row[3]) < 0 for row in trace.tables["account"]):
+        raise Fault("a balance is below zero", str(trace.tables["account"]))
+    if not {row[2] for row in trace.tables["entry"]} <= {row[2] for row in trace.tables["account"]}:
+        raise Fault("a foreign key is broken", str(trace.tables))
+    must(server.observer, "SET enable_seqscan = off")
+    keys = [("account", "team"), ("account", "version"), ("entry", "account"), ("entry", "version")]
+    through = [(table, key, must(server.observer, f"SELECT tag, version FROM {table} WHERE {key} >= 0"))
+               for table, key in keys]
+    must(server.observer, "RESET enable_seqscan")
+    for table, key, rows in through:
+        if rows != [row[:2] for row in trace.tables[table]]:
+            raise Fault("an index differs from its table", f"{table} by {key}: {rows}")
+
+
+def moves_rows(schedule: Schedule) -> bool:
+    return schedule.variant == "partitioned" and (schedule.has("SET id") or schedule.has("DELETE FROM account"))
+
+
+def check_aborts(schedule: Schedule, trace: Trace) -> None:
+    transactions = trace.transactions()
+    for own in transactions:
+        for event in (e for e in own if e.failed):
+            beside = [e for t in transactions if t is not own and t[-1].end >= own[0].start
+                      for e in t if e.start <= event.end]
+            if event.answer == "40001":
+                fine = any(e.step.is_ddl for e in beside + own) or any(e.step.writes for e in beside) and (
+                    schedule.level != LEVELS[0] or moves_rows(schedule))
+            elif event.answer in ("40P01", "57014"):
+                fine = any(e.start <= event.end <= e.end for e in beside)
+            else:
+                fine = event.answer[:2] not in ("XX", "08", "57", "53")
+            if not fine:
+                raise Fault(f"{event.answer} without a cause", f"{event.step.sql}: {event.message}")
+
+
+def is_forced(event: Event) -> bool:
+    """An error that PostgreSQL need not find by itself."""
+    return event.failed and (event.answer in ABORTS or event.answer == "0A000" and event.step.is_ddl)
+
+
+def stand_in(event: Event) -> Step:
+    """Schema changes alter no row, and their locks are not Quorate's."""
+    step = event.step
+    if event.failed and (is_forced(event) or step.is_ddl):
+        return Step(step.session, "ROLLBACK" if step.sql == "COMMIT" else "SELECT 1 / 0")
+    return Step(step.session, "SET application_name = ''" if step.sql.startswith("LOCK") else "SELECT") \
+        if step.is_ddl else step
+
+
+def orders(trace: Trace) -> Iterator[list[Event]]:
+    """The statements in each order that Quorate may have taken: one that waited may have started later."""
+    events = list(trace.events.values())
+    waiting = [e for e in events if e.waited]
+    ends = {e.end for e in events if not e.in_block or e.failed or e.answer == "ROLLBACK"}
+    times = [[e.end] if is_forced(e) else [e.start, *sorted({t for t in ends if e.start < t < e.end} | {e.end})]
+             for e in waiting]
+    for starts in sorted(itertools.islice(itertools.product(*times), 5000),
+                         key=lambda starts: sum(e.start < t < e.end for e, t in zip(waiting, starts))):
+        late = {e.step: t for e, t in zip(waiting, starts) if t != e.start}
+        at = [[e for e in waiting if late.get(e.step) == now] for now in range(len(events))]
+        for turns in itertools.product(*(itertools.permutations(together) for together in at)):
+            yield [e for sent, turn in zip(events, turns) for e in [sent] * (sent.step not in late) + list(turn)]
+
+
+def has_order(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
+    # Above READ COMMITTED a conflict may be noticed at any statement of a transaction that it ends.
+    doomed = {e.step for t in trace.transactions() for e in t if schedule.level != LEVELS[0] and not committed(t)}
+    for order in itertools.islice(orders(trace), ATTEMPTS):
+        steps = [stand_in(e) for e in order]
+        other = postgres.play(Schedule(schedule.variant, schedule.level, steps))
+        if other.tables == trace.tables and all(
+                step is not e.step or other.events[step].answer == e.answer
+                or step in doomed and other.events[step].answer in ("40001", "25P02")
+                for e, step in zip(order, steps)):
+            return True
+    return False
+
+
+def alone(event: Event) -> str:
+    """SKIP LOCKED may have taken any row that matches, or none."""
+    skips = "ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
+    if skips not in event.step.sql:
+        return event.step.sql
+    return event.step.sql.replace(skips, f"AND tag = {event.answer[0][0]}" if event.answer else "AND false")
+
+
+def is_serial(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
+    """Looks for an order of the committed transactions in which none comes before one that had ended."""
+    session = postgres.observer
+
+    def search(left: list[list[Event]]) -> bool:
+        if not left:
+            return postgres.tables() == trace.tables
+        for first in left:
+            if any(t[-1].end < first[0].start for t in left):
+                continue
+            must(session, "SAVEPOINT attempt")
+            if all(plain(session(alone(e), HANG_SECONDS)) == e.answer for e in lasting(first) if not e.step.is_ddl) \
+                    and search([t for t in left if t is not first]):
+                return True
+            must(session, "ROLLBACK TO attempt; RELEASE attempt")
+        return False
+
+    postgres.reset(Schedule(schedule.variant, schedule.level, []))
+    must(session, "BEGIN")
+    found = search([t for t in trace.transactions() if committed(t)])
+    must(session, "ROLLBACK")
+    return found
+
+
+def is_explained(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
+    # LOCK TABLE makes its transaction serializable.
+    strict = schedule.level != LEVELS[0] or schedule.has("LOCK TABLE")
+    return strict and is_serial(postgres, schedule, trace) or has_order(postgres, schedule, trace)
+
+
+@dataclass
+class Difference:
+    """The first moment at which the two runs differ."""
+
+    schedule: Schedule
+    now: int
+    pairs: list[tuple[Event, Event]]  # PostgreSQL's and Quorate's, of the statements that differ
+    trace: Trace  # Quorate's
+
+    def answers(self, state: str) -> bool:
+        return any(e.end == self.now and e.answer == state for pair in self.pairs for e in pair)
+
+    def of_waits(self) -> bool:
+        """Only one side has answered, or the answer says that it would have had to wait."""
+        return any((p.end == self.now) != (q.end == self.now) or "SKIP LOCKED" in p.step.sql
+                   for p, q in self.pairs) or self.answers("55P03")
+
+    def open_events(self) -> list[Event]:
+        """What the transactions that have not ended before have sent so far."""
+        return [e for t in self.trace.transactions() if t[-1].end >= self.now for e in t if e.start <= self.now]
+
+    def sent(self, text: str) -> bool:
+        return any(text in e.step.sql for e in self.open_events())
+
+    def misses_by_key(self) -> bool:
+        """A statement that names its row by key has found none, on either side."""
+        events = self.open_events() + [p for p, _ in self.pairs]
+        return any(e.answer == [] and re.search(r"WHERE (a\.id|id|tag) = \d", e.step.sql) for e in events)
+
+    def waiting(self) -> list[Event]:
+        return [e for e in self.open_events() if e.start < self.now <= e.end]
+
+    def after_wait_for(self, *changes: str) -> bool:
+        """A statement has waited while a transaction with one of these changes committed."""
+        ends = [t[-1].end for t in self.trace.transactions() if committed(t)
+                and any(change in e.step.sql for e in t for change in changes)]
+        return any(e.start < end <= min(e.end, self.now) for e in self.open_events() for end in ends)
+
+
+def first_difference(schedule: Schedule, reference: Trace, trace: Trace) -> Optional[Difference]:
+    for now in range(len(schedule.steps)):
+        pairs = [(p, q) for p in reference.events.values() for q in [trace.events[p.step]]
+                 if now in (p.end, q.end) and (p.end, p.answer) != (q.end, q.answer)]
+        if pairs:
+            return Difference(schedule, now, pairs, trace)
+    return None
+
+
+Rule = Callable[[Difference], bool]
+
+ALLOWED: dict[str, Rule] = {
+    "the victim of a deadlock": lambda d: d.answers("40P01"),
+    "who gets 40001 above READ COMMITTED": lambda d: d.schedule.level != LEVELS[0] and d.answers("40001"),
+    "40001 for a row that left its partition": lambda d: moves_rows(d.schedule) and d.answers("40001"),
+    "a statement that ran again after a key changed": lambda d: d.after_wait_for("SET id", "DELETE FROM account"),
+    "a sub-query that PostgreSQL turns into a join": lambda d: d.after_wait_for("SET team") and d.sent("FROM team"),
+    "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
+    "the order in which a statement locks rows": lambda d: d.of_waits() and any(
+        e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
+        for e in d.open_events()),
+}
+
+
+def example(*steps: str) -> Schedule:
+    return Schedule("plain", LEVELS[0], []).with_steps([Step(int(s[0]), s[2:]) for s in steps])
+
+
+TOUCH = "UPDATE account SET version = version + 1 WHERE id = 1 RETURNING tag"
+
+# Where Quorate still differs, each with a schedule that shows it. This list may only shrink: the test fails when an
+# example no longer differs. Lost rows and wrong results never belong here.
+KNOWN: dict[str, tuple[Rule, Schedule]] = {
+    "LOCK TABLE keeps no statement out": (
+        lambda d: d.sent("LOCK TABLE"),
+        example("0 BEGIN", "0 LOCK TABLE account IN EXCLUSIVE MODE", f"1 {TOUCH}")),
+    "schema changes wait for transactions, not for tables": (
+        lambda d: any(e.step.is_ddl for e in d.open_events()),
+        example("0 BEGIN", "0 SELECT id FROM team", "1 ALTER TABLE entry ALTER version TYPE bigint")),
+    "a cycle of advisory and row locks is not found": (
+        lambda d: d.answers("57014") and d.sent("advisory"),
+        example("0 BEGIN", "1 BEGIN", f"0 {TOUCH}", "1 SELECT pg_advisory_xact_lock(1)",
+                "0 SELECT pg_advisory_xact_lock(1)", f"1 {TOUCH}")),
+    "ON CONFLICT and the check of a unique key take other locks": (
+        lambda d: d.of_waits() and d.sent("INSERT INTO account"),
+        example("0 BEGIN", "0 INSERT INTO account VALUES (1, 21, 0, 1, 0) ON CONFLICT DO NOTHING RETURNING tag",
+                f"1 {TOUCH}")),
+    "a lookup by primary key locks the key even if no row matches": (
+        lambda d: d.of_waits() and d.misses_by_key(),
+        example("0 BEGIN", "0 DELETE FROM account WHERE id = 9 RETURNING tag",
+                "1 DELETE FROM account WHERE id = 9 RETURNING tag")),
+    "ROLLBACK TO keeps row locks": (
+        lambda d: d.of_waits() and d.sent("SAVEPOINT"),
+        example("0 BEGIN", "0 SAVEPOINT p", f"0 {TOUCH}", "0 ROLLBACK TO p", f"1 {TOUCH}")),
+}
+
+
+def name_of(difference: Difference) -> Optional[str]:
+    known = [f"known: {name}" for name, (rule, _) in KNOWN.items() if rule(difference)]
+    return next(iter(known + [f"allowed: {name}" for name, rule in ALLOWED.items() if rule(difference)]), None)
