@@ -26,6 +26,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND QUORATE_SANITIZE STREQUAL "")
   add_test(NAME lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint.py ${CMAKE_BINARY_DIR})
 endif()
 
+add_test(NAME soak_scheduler COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/scheduler_test.py)
+
 # Clients that the end-to-end scripts run.
 foreach(name wire_client pqxx_client)
   add_executable(${name} e2e/${name}.cc)
