@@ -3,11 +3,48 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <algorithm>
+
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
+namespace {
+
+// The actions of one statement run in PostgreSQL's passes, and as written within a pass.
+enum class AlterPass : uint8_t { kDrop, kType, kColumn, kNotNull, kKey, kConstraint, kOther };
+
+AlterPass pass_of(const PgQuery__AlterTableCmd* command) {
+  switch (command->subtype) {
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropNotNull:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropExpression:
+      return AlterPass::kDrop;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault:
+      return command->def == nullptr ? AlterPass::kDrop : AlterPass::kConstraint;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType:
+      return AlterPass::kType;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
+      return AlterPass::kColumn;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetNotNull:
+      return AlterPass::kNotNull;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddIdentity:
+      return AlterPass::kConstraint;
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddConstraint: {
+      const PgQuery__ConstrType type = command->def->constraint->contype;
+      const bool key = type == PG_QUERY__CONSTR_TYPE__CONSTR_PRIMARY ||
+                       type == PG_QUERY__CONSTR_TYPE__CONSTR_UNIQUE;
+      return key ? AlterPass::kKey : AlterPass::kConstraint;
+    }
+    default:
+      return AlterPass::kOther;
+  }
+}
+
+}  // namespace
 
 Status DdlAnalyzer::column_constraint(const PgQuery__Constraint& c, size_t index,
                                       ColumnDefinition* out, const Parts& parts) {
@@ -82,8 +119,11 @@ Result<AlterTable> DdlAnalyzer::alter_table(const PgQuery__AlterTableStmt& s) {
   if (of_materialized && !table->materialized)
     return a_.fail(sqlstate::kWrongObjectType,
                    "\"" + table->name + "\" is not a materialized view");
-  for (size_t i = 0; i < s.n_cmds; ++i) {
-    const PgQuery__AlterTableCmd& command = *s.cmds[i]->alter_table_cmd;
+  std::vector<const PgQuery__AlterTableCmd*> commands;
+  for (size_t i = 0; i < s.n_cmds; ++i) commands.push_back(s.cmds[i]->alter_table_cmd);
+  std::ranges::stable_sort(commands, {}, pass_of);
+  for (const PgQuery__AlterTableCmd* next : commands) {
+    const PgQuery__AlterTableCmd& command = *next;
     if (table->query()) RETURN_IF_ERROR(check_view_action(command, *table));
     const bool retypes = command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AlterColumnType;
     ASSIGN_OR_RETURN(auto action, alter(command, retypes ? before : table));

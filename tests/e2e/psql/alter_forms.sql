@@ -64,3 +64,14 @@ CREATE VIEW renumbered AS TABLE numbered;
 ALTER VIEW renumbered ALTER id SET DEFAULT 7;
 INSERT INTO renumbered DEFAULT VALUES;
 INSERT INTO renumbered VALUES (DEFAULT);
+-- The actions of one statement run in passes: drops, types, columns, keys, other constraints.
+CREATE TABLE passes (id int PRIMARY KEY, a int, b int, c int);
+INSERT INTO passes VALUES (1, 2, 3, 4);
+ALTER TABLE passes ADD PRIMARY KEY (a), DROP CONSTRAINT passes_pkey;
+ALTER TABLE passes ADD FOREIGN KEY (e) REFERENCES passes (d), ADD UNIQUE (d), ADD d int, ADD e int;
+ALTER TABLE passes ADD b text, DROP b;
+ALTER TABLE passes ALTER c SET DEFAULT 'x', ALTER c DROP DEFAULT, ALTER c TYPE text;
+ALTER TABLE passes ALTER id SET NOT NULL, ALTER id DROP NOT NULL;
+INSERT INTO passes (id, a) VALUES (5, 6);
+TABLE passes;
+SELECT attname, attnotnull FROM pg_attribute WHERE attrelid = 'passes'::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum;
