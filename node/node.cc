@@ -109,7 +109,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   admin_->leave = [this] { return leave(); };
   if (const sql::CatalogPtr now = catalog_->snapshot();
       now != nullptr && !kv_.txn().active(Version::kFullCatalog) && sql::has_later_formats(*now))
-    kv_.cluster_version().finalize_soon();
+    kv_.cluster_version().finalize_soon(Version::kFullCatalog);
   // Temporary files end where the store would begin to spare its disk.
   sql::StatementSpace space = options_.space;
   const storage::EngineOptions& engine = options_.kv.engine;

@@ -160,11 +160,11 @@ runtime::Task<Status> ClusterVersion::remove(NodeId node) {
 }
 
 // By gossip, so that nobody loses the way back for an attempt that is bound to fail.
-Status ClusterVersion::check_ready(const std::map<NodeId, NodeInfo>& nodes) const {
+Status ClusterVersion::check_ready(const std::map<NodeId, NodeInfo>& nodes, Version version) const {
   std::set<std::string> answering;
   for (const auto& [id, node] : nodes) {
     if (!cluster_.alive(id) || !cluster_.reachable(id)) continue;
-    if (node.versions.newest < own_.versions().newest) return too_old(node);
+    if (node.versions.newest < version) return too_old(node);
     answering.insert(node.address);
   }
   for (const auto& [id, node] : nodes) {
@@ -173,15 +173,15 @@ Status ClusterVersion::check_ready(const std::map<NodeId, NodeInfo>& nodes) cons
   return Status();
 }
 
-runtime::Task<Status> ClusterVersion::raise(bool by_operator) {
+runtime::Task<Status> ClusterVersion::raise(Version wanted, bool by_operator) {
   CO_ASSIGN_OR_RETURN(Report now, co_await report());
-  const Version version = now.promised > now.active ? now.promised : own_.versions().newest;
+  const Version version = now.promised > now.active ? now.promised : wanted;
   const uint32_t number = version_number(version);
   for (const auto& entry : now.nodes) {
     if (cluster_.alive(entry.first) && entry.second.versions.newest > own_.versions().newest)
       co_return too_old(now.nodes.at(cluster_.self()));
   }
-  if (now.promised < version) CO_RETURN_IF_ERROR(check_ready(now.nodes));
+  if (now.promised < version) CO_RETURN_IF_ERROR(check_ready(now.nodes, version));
   runtime::Task<Status> prepare = update([number, by_operator](pb::ClusterVersion& row) {
     if (row.held() && !by_operator) return failed_precondition("it is held");
     row.set_held(false);
@@ -266,10 +266,12 @@ runtime::Task<void> ClusterVersion::loop() {
     Result<Report> known = co_await report();
     if (!known.ok() || known->active >= newest) continue;
     const runtime::Instant now = env_.executor->now();
-    Status state = check_ready(known->nodes);
+    Status state = check_ready(known->nodes, newest);
     if (!state.ok()) all_new_since = now;
     if (known->promised > known->active || (state.ok() && now - all_new_since >= finalize_after_))
-      state = co_await raise(false);
+      state = co_await raise(newest, false);
+    else if (known->active < soon_ && soon_ <= newest)
+      state = co_await raise(soon_, false);
     else if (state.ok())
       state = unavailable("waiting for --finalize-after or `quorate cluster version --finalize`");
     if (state.ok() || now < remind_at) continue;

@@ -20,7 +20,8 @@ class ClusterVersion {
 
   // Finalizes by itself when all nodes have known a newer version for `finalize_after`.
   ClusterVersion(Store& store, SystemKv& system, runtime::Duration finalize_after);
-  void finalize_soon() { finalize_after_ = runtime::Duration(0); }
+  // Up to `version` it does not wait for that time.
+  void finalize_soon(Version version) { soon_ = version; }
 
   struct Report {
     Version active = Version::kNone, promised = Version::kNone;
@@ -30,7 +31,7 @@ class ClusterVersion {
   runtime::Task<Result<Report>> report();
 
   // Raises the version to this binary's newest, held or not. An error names who is in the way.
-  runtime::Task<Status> finalize() { return raise(true); }
+  runtime::Task<Status> finalize() { return raise(own_.versions().newest, true); }
   // Keeps the version until finalize(). Fails once promises are being collected.
   runtime::Task<Status> hold();
   // The node is refused from now on, its replicas are replaced, and no version waits for it.
@@ -44,8 +45,8 @@ class ClusterVersion {
   runtime::Task<Status> update(std::function<Status(pb::ClusterVersion&)> change);
   runtime::Task<Result<Version>> check_newcomer(const NodeInfo* node);
   std::set<NodeId> named_here() const;
-  Status check_ready(const std::map<NodeId, NodeInfo>& nodes) const;
-  runtime::Task<Status> raise(bool by_operator);
+  Status check_ready(const std::map<NodeId, NodeInfo>& nodes, Version version) const;
+  runtime::Task<Status> raise(Version wanted, bool by_operator);
   runtime::Task<Status> collect_promises(Version version);
   runtime::Task<Result<Bytes>> ask(std::string address, Version version);
   runtime::Task<void> announce();
@@ -58,6 +59,7 @@ class ClusterVersion {
   NodeVersion& own_;
   SystemKv& system_;
   runtime::Duration finalize_after_;
+  Version soon_ = Version::kNone;
   runtime::TaskScope scope_;
 };
 

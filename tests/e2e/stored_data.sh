@@ -30,4 +30,15 @@ for release in ../stored/*/; do
   done
 done
 [ $n -gt 0 ] || fail "no stored data"
+
+# Without the file `version`, a catalog with formats of version 3 goes there at once, and no further: the way back to
+# release 0.2 stays open.
+tar -xJf ../stored/13bb8ef/store.tar.xz -C "$cluster_dir" stopped && mv "$cluster_dir/stopped" "$cluster_dir/n0" &&
+  rm "$cluster_dir/n0/version" || fail "unpack release 0.2"
+node_start 0
+wait_sql 0
+version() { sql 0 "SELECT promised_version, active_version FROM quorate.versions"; }
+for _ in $(seq "$(within 100)"); do [[ $(version) == *"|2" ]] && sleep 0.1 || break; done
+sleep 1.5 # a further step of the node
+expect "$(version)" "3|3" "the version that it finalizes by itself"
 echo "stored data: $n directories passed"
