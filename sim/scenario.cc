@@ -121,7 +121,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   n.txn.run_bytes = 100 + bulk.below(2'000);
   n.txn.load_bytes_max = 200 + bulk.below(4'000);
   if (options.workload.name == Upgrader::kWorkload) {
-    n.newest = kOldestVersion;
+    n.newest = Upgrader::old_version(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
   return o;

@@ -15,6 +15,11 @@ runtime::Task<void> operator_does(node::KvNode* node, std::string_view what,
 
 }  // namespace
 
+Version Upgrader::old_version(runtime::Random random) {
+  const uint32_t oldest = version_number(kOldestVersion);
+  return Version(oldest + random.below(version_number(kNewestVersion) - oldest));
+}
+
 void Upgrader::step() {
   if (finishing_ && done()) return;
   std::vector<size_t> old;
@@ -23,7 +28,7 @@ void Upgrader::step() {
   }
   const size_t i = random_.below(cluster_.size());
   if (!finishing_ && random_.chance(0.15))
-    restart(i, kOldestVersion);
+    restart(i, old_);
   else if (!old.empty() && random_.chance(0.8))
     restart(old[random_.below(old.size())], kNewestVersion);
   else if (cluster_.node(i) != nullptr)
@@ -51,13 +56,14 @@ void Upgrader::finalize(size_t i) {
   cluster_.spawn(i, operator_does(node, "finalize", node->cluster_version().finalize()));
   if (random_.chance(0.5)) cluster_.spawn(i, join_as_old(node));
   // A colleague goes back meanwhile.
-  if (!finishing_ && random_.chance(0.25)) restart((i + 1) % cluster_.size(), kOldestVersion);
+  if (!finishing_ && random_.chance(0.25)) restart((i + 1) % cluster_.size(), old_);
 }
 
 runtime::Task<void> Upgrader::join_as_old(node::KvNode* node) {
   range::NodeInfo visitor;
   visitor.address = kVisitorAddress;
-  visitor.versions.oldest = visitor.versions.newest = kOldestVersion;
+  visitor.versions.oldest = kOldestVersion;
+  visitor.versions.newest = old_;
   Result<Version> admitted = co_await node->cluster_version().admit(&visitor);
   if (admitted.ok()) visitors_.insert(visitor.id);
 }

@@ -1,6 +1,6 @@
-// The operator of the workload `upgrade`. The cluster is born at the oldest version. Among all
-// other faults it restarts nodes with the new binary and with the old one, holds and finalizes,
-// and lets a node of the old release ask to join at that very moment.
+// The operator of the workload `upgrade`. The cluster is born at the version of an earlier release.
+// Among all other faults it restarts nodes with the new binary and with the old one, holds and
+// finalizes, and lets a node of the old release ask to join at that very moment.
 #pragma once
 
 #include <set>
@@ -12,7 +12,9 @@ namespace quorate::sim {
 class Upgrader {
  public:
   static constexpr std::string_view kWorkload = "upgrade";
-  Upgrader(SimCluster& cluster, runtime::Random random) : cluster_(cluster), random_(random) {}
+  static Version old_version(runtime::Random random);
+  Upgrader(SimCluster& cluster, runtime::Random random)
+      : cluster_(cluster), random_(random), old_(cluster.binary(0)) {}
   ~Upgrader() { *alive_ = false; }
 
   void start() { step(); }
@@ -31,6 +33,7 @@ class Upgrader {
 
   SimCluster& cluster_;
   runtime::Random random_;
+  const Version old_;
   bool finishing_ = false;
   std::set<NodeId> visitors_;  // old nodes that were let in, and never start
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

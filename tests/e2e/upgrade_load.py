@@ -2,6 +2,7 @@
 
 Fails on an error inside a transaction, on any error but a closed connection between two, on a statement that takes
 more than SECONDS, and if the commits that were acknowledged are not exactly those in the table.
+Other clients append to the table `journal`, which migrations change meanwhile. They may also get 40001.
 """
 import signal
 import sys
@@ -47,5 +48,31 @@ def client(number):
     assert commits > 0 and slowest <= limit
 
 
-with ThreadPoolExecutor(len(ports)) as pool:
-    list(pool.map(client, range(len(ports))))
+def appender(number):
+    acknowledged, cursor = [], None
+    while not stopped:
+        try:
+            cursor = cursor or connect(ports[number])
+            cursor.execute("BEGIN")
+        except psycopg2.OperationalError:
+            cursor = None
+            time.sleep(0.05)
+            continue
+        try:
+            cursor.execute(f"INSERT INTO journal VALUES ({number}, {len(acknowledged)})")
+            time.sleep(0.05)
+            cursor.execute("COMMIT")
+            acknowledged.append((len(acknowledged),))
+        except psycopg2.errors.SerializationFailure:
+            cursor.execute("ROLLBACK")
+    cursor = connect(ports[number])
+    for by_key_or_index in f"client = {number}", f"client + 0 = {number} AND n >= 0":
+        cursor.execute(f"SET enable_seqscan = off; SELECT n FROM journal WHERE {by_key_or_index} ORDER BY n")
+        found = cursor.fetchall()
+        assert found == acknowledged != [], f"{len(found)} of {len(acknowledged)} rows where {by_key_or_index}"
+    print(f"appender {number}: {len(acknowledged)} rows")
+
+
+with ThreadPoolExecutor(2 * len(ports)) as pool:
+    for done in [pool.submit(work, number) for work in (client, appender) for number in range(len(ports))]:
+        done.result()
