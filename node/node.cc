@@ -8,6 +8,7 @@
 #include "sql/schema/backfill.h"
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
+#include "sql/session/slices.h"
 #include "sql/session/txn_status.h"
 #include "sql/statistics/background.h"
 #include "sql/system/system_tables.h"
@@ -36,8 +37,8 @@ runtime::Task<void> resume_builds(runtime::Env* env, sql::CatalogManager* catalo
   for (;;) {
     Status slept = co_await runtime::sleep_for(*env->executor, kOrphanInterval);
     if (!slept.ok()) co_return;
-    Status done = co_await runtime::contained(env, "resuming index builds",
-                                              sql::resume_index_builds(catalog));
+    runtime::Task<Status> builds = sql::in_slices(env, sql::resume_index_builds(catalog));
+    Status done = co_await runtime::contained(env, "resuming index builds", std::move(builds));
     if (!done.ok()) env->log.debug("index builds: {}", done.message());
   }
 }

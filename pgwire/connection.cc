@@ -14,6 +14,8 @@ using runtime::CancelToken;
 using runtime::Task;
 
 constexpr size_t kReadBytes = 64 * 1024;
+// A client that has sent this much may have sent more, and reading it then does not wait.
+constexpr size_t kPipelineBytes = 4096;
 // Output beyond this leaves before the statement ends.
 constexpr size_t kOutBytesMax = 256 * 1024;
 // Buffers that grew larger than this for one message are given back.
@@ -44,6 +46,7 @@ Connection::Connection(runtime::Env& env, std::unique_ptr<runtime::Stream> strea
       factory_(factory),
       cancels_(cancels),
       options_(options),
+      slices_(env, [this] { return session_->running_token(); }),
       keeps_alive_(dynamic_cast<runtime::KeepsAlive*>(stream_.get())),
       ahead_done_(*env.executor),
       scope_(*env.executor) {}
@@ -95,6 +98,7 @@ Task<void> Connection::serve() {
   if (!started) started = co_await start_up();
   while (started && !ending_) {
     if (move_due_ && depart()) break;
+    if (slices_.is_due()) (void)co_await slices_.rest();
     Result<std::optional<Frame>> next = next_frame(pending(), limits::kClientMessageBytesMax);
     if (next.ok() && !next->has_value()) {
       Result<bool> more = co_await more_input();
@@ -111,8 +115,9 @@ Task<void> Connection::serve() {
     if (options_.sampler != nullptr && options_.sampler->wanted()) begin_sample();
     ++messages_;
     frame_bytes_ = frame.bytes;
-    if (sample_ != nullptr || !dispatch_now(frame)) {
-      Task<bool> dispatching = sample_ == nullptr ? dispatch(frame) : dispatch_sampled(frame);
+    if (sample_ != nullptr || !slices_.in_place([&] { return dispatch_now(frame); })) {
+      Task<bool> dispatching =
+          slices_.run(sample_ == nullptr ? dispatch(frame) : dispatch_sampled(frame));
       bool go_on = co_await dispatching;
       if (!go_on) break;
     }
@@ -200,6 +205,7 @@ Task<Result<bool>> Connection::more_input() {
       session_->is_listening() ? fill_listening(leave_.token()) : fill(leave_.token());
   Status s = co_await input;
   waiting_ = false;
+  if (in_.size() < kPipelineBytes) slices_.rested();
   if (timer != 0) env_.executor->cancel_timer(timer);
   if (!s.ok() && is_gone(s)) co_return false;
   if (!s.ok()) co_return s;
@@ -250,10 +256,10 @@ Task<Status> Connection::write_out() {
 // been done, dispatch() it.
 bool Connection::dispatch_now(const Frame& frame) {
   // A long pipeline's output leaves by the ordinary way.
-  if (skipping_ || should_flush()) return false;
+  if (skipping_ || should_flush() || frame.bytes > kReadBytes) return false;
   switch (frame.type) {
     case 'B':
-      return bind(frame.body).ok();
+      return bind(frame.body, true).ok();
     case 'D': {
       Result<TargetMessage> m = decode_target(frame.body, 'D');
       sql::Session::Description d;
@@ -357,7 +363,7 @@ Task<Status> Connection::extended(Frame frame) {
       s = co_await parse(frame.body);
       break;
     case 'B':
-      s = bind(frame.body);
+      s = bind(frame.body, false);
       break;
     case 'D':
       s = co_await describe(frame.body);
@@ -384,7 +390,7 @@ Task<Status> Connection::parse(BytesView body) {
   co_return Status();
 }
 
-Status Connection::bind(BytesView body) {
+Status Connection::bind(BytesView body, bool in_place) {
   RETURN_IF_ERROR(decode_bind(body, &bind_));
   bound_.resize(bind_.params.size());
   for (size_t i = 0; i < bound_.size(); ++i) {
@@ -393,7 +399,8 @@ Status Connection::bind(BytesView body) {
                        : bind_.param_formats.size() == 1 ? bind_.param_formats[0]
                                                          : bind_.param_formats[i];
   }
-  RETURN_IF_ERROR(session_->bind(bind_.portal, bind_.statement, bound_, bind_.result_formats));
+  const auto call = in_place ? &sql::Session::bind_now : &sql::Session::bind;
+  RETURN_IF_ERROR((*session_.*call)(bind_.portal, bind_.statement, bound_, bind_.result_formats));
   put_empty(out_, '2');
   return Status();
 }

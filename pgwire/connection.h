@@ -25,6 +25,7 @@
 #include "runtime/env.h"
 #include "runtime/sync.h"
 #include "sql/session/session.h"
+#include "sql/session/slices.h"
 
 namespace quorate::pgwire {
 
@@ -101,7 +102,7 @@ class Connection final : private sql::ResultSink {
   runtime::Task<void> query(BytesView body);
   runtime::Task<Status> extended(Frame frame);
   runtime::Task<Status> parse(BytesView body);
-  Status bind(BytesView body);
+  Status bind(BytesView body, bool in_place);
   runtime::Task<Status> describe(BytesView body);
   void tell(const sql::Session::Description& d);
   runtime::Task<Status> execute(BytesView body);
@@ -147,6 +148,7 @@ class Connection final : private sql::ResultSink {
   CancelKey key_;
   sql::ChannelSecurity channel_;
   std::unique_ptr<sql::Session> session_;
+  sql::Slices slices_;
 
   Bytes in_;
   size_t in_at_ = 0;        // what is before it has been worked on

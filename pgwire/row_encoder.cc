@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "base/defect.h"
+#include "base/work_meter.h"
 #include "pgwire/codec.h"
 #include "values/types/binary_io.h"
 #include "values/types/text_io.h"
@@ -30,7 +30,7 @@ Status put_value(Bytes& out, Type type, int16_t format, const Datum& v, const sq
     case sql::oid::kBpchar:
     case sql::oid::kName:
     case sql::oid::kUnknown:
-      out.append(v.as_bytes());
+      append_counted(v.as_bytes(), &out);
       return Status();
     case sql::oid::kInt4:
       if (format == 0) {
@@ -48,13 +48,11 @@ Status put_value(Bytes& out, Type type, int16_t format, const Datum& v, const sq
       }
       return Status();
     default:
-      try {
+      return interruptibly([&] {
         if (format == 1) return sql::send_binary(type, v, io, out);
         sql::output_text(type, v, io, out);
-      } catch (const Refusal& refusal) {
-        return refusal.status();
-      }
-      return Status();
+        return Status();
+      });
   }
 }
 

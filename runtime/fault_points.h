@@ -33,6 +33,7 @@ enum class FaultPoint : uint8_t {
   kHoldSnapshot,    // range/store/store: a snapshot is not made for seconds
   kFailCheck,       // sql/session: a check of a statement fails
   kLoseAppends,     // raft/driver: the entries of one group reach no follower at first
+  kEndSlice,        // sql/session: a statement has computed for long, and pauses
   kCount,
 };
 

@@ -1,17 +1,23 @@
 #include "runtime/fiber.h"
 
+#include <setjmp.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "base/defect.h"
+#include "runtime/pausable.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #include <sanitizer/asan_interface.h>
 #elif defined(__SANITIZE_THREAD__)
 #include <sanitizer/tsan_interface.h>
 #endif
+
+// _longjmp() under a name that _FORTIFY_SOURCE leaves alone: it would refuse another stack.
+extern "C" [[noreturn]] void quorate_plain_longjmp(jmp_buf, int) __asm__("_longjmp");
 
 namespace quorate::runtime {
 
@@ -28,6 +34,8 @@ struct Fiber::State {
   task_internal::PromiseBase* awaited = nullptr;
   std::exception_ptr thrown;
   bool done = false, abandoned = false, went_deep = false;
+  State* outer = nullptr;        // what it runs on, if that is a fiber
+  Pausable* pausable = nullptr;  // whose stack this is, where it is not a Fiber's
 };
 
 namespace {
@@ -90,9 +98,9 @@ void fiber_main() {
 }
 
 void enter_fiber(Fiber::State* s) {
-  Fiber::State* const before = std::exchange(running_fiber, s);
+  s->outer = std::exchange(running_fiber, s);
   switch_stack(&s->caller, &s->own);
-  running_fiber = before;
+  running_fiber = s->outer;
 }
 
 // Apart, because getcontext() counts as returning twice.
@@ -103,6 +111,11 @@ void enter_fiber(Fiber::State* s) {
 bool task_internal::wait_on_fiber(PromiseBase* awaited) {
   Fiber::State* const s = running_fiber;
   if (s == nullptr || s->abandoned) return false;
+  if (s->pausable != nullptr) {
+    s->pausable->waits_.push_back({awaited, awaited->continuation});
+    awaited->continuation = std::noop_coroutine();
+    return false;
+  }
   s->awaited = awaited;
   switch_stack(&s->own, &s->caller);
   return !s->abandoned;
@@ -146,7 +159,7 @@ bool Fiber::run() {
 
 Fiber::Ready Fiber::ready() const { return {state_->awaited}; }
 
-bool Fiber::inside() { return running_fiber != nullptr; }
+bool Fiber::inside() { return running_fiber != nullptr && running_fiber->pausable == nullptr; }
 
 size_t Fiber::stack_left() {
   const auto left =
@@ -156,9 +169,160 @@ size_t Fiber::stack_left() {
 }
 
 // A Defect is what passes through a statement's coroutines without being handled.
-void Fiber::unwind() { throw Defect(place_of(__FILE__, __LINE__), "a wait has no fiber"); }
+void Fiber::unwind() {
+  // On a Pausable's stack the wait has been noted, and its task is about to go.
+  if (running_fiber != nullptr && running_fiber->pausable != nullptr)
+    running_fiber->pausable->forget_new_waits();
+  throw Defect(place_of(__FILE__, __LINE__), "a wait has no fiber");
+}
 
 Fiber::Outside::Outside() : left_(std::exchange(running_fiber, nullptr)) {}
 Fiber::Outside::~Outside() { running_fiber = left_; }
+
+// --- Pausable ---
+
+// Runs Pausable::main() for as long as it lives.
+struct Pausable::Stack {
+  explicit Stack(char* memory) {
+    state.stack = memory;
+    read_context(&state.own.context);
+    state.own.bottom = state.own.context.uc_stack.ss_sp = memory;
+    state.own.size = state.own.context.uc_stack.ss_size = Fiber::kStackBytes;
+    makecontext(&state.own.context, Pausable::main, 0);
+  }
+  ~Stack() {
+#if defined(__SANITIZE_ADDRESS__)
+    ASAN_UNPOISON_MEMORY_REGION(state.stack + Fiber::kStackBytes - kShallowStackBytes,
+                                kShallowStackBytes);
+#elif defined(__SANITIZE_THREAD__)
+    if (state.own.identity != nullptr) __tsan_destroy_fiber(state.own.identity);
+#endif
+    munmap(state.stack, Fiber::kStackBytes);
+  }
+  Stack(const Stack&) = delete;
+
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+  void enter() { switch_stack(&state.caller, &state.own); }
+  void leave() { switch_stack(&state.own, &state.caller); }
+#else
+  // Most statements come here, and swapcontext() makes a system call.
+  [[gnu::noinline]] void enter() {
+    Stack* volatile const self = this;
+    if (_setjmp(caller) != 0) return;
+    if (std::exchange(self->started, true)) quorate_plain_longjmp(self->own, 1);
+    setcontext(&self->state.own.context);
+  }
+  [[gnu::noinline]] void leave() {
+    Stack* volatile const self = this;
+    if (_setjmp(own) == 0) quorate_plain_longjmp(self->caller, 1);
+  }
+  jmp_buf own, caller;
+  bool started = false;
+#endif
+
+  Fiber::State state;
+  Fiber::State* innermost = &state;  // where it goes on
+};
+
+namespace {
+
+constexpr size_t kLentStacksKept = 4;
+constexpr size_t kUsualWaitDepth = 32;
+
+thread_local std::vector<std::unique_ptr<Pausable::Stack>> stacks_to_lend;
+
+bool has_stack_to_lend() {
+  if (!stacks_to_lend.empty()) return true;
+  stacks_to_lend.reserve(kLentStacksKept);
+  char* const memory = take_stack();
+  if (memory != nullptr) stacks_to_lend.push_back(std::make_unique<Pausable::Stack>(memory));
+  return memory != nullptr;
+}
+
+}  // namespace
+
+Pausable::Pausable() { waits_.reserve(kUsualWaitDepth); }
+
+void Pausable::main() {
+  Stack* const stack = running_fiber->pausable->stack_;
+#if defined(__SANITIZE_ADDRESS__)
+  __sanitizer_finish_switch_fiber(nullptr, &stack->state.caller.bottom, &stack->state.caller.size);
+#endif
+  for (;;) {
+    stack->state.pausable->advance();
+    stack->leave();
+  }
+}
+
+// Each coroutine that ends comes back here, and we resume its awaiter. So we always know the
+// innermost one, whatever it awaits.
+void Pausable::advance() {
+  for (;;) {
+    if (begin_ != nullptr) {
+      old_waits_ = 0;
+      std::exchange(begin_, nullptr)(task_);
+    } else {
+      const std::coroutine_handle<> awaiter = waits_.back().awaiter;
+      waits_.pop_back();
+      old_waits_ = waits_.size();
+      awaiter.resume();
+    }
+    std::reverse(waits_.begin() + static_cast<ptrdiff_t>(old_waits_), waits_.end());
+    if (abandoned_ || waits_.empty() || waits_.back().awaited->stage != task_internal::Stage::kDone)
+      return;
+  }
+}
+
+bool Pausable::step() {
+  if (stack_ == nullptr) {
+    // Only at the thread's first step: nothing pauses without leaving a stack behind.
+    if (!has_stack_to_lend()) throw std::bad_alloc();
+    stack_ = stacks_to_lend.back().release();
+    stacks_to_lend.pop_back();
+    stack_->state.pausable = this;
+    stack_->innermost = &stack_->state;
+  }
+  Fiber::State* const outer = std::exchange(running_fiber, stack_->innermost);
+  stack_->enter();
+  running_fiber = outer;
+  if (pause_.valid()) return false;
+  std::unique_ptr<Stack> free(std::exchange(stack_, nullptr));
+  if (stacks_to_lend.size() < kLentStacksKept) stacks_to_lend.push_back(std::move(free));
+  return waits_.empty();
+}
+
+Task<void> Pausable::ready() {
+  if (pause_.valid()) {
+    Task<Status> wait = std::move(pause_);
+    pause_outcome_ = co_await wait;
+  } else {
+    const Fiber::Ready innermost{waits_.back().awaited};
+    co_await innermost;
+  }
+}
+
+void Pausable::end() {
+  if (stack_ != nullptr) {
+    abandoned_ = true;
+    pause_ = {};
+    step();
+    abandoned_ = false;
+  }
+  waits_.clear();
+}
+
+bool Pausable::can_pause() const {
+  const Fiber::State* s = running_fiber;
+  while (s != nullptr && s->pausable == nullptr && !s->abandoned) s = s->outer;
+  return s != nullptr && s->pausable == this && !abandoned_ && has_stack_to_lend();
+}
+
+Status Pausable::pause(Task<Status> wait) {
+  pause_ = std::move(wait);
+  stack_->innermost = running_fiber;
+  stack_->leave();
+  if (abandoned_) throw Defect(place_of(__FILE__, __LINE__), "a paused task is destroyed");
+  return std::move(pause_outcome_);
+}
 
 }  // namespace quorate::runtime

@@ -60,7 +60,8 @@ std::string present_exception() {
 namespace task_internal {
 
 void keep_exception(const char* file, int line) {
-  if (!is_statement_room(file))
+  // A sort passes on what its comparison throws. Its caller's room decides.
+  if (!is_statement_room(file) && !std::string_view(file).ends_with("runtime/stepped_sort.h"))
     check_failed(file, line, "no exception leaves this coroutine", present_exception());
   try {
     throw;

@@ -18,6 +18,9 @@
 
 namespace quorate::runtime {
 
+// Lowers the priority of the calling thread alone. Where that is refused it is like the others.
+void stand_behind(int nice);
+
 class HelperPool {
  public:
   // `nice`: how far its threads stand behind all others, for processor and disk (0: not at all).

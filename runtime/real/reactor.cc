@@ -1,9 +1,13 @@
 #include "runtime/real/reactor.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <ctime>
 
 #include "base/check.h"
+#include "base/work_meter.h"
 #include "runtime/real/allocations.h"
 
 namespace quorate::runtime {
@@ -18,6 +22,12 @@ uint64_t this_thread_mark() {
   return reinterpret_cast<uintptr_t>(&mark);
 }
 
+Duration cpu_time_of_thread() {
+  timespec t{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+  return std::chrono::seconds(t.tv_sec) + Duration(t.tv_nsec);
+}
+
 }  // namespace
 
 Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
@@ -30,6 +40,8 @@ Reactor::Reactor(Metrics& metrics, Logger log, ReactorOptions options)
       remote_posts_(metrics.counter("quorate_reactor_hops_total", "Tasks posted by other threads")),
       allocations_(metrics.counter("quorate_reactor_allocations_total",
                                    "Allocations (operator new) of the reactor's thread")),
+      long_steps_(metrics.counter("quorate_reactor_blocked_milliseconds_total",
+                                  "Processor time of the steps that used over 100 ms of it")),
       // Other threads may post to it; its sockets take no locks.
       context_(std::make_unique<boost::asio::io_context>(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO)),
       poller_(options.portable_poller ? make_portable_poller(*context_)
@@ -130,9 +142,24 @@ void Reactor::cancel_timer(TimerId id) {
   }
 }
 
+Task<Status> Reactor::next_turn(CancelToken token) {
+  CO_RETURN_IF_ERROR(co_await turn_of_long_work_.acquire(1, token));
+  const absl::Cleanup leave = [this] { turn_of_long_work_.release(1); };
+  co_await yield(*this);
+  co_return Status();
+}
+
+Status Reactor::compute(Callback work, Callback done) {
+  return computers_.submit([this, work = std::move(work), done = std::move(done)]() mutable {
+    std::exchange(work, nullptr)();
+    post(std::move(done));
+  });
+}
+
 void Reactor::adopt() {
   owner_.store(this_thread_mark());
   allocations_counted_ = allocations_of_thread();
+  cpu_read_ = cpu_time_of_thread();
 }
 
 void Reactor::run() {
@@ -267,10 +294,19 @@ void Reactor::check_stall(Instant& since, const char* what) {
   Instant end = now();
   Duration took = end - since;
   since = end;
+  Duration computed{0};
+  if (end - cpu_read_at_ >= kCpuReadInterval) {
+    const Duration before = std::exchange(cpu_read_, cpu_time_of_thread());
+    computed = std::min(took, cpu_read_ - before);
+    cpu_read_at_ = end;
+  }
   if (took < options_.stall_counted) return;
   stalls_.add();
   if (took < options_.stall_logged) return;
-  log_.warning("{} blocked the reactor for {} ms", what, took.count() / 1'000'000);
+  const int64_t computed_ms = computed.count() / 1'000'000;
+  if (computed >= options_.stall_logged) long_steps_.add(static_cast<uint64_t>(computed_ms));
+  log_.warning("{} blocked the reactor for {} ms ({} ms of processor time)", what,
+               took.count() / 1'000'000, computed_ms);
 }
 
 }  // namespace quorate::runtime

@@ -20,8 +20,11 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "runtime/executor.h"
+#include "runtime/long_work.h"
+#include "runtime/real/compute_pool.h"
 #include "runtime/real/poller.h"
 #include "runtime/real/reader_lock.h"
+#include "runtime/sync.h"
 
 namespace quorate::runtime {
 
@@ -35,7 +38,7 @@ struct ReactorOptions {
   bool portable_poller = false;  // also where the faster one exists: for tests
 };
 
-class Reactor : public Executor {
+class Reactor : public Executor, public LongWork {
  public:
   Reactor(Metrics& metrics, Logger log, ReactorOptions options = {});
   ~Reactor() override;
@@ -47,6 +50,8 @@ class Reactor : public Executor {
   TimerId schedule_at(Instant when, Callback work) override;
   void cancel_timer(TimerId id) override;
   Instant now() const override;
+  Task<Status> next_turn(CancelToken token) override;
+  Status compute(Callback work, Callback done) override;
 
   void adopt();  // the calling thread becomes the owner, before run()
   void run();    // until stop(); adopts
@@ -82,6 +87,8 @@ class Reactor : public Executor {
   // timers waiting for a second. Longer than a busy turn of short steps, which is sent as a whole.
   static constexpr Duration kTurnMax = std::chrono::milliseconds(2);
   static constexpr Duration kSleepMax = std::chrono::minutes(1);
+  // A step's processor time is known to within this much.
+  static constexpr Duration kCpuReadInterval = std::chrono::milliseconds(10);
 
   bool owned_by_caller() const;
   void turn();
@@ -99,7 +106,9 @@ class Reactor : public Executor {
 
   Logger log_;
   const ReactorOptions options_;
-  Counter &wakes_, &steps_, &stalls_, &remote_posts_, &allocations_;
+  Counter &wakes_, &steps_, &stalls_, &remote_posts_, &allocations_, &long_steps_;
+  Instant cpu_read_at_;
+  Duration cpu_read_{0};  // of this thread
   uint64_t allocations_counted_ = 0;
 
   const std::unique_ptr<boost::asio::io_context> context_;
@@ -113,6 +122,7 @@ class Reactor : public Executor {
   Callback turn_end_;
   bool holds_ = true;
   std::vector<Callback> wakes_due_, taken_;
+  Semaphore turn_of_long_work_{*this, 1};
 
   // The only state that other threads touch.
   ReaderLock lock_;
@@ -122,6 +132,7 @@ class Reactor : public Executor {
   std::atomic<bool> has_remote_{false};
   std::mutex mutex_;
   std::vector<Callback> remote_;  // under mutex_
+  ComputePool computers_;         // the last: its threads post
 };
 
 }  // namespace quorate::runtime

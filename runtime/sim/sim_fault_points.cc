@@ -40,6 +40,8 @@ constexpr FaultPointInfo kInfos[] = {
      "a check fails while a statement is parsed, analyzed, planned or run", 0.01},
     {FaultPoint::kLoseAppends, "point-lose-appends",
      "the messages of one range are lost while those of other ranges arrive", 0.05},
+    {FaultPoint::kEndSlice, "point-end-slice", "a statement pauses in the middle of a computation",
+     0.5},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

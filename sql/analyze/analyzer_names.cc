@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/work_meter.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/partition.h"
@@ -91,6 +92,7 @@ Result<ExprPtr> Analyzer::find_unqualified(const std::string& name, int32_t loca
     const ScopeItem* of = nullptr;
     for (const ScopeItem& item : s->items) {
       if (!item.columns_visible || (item.lateral_only && !s->lateral_active)) continue;
+      count_work(kByteWork * (1 + item.columns.size()));
       for (const ScopeColumn& c : item.columns) {
         if (c.name != name) continue;
         if (found != nullptr)
@@ -124,6 +126,7 @@ ScopeItem* Analyzer::find_item(const std::string& schema, const std::string& tab
   *levels = 0;
   for (Scope* s = scope_; s != nullptr; s = s->parent, ++*levels) {
     ScopeItem* found = nullptr;
+    count_work(kByteWork * s->items.size());
     for (ScopeItem& item : s->items) {
       if (!item.table_visible || item.name != table || item.name.empty()) continue;
       if (!schema.empty() && item.schema != schema) continue;

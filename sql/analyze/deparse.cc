@@ -1,5 +1,6 @@
 // PostgreSQL's deparsed form of an expression (ruleutils.c without pretty-printing): every operator
 // in parentheses, constants with their type where reading them again would not give it.
+#include "base/work_meter.h"
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
 #include "sql/analyze/routines.h"
@@ -219,6 +220,7 @@ std::string Deparser::window(const Expr& e) const {
 }
 
 std::string Deparser::bare(const Expr& e) const {
+  count_work(kCallWork);
   if (is_clock_keyword(e)) return std::string(e.value.as_bytes());
   switch (e.kind) {
     case ExprKind::kConst:

@@ -1,10 +1,11 @@
 #include "sql/analyze/expr.h"
 
+#include "base/work_meter.h"
 #include "sql/analyze/query.h"
 
 namespace quorate::sql {
 
-Expr::Expr() = default;
+Expr::Expr() { count_work(kCallWork); }
 Expr::~Expr() = default;
 Relation::Relation() = default;
 Relation::~Relation() = default;
@@ -199,6 +200,7 @@ bool same_aggregate(const AggregateCall& a, const AggregateCall& b) {
 }  // namespace
 
 bool same_expr(const Expr& a, const Expr& b) {
+  count_work(kItemWork);
   if (a.kind != b.kind || a.type != b.type || a.index != b.index || a.relation != b.relation ||
       a.levels_up != b.levels_up || a.function != b.function || a.op != b.op ||
       a.negated != b.negated || a.args.size() != b.args.size() || (a.subquery && a.index == 0) ||
@@ -222,6 +224,7 @@ bool same_expr(const Expr& a, const Expr& b) {
 bool is_constant(const Expr& e) { return e.kind == ExprKind::kConst; }
 
 void walk(const Expr& e, const std::function<void(const Expr&)>& visit) {
+  count_work(kItemWork);
   visit(e);
   for (const auto& a : e.args)
     if (a) walk(*a, visit);

@@ -1,5 +1,7 @@
 #include "sql/analyze/query_walk.h"
 
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -17,6 +19,7 @@ void visit_relation(Relation& r, const PlaceVisitor& visit, uint32_t depth) {
 }
 
 void visit_inside(Expr& e, const PlaceVisitor& visit, uint32_t depth) {
+  count_work(kItemWork);
   for (auto& a : e.args) visit_places(a, visit, depth);
   if (e.aggregate) {
     visit_places(e.aggregate->filter, visit, depth);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/work_meter.h"
 #include "range/keys.h"
 #include "sql/catalog/index_keys.h"
 #include "values/types/array.h"
@@ -86,7 +87,7 @@ void add_name_term(uint64_t seed, const Datum& name, GinTerms* out) {
 }
 
 void sort_terms(GinTerms* terms) {
-  std::sort(terms->begin(), terms->end());
+  std::sort(terms->begin(), terms->end(), CountedLess());
   terms->erase(std::unique(terms->begin(), terms->end()), terms->end());
 }
 

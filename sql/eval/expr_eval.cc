@@ -1,7 +1,9 @@
 #include "sql/eval/expr_eval.h"
 
+#include "base/work_meter.h"
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
+#include "values/functions/large_call.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"
@@ -49,6 +51,15 @@ bool fail(const Frame& f, Status s) {
 
 bool run(const Node& n, const Frame& f, Datum* out) { return n.run(n, f, out); }
 
+// Wherever an expression is evaluated it can be interrupted.
+bool run_root(const Node& n, const Frame& f, Datum* out) try {
+  const Interruptible scope;
+  count_work(kByteWork);
+  return n.run(n, f, out);
+} catch (const Refusal& refusal) {
+  return fail(f, refusal.status());
+}
+
 // A value that outlives the expression is given without a copy of its bytes.
 void give(const Datum& v, Datum* out) { *out = v.holds_bytes() ? Datum::view(v.as_bytes()) : v; }
 
@@ -90,6 +101,12 @@ bool eval_args(const Node& n, const Frame& f, Datum* values, bool* null) {
   return true;
 }
 
+// The two stable ones give the transaction its number at their first call.
+bool has_effect(const FunctionInfo& function) {
+  return function.volatility == Volatility::kVolatile || function.name == kStoredRoutinePrefix ||
+         function.name == "txid_current" || function.name == "pg_current_xact_id";
+}
+
 bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out) {
   if (n.function->wants_types) {
     f.context->arg_types = n.arg_types;
@@ -97,7 +114,12 @@ bool call(const Node& n, const Frame& f, std::span<const Datum> args, Datum* out
     f.context->result_fields = n.fields.get();
   }
   f.context->collation = n.collation;
-  Result<Datum> r = n.function->fn(*f.context, args);
+  size_t bytes = 0;
+  for (const Datum& arg : args) bytes += size_of(arg);
+  count_work(kCallWork + bytes);
+  Result<Datum> r = bytes < kLargeCallBytes || n.kind != ExprKind::kCall || has_effect(*n.function)
+                        ? n.function->fn(*f.context, args)
+                        : large_call(*n.function, n.arg_types, n.type, *f.context, args);
   if (!r.ok()) return fail(f, r.status());
   *out = std::move(*r);
   return true;
@@ -127,12 +149,6 @@ bool eval_resumable(const Node& n, const Frame& f, Datum* out) {
   const bool done = run(*n.args[0], f, out);
   journal.suspended = !done && f.error.code() == StatusCode::kUnavailable ? &n : nullptr;
   return done;
-}
-
-// The two stable ones give the transaction its number at their first call.
-bool has_effect(const FunctionInfo& function) {
-  return function.volatility == Volatility::kVolatile || function.name == kStoredRoutinePrefix ||
-         function.name == "txid_current" || function.name == "pg_current_xact_id";
 }
 
 // A call's result may be a view of an argument that stands in this function's array, short bytes
@@ -194,6 +210,7 @@ bool eval_compare_int(const Node& n, const Frame& f, Datum* out) {
 
 // AND and OR: the first argument that decides, else null where one is.
 bool eval_until(const Node& n, const Frame& f, bool decides, Datum* out) {
+  count_work(kByteWork * n.args.size());
   bool null = false;
   for (const auto& arg : n.args) {
     Datum v;
@@ -285,6 +302,7 @@ bool eval_distinct(const Node& n, const Frame& f, Datum* out) {
 }
 
 bool eval_case(const Node& n, const Frame& f, Datum* out) {
+  count_work(kByteWork * n.args.size());
   size_t i = 0;
   for (; i + 1 < n.args.size(); i += 2) {
     Datum when;
@@ -297,6 +315,7 @@ bool eval_case(const Node& n, const Frame& f, Datum* out) {
 }
 
 bool eval_coalesce(const Node& n, const Frame& f, Datum* out) {
+  count_work(kByteWork * n.args.size());
   for (const auto& arg : n.args) {
     if (!run(*arg, f, out)) return false;
     if (!out->is_null()) return true;
@@ -327,6 +346,7 @@ bool eval_extreme(const Node& n, const Frame& f, Datum* out) {
     if (!run(*arg, f, &v)) return false;
     if (v.is_null()) continue;
     if (!out->is_null()) {
+      count_work(kItemWork + size_of(v));
       int c = compare(n.type.oid, n.order, v, *out);
       if (n.kind == ExprKind::kGreatest ? c <= 0 : c >= 0) continue;
     }
@@ -482,7 +502,11 @@ bool eval_cast(const Node& n, const Frame& f, Datum* out) {
     return true;
   }
   if (n.cast.fn != nullptr) {
-    Result<Datum> r = n.cast.fn(f.context->io, n.source_type, n.type, n.is_explicit, v);
+    count_work(kCallWork + size_of(v));
+    const IoContext& io = f.context->io;
+    Result<Datum> r = size_of(v) < kLargeCallBytes
+                          ? n.cast.fn(io, n.source_type, n.type, n.is_explicit, v)
+                          : large_cast(n.cast.fn, io, n.source_type, n.type, n.is_explicit, v);
     if (!r.ok()) return fail(f, r.status());
     // The result may look into `v`, which ends here when its bytes stand inside it or are counted.
     v = std::move(*r).own();
@@ -522,6 +546,7 @@ bool refuse(Compiler& c, Status s) {
 }
 
 std::unique_ptr<Node> Compiler::compile(const Expr& e) {
+  count_work(kCallWork);
   auto n = std::make_unique<Node>();
   n->type = e.type;
   n->kind = e.kind;
@@ -688,8 +713,10 @@ bool Compiler::choose(const Expr& e, Node& n) {
         else
           n.set.push_back(n.args[i]->value);
       }
-      std::sort(n.set.begin(), n.set.end(),
-                [&](const Datum& a, const Datum& b) { return n.set_compare(a, b) < 0; });
+      std::sort(n.set.begin(), n.set.end(), [&](const Datum& a, const Datum& b) {
+        count_work(kItemWork);
+        return n.set_compare(a, b) < 0;
+      });
       n.args.resize(1);
       n.run = eval_in_set;
       return true;
@@ -734,7 +761,7 @@ void Compiler::fold(Node& n, const Expr& e) {
   Frame frame;
   frame.context = &context;
   Datum v;
-  if (!n.run(n, frame, &v)) return;
+  if (!run_root(n, frame, &v)) return;
   n.value = std::move(v).own();
   n.args.clear();
   n.run = eval_const;
@@ -764,12 +791,12 @@ Result<CompiledExpr> CompiledExpr::compile(
 
 Type CompiledExpr::type() const { return root_->type; }
 bool CompiledExpr::eval(const Frame& frame, Datum* out) const {
-  return root_->run(*root_, frame, out);
+  return run_root(*root_, frame, out);
 }
 
 bool CompiledExpr::holds(const Frame& frame) const {
   Datum v;
-  if (!root_->run(*root_, frame, &v)) return false;
+  if (!run_root(*root_, frame, &v)) return false;
   return !v.is_null() && v.as_bool();
 }
 

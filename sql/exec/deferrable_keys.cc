@@ -1,5 +1,6 @@
 #include "sql/exec/deferrable_keys.h"
 
+#include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/index_span.h"
@@ -64,7 +65,7 @@ runtime::Task<Status> check_unique_prefixes(ExecContext* context, const RowCodec
   if (prefixes.empty()) co_return Status();
   if (prefixes.size() <= kLockedPrefixesMax) {
     std::vector<Bytes> keys = prefixes;
-    std::ranges::sort(keys);
+    std::ranges::sort(keys, CountedLess());
     keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
     txn::ReadOptions options;
     options.lock = txn::LockMode::kExclusive;

@@ -1,5 +1,6 @@
 #include "sql/exec/deferred_checks.h"
 
+#include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
@@ -209,7 +210,7 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   }
   if (keys.empty()) co_return Status();
   std::vector<Bytes> distinct = keys;
-  std::ranges::sort(distinct);
+  std::ranges::sort(distinct, CountedLess());
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   const txn::ReadOptions options = parent_read_options(up, *context->txn);
   std::vector<Bytes> wanted = distinct;

@@ -1,6 +1,7 @@
 #include "sql/exec/execution.h"
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
 #include "sql/exec/with_state.h"
@@ -18,6 +19,7 @@ class ExecutionImpl : public Execution {
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
+      const Interruptible scope;
       if (!open_) {
         open_ = true;
         CO_RETURN_IF_ERROR(co_await run_init_plans());

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/work_meter.h"
 #include "values/functions/quote.h"
 #include "values/types/json.h"
 
@@ -71,6 +72,7 @@ std::string set_title(const PlanNode& n) {
 }
 
 std::string title(const PlanNode& n) {
+  count_work(kCallWork);
   std::string label = n.label.empty() ? "" : " on " + quoted_identifier(n.label);
   switch (n.kind) {
     case NodeKind::kResult:

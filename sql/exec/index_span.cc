@@ -1,5 +1,6 @@
 #include "sql/exec/index_span.h"
 
+#include "base/work_meter.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/plan/access_path.h"
 #include "values/types/array.h"
@@ -87,7 +88,7 @@ Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec
                   : next.descending ? KeySpan{high.end, low.end}
                                     : KeySpan{low.start, high.start});
   }
-  std::ranges::sort(out, {}, &KeySpan::start);
+  std::ranges::sort(out, CountedLess(), &KeySpan::start);
   out.erase(std::ranges::unique(out, {}, &KeySpan::start).begin(), out.end());
   return out;
 }

@@ -10,6 +10,7 @@
 #include <cstdlib>
 
 #include "base/mark.h"
+#include "base/work_meter.h"
 #include "sql/exec/keyed_rows.h"
 #include "sql/exec/pushdown.h"
 
@@ -333,6 +334,7 @@ class Aggregate : public Operator, PartialSink {
   Status step_state(const AggregateStep& step, void* state, std::span<const Datum> args) {
     set_types(step);
     const size_t before = step.info->ops.memory(state);
+    count_work(kItemWork);
     RETURN_IF_ERROR(step.info->ops.step(*context_.eval, state, args));
     const size_t after = step.info->ops.memory(state);
     if (after <= before) return Status();

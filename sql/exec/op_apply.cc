@@ -1,5 +1,6 @@
 #include <absl/container/flat_hash_set.h>
 
+#include "base/work_meter.h"
 #include "sql/exec/operator.h"
 #include "values/types/array.h"
 
@@ -180,6 +181,7 @@ class Apply : public Operator {
   // Whether a row differs from `left` nowhere but for nulls.
   static bool may_equal(const SubPlan& sub, const RowStore& rows, std::span<const Datum> left) {
     for (size_t r = 0; r < rows.rows(); ++r) {
+      count_work(kItemWork);
       bool differs = false;
       for (size_t i = 0; i < left.size() && !differs; ++i) {
         const Datum& d = rows.row(r)[i];

@@ -1,3 +1,4 @@
+#include "base/work_meter.h"
 #include "sql/exec/operator.h"
 #include "values/types/array.h"
 
@@ -121,7 +122,7 @@ class PointGet : public Operator {
       keys->push_back(std::move(key));
     }
     if (keys->size() > 1) {
-      std::sort(keys->begin(), keys->end());
+      std::sort(keys->begin(), keys->end(), CountedLess());
       keys->erase(std::unique(keys->begin(), keys->end()), keys->end());
     }
     return Status();

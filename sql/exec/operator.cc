@@ -1,6 +1,8 @@
 #include "sql/exec/operator.h"
 
+#include "base/work_meter.h"
 #include "runtime/sync.h"
+#include "values/functions/large_call.h"
 #include "values/types/key_encoding.h"
 
 namespace quorate::sql {
@@ -27,6 +29,7 @@ runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* 
 
 runtime::Task<Status> breathe(ExecContext& context) {
   CO_RETURN_IF_ERROR(context.cancel.status());
+  count_work(kWorkPerLook / 8);  // long statements take turns
   co_await runtime::yield(*context.executor);
   co_return context.cancel.status();
 }
@@ -132,12 +135,14 @@ OperatorPtr make_plain(const PlanNode& node, ExecContext& context, const Frame* 
 }  // namespace
 
 OperatorPtr make_operator(const PlanNode& node, ExecContext& context, const Frame* outer) {
+  count_work(kCallWork);
   OperatorPtr plain = make_plain(node, context, outer);
   if (!context.instrument) return plain;
   return std::make_unique<Measured>(std::move(plain), node, context, outer);
 }
 
 void RowStore::add(std::span<const Datum> row) {
+  count_work(kItemWork + row.size());
   last_bytes_ = row.size() * sizeof(Datum);
   if (row.empty()) ++empty_rows_;
   for (const Datum& d : row) {
@@ -154,6 +159,7 @@ void hash_key(std::span<const Type> types, std::span<const Datum> values, Bytes*
     *null |= v.is_null();
     out->push_back(v.is_null() ? 0 : 1);
     if (v.is_null()) continue;
+    count_work(kByteWork + size_of(v));
     switch (types[i].oid) {
       case oid::kText:
       case oid::kVarchar:
@@ -186,6 +192,7 @@ int compare_rows(const std::vector<SortKey>& keys, std::span<const Datum> a,
       if (x.is_null() && y.is_null()) continue;
       return x.is_null() == k.nulls_first ? -1 : 1;
     }
+    count_work(kItemWork + size_of(x));
     int c = compare(k.type.oid, k.order, x, y);
     if (c != 0) return k.descending ? -c : c;
   }

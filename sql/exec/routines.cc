@@ -16,12 +16,15 @@ bool run_with_types(runtime::Fiber* fiber, const TypeCatalog** types) {
   return done;
 }
 
+// A task of its own, so that its awaiter can pause afterwards (runtime/pausable.h).
+runtime::Task<void> until_ready(runtime::Fiber* fiber) { co_await fiber->ready(); }
+
 runtime::Task<Status> on_new_fiber(runtime::Task<Status> task) {
   Status result;
   runtime::Fiber fiber([&result, &task] { result = runtime::Fiber::wait(std::move(task)); });
   if (!fiber.valid()) co_return resource_exhausted("out of memory", sqlstate::kOutOfMemory);
   const TypeCatalog* types = nullptr;
-  while (!run_with_types(&fiber, &types)) co_await fiber.ready();
+  while (!run_with_types(&fiber, &types)) co_await until_ready(&fiber);
   co_return result;
 }
 

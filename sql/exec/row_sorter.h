@@ -10,6 +10,7 @@
 //   co_await sorter.next(&batch);                                    // until nothing is added
 #pragma once
 
+#include "base/work_meter.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/temporary_rows.h"
 
@@ -36,6 +37,7 @@ class RowOrder {
     order->resize(count);
     for (uint32_t i = 0; i < count; ++i) {
       const Datum& v = rows.row(i)[key.slot];
+      count_work(kByteWork);
       ranked_ = ranked_ && !v.is_null();
       const uint64_t rank = ranked_ ? rank_of(key, v) : 0;
       (*order)[i] = {key.descending ? ~rank : rank, i};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -11,6 +13,7 @@ class TokenSkipper {
 
   // False at the end.
   bool next() {
+    count_work(kItemWork);
     skip(rest_.find_first_not_of(" \t\n\r\f"));
     if (rest_.empty()) return false;
     if (rest_.starts_with("--")) {
@@ -58,7 +61,10 @@ class TokenSkipper {
 
   void skip_quoted(std::string_view quote) {
     do {
-      while (!rest_.empty() && rest_[0] != quote[0]) skip(escapes_ && rest_[0] == '\\' ? 2 : 1);
+      while (!rest_.empty() && rest_[0] != quote[0]) {
+        count_work(kByteWork);
+        skip(escapes_ && rest_[0] == '\\' ? 2 : 1);
+      }
       skip(1);
     } while (take(quote));
   }

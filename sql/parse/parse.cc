@@ -7,6 +7,7 @@ extern "C" {
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
 #include "sql/parse/length.h"
@@ -15,12 +16,21 @@ extern "C" {
 
 namespace quorate::sql {
 
+// The library can't pause, and takes up to a microsecond a byte.
+constexpr size_t kParsedInPlaceMax = 32 * 1024;
+
 class ParseTree {
  public:
   using Moments = std::vector<std::pair<size_t, std::string>>;
   ParseTree(std::string source, PgQuery__ParseResult* result, Moments moments)
       : source_(std::move(source)), result_(result), moments_(std::move(moments)) {}
-  ~ParseTree() { pg_query__parse_result__free_unpacked(result_, nullptr); }
+  ~ParseTree() {
+    const auto free = [](PgQuery__ParseResult* r) {
+      pg_query__parse_result__free_unpacked(r, nullptr);
+    };
+    std::unique_ptr<PgQuery__ParseResult, decltype(free)> tree(result_, free);
+    if (source_.size() > kParsedInPlaceMax) discard_apart(std::move(tree));
+  }
   ParseTree(const ParseTree&) = delete;
   const std::string& source() const { return source_; }
   const PgQuery__ParseResult& result() const { return *result_; }
@@ -43,6 +53,7 @@ std::string_view ParsedStatement::as_of() const {
 }
 
 int32_t error_position(std::string_view source, int32_t byte_offset) {
+  count_work(kItemWork + source.size());
   if (byte_offset < 0) return 0;
   size_t end = std::min<size_t>(source.size(), static_cast<size_t>(byte_offset));
   int32_t characters = 0;
@@ -164,9 +175,7 @@ std::vector<ParsedStatement> statements(const std::shared_ptr<const ParseTree>& 
   return out;
 }
 
-}  // namespace
-
-Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
+Result<std::vector<ParsedStatement>> parse_here(std::string_view sql) {
   RETURN_IF_ERROR(check_length(sql));
   RETURN_IF_ERROR(check_nesting(sql));
   auto tree = parse_tree(std::string(sql));
@@ -186,6 +195,14 @@ Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
     if (static_cast<size_t>(with) == (*past)->moments().size()) return list;
   }
   return tree.status();
+}
+
+}  // namespace
+
+Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
+  count_work(kItemWork * sql.size());
+  if (sql.size() <= kParsedInPlaceMax) return parse_here(sql);
+  return apart([text = copy_counted(sql)] { return parse_here(text); });
 }
 
 Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -17,6 +19,8 @@ class ShapeScanner {
     const size_t begin = at_;
     kind = scan();
     text = sql_.substr(begin, at_ - begin);
+    // Short texts are also read while the list of sessions is walked, where nothing may pause.
+    if (sql_.size() > kWorkPerLook) count_work(kItemWork + text.size());
     // An E'' string may continue on the next line.
     if (kind != kSpace && kind != kString) escapes_ = false;
     if (kind != kSpace) after_operator_ = kind == kSymbol && text != ")" && text != "]";

@@ -2,6 +2,7 @@
 
 #include <pg_query.h>
 
+#include "base/work_meter.h"
 #include "sql/parse/length.h"
 #include "sql/parse/parse.h"
 extern "C" {
@@ -12,7 +13,12 @@ extern "C" {
 
 namespace quorate::sql {
 
-std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
+namespace {
+
+// The library can't pause.
+constexpr size_t kScannedInPlaceMax = 128 * 1024;
+
+std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
   if (Status length = check_length(sql); !length.ok()) {
     if (error != nullptr) *error = std::move(length);
     return {};
@@ -35,6 +41,19 @@ std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
     *error = parse_error(raw.error->message, raw.error->cursorpos);
   pg_query_free_scan_result(raw);
   return out;
+}
+
+}  // namespace
+
+std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
+  if (sql.size() <= kScannedInPlaceMax) return scan_here(sql, error);
+  auto scanned = apart([text = copy_counted(sql)] {
+    std::pair<std::vector<ScannedToken>, Status> out;
+    out.first = scan_here(text, &out.second);
+    return out;
+  });
+  if (error != nullptr && !scanned.second.ok()) *error = std::move(scanned.second);
+  return std::move(scanned.first);
 }
 
 std::vector<ScannedToken> tokens_without_comments(std::string_view sql) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "sql/catalog/partition.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/scope.h"
@@ -220,6 +221,7 @@ double Estimator::equality_share(const Expr& a, const Expr& b) const {
 }
 
 double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given) const {
+  count_work(kCallWork);
   const auto share_of = [&](const Expr& x) {
     std::vector<const Expr*> parts;
     split_conjuncts(&x, &parts);

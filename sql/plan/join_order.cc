@@ -1,4 +1,5 @@
 // In which order inner joins are done, and whether by index. No node is made here.
+#include "base/work_meter.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/planner_impl.h"
 
@@ -17,6 +18,7 @@ std::vector<const Expr*> QueryPlanner::conditions_of(const Item& item,
   const std::vector<uint32_t> with = merged(have, item.relations);
   std::vector<const Expr*> out;
   for (const Expr* e : all) {
+    count_work(kItemWork);
     const auto [needs, fresh] = relations_of_.try_emplace(e);
     if (fresh) needs->second = relations_of(*e);
     if (subset(needs->second, with) && !subset(needs->second, have) && !runs_subquery(*e))
@@ -28,6 +30,7 @@ std::vector<const Expr*> QueryPlanner::conditions_of(const Item& item,
 Result<QueryPlanner::JoinStep> QueryPlanner::first_step(const Item& item,
                                                         const std::vector<const Expr*>& conjuncts,
                                                         const PathWish& wish) const {
+  count_work(kCallWork + query_.relations.size());
   const std::vector<const Expr*> own = conditions_of(item, given_, conjuncts);
   JoinStep step;
   step.cost = item.rows;

@@ -1,5 +1,6 @@
 #include "sql/plan/planner.h"
 
+#include "base/work_meter.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
@@ -97,6 +98,7 @@ std::optional<double> constant_number(const ExprPtr& e) {
 }  // namespace
 
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children) {
+  count_work(kCallWork);
   auto node = std::make_unique<PlanNode>();
   node->kind = kind;
   node->children = std::move(children);

@@ -1,8 +1,11 @@
 #include "sql/plan/scope.h"
 
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 
 void Layout::append(const Layout& other, uint32_t offset) {
+  count_work(kItemWork * other.columns_.size() + other.computed_.size());
   for (const auto& [key, slot] : other.columns_) columns_[key] = slot + offset;
   for (const auto& [e, slot] : other.computed_) computed_.emplace_back(e, slot + offset);
 }
@@ -14,6 +17,7 @@ std::optional<uint32_t> Layout::column(uint32_t relation, uint32_t column) const
 }
 
 std::optional<uint32_t> Layout::computed_itself(const Expr& e) const {
+  count_work(kItemWork + computed_.size());
   for (const auto& [known, slot] : computed_) {
     if (known == &e) return slot;
   }
@@ -127,6 +131,7 @@ void visit_query(const Query& q, uint32_t depth, const Visit& visit) {
 }  // namespace
 
 void for_each_column(const Expr& e, uint32_t depth, const Visit& visit) {
+  count_work(kItemWork);
   if (e.kind == ExprKind::kColumn && e.levels_up == depth) visit(e.relation, e.index);
   for (const ExprPtr& arg : e.args) {
     if (arg) for_each_column(*arg, depth, visit);
@@ -154,10 +159,12 @@ std::vector<uint32_t> relations_in(const FromNode& n) {
 }
 
 bool subset(const std::vector<uint32_t>& inner, const std::vector<uint32_t>& outer) {
+  count_work(kItemWork + outer.size());
   return std::includes(outer.begin(), outer.end(), inner.begin(), inner.end());
 }
 
 std::vector<uint32_t> merged(std::vector<uint32_t> a, const std::vector<uint32_t>& b) {
+  count_work(kItemWork * (a.size() + b.size()));
   a.insert(a.end(), b.begin(), b.end());
   std::sort(a.begin(), a.end());
   a.erase(std::unique(a.begin(), a.end()), a.end());
@@ -174,6 +181,7 @@ void split_conjuncts(const Expr* e, std::vector<const Expr*>* out) {
 }
 
 bool has_subquery(const Expr& e) {
+  count_work(kByteWork);
   if (e.subquery) return true;
   for (const ExprPtr& arg : e.args) {
     if (arg && has_subquery(*arg)) return true;

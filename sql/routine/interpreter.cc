@@ -1,6 +1,7 @@
 #include "sql/routine/interpreter.h"
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 #include "values/types/array.h"
 
 namespace quorate::sql::routine {
@@ -148,6 +149,7 @@ Status Interpreter::run_steps(const Steps& steps) {
 }
 
 Status Interpreter::run_step(const Step& s) {
+  count_work(kCallWork);
   const Step* outer = std::exchange(step_, &s);
   Status done = runner_.tick();
   Statements statements;  // an error's context may quote them

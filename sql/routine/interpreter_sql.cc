@@ -1,4 +1,5 @@
 // PL/pgSQL's queries, EXECUTE, cursors and COMMIT.
+#include "base/work_meter.h"
 #include "sql/routine/interpreter.h"
 #include "values/functions/quote.h"
 #include "values/types/text_io.h"
@@ -27,7 +28,7 @@ Status Interpreter::statements_of(const Step& s) {
     for (Sql* argument : s.arguments) {
       ASSIGN_OR_RETURN(out.arguments.emplace_back(), evaluate(argument));
     }
-    ASSIGN_OR_RETURN(const auto list, parse(*text));
+    ASSIGN_OR_RETURN(const auto list, interruptibly([&] { return parse(*text); }));
     out.parsed.resize(list.size());
     for (size_t i = 0; i < list.size(); ++i) {
       out.parsed[i].text = list.size() == 1 ? *text : std::string(list[i].text());

@@ -1,5 +1,6 @@
 #include "sql/routine/runner.h"
 
+#include "base/work_meter.h"
 #include "sql/routine/interpreter.h"
 #include "values/types/array.h"
 #include "values/types/record.h"
@@ -90,6 +91,9 @@ Status Runner::enter(const std::function<Status()>& work) {
     return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
   RETURN_IF_ERROR(tick());
   const TypeScope types(host.eval().io.types);
+  // Its expressions and queries can be interrupted. What stands between them has to clean up.
+  const Interruptible between(false);
+  count_work(kCallWork);
   CallJournal journal = std::exchange(host.eval().journal, {});
   ++depth;
   const Status done = host.nested(work);

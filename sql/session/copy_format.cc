@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/limits.h"
+#include "base/work_meter.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -93,6 +94,7 @@ void CopyReader::end() {
 }
 
 Status CopyReader::next(std::vector<Field>* fields, bool* got) {
+  count_work(kCallWork);
   *got = false;
   if (finished_) return Status();
   return options_.format == Format::kBinary ? next_binary(fields, got) : next_line(fields, got);
@@ -167,6 +169,7 @@ Status CopyReader::take_line(BytesView* row, bool* got) {
   const char inner_end = line_end_ == LineEnd::kLf ? '\n' : '\r';
   size_t i = scanned_, after = BytesView::npos;
   for (; i < r.size() && after == BytesView::npos; ++i) {
+    count_work(kByteWork);
     const char c = r[i];
     // These two are understood by what follows them.
     const bool last = i + 1 == r.size();
@@ -477,6 +480,7 @@ void CopyWriter::null_field(size_t column, Bytes& out) const {
 }
 
 void CopyWriter::field(size_t column, BytesView value, Bytes& out) const {
+  count_work(kItemWork + value.size());
   separate(column, out);
   switch (options_.format) {
     case Format::kBinary:
@@ -506,6 +510,7 @@ void CopyWriter::csv_field(size_t column, BytesView value, Bytes& out) const {
   }
   out.push_back(options_.quote);
   for (char c : value) {
+    count_work(kByteWork);
     if (c == options_.quote || c == options_.escape) out.push_back(options_.escape);
     out.push_back(c);
   }
@@ -514,6 +519,7 @@ void CopyWriter::csv_field(size_t column, BytesView value, Bytes& out) const {
 
 void CopyWriter::text_field(BytesView value, Bytes& out) const {
   for (char c : value) {
+    count_work(kByteWork);
     if (size_t at = kControls.find(c); at != kControls.npos) {
       out.push_back('\\');
       out.push_back(kLetters[at]);

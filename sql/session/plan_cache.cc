@@ -54,10 +54,12 @@ void PlanCache::clear() {
 }
 
 std::shared_ptr<const RowCodec> CodecCache::codec(const TablePtr& table) {
-  auto& slot = codecs_[{table->oid, table->version}];
+  const std::pair key(table->oid, table->version);
   // A rolled back schema change may have used the same version number for another descriptor.
-  if (slot == nullptr || &slot->table() != table.get()) slot = RowCodec::create(table);
-  std::shared_ptr<const RowCodec> found = slot;
+  if (auto it = codecs_.find(key); it != codecs_.end() && &it->second->table() == table.get())
+    return it->second;
+  std::shared_ptr<const RowCodec> found = RowCodec::create(table);  // may pause
+  codecs_[key] = found;
   if (codecs_.size() > kEntriesMax) {
     MARK("sql: codecs are forgotten");
     codecs_.clear();

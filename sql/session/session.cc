@@ -1,5 +1,6 @@
 #include "sql/session/session.h"
 
+#include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/parse/length.h"
 #include "sql/session/routine_host.h"
@@ -167,7 +168,7 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   }
   perhaps_fail_check();
   CO_RETURN_IF_ERROR(check_length(text, node_.memory.bytes()));
-  Result<std::vector<ParsedStatement>> list = sql::parse(text);
+  Result<std::vector<ParsedStatement>> list = interruptibly([text] { return sql::parse(text); });
   if (!list.ok()) co_return list.status();
   if (list->empty()) {
     sink->empty_query();
@@ -221,6 +222,10 @@ Task<Status> SessionImpl::run_many(std::vector<ParsedStatement> list, ResultSink
 
 void SessionImpl::cancel(Status reason) {
   if (running_) cancel_.cancel(std::move(reason));
+}
+
+runtime::CancelToken SessionImpl::running_token() const {
+  return running_ ? cancel_.token() : runtime::CancelToken();
 }
 
 bool SessionImpl::terminate() {

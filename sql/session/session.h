@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "runtime/cancel.h"
 #include "runtime/keep_alive.h"
 #include "runtime/task.h"
 #include "sql/session/node_services.h"
@@ -96,8 +97,11 @@ class Session {
   // transaction may be committed before its result is told.
   virtual runtime::Task<Status> execute(std::string_view portal, uint64_t rows_max, bool commits,
                                         ResultSink* sink) = 0;
-  // The same messages where nothing has to be waited for, in place. False: nothing has been done,
-  // call the other.
+  // The same messages where nothing has to be waited for, in place. False, or an error: nothing
+  // has been done, call the other.
+  virtual Status bind_now(std::string_view portal, std::string_view statement,
+                          std::span<const BoundParameter> params,
+                          std::span<const int16_t> result_formats) = 0;
   virtual bool describe_portal_now(std::string_view name, Description* out) = 0;
   virtual bool execute_now(std::string_view portal, uint64_t rows_max, bool commits,
                            ResultSink* sink) = 0;
@@ -133,6 +137,8 @@ class Session {
   // Cancels what runs now with this reason; nothing when nothing runs.
   virtual void cancel(Status reason) = 0;
   virtual bool is_running() const = 0;
+  // What cancel() cancels; a token that can't be when nothing runs.
+  virtual runtime::CancelToken running_token() const = 0;
   // pg_terminate_backend(): what runs is cancelled, then the connection ends. False: it can't.
   virtual bool terminate() = 0;
   // Its row in pg_stat_activity.

@@ -1,6 +1,7 @@
 // The pg_advisory_ functions, and what a lock means for its session's snapshot and catalog.
 #include <fmt/format.h>
 
+#include "base/work_meter.h"
 #include "sql/session/advisory/lock_store.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
@@ -81,6 +82,7 @@ Task<Result<std::vector<AdvisoryLockRow>>> SessionWorld::advisory_locks() {
 // the catalog. So a session that waits for the lock keeps only a copy without a lease. If the
 // version has changed after the wait the copy stays, and no write can commit by it (40001).
 Task<Status> SessionImpl::await_missing(ExecContext* exec) {
+  const Interruptible below(false);  // no exception may pass through txn/
   bool copied = false;
   world_.before_lock_wait = [this, exec, &copied] {
     const auto* data = dynamic_cast<const CatalogData*>(catalog_.get());

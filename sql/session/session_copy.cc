@@ -3,6 +3,7 @@
 // FROM goes the way of INSERT without its plan: fields are read into the columns' types, rows get
 // their defaults, and RowWriter checks and writes them a batch at a time. What the client has sent
 // cannot be asked for again, so a COPY is never run again inside.
+#include "base/work_meter.h"
 #include "sql/exec/row_writer.h"
 #include "sql/session/copy_format.h"
 #include "sql/session/routine_host.h"
@@ -126,6 +127,14 @@ std::optional<Status> kept_mark(const CopyTarget& target,
       .with_hint("Save the data without it, or give it a header line and use HEADER.");
 }
 
+Status copied_value(Type type, const Datum& v, bool binary, const IoContext& io, Bytes* out) {
+  return interruptibly([&] {
+    if (binary) return send_binary(type, v, io, *out);
+    output_text(type, v, io, *out);
+    return Status();
+  });
+}
+
 }  // namespace
 
 Task<Status> SessionImpl::copy(CopyStatement* s, Invocation r) {
@@ -190,11 +199,7 @@ Task<Status> SessionImpl::copy_to(CopyStatement* s, Invocation r) {
           continue;
         }
         value.clear();
-        if (binary) {
-          CO_RETURN_IF_ERROR(send_binary(plan->columns[c].type, from[c], eval_.io, value));
-        } else {
-          output_text(plan->columns[c].type, from[c], eval_.io, value);
-        }
+        CO_RETURN_IF_ERROR(copied_value(plan->columns[c].type, from[c], binary, eval_.io, &value));
         writer.field(c, value, row);
       }
       writer.end_row(row);
@@ -300,8 +305,9 @@ Task<Status> SessionImpl::copy_rows(CopyStatement* s, const Plan* plan, Invocati
       if (!loads) loaded = NewRow();
       NewRow& row = loaded;
       row.values.assign(target.node->write->codec->row_width(), Datum::null());
-      CO_RETURN_IF_ERROR(
-          read_fields(target, reader, binary, fields, eval_.io, !loads, &row.values));
+      CO_RETURN_IF_ERROR(interruptibly([&] {
+        return read_fields(target, reader, binary, fields, eval_.io, !loads, &row.values);
+      }));
       if (!binary && reader.line() == 1) {
         if (std::optional<Status> mark = kept_mark(target, fields))
           notice(r->sink, "NOTICE", *mark);

@@ -1,6 +1,7 @@
 // The extended protocol.
 #include <fmt/format.h>
 
+#include "base/work_meter.h"
 #include "sql/parse/length.h"
 #include "sql/parse/statement_shape.h"
 #include "sql/session/routine_host.h"
@@ -124,7 +125,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     }
   }
   CO_RETURN_IF_ERROR(check_length(text, node_.memory.bytes()));
-  Result<std::vector<ParsedStatement>> list = sql::parse(text);
+  Result<std::vector<ParsedStatement>> list = interruptibly([text] { return sql::parse(text); });
   if (!list.ok()) co_return list.status();
   if (list->size() > 1) {
     co_return Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
@@ -150,9 +151,16 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
   co_return Status();
 }
 
-Status SessionImpl::bind(std::string_view portal_name, std::string_view statement_name,
+Status SessionImpl::bind(std::string_view portal, std::string_view statement,
                          std::span<const BoundParameter> params,
                          std::span<const int16_t> result_formats) {
+  const Running running(*this);
+  return bind_now(portal, statement, params, result_formats);
+}
+
+Status SessionImpl::bind_now(std::string_view portal_name, std::string_view statement_name,
+                             std::span<const BoundParameter> params,
+                             std::span<const int16_t> result_formats) {
   auto found = prepared_.find(statement_name);
   if (found == prepared_.end()) return no_statement(statement_name);
   PreparedStatement& prepared = *found->second;
@@ -191,13 +199,11 @@ Status SessionImpl::bind(std::string_view portal_name, std::string_view statemen
     }
     if (params[i].format != 0 && params[i].format != 1)
       return invalid_argument("unsupported format code: " + std::to_string(params[i].format));
-    Result<Datum> v(Status(internal_error("not bound")));
-    if (params[i].format == 1) {
-      v = receive_binary(types[i], *params[i].bytes, eval_.io);
-    } else {
-      Status utf8 = check_utf8(*params[i].bytes);
-      v = utf8.ok() ? input_text(types[i], *params[i].bytes, eval_.io) : Result<Datum>(utf8);
-    }
+    Result<Datum> v = interruptibly([&]() -> Result<Datum> {
+      if (params[i].format == 1) return receive_binary(types[i], *params[i].bytes, eval_.io);
+      RETURN_IF_ERROR(check_utf8(*params[i].bytes));
+      return input_text(types[i], *params[i].bytes, eval_.io);
+    });
     if (!v.ok()) return of_parameter(v.status(), portal_name, i, params[i].format);
     portal->params.push_back(std::move(*v).own());
   }

@@ -108,6 +108,9 @@ class SessionImpl final : public Session {
   runtime::Task<Result<Description>> describe_portal(std::string_view name) override;
   runtime::Task<Status> execute(std::string_view portal, uint64_t rows_max, bool commits,
                                 ResultSink* sink) override;
+  Status bind_now(std::string_view portal, std::string_view statement,
+                  std::span<const BoundParameter> params,
+                  std::span<const int16_t> result_formats) override;
   bool describe_portal_now(std::string_view name, Description* out) override;
   bool execute_now(std::string_view portal, uint64_t rows_max, bool commits,
                    ResultSink* sink) override;
@@ -124,6 +127,7 @@ class SessionImpl final : public Session {
   std::shared_ptr<MovedSession> depart() override;
   void cancel(Status reason) override;
   bool is_running() const override { return running_; }
+  runtime::CancelToken running_token() const override;
   bool terminate() override;
   SessionRow activity() const override;
   runtime::Duration idle_limit() const override;

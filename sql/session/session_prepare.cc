@@ -1,4 +1,5 @@
 // From text to a statement that can run.
+#include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/parse/lift.h"
 #include "sql/parse/statement_shape.h"
@@ -230,7 +231,8 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
   for (bool caught_up = false;;) {
     if (needs_catalog) CO_RETURN_IF_ERROR(co_await need_catalog());
     std::vector<Oid> used;
-    Result<StatementRef> made = make_now(parsed, params, infer, &used);
+    Result<StatementRef> made =
+        interruptibly([&] { return make_now(parsed, params, infer, &used); });
     if (!made.ok() && !caught_up && may_be_stale(made.status())) {
       caught_up = true;
       CO_ASSIGN_OR_RETURN(const bool newer, co_await catch_up());

@@ -1,5 +1,6 @@
 // Running a plan: rows to the sink, commit, retries.
 #include "base/mark.h"
+#include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
@@ -53,6 +54,7 @@ std::string SessionImpl::complete_tag(const CachedStatement& statement, std::str
 }
 
 Task<Status> SessionImpl::run(Invocation r) {
+  count_work(8 * kCallWork);
   if (!notices_.empty()) {
     for (const Status& s : notices_) notice(r.sink, "NOTICE", s);
     notices_.clear();

@@ -1,4 +1,5 @@
 // Statements that are not plans.
+#include "base/work_meter.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/temporary_schema.h"
@@ -48,7 +49,7 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
     {
       // Gone before a schema change runs: nobody may hold an older version of the catalog then.
       AnalyzeContext context = analyze_context();
-      bound = analyze_statement(statement.parsed, context);
+      bound = interruptibly([&] { return analyze_statement(statement.parsed, context); });
       used = std::move(context.used_tables);
       if (bound.ok()) {
         for (const Status& s : context.notices) notice(r.sink, "NOTICE", s);

@@ -4,6 +4,7 @@
 
 #include <initializer_list>
 
+#include "base/work_meter.h"
 #include "sql/catalog/system_table.h"
 #include "values/types/array.h"
 #include "values/types/collation.h"
@@ -28,10 +29,12 @@ class Rows {
  public:
   explicit Rows(size_t width) : width_(width) {}
   void add(std::initializer_list<Datum> values) {
+    count_work(kItemWork * width_);
     CHECK(values.size() == width_);
     rows_.emplace_back(values);
   }
   void add_row(Row row) {
+    count_work(kItemWork * width_);
     CHECK(row.size() == width_);
     rows_.push_back(std::move(row));
   }

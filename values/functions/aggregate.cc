@@ -2,6 +2,7 @@
 // the table.
 #include <cmath>
 
+#include "base/work_meter.h"
 #include "values/functions/aggregate_ops.h"
 #include "values/functions/extended/aggregates.h"
 #include "values/functions/families.h"
@@ -303,9 +304,9 @@ struct StringAgg {
   Bytes out;
   Status step(EvalContext&, Args a) {
     if (a[0].is_null()) return {};
-    if (any && !a[1].is_null()) out += a[1].as_bytes();
+    if (any && !a[1].is_null()) append_counted(a[1].as_bytes(), &out);
     any = true;
-    out += a[0].as_bytes();
+    append_counted(a[0].as_bytes(), &out);
     return {};
   }
   Result<Datum> finish(EvalContext&) { return any ? Datum::of_bytes(out) : Datum::null(); }

@@ -1,6 +1,10 @@
 // Functions of arrays.
+#include <algorithm>
+
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
+#include "values/functions/large_call.h"
 #include "values/functions/library/array_shapes.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
@@ -83,6 +87,7 @@ Result<CompareFn> order_of(Oid element) {
 }
 
 bool same(CompareFn fn, const Datum& x, const Datum& y) {
+  count_work(kItemWork + size_of(x));
   return x.is_null() || y.is_null() ? x.is_null() && y.is_null() : fn(x, y) == 0;
 }
 
@@ -139,17 +144,40 @@ Result<Datum> array_replace(EvalContext&, Args a) {
   return v.to_datum();
 }
 
+// The elements of an array that are not null, to look for those of another.
+class ElementSet {
+ public:
+  ElementSet(std::vector<Datum> values, CompareFn fn, size_t searches)
+      : values_(std::move(values)), fn_(fn), sorted_(std::min(values_.size(), searches) > kFew) {
+    std::erase_if(values_, [](const Datum& v) { return v.is_null(); });
+    if (sorted_) std::sort(values_.begin(), values_.end(), Less{fn});
+  }
+  bool has(const Datum& v) const {
+    if (v.is_null()) return false;
+    if (sorted_) return std::binary_search(values_.begin(), values_.end(), v, Less{fn_});
+    return std::ranges::any_of(values_, [&](const Datum& own) { return same(fn_, v, own); });
+  }
+
+ private:
+  static constexpr size_t kFew = 32;
+  struct Less {
+    CompareFn fn;
+    bool operator()(const Datum& a, const Datum& b) const {
+      count_work(kItemWork + size_of(a));
+      return fn(a, b) < 0;
+    }
+  };
+  std::vector<Datum> values_;
+  const CompareFn fn_;
+  const bool sorted_;
+};
+
 // Every element of `inner` is in `outer`; nulls are in nothing.
 Result<bool> contains(const Datum& outer, const Datum& inner) {
   Array x = Array::open(outer), y = Array::open(inner);
   ASSIGN_OR_RETURN(CompareFn fn, order_of(x.element));
-  for (const Datum& e : y.values) {
-    bool found = false;
-    for (const Datum& o : x.values)
-      found = found || (!e.is_null() && !o.is_null() && fn(e, o) == 0);
-    if (!found) return false;
-  }
-  return true;
+  const ElementSet set(std::move(x.values), fn, y.values.size());
+  return std::ranges::all_of(y.values, [&](const Datum& e) { return set.has(e); });
 }
 Result<Datum> array_contains(EvalContext&, Args a) {
   ASSIGN_OR_RETURN(bool v, contains(a[0], a[1]));
@@ -162,12 +190,8 @@ Result<Datum> array_contained(EvalContext&, Args a) {
 Result<Datum> array_overlap(EvalContext&, Args a) {
   Array x = Array::open(a[0]), y = Array::open(a[1]);
   ASSIGN_OR_RETURN(CompareFn fn, order_of(x.element));
-  for (const Datum& e : y.values) {
-    for (const Datum& o : x.values) {
-      if (!e.is_null() && !o.is_null() && fn(e, o) == 0) return Datum::of_bool(true);
-    }
-  }
-  return Datum::of_bool(false);
+  const ElementSet set(std::move(x.values), fn, y.values.size());
+  return Datum::of_bool(std::ranges::any_of(y.values, [&](const Datum& e) { return set.has(e); }));
 }
 
 Result<Datum> array_to_string(EvalContext& ctx, Args a) {
@@ -178,10 +202,10 @@ Result<Datum> array_to_string(EvalContext& ctx, Args a) {
   bool first = true;
   for (const Datum& e : v.values) {
     if (e.is_null() && !show_nulls) continue;
-    if (!first) out += a[1].as_bytes();
+    if (!first) append_counted(a[1].as_bytes(), &out);
     first = false;
     if (e.is_null()) {
-      out += a[2].as_bytes();
+      append_counted(a[2].as_bytes(), &out);
     } else {
       output_text(Type{v.element}, e, ctx.io, out);
     }

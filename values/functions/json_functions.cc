@@ -2,7 +2,9 @@
 // cut out of jsonb's normal form, or put together of such parts in order, is in that form again.
 #include <charconv>
 #include <map>
+#include <set>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
@@ -172,6 +174,7 @@ Rows object_keys(EvalContext&, Args a) {
 // --- containment ---
 
 bool equal_json(std::string_view a, std::string_view b) {
+  count_work(kItemWork + a.size() + b.size());
   return jsonb_canonical(a) == jsonb_canonical(b);
 }
 
@@ -187,19 +190,34 @@ bool has_element(std::string_view array, std::string_view wanted) {
   return false;
 }
 
+bool has_elements(std::string_view array, std::string_view wanted) {
+  constexpr size_t kSearchesMax = 8;  // further scalars are looked up in a set
+  std::set<Bytes> scalars;
+  size_t searches = 0;
+  for (JsonItems items(wanted); items.next();) {
+    if (is_container(items.value()) || ++searches <= kSearchesMax) {
+      if (!has_element(array, items.value())) return false;
+      continue;
+    }
+    for (JsonItems own(array); searches == kSearchesMax + 1 && own.next();)
+      if (!is_container(own.value())) scalars.insert(jsonb_canonical(own.value()));
+    if (!scalars.contains(jsonb_canonical(items.value()))) return false;
+  }
+  return true;
+}
+
 // Every member or element of `inner` stands in `outer`, one level after the other.
 bool document_contains(std::string_view outer, std::string_view inner) {
   const JsonKind kind = json_kind(outer);
   if (kind != json_kind(inner)) return false;
   if (kind < JsonKind::kArray) return equal_json(outer, inner);
-  for (JsonItems items(inner); items.next();) {
-    if (kind == JsonKind::kArray) {
-      if (!has_element(outer, items.value())) return false;
-      continue;
-    }
-    const std::string key = *json_unquote(items.key());
-    const std::string_view found = *member(outer, key);
-    if (found.empty() || !document_contains(found, items.value())) return false;
+  if (kind == JsonKind::kArray) return has_elements(outer, inner);
+  // Both have their keys in the same order.
+  for (JsonItems own(outer), items(inner); items.next();) {
+    do {
+      if (!own.next()) return false;
+    } while (own.key() != items.key());
+    if (!document_contains(own.value(), items.value())) return false;
   }
   return true;
 }
@@ -303,6 +321,7 @@ Result<Datum> without_names(BytesView v, std::span<const Datum> names) {
   JsonWriter out(object);
   for (JsonItems items(v); items.next();) {
     const std::string_view name = object ? items.key() : items.value();
+    count_work(kByteWork * quoted.size());
     if (std::find(quoted.begin(), quoted.end(), name) != quoted.end()) continue;
     if (object) {
       out.add(items.key(), items.value());
@@ -506,7 +525,7 @@ void pretty(std::string_view v, size_t depth, Bytes* out) {
   for (JsonItems items(v); items.next();) {
     *out += separator;
     separator = ",\n";
-    out->append((depth + 1) * kStep, ' ');
+    append_counted(Bytes((depth + 1) * kStep, ' '), out);
     if (v[0] == '{') (*out += items.key()) += ": ";
     pretty(items.value(), depth + 1, out);
   }

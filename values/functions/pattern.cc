@@ -1,7 +1,9 @@
 // LIKE and SIMILAR TO.
+#include "base/work_meter.h"
 #include "values/functions/families.h"
 #include "values/functions/similar.h"
 #include "values/types/collation.h"
+#include "values/types/find_bytes.h"
 #include "values/types/letters.h"
 
 namespace quorate::sql {
@@ -22,10 +24,22 @@ Result<bool> like_match(BytesView text, BytesView pattern, bool bytea = false) {
   };
   constexpr size_t kNone = std::string_view::npos;
   size_t t = 0, p = 0, star_pattern = kNone, star_text = 0;
+  BytesView plain;  // what follows the last %, up to a wildcard or an escape
   while (t < text.size()) {
+    count_work(kByteWork);
     if (p < pattern.size() && pattern[p] == '%') {
       star_pattern = ++p;
       star_text = t;
+      plain = pattern.substr(p, pattern.find_first_of("%_\\", p) - p);
+      if (p + plain.size() == pattern.size()) return text.substr(t).ends_with(plain);
+      continue;
+    }
+    if (p == star_pattern && !plain.empty()) {
+      const size_t skipped = find_bytes(text.substr(t), plain);
+      if (skipped == kNone) return false;
+      star_text = t + skipped;
+      t = star_text + plain.size();
+      p += plain.size();
       continue;
     }
     bool match = false;

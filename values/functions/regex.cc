@@ -1,6 +1,7 @@
 #include "values/functions/regex.h"
 
 #include "absl/container/flat_hash_set.h"
+#include "base/work_meter.h"
 
 namespace quorate::sql {
 namespace {
@@ -87,6 +88,7 @@ class Regex::Planner {
 
   // The atoms of a branch up to the first that needs parts, that one, and the rest.
   PartPtr split(std::span<const RegexNodePtr> nodes) {
+    count_work(kItemWork * nodes.size());
     uint8_t before = 0;
     for (size_t i = 0; i < nodes.size(); ++i) {
       const RegexNode& n = *nodes[i];
@@ -411,6 +413,7 @@ bool Regex::check_rounds(std::string_view text, Part& part, size_t begin, size_t
 }
 
 bool Regex::repeats(const Part& part, std::string_view group, std::string_view text) const {
+  count_work(kItemWork * text.size());
   if (group.empty()) return text.empty();
   const auto take = [this](std::string_view& s) {
     size_t size = 0;

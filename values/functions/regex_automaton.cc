@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 
 namespace quorate::sql {
 namespace {
@@ -33,6 +34,7 @@ size_t reach_of(const RegexNode& n) {
 
 void RegexSymbols::spend(size_t amount) {
   work += amount;
+  count_work(kByteWork * amount);
   if (work > work_max)
     throw Refusal(resource_exhausted("regular expression needs too much time for this text",
                                      sqlstate::kProgramLimitExceeded));
@@ -52,6 +54,7 @@ uint32_t RegexSymbols::of_other(char32_t c) {
 }
 
 uint32_t RegexSymbols::classify(char32_t c) {
+  count_work(kItemWork * (sets_.size() + members_.size()));
   std::vector<bool> member(sets_.size());
   for (size_t i = 0; i < sets_.size(); ++i) member[i] = sets_[i].contains(c, alphabet_);
   const auto symbol =
@@ -85,6 +88,7 @@ uint32_t RegexAutomaton::emit_sequence(std::span<const RegexNodePtr> parts, uint
 }
 
 uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
+  count_work(kItemWork);
   switch (n.kind) {
     case RegexNode::Kind::kSet:
       return add({Node::Kind::kSet, {}, n.set, next, 0});
@@ -299,7 +303,7 @@ int32_t RegexAutomaton::make_edge(uint32_t state, uint32_t symbol, std::string_v
 template <class Visit>
 void RegexAutomaton::run(std::string_view text, size_t begin, Visit visit) {
   uint32_t state = start(text, begin);
-  for (size_t at = begin;;) {
+  for (size_t at = begin, counted = begin;;) {
     uint32_t symbol = kEndSymbol;
     size_t size = 0;
     if (at < text.size()) {
@@ -312,6 +316,9 @@ void RegexAutomaton::run(std::string_view text, size_t begin, Visit visit) {
     if (!visit(at, fresh, (e & 1) != 0) || (e >> 1) == 0) return symbols_->spend(20 + at - begin);
     state = static_cast<uint32_t>(e >> 1);
     at += size;
+    if (at - counted < kWorkPerLook) continue;
+    count_work(at - counted);
+    counted = at;
   }
 }
 

@@ -1,4 +1,5 @@
 // Functions and operators of regular expressions.
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/regex.h"
@@ -146,6 +147,7 @@ void each_match(Regex& re, BytesView text, size_t from, std::span<RegexSpan> spa
 // \1 and \& stand for what was matched, \\ for a backslash.
 void put_replacement(BytesView replacement, BytesView text, std::span<const RegexSpan> spans,
                      Bytes* out) {
+  count_work(kByteWork * replacement.size());
   for (size_t i = 0; i < replacement.size(); ++i) {
     const char next = i + 1 < replacement.size() ? replacement[i + 1] : '\0';
     if (replacement[i] != '\\' || !(next == '\\' || next == '&' || (next >= '1' && next <= '9'))) {
@@ -158,7 +160,7 @@ void put_replacement(BytesView replacement, BytesView text, std::span<const Rege
       continue;
     }
     const size_t group = next == '&' ? 0 : static_cast<size_t>(next - '0');
-    if (group < spans.size() && spans[group].matched()) *out += spans[group].in(text);
+    if (group < spans.size() && spans[group].matched()) append_counted(spans[group].in(text), out);
   }
 }
 
@@ -173,7 +175,7 @@ Result<Datum> replaced(EvalContext& ctx, Args a, const RegexOptions& options, in
   int64_t count = 0;
   each_match(*re, text, place_of(text, start), spans, [&] {
     if (++count < nth) return true;
-    out += text.substr(done, spans[0].begin - done);
+    append_counted(text.substr(done, spans[0].begin - done), &out);
     put_replacement(a[2].as_bytes(), text, spans, &out);
     done = spans[0].end;
     return nth == 0;

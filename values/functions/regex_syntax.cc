@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "values/types/scan.h"
 
 namespace quorate::sql {
@@ -10,6 +11,7 @@ void LetterSet::add_both_cases(char32_t first, char32_t last, Alphabet alphabet)
   add(first, last);
   constexpr char32_t kLastCased = 0x1ffff;  // beyond it letters have one case
   for (char32_t c = first; c <= std::min(last, kLastCased); ++c) {
+    count_work(kItemWork);
     for (const char32_t other : {lower_character(c, alphabet), upper_character(c, alphabet)})
       if (other < first || other > last) add(other, other);
   }
@@ -98,6 +100,7 @@ class Lexer {
   uint32_t captures = 0;
 
   void next() {
+    count_work(kItemWork);
     if (!error_.ok()) return;
     last_ = token_;
     do {
@@ -498,6 +501,7 @@ class Parser {
   bool sees(Token t) const { return lexer_.token() == t; }
 
   NewNode set_node(LetterSet set) {
+    count_work(kCallWork + kByteWork * tree_.sets.size());
     auto n = make(Node::Kind::kSet);
     const auto at = std::find(tree_.sets.begin(), tree_.sets.end(), set);
     n->set = static_cast<uint32_t>(at - tree_.sets.begin());

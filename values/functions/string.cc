@@ -1,6 +1,7 @@
 // Functions of text, bpchar and bytea. Positions and lengths count characters of UTF-8, from 1.
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/digest.h"
 #include "values/functions/families.h"
@@ -8,6 +9,7 @@
 #include "values/types/array.h"
 #include "values/types/collation.h"
 #include "values/types/compare.h"
+#include "values/types/find_bytes.h"
 #include "values/types/letters.h"
 #include "values/types/scalar_io.h"
 #include "values/types/scan.h"
@@ -29,8 +31,8 @@ Datum slice(BytesView v) { return Datum::view(v); }
 Result<Datum> concatenate(EvalContext&, Args a) {
   Bytes out;
   out.reserve(a[0].as_bytes().size() + a[1].as_bytes().size());
-  out += a[0].as_bytes();
-  out += a[1].as_bytes();
+  append_counted(a[0].as_bytes(), &out);
+  append_counted(a[1].as_bytes(), &out);
   return Datum::of_bytes(out);
 }
 // text || anynonarray and the other way round.
@@ -120,7 +122,7 @@ Result<Datum> bytea_overlay(EvalContext&, Args a) { return overlay_with(a, false
 enum class Side : uint8_t { kLeft = 1, kRight = 2, kBoth = 3 };
 
 bool contains_character(std::string_view set, std::string_view character) {
-  return set.find(character) != std::string_view::npos;
+  return find_bytes(set, character) != std::string_view::npos;
 }
 
 template <Side kSide>
@@ -160,6 +162,17 @@ Result<Datum> right(EvalContext&, Args a) {
   return slice(v.substr(utf8_prefix(v, static_cast<size_t>(std::clamp<int64_t>(skip, 0, length)))));
 }
 
+void append_repeated(BytesView v, size_t count, Bytes* out) {
+  constexpr size_t kPieceBytes = 1024;
+  if (v.empty()) return;
+  if (const size_t in_piece = kPieceBytes / v.size(); in_piece > 1 && count > 4 * in_piece) {
+    Bytes piece;
+    append_repeated(v, in_piece, &piece);
+    for (; count >= in_piece; count -= in_piece) append_counted(piece, out);
+  }
+  for (; count > 0; --count) append_counted(v, out);
+}
+
 template <bool kLeft>
 Result<Datum> pad(EvalContext&, Args a) {
   BytesView v = a[0].as_bytes();
@@ -170,12 +183,15 @@ Result<Datum> pad(EvalContext&, Args a) {
   if (length >= wanted || fill.empty())
     return slice(v.substr(0, utf8_prefix(v, static_cast<size_t>(wanted))));
   if (static_cast<size_t>(wanted) * 4 > kResultBytesMax) return too_large();
-  Bytes padding;
   int64_t missing = wanted - length;
   auto fill_length = static_cast<int64_t>(utf8_length(fill));
-  for (; missing >= fill_length; missing -= fill_length) padding += fill;
-  padding += fill.substr(0, utf8_prefix(fill, static_cast<size_t>(missing)));
-  return Datum::of_bytes(kLeft ? padding + Bytes(v) : Bytes(v) + padding);
+  Bytes out;
+  if (!kLeft) append_counted(v, &out);
+  append_repeated(fill, static_cast<size_t>(missing / fill_length), &out);
+  append_counted(fill.substr(0, utf8_prefix(fill, static_cast<size_t>(missing % fill_length))),
+                 &out);
+  if (kLeft) append_counted(v, &out);
+  return Datum::of_bytes(out);
 }
 
 Result<Datum> replace(EvalContext&, Args a) {
@@ -183,10 +199,10 @@ Result<Datum> replace(EvalContext&, Args a) {
   if (from.empty()) return a[0];
   Bytes out;
   for (;;) {
-    size_t at = v.find(from);
+    size_t at = find_bytes(v, from);
     if (at == BytesView::npos) break;
     out += v.substr(0, at);
-    out += to;
+    append_counted(to, &out);
     v.remove_prefix(at + from.size());
   }
   out += v;
@@ -200,7 +216,7 @@ Result<Datum> translate(EvalContext&, Args a) {
     size_t n = utf8_prefix(v, 1);
     BytesView c = v.substr(0, n);
     v.remove_prefix(n);
-    size_t at = from.find(c);
+    size_t at = find_bytes(from, c);
     if (at == BytesView::npos) {
       out += c;
       continue;
@@ -213,12 +229,12 @@ Result<Datum> translate(EvalContext&, Args a) {
 
 Result<Datum> position(EvalContext&, Args a) {
   BytesView v = a[0].as_bytes();
-  size_t at = v.find(a[1].as_bytes());
+  size_t at = find_bytes(v, a[1].as_bytes());
   return Datum::of_int(
       at == BytesView::npos ? 0 : static_cast<int64_t>(utf8_length(v.substr(0, at))) + 1);
 }
 Result<Datum> byte_position(EvalContext&, Args a) {
-  const size_t at = a[0].as_bytes().find(a[1].as_bytes());
+  const size_t at = find_bytes(a[0].as_bytes(), a[1].as_bytes());
   return Datum::of_int(at == BytesView::npos ? 0 : static_cast<int64_t>(at) + 1);
 }
 Result<Datum> starts_with(EvalContext&, Args a) {
@@ -227,7 +243,7 @@ Result<Datum> starts_with(EvalContext&, Args a) {
 
 std::vector<BytesView> split(BytesView v, BytesView by) {
   std::vector<BytesView> parts;
-  for (size_t at = 0; !by.empty() && (at = v.find(by)) != BytesView::npos;) {
+  for (size_t at = 0; !by.empty() && (at = find_bytes(v, by)) != BytesView::npos;) {
     parts.push_back(v.substr(0, at));
     v.remove_prefix(at + by.size());
   }
@@ -249,6 +265,7 @@ Result<Datum> string_to_array(EvalContext&, Args a) {
   if (a[0].is_null()) return Datum::null();
   BytesView v = a[0].as_bytes();
   auto value = [&](BytesView part) {
+    count_work(kItemWork);
     return a.size() > 2 && !a[2].is_null() && part == a[2].as_bytes() ? Datum::null()
                                                                       : Datum::view(part);
   };
@@ -271,7 +288,7 @@ Result<Datum> repeat(EvalContext&, Args a) {
   if (!v.empty() && static_cast<size_t>(n) > kResultBytesMax / v.size()) return too_large();
   Bytes out;
   out.reserve(v.size() * static_cast<size_t>(n));
-  for (int64_t i = 0; i < n; ++i) out += v;
+  append_repeated(v, static_cast<size_t>(n), &out);
   return Datum::of_bytes(out);
 }
 
@@ -339,7 +356,7 @@ Result<Datum> concat_ws(EvalContext& ctx, Args a) {
   bool first = true;
   for (size_t i = 1; i < a.size(); ++i) {
     if (a[i].is_null()) continue;
-    if (!first) out += a[0].as_bytes();
+    if (!first) append_counted(a[0].as_bytes(), &out);
     first = false;
     output_text(ctx.arg_types[i], a[i], ctx.io, out);
   }
@@ -631,6 +648,7 @@ Result<Datum> format(EvalContext& ctx, Args a) {
     size_t i = spec.position > 0 ? static_cast<size_t>(spec.position) : next;
     if (i >= a.size()) return invalid_argument("too few arguments for format()");
     next = i + 1;
+    count_work(kItemWork + static_cast<size_t>(spec.width));
     Bytes value;
     if (!a[i].is_null()) output_text(ctx.arg_types[i], a[i], ctx.io, value);
     if (spec.type == 'I') {

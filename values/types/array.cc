@@ -1,5 +1,6 @@
 #include "values/types/array.h"
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
@@ -49,6 +50,7 @@ bool needs_quotes(std::string_view s, char delimiter) {
 void quote_element(std::string_view s, Bytes& out) {
   out.push_back('"');
   for (char c : s) {
+    count_work(kByteWork);
     if (c == '"' || c == '\\') out.push_back('\\');
     out.push_back(c);
   }
@@ -206,6 +208,7 @@ class ArrayParser {
   }
 
   Status take_element(std::vector<Datum>* out) {
+    count_work(kItemWork);
     std::string value;
     bool quoted = text_[at_] == '"';
     if (quoted) {
@@ -293,6 +296,7 @@ Array Array::open(const Datum& d) {
   Rep rep = type_info(a.element).rep;
   for (int64_t i = 0; i < count; ++i) {
     uint64_t size = 0;
+    count_work(kByteWork);
     CHECK(take_varint(in, size) && size <= in.size() + 1);
     Datum v;
     if (size > 0) {
@@ -329,7 +333,7 @@ Datum Array::to_datum() const {
     scratch.clear();
     encode_value(element, v, scratch);
     put_varint(scratch.size() + 1, out);
-    out += scratch;
+    append_counted(scratch, &out);
   }
   return Datum::of_bytes(out);
 }
@@ -378,11 +382,12 @@ void array_output(Oid type, const Datum& v, const IoContext& io, Bytes& out) {
       if (i % s == 0) out.push_back('{');
     }
     if (a.values[i].is_null()) {
-      out += "NULL";
+      append_counted("NULL", &out);
     } else {
       item.clear();
       output_text(Type{a.element}, a.values[i], io, item);
-      needs_quotes(item, array_delimiter(a.element)) ? quote_element(item, out) : void(out += item);
+      needs_quotes(item, array_delimiter(a.element)) ? quote_element(item, out)
+                                                     : append_counted(item, &out);
     }
     for (size_t s : stride) {
       if ((i + 1) % s == 0) out.push_back('}');
@@ -478,6 +483,7 @@ int array_compare(const Datum& a, const Datum& b, const Collation* order) {
   if (compare_fn(x.element) == nullptr) refuse_comparison(x.element);
   for (size_t i = 0; i < std::min(x.values.size(), y.values.size()); ++i) {
     const Datum &p = x.values[i], &q = y.values[i];
+    count_work(kItemWork);
     if (p.is_null() || q.is_null()) {
       if (p.is_null() != q.is_null()) return p.is_null() ? 1 : -1;
       continue;

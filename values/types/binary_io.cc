@@ -3,6 +3,7 @@
 #include <bit>
 #include <cmath>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/cast.h"
@@ -152,6 +153,7 @@ Result<Datum> receive_plain(Type type, BytesView in) {
 }  // namespace
 
 Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
+  count_work(kItemWork + in.size());
   if (size_t width = plain_width(type.oid); width != 0) {
     if (in.size() < width) return too_short();
     if (in.size() > width) return bad_format();
@@ -202,6 +204,7 @@ Result<Datum> receive_binary(Type type, BytesView in, const IoContext& io) {
 }
 
 Status send_binary(Type type, const Datum& v, const IoContext& io, Bytes& out) {
+  count_work(kItemWork);
   switch (type.oid) {
     case oid::kBool:
       out.push_back(v.as_bool() ? '\1' : '\0');

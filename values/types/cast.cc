@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
@@ -577,6 +578,7 @@ Result<Datum> length_coercion(const IoContext& io, Type target, bool is_explicit
 
 Result<Datum> cast_value(const IoContext& io, Type source, Type target, bool is_explicit,
                          const Datum& v) {
+  count_work(kCallWork);
   if (v.is_null()) {
     if (source.oid != target.oid) RETURN_IF_ERROR(check_domain(target.oid, v, io));
     return v;

@@ -5,6 +5,8 @@
 #include <unicode/uloc.h>
 #include <unicode/unistr.h>
 
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -15,6 +17,16 @@ UCollator* open_collator(const std::string& locale) {
   UCollator* c = ucol_open(locale.c_str(), &error);
   CHECK_MSG(U_SUCCESS(error), locale);  // ICU listed it
   return c;
+}
+
+// ICU can't pause.
+constexpr size_t kCollatedInPlaceMax = 256 * 1024;
+
+UCollationResult collate(const void* collator, BytesView a, BytesView b) {
+  UErrorCode error = U_ZERO_ERROR;
+  return ucol_strcollUTF8(static_cast<const UCollator*>(collator), a.data(),
+                          static_cast<int32_t>(a.size()), b.data(), static_cast<int32_t>(b.size()),
+                          &error);
 }
 
 template <class Change>
@@ -45,10 +57,12 @@ int Collation::compare(BytesView a, BytesView b) const {
         ucol_close(made);
       }
     }
-    UErrorCode error = U_ZERO_ERROR;
-    const UCollationResult r = ucol_strcollUTF8(static_cast<const UCollator*>(collator), a.data(),
-                                                static_cast<int32_t>(a.size()), b.data(),
-                                                static_cast<int32_t>(b.size()), &error);
+    count_work(kItemWork * (a.size() + b.size()));
+    const UCollationResult r = a.size() + b.size() <= kCollatedInPlaceMax
+                                   ? collate(collator, a, b)
+                                   : apart([collator, x = copy_counted(a), y = copy_counted(b)] {
+                                       return collate(collator, x, y);
+                                     });
     if (r != UCOL_EQUAL) return r == UCOL_LESS ? -1 : 1;
   }
   const int c = a.compare(b);

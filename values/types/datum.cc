@@ -1,6 +1,9 @@
 #include "values/types/datum.h"
 
+#include <algorithm>
 #include <cstdlib>
+
+#include "base/work_meter.h"
 
 namespace quorate::sql {
 
@@ -9,10 +12,14 @@ Datum Datum::share(BytesView v) {
   auto* block = static_cast<Shared*>(std::malloc(sizeof(Shared) + v.size()));
   CHECK(block != nullptr);
   block->references = 1;
-  std::memcpy(block->text, v.data(), v.size());
   Datum d(Kind::kShared);
   d.word_.body.size = static_cast<uint32_t>(v.size());
   d.word_.body.shared = block;
+  for (size_t at = 0; at < v.size(); at += kCopyStepBytes) {
+    const size_t step = std::min(kCopyStepBytes, v.size() - at);
+    std::memcpy(block->text + at, v.data() + at, step);
+    count_work(kItemWork + step);
+  }
   return d;
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/letters.h"
 #include "values/types/numeric.h"
@@ -63,6 +64,7 @@ class JsonParser {
   }
 
   Status value(Bytes* out, int depth) {
+    count_work(kItemWork);
     if (depth > kDepthMax) {
       return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
     }
@@ -117,7 +119,7 @@ class JsonParser {
       *out += separator;
       json_quote(key, *out);
       *out += ": ";
-      *out += member;
+      append_counted(member, out);
       separator = ", ";
     }
     out->push_back('}');
@@ -181,6 +183,7 @@ class JsonParser {
 
   Status string(std::string* out) {
     for (++at_; at_ < text_.size(); ++at_) {
+      count_work(kByteWork);
       char c = text_[at_];
       if (c == '"') {
         ++at_;
@@ -298,6 +301,7 @@ std::string_view JsonItems::take() {
   int depth = 0;
   bool quoted = false;
   for (;; ++at_) {
+    if (at_ % kWorkPerLook == 0) count_work(kWorkPerLook);
     const char c = text_[at_];
     if (quoted) {
       if (c == '\\') ++at_;
@@ -331,6 +335,7 @@ bool JsonItems::next() {
     skip_blanks();
   }
   value_ = take();
+  count_work(kItemWork + key_.size() + value_.size());
   return true;
 }
 
@@ -351,6 +356,7 @@ Bytes jsonb_canonical(BytesView v) {
   out.reserve(v.size());
   for (size_t at = 0; at < v.size();) {
     size_t end = at + 1;
+    count_work(kByteWork);
     if (v[at] == '"') {
       while (v[end] != '"') end += v[end] == '\\' ? 2 : 1;
       ++end;
@@ -426,6 +432,7 @@ int jsonb_compare(const Datum& a, const Datum& b) {
 void json_quote(std::string_view s, Bytes& out) {
   out.push_back('"');
   for (char c : s) {
+    count_work(kByteWork);
     switch (c) {
       case '"':
         out += "\\\"";

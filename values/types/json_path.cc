@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/json.h"
 #include "values/types/letters.h"
@@ -42,6 +43,7 @@ class PathLexer {
   }
 
   void next() {
+    count_work(kCallWork);
     token = Token::kEnd;
     skip();
     value.clear();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ordered_encoding.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/compare.h"
@@ -272,6 +273,7 @@ bool key_is_exact(Oid type) {
 }
 
 void encode_key(Type type, const Datum& v, bool descending, bool nulls_first, Bytes& out) {
+  count_work(kItemWork);
   if (v.is_null()) {
     out.push_back(nulls_first ? kNullFirst : kNullLast);
     return;

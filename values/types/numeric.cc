@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "base/ordered_encoding.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/hash.h"
 #include "values/types/numeric_small.h"
@@ -38,6 +39,7 @@ size_t digit_count(mpz_srcptr v) {
 
 // The decimal digits of |v|.
 std::string digits_of(mpz_srcptr v) {
+  count_work(kCallWork * mpz_size(v));
   std::string s(mpz_sizeinbase(v, 10) + 2, '\0');
   mpz_get_str(s.data(), 10, v);
   s.resize(std::strlen(s.c_str()));
@@ -148,6 +150,7 @@ Numeric Numeric::decode(BytesView bytes) {
   uint64_t scale = 0;
   CHECK(take_varint(bytes, scale));
   n.scale_ = static_cast<int>(scale);
+  count_work(kCallWork * bytes.size());  // for what is done with it
   if (!bytes.empty()) mpz_import(n.coefficient_, bytes.size(), -1, 1, 0, 0, bytes.data());
   if (form == NumericForm::kNegative) mpz_neg(n.coefficient_, n.coefficient_);
   return n;
@@ -171,6 +174,7 @@ void Numeric::encode(Bytes& out) const {
                                                             : NumericForm::kPositive));
   put_varint(static_cast<uint64_t>(scale_), out);
   if (mpz_sgn(coefficient_) == 0) return;
+  count_work(kCallWork * mpz_size(coefficient_));  // for what has made it
   size_t count = (mpz_sizeinbase(coefficient_, 2) + 7) / 8;
   size_t at = out.size();
   out.resize(at + count);
@@ -455,6 +459,7 @@ uint64_t numeric_hash(BytesView v) {
   Numeric n = Numeric::decode(v);
   if (!n.is_finite()) return hash_u64(static_cast<uint64_t>(n.kind()));
   while (n.scale() > 0 && mpz_divisible_ui_p(n.coefficient(), 10)) {
+    count_work(kItemWork * mpz_size(n.coefficient()));
     mpz_divexact_ui(n.coefficient(), n.coefficient(), 10);
     n.set_scale(n.scale() - 1);
   }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/numeric.h"
 #include "values/types/numeric_small.h"
@@ -128,6 +129,7 @@ void twice_atanh(mpz_ptr out, mpz_srcptr z, unsigned bits) {
   mpz_set(term, z);
   mpz_set(out, z);
   for (unsigned k = 3; term.sign() != 0; k += 2) {
+    count_work(bits);
     mpz_mul(term, term, square);
     mpz_tdiv_q_2exp(term, term, bits);
     mpz_tdiv_q_ui(part, term, k);
@@ -187,12 +189,14 @@ void exp_fixed(mpz_ptr out, mpz_srcptr x, unsigned bits) {
   mpz_mul_2exp(out, out, work);
   mpz_set(term, out);
   for (unsigned n = 1; term.sign() != 0; ++n) {
+    count_work(bits);
     mpz_mul(term, term, r);
     mpz_tdiv_q_2exp(term, term, work);
     mpz_tdiv_q_ui(term, term, n);
     mpz_add(out, out, term);
   }
   for (unsigned i = 0; i < kHalvings; ++i) {
+    count_work(bits);
     mpz_mul(out, out, out);
     mpz_tdiv_q_2exp(out, out, work);
   }
@@ -324,6 +328,7 @@ Result<Datum> power_integer(const Numeric& base, int64_t exponent) {
       static_cast<double>(mpz_sizeinbase(base.coefficient(), 2)) * static_cast<double>(magnitude);
   Numeric n;
   if (result_bits < 2e6) {
+    count_work(static_cast<size_t>(result_bits));
     mpz_pow_ui(n.coefficient(), base.coefficient(), magnitude);
     int64_t full_scale = base.scale() * static_cast<int64_t>(magnitude);
     n.set_scale(static_cast<int>(full_scale));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/status.h"
+#include "base/work_meter.h"
 #include "values/types/datum.h"
 #include "values/types/numeric.h"
 
@@ -37,7 +38,10 @@ inline constexpr int64_t kPowersOfTen[19] = {1,
                                              100000000000000000,
                                              1000000000000000000};
 
-inline void set_power_of_ten(mpz_ptr out, uint64_t n) { mpz_ui_pow_ui(out, 10, n); }
+inline void set_power_of_ten(mpz_ptr out, uint64_t n) {
+  count_work(kItemWork * n);
+  mpz_ui_pow_ui(out, 10, n);
+}
 
 inline Status numeric_overflow() {
   return invalid_argument("value overflows numeric format", sqlstate::kNumericValueOutOfRange);

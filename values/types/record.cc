@@ -1,6 +1,7 @@
 #include "values/types/record.h"
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/hash.h"
@@ -24,7 +25,7 @@ Datum make_record(std::span<const Oid> types, std::span<const Datum> values,
     scratch.clear();
     encode_value(types[i], values[i], scratch);
     put_varint(scratch.size() + 1, out);
-    out += scratch;
+    append_counted(scratch, &out);
   }
   for (const std::string& name : names) {
     put_varint(name.size(), out);
@@ -40,6 +41,7 @@ std::vector<RecordField> open_record(const Datum& record) {
   std::vector<RecordField> fields;
   for (uint64_t i = 0; i < count; ++i) {
     uint64_t type = 0, size = 0;
+    count_work(kItemWork);
     CHECK(take_varint(in, type) && take_varint(in, size) && size <= in.size() + 1);
     RecordField f{static_cast<Oid>(type), {}};
     if (size > 0) {
@@ -76,6 +78,7 @@ void record_output(const Datum& v, const IoContext& io, Bytes& out) {
     }
     out.push_back('"');
     for (char c : item) {
+      count_work(kByteWork);
       if (c == '"' || c == '\\') out.push_back(c);
       out.push_back(c);
     }

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/scan.h"
 #include "values/types/user_type.h"
@@ -36,6 +37,7 @@ Result<Datum> bytea_hex(std::string_view text) {
   Bytes out;
   int high = -1;
   for (char c : text) {
+    count_work(kByteWork);
     if (is_blank(c) && high < 0) continue;
     int digit = hex_digit(c);
     if (digit < 0) return invalid_argument(fmt::format("invalid hexadecimal digit: \"{}\"", c));
@@ -186,6 +188,7 @@ Result<Datum> bytea_input(std::string_view text) {
   if (text.starts_with("\\x")) return bytea_hex(text.substr(2));
   Bytes out;
   for (size_t i = 0; i < text.size(); ++i) {
+    count_work(kByteWork);
     if (text[i] != '\\') {
       out.push_back(text[i]);
       continue;
@@ -212,12 +215,14 @@ void bytea_output(BytesView v, ByteaOutput style, Bytes& out) {
   if (style == ByteaOutput::kHex) {
     out += "\\x";
     for (unsigned char c : v) {
+      count_work(kByteWork);
       out.push_back(kHexDigits[c >> 4]);
       out.push_back(kHexDigits[c & 15]);
     }
     return;
   }
   for (unsigned char c : v) {
+    count_work(kByteWork);
     if (c == '\\') {
       out += "\\\\";
     } else if (c < 0x20 || c > 0x7e) {
@@ -295,13 +300,18 @@ void reg_output(Oid type, Oid value, const IoContext& io, Bytes& out) {
 
 size_t utf8_length(std::string_view s) {
   size_t n = 0;
-  for (char c : s) n += (static_cast<unsigned char>(c) & 0xc0) != 0x80;
+  for (size_t at = 0; at < s.size(); at += kWorkPerLook) {
+    const std::string_view step = s.substr(at, kWorkPerLook);
+    for (char c : step) n += (static_cast<unsigned char>(c) & 0xc0) != 0x80;
+    count_work(step.size());
+  }
   return n;
 }
 
 size_t utf8_prefix(std::string_view s, size_t n) {
   size_t at = 0;
   for (; at < s.size(); ++at) {
+    if (at % kWorkPerLook == kWorkPerLook - 1) count_work(kWorkPerLook);
     if ((static_cast<unsigned char>(s[at]) & 0xc0) != 0x80 && n-- == 0) break;
   }
   return at;

@@ -1,5 +1,6 @@
 #include "values/types/text_io.h"
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/acl_item.h"
 #include "values/types/array.h"
@@ -64,6 +65,7 @@ void char_output(BytesView v, Bytes& out) {
 }  // namespace
 
 Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) {
+  count_work(kCallWork + text.size());
   switch (type.oid) {
     case oid::kBool:
       return bool_input(text);
@@ -152,6 +154,7 @@ Result<Datum> input_text(Type type, std::string_view text, const IoContext& io) 
 }
 
 void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
+  count_work(kCallWork);
   DCHECK(!v.is_null());
   switch (type.oid) {
     case oid::kBool:
@@ -176,7 +179,7 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
     case oid::kText:
     case oid::kVarchar:
     case oid::kBpchar:
-      out += v.as_bytes();
+      append_counted(v.as_bytes(), &out);
       return;
     case oid::kChar:
       return char_output(v.as_bytes(), out);
@@ -214,11 +217,12 @@ void output_text(Type type, const Datum& v, const IoContext& io, Bytes& out) {
   if (is_user_type(type.oid)) return user_type_output(type.oid, v, io, out);
   if (type_info(type.oid).category == 'A') return array_output(type.oid, v, io, out);
   if (const TypeOps* ops = find_type_ops(type.oid)) return ops->output(type.oid, v, io, out);
-  out += v.as_bytes();
+  append_counted(v.as_bytes(), &out);
 }
 
 Status check_utf8(std::string_view text) {
   for (size_t at = 0; at < text.size();) {
+    count_work(kByteWork);
     // Eight bytes at once where they are all ASCII and none is zero.
     for (uint64_t word; at + 8 <= text.size(); at += 8) {
       std::memcpy(&word, text.data() + at, 8);

@@ -2,6 +2,7 @@
 
 #include <bit>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 
 namespace quorate::sql {
@@ -46,7 +47,7 @@ void encode_value(Oid type, const Datum& v, Bytes& out) {
       return;
     }
     case Rep::kBytes:
-      out.append(v.as_bytes());
+      append_counted(v.as_bytes(), &out);
       return;
   }
 }

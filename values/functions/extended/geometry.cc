@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 
 namespace quorate::sql::extended {
 namespace {
@@ -37,6 +38,7 @@ std::vector<Edge> edges_of(const Shape& s) {
 
 // The boundary belongs to the polygon.
 bool encloses(std::span<const Edge> polygon, Point p) {
+  count_work(kItemWork * polygon.size());
   int winding = 0;
   for (const Edge& e : polygon) {
     if (e.distance(p) <= kShapeEpsilon) return true;
@@ -49,6 +51,7 @@ bool encloses(std::span<const Edge> polygon, Point p) {
 // An edge that crosses no side may still leave through a corner, so each piece between corners is
 // tested.
 bool encloses(std::span<const Edge> polygon, const Edge& e, size_t* work) {
+  count_work(kItemWork * polygon.size());
   std::vector<double> stops = {0, 1};
   for (const Edge& side : polygon) {
     if (e.distance(side.from) <= kShapeEpsilon) stops.push_back(e.nearest(side.from));
@@ -70,6 +73,7 @@ double polygon_distance(const Shape& a, const Shape& b) {
   if (encloses(xs, b.points[0]) || encloses(ys, a.points[0])) return 0;
   double least = NAN;
   for (const Edge& x : xs) {
+    count_work(kItemWork * ys.size());
     for (const Edge& y : ys) {
       if (x.crossing(y)) return 0;
       least = std::fmin(least, std::fmin(x.distance(y.from), y.distance(x.from)));
@@ -112,6 +116,7 @@ bool shapes_same(const Shape& a, const Shape& b) {
   const size_t n = a.points.size();
   if (n != b.points.size() || !Point{a.scalar, 0}.same({b.scalar, 0})) return false;
   for (size_t start = 0; start < n; ++start) {
+    count_work(n);
     for (size_t step : {size_t{1}, n - 1}) {
       size_t i = 0;
       while (i < n && a.points[i].same(b.points[(start + i * step) % n])) ++i;

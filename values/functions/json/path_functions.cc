@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "base/defect.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/json/path_datetime.h"
@@ -81,6 +82,7 @@ class PathEvaluator {
     return std::move(r).value();
   }
   void work(size_t bytes) {
+    count_work(kItemWork + bytes);
     work_ += kWorkOfStep + bytes;
     if (work_ > kPathWorkMax) too_much("time");
   }

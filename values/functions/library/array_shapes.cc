@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/types/compare.h"
@@ -96,7 +97,11 @@ Result<Datum> array_fill(EvalContext& ctx, Args a) {
   if (a[0].holds_bytes() && count * a[0].as_bytes().size() > limits::kClientMessageBytesMax)
     return array_too_large(limits::kClientMessageBytesMax);
   if (count == 0) out.dimensions.clear();
-  out.values.assign(count, a[0]);
+  out.values.reserve(count);
+  for (size_t i = 0; i < count; ++i) {
+    count_work(kByteWork);
+    out.values.push_back(a[0]);
+  }
   return out.to_datum();
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/library/extensions.h"
@@ -78,19 +79,21 @@ Result<Datum> hash_password(EvalContext&, Args a) {
   const std::string salt(a[1].as_bytes());
   const bool blowfish = salt.starts_with("$2a$") || salt.starts_with("$2x$");
   const std::string password(a[0].as_bytes().substr(0, blowfish ? 72 : BytesView::npos));
-  // A call cannot be interrupted, so it may take about a second at most.
+  // A call goes on to its end when its statement is cancelled, so it may take about a second.
   if ((blowfish && salt.substr(4, 2) > "14" && salt.substr(4, 2) <= "31") ||
       (salt.size() > 8 && salt[0] == '_' && salt[4] > 'D'))
     return resource_exhausted("crypt() with this many rounds takes too long",
                               sqlstate::kProgramLimitExceeded);
   if (password.size() >= CRYPT_MAX_PASSPHRASE_SIZE)
     return resource_exhausted("password is too long for crypt()", sqlstate::kProgramLimitExceeded);
-  const auto state = std::make_unique<crypt_data>();
-  const bool known = blowfish || salt.starts_with("$1$") || !salt.starts_with('$');
-  const char* hash =
-      known ? crypt_rn(password.c_str(), salt.c_str(), state.get(), sizeof *state) : nullptr;
-  if (hash == nullptr) return invalid_argument("invalid salt");
-  return Datum::of_bytes(hash);
+  if (!blowfish && !salt.starts_with("$1$") && salt.starts_with('$'))
+    return invalid_argument("invalid salt");
+  return apart([password, salt]() -> Result<Datum> {
+    const auto state = std::make_unique<crypt_data>();
+    const char* hash = crypt_rn(password.c_str(), salt.c_str(), state.get(), sizeof *state);
+    if (hash == nullptr) return invalid_argument("invalid salt");
+    return Datum::of_bytes(hash);
+  });
 }
 
 Datum uuid_of(int version, Bytes b) {

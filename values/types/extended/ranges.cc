@@ -1,5 +1,6 @@
 #include "values/types/extended/ranges.h"
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/date_time.h"
 #include "values/types/hash.h"
@@ -71,6 +72,7 @@ Oid range_subtype(Oid type) {
 }
 
 std::weak_ordering Cut::operator<=>(const Cut& o) const {
+  count_work(kItemWork);
   if (finite() && o.finite()) {
     if (const auto c = order_of_bounds(value, o.value); c != 0) return c;
   }
@@ -81,6 +83,7 @@ RangeSet RangeSet::open(const Datum& v) {
   WireReader in{v.as_bytes()};
   RangeSet set{take_subtype(in), {}};
   while (!in.rest.empty()) {
+    count_work(kItemWork);
     Cut first = take_cut(set.subtype, in);
     set.spans.push_back({std::move(first), take_cut(set.subtype, in)});
   }
