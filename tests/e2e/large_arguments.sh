@@ -1,0 +1,13 @@
+#!/bin/bash
+# No built-in function, operator, aggregate or cast holds up its node or outlasts its timeout on large arguments.
+#
+#   large_arguments.sh           some of them
+#   large_arguments.sh --all     each, several times; see --help
+set -u
+cd "$(dirname "$0")" || exit 1
+/usr/bin/python3 -c 'import psycopg2' 2>/dev/null || { echo "skipped: no psycopg2 on this machine"; exit 77; }
+NODES=1 source ./cluster.bash
+http=127.0.0.1:$((base_port + 50))
+node_flags="--http $http --cores 1"
+cluster_start
+/usr/bin/python3 -B large_arguments.py "$(sql_port 1)" "$http" "$@" || fail "large_arguments.py"

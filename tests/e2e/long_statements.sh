@@ -1,0 +1,14 @@
+#!/bin/bash
+# While a statement computes for long, its node answers /health and other sessions, and obeys cancel and timeouts.
+#
+#   long_statements.sh [PATTERN]
+set -u
+cd "$(dirname "$0")" || exit 1
+/usr/bin/python3 -c 'import psycopg2' 2>/dev/null || { echo "skipped: no psycopg2 on this machine"; exit 77; }
+NODES=1 source ./cluster.bash
+http=127.0.0.1:$((base_port + 50))
+node_flags="--http $http --cores ${QUORATE_CORES:-1} --drain-limit 1"
+cluster_start
+/usr/bin/python3 -B long_statements.py "$(sql_port 1)" "$http" "${node_pid[1]}" "$@" || fail "long_statements.py"
+wait "${node_pid[1]}" || fail "the node ended with $? while statements were computing"
+echo "long statements: passed"
