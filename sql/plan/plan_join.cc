@@ -55,8 +55,9 @@ std::vector<uint32_t> QueryPlanner::relations_with(const Layout& layout) const {
 // A semi join by equalities is an inner join with the distinct keys of its inner side, which may
 // then come first. False: that is not possible, or does not pay.
 Result<bool> QueryPlanner::semi_as_inner(const FromNode& node, FromParts* parts) {
+  constexpr size_t kItemsMax = 32;  // choosing their order takes time in the cube of their number
   const std::optional<uint32_t> relation = node.right->relation;
-  if (node.join != JoinKind::kSemi || !relation ||
+  if (node.join != JoinKind::kSemi || !relation || parts->items.size() >= kItemsMax ||
       query_.relations[*relation].kind != Relation::Kind::kTable)
     return false;
   std::vector<const Expr*> conditions, own, links, keys, left_over;

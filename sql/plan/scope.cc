@@ -128,6 +128,12 @@ void visit_query(const Query& q, uint32_t depth, const Visit& visit) {
   }
 }
 
+void add_relations(const FromNode& n, std::vector<uint32_t>* out) {
+  if (n.relation) return out->push_back(*n.relation);
+  add_relations(*n.left, out);
+  add_relations(*n.right, out);
+}
+
 }  // namespace
 
 void for_each_column(const Expr& e, uint32_t depth, const Visit& visit) {
@@ -154,8 +160,9 @@ std::vector<uint32_t> relations_of(const Expr& e) {
 }
 
 std::vector<uint32_t> relations_in(const FromNode& n) {
-  if (n.relation) return {*n.relation};
-  return merged(relations_in(*n.left), relations_in(*n.right));
+  std::vector<uint32_t> all;
+  add_relations(n, &all);
+  return merged(std::move(all), {});
 }
 
 bool subset(const std::vector<uint32_t>& inner, const std::vector<uint32_t>& outer) {
