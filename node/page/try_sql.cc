@@ -5,6 +5,7 @@
 #include "pgwire/row_encoder.h"
 #include "runtime/sync.h"
 #include "sql/session/session.h"
+#include "sql/session/slices.h"
 
 namespace quorate::node {
 namespace {
@@ -111,7 +112,10 @@ runtime::Task<Status> run_in_session(sql::NodeServices* services, pgwire::Cancel
   runtime::Executor* executor = services->client.env().executor;
   runtime::TaskScope timer(*executor);
   timer.spawn(cancel_when_late(executor, session.get()));
-  CO_RETURN_IF_ERROR(co_await session->run_query(text, sink));
+  sql::Session* const running = session.get();
+  sql::Slices slices(services->client.env(), [running] { return running->running_token(); });
+  runtime::Task<Status> query = slices.run(session->run_query(text, sink));
+  CO_RETURN_IF_ERROR(co_await query);
   if (session->transaction_status() != 'I') sink->complete("ROLLBACK");
   co_return Status();
 }
