@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "base/mark.h"
+#include "base/work_meter.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
@@ -41,6 +42,7 @@ class ExecutionImpl : public Execution {
 
   runtime::Task<Status> next(RowBatch* out) override {
     try {
+      const Interruptible scope;
       for (;;) {
         Status s;
         if (!open_) {

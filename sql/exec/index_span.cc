@@ -1,5 +1,6 @@
 #include "sql/exec/index_span.h"
 
+#include "base/work_meter.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/plan/access_path.h"
 #include "values/types/array.h"
@@ -96,7 +97,7 @@ Result<std::vector<KeySpan>> index_spans(const IndexRange& range, const RowCodec
   }
   for (KeySpan& span : std::exchange(out, {}))
     if (auto cut = with_short_bounds(std::move(span))) out.push_back(std::move(*cut));
-  std::ranges::sort(out, {}, &KeySpan::start);
+  std::ranges::sort(out, CountedLess(), &KeySpan::start);
   out.erase(std::ranges::unique(out, {}, &KeySpan::start).begin(), out.end());
   return out;
 }

@@ -1,4 +1,5 @@
 // From text to a statement that can run.
+#include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/parse/lift.h"
@@ -247,7 +248,8 @@ Task<Result<StatementRef>> SessionImpl::make_statement(ParsedStatement parsed,
   for (bool caught_up = false;;) {
     if (needs_catalog) CO_RETURN_IF_ERROR(co_await need_catalog());
     std::vector<Oid> used;
-    Result<StatementRef> made = make_now(parsed, params, infer, &used);
+    Result<StatementRef> made =
+        interruptibly([&] { return make_now(parsed, params, infer, &used); });
     if (!made.ok() && !caught_up && may_be_stale(made.status())) {
       caught_up = true;
       if (statements_in_txn_ > 0 && !node_.client.planted.used_version_given_back)
