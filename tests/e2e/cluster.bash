@@ -76,21 +76,22 @@ findings_through() {
     PGDATABASE=$database "${ask[@]}" -c 'SELECT current_database(), * FROM quorate.verify() LIMIT 20' || return 1
   done <<<"$databases"
 }
+running_nodes() {
+  local n
+  for n in $(printf '%s\n' "${!node_pid[@]}" | grep -x '[0-9]*' | sort -n); do
+    kill -0 "${node_pid[$n]}" 2>/dev/null || continue
+    # Number 0 is a demo, which holds nodes of its own.
+    if [ "$n" = 0 ]; then echo 1 2 3; else echo "$n"; fi
+  done
+}
 # Prints what is wrong. It tries for a while, because a script may end with a failover.
 verdict_of_verify() {
-  local through=("$@") end=$((SECONDS + $(within 60))) n out="no node runs"
-  if [ $# = 0 ]; then
-    for n in $(printf '%s\n' "${!node_pid[@]}" | grep -x '[0-9]*' | sort -n); do
-      kill -0 "${node_pid[$n]}" 2>/dev/null || continue
-      # Number 0 is a demo, which holds nodes of its own.
-      if [ "$n" = 0 ]; then through+=(1 2 3); else through+=("$n"); fi
-    done
-  fi
-  while [ ${#through[@]} -gt 0 ] && [ $SECONDS -lt $end ]; do
-    for n in "${through[@]}"; do
+  local end=$((SECONDS + $(within 60))) running n out="no node runs"
+  while running=$(running_nodes) && [ -n "$running" ] && [ $SECONDS -lt $end ]; do
+    for n in ${*:-$running}; do
       out=$(findings_through "$n" 2>&1) && break 2
     done
-    sleep 0.2
+    sleep 0.5
   done
   echo "$out"
 }
