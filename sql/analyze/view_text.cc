@@ -143,6 +143,8 @@ class ViewPrinter {
       ctes_.insert(reinterpret_cast<const PgQuery__CommonTableExpr*>(m)->ctename);
     else if (m->descriptor == &pg_query__join_expr__descriptor)
       natural_ |= reinterpret_cast<const PgQuery__JoinExpr*>(m)->is_natural != 0;
+    else if (m->descriptor == &pg_query__res_target__descriptor)
+      collect_output(*reinterpret_cast<const PgQuery__ResTarget*>(m));
     else if (m->descriptor == &pg_query__insert_stmt__descriptor)
       targets_.insert(reinterpret_cast<const PgQuery__InsertStmt*>(m)->relation->location);
     else if (m->descriptor == &pg_query__update_stmt__descriptor)
@@ -151,6 +153,12 @@ class ViewPrinter {
       targets_.insert(reinterpret_cast<const PgQuery__DeleteStmt*>(m)->relation->location);
     else if (m->descriptor == &pg_query__merge_stmt__descriptor)
       targets_.insert(reinterpret_cast<const PgQuery__MergeStmt*>(m)->relation->location);
+  }
+
+  void collect_output(const PgQuery__ResTarget& r) {
+    if (text_of(r.name).empty() && r.val != nullptr &&
+        r.val->node_case == PG_QUERY__NODE__NODE_COLUMN_REF)
+      named_by_column_.insert(r.val->column_ref->location);
   }
 
   void edit_constant(int32_t location, const ViewConstant& constant) {
@@ -200,13 +208,15 @@ class ViewPrinter {
       if (now == before) continue;
       const size_t at = token_at(c.location);
       const PgQuery__ColumnRef* r = reference_at(c.location);
+      const std::string reference =
+          table + now + (named_by_column_.contains(c.location) ? " AS " + before : "");
       if (view_.stars.contains(c.location)) {
         const std::vector<std::string>& list = view_.stars.at(c.location);
         for (size_t i = 0; i < list.size(); ++i)
-          if (list[i] == table + before) stars_[c.location][i] = table + now;
+          if (list[i] == table + before) stars_[c.location][i] = reference;
       } else if (!c.qualifier.empty()) {
         if (r != nullptr && string_of(r->fields[r->n_fields - 1]) == c.name)
-          replace(at, name_end(at), table + now);
+          replace(at, name_end(at), reference);
       } else if (kind(at) == '(') {
         edit_conflict_list(at, c.name, now);
       } else {
@@ -389,7 +399,8 @@ class ViewPrinter {
   std::vector<std::string> words_;  // what is printed for each token
   std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;
-  std::set<int32_t> targets_;  // the locations of those that are written
+  std::set<int32_t> named_by_column_;  // outputs that have their column's name, by location
+  std::set<int32_t> targets_;          // the locations of those that are written
   std::vector<const PgQuery__ColumnRef*> references_;
   std::set<std::string> identifiers_, ctes_;
   bool natural_ = false;

@@ -68,7 +68,9 @@ SELECT west.store(2, 'b');
 -- The text that is shown makes the same routine, whatever the search path.
 CREATE TABLE log (a int, b int);
 CREATE VIEW entries AS SELECT a AS x, b AS y FROM log;
-CREATE FUNCTION add_entry(n int, OUT x int, OUT y int) BEGIN ATOMIC INSERT INTO entries (x, y) VALUES (n, 2) RETURNING *; END;
+CREATE FUNCTION add_entry(n int, OUT x int, OUT y int) BEGIN ATOMIC
+  WITH added AS (INSERT INTO entries (x, y) VALUES (n, 2) RETURNING *) SELECT added.x, added.y FROM added;
+END;
 ALTER VIEW entries RENAME x TO z;
 CREATE OR REPLACE VIEW entries AS SELECT a AS z, b AS y, 0 AS n FROM log;
 SELECT * FROM add_entry(1);
