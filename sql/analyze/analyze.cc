@@ -67,6 +67,7 @@ static Result<ExprPtr> bind_stored_text(std::string_view sql, TablePtr table,
   ASSIGN_OR_RETURN(ExprPtr e, a.expr_in(s.target_list[0]->res_target->val, Place::kReturning));
   trust_identity_default(*q.relations[0].table, sql, e.get());
   if (type) {
+    a.read_stored_names(true);  // this cast is not part of the text
     ASSIGN_OR_RETURN(e, a.assign(std::move(e), *type, ""));
   }
   RETURN_IF_ERROR(a.settle_collations(q, e.get()));
