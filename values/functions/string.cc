@@ -271,13 +271,16 @@ Result<Datum> string_to_array(EvalContext&, Args a) {
   };
   std::vector<Datum> values;
   if (a[1].is_null()) {
+    values.reserve(utf8_length(v));
     while (!v.empty()) {
       size_t n = utf8_prefix(v, 1);
       values.push_back(value(v.substr(0, n)));
       v.remove_prefix(n);
     }
   } else if (!v.empty()) {
-    for (BytesView part : split(v, a[1].as_bytes())) values.push_back(value(part));
+    const std::vector<BytesView> parts = split(v, a[1].as_bytes());
+    values.reserve(parts.size());
+    for (BytesView part : parts) values.push_back(value(part));
   }
   return Array::of(oid::kText, std::move(values)).to_datum();
 }

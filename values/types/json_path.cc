@@ -140,6 +140,7 @@ class PathLexer {
     return 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
   }
   void character() {
+    count_work(kItemWork);
     begin_ = at_;
     if (at_ == text_.size()) fail("unexpected end of quoted string");
     if (!take("\\")) return value.push_back(text_[at_++]);

@@ -1,6 +1,7 @@
 // Functions that take text apart: escapes, identifiers, sizes, fields.
 #include <charconv>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
@@ -136,7 +137,10 @@ Rows string_to_table(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(const Datum array, find_function(kStringToArray)->fn(ctx, a));
   std::vector<Datum> fields;
   if (!array.is_null()) fields = Array::open(array).values;
-  for (Datum& field : fields) field = field.own();
+  for (Datum& field : fields) {
+    count_work(kByteWork);
+    field = field.own();
+  }
   return Rows(std::make_unique<RowList>(std::move(fields)));
 }
 
