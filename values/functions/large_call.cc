@@ -23,6 +23,7 @@ constexpr std::string_view kNeedSettingsOnly[] = {
 // clang-format on
 
 bool is_worth_a_thread(const FunctionInfo& f) {
+  if (f.name == "substring" && f.args[1] == oid::kText) return true;  // by a pattern
   if (f.volatility == Volatility::kImmutable)
     return std::ranges::count(kCalledInPlace, f.name) == 0;
   return std::ranges::count(kNeedSettingsOnly, f.name) > 0;
