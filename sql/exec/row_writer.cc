@@ -326,6 +326,28 @@ runtime::Task<Status> RowWriter::keep_own_entries(std::vector<IndexEntry>* remov
   co_return Status();
 }
 
+// Whether the change concerns a secondary key that a foreign key could refer to.
+static bool changes_unique_key(const TableDescriptor& table, const std::vector<bool>& differs) {
+  for (size_t i = 1; i < table.indexes.size(); ++i) {
+    const IndexDescriptor& index = table.indexes[i];
+    if (!index.unique || index.has_expressions()) continue;
+    for (const IndexColumn& c : index.columns)
+      if (differs[column_position(table, c.column)]) return true;
+  }
+  return false;
+}
+
+// Waits for those who hold the row FOR KEY SHARE.
+static runtime::Task<Status> lock_exclusively(txn::Transaction* txn, Bytes key) {
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kExclusive;
+  std::vector<Bytes> keys(1, std::move(key));
+  range::RowSet row;
+  if (txn->try_get(keys, options, &row)) co_return Status();
+  const Result<range::RowSet> locked = co_await txn->get(std::move(keys), options);
+  co_return locked.status();
+}
+
 runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
                                               std::optional<Timestamp> version, NewRow* updated,
                                               const Bytes* origin) {
@@ -335,7 +357,12 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
   if (write_.bound) {
     CO_ASSIGN_OR_RETURN(const bool fits, write_.bound->holds(updated->values, context_.eval));
-    if (!fits) co_return co_await move_row(old, version, updated, origin);
+    if (!fits) {
+      IndexEntry primary;
+      CO_RETURN_IF_ERROR(make_primary(old, true, &primary));
+      CO_RETURN_IF_ERROR(co_await lock_exclusively(context_.txn, std::move(primary.key)));
+      co_return co_await move_row(old, version, updated, origin);
+    }
   }
   range::ColumnSet changed = 0;
   std::vector<bool> differs(updated->values.size(), false);
@@ -350,6 +377,10 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));
+  if (before.size() > 1 && changes_unique_key(*write_.table, differs)) {
+    Bytes key = before[0].key;
+    CO_RETURN_IF_ERROR(co_await lock_exclusively(context_.txn, std::move(key)));
+  }
   if (std::ranges::any_of(before, [this](const IndexEntry& e) { return may_be_shared(e); }))
     CO_RETURN_IF_ERROR(co_await keep_own_entries(&before));
   const bool moved = before[0].key != updated->entries[0].key;

@@ -22,17 +22,15 @@ std::optional<size_t> index_position(const TableDescriptor& table, IndexId id) {
   return std::nullopt;
 }
 
-// Whether an assignment changes what other rows may refer to.
+// Whether an assignment may change the primary key. Programs often assign other unique columns the
+// values that they have: for those RowWriter takes the stronger lock when it sees a change.
 bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& assignments) {
-  return std::any_of(table.indexes.begin(), table.indexes.end(), [&](const IndexDescriptor& index) {
-    return index.unique && !index.has_expressions() &&
-           std::any_of(index.columns.begin(), index.columns.end(), [&](const IndexColumn& c) {
-             const ColumnDescriptor* column = table.column(c.column);
-             if (column != nullptr && !column->generated_sql.empty()) return true;
-             return std::any_of(assignments.begin(), assignments.end(), [&](const Assignment& a) {
-               return a.column < table.columns.size() && table.columns[a.column].id == c.column;
-             });
-           });
+  return std::ranges::any_of(table.indexes[0].columns, [&](const IndexColumn& c) {
+    const ColumnDescriptor* column = table.column(c.column);
+    if (column != nullptr && !column->generated_sql.empty()) return true;
+    return std::ranges::any_of(assignments, [&](const Assignment& a) {
+      return a.column < table.columns.size() && table.columns[a.column].id == c.column;
+    });
   });
 }
 

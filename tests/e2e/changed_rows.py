@@ -162,6 +162,8 @@ CASES.update({
         "DELETE FROM many WHERE id = 7", "DELETE FROM many WHERE id BETWEEN 6 AND 8", "DELETE 2"),
 
     "a new child": ("INSERT INTO card VALUES (1, 'ann')", "DELETE FROM owner WHERE id = 1", "23503"),
+    "a new child, and its key changes": (
+        "INSERT INTO card VALUES (1, 'ann')", "UPDATE owner SET name = 'amy' WHERE id = 1", "23503"),
     "a new child, CASCADE": (
         "INSERT INTO pet VALUES (2, 1)", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", ""),
     "a child changes": ("UPDATE pet SET note = 1", "DELETE FROM owner WHERE id = 1", "DELETE 1", "TABLE pet", ""),
@@ -238,6 +240,13 @@ def own_row_waits() -> None:
         second("ROLLBACK")
 
 
+def same_key_waits_for_nobody() -> None:
+    watcher(ROWS)
+    first("BEGIN; INSERT INTO card VALUES (1, 'ann'); INSERT INTO pet VALUES (2, 1)")
+    check("the same key", second("UPDATE owner SET name = 'ann', note = 1 WHERE id = 1"), "UPDATE 1")
+    check("its children", first("COMMIT"), "COMMIT")
+
+
 def skip_locked() -> None:
     """The row changes, and is free again, between the scan and the lock."""
     for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"):
@@ -290,7 +299,7 @@ is_quorate = isinstance(first("SELECT FROM quorate.nodes"), list)
 for name, case in CASES.items():
     if CHOSEN in name and (is_quorate or name not in AS_IF_LATER):
         run_case(name, case)
-for test in (own_row_waits, skip_locked, ids_ascend, large_transactions):
+for test in (own_row_waits, same_key_waits_for_nobody, skip_locked, ids_ascend, large_transactions):
     if CHOSEN in test.__name__:
         test()
 sys.exit(1 if failures else 0)
