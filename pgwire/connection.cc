@@ -1,8 +1,8 @@
 #include "pgwire/connection.h"
 
-#include "base/defect.h"
 #include "base/limits.h"
 #include "base/mark.h"
+#include "base/memory.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/contain.h"
 #include "sql/session/changed_result.h"
@@ -31,6 +31,13 @@ constexpr uint64_t kTicksToSilence = 10;
 Status client_gone() {
   return Status(StatusCode::kUnavailable, sqlstate::kConnectionFailure,
                 "connection to client lost");
+}
+
+Status reserve_bytes(size_t size, Bytes* buffer) {
+  return within_limits(AllocationLimit::kAnySize, [&] {
+    buffer->reserve(size);
+    return Status();
+  });
 }
 
 bool is_gone(const Status& s) { return s.sqlstate() == sqlstate::kConnectionFailure; }
@@ -82,6 +89,11 @@ void Connection::tell_defect() {
   for (char& c : text)
     if (static_cast<unsigned char>(c) < ' ') c = ' ';
   Status error = runtime::contain(env_, text);
+  if (error.sqlstate() != sqlstate::kInternalError) {
+    // No defect, but a limit, such as that of memory.
+    const bool committing = session_ != nullptr && session_->commit_untold();
+    return fatal(committing ? ambiguous(error.message() + " after the commit started") : error);
+  }
   // Nobody could say any more what has become of the transaction.
   if (session_ != nullptr && session_->commit_untold())
     end_process("internal error after the commit started: " + error.message());
@@ -168,6 +180,11 @@ Task<void> Connection::read_ahead() {
 
 Task<Status> Connection::fill(CancelToken token) {
   while (reading_ahead_) CO_RETURN_IF_ERROR(co_await ahead_done_.wait(token));
+  // A long message grows here, where that may fail.
+  const size_t needed = in_.size() + std::max(ahead_.size(), kReadBytes);
+  if (in_.size() >= kReadBytes && needed > in_.capacity()) {
+    CO_RETURN_IF_ERROR(reserve_bytes(needed, &in_));
+  }
   if (!ahead_.empty()) {
     in_.append(ahead_);
     ahead_.clear();

@@ -48,12 +48,8 @@ Status put_value(Bytes& out, Type type, int16_t format, const Datum& v, const sq
       }
       return Status();
     default:
-      try {
-        if (format == 1) return sql::send_binary(type, v, io, out);
-        sql::output_text(type, v, io, out);
-      } catch (const Refusal& refusal) {
-        return refusal.status();
-      }
+      if (format == 1) return sql::send_binary(type, v, io, out);
+      sql::output_text(type, v, io, out);
       return Status();
   }
 }
@@ -72,7 +68,12 @@ Status put_rows(Bytes& out, const sql::ResultShape& shape, const sql::RowBatch& 
       }
       size_t at = out.size();
       out.append(4, '\0');
-      Status s = put_value(out, shape.columns[c].type, shape.format(c), row[c], io);
+      Status s;
+      try {
+        s = put_value(out, shape.columns[c].type, shape.format(c), row[c], io);
+      } catch (const Refusal& refusal) {
+        s = refusal.status();
+      }
       if (!s.ok()) {
         out.resize(message - 1);
         return s;

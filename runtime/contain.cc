@@ -1,6 +1,6 @@
 #include "runtime/contain.h"
 
-#include "base/defect.h"
+#include "base/memory.h"
 
 namespace quorate::runtime {
 
@@ -13,6 +13,12 @@ Status contain(Env& env, std::string_view work) {
   std::string what = "exception", stack;
   try {
     throw;
+  } catch (const Refusal& refusal) {
+    env.log.warning("{}; in: {}", refusal.what(), work);
+    return refusal.status();
+  } catch (const std::bad_alloc&) {
+    env.log.warning("out of memory; in: {}", work);
+    return out_of_memory();
   } catch (const Defect& d) {
     what = d.what();
     stack = d.stack();

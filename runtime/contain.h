@@ -15,7 +15,8 @@ namespace quorate::runtime {
 Counter& defect_counter(Env& env);
 
 // For a catch clause: logs the present exception with its place, its stack and what was worked on,
-// counts it, and gives the error to tell, XX000.
+// counts it, and gives the error to tell, XX000. A Refusal or a lack of memory is no defect, and keeps
+// its SQLSTATE.
 Status contain(Env& env, std::string_view work);
 
 // A background job of a Status or Result: one that meets a defect has failed, and whoever runs it

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/defect.h"
+#include "base/memory.h"
+#include "runtime/large_stack.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #include <sanitizer/asan_interface.h>
@@ -45,19 +47,24 @@ struct SpareStacks {
 thread_local SpareStacks spare_stacks;
 thread_local Fiber::State* running_fiber = nullptr;
 
-char* take_stack() {
-  if (!spare_stacks.stacks.empty()) {
-    char* stack = spare_stacks.stacks.back();
-    spare_stacks.stacks.pop_back();
-    return stack;
-  }
-  void* stack = mmap(nullptr, Fiber::kStackBytes, PROT_READ | PROT_WRITE,
+char* map_stack(size_t bytes) {
+  void* stack = mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
                      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
   if (stack == MAP_FAILED) return nullptr;
-  madvise(stack, Fiber::kStackBytes, MADV_NOHUGEPAGE);
-  if (mprotect(stack, kStackGuardBytes, PROT_NONE) == 0) return static_cast<char*>(stack);
-  munmap(stack, Fiber::kStackBytes);
-  return nullptr;
+  madvise(stack, bytes, MADV_NOHUGEPAGE);
+  if (mprotect(stack, kStackGuardBytes, PROT_NONE) != 0) {
+    munmap(stack, bytes);
+    return nullptr;
+  }
+  register_stack(static_cast<char*>(stack) + kStackGuardBytes, bytes - kStackGuardBytes);
+  return static_cast<char*>(stack);
+}
+
+char* take_stack() {
+  if (spare_stacks.stacks.empty()) return map_stack(Fiber::kStackBytes);
+  char* stack = spare_stacks.stacks.back();
+  spare_stacks.stacks.pop_back();
+  return stack;
 }
 
 void switch_stack(Fiber::State::Side* from, Fiber::State::Side* to,
@@ -106,6 +113,27 @@ bool task_internal::wait_on_fiber(PromiseBase* awaited) {
   s->awaited = awaited;
   switch_stack(&s->own, &s->caller);
   return !s->abandoned;
+}
+
+void run_with_stack(size_t bytes, const std::function<void()>& work) {
+  if (stack_room() >= bytes) return work();
+  bytes = (bytes / kStackGuardBytes + 2) * kStackGuardBytes;
+  Fiber::State s;
+  s.body = work;
+  s.stack = map_stack(bytes);
+  if (s.stack == nullptr) throw OutOfMemory(out_of_memory());
+  read_context(&s.own.context);
+  s.own.bottom = s.own.context.uc_stack.ss_sp = s.stack;
+  s.own.size = s.own.context.uc_stack.ss_size = bytes;
+  makecontext(&s.own.context, fiber_main, 0);
+  enter_fiber(&s);
+#if defined(__SANITIZE_ADDRESS__)
+  ASAN_UNPOISON_MEMORY_REGION(s.stack + bytes - kShallowStackBytes, kShallowStackBytes);
+#elif defined(__SANITIZE_THREAD__)
+  __tsan_destroy_fiber(s.own.identity);
+#endif
+  munmap(s.stack, bytes);
+  if (s.thrown) std::rethrow_exception(s.thrown);
 }
 
 Fiber::Fiber(std::function<void()> body) : state_(std::make_unique<State>()) {

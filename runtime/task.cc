@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/defect.h"
+#include "base/memory.h"
 #include "runtime/fiber.h"
 
 namespace quorate::runtime {
@@ -48,6 +49,8 @@ thread_local std::exception_ptr on_its_way;  // from a coroutine to its awaiter
 std::string present_exception() {
   try {
     throw;
+  } catch (const std::bad_alloc&) {
+    return "out of memory";
   } catch (const std::exception& e) {
     return e.what();
   } catch (...) {
@@ -68,6 +71,8 @@ void keep_exception(const char* file, int line) {
     on_its_way = std::current_exception();
   } catch (const Refusal&) {
     on_its_way = std::current_exception();
+  } catch (const std::bad_alloc&) {
+    on_its_way = std::current_exception();
   } catch (...) {
     // Where it was thrown is not known any more: the coroutine stands for it.
     on_its_way =
@@ -87,9 +92,7 @@ void* allocate_frame(size_t bytes) {
     --pool.kept[size_class];
     return frame;
   }
-  void* frame = std::malloc(size_class * kClassBytes);
-  if (frame == nullptr) throw std::bad_alloc();
-  return frame;
+  return allocate_memory(size_class * kClassBytes);
 }
 
 void free_frame(void* frame, size_t bytes) {

@@ -8,6 +8,7 @@
 
 #include "bench/bench_cli.h"
 #include "check/check.h"
+#include "runtime/real/memory_reserve.h"
 #include "runtime/real/real_env.h"
 #include "runtime/real/signals.h"
 #include "runtime/real/tls_client.h"
@@ -75,5 +76,7 @@ int main(int argc, char** argv) {
   if (argc > 1 && std::strcmp(argv[1], "bench") == 0) return bench::bench_main(argc - 1, argv + 1);
   if (argc > 1 && std::strcmp(argv[1], "sim") == 0) return sim::sim_main(argc - 1, argv + 1);
   if (argc > 1 && std::strcmp(argv[1], "check") == 0) return check_main(argc - 1, argv + 1);
+  runtime::keep_memory_reserve();
+  runtime::ensure_thread_stacks();
   return server::run_command_line(argc, argv);
 }

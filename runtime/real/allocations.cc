@@ -3,6 +3,8 @@
 #include <cstdlib>
 #include <new>
 
+#include "base/memory.h"
+
 namespace quorate::runtime {
 namespace {
 thread_local uint64_t allocations = 0;
@@ -14,8 +16,7 @@ uint64_t allocations_of_thread() { return allocations; }
 // The array, sized and nothrow forms of the library end in these.
 void* operator new(size_t bytes) {
   ++quorate::runtime::allocations;
-  if (void* memory = std::malloc(bytes == 0 ? 1 : bytes)) return memory;
-  throw std::bad_alloc();
+  return quorate::allocate_memory(bytes == 0 ? 1 : bytes);
 }
 void operator delete(void* memory) noexcept { std::free(memory); }
 void operator delete(void* memory, size_t) noexcept { std::free(memory); }

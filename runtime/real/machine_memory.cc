@@ -1,5 +1,6 @@
 #include "runtime/real/machine_memory.h"
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -46,7 +47,12 @@ uint64_t cgroup_limit() {
 uint64_t machine_memory() {
   const auto pages = static_cast<uint64_t>(std::max<long>(::sysconf(_SC_PHYS_PAGES), 0));
   const auto page = static_cast<uint64_t>(std::max<long>(::sysconf(_SC_PAGESIZE), 0));
-  return std::min(pages * page, cgroup_limit());
+  uint64_t bytes = std::min(pages * page, cgroup_limit());
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    rlimit limit{};
+    if (::getrlimit(resource, &limit) == 0) bytes = std::min<uint64_t>(bytes, limit.rlim_cur);
+  }
+  return bytes;
 }
 
 }  // namespace quorate::runtime

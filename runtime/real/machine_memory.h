@@ -5,7 +5,7 @@
 
 namespace quorate::runtime {
 
-// Bytes: the machine's, or what the process's cgroup allows where that is less.
+// Bytes: the machine's, or what the process's cgroup or ulimit allows where that is less.
 uint64_t machine_memory();
 
 }  // namespace quorate::runtime

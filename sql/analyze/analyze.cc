@@ -5,15 +5,18 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/memory.h"
 #include "sql/analyze/analyzer.h"
 
 namespace quorate::sql {
 
 Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, AnalyzeContext& context) {
-  Analyzer a(statement, context);
-  ASSIGN_OR_RETURN(auto q, a.query(statement.node()));
-  RETURN_IF_ERROR(a.finish_params(q.get()));
-  return q;
+  return within_limits(AllocationLimit::kAnySize, [&]() -> Result<std::unique_ptr<Query>> {
+    Analyzer a(statement, context);
+    ASSIGN_OR_RETURN(auto q, a.query(statement.node()));
+    RETURN_IF_ERROR(a.finish_params(q.get()));
+    return q;
+  });
 }
 
 Result<std::vector<ExprPtr>> analyze_execute_args(const ExecuteStatement& statement,

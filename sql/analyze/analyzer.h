@@ -497,7 +497,7 @@ class Analyzer {
   size_t locking_clauses_ = 0, bound_windows_ = 0, forward_references_ = 0;
   ViewDefinition* new_view_ = nullptr;  // being bound
   std::vector<TablePtr> open_views_;    // being expanded, outermost first
-  size_t view_nesting_ = 0, view_bytes_ = 0;
+  size_t view_bytes_ = 0;
   Scope* scope_ = nullptr;
   size_t relations_ = 0;  // of the statement so far, the copies of WITH queries included
   // CASE, BETWEEN and IN repeat their operand, so nesting them multiplies it. Beyond what the text

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/stack.h"
 #include "sql/analyze/analyzer.h"
 #include "values/functions/library/special_calls.h"
 
@@ -418,6 +419,7 @@ const char* sql_value_name(PgQuery__SQLValueFunctionOp op) {
 
 // PostgreSQL's FigureColnameInternal: 0 no name, 1 a weak one, 2 a good one.
 int figure_name(const Node* n, std::string* name) {
+  check_stack();
   if (n == nullptr) return 0;
   auto good = [&](std::string v) {
     *name = std::move(v);

@@ -6,6 +6,7 @@ extern "C" {
 #include <charconv>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/depth.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -409,6 +410,8 @@ Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprP
   ExprPtr out;
   for (size_t i = left.size(); i-- > 0;) {
     bool last = i + 1 == left.size();
+    for (const Expr* operand : {left[i].get(), right[i].get()})
+      RETURN_IF_ERROR(check_depth(*operand, 2 * i));
     ASSIGN_OR_RETURN(ExprPtr x, repeat(*left[i]));
     ASSIGN_OR_RETURN(ExprPtr y, repeat(*right[i]));
     ASSIGN_OR_RETURN(ExprPtr here,
@@ -485,6 +488,7 @@ Result<ExprPtr> Analyzer::list_expr(ExprKind kind, std::string_view what, Node* 
 
 // `element`: what a cast around it asks for, or 0.
 Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element) {
+  check_stack();
   const PgQuery__AArrayExpr& a = *n->a_array_expr;
   ExprPtr out = node(ExprKind::kArray, {}, a.location);
   bool nested = false;
@@ -566,6 +570,7 @@ Result<ExprPtr> Analyzer::subscripts(ExprPtr array, Node* const* steps, size_t n
 Result<ExprPtr> Analyzer::indirection(const Node* n) {
   const PgQuery__AIndirection& x = *n->a_indirection;
   ASSIGN_OR_RETURN(ExprPtr e, expr(x.arg));
+  if (x.n_indirection > 1) RETURN_IF_ERROR(check_depth(*e, x.n_indirection));
   for (size_t i = 0; i < x.n_indirection; ++i) {
     const Node* step = x.indirection[i];
     if (step->node_case == PG_QUERY__NODE__NODE_A_STAR)
@@ -660,6 +665,7 @@ Result<ExprPtr> Analyzer::repeat(Expr& operand) {
 }
 
 Result<ExprPtr> Analyzer::expr(const Node* n) {
+  if (stack_room() < kStackMarginBytes) return too_deep();
   RETURN_IF_ERROR(count_nodes(1));
   switch (n->node_case) {
     case PG_QUERY__NODE__NODE_A_CONST:

@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/depth.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
 
@@ -535,6 +536,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::join(const PgQuery__JoinExpr& j,
 
 Result<std::unique_ptr<FromNode>> Analyzer::from_item(const Node* n,
                                                       std::vector<ScopeItem>* items) {
+  check_stack();
   switch (n->node_case) {
     case PG_QUERY__NODE__NODE_RANGE_VAR:
       return range_var(*n->range_var, items);
@@ -555,6 +557,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::from_item(const Node* n,
 
 // Extends query->from, which may already hold an UPDATE's or DELETE's table.
 Status Analyzer::from_clause(Node* const* nodes, size_t n) {
+  if (n > kTreeDepthMax) return too_deep();
   const size_t targets = scope_->items.size();
   const auto hide_target = [&](bool hidden) {
     for (size_t k = 0; k < targets; ++k)
@@ -576,7 +579,8 @@ Status Analyzer::from_clause(Node* const* nodes, size_t n) {
                 : std::move(leaf).value();
   }
   hide_target(false);
-  return {};
+  // The list has become a chain. Short ones add little to what the parse tree bounds.
+  return n > 4 ? check_depth(*scope_->query) : Status();
 }
 
 }  // namespace quorate::sql

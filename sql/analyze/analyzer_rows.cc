@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "sql/analyze/analyzer.h"
 #include "values/types/array.h"
@@ -50,6 +51,7 @@ ExprPtr presence_column(Relation& r, uint32_t relation, uint32_t levels) {
 }  // namespace
 
 std::shared_ptr<const RowFields> fields_of(const Expr& e) {
+  check_stack();
   if (!is_row_type(e.type.oid)) return nullptr;
   if (e.fields) return e.fields;
   RowFields out;

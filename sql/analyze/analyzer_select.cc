@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/stack.h"
 #include "sql/analyze/analyzer.h"
 
 namespace quorate::sql {
@@ -93,6 +94,7 @@ Result<std::unique_ptr<Query>> Analyzer::query(const Node* n) {
 
 Result<std::unique_ptr<Query>> Analyzer::select(const PgQuery__SelectStmt& s,
                                                 bool resolve_unknowns) {
+  check_stack();
   if (s.into_clause != nullptr) return unsupported("SELECT INTO in a sub-query or a set operation");
   if (s.op != PG_QUERY__SET_OPERATION__SETOP_NONE) return set_operation(s);
   if (s.n_values_lists > 0) return values(s);

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/collations.h"
+#include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
 #include "values/types/collation.h"
 #include "values/types/extended/ranges.h"
@@ -320,6 +321,7 @@ Result<Oid> Analyzer::collation_clause(const PgQuery__CollateClause& c, Oid type
 }
 
 Status Analyzer::settle_collations(Query& q, Expr* e) const {
+  RETURN_IF_ERROR(e != nullptr ? check_depth(*e) : check_depth(q));
   const auto mismatch = e != nullptr ? assign_collations(*e, q) : assign_collations(q);
   if (!mismatch) return {};
   Status s = fail(sqlstate::kCollationMismatch, mismatch->message, mismatch->location);

@@ -9,10 +9,10 @@ extern "C" {
 #include <algorithm>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/depth.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
-#include "sql/parse/nesting.h"
 #include "values/functions/quote.h"
 #include "values/types/text_io.h"
 
@@ -32,17 +32,14 @@ bool literal_needs_session(Oid type) {
 }  // namespace
 
 Result<std::unique_ptr<Query>> Analyzer::view_text_query(const std::string& sql) {
-  const size_t nesting = nesting_bound(sql) + 1;
   view_bytes_ += sql.size() + kViewReferenceBytes;
-  if (view_nesting_ + nesting > kNestingMax || view_bytes_ > kViewBytesMax)
+  if (view_bytes_ > kViewBytesMax)
     return resource_exhausted("statement too complex", sqlstate::kStatementTooComplex)
         .with_hint("Its views are nested too deeply or refer to each other too often.");
   ASSIGN_OR_RETURN(ParsedStatement parsed, parse_one(sql, nullptr));
   std::swap(statement_, parsed);
   Scope* const outer = std::exchange(scope_, nullptr);
-  view_nesting_ += nesting;
   auto q = subquery(statement_.node());
-  view_nesting_ -= nesting;
   scope_ = outer;
   std::swap(statement_, parsed);
   if (!q.ok()) return Status(q.status()).with_position(0);
@@ -54,6 +51,7 @@ Result<std::unique_ptr<Query>> Analyzer::bind_view(ViewDefinition* view) {
   view_bytes_ = 0;
   auto q = view_text_query(view->sql);
   new_view_ = nullptr;
+  if (q.ok()) RETURN_IF_ERROR(check_depth(**q, 1));  // a reader adds a level
   // Columns of the same name can't be listed.
   std::erase_if(view->stars, [](const auto& star) {
     std::vector<std::string> names = star.second;

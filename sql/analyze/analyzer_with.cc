@@ -7,6 +7,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/depth.h"
 
 namespace quorate::sql {
 namespace {
@@ -46,6 +47,7 @@ class RecursionCheck {
 
  private:
   Status from(Query& q, const FromNode& n, uint32_t depth, const char* where) const {
+    check_stack();
     if (!n.relation) {
       const char* outer = where != nullptr ? where : "within an outer join";
       const bool full = n.join == JoinKind::kFull;
@@ -159,6 +161,7 @@ Status Analyzer::define_cte(Cte* cte) {
   const Cte* waiting = std::exchange(scope_->defining, cte);
   ASSIGN_OR_RETURN(cte->query, query(c.ctequery));
   scope_->defining = waiting;
+  RETURN_IF_ERROR(check_depth(*cte->query));
   cte->relations = relations_ - relations;
   Query& q = *cte->query;
   RETURN_IF_ERROR(q.recursive ? check_recursive_query(*this, *cte)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "values/types/collation.h"
 
 namespace quorate::sql {
@@ -140,6 +141,7 @@ bool Assigner::aggregate(AggregateCall& a) {
 }
 
 bool Assigner::expr(Expr& e, Found* around) {
+  check_stack();
   Found inner;
   if (!inputs(e, &inner)) return false;
   e.input_collation = inner.settled();

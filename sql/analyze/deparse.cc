@@ -1,5 +1,6 @@
 // PostgreSQL's deparsed form of an expression (ruleutils.c without pretty-printing): every operator
 // in parentheses, constants with their type where reading them again would not give it.
+#include "base/stack.h"
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
 #include "sql/analyze/routines.h"
@@ -35,6 +36,7 @@ class Deparser {
   Deparser(const ColumnName& column_name, const IoContext& io)
       : column_name_(column_name), io_(io) {}
   std::string text(const Expr& e) const {
+    check_stack();
     if (e.collate == 0) return bare(e);
     const Collation* c = find_collation(e.collate);
     return "(" + bare(e) + " COLLATE " + quoted_identifier(c->name()) + ")";

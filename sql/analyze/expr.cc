@@ -1,5 +1,6 @@
 #include "sql/analyze/expr.h"
 
+#include "base/stack.h"
 #include "sql/analyze/query.h"
 
 namespace quorate::sql {
@@ -89,6 +90,7 @@ std::vector<Assignment> clone_assignments(const std::vector<Assignment>& list) {
 }  // namespace
 
 std::unique_ptr<Query> clone_query(const Query& q) {
+  check_stack();
   auto out = std::make_unique<Query>();
   out->command = q.command;
   for (const auto& r : q.relations) out->relations.push_back(clone_relation(r));
@@ -140,6 +142,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
 }
 
 ExprPtr clone(const Expr& e) {
+  check_stack();
   auto out = std::make_unique<Expr>();
   out->kind = e.kind;
   out->type = e.type;

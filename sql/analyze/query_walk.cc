@@ -1,5 +1,7 @@
 #include "sql/analyze/query_walk.h"
 
+#include "base/stack.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -35,10 +37,12 @@ PlaceVisitor each(const ExprVisitor& visit) {
 }  // namespace
 
 void visit_places(ExprPtr& e, const PlaceVisitor& visit, uint32_t depth) {
+  check_stack();
   if (e && visit(e, depth)) visit_inside(*e, visit, depth);
 }
 
 void visit_places(Query& q, const PlaceVisitor& visit, uint32_t depth) {
+  check_stack();
   for (auto& r : q.relations) visit_relation(r, visit, depth);
   if (q.from) visit_from(*q.from, visit, depth);
   visit_places(q.where, visit, depth);

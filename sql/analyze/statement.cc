@@ -7,6 +7,7 @@ extern "C" {
 #include <charconv>
 #include <set>
 
+#include "base/memory.h"
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
@@ -670,7 +671,8 @@ Result<Statement> analyze_statement(const ParsedStatement& statement, AnalyzeCon
     out.body = std::move(q);
     return out;
   }
-  ASSIGN_OR_RETURN(out.body, body(statement, context));
+  ASSIGN_OR_RETURN(
+      out.body, within_limits(AllocationLimit::kAnySize, [&] { return body(statement, context); }));
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "sql/analyze/analyze.h"
 #include "values/functions/quote.h"
 
@@ -146,6 +147,7 @@ bool ExprMatcher::implies(const std::vector<const Expr*>& conditions, const Expr
 }
 
 bool ExprMatcher::follows(const Expr& condition, const Expr& predicate) const {
+  check_stack();
   const auto known = truth_test(condition), wanted = truth_test(predicate);
   if (known.second == wanted.second && same(*known.first, *wanted.first)) return true;
   const auto suffices = [&](const ExprPtr& part) { return follows(*part, predicate); };

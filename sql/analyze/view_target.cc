@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/stack.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/query_walk.h"
 
@@ -42,6 +43,7 @@ Status inline_view_columns(ExprPtr& e, const std::vector<ExprPtr>& columns, size
 
 Result<ViewTarget> reduce_view(const TablePtr& view, Query& q, Command command, bool cascaded,
                                size_t* nodes) {
+  check_stack();
   if (const char* why = why_not_updatable(q, *view->view))
     return view_not_updatable(view->name, command, why);
   const CheckOption option = view->view->check_option;

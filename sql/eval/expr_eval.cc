@@ -1,5 +1,6 @@
 #include "sql/eval/expr_eval.h"
 
+#include "base/memory.h"
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
 #include "values/types/array.h"
@@ -18,6 +19,7 @@ using EvalFn = bool (*)(const Node&, const Frame&, Datum*);
 
 struct CompiledExpr::Node {
   EvalFn run = nullptr;
+  EvalFn run_unchecked = nullptr;  // where `run` is eval_deep
   Type type;
   ExprKind kind = ExprKind::kConst;
   Slot slot;
@@ -48,6 +50,21 @@ bool fail(const Frame& f, Status s) {
 }
 
 bool run(const Node& n, const Frame& f, Datum* out) { return n.run(n, f, out); }
+
+// Stands at every kLevelsPerStackCheck-th level, so that usual expressions pay nothing.
+constexpr size_t kLevelsPerStackCheck = 32;
+bool eval_deep(const Node& n, const Frame& f, Datum* out) {
+  check_stack();
+  return n.run_unchecked(n, f, out);
+}
+
+bool run_root(const Node& n, const Frame& f, Datum* out) try {
+  const AllocationLimit limit(f.context != nullptr ? f.context->io.memory_limit
+                                                   : limits::kStatementBytesMax);
+  return n.run(n, f, out);
+} catch (const Refusal& refusal) {
+  return fail(f, refusal.status());
+}
 
 // A value that outlives the expression is given without a copy of its bytes.
 void give(const Datum& v, Datum* out) { *out = v.holds_bytes() ? Datum::view(v.as_bytes()) : v; }
@@ -509,6 +526,7 @@ struct Compiler {
   Status error;
   bool effects = false;
   bool volatile_routine = false;
+  size_t depth = 0;
 
   std::unique_ptr<Node> compile(const Expr& e);
   bool choose(const Expr& e, Node& n);
@@ -540,14 +558,21 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
       return n;
     }
   }
+  if (stack_room() < kStackMarginBytes) {
+    refuse(*this, too_deep());
+    return nullptr;
+  }
+  ++depth;
   for (const ExprPtr& arg : e.args) {
     auto child = compile(*arg);
     if (child == nullptr) return nullptr;
     n->arg_types.push_back(arg->type);
     n->args.push_back(std::move(child));
   }
+  const bool checks_stack = depth-- % kLevelsPerStackCheck == 0;
   if (!choose(e, *n)) return nullptr;
   fold(*n, e);
+  if (checks_stack && !n->args.empty()) n->run_unchecked = std::exchange(n->run, eval_deep);
   return n;
 }
 
@@ -734,8 +759,10 @@ void Compiler::fold(Node& n, const Expr& e) {
   Frame frame;
   frame.context = &context;
   Datum v;
-  if (!n.run(n, frame, &v)) return;
+  if (!run_root(n, frame, &v)) return;
   n.value = std::move(v).own();
+  // The plan keeps it, so it counts against the limit of the planner.
+  if (n.value.heap_bytes() >= kLargeBlockBytes) AllocationLimit::take(n.value.heap_bytes());
   n.args.clear();
   n.run = eval_const;
 }
@@ -764,12 +791,12 @@ Result<CompiledExpr> CompiledExpr::compile(
 
 Type CompiledExpr::type() const { return root_->type; }
 bool CompiledExpr::eval(const Frame& frame, Datum* out) const {
-  return root_->run(*root_, frame, out);
+  return run_root(*root_, frame, out);
 }
 
 bool CompiledExpr::holds(const Frame& frame) const {
   Datum v;
-  if (!root_->run(*root_, frame, &v)) return false;
+  if (!run_root(*root_, frame, &v)) return false;
   return !v.is_null() && v.as_bool();
 }
 

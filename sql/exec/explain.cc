@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/stack.h"
 #include "values/functions/quote.h"
 #include "values/types/json.h"
 
@@ -166,6 +167,7 @@ class PlanOutline {
 
  private:
   ShownNode of(const PlanNode& n) {
+    check_stack();
     const bool folded =
         n.kind == NodeKind::kFilter || n.kind == NodeKind::kProject || n.kind == NodeKind::kApply;
     ShownNode out = folded ? of(*n.children[0]) : with_children(n);
@@ -255,6 +257,7 @@ struct NodeFigures {
 
 void print_text(const ShownNode& s, const ExplainOptions& options, const PlanCounters* counters,
                 std::string indent, std::vector<std::string>* lines) {
+  check_stack();
   if (!s.subplan_name.empty()) {
     lines->push_back(indent + s.subplan_name);
     indent += "  ";
@@ -355,6 +358,7 @@ void print_json_title(const ShownNode& s, PlanJson* json) {
 
 void print_json(const ShownNode& s, const ExplainOptions& options, const PlanCounters* counters,
                 PlanJson* json) {
+  check_stack();
   json->open(s.relationship.empty() ? "Plan" : "", "{");
   print_json_title(s, json);
   if (!s.relationship.empty()) json->text("Parent Relationship", s.relationship);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/memory.h"
+
 namespace quorate::sql {
 
 MemoryBudget::MemoryBudget(uint64_t bytes, Metrics* metrics) : bytes_(bytes) {
@@ -12,16 +14,27 @@ MemoryBudget::MemoryBudget(uint64_t bytes, Metrics* metrics) : bytes_(bytes) {
       .set(bytes);
 }
 
+size_t MemoryBudget::value_limit(size_t own) const {
+  // However small the node's memory is, rows of the largest size can be worked on.
+  const size_t most =
+      std::clamp<size_t>(bytes_, 4 * limits::kValueBytesMax, limits::kStatementBytesMax);
+  return own == 0 ? most : std::clamp(own, limits::kBatchBytesMax, most);
+}
+
 // Takes whole steps: at least what is used, at most one step more.
 void StatementMemory::settle() {
   const size_t wanted =
       (used_ + limits::kMemoryStep - 1) / limits::kMemoryStep * limits::kMemoryStep;
   if (budget_ != nullptr && wanted > taken_) budget_->take(wanted - taken_);
   if (budget_ != nullptr && wanted < taken_) budget_->give_back(taken_ - wanted);
+  const uint64_t uses = reserve_uses();
+  const bool reserve_used = std::exchange(reserve_uses_, uses) != uses;
+  starved_ = wanted > taken_ && taken_ >= limits::kShareLeast && (starved_ || reserve_used);
   taken_ = wanted;
 }
 
 Status StatementMemory::refusal() const {
+  if (starved_) return out_of_memory();
   Status refused(StatusCode::kResourceExhausted, sqlstate::kOutOfMemory, "out of memory");
   if (used_ > limit_) {
     return std::move(refused).with_detail(fmt::format(

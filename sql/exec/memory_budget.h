@@ -39,6 +39,8 @@ class MemoryBudget {
   uint64_t bytes() const { return bytes_; }
   uint64_t used() const { return used_; }
   bool exceeded() const { return used_ > bytes_; }
+  // IoContext::memory_limit for a session that has this limit of its own; 0: none.
+  size_t value_limit(size_t own) const;
   void take(uint64_t bytes) { count(bytes); }
   void give_back(uint64_t bytes) { count(-bytes); }
 
@@ -81,7 +83,9 @@ class StatementMemory {
     if (bytes != 0 && bytes < limit_) limit_ = bytes;
   }
   // The node's memory is used up, or the statement's own bound is reached.
-  bool is_short() const { return used_ > limit_ || (budget_ != nullptr && budget_->exceeded()); }
+  bool is_short() const {
+    return used_ > limit_ || starved_ || (budget_ != nullptr && budget_->exceeded());
+  }
   // 53200 where it is short.
   Status check() const { return is_short() ? refusal() : Status(); }
 
@@ -92,6 +96,8 @@ class StatementMemory {
   MemoryBudget* budget_ = nullptr;
   size_t used_ = 0, taken_ = 0;
   size_t limit_ = limits::kStatementBytesMax;
+  uint64_t reserve_uses_ = 0;  // at the last settle()
+  bool starved_ = false;       // it has grown while the node lived on its reserve (base/memory.h)
 };
 
 class HeldMemory {

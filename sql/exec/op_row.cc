@@ -1,5 +1,6 @@
 #include <absl/container/flat_hash_set.h>
 
+#include "base/memory.h"
 #include "sql/exec/operator.h"
 #include "values/types/record.h"
 
@@ -120,6 +121,9 @@ class Project : public Operator {
           f.error = Status();
         }
         bytes += row[i].heap_bytes();
+        if (bytes > limits::kBatchBytesMax &&
+            bytes - limits::kBatchBytesMax > context_.eval->io.memory_limit)
+          co_return value_too_large();
       }
     }
     co_return Status();

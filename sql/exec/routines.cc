@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/memory.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -19,7 +20,7 @@ bool run_with_types(runtime::Fiber* fiber, const TypeCatalog** types) {
 runtime::Task<Status> on_new_fiber(runtime::Task<Status> task) {
   Status result;
   runtime::Fiber fiber([&result, &task] { result = runtime::Fiber::wait(std::move(task)); });
-  if (!fiber.valid()) co_return resource_exhausted("out of memory", sqlstate::kOutOfMemory);
+  if (!fiber.valid()) co_return out_of_memory();
   const TypeCatalog* types = nullptr;
   while (!run_with_types(&fiber, &types)) co_await fiber.ready();
   co_return result;

@@ -2,6 +2,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include "base/stack.h"
 #include "range/keys.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
@@ -567,6 +568,7 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
 }
 
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
+  if (stack_room() < kStackMarginBytes) co_return too_deep();  // a cascade through many tables
   const NewestRows newest = see_newest();
   const ChildStep& step = *pending.step;
   const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;

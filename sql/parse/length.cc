@@ -95,6 +95,12 @@ bool has_more_tokens(std::string_view sql, uint64_t limit) {
 
 }  // namespace
 
+size_t count_tokens(std::string_view sql) {
+  size_t count = 0;
+  for (TokenSkipper tokens(sql); tokens.next();) ++count;
+  return count;
+}
+
 Status check_length(std::string_view sql, uint64_t sql_memory) {
   constexpr uint64_t kBytesPerToken = 400, kTokensAlwaysAllowed = 100'000;
   const uint64_t limit = std::max(sql_memory / kBytesPerToken * 2, kTokensAlwaysAllowed);

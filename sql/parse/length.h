@@ -10,7 +10,10 @@ namespace quorate::sql {
 
 inline constexpr size_t kTokensMax = 4'000'000;
 
-// 54000 beyond kTokensMax. A word, a quoted text, a comment and any other character count as one.
+// A word, a quoted text, a comment and any other character count as one. Never fewer than the
+// grammar reads.
+size_t count_tokens(std::string_view sql);
+// 54000 beyond kTokensMax.
 Status check_length(std::string_view sql);
 // Also 53200, if its trees would take more than twice the node's SQL memory.
 Status check_length(std::string_view sql, uint64_t sql_memory);

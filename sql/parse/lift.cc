@@ -5,32 +5,16 @@ extern "C" {
 }
 
 #include <algorithm>
-#include <cstdlib>
-#include <cstring>
 #include <optional>
 
 namespace quorate::sql {
 namespace {
 
-// The tree's memory is malloc's: free_unpacked() gives it back.
-template <class T>
-T* allocate(void (*init)(T*)) {
-  T* out = static_cast<T*>(std::malloc(sizeof(T)));
-  CHECK(out != nullptr);
-  init(out);
-  return out;
-}
-
-PgQuery__Node* new_node(PgQuery__Node__NodeCase kind) {
-  PgQuery__Node* out = allocate(pg_query__node__init);
-  out->node_case = kind;
-  return out;
-}
-
 class TreeLifter {
  public:
-  TreeLifter(std::string_view sql, const NormalizedText& text, const std::vector<uint32_t>& kept)
-      : sql_(sql), text_(text), kept_(kept) {}
+  TreeLifter(std::string_view sql, const NormalizedText& text, const std::vector<uint32_t>& kept,
+             std::pmr::memory_resource* memory)
+      : sql_(sql), text_(text), kept_(kept), memory_(memory) {}
 
   // The literals that became parameters, in their order.
   std::vector<uint32_t> run(PgQuery__Node* statement) {
@@ -47,6 +31,19 @@ class TreeLifter {
   }
 
  private:
+  template <class T>
+  T* allocate(void (*init)(T*)) {
+    T* out = memory_.allocate_object<T>();
+    init(out);
+    return out;
+  }
+
+  PgQuery__Node* new_node(PgQuery__Node__NodeCase kind) {
+    PgQuery__Node* out = allocate(pg_query__node__init);
+    out->node_case = kind;
+    return out;
+  }
+
   // `shapes`: a constant that stands right here shapes the statement.
   void visit(PgQuery__Node* n, bool shapes) {
     if (n->node_case == PG_QUERY__NODE__NODE__NOT_SET) return;
@@ -140,7 +137,6 @@ class TreeLifter {
     PgQuery__ParamRef* param = allocate(pg_query__param_ref__init);
     param->location = c.location;
     found_.emplace_back(*literal, param);
-    pg_query__a__const__free_unpacked(n->a_const, nullptr);
     if (!negative) {
       n->node_case = PG_QUERY__NODE__NODE_PARAM_REF;
       n->param_ref = param;
@@ -150,11 +146,11 @@ class TreeLifter {
     minus->kind = PG_QUERY__A__EXPR__KIND__AEXPR_OP;
     minus->location = param->location;
     minus->n_name = 1;
-    minus->name = static_cast<PgQuery__Node**>(std::malloc(sizeof(PgQuery__Node*)));
-    CHECK(minus->name != nullptr);
+    minus->name = memory_.allocate_object<PgQuery__Node*>();
     minus->name[0] = new_node(PG_QUERY__NODE__NODE_STRING);
     minus->name[0]->string = allocate(pg_query__string__init);
-    minus->name[0]->string->sval = ::strdup("-");
+    static char sign[] = "-";
+    minus->name[0]->string->sval = sign;
     minus->rexpr = new_node(PG_QUERY__NODE__NODE_PARAM_REF);
     minus->rexpr->param_ref = param;
     n->node_case = PG_QUERY__NODE__NODE_A_EXPR;
@@ -164,6 +160,7 @@ class TreeLifter {
   const std::string_view sql_;
   const NormalizedText& text_;
   const std::vector<uint32_t>& kept_;
+  std::pmr::polymorphic_allocator<> memory_;
   std::vector<std::pair<uint32_t, PgQuery__ParamRef*>> found_;
 };
 
@@ -172,9 +169,10 @@ class TreeLifter {
 Result<LiftedStatement> lift_literals(std::string_view sql, const NormalizedText& text,
                                       const std::vector<uint32_t>& kept) {
   LiftedStatement out;
-  ASSIGN_OR_RETURN(out.statement, parse_one(sql, [&](PgQuery__Node* n) {
-                     out.literals = TreeLifter(sql, text, kept).run(n);
-                   }));
+  const auto lift = [&](PgQuery__Node* n, std::pmr::memory_resource* memory) {
+    out.literals = TreeLifter(sql, text, kept, memory).run(n);
+  };
+  ASSIGN_OR_RETURN(out.statement, parse_one(sql, lift));
   return out;
 }
 

@@ -1,6 +1,5 @@
 #include "sql/parse/parse.h"
 
-#include <pg_query.h>
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -9,8 +8,8 @@ extern "C" {
 
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
+#include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
-#include "sql/parse/nesting.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -18,9 +17,12 @@ namespace quorate::sql {
 class ParseTree {
  public:
   using Moments = std::vector<std::pair<size_t, std::string>>;
-  ParseTree(std::string source, PgQuery__ParseResult* result, Moments moments)
-      : source_(std::move(source)), result_(result), moments_(std::move(moments)) {}
-  ~ParseTree() { pg_query__parse_result__free_unpacked(result_, nullptr); }
+  using Memory = std::unique_ptr<std::pmr::memory_resource>;
+  ParseTree(std::string source, Memory memory, PgQuery__ParseResult* result, Moments moments)
+      : source_(std::move(source)),
+        memory_(std::move(memory)),
+        result_(result),
+        moments_(std::move(moments)) {}
   ParseTree(const ParseTree&) = delete;
   const std::string& source() const { return source_; }
   const PgQuery__ParseResult& result() const { return *result_; }
@@ -28,6 +30,7 @@ class ParseTree {
 
  private:
   std::string source_;
+  Memory memory_;
   PgQuery__ParseResult* result_;
   Moments moments_;  // of AS OF SYSTEM TIME, by where they stood
 };
@@ -53,15 +56,6 @@ int32_t error_position(std::string_view source, int32_t byte_offset) {
 
 namespace {
 
-// The hints of the grammar's own errors, which pg_query leaves out.
-std::string_view hint_for(std::string_view message) {
-  if (message == "subquery in FROM must have an alias")
-    return "For example, FROM (SELECT ...) [AS] foo.";
-  if (message == "VALUES in FROM must have an alias")
-    return "For example, FROM (VALUES ...) [AS] foo.";
-  return {};
-}
-
 // "trailing junk after numeric literal" quotes the junk's first byte, be it a character's first
 // one.
 std::string whole_characters(std::string_view message) {
@@ -76,31 +70,18 @@ std::string whole_characters(std::string_view message) {
   return out;
 }
 
-using TreeChange = std::function<void(PgQuery__Node*)>;
-
 // `written`: what the client sent, where that differs from the text for the grammar.
 Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
                                                     ParseTree::Moments moments = {},
                                                     const TreeChange& change = nullptr,
                                                     std::string_view written = {}) {
-  PgQueryProtobufParseResult raw = pg_query_parse_protobuf(source.c_str());
-  if (raw.error != nullptr) {
-    Status error = Status(StatusCode::kInvalidArgument, sqlstate::kSyntaxError,
-                          whole_characters(raw.error->message));
-    // Unlike the locations in trees, this one counts characters.
-    if (raw.error->cursorpos > 0) error = std::move(error).with_position(raw.error->cursorpos);
-    if (std::string_view hint = hint_for(raw.error->message); !hint.empty())
-      error = std::move(error).with_hint(std::string(hint));
-    pg_query_free_protobuf_parse_result(raw);
-    return error;
-  }
-  PgQuery__ParseResult* result = pg_query__parse_result__unpack(
-      nullptr, raw.parse_tree.len, reinterpret_cast<const uint8_t*>(raw.parse_tree.data));
-  pg_query_free_protobuf_parse_result(raw);
-  if (result == nullptr) return internal_error("could not decode the parse tree");
-  for (size_t i = 0; change && i < result->n_stmts; ++i) change(result->stmts[i]->stmt);
+  auto memory = std::make_unique<std::pmr::monotonic_buffer_resource>();
+  ASSIGN_OR_RETURN(PgQuery__ParseResult* const result, run_grammar(source, memory.get()));
+  for (size_t i = 0; change && i < result->n_stmts; ++i)
+    change(result->stmts[i]->stmt, memory.get());
   return std::make_shared<const ParseTree>(
-      written.empty() ? std::move(source) : std::string(written), result, std::move(moments));
+      written.empty() ? std::move(source) : std::string(written), std::move(memory), result,
+      std::move(moments));
 }
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f'; }
@@ -168,9 +149,9 @@ std::vector<ParsedStatement> statements(const std::shared_ptr<const ParseTree>& 
 
 Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
   RETURN_IF_ERROR(check_length(sql));
-  RETURN_IF_ERROR(check_nesting(sql));
   auto tree = parse_tree(std::string(sql));
   if (tree.ok()) return statements(*tree, SplitKind::kNone);
+  if (tree.status().sqlstate() != sqlstate::kSyntaxError) return tree.status();
   SplitKind kind;
   if (auto insert = split_at_as_insert(sql, &kind)) {
     auto split = parse_tree(std::move(*insert), {}, nullptr, sql);
@@ -190,7 +171,6 @@ Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
 
 Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change) {
   RETURN_IF_ERROR(check_length(sql));
-  RETURN_IF_ERROR(check_nesting(sql));
   ASSIGN_OR_RETURN(auto tree, parse_tree(std::string(sql), {}, change));
   std::vector<ParsedStatement> list = statements(tree, SplitKind::kNone);
   if (list.size() != 1) return internal_error("expected exactly one statement");

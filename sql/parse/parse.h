@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <memory_resource>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,7 +20,7 @@ namespace quorate::sql {
 
 enum class SplitKind : uint8_t { kNone, kTable, kIndex };
 
-class ParseTree;  // owns one unpacked result and its text
+class ParseTree;  // owns one result of the grammar and its text
 
 // One statement of a string. Cheap to copy; copies share the tree, which lives as long as any of
 // them.
@@ -65,12 +66,12 @@ class ParsedStatement {
 };
 
 // The statements of a string in order; none for an empty one. 42601 with PostgreSQL's message and
-// position; 54001 for what is nested too deep (nesting.h). `sql` may not hold a zero byte.
+// position; 54001 for what is nested too deep; 53200. `sql` may not hold a zero byte.
 Result<std::vector<ParsedStatement>> parse(std::string_view sql);
 // A text of one statement, whose tree `change` may alter before anybody else sees it. What it puts
-// in must be malloc's: the tree is freed as a whole.
-Result<ParsedStatement> parse_one(std::string_view sql,
-                                  const std::function<void(PgQuery__Node*)>& change);
+// in must come from the tree's `memory`.
+using TreeChange = std::function<void(PgQuery__Node*, std::pmr::memory_resource* memory)>;
+Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change);
 
 // The position that errors give for a byte offset: 1-based, in characters; 0 for a negative offset.
 int32_t error_position(std::string_view source, int32_t byte_offset);

@@ -6,9 +6,11 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/stack.h"
+#include "sql/parse/length.h"
 #include "sql/parse/lift.h"
-#include "sql/parse/nesting.h"
 #include "sql/parse/normalize.h"
+#include "sql/parse/tokens.h"
 
 namespace quorate::sql {
 namespace {
@@ -170,37 +172,44 @@ std::string repeated(std::string_view piece, size_t times) {
   return out;
 }
 
-TEST(Nesting, whatever_leans_or_stands_inside_is_counted) {
-  for (auto [before, piece, after] :
-       std::vector<std::array<const char*, 3>>{{"SELECT 1", "+1", ""},
-                                               {"SELECT 1", " + 1::int", ""},
-                                               {"SELECT ", "- ", "1"},
-                                               {"SELECT ", "NOT ", "true"},
-                                               {"SELECT 1, 1", " UNION ALL SELECT 1, 1", ""},
-                                               {"SELECT * FROM t", " JOIN t USING (a, b)", ""},
-                                               {"SELECT 'a'", " COLLATE \"C\"", ""},
-                                               {"SELECT 1", " AT TIME ZONE 'x'", ""},
-                                               {"SELECT ", "f(1, ", ""},
-                                               {"SELECT ", "(SELECT ", ""},
-                                               {"SELECT ", "CASE WHEN a AND b THEN ", ""},
-                                               {"SELECT ARRAY", "[", ""}}) {
-    const std::string deep = before + repeated(piece, 1500) + after;
-    EXPECT_GE(nesting_bound(deep), 1500u) << before << piece;
-    EXPECT_EQ(parse(deep).status().sqlstate(), sqlstate::kStatementTooComplex) << before << piece;
+TEST(Nesting, a_tree_beyond_the_bound_is_refused_whatever_its_shape) {
+  for (auto [before, piece, after] : std::vector<std::array<const char*, 3>>{
+           {"SELECT 1", "+1", ""},
+           {"SELECT 1", " + 1::int", ""},
+           {"SELECT ", "- ", "1"},
+           {"SELECT ", "NOT ", "true"},
+           {"SELECT 1, 1", " UNION ALL SELECT 1, 1", ""},
+           {"SELECT * FROM t", " JOIN t USING (a, b)", ""},
+           {"SELECT 'a'", " COLLATE \"C\"", ""},
+           {"SELECT 1", " AT TIME ZONE 'x'", ""},
+           {"SELECT 1", " ISNULL", ""},
+           {"SELECT ", "t.or+", "1"},
+           {"SELECT true", " BETWEEN false AND true IS TRUE", ""},
+           {"CREATE TABLE t (a int DEFAULT 1", "+1", ")"}}) {
+    EXPECT_TRUE(parse(before + repeated(piece, 1500) + after).ok()) << before << piece;
+    // The second is too deep for the stack of a thread.
+    for (const size_t times : {kTreeDepthMax, size_t{100'000}})
+      EXPECT_EQ(parse(before + repeated(piece, times) + after).status().sqlstate(),
+                sqlstate::kStatementTooComplex)
+          << before << piece;
   }
-  // What is deep to the left of its operators.
-  EXPECT_GE(nesting_bound("SELECT (1" + repeated("+1", 600) + ")" + repeated("+1", 600)), 1200u);
-  EXPECT_GE(nesting_bound("SELECT 1" + repeated("+1", 1200) + "; SELECT 1"), 1200u);
+}
+
+// The grammar's stack rests on it.
+TEST(Nesting, tokens_are_never_counted_short) {
+  for (const char* sql :
+       {"SELECT E'\\''+1, '\\'+1", "SELECT E''\n'\\''+1", "SELECT a$$+1+a$$", "SELECT 1*/*'*/2+1",
+        "SELECT $a$'$a$+1, $1+$2", "SELECT U&'\\0061'+1 --'\n+1", "SELECT \"'\"+1+\"'\""})
+    EXPECT_GE(count_tokens(sql), scan_tokens(sql).size()) << sql;
 }
 
 TEST(Nesting, lists_are_as_deep_as_their_elements) {
   for (const std::string& flat :
-       {"INSERT INTO t VALUES " + repeated("(1 + 2, f('x'), NULL), ", 3000) + "(1, 2, 3)",
-        "SELECT 1 WHERE a = 1" + repeated(" AND b < 3 OR c IS NULL", 3000),
-        "SELECT a IN (" + repeated("-1, ", 3000) + "1)",
-        "SELECT CASE" + repeated(" WHEN a = 1 THEN 2", 3000) + " END",
-        repeated("SELECT 1 + 1; ", 3000)}) {
-    EXPECT_LT(nesting_bound(flat), 30u) << flat.substr(0, 50);
+       {"INSERT INTO t VALUES " + repeated("(1 + 2, f('x'), NULL), ", 5000) + "(1, 2, 3)",
+        "SELECT 1 WHERE a = 1" + repeated(" AND b < 3 OR c IS NULL", 5000),
+        "SELECT a IN (" + repeated("-1, ", 5000) + "1)",
+        "SELECT CASE" + repeated(" WHEN a = 1 THEN 2", 5000) + " END",
+        repeated("SELECT 1 + 1; ", 5000)}) {
     EXPECT_TRUE(parse(flat).ok()) << flat.substr(0, 50);
   }
 }

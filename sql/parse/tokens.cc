@@ -1,7 +1,9 @@
 #include "sql/parse/tokens.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <pg_query.h>
 
+#include "base/memory.h"
 #include "sql/parse/length.h"
 #include "sql/parse/parse.h"
 extern "C" {
@@ -17,23 +19,35 @@ std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
     if (error != nullptr) *error = std::move(length);
     return {};
   }
-  PgQueryScanResult raw = pg_query_scan(std::string(sql).c_str());
+  const std::string text(sql);
+  {
+    // The library does not check its allocations, so we try first whether they would succeed.
+    constexpr size_t kScanBytesPerToken = 160, kBlockBytes = kLargeBlockBytes / 2;
+    const AllocationLimit may_fail(AllocationLimit::kAnySize);
+    std::vector<std::unique_ptr<char[]>> blocks(count_tokens(sql) * kScanBytesPerToken /
+                                                kBlockBytes);
+    for (auto& block : blocks) block = std::make_unique_for_overwrite<char[]>(kBlockBytes);
+  }
+  PgQueryScanResult raw = pg_query_scan(text.c_str());
+  const absl::Cleanup free_raw = [&raw] { pg_query_free_scan_result(raw); };
+  if (raw.error != nullptr && std::string_view(raw.error->message) == "out of memory")
+    throw OutOfMemory(out_of_memory());
   std::vector<ScannedToken> out;
   if (raw.error == nullptr && raw.pbuf.len > 0) {
     PgQuery__ScanResult* result = pg_query__scan_result__unpack(
         nullptr, raw.pbuf.len, reinterpret_cast<const uint8_t*>(raw.pbuf.data));
-    if (result != nullptr) {
-      out.reserve(result->n_tokens);
-      for (size_t i = 0; i < result->n_tokens; ++i) {
-        const PgQuery__ScanToken& t = *result->tokens[i];
-        out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end)});
-      }
+    if (result == nullptr) throw OutOfMemory(out_of_memory());
+    const absl::Cleanup free_result = [result] {
       pg_query__scan_result__free_unpacked(result, nullptr);
+    };
+    out.reserve(result->n_tokens);
+    for (size_t i = 0; i < result->n_tokens; ++i) {
+      const PgQuery__ScanToken& t = *result->tokens[i];
+      out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end)});
     }
   }
   if (raw.error != nullptr && error != nullptr)
     *error = parse_error(raw.error->message, raw.error->cursorpos);
-  pg_query_free_scan_result(raw);
   return out;
 }
 

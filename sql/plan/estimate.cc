@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "sql/catalog/partition.h"
 #include "sql/plan/cost.h"
 #include "sql/plan/scope.h"
@@ -174,6 +175,7 @@ void Estimator::weigh(uint32_t relation, ColumnCondition* c) const {
 
 double Estimator::share(const std::vector<const Expr*>& conjuncts,
                         const std::vector<uint32_t>& given) const {
+  check_stack();
   double product = 1;
   std::map<std::pair<uint32_t, uint32_t>, ColumnCondition> open_ranges;
   for (const Expr* e : conjuncts) {

@@ -9,6 +9,9 @@
 namespace quorate::sql {
 namespace {
 
+// Each join is a level of the plan (plan_depth.h). Further sub-queries stay side by side.
+constexpr size_t kJoinedRelationsMax = 1000;
+
 using FromPtr = std::unique_ptr<FromNode>;
 
 ExprPtr make_test(ExprKind kind, ExprPtr arg) {
@@ -81,6 +84,7 @@ Sublink sublink_of(ExprPtr& condition) {
 // the sub-query says about rows of `from` alone.
 bool join_sublink(Query& q, FromPtr& from, ExprPtr& condition, std::vector<ExprPtr>* more,
                   bool planted = false) {
+  if (q.relations.size() >= kJoinedRelationsMax) return false;
   const Sublink link = sublink_of(condition);
   if (link.e == nullptr) return false;
   Query& inner = *link.e->subquery;
@@ -243,6 +247,7 @@ bool is_plain_aggregate(const Query& q) {
 // The value of the sub-query `e` as an expression over an outer join of q's rows with the
 // sub-query's groups; null: it stays a sub-query.
 ExprPtr join_groups(Query& q, Expr& e) {
+  if (q.relations.size() >= kJoinedRelationsMax) return nullptr;
   const bool exists = e.kind == ExprKind::kExists;
   if ((!exists && e.kind != ExprKind::kScalarSubquery) || !e.subquery->from) return nullptr;
   Query& inner = *e.subquery;

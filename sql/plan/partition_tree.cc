@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "base/stack.h"
 #include "range/keys.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/plan/table_expressions.h"
@@ -201,6 +202,7 @@ Result<PartitionTreePtr> PartitionTree::build(const CatalogPtr& catalog, const T
 
 Status PartitionTree::add(const CatalogPtr& catalog, const TablePtr& table,
                           const std::vector<uint32_t>& indexes, const Codecs& codecs) {
+  check_stack();
   constexpr uint32_t kNone = PartitionLeaf::kNone;
   if (!table->partition_key) {
     by_oid_[table->oid] = by_storage_[table->storage] = static_cast<uint32_t>(leaves_.size());

@@ -232,6 +232,7 @@ struct PlanNode {
   uint32_t width = 0;
   std::vector<Type> types;  // of the row
   std::vector<PlanPtr> children;
+  uint32_t depth = 0;                 // see plan_depth.h; 0: not measured yet
   double rows = 1;                    // estimate
   double startup_cost = 0, cost = 0;  // until the first row and the last: see cost.h
   std::string label;                  // alias of the relation, for EXPLAIN

@@ -1,3 +1,4 @@
+#include "base/stack.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -225,6 +226,7 @@ Result<QueryPlanner::Item> QueryPlanner::make_item(uint32_t relation) {
 }
 
 Status QueryPlanner::flatten(const FromNode& node, FromParts* parts) {
+  check_stack();
   if (node.relation) {
     ASSIGN_OR_RETURN(Item item, make_item(*node.relation));
     parts->items.push_back(std::move(item));
@@ -266,6 +268,7 @@ std::vector<uint32_t> QueryPlanner::lateral_needs(const FromNode& side) const {
 }
 
 Result<QueryPlanner::Item> QueryPlanner::plan_outer_join(const FromNode& node) {
+  check_stack();
   const bool mirrored = node.join == JoinKind::kRight;
   const FromNode& other_side = mirrored ? *node.left : *node.right;
   const JoinKind kind = node.join == JoinKind::kFull ? JoinKind::kFull : JoinKind::kLeft;

@@ -1,4 +1,5 @@
 // The nodes of joins.
+#include "sql/plan/plan_depth.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -386,6 +387,7 @@ Result<Planned> QueryPlanner::join_whole(Planned left, Item right, JoinKind kind
 
 Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
                                    const std::vector<const Expr*>& conditions) {
+  RETURN_IF_ERROR(check_plan_depth(*left.node));
   const std::vector<uint32_t> have = relations_with(left.layout);
   // An outer join is planned by itself, before what stands beside it in FROM is joined.
   if (kind != JoinKind::kInner && !subset(right.needs, have))
@@ -417,6 +419,7 @@ Result<Planned> QueryPlanner::join(Planned left, Item right, JoinKind kind,
 
 // A semi or anti join: `left` without the rows that have no match, or those that have one.
 Result<Planned> QueryPlanner::reduce(Planned left, const FromNode& node, bool ordered) {
+  RETURN_IF_ERROR(check_plan_depth(*left.node));
   std::vector<const Expr*> conditions;
   split_conjuncts(node.condition.get(), &conditions);
   const std::vector<uint32_t> inside = relations_in(*node.right),

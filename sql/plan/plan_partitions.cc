@@ -1,6 +1,7 @@
 // Reads and writes of partitioned tables. Each leaf is planned as the ordinary table that it is.
 #include <algorithm>
 
+#include "base/stack.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
@@ -101,6 +102,7 @@ Status QueryPlanner::add_key_conditions(uint32_t relation, const TableDescriptor
 Status QueryPlanner::partition_filter(uint32_t relation, const PartitionTree& tree,
                                       const std::vector<const Expr*>& conjuncts,
                                       PartitionFilter* filter) {
+  check_stack();
   for (const auto& [oid, level] : tree.levels())
     RETURN_IF_ERROR(add_key_conditions(relation, level.table(), conjuncts, filter));
   for (const Expr* e : conjuncts) {

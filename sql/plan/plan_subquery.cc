@@ -1,3 +1,4 @@
+#include "sql/plan/plan_depth.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -155,7 +156,7 @@ Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Plan
   apply->width = slot;
   apply->children.push_back(std::move(input->node));
   input->node = std::move(apply);
-  return Status();
+  return check_plan_depth(*input->node);
 }
 
 }  // namespace quorate::sql

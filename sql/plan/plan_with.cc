@@ -1,4 +1,6 @@
 // WITH queries that run once, however often they are named.
+#include "base/stack.h"
+#include "sql/plan/plan_depth.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -31,6 +33,7 @@ Result<PlanPtr> QueryPlanner::plan_cte_scan(const Query& cte) {
 }
 
 Result<PlanPtr> QueryPlanner::plan_select() {
+  check_stack();
   for (const Relation& r : query_.relations)
     if (r.table && !r.table->populated)
       return failed_precondition("materialized view \"" + r.table->name +
@@ -38,6 +41,7 @@ Result<PlanPtr> QueryPlanner::plan_select() {
           .with_hint("Use the REFRESH MATERIALIZED VIEW command.");
   const bool reads = query_.command == Command::kSelect || query_.command == Command::kValues;
   ASSIGN_OR_RETURN(PlanPtr body, reads ? plan_read() : plan_write());
+  RETURN_IF_ERROR(check_plan_depth(*body));
   if (query_.correlated_ctes.empty() && query_.writing_ctes.empty()) return body;
   PlanPtr node = node_above(NodeKind::kWith, std::move(body));
   for (const auto& cte : query_.correlated_ctes)

@@ -1,5 +1,6 @@
 #include "sql/plan/planner.h"
 
+#include "base/memory.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
@@ -733,7 +734,7 @@ static bool a_domain_calls_routines(const CatalogSnapshot& catalog) {
   return false;
 }
 
-Result<PlanRef> plan(const Query& written, const PlanContext& context) {
+static Result<PlanRef> make_plan(const Query& written, const PlanContext& context) {
   const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written, context) : nullptr;
   const Query& query = rewritten ? *rewritten : written;
   const CompiledCounts before = compiled_so_far();
@@ -777,6 +778,10 @@ Result<PlanRef> plan(const Query& written, const PlanContext& context) {
     }
   }
   return PlanRef(std::move(out));
+}
+
+Result<PlanRef> plan(const Query& written, const PlanContext& context) {
+  return within_limits(AllocationLimit::kAnySize, [&] { return make_plan(written, context); });
 }
 
 }  // namespace quorate::sql

@@ -1,5 +1,6 @@
 #include "sql/plan/rewrite.h"
 
+#include "base/stack.h"
 #include "sql/analyze/query_walk.h"
 #include "sql/plan/scope.h"
 
@@ -241,6 +242,8 @@ void add_conditions(ExprPtr& to, ExprPtr first, ExprPtr then = nullptr) {
 void pull_up_relation(Query& q, uint32_t r) {
   std::vector<FromPtr*> path;
   if (!q.from || !q.relations[r].subquery || !find_leaf(q.from, r, &path)) return;
+  // FROM is no deeper than it has relations.
+  if (q.relations.size() + q.relations[r].subquery->relations.size() > kTreeDepthMax) return;
   open_single_values(*q.relations[r].subquery);
   const Position at = position_of(q, path);
   if (!can_pull_up(*q.relations[r].subquery, path, at)) return;

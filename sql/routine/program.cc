@@ -1,5 +1,6 @@
 #include "sql/routine/program.h"
 
+#include "base/memory.h"
 #include "sql/routine/parser.h"
 
 namespace quorate::sql::routine {
@@ -93,7 +94,8 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
     if (parameter.is_output()) p->outputs.push_back(variable);
   }
   if (!plpgsql) {
-    RETURN_IF_ERROR(parse_sql_body(p.get(), scope));
+    RETURN_IF_ERROR(
+        within_limits(AllocationLimit::kAnySize, [&] { return parse_sql_body(p.get(), scope); }));
     return p;
   }
   p->found = p->add_variable(&scope, "found", Type{oid::kBool, -1});
@@ -102,7 +104,8 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
       p->add_variable(&scope, name, Type{type, -1});
   if (is_polymorphic(r.result) && p->outputs.empty())
     p->add_variable(&scope, "$0", Type{p->result, -1});
-  RETURN_IF_ERROR(Parser(p.get(), scope, context).run());
+  RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize,
+                                [&] { return Parser(p.get(), scope, context).run(); }));
   return p;
 }
 

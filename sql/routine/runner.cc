@@ -1,5 +1,6 @@
 #include "sql/routine/runner.h"
 
+#include "base/memory.h"
 #include "sql/routine/interpreter.h"
 #include "values/types/array.h"
 #include "values/types/record.h"
@@ -9,7 +10,7 @@ namespace quorate::sql::routine {
 namespace {
 
 constexpr size_t kCallDepthMax = 1000;
-// What the analysis of one statement may need (sql/parse/nesting.h).
+// What one statement may need (base/stack.h).
 constexpr size_t kStackReserveBytes = 9u << 20;
 constexpr size_t kCachedMax = 1024;  // programs of a session, and conversions
 
@@ -74,7 +75,7 @@ Status Runner::rest() {
 Status Runner::enter_without_waiting(const std::function<Status()>& work) {
   Status done;
   runtime::Fiber fiber([&] { done = enter(work); });
-  if (!fiber.valid()) return resource_exhausted("out of memory", sqlstate::kOutOfMemory);
+  if (!fiber.valid()) return out_of_memory();
   may_wait = false;
   ticks_ = 0;
   const bool ended = fiber.run();
@@ -85,6 +86,7 @@ Status Runner::enter_without_waiting(const std::function<Status()>& work) {
 }
 
 Status Runner::enter(const std::function<Status()>& work) {
+  const AllocationLimit::Lifted lifted;  // of the calling expression
   if (!runtime::Fiber::inside()) return enter_without_waiting(work);
   if (depth >= kCallDepthMax || runtime::Fiber::stack_left() < kStackReserveBytes)
     return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
@@ -92,7 +94,14 @@ Status Runner::enter(const std::function<Status()>& work) {
   const TypeScope types(host.eval().io.types);
   CallJournal journal = std::exchange(host.eval().journal, {});
   ++depth;
-  const Status done = host.nested(work);
+  // The host must get to clean up.
+  const Status done = host.nested([&work]() -> Status {
+    try {
+      return work();
+    } catch (const Refusal& refusal) {
+      return refusal.status();
+    }
+  });
   --depth;
   host.eval().journal = std::move(journal);
   // To the calling expression kUnavailable would mean that it is to be evaluated again.

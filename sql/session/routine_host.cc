@@ -149,6 +149,7 @@ Status SessionImpl::RoutineHost::during_schema_change(const std::function<Status
 
 void SessionImpl::RoutineHost::follow_settings() {
   IoContext io = s_.settings_.typed().io;
+  io.memory_limit = s_.node_.memory.value_limit(s_.settings_.typed().statement_memory);
   io.catalog = s_.eval_.io.catalog;
   io.types = s_.eval_.io.types;
   io.transaction_micros = s_.eval_.io.transaction_micros;

@@ -1,5 +1,6 @@
 #include "sql/session/session.h"
 
+#include "base/memory.h"
 #include "runtime/sync.h"
 #include "sql/parse/length.h"
 #include "sql/session/routine_host.h"
@@ -34,6 +35,7 @@ void SessionImpl::Running::begin_statement() {
   const int64_t transaction_micros =
       session_.transaction_time_fixed_ ? eval.io.transaction_micros : eval.statement_micros;
   eval.io = settings.io;
+  eval.io.memory_limit = session_.node_.memory.value_limit(settings.statement_memory);
   eval.io.catalog = &session_.world_;
   eval.io.types = &session_.world_.types;
   session_.world_.types.io = &eval.io;
@@ -55,6 +57,7 @@ SessionImpl::Running::~Running() {
   session_.running_ = false;
   session_.routines_->client = nullptr;
   stop_timer();
+  recover_memory();
 }
 
 SessionImpl::SessionImpl(NodeServices* node, SessionOptions options)

@@ -1,4 +1,5 @@
 // From text to a statement that can run.
+#include "base/memory.h"
 #include "runtime/fault_points.h"
 #include "sql/parse/lift.h"
 #include "sql/parse/statement_shape.h"
@@ -187,7 +188,9 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   *used = std::move(context.used_tables);
   perhaps_fail_check();
   const TypeScope types(eval_.io);
-  ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
+  // Constants are computed here.
+  ASSIGN_OR_RETURN(out->plan, within_limits(eval_.io.memory_limit,
+                                            [&] { return plan(*query, plan_context()); }));
   out->params = std::move(context.params);
   node_.statements.count_planned();
   out->reusable = !context.uncacheable;

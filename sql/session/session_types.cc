@@ -1,6 +1,7 @@
 #include "sql/session/session_types.h"
 
 #include "absl/cleanup/cleanup.h"
+#include "base/stack.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/plan/table_expressions.h"
 #include "sql/session/session_functions.h"
@@ -23,6 +24,7 @@ EnumLabels SessionTypes::newest_labels(Oid type) const {
 
 Result<std::shared_ptr<const SessionTypes::Constraints>> SessionTypes::constraints(
     Oid domain) const {
+  check_stack();
   const CatalogPtr now = catalog();
   if (compiled_for_.lock() != now) {
     compiled_.clear();

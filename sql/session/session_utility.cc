@@ -1,4 +1,5 @@
 // Statements that are not plans.
+#include "base/defect.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/temporary_schema.h"
@@ -80,7 +81,14 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
       std::holds_alternative<Ddl>(body.body) ||
       std::holds_alternative<CreateTableAsStatement>(body.body) ||
       (set != nullptr && (set->name == "role" || set->name == "session_authorization"));
-  const Status outcome = co_await work;
+  Status outcome;
+  try {
+    outcome = co_await work;
+  } catch (const Refusal& refusal) {
+    // A schema change or a commit that was left halfway is cleared up by the end of the session.
+    if (audited || commit_untold_) throw;
+    outcome = refusal.status();
+  }
   if (audited) audit("statement", statement.parsed.text(), outcome);
   co_return outcome;
 }

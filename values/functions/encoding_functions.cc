@@ -1,6 +1,7 @@
 // Text as bytes and back: character sets, encode() and decode(), normal forms of Unicode.
 #include <unicode/normalizer2.h>
 
+#include "base/memory.h"
 #include "fmt/format.h"
 #include "values/functions/digest.h"
 #include "values/functions/families.h"
@@ -90,6 +91,7 @@ Result<const icu::Normalizer2*> normal_form(Args a) {
   if (equals_ignoring_case(form, "NFD")) n = icu::Normalizer2::getNFDInstance(error);
   if (equals_ignoring_case(form, "NFKC")) n = icu::Normalizer2::getNFKCInstance(error);
   if (equals_ignoring_case(form, "NFKD")) n = icu::Normalizer2::getNFKDInstance(error);
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
   if (n == nullptr) return invalid_argument(fmt::format("invalid normalization form: {}", form));
   return n;
 }
@@ -100,13 +102,16 @@ Result<Datum> normalize(EvalContext&, Args a) {
   std::string out;
   icu::StringByteSink<std::string> sink(&out);
   form->normalizeUTF8(0, a[0].as_bytes(), sink, nullptr, error);
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
   if (U_FAILURE(error)) return resource_exhausted("requested length too large");
   return Datum::of_bytes(out);
 }
 Result<Datum> is_normalized(EvalContext&, Args a) {
   ASSIGN_OR_RETURN(const icu::Normalizer2* form, normal_form(a));
   UErrorCode error = U_ZERO_ERROR;
-  return Datum::of_bool(form->isNormalizedUTF8(a[0].as_bytes(), error) != 0);
+  const bool normal = form->isNormalizedUTF8(a[0].as_bytes(), error) != 0;
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
+  return Datum::of_bool(normal);
 }
 
 Result<Datum> character_set_number(EvalContext&, Args a) {

@@ -1,6 +1,7 @@
 #include "values/functions/regex.h"
 
 #include "absl/container/flat_hash_set.h"
+#include "base/stack.h"
 
 namespace quorate::sql {
 namespace {
@@ -242,6 +243,7 @@ bool Regex::find(std::string_view text, size_t from, std::span<RegexSpan> spans)
 
 void Regex::dissect(std::string_view text, Part* part, size_t begin, size_t end,
                     std::span<RegexSpan> spans) {
+  check_stack();
   for (;;) {
     for (const uint32_t c : part->captures)
       if (c < spans.size()) spans[c] = {begin, end};
@@ -361,6 +363,7 @@ void Regex::forget(const Part& part, std::span<RegexSpan> spans) {
 
 bool Regex::check(std::string_view text, Part& part, size_t begin, size_t end,
                   std::span<RegexSpan> spans) {
+  check_stack();
   forget(part, spans);
   if ((part.flags & kRefers) == 0) {
     dissect(text, &part, begin, end, spans);
@@ -392,6 +395,7 @@ bool Regex::check(std::string_view text, Part& part, size_t begin, size_t end,
 // A round is empty only to reach the least number of them.
 bool Regex::check_rounds(std::string_view text, Part& part, size_t begin, size_t end,
                          std::span<RegexSpan> spans) {
+  check_stack();
   Part& round = *part.parts[0];
   if (begin == end && part.least == 0 && (round.flags & kShorter) != 0) return true;
   const int least = std::max(part.least, 1);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "base/stack.h"
 
 namespace quorate::sql {
 namespace {
@@ -85,6 +86,7 @@ uint32_t RegexAutomaton::emit_sequence(std::span<const RegexNodePtr> parts, uint
 }
 
 uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
+  check_stack();
   switch (n.kind) {
     case RegexNode::Kind::kSet:
       return add({Node::Kind::kSet, {}, n.set, next, 0});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "values/types/scan.h"
 
 namespace quorate::sql {
@@ -519,6 +520,7 @@ class Parser {
 
   // Branches with | between them, up to the ) or the end.
   NewNode choice(int depth) {
+    check_stack();
     auto n = make(Node::Kind::kChoice);
     if (depth > kNestingMax) {
       lexer_.fail(kTooComplex);

@@ -1,5 +1,6 @@
 #include "values/types/array.h"
 
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
@@ -281,6 +282,7 @@ bool take_i32(BytesView& in, int32_t* v) {
 }  // namespace
 
 Array Array::open(const Datum& d) {
+  check_stack();
   BytesView in = d.as_bytes();
   Header h = take_header(in);
   Array a;

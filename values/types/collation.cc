@@ -5,6 +5,8 @@
 #include <unicode/uloc.h>
 #include <unicode/unistr.h>
 
+#include "base/memory.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -13,6 +15,7 @@ constexpr Oid kUcsBasic = 12340, kCUtf8 = 12341, kFirstIcu = 12342;
 UCollator* open_collator(const std::string& locale) {
   UErrorCode error = U_ZERO_ERROR;
   UCollator* c = ucol_open(locale.c_str(), &error);
+  if (error == U_MEMORY_ALLOCATION_ERROR) throw OutOfMemory(out_of_memory());
   CHECK_MSG(U_SUCCESS(error), locale);  // ICU listed it
   return c;
 }
@@ -22,8 +25,10 @@ std::string change_case(std::string_view s, Change change) {
   icu::UnicodeString text =
       icu::UnicodeString::fromUTF8(icu::StringPiece(s.data(), static_cast<int32_t>(s.size())));
   change(text);
+  if (text.isBogus()) throw OutOfMemory(out_of_memory());
   std::string out;
   text.toUTF8String(out);
+  if (out.empty() && !s.empty()) throw OutOfMemory(out_of_memory());  // ICU tells nothing
   return out;
 }
 
@@ -49,6 +54,7 @@ int Collation::compare(BytesView a, BytesView b) const {
     const UCollationResult r = ucol_strcollUTF8(static_cast<const UCollator*>(collator), a.data(),
                                                 static_cast<int32_t>(a.size()), b.data(),
                                                 static_cast<int32_t>(b.size()), &error);
+    if (error == U_MEMORY_ALLOCATION_ERROR) throw OutOfMemory(out_of_memory());
     if (r != UCOL_EQUAL) return r == UCOL_LESS ? -1 : 1;
   }
   const int c = a.compare(b);

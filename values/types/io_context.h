@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/limits.h"
 #include "base/status.h"
 
 namespace quorate::sql {
@@ -37,6 +38,7 @@ struct IoContext {
   IntervalStyle interval_style = IntervalStyle::kPostgres;
   ByteaOutput bytea_output = ByteaOutput::kHex;
   int extra_float_digits = 1;
+  size_t memory_limit = limits::kStatementBytesMax;  // for computing one value (base/memory.h)
   const TimeZone* time_zone = nullptr;  // not owned; null: UTC
   int64_t transaction_micros =
       0;  // the transaction's timestamp, microseconds since 2000-01-01 UTC: 'now', 'today'

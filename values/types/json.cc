@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/types/letters.h"
 #include "values/types/numeric.h"
@@ -63,9 +64,7 @@ class JsonParser {
   }
 
   Status value(Bytes* out, int depth) {
-    if (depth > kDepthMax) {
-      return resource_exhausted("stack depth limit exceeded", sqlstate::kStatementTooComplex);
-    }
+    if (depth > kDepthMax || stack_room() < kStackMarginBytes) return too_deep();
     skip_blanks();
     if (at_ >= text_.size()) return bad_token();
     switch (text_[at_]) {
@@ -287,7 +286,9 @@ std::string_view json_kind_name(JsonKind k) {
   return kNames[static_cast<size_t>(k)];
 }
 
-JsonItems::JsonItems(std::string_view container) : text_(container), object_(container[0] == '{') {}
+JsonItems::JsonItems(std::string_view container) : text_(container), object_(container[0] == '{') {
+  check_stack();  // every walk through a document comes here at each level
+}
 
 void JsonItems::skip_blanks() {
   while (is_json_blank(text_[at_])) ++at_;

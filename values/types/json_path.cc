@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/defect.h"
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/types/json.h"
 #include "values/types/letters.h"
@@ -236,6 +237,7 @@ class PathParser {
   }
 
   PathChain expression(int least) {
+    check_stack();
     limit_path(++depth_ <= kPathDepthMax);
     PathChain left = unary();
     for (;;) {

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "base/memory.h"
 #include "base/ordered_encoding.h"
 #include "fmt/format.h"
 #include "values/types/hash.h"
@@ -13,6 +14,26 @@
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
+namespace {
+
+// GMP aborts when malloc fails, and no exception may pass through it. Numbers are bounded, so the
+// node's reserve has room for them.
+void* gmp_allocate(size_t bytes) noexcept {
+  const AllocationLimit::Lifted lifted;
+  return allocate_memory(bytes);
+}
+void* gmp_reallocate(void* old, size_t old_bytes, size_t bytes) noexcept {
+  if (void* block = std::realloc(old, bytes)) return block;
+  void* const block = std::memcpy(gmp_allocate(bytes), old, std::min(old_bytes, bytes));
+  std::free(old);
+  return block;
+}
+[[maybe_unused]] const bool kGmpUsesReserve = [] {
+  mp_set_memory_functions(gmp_allocate, gmp_reallocate, nullptr);
+  return true;
+}();
+
+}  // namespace
 namespace {
 
 Status bad_syntax(std::string_view text) {

@@ -1,6 +1,7 @@
 #include "values/types/record.h"
 
 #include "base/defect.h"
+#include "base/memory.h"
 #include "values/types/binary_io.h"
 #include "values/types/compare.h"
 #include "values/types/hash.h"
@@ -34,6 +35,7 @@ Datum make_record(std::span<const Oid> types, std::span<const Datum> values,
 }
 
 std::vector<RecordField> open_record(const Datum& record) {
+  check_stack();  // every walk through nested rows comes here at each level
   BytesView in = record.as_bytes();
   uint64_t count = 0;
   CHECK(take_varint(in, count));
@@ -58,6 +60,7 @@ std::vector<RecordField> open_record(const Datum& record) {
 }
 
 void record_output(const Datum& v, const IoContext& io, Bytes& out) {
+  const AllocationLimit limit(io.memory_limit);  // quotes double at each level
   out.push_back('(');
   bool first = true;
   Bytes item;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/memory.h"
 #include "fmt/format.h"
 #include "values/types/scan.h"
 
@@ -122,6 +123,7 @@ Result<EncodingConverter> EncodingConverter::open(const Encoding& encoding) {
     return unimplemented(fmt::format("conversion of the encoding {}", encoding.name));
   UErrorCode error = U_ZERO_ERROR;
   UConverter* c = ucnv_open(std::string(encoding.icu).c_str(), &error);
+  if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
   if (U_FAILURE(error))
     return unimplemented(fmt::format("conversion of the encoding {}", encoding.name));
   EncodingConverter out(encoding, c);

@@ -4,6 +4,7 @@
 
 #include "absl/container/node_hash_map.h"
 #include "base/defect.h"
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/types/record.h"
 
@@ -123,6 +124,7 @@ Result<EnumLabels> enum_labels(Oid type) {
 }
 
 Result<RowFields> composite_fields(Oid type) {
+  check_stack();
   if (scoped_types != nullptr)
     if (auto fields = scoped_types->fields(type)) return std::move(*fields);
   return dropped_type(type);

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/types/array.h"
 #include "values/types/binary_io.h"
@@ -145,6 +146,7 @@ Result<Datum> with_constraints(Oid type, Result<Datum> v, const IoContext& io) {
 }  // namespace
 
 Result<Datum> user_type_input(Oid type, std::string_view text, const IoContext& io) {
+  check_stack();
   const TypeScope scope(io);
   if (is_enum(type)) return enum_input(type, text);
   if (is_composite(type)) return composite_input(type, text, io);
@@ -155,6 +157,7 @@ Result<Datum> user_type_input(Oid type, std::string_view text, const IoContext& 
 }
 
 Result<Datum> user_type_receive(Oid type, BytesView data, const IoContext& io) {
+  check_stack();
   const TypeScope scope(io);
   if (is_enum(type)) {
     RETURN_IF_ERROR(check_utf8(data));
@@ -168,6 +171,7 @@ Result<Datum> user_type_receive(Oid type, BytesView data, const IoContext& io) {
 }
 
 void user_type_output(Oid type, const Datum& v, const IoContext& io, Bytes& out) {
+  check_stack();
   const TypeScope scope(io);
   if (is_domain(type)) return output_text(base_type(Type{type}), v, io, out);
   if (is_user_array(type)) return array_output(type, v, io, out);
@@ -176,6 +180,7 @@ void user_type_output(Oid type, const Datum& v, const IoContext& io, Bytes& out)
 }
 
 Status user_type_send(Oid type, const Datum& v, const IoContext& io, Bytes& out) {
+  check_stack();
   const TypeScope scope(io);
   if (is_domain(type)) return send_binary(base_type(Type{type}), v, io, out);
   if (is_user_array(type)) return array_send(type, v, io, out);

@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "base/defect.h"
+#include "base/stack.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/functions/json/path_datetime.h"
@@ -110,6 +111,7 @@ class PathEvaluator {
 
   Status follow(Steps steps, PathItem item, Scope scope, PathResult* out, bool unwrap = true) {
     work(0);
+    check_stack();
     if (++scope.depth > kPathNestingMax) too_much("stack");
     if (out->done()) return {};
     if (steps.empty()) {
@@ -278,6 +280,7 @@ class PathEvaluator {
   Status descendants(Steps steps, PathItem item, uint32_t level, Scope scope, PathResult* out) {
     const PathStep& s = steps[0];
     work(item.json.size());
+    check_stack();
     if (++scope.depth > kPathNestingMax) too_much("stack");
     const bool leaves = s.first == PathStep::kLastLevel && s.last == s.first;
     if (level >= s.first || (leaves && level > 0 && !item.is_container()))

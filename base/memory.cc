@@ -1,0 +1,63 @@
+#include "base/memory.h"
+
+namespace quorate {
+namespace {
+
+// A log entry (limits::kEntryBytesMax) is the largest block that a statement makes other layers need.
+constexpr size_t kFromReserveBytesMax = 33u << 20;
+
+constinit MemoryReserve* memory_reserve = nullptr;
+constinit std::atomic<uint64_t> pieces_given_up{0};
+
+const Status kNoMemory = resource_exhausted("out of memory", sqlstate::kOutOfMemory)
+                             .with_detail("The node could not allocate memory.");
+
+}  // namespace
+
+Status out_of_memory() {
+  memory_internal::disturbed = true;
+  return kNoMemory;
+}
+
+Status value_too_large() {
+  return resource_exhausted("out of memory", sqlstate::kOutOfMemory)
+      .with_detail("A value needs more memory than the statement may use.")
+      .with_hint("See quorate.max_statement_memory and --sql-memory.");
+}
+
+void* memory_internal::allocate_slowly(size_t bytes) {
+  const size_t room = running_stack().allocation_room;
+  if (bytes >= kLargeBlockBytes && bytes > room) throw OutOfMemory(value_too_large());
+  if (void* block = std::malloc(bytes)) return block;
+  if (memory_reserve != nullptr) {
+    memory_reserve->purge();
+    if (void* block = std::malloc(bytes)) return block;
+  }
+  if (room != SIZE_MAX || bytes > kFromReserveBytesMax) throw OutOfMemory(out_of_memory());
+  while (memory_reserve != nullptr && memory_reserve->give_up_piece()) {
+    ++pieces_given_up;
+    disturbed = true;
+    if (void* block = std::malloc(bytes)) return block;
+  }
+  throw std::bad_alloc();
+}
+
+void memory_internal::recover() {
+  disturbed = false;
+  if (memory_reserve != nullptr && !memory_reserve->refill()) disturbed = true;
+}
+
+void AllocationLimit::take(size_t bytes) {
+  size_t& room = running_stack().allocation_room;
+  if (room != SIZE_MAX) room -= std::min(room, bytes);
+}
+
+void AllocationLimit::give_back(size_t bytes) {
+  size_t& room = running_stack().allocation_room;
+  if (room != SIZE_MAX) room += bytes;
+}
+
+void set_memory_reserve(MemoryReserve* reserve) { memory_reserve = reserve; }
+uint64_t reserve_uses() { return pieces_given_up.load(std::memory_order_relaxed); }
+
+}  // namespace quorate
