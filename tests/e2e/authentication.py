@@ -115,6 +115,21 @@ def passwords(admin, theirs):
     assert "audit: login refused" in log and 'statement="CREATE DATABASE ann"' in log
 
 
+def prepared_passwords(admin):
+    """The node stores what libpq proves: prohibited before normalizing, directions and ages of Unicode 3.2."""
+    for password in ("a\u0340", "\uff41\u0341", "\uff41\u200b", "\u00ad", "\uff41\u0221", "\u2135a", "\ufb1d",
+                     "\u05d0\u00a0\u2800\u05d0", "\u05d0\u00a0\u17b4\u05d0", "\U0002f868", "\ufe70"):
+        run(admin, f"ALTER ROLE wide PASSWORD '{password}'")
+        same((password, verdict(OURS, "wide", password)), (password, "ok"))
+    # Release 0.2 stored this one normalized, and took it in the clear.
+    run(admin, "ALTER ROLE wide PASSWORD '\u00e0'")
+    HBA.write_text("host all wide all password\nhost all all all scram-sha-256\n")
+    run(admin, "SELECT pg_reload_conf()")
+    same(verdict(OURS, "wide", "a\u0340"), "ok")
+    same(verdict(OURS, "wide", "a\u0341"), 'password authentication failed for user "wide"')
+    run(admin, "ALTER ROLE wide PASSWORD 'new-secret'")
+
+
 def bad_messages():
     start = b"\0\3\0\0user\0ann\0\0"
     for message in (b"p\0\1\0\0", b"Q\0\0\0\5\0", b"p\0\0\0\4", b"p\0\0\0\x12SCRAM-SHA-256\0"):
@@ -167,6 +182,7 @@ def main():
     matrix(ours, theirs)
     reloads(ours)
     passwords(ours, theirs)
+    prepared_passwords(ours)
     bad_messages()
     limits(ours)
     crowds(ours)

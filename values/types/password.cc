@@ -3,12 +3,11 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <unicode/usprep.h>
-#include <unicode/ustring.h>
 
 #include <charconv>
 
 #include "base/check.h"
+#include "values/types/sasl_prep.h"
 
 namespace quorate::sql::scram {
 namespace {
@@ -17,20 +16,11 @@ const unsigned char* in(BytesView v) { return reinterpret_cast<const unsigned ch
 unsigned char* into(Bytes& v) { return reinterpret_cast<unsigned char*>(v.data()); }
 int length(const auto& v) { return static_cast<int>(v.size()); }
 
-std::string sasl_prep(std::string_view password) {
-  constexpr size_t kGrowthMax = 18;  // of NFKC
-  std::u16string wide(password.size() + 1, 0), prepared(wide.size() * kGrowthMax, 0);
-  std::string out(prepared.size() * 3, 0);
-  UErrorCode error = U_ZERO_ERROR;  // each call does nothing after a failure
-  int32_t size = 0;
-  u_strFromUTF8(wide.data(), length(wide), &size, password.data(), length(password), &error);
-  const icu::LocalUStringPrepProfilePointer profile(
-      usprep_openByType(USPREP_RFC4013_SASLPREP, &error));
-  size = usprep_prepare(profile.getAlias(), wide.data(), size, prepared.data(), length(prepared),
-                        USPREP_DEFAULT, nullptr, &error);
-  u_strToUTF8(out.data(), length(out), &size, prepared.data(), size, &error);
-  if (U_FAILURE(error) || size == 0) return std::string(password);
-  return out.substr(0, static_cast<size_t>(size));
+Bytes salted_as_given(std::string_view prepared, BytesView salt, int iterations) {
+  Bytes salted(kKeyBytes, 0);
+  CHECK(PKCS5_PBKDF2_HMAC(prepared.data(), length(prepared), in(salt), length(salt), iterations,
+                          EVP_sha256(), length(salted), into(salted)) == 1);
+  return salted;
 }
 
 }  // namespace
@@ -70,11 +60,7 @@ std::optional<Bytes> from_base64(std::string_view text) {
 }
 
 Bytes salted_password(std::string_view password, BytesView salt, int iterations) {
-  const std::string prepared = sasl_prep(password);
-  Bytes salted(kKeyBytes, 0);
-  CHECK(PKCS5_PBKDF2_HMAC(prepared.data(), length(prepared), in(salt), length(salt), iterations,
-                          EVP_sha256(), length(salted), into(salted)) == 1);
-  return salted;
+  return salted_as_given(sasl_prep(password), salt, iterations);
 }
 
 Verifier Verifier::of(std::string_view password, Bytes salt, int iterations) {
@@ -108,7 +94,11 @@ std::string Verifier::text() const {
 }
 
 bool Verifier::matches(std::string_view password) const {
-  return same(of(password, salt, iterations).server_key, server_key);
+  const auto fits = [this](std::string_view prepared) {
+    return same(hmac(salted_as_given(prepared, salt, iterations), "Server Key"), server_key);
+  };
+  const std::string now = sasl_prep(password), before = sasl_prep_of_icu(password);
+  return fits(now) || (before != now && fits(before));
 }
 
 }  // namespace quorate::sql::scram

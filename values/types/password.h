@@ -23,6 +23,7 @@ struct Verifier {
   // SCRAM-SHA-256$iterations:salt$stored_key:server_key
   static std::optional<Verifier> parse(std::string_view text);
   std::string text() const;
+  // Also by the SASLprep of release 0.2.
   bool matches(std::string_view password) const;
 };
 
