@@ -13,7 +13,7 @@ namespace {
 
 namespace http = boost::beast::http;
 constexpr size_t kRequestBytesMax = 16 << 10;
-constexpr size_t kClientsMax = 64;
+constexpr size_t kSlowClientsMax = 256, kPagesMax = 64;
 constexpr auto kClientPatience = std::chrono::seconds(10);
 
 // A histogram of times is kept as the counters NAME/BOUND, NAME/inf and NAME/sum, which sort in this
@@ -61,25 +61,38 @@ std::string serialize_response(HttpResponse from) {
   return std::move(out).str();
 }
 
-class ClientDeadline {
+// A wait for a client. It ends after kClientPatience, or when newer ones need its place.
+class ClientWait {
  public:
-  explicit ClientDeadline(runtime::Executor& executor)
-      : executor_(executor), timer_(executor.schedule_after(kClientPatience, [this] {
-          source_.cancel(deadline_exceeded("HTTP request timed out"));
-        })) {}
-  ~ClientDeadline() { executor_.cancel_timer(timer_); }
-  runtime::CancelToken token() const { return source_.token(); }
+  ClientWait(runtime::Executor& executor, std::list<runtime::CancelSource>& all)
+      : executor_(executor),
+        all_(all),
+        own_(all.emplace(all.end())),
+        timer_(executor.schedule_after(kClientPatience, [this] {
+          own_->cancel(deadline_exceeded("HTTP request timed out"));
+        })) {
+    if (all.size() > kSlowClientsMax)
+      std::prev(own_, kSlowClientsMax)->cancel(resource_exhausted("too many slow HTTP clients"));
+  }
+  ~ClientWait() {
+    executor_.cancel_timer(timer_);
+    all_.erase(own_);
+  }
+  ClientWait(const ClientWait&) = delete;
+  runtime::CancelToken token() const { return own_->token(); }
 
  private:
   runtime::Executor& executor_;
-  runtime::CancelSource source_;
+  std::list<runtime::CancelSource>& all_;
+  const std::list<runtime::CancelSource>::iterator own_;
   const runtime::TimerId timer_;
 };
 
 // kInvalidArgument: it is malformed or too large.
 runtime::Task<Result<HttpRequest>> read_request(runtime::Executor* executor,
+                                                std::list<runtime::CancelSource>* slow,
                                                 runtime::Stream* stream) {
-  const ClientDeadline deadline(*executor);
+  const ClientWait deadline(*executor, *slow);
   http::request_parser<http::string_body> parser;
   parser.header_limit(kRequestBytesMax);
   parser.body_limit(kRequestBytesMax);
@@ -117,17 +130,24 @@ Status HttpServer::listen(const std::string& address) {
 }
 
 runtime::Task<void> HttpServer::accept_all() {
-  for (;;) {
+  // Those that were dropped must get to close their sockets.
+  constexpr uint64_t kAcceptsPerStep = 16;
+  for (uint64_t n = 1;; ++n) {
+    if (n % kAcceptsPerStep == 0) co_await runtime::yield(*env_.executor);
     auto stream = co_await listener_->accept({});
     if (!stream.ok()) co_return;
-    if (scope_.size() <= kClientsMax) scope_.spawn(serve(std::move(*stream)));
+    scope_.spawn(serve(std::move(*stream)));
   }
 }
 
 runtime::Task<HttpResponse> HttpServer::answer(HttpRequest request) {
   if (request.path != "/metrics" && request.path != "/health") {
+    if (pages_ == kPagesMax) co_return HttpResponse(503, "too many requests\n");
+    ++pages_;
     runtime::Task<HttpResponse> answering = page(std::move(request));
-    co_return co_await answering;
+    HttpResponse response = co_await answering;
+    --pages_;
+    co_return std::move(response);
   }
   if (request.method != "GET") co_return HttpResponse(405, "only GET is served\n");
   if (request.path == "/metrics") co_return HttpResponse(200, prometheus(*env_.metrics));
@@ -137,12 +157,12 @@ runtime::Task<HttpResponse> HttpServer::answer(HttpRequest request) {
 }
 
 runtime::Task<void> HttpServer::serve(std::unique_ptr<runtime::Stream> stream) {
-  Result<HttpRequest> request = co_await read_request(env_.executor, stream.get());
+  Result<HttpRequest> request = co_await read_request(env_.executor, &slow_, stream.get());
   if (!request.ok() && request.status().code() != StatusCode::kInvalidArgument) co_return;
   HttpResponse response(400, "bad request\n");
   if (request.ok()) response = co_await answer(std::move(*request));
   const std::string bytes = serialize_response(std::move(response));
-  const ClientDeadline deadline(*env_.executor);
+  const ClientWait deadline(*env_.executor, slow_);
   (void)co_await stream->write(bytes, deadline.token());
   stream->close();
 }

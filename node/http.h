@@ -1,10 +1,11 @@
 // HTTP/1.1:  GET /health (200 when clients are served, else 503 and why not),  GET /metrics
 // (Prometheus text), and the live page. Requests are parsed by Boost.Beast. A header or body above
-// 16 KiB is refused, a client has ten seconds to send and ten to receive, and at most 64 are served
-// at once.
+// 16 KiB is refused, and a client has ten seconds to send and ten to receive. When too many are
+// waited for, the one that has been slow for longest is dropped: so /health always answers.
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -43,6 +44,8 @@ class HttpServer {
   runtime::Env& env_;
   std::function<Status()> health_;
   std::unique_ptr<runtime::Listener> listener_;
+  std::list<runtime::CancelSource> slow_;  // of clients that are waited for, the oldest first
+  size_t pages_ = 0;                       // being answered
   runtime::TaskScope scope_;
 };
 

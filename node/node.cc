@@ -139,6 +139,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   listener->planted = options_.kv.planted;
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
+  cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
   page_.attach(*services_, *activity_, *listener_);
   if (options_.cores != nullptr)
     reactors_ =

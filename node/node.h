@@ -12,6 +12,7 @@
 
 #include "node/activity_service.h"
 #include "node/admin.h"
+#include "node/cancel_forwarder.h"
 #include "node/cluster_view.h"
 #include "node/http.h"
 #include "node/kv_node.h"
@@ -83,6 +84,7 @@ class Node {
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<pgwire::PgListener> listener_;
+  std::unique_ptr<CancelForwarder> cancel_forwarder_;
   std::unique_ptr<SessionReactors> reactors_;
   std::unique_ptr<HttpServer> http_;
   runtime::TaskScope scope_;  // last: its tasks use the rest

@@ -15,9 +15,9 @@ class CancelRegistry {
   CancelRegistry(const CancelRegistry&) = delete;
 
   // Makes process ids unique in the cluster: those of node 2 begin at 2000001.
-  void set_node(NodeId node) {
-    constexpr uint32_t kNodesMax = 2000;  // so that they fit an int4
-    first_pid_ = static_cast<uint32_t>(node.value % kNodesMax) * sql::kPidsPerNode;
+  void set_node(NodeId node) { first_pid_ = first_pid_of(node); }
+  static bool is_of_node(CancelKey key, NodeId node) {
+    return key.pid - first_pid_of(node) < uint32_t{sql::kPidsPerNode};
   }
   // A process id that no live connection has, with a secret that cannot be guessed.
   CancelKey reserve() {
@@ -32,6 +32,11 @@ class CancelRegistry {
   void release(CancelKey key) { entries_.erase(key.pid); }
   // A wrong key changes nothing, and nobody is told.
   runtime::Task<void> cancel(CancelKey key) {
+    return forward && !entries_.contains(key.pid) ? forward(key) : cancel_here(key);
+  }
+  // For a key that is not this node's: a load balancer may send the request anywhere.
+  std::function<runtime::Task<void>(CancelKey)> forward;
+  runtime::Task<void> cancel_here(CancelKey key) {
     auto it = entries_.find(key.pid);
     if (it == entries_.end() || it->second.secret != key.secret) co_return;
     if (it->second.session != nullptr)
@@ -45,6 +50,11 @@ class CancelRegistry {
   size_t size() const { return entries_.size(); }
 
  private:
+  static uint32_t first_pid_of(NodeId node) {
+    constexpr uint32_t kNodesMax = 2000;  // so that they fit an int4
+    return static_cast<uint32_t>(node.value % kNodesMax) * sql::kPidsPerNode;
+  }
+
   struct Entry {
     uint32_t secret = 0;
     sql::Session* session = nullptr;

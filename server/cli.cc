@@ -46,8 +46,32 @@ std::string check_address(const std::string& address) {
   return "";
 }
 
+std::string host_part(const std::string& address) { return address.substr(0, address.rfind(':')); }
+std::string port_part(const std::string& address) { return address.substr(address.rfind(':')); }
+
+// 0.0.0.0 or [::], in any spelling.
+bool is_wildcard(const std::string& address) {
+  const std::string host = host_part(address);
+  return host.find_first_not_of("0.:[]") == std::string::npos || host == "[::ffff:0.0.0.0]";
+}
+
+bool lacks_port(const std::string& address) {
+  return address.ends_with(']') || address.find(':') == std::string::npos;
+}
+
+std::string check_advertised(const std::string& given) {
+  const std::string address = lacks_port(given) ? given + ":1" : given;
+  if (std::string wrong = check_address(address); !wrong.empty()) return wrong;
+  if (host_part(address).find(':') != std::string::npos && !host_part(address).ends_with(']'))
+    return "write an IPv6 address in brackets";
+  if (is_wildcard(address) || std::stoul(port_part(address).substr(1)) == 0)
+    return "other nodes cannot connect to \"" + given + "\"";
+  return "";
+}
+
 struct StartFlags {
   std::string data, sql = kDefaultSqlAddress, rpc = "127.0.0.1:26357", http, log_level = "info";
+  std::string advertise;
   std::vector<std::string> join;
   std::string hba, password_file, certs;
   std::string log_format = "text", trace_file;
@@ -108,7 +132,19 @@ bool check_start_flags(const StartFlags& flags, const StartMessages& messages) {
         flag, listens);
     return false;
   }
-  return true;
+  if (!flags.advertise.empty() || !is_wildcard(flags.rpc)) return true;
+  const std::string problem =
+      fmt::format("--rpc {} is no address that other machines can connect to", flags.rpc);
+  // Release 0.2 started this way, and its nodes must come back after an upgrade.
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::path(flags.data) / range::Cluster::kIdentityFile,
+                              ignored)) {
+    messages.tell(LogLevel::kWarning, "quorate: warning: ", problem + "; add --advertise HOST");
+    return true;
+  }
+  fmt::print(stderr, "quorate: {}.\nhint: add --advertise with this machine's name or address.\n",
+             problem);
+  return false;
 }
 
 int start(const StartFlags& flags) {
@@ -130,8 +166,12 @@ int start(const StartFlags& flags) {
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
   node::KvNodeOptions& kv = options.node.kv;
-  kv.address = flags.rpc;
+  kv.listen = kv.address = flags.rpc;
   kv.sql_address = flags.sql;
+  if (!flags.advertise.empty()) {
+    kv.address = flags.advertise + (lacks_port(flags.advertise) ? port_part(flags.rpc) : "");
+    if (is_wildcard(flags.sql)) kv.sql_address = host_part(kv.address) + port_part(flags.sql);
+  }
   kv.http_address = flags.http;
   kv.version = kVersion;
   kv.join = flags.join;
@@ -162,6 +202,8 @@ int start(const StartFlags& flags) {
     };
     if (auth->reload) tell("--hba", auth->reload());
     if (options.env.certificates) tell("--certs", options.env.certificates->reload());
+    if (!options.node.auth.reload)
+      messages.tell(LogLevel::kInfo, "quorate: ", "nothing to reload without --hba or --certs");
   };
 
   log.info("starting quorate {}: data in \"{}\", SQL on {}, RPC on {}", kVersion, flags.data,
@@ -172,7 +214,7 @@ int start(const StartFlags& flags) {
         if (count > 1) std::_Exit(1);
         node.request_stop(true);
       },
-      options.node.auth.reload ? reload : std::function<void()>());
+      reload);
   if (Status opened = node.open(); !opened.ok())
     return opened.code() == StatusCode::kCancelled ? 0 : messages.failure(opened);
   auto started = node.started();
@@ -382,6 +424,11 @@ int run_command_line(int argc, char** argv) {
   start_command->add_option("--rpc", flags.rpc, "listen address for other nodes")
       ->check(address)
       ->capture_default_str();
+  start_command
+      ->add_option("--advertise", flags.advertise,
+                   "address that other nodes connect to; default: --rpc. Needed if --rpc is "
+                   "0.0.0.0 or [::]")
+      ->check(CLI::Validator([](std::string& a) { return check_advertised(a); }, "HOST[:PORT]"));
   start_command->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
       ->check(address);
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
@@ -410,7 +457,7 @@ int run_command_line(int argc, char** argv) {
       ->add_option(
           "--sql-memory", flags.sql_memory,
           "memory shared by all statements for sorts, hash tables and results; the excess spills "
-          "to temporary files. Default: a quarter of the machine's memory or cgroup limit")
+          "to temporary files. Default: a quarter of the machine's memory, cgroup limit or ulimit")
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(uint64_t{1} << 20, uint64_t{1} << 50))
       ->type_name("SIZE (512MB)");

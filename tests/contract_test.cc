@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "node/admin.h"
+#include "node/cancel_request.h"
 #include "node/page/feed_request.h"
 #include "range/trace_reports.h"
 #include "range/wire/messages.h"
@@ -59,6 +60,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"Activity", through<sql::Activity>},
     {"ActivityRequest", through<sql::ActivityRequest>},
     {"SessionSignal", through<sql::SessionSignal>},
+    {"CancelRequest", through<node::CancelRequest>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
     {"FeedRequest", through<node::FeedRequest>},

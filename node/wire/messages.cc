@@ -2,6 +2,7 @@
 // not instantiate those of range/ again.
 #include "base/proto_codec.h"
 #include "node/admin.h"
+#include "node/cancel_request.h"
 #include "node/page/feed_request.h"
 #include "sql/system/activity.h"
 
@@ -11,6 +12,7 @@ QUORATE_MESSAGE(sql::ActivityRequest);
 QUORATE_MESSAGE(sql::SessionSignal);
 QUORATE_MESSAGE(node::AdminRequest);
 QUORATE_MESSAGE(node::AdminReply);
+QUORATE_MESSAGE(node::CancelRequest);
 QUORATE_MESSAGE(node::FeedRequest);
 QUORATE_MESSAGE(std::vector<sql::EventRow>);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);

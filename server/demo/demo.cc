@@ -50,11 +50,13 @@ void print_banner(DemoCluster& cluster, const DemoFlags& flags) {
 int run_demo(const DemoFlags& flags) {
   std::atomic<int> stops{0};
   std::atomic<bool> in_psql{false};  // where Ctrl-C cancels a statement
-  runtime::Signals signals([&](int) {
-    if (in_psql) return;
-    if (++stops > 2) std::_Exit(1);
-    stops.notify_all();
-  });
+  runtime::Signals signals(
+      [&](int) {
+        if (in_psql) return;
+        if (++stops > 2) std::_Exit(1);
+        stops.notify_all();
+      },
+      [] {});  // at SIGHUP there is nothing to reload
   DemoCluster cluster(flags);
   DemoDispatcher dispatcher(cluster);
   if (Status started = cluster.start_all(&dispatcher); !started.ok()) {
