@@ -13,11 +13,14 @@ uint64_t allocations_of_thread() { return allocations; }
 }  // namespace quorate::runtime
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-// The array, sized and nothrow forms of the library end in these.
+// jemalloc has an array form of its own, which would not come here.
 void* operator new(size_t bytes) {
   ++quorate::runtime::allocations;
   return quorate::allocate_memory(bytes == 0 ? 1 : bytes);
 }
+void* operator new[](size_t bytes) { return operator new(bytes); }
+void operator delete[](void* memory) noexcept { std::free(memory); }
+void operator delete[](void* memory, size_t) noexcept { std::free(memory); }
 void operator delete(void* memory) noexcept { std::free(memory); }
 void operator delete(void* memory, size_t) noexcept { std::free(memory); }
 #endif

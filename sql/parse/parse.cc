@@ -6,6 +6,7 @@ extern "C" {
 
 #include <algorithm>
 
+#include "base/memory.h"
 #include "sql/parse/as_of.h"
 #include "sql/parse/command_tag.h"
 #include "sql/parse/grammar.h"
@@ -70,12 +71,20 @@ std::string whole_characters(std::string_view message) {
   return out;
 }
 
+// The library's default takes the aligned operator new, which knows nothing of base/memory.h.
+class TreeBlocks final : public std::pmr::memory_resource {
+  void* do_allocate(size_t bytes, size_t) override { return allocate_memory(bytes); }
+  void do_deallocate(void* block, size_t, size_t) override { std::free(block); }
+  bool do_is_equal(const memory_resource& other) const noexcept override { return this == &other; }
+};
+
 // `written`: what the client sent, where that differs from the text for the grammar.
 Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
                                                     ParseTree::Moments moments = {},
                                                     const TreeChange& change = nullptr,
                                                     std::string_view written = {}) {
-  auto memory = std::make_unique<std::pmr::monotonic_buffer_resource>();
+  static TreeBlocks* const blocks = new TreeBlocks;  // trees may outlive other static objects
+  auto memory = std::make_unique<std::pmr::monotonic_buffer_resource>(blocks);
   ASSIGN_OR_RETURN(PgQuery__ParseResult* const result, run_grammar(source, memory.get()));
   for (size_t i = 0; change && i < result->n_stmts; ++i)
     change(result->stmts[i]->stmt, memory.get());
