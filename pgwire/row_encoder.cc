@@ -70,7 +70,12 @@ Status put_rows(Bytes& out, const sql::ResultShape& shape, const sql::RowBatch& 
       }
       size_t at = out.size();
       out.append(4, '\0');
-      Status s = put_value(out, shape.columns[c].type, shape.format(c), row[c], io);
+      Status s;
+      try {
+        s = put_value(out, shape.columns[c].type, shape.format(c), row[c], io);
+      } catch (const Refusal& refusal) {
+        s = refusal.status();
+      }
       if (!s.ok()) {
         out.resize(message - 1);
         return s;

@@ -5,20 +5,23 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "base/memory.h"
 #include "sql/analyze/analyzer.h"
 
 namespace quorate::sql {
 
 Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, AnalyzeContext& context) {
-  Analyzer a(statement, context);
-  a.enter_body();
-  ASSIGN_OR_RETURN(auto q, a.query(statement.node()));
-  if (context.variables != nullptr && context.variables->new_body != nullptr) {
-    a.access.clear();  // checked when the routine is called
-    forget_ambiguous_stars(&context.variables->new_body->names);
-  }
-  RETURN_IF_ERROR(a.finish_params(q.get()));
-  return q;
+  return within_limits(AllocationLimit::kAnySize, [&]() -> Result<std::unique_ptr<Query>> {
+    Analyzer a(statement, context);
+    a.enter_body();
+    ASSIGN_OR_RETURN(auto q, a.query(statement.node()));
+    if (context.variables != nullptr && context.variables->new_body != nullptr) {
+      a.access.clear();  // checked when the routine is called
+      forget_ambiguous_stars(&context.variables->new_body->names);
+    }
+    RETURN_IF_ERROR(a.finish_params(q.get()));
+    return q;
+  });
 }
 
 Result<std::vector<ExprPtr>> analyze_execute_args(const ExecuteStatement& statement,

@@ -529,7 +529,7 @@ class Analyzer {
   const ViewDefinition* body_ = nullptr;
   const RoutineDescriptor* unbound_body_ = nullptr;
   std::vector<TablePtr> open_views_;  // being expanded, outermost first
-  size_t view_nesting_ = 0, view_bytes_ = 0;
+  size_t view_bytes_ = 0;
   Scope* scope_ = nullptr;
   size_t relations_ = 0;  // of the statement so far, the copies of WITH queries included
   // CASE, BETWEEN and IN repeat their operand, so nesting them multiplies it. Beyond what the text

@@ -1,5 +1,6 @@
 #include "sql/eval/expr_eval.h"
 
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/catalog/routine.h"
 #include "sql/eval/array_access.h"
@@ -21,6 +22,7 @@ using EvalFn = bool (*)(const Node&, const Frame&, Datum*);
 
 struct CompiledExpr::Node {
   EvalFn run = nullptr;
+  EvalFn run_unchecked = nullptr;  // where `run` is eval_deep
   Type type;
   ExprKind kind = ExprKind::kConst;
   Slot slot;
@@ -52,10 +54,19 @@ bool fail(const Frame& f, Status s) {
 
 bool run(const Node& n, const Frame& f, Datum* out) { return n.run(n, f, out); }
 
+// Stands at every kLevelsPerStackCheck-th level, so that usual expressions pay nothing.
+constexpr size_t kLevelsPerStackCheck = 32;
+bool eval_deep(const Node& n, const Frame& f, Datum* out) {
+  check_stack();
+  return n.run_unchecked(n, f, out);
+}
+
 // Wherever an expression is evaluated it can be interrupted.
 bool run_root(const Node& n, const Frame& f, Datum* out) try {
   const Interruptible scope;
   count_work(kByteWork);
+  const AllocationLimit limit(f.context != nullptr ? f.context->io.memory_limit
+                                                   : limits::kStatementBytesMax);
   return n.run(n, f, out);
 } catch (const Refusal& refusal) {
   return fail(f, refusal.status());
@@ -534,6 +545,7 @@ struct Compiler {
   Status error;
   bool effects = false;
   bool volatile_routine = false;
+  size_t depth = 0;
 
   std::unique_ptr<Node> compile(const Expr& e);
   bool choose(const Expr& e, Node& n);
@@ -566,14 +578,21 @@ std::unique_ptr<Node> Compiler::compile(const Expr& e) {
       return n;
     }
   }
+  if (stack_room() < kStackMarginBytes) {
+    refuse(*this, too_deep());
+    return nullptr;
+  }
+  ++depth;
   for (const ExprPtr& arg : e.args) {
     auto child = compile(*arg);
     if (child == nullptr) return nullptr;
     n->arg_types.push_back(arg->type);
     n->args.push_back(std::move(child));
   }
+  const bool checks_stack = depth-- % kLevelsPerStackCheck == 0;
   if (!choose(e, *n)) return nullptr;
   fold(*n, e);
+  if (checks_stack && !n->args.empty()) n->run_unchecked = std::exchange(n->run, eval_deep);
   return n;
 }
 
@@ -765,6 +784,8 @@ void Compiler::fold(Node& n, const Expr& e) {
   Datum v;
   if (!run_root(n, frame, &v)) return;
   n.value = std::move(v).own();
+  // The plan keeps it, so it counts against the limit of the planner.
+  if (n.value.heap_bytes() >= kLargeBlockBytes) AllocationLimit::take(n.value.heap_bytes());
   n.args.clear();
   n.run = eval_const;
 }

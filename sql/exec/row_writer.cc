@@ -2,6 +2,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include "base/stack.h"
 #include "range/keys.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
@@ -599,6 +600,7 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
 }
 
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
+  if (stack_room() < kStackMarginBytes) co_return too_deep();  // a cascade through many tables
   const NewestRows newest = see_newest();
   // Whoever held the parent's lock before may have added children.
   const NewSnapshot snapshot(context_.txn);

@@ -1,4 +1,5 @@
 // From text to a statement that can run.
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
@@ -204,7 +205,9 @@ Result<StatementRef> SessionImpl::make_now(const ParsedStatement& parsed, std::v
   perhaps_fail_check();
   const TypeScope types(eval_.io);
   const CompiledCounts before = compiled_so_far();
-  ASSIGN_OR_RETURN(out->plan, plan(*query, plan_context()));
+  // Constants are computed here.
+  ASSIGN_OR_RETURN(out->plan, within_limits(eval_.io.memory_limit,
+                                            [&] { return plan(*query, plan_context()); }));
   out->only_verifies = compiled_so_far().verify_calls != before.verify_calls &&
                        compiled_so_far().volatile_calls == before.volatile_calls && used->empty();
   out->params = std::move(context.params);

@@ -5,6 +5,7 @@
 #include <atomic>
 
 #include "base/mark.h"
+#include "base/memory.h"
 #include "runtime/fault_points.h"
 #include "runtime/sync.h"
 #include "sql/eval/expr_eval.h"
@@ -38,6 +39,7 @@ class Computation final : private WorkMeter {
     try {
       const Metered metered(this);
       const Interruptible scope;
+      const AllocationLimit limit(room_);
       std::exchange(work_, nullptr)();
     } catch (...) {
       thrown = std::current_exception();
@@ -62,6 +64,7 @@ class Computation final : private WorkMeter {
   void discard(absl::AnyInvocable<void()>) override {}
 
   absl::AnyInvocable<void()> work_;
+  const size_t room_ = running_stack().allocation_room;  // of the statement
   std::atomic<bool> taken_{false}, abandoned_{false};
 };
 
@@ -117,6 +120,7 @@ Task<Status> Slices::rest() {
 // What the statement keeps in variables of the thread is set aside with it.
 void Slices::pause(Task<Status> wait) {
   const TypeScope no_types(nullptr);
+  const AllocationLimit::Lifted lifted;
   const CompiledCounts compiled = compiled_so_far();
   const Status waited = pausable_.pause(std::move(wait));
   compiled_so_far() = compiled;
@@ -150,6 +154,7 @@ void Slices::run_apart(absl::AnyInvocable<void()> work) {
     return work();
   }
   const auto job = std::make_shared<Computation>(std::move(work));
+  const AllocationLimit::Lifted lifted;
   runtime::Event done(*env_.executor);
   job->done = &done;
   const absl::Cleanup leave = [&job] { job->abandon(); };

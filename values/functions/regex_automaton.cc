@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/defect.h"
+#include "base/stack.h"
 #include "base/work_meter.h"
 
 namespace quorate::sql {
@@ -89,6 +90,7 @@ uint32_t RegexAutomaton::emit_sequence(std::span<const RegexNodePtr> parts, uint
 
 uint32_t RegexAutomaton::emit(const RegexNode& n, uint32_t next) {
   count_work(kItemWork);
+  check_stack();
   switch (n.kind) {
     case RegexNode::Kind::kSet:
       return add({Node::Kind::kSet, {}, n.set, next, 0});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stack.h"
 #include "base/work_meter.h"
 #include "values/types/scan.h"
 
@@ -523,6 +524,7 @@ class Parser {
 
   // Branches with | between them, up to the ) or the end.
   NewNode choice(int depth) {
+    check_stack();
     auto n = make(Node::Kind::kChoice);
     if (depth > kNestingMax) {
       lexer_.fail(kTooComplex);

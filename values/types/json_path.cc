@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/defect.h"
+#include "base/stack.h"
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/json.h"
@@ -239,6 +240,7 @@ class PathParser {
   }
 
   PathChain expression(int least) {
+    check_stack();
     limit_path(++depth_ <= kPathDepthMax);
     PathChain left = unary();
     for (;;) {
