@@ -303,10 +303,16 @@ Task<void> SqlMigrate::look(SqlClient* client, Random* random) {
   const std::vector<Entry> ledger =
       present ? entries_ : std::vector<Entry>(kFirstLines, {Fate::kCommitted});
   std::vector<std::string> texts = migrate_questions();
+  // The next rewrite would repair an index. Only the simulator's servers surely have the function.
+  const bool verifies = asks_for_any() && random->chance(0.2);
+  if (verifies)
+    texts.emplace_back("SELECT concat_ws(' ', problem, table_name, key) FROM quorate.verify()");
   Statements script(std::move(texts));
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (!done.ok()) co_return;
-  const std::string wrong = judge_snapshot(script.answers, ledger, false);
+  std::string wrong = judge_snapshot(script.answers, ledger, false);
+  if (wrong.empty() && verifies && !script.answers.back().rows.empty())
+    wrong = script.answers.back().rows[0].at(0).value_or("");
   if (!wrong.empty()) find("a snapshot: " + wrong, script.trail);
 }
 
