@@ -322,8 +322,9 @@ Task<Result<std::string>> SqlMigrate::judge(SqlClient* client) {
   Random random(0);
   Status read = unavailable("not yet");
   for (int attempt = 0; attempt < 10 && !read.ok(); ++attempt) {
-    std::string connects = "SELECT count(*) FROM lines, heads";
-    CO_RETURN_IF_ERROR(co_await insist(client, std::move(connects)));
+    // A first statement waits for tables that a lost migration holds; a later one would fail.
+    std::string waits = "SELECT 1 FROM heads, lines, notes, parts LIMIT 1";
+    CO_RETURN_IF_ERROR(co_await insist(client, std::move(waits)));
     std::string begin = begin_view(true);
     read = co_await transact(client, &random, &script, std::move(begin));
   }
