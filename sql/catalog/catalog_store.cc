@@ -102,11 +102,7 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
   std::vector<Bytes> keys;
   keys.push_back(oid_key(kLockTable, table));
   auto rows = co_await txn->get(std::move(keys), options);
-  if (!rows.ok() || mode != txn::LockMode::kExclusive) co_return rows.status();
-  // A removal of nothing: who waits meets a version that is newer than its snapshot, which then
-  // moves behind this transaction. It also tells two holders apart where a lock was lost.
-  const Bytes key = oid_key(kLockTable, table);
-  co_return txn->remove(key, rows->ts(0));
+  co_return rows.status();
 }
 
 runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Bases* bases) {

@@ -97,7 +97,7 @@ struct HeadRow {
 runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock);
 // Waits until nobody else changes schemas; held until the transaction ends.
 runtime::Task<Status> lock_changes(txn::Transaction* txn);
-// LOCK TABLE: waits for those who have locked the table so, and sees what they have committed.
+// LOCK TABLE: waits for those who have locked the table so.
 runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode mode,
                                  txn::WaitPolicy wait);
 // By oid: the timestamp of the version that was read, for txn::Transaction::put.

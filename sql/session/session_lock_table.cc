@@ -47,6 +47,7 @@ Task<Result<bool>> SessionImpl::wait_for_table_locks(const LockTableStatement* s
     CO_RETURN_IF_ERROR(
         co_await catalog_store::lock_table(txn_.get(), oid, mode, txn::WaitPolicy::kBlock));
     CO_RETURN_IF_ERROR(co_await node_.catalog.catch_up());
+    CO_RETURN_IF_ERROR(co_await txn_->advance(node_.client.now()));  // past the holder's commit
     co_return true;
   }
   co_return false;
