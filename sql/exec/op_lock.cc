@@ -123,10 +123,6 @@ class LockRows : public Operator {
   }
 
  private:
-  PlantedBugs planted() const {
-    return context_.client != nullptr ? context_.client->planted : PlantedBugs();
-  }
-
   // Rows row_ to `end` of the batch.
   runtime::Task<Status> lock(const PlanNode::LockTarget& target, size_t end,
                              std::vector<bool>* keep) {
@@ -192,7 +188,7 @@ class LockRows : public Operator {
   // Decides whether the statement starts over for a row that is no longer under its key.
   runtime::Task<Status> judge_gone(const PlanNode::LockTarget* target, BytesView key,
                                    Timestamp gone_at) {
-    if (planted().moved_row_skipped || target->relation == too_large_) co_return Status();
+    if (planted_.moved_row_skipped || target->relation == too_large_) co_return Status();
     const std::pair<uint32_t, Timestamp> deletion(target->relation, gone_at);
     if (deletions_.contains(deletion)) co_return Status();
     CO_ASSIGN_OR_RETURN(const GoneRow fate,
@@ -226,7 +222,7 @@ class LockRows : public Operator {
         Datum value;
         CO_RETURN_IF_ERROR(co_await evaluate(step.condition, f, &value));
         holds = !value.is_null() && value.as_bool();
-      } else if ((concerned || step.is_volatile) && !planted().changed_row_untested) {
+      } else if ((concerned || step.is_volatile) && !planted_.changed_row_untested) {
         CO_ASSIGN_OR_RETURN(holds, co_await run_query(&step, place));
       }
       if (holds) continue;
@@ -253,6 +249,8 @@ class LockRows : public Operator {
     co_return !step->negated;
   }
 
+  const PlantedBugs planted_ =
+      context_.client != nullptr ? context_.client->planted : PlantedBugs();
   OperatorPtr input_;
   const Timestamp snapshot_;  // no row of the input was read before it
   RowBatch batch_;
