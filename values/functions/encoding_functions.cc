@@ -6,6 +6,7 @@
 #include "values/functions/digest.h"
 #include "values/functions/families.h"
 #include "values/types/character_set.h"
+#include "values/types/combining_marks.h"
 #include "values/types/scalar_io.h"
 #include "values/types/scan.h"
 
@@ -98,15 +99,23 @@ Result<const icu::Normalizer2*> normal_form(Args a) {
 
 Result<Datum> normalize(EvalContext&, Args a) {
   ASSIGN_OR_RETURN(const icu::Normalizer2* form, normal_form(a));
+  BytesView text = a[0].as_bytes();
+  const bool compatibility = a.size() > 1 && a[1].as_bytes().size() == 4;  // NFKC, NFKD
+  std::string ordered;
+  if (has_many_marks(text)) text = ordered = decomposed(text, compatibility);
   UErrorCode error = U_ZERO_ERROR;
   std::string out;
   icu::StringByteSink<std::string> sink(&out);
-  form->normalizeUTF8(0, a[0].as_bytes(), sink, nullptr, error);
+  form->normalizeUTF8(0, text, sink, nullptr, error);
   if (error == U_MEMORY_ALLOCATION_ERROR) return out_of_memory();
   if (U_FAILURE(error)) return resource_exhausted("requested length too large");
   return Datum::of_bytes(out);
 }
-Result<Datum> is_normalized(EvalContext&, Args a) {
+Result<Datum> is_normalized(EvalContext& context, Args a) {
+  if (has_many_marks(a[0].as_bytes())) {
+    ASSIGN_OR_RETURN(const Datum normal, normalize(context, a));
+    return Datum::of_bool(normal.as_bytes() == a[0].as_bytes());
+  }
   ASSIGN_OR_RETURN(const icu::Normalizer2* form, normal_form(a));
   UErrorCode error = U_ZERO_ERROR;
   const bool normal = form->isNormalizedUTF8(a[0].as_bytes(), error) != 0;

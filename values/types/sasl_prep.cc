@@ -9,6 +9,7 @@
 #include <span>
 
 #include "base/memory.h"
+#include "values/types/combining_marks.h"
 
 namespace quorate::sql::scram {
 namespace {
@@ -60,6 +61,7 @@ int32_t size_for_icu(const auto& text) { return static_cast<int32_t>(text.size()
 }  // namespace
 
 std::string sasl_prep(std::string_view password) {
+  if (has_many_marks(password)) return std::string(password);
   // What is not UTF-8 becomes U+FFFD, which is prohibited.
   const auto given = icu::UnicodeString::fromUTF8({password.data(), size_for_icu(password)});
   std::vector<UChar32> mapped;
@@ -86,6 +88,7 @@ std::string sasl_prep(std::string_view password) {
 }
 
 std::string sasl_prep_of_icu(std::string_view password) {
+  if (has_many_marks(password)) return std::string(password);
   constexpr size_t kGrowthMax = 18;  // of NFKC
   std::u16string wide(password.size() + 1, 0), prepared(wide.size() * kGrowthMax, 0);
   std::string out(prepared.size() * 3, 0);

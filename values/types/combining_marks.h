@@ -1,0 +1,16 @@
+// ICU puts combining marks in order by insertion, in quadratic time and in one call.
+#pragma once
+
+#include <string>
+
+#include "base/bytes.h"
+
+namespace quorate::sql {
+
+// Whether normalizing this UTF-8 as it is might take long.
+bool has_many_marks(BytesView text);
+
+// Its decomposition (NFD, or NFKD with `compatibility`), which ICU then normalizes in linear time.
+std::string decomposed(BytesView text, bool compatibility);
+
+}  // namespace quorate::sql
