@@ -20,6 +20,7 @@ class TokenSkipper {
       skip(rest_.find_first_of("\n\r"));
       return true;
     }
+    count_rescan();
     // A string that follows E'...' on a later line continues it.
     escapes_ = escapes_ && rest_[0] == '\'';
     if (take("E'") || take("e'")) {
@@ -40,8 +41,17 @@ class TokenSkipper {
     }
     return true;
   }
+  // The scanner reads a run of operator characters to its end for each token or comment in it.
+  uint64_t rescanned() const { return rescanned_; }
 
  private:
+  void count_rescan() {
+    constexpr std::string_view kOperatorCharacters = "+-*/<>=~!@#%^&|`?";
+    if (rest_.size() <= behind_run_)
+      behind_run_ =
+          rest_.size() - std::min(rest_.find_first_not_of(kOperatorCharacters), rest_.size());
+    rescanned_ += rest_.size() - behind_run_;
+  }
   static bool digit(char c) { return c >= '0' && c <= '9'; }
   static bool letter(char c) {
     return (c & 0x80) != 0 || c == '_' || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
@@ -70,12 +80,15 @@ class TokenSkipper {
   }
   void skip_comment() {
     for (size_t depth = 1; depth > 0 && !rest_.empty();) {
-      if (take("/*"))
+      count_work(kByteWork);
+      if (take("/*")) {
+        count_rescan();
         ++depth;
-      else if (take("*/"))
+      } else if (take("*/")) {
         --depth;
-      else
+      } else {
         skip(1);
+      }
     }
   }
   void skip_dollars() {
@@ -89,6 +102,8 @@ class TokenSkipper {
 
   std::string_view rest_;
   bool escapes_ = false;
+  size_t behind_run_ = SIZE_MAX;  // bytes that follow the last run
+  uint64_t rescanned_ = 0;
 };
 
 bool has_more_tokens(std::string_view sql, uint64_t limit) {
@@ -97,6 +112,14 @@ bool has_more_tokens(std::string_view sql, uint64_t limit) {
   for (uint64_t count = 0; count <= limit; ++count)
     if (!tokens.next()) return false;
   return true;
+}
+
+bool has_long_operator_runs(std::string_view sql) {
+  constexpr uint64_t kRunMax = 6000, kRescannedMax = kRunMax * kRunMax / 2;
+  if (sql.size() <= kRunMax) return false;
+  for (TokenSkipper tokens(sql); tokens.next();)
+    if (tokens.rescanned() > kRescannedMax + 2 * sql.size()) return true;
+  return false;
 }
 
 }  // namespace
@@ -119,10 +142,15 @@ Status check_length(std::string_view sql, uint64_t sql_memory) {
 }
 
 Status check_length(std::string_view sql) {
-  if (!has_more_tokens(sql, kTokensMax)) return {};
-  return resource_exhausted("statement is too long")
-      .with_detail("A query string can have at most " + std::to_string(kTokensMax) + " tokens.")
-      .with_hint("Send several statements, or use COPY.");
+  if (has_more_tokens(sql, kTokensMax))
+    return resource_exhausted("statement is too long")
+        .with_detail("A query string can have at most " + std::to_string(kTokensMax) + " tokens.")
+        .with_hint("Send several statements, or use COPY.");
+  if (has_long_operator_runs(sql))
+    return resource_exhausted("too many operators or comments in a row",
+                              sqlstate::kStatementTooComplex)
+        .with_hint("Put spaces between them.");
+  return {};
 }
 
 }  // namespace quorate::sql

@@ -13,7 +13,8 @@ inline constexpr size_t kTokensMax = 4'000'000;
 // A word, a quoted text, a comment and any other character count as one. Never fewer than the
 // grammar reads.
 size_t count_tokens(std::string_view sql);
-// 54000 beyond kTokensMax.
+// 54000 beyond kTokensMax. 54001 for thousands of operators or comments with nothing between them,
+// which take the scanner time in the square of their number.
 Status check_length(std::string_view sql);
 // Also 53200, if its trees would take more than twice the node's SQL memory.
 Status check_length(std::string_view sql, uint64_t sql_memory);

@@ -176,7 +176,7 @@ TEST(Nesting, a_tree_beyond_the_bound_is_refused_whatever_its_shape) {
   for (auto [before, piece, after] : std::vector<std::array<const char*, 3>>{
            {"SELECT 1", "+1", ""},
            {"SELECT 1", " + 1::int", ""},
-           {"SELECT ", "- ", "1"},
+           {"SELECT ", "- ", "a"},
            {"SELECT ", "NOT ", "true"},
            {"SELECT 1, 1", " UNION ALL SELECT 1, 1", ""},
            {"SELECT * FROM t", " JOIN t USING (a, b)", ""},
@@ -201,6 +201,16 @@ TEST(Nesting, tokens_are_never_counted_short) {
        {"SELECT E'\\''+1, '\\'+1", "SELECT E''\n'\\''+1", "SELECT a$$+1+a$$", "SELECT 1*/*'*/2+1",
         "SELECT $a$'$a$+1, $1+$2", "SELECT U&'\\0061'+1 --'\n+1", "SELECT \"'\"+1+\"'\""})
     EXPECT_GE(count_tokens(sql), scan_tokens(sql).size()) << sql;
+}
+
+TEST(Length, operators_and_comments_in_a_row_are_bounded) {
+  for (const std::string& row : {repeated("+-", 20000), repeated("/**/", 20000),
+                                 repeated("/*", 20000) + repeated("*/", 20000)})
+    EXPECT_EQ(check_length("SELECT 1" + row + "1").sqlstate(), sqlstate::kStatementTooComplex);
+  for (const std::string& harmless :
+       {"/*" + repeated("*", 90000) + "/", "--" + repeated("-", 90000) + "\n",
+        repeated("/**/ ", 20000), ", '" + repeated("+-", 20000) + "'"})
+    EXPECT_TRUE(parse("SELECT 1 " + harmless).ok()) << harmless.substr(0, 10);
 }
 
 TEST(Nesting, lists_are_as_deep_as_their_elements) {
