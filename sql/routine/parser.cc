@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "sql/parse/tokens.h"
 #include "values/types/collation.h"
 
@@ -11,6 +12,7 @@ namespace {
 // Names are looked up in a list, which these keep short enough.
 constexpr size_t kBodyBytesMax = 4u << 20, kVariablesMax = 10'000;
 constexpr size_t kIdentifierBytesMax = 63;
+constexpr size_t kParseWork = 64 * kCallWork;  // of a short statement
 
 std::string identifier(std::string_view text) {
   const bool quoted = text[0] == '"';
@@ -41,6 +43,7 @@ Status Parser::scan() {
   int line = 1;
   std::vector<ScannedToken> scanned = scan_tokens(source_, &error);
   for (size_t i = 0; i < scanned.size(); ++i) {
+    count_work(kCallWork);
     ScannedToken& t = scanned[i];
     // The scanner gives no end for U&'...'.
     if (source_.compare(t.start + 1, 2, "&'") == 0 && (source_[t.start] | 0x20) == 'u')
@@ -152,6 +155,7 @@ Sql* Parser::make_sql(Sql::Kind kind, const std::string& prefix, const std::stri
                       size_t first) {
   Sql& s = p_.sql.emplace_back();
   if (!error_.ok()) return &s;
+  count_work(kParseWork);
   s.kind = kind;
   s.text = kind == Sql::Kind::kStatement ? prefix + text : text;
   s.scope = scope_;
@@ -246,8 +250,10 @@ Type Parser::data_type() {
 std::string Parser::new_name() {
   if (p_.names.size() > kVariablesMax)
     fail("function has too many variables", sqlstate::kProgramLimitExceeded);
-  for (int i = scope_; p_.names[i].variable != kNone; i = p_.names[i].previous)
+  for (int i = scope_; p_.names[i].variable != kNone; i = p_.names[i].previous) {
+    count_work(kByteWork);
     if (p_.names[i].name == peek().text) fail_near("duplicate declaration");
+  }
   return name();
 }
 

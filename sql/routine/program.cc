@@ -1,6 +1,7 @@
 #include "sql/routine/program.h"
 
 #include "base/memory.h"
+#include "base/work_meter.h"
 #include "sql/routine/parser.h"
 
 namespace quorate::sql::routine {
@@ -39,6 +40,7 @@ Reference Program::resolve(int scope, std::span<const std::string> parts, size_t
   };
   int qualified = kNone;
   for (int i = scope; i != kNone; i = names[i].previous) {
+    count_work(kByteWork);
     const Name& n = names[i];
     if (n.variable == kNone) {
       if (qualified != kNone && n.name == parts[0]) return reference(qualified, 1);
@@ -103,8 +105,10 @@ Result<std::shared_ptr<Program>> compile(RoutinePtr routine, std::span<const Oid
       p->add_variable(&scope, name, Type{type, -1});
   if (is_polymorphic(r.result) && p->outputs.empty())
     p->add_variable(&scope, "$0", Type{p->result, -1});
-  RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize,
-                                [&] { return Parser(p.get(), scope, context).run(); }));
+  RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
+    const Interruptible parsing;
+    return Parser(p.get(), scope, context).run();
+  }));
   return p;
 }
 

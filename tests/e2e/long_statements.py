@@ -50,6 +50,8 @@ ENDLESS = {
                      "FROM generate_series(id, 2000) g) r) w) FROM t",
     "a nested loop": "SELECT count(*) FROM t a, t b, t c, t d WHERE a.id + b.id + c.id + d.id = 0",
     "a loop of PL/pgSQL": "DO $$ DECLARE s text := repeat('a', 999999); BEGIN LOOP s := upper(s); END LOOP; END $$",
+    "a long body": "DO $$ DECLARE " + "".join(f"v{i} int;" for i in range(9900)) + " BEGIN " + "v5000 := 1;" * 50000
+                   + " LOOP END LOOP; END $$",
     "a routine with a handler": "SELECT slow(v) FROM t",
     "an index expression": f"CREATE INDEX ON t (md5({QUADRATIC.format('v')}))",
     "a new check": f"ALTER TABLE t ADD CHECK ({QUADRATIC.format('v')} <> '')",
@@ -61,6 +63,9 @@ FINITE: dict[str, tuple[str, object]] = {
     "position": ("SELECT position(repeat('a', 500000) || 'b' IN repeat('a', 1500000) || 'b')", 1000001),
     "LIKE a text": ("SELECT repeat('a', 1500000) LIKE '%' || repeat('a', 500000) || 'b%'", False),
     "LIKE an end": ("SELECT repeat('a', 1500000) || 'b' LIKE '%' || repeat('a', 500000)", False),
+    "normalize": (r"SELECT normalize('a' || repeat(U&'\0301\0316', 200000))"
+                  r" = U&'\00e1' || repeat(U&'\0316', 200000) || repeat(U&'\0301', 199999)", True),
+    "IS NORMALIZED": (r"SELECT 'a' || repeat(U&'\0301\0316', 200000) IS NFKC NORMALIZED", False),
     "&&": (f"SELECT {numbers(1, 50000)} && {numbers(50001, 100000)}", False),
     "@>": (f"SELECT {numbers(1, 50000)} @> {numbers(2, 50000)}", True),
     "not @>": (f"SELECT {numbers(1, 50000)} @> {numbers(2, 50001)}", False),

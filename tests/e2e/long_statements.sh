@@ -11,4 +11,6 @@ node_flags="--http $http --cores ${QUORATE_CORES:-1} --drain-limit 1"
 cluster_start
 /usr/bin/python3 -B long_statements.py "$(sql_port 1)" "$http" "${node_pid[1]}" "$@" || fail "long_statements.py"
 wait "${node_pid[1]}" || fail "the node ended with $? while statements were computing"
+node_start 1
+wait_sql 1
 echo "long statements: passed"
