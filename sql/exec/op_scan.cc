@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "sql/catalog/stored_table.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
@@ -183,12 +184,25 @@ class TableScan : public Operator {
     co_return Status();
   }
 
+  // As quorate.verify() judges a row: bytes of another table may decode, and yet be no values.
+  bool is_damaged(BytesView key, BytesView value) {
+    if ((covered_ && index_ != 0) || node_.table->partition_key || !context_.system.catalog)
+      return false;
+    const TypeScope types(context_.eval->io);
+    if (!stored_)
+      stored_ =
+          std::make_unique<StoredTable>(*context_.system.catalog, node_.table, context_.eval->io);
+    std::vector<Datum> row;
+    return !stored_->decode(key, value, &row).ok();
+  }
+
   Status emit(RowBatch* out) {
     out->pin(chunk_);
     for (; position_ < chunk_->size() && !out->full(); ++position_) {
       // At READ COMMITTED a row may have gone between its index entry and itself.
       if (!chunk_->present(position_)) continue;
       const BytesView key = chunk_->key(position_), value = chunk_->value(position_);
+      if (context_.skips_damaged_rows && is_damaged(key, value)) continue;
       Status decoded = covered_ && index_ != 0
                            ? node_.codec->decode_index(index_, key, value, node_.columns, scratch_)
                            : node_.codec->decode_primary(key, value, node_.columns, scratch_);
@@ -209,6 +223,7 @@ class TableScan : public Operator {
   txn::ScanOptions scan_;       // of what is still to be read
   std::vector<KeySpan> later_;  // the next one last
   std::unique_ptr<GinSearch> search_;
+  std::unique_ptr<StoredTable> stored_;
   PartialSink* sink_ = nullptr;
   size_t index_ = 0;
   bool covered_ = false, done_ = false;

@@ -4,9 +4,9 @@
 
 #include <deque>
 
+#include "sql/catalog/stored_table.h"
 #include "sql/exec/row_sorter.h"
 #include "sql/plan/partition_tree.h"
-#include "sql/verify/stored_table.h"
 #include "sql/verify/verify.h"
 
 namespace quorate::sql::verify {

@@ -3,8 +3,6 @@
 //
 //   verify.cc          shared storage; the order of the passes
 //   pass.h             a pass over keys, in steps; what all passes share
-//   stored_table.h     a table's rows: decoded without trust, and described
-//   stored_values.h    whether bytes are a value of a type
 //   row_rules.h        NOT NULL, checks, domains, partition bounds
 //   index_check.h      entries that are missing, wrong or extra; duplicates
 //   reference_check.h  foreign keys

@@ -4,9 +4,9 @@
 
 #include "values/types/type.h"
 
-namespace quorate::sql::verify {
+namespace quorate::sql {
 
 // Whether functions of the type can take the value. Needs a TypeScope.
 bool is_value_of(Oid type, const Datum& value);
 
-}  // namespace quorate::sql::verify
+}  // namespace quorate::sql

@@ -1,4 +1,4 @@
-#include "sql/verify/stored_table.h"
+#include "sql/catalog/stored_table.h"
 
 #include <fmt/format.h>
 
@@ -7,13 +7,13 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
-#include "sql/verify/stored_values.h"
+#include "sql/catalog/stored_values.h"
 #include "values/functions/quote.h"
 #include "values/types/key_encoding.h"
 #include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
 
-namespace quorate::sql::verify {
+namespace quorate::sql {
 namespace {
 
 // Characters of one value of a row, as in PostgreSQL's errors, and bytes of all its values.
@@ -139,4 +139,4 @@ std::string StoredTable::failing_row(std::span<const Datum> row) const {
   return "Failing row contains " + values_text(columns_, row) + ".";
 }
 
-}  // namespace quorate::sql::verify
+}  // namespace quorate::sql

@@ -4,7 +4,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/row_codec.h"
 
-namespace quorate::sql::verify {
+namespace quorate::sql {
 
 // As SQL names it; without the schema if that is public.
 std::string shown_name(const CatalogSnapshot& catalog, const TableDescriptor& table);
@@ -43,4 +43,4 @@ class StoredTable {
   std::vector<uint32_t> decoded_;  // these and the hidden row id
 };
 
-}  // namespace quorate::sql::verify
+}  // namespace quorate::sql

@@ -1,4 +1,4 @@
-#include "sql/verify/stored_values.h"
+#include "sql/catalog/stored_values.h"
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@
 #include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
-namespace quorate::sql::verify {
+namespace quorate::sql {
 namespace {
 
 // More than types can be nested.
@@ -153,4 +153,4 @@ bool is_value_of(Oid type, const Datum& value) {
   return value.is_null() || is_valid(type, value, 0);
 }
 
-}  // namespace quorate::sql::verify
+}  // namespace quorate::sql
