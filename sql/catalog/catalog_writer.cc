@@ -213,6 +213,7 @@ Result<Oid> CatalogWriter::allocate_oid() {
   CHECK(begun_);
   if (head_.next_oid > kObjectOidMax)
     return resource_exhausted("out of object identifiers", sqlstate::kProgramLimitExceeded);
+  first_own_oid_ = std::min(first_own_oid_, head_.next_oid);
   return head_.next_oid++;
 }
 

@@ -42,6 +42,8 @@ class CatalogWriter {
   uint64_t new_version() const { return head_.version + 1; }
 
   Result<Oid> allocate_oid();
+  // Ids from this one on go to other objects if the transaction does not commit.
+  Oid first_own_oid() const { return first_own_oid_; }
   Result<TableId> allocate_storage();
   // The table's present storage becomes garbage.
   void discard_storage(const TableDescriptor& table);
@@ -86,7 +88,7 @@ class CatalogWriter {
   txn::Transaction* txn_;
   txn::Client& client_;
   const Lock lock_;
-  Oid creator_ = kPostgresRole;
+  Oid creator_ = kPostgresRole, first_own_oid_ = UINT32_MAX;
   bool locked_ = false, begun_ = false;
   const UsedVersions* expected_ = nullptr;
   CatalogHead head_;

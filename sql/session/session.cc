@@ -119,6 +119,11 @@ Task<Status> SessionImpl::start(SessionOptions options, Oid role) {
   listing_ = node_.directory.add({options.backend_pid, role, options.database});
   if (node_.auth.without_lease) catalog_ = node_.catalog.last_known();
   Status s = co_await need_catalog();
+  // Another node may just have created the database.
+  if (s.sqlstate() == sqlstate::kInvalidCatalogName && !node_.auth.without_lease) {
+    s = co_await node_.catalog.catch_up();
+    if (s.ok()) s = co_await need_catalog();
+  }
   if (s.ok()) s = admit();
   audit("login", "", s);
   CO_RETURN_IF_ERROR(s);

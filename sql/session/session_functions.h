@@ -87,9 +87,10 @@ class SessionWorld final : public SessionFunctions,
   runtime::Task<Status> await_missing();
   // Before ALTER SEQUENCE: gives unused values back, and tells the last one.
   runtime::Task<Result<int64_t>> settle_sequence(SequencePtr s);
-  void discard_sequences() {
-    current_.clear();
-    last_.reset();
+  // currval() and lastval() of the sequences from that id on.
+  void discard_sequences(Oid first = 0) {
+    current_.erase(current_.lower_bound(first), current_.end());
+    if (last_ && last_->first >= first) last_.reset();
   }
 
   // --- SessionFunctions ---

@@ -268,6 +268,7 @@ class SessionImpl final : public Session {
   // Descriptors are written only at COMMIT.
   bool has_writes() const { return writer_ != nullptr || txn_->has_writes(); }
   void forget_transaction(bool committed);
+  void forget_objects(Oid first);
   // After an error of a statement.
   runtime::Task<void> failed();
   runtime::Task<Status> transaction_control(const TransactionStatement* t, Invocation r);

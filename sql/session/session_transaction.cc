@@ -1,6 +1,8 @@
 // Transaction blocks.
+#include "sql/catalog/types.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
+#include "values/types/user_oid.h"
 
 namespace quorate::sql {
 
@@ -198,10 +200,28 @@ void SessionImpl::forget_transaction(bool committed) {
   if (block || modes_were_set) show_modes();
 }
 
+// What the session knows of objects that were rolled back would apply to the next ones with their ids.
+void SessionImpl::forget_objects(Oid first) {
+  world_.discard_sequences(first);
+  const auto gone = [&](const Type& t) {
+    if (!is_user_type(t.oid)) return false;
+    const Oid defining = defining_object(t.oid);
+    if (!is_domain(defining)) return (t.oid & ~kUserTypeBits) >> 2 >= first;
+    const TypePtr domain = type_descriptor(writer_->data(), defining);
+    return domain != nullptr && domain->created >= first;
+  };
+  std::erase_if(prepared_, [&](const auto& entry) {
+    const PreparedStatement& p = *entry.second;
+    return std::ranges::any_of(p.current != nullptr ? p.current->params : p.declared, gone);
+  });
+}
+
 Task<void> SessionImpl::end_transaction(bool committed) {
   if (tracing_ != nullptr) co_await notify_trace(committed);
   forget_transaction(committed);
   if (changes_schema()) {
+    if (!committed && writer_ != nullptr && writer_->first_own_oid() != UINT32_MAX)
+      forget_objects(writer_->first_own_oid());
     writer_.reset();
     world_.writer = nullptr;
     world_.forget_own();

@@ -68,6 +68,15 @@ def later_blocks_give_each_table_its_own_storage(a: Session, b: Session, c: Sess
 
 
 @case
+def a_session_forgets_objects_that_were_rolled_back(a: Session, b: Session, c: Session) -> None:
+    do(a, "BEGIN", "CREATE SEQUENCE undone", "SELECT nextval('undone')", "ROLLBACK", "CREATE SEQUENCE next")
+    expect((a("SELECT currval('next')"), a("SELECT lastval()")), ("55000", "55000"))
+    do(a, "BEGIN", "CREATE TYPE e AS ENUM ('a')", "PREPARE p (e) AS SELECT $1::text", "ROLLBACK")
+    do(a, "CREATE TYPE k AS ENUM ('x')")
+    assert isinstance(a("EXECUTE p ('x')"), Error), "the parameter has got another type"
+
+
+@case
 def a_scan_sees_the_writers_that_it_waited_for(a: Session, b: Session, c: Session) -> None:
     table(a)
     do(c, "SET enable_seqscan = off")
@@ -219,6 +228,24 @@ def foreign_keys_wait_for_the_tables_that_they_reach(a: Session, b: Session, c: 
     start_waiting(b, "INSERT INTO middle VALUES (8)")
     do(a, "COMMIT")
     expect(done(b), "23503")
+
+
+@case
+def a_new_database_is_known_at_once(a: Session, b: Session, c: Session) -> None:
+    for i in range(4):
+        do(a, f"CREATE DATABASE new{i}")
+        Session(ports[1 + i % 2], database=f"new{i}").close()
+
+
+@case
+def a_block_commits_across_nodes_while_writers_wait(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "ALTER TABLE t SPLIT AT VALUES (0)", "SELECT quorate.transfer_lease(3, 1)",
+       "SELECT quorate.transfer_lease(quorate.range_of('t', 1), 2)", "BEGIN", "REINDEX TABLE t")
+    start_waiting(b, "INSERT INTO t VALUES (2, 1)")
+    start_waiting(c, "INSERT INTO t VALUES (3, 1)")
+    do(a, "COMMIT")
+    expect((done(b), done(c)), ("INSERT 0 1", "INSERT 0 1"))
 
 
 @case
