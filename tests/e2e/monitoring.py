@@ -200,7 +200,7 @@ def conflict_detail():
 def partition_owner():
     a("CREATE TABLE p (k int) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p DEFAULT")
     a("CREATE INDEX ON p1 (k) WHERE k > 0; ALTER TABLE p1 OWNER TO ann")
-    same((a("REINDEX TABLE p"), a("REINDEX TABLE p1")), ("0A000", "REINDEX"))
+    same((a("REINDEX TABLE p"), a("REINDEX TABLE p1")), ("REINDEX", "REINDEX"))
 
 
 def dashboard():
