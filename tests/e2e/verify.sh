@@ -11,7 +11,7 @@ for n in 1 2 3; do wait_sql $n; done
 insist 2 "SELECT * FROM quorate.verify()" | diff damaged/expected.txt - || fail "other findings"
 expect "$(sql 1 "SELECT DISTINCT active_version FROM quorate.versions")" 3 "the cluster version"
 [[ $(verdict_of_verify) == *"shared storage"* ]] || fail "the end of a cluster test would not notice"
-expect "$(sql 1 "SET quorate.skip_damaged_rows = on; SELECT id FROM mixed.tags WHERE id IN (1, 3)")" 3 \
+expect "$(sql 1 "SET quorate.skip_damaged_rows = on; SELECT * FROM mixed.tags" | cut -d"|" -f1)" 3 \
   "the rows that are not damaged"
 
 psql -Xq -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -f damaged/repair.sql || fail repair.sql
