@@ -17,7 +17,7 @@ include(cmake/protobuf.cmake)
 enable_testing()
 
 # The house, bottom to top. A room links only what its line names, and tests/house/layering_test
-# reads the includes: docs/architecture.md tells why each edge is there.
+# reads the includes: docs/dev/architecture.md tells why each edge is there.
 quorate_room(base DEPS absl::any_invocable absl::flat_hash_map fmt::fmt spdlog::spdlog
              PRIVATE_DEPS absl::symbolize)
 quorate_room(runtime ROOMS base PARTS real sim)

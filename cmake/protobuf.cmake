@@ -1,4 +1,4 @@
-# The .proto files (docs/versions.md). Classes are generated for range/cluster.proto alone; all files
+# The .proto files (docs/dev/versions.md). Classes are generated for range/cluster.proto alone; all files
 # go into one descriptor set, which `quorate inspect` and the contract test read.
 find_package(Protobuf REQUIRED)
 set(generated ${CMAKE_BINARY_DIR}/generated)

@@ -51,7 +51,7 @@ foreach(f ${scripts})
 endforeach()
 
 # Fuzz targets: a libFuzzer program in the preset `fuzz`, everywhere else a test that runs their kept
-# inputs (docs/testing.md).
+# inputs (docs/dev/testing.md).
 file(GLOB fuzz_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*.cc)
 list(FILTER fuzz_sources EXCLUDE REGEX "_main\\.cc$")
 if(QUORATE_SANITIZE STREQUAL "fuzzer")
