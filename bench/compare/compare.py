@@ -3,7 +3,8 @@
 
 One figure from one run says little on a shared machine. So all systems run side by side, idle ones idle, each
 round visits each system once (A B A B), the median of the rounds counts, and the servers' CPU time for one
-transaction, which noise moves least, stands beside the throughput. The result goes to bench/RESULTS.md.
+transaction, which noise moves least, stands beside the throughput. The result replaces the first section
+of bench/RESULTS.md.
 """
 
 import argparse
@@ -37,7 +38,7 @@ def arguments():
     p.add_argument("--scale", type=int, default=10, help="pgbench scale factor")
     p.add_argument("--rows", type=int, default=100_000, help="rows in the sysbench table")
     p.add_argument("--directory", default="", help="where the servers keep their data; default: a temporary one")
-    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file; - for none")
+    p.add_argument("--results", default=os.path.join(systems.TOP, "bench", "RESULTS.md"), help="output file, whose later sections stay; - for none")
     return p.parse_args()
 
 
@@ -186,6 +187,17 @@ def report(running, chosen, clients, options, table, cgroup, started):
     return "\n".join(lines) + "\n"
 
 
+def write_first_section(path, text):
+    """The sections after it come from other commands, and pages link to them."""
+    old = ""
+    if os.path.isfile(path):
+        with open(path) as f:
+            old = f.read()
+    _, heading, rest = old.partition("\n## ")
+    with open(path, "w") as f:
+        f.write(text + heading + rest)
+
+
 def systems_note(cgroup):
     return cgroup + "; every commit waits for its sync"
 
@@ -225,8 +237,7 @@ def main():
                         print(row(workload, c, s, running, table), flush=True)
         text = report(running, chosen, clients, options, table, cgroup, started)
         if options.results != "-":
-            with open(options.results, "w") as f:
-                f.write(text)
+            write_first_section(options.results, text)
             print(f"\nwritten: {options.results}")
         return 1 if any(cell.error for cell in table.values()) else 0
     finally:
