@@ -27,11 +27,20 @@ clean_up() {
 }
 trap clean_up EXIT
 fail() { echo "FAILED: $*"; tail -n 25 "$dir"/*.log 2>/dev/null; exit 1; }
+# Through node 1. It tries for a while, because a failover may be under way.
+verify() {
+  local i out
+  for i in $(seq $((30 * slower))); do
+    out=$(psql -h 127.0.0.1 -p 26257 -U postgres -XAtc 'SELECT * FROM quorate.verify() LIMIT 20' postgres 2>&1) && break
+    sleep 1
+  done
+  [ -z "$out" ] || fail "quorate.verify(): $out"
+}
 # block N: the N-th code block.
 block() { awk -v want="$1" '/^```/ { inside = !inside; if (inside) n++; next } inside && n == want' README.md; }
 expect_block() { case "$(block "$1")" in *"$2"*) ;; *) fail "README's block $1 is not the one with \"$2\": this script follows its order" ;; esac }
 expect_block 1 "./dev demo"
-expect_block 2 "CREATE TABLE accounts"
+expect_block 2 "CREATE TABLE wallets"
 expect_block 3 "quorate.kill(2)"
 expect_block 4 "SPLIT AT"
 expect_block 5 "build/quorate init"
@@ -44,11 +53,13 @@ demo=$(block 1)
 [ "$build" = "$root/build" ] || demo="cd $dir && build/quorate demo"
 
 # --- the demo: psql on a terminal, typed into ---
-{ block 2; block 3; block 4; echo '\q'; } >"$dir/typed"
+# The live page's first step must work in the same demo.
+page_step=$(sed -n '/^const CREATE_ACCOUNTS/,/`;$/p' page/live/tour.js | sed 's/^const [A-Z_]* = `//; s/`;$//')
+{ block 2; block 3; block 4; echo "$page_step"; echo "SELECT count(*) || ' findings' FROM quorate.verify();"; echo '\q'; } >"$dir/typed"
 PAGER=cat timeout $((120 * slower)) script -qec "$demo" "$dir/demo.log" <"$dir/typed" >/dev/null 2>&1 || fail "./dev demo"
 tr -d '\r' <"$dir/demo.log" >"$dir/demo.text"
 for line in 'CREATE TABLE' 'INSERT 0 2' 'COMMIT' ' *1 | Ada *| *70.00' ' *2 | Grace *| *80.00' 'node 2 is killed' 'UPDATE 1' 'node 2 serves again' \
-  'quorum of nodes' "$(grep -o 'http://127[^>]*' README.md)"; do
+  'quorum of nodes' 'INSERT 0 100' ' 0 findings' "$(grep -o 'http://127[^>]*' README.md)"; do
   grep -q "$line" "$dir/demo.text" || fail "./dev demo shows no line \"$line\""
 done
 grep -q '^ERROR' "$dir/demo.text" && fail "./dev demo shows an error"
@@ -95,6 +106,7 @@ wait "$check" || { cat check.log; fail "$line"; }
 workloads=$(build/quorate check --help | grep -oE 'sql-[a-z]+' | sort -u | wc -l)
 [ "$(grep -c 'no violations' check.log)" = "$workloads" ] || { cat check.log; fail "$line"; }
 echo "check: passed"
+verify
 kill "${pids[@]}" 2>/dev/null
 wait 2>/dev/null
 pids=()
@@ -106,4 +118,5 @@ mkdir alone && cd alone && ln -s "$build" build
 (exec $alone) >alone.log 2>&1 & pids=($!)
 for i in $(seq $((100 * slower))); do out=$(psql -h 127.0.0.1 -p 26257 -U postgres -XAtc 'SELECT 1' postgres 2>&1); [ "$out" = 1 ] && break; sleep 0.2; done
 [ "$out" = 1 ] || fail "$alone: $out"
+verify
 echo "readme: passed"
