@@ -1,7 +1,7 @@
 // A defect of the program that a statement met: a check that failed, or an exception that nobody
 // expects. It costs that statement and its session; the node goes on.
 //
-// Which failures are of this kind is told by the room (docs/architecture.md, "When a check fails"):
+// Which failures are of this kind is told by the room (docs/dev/architecture.md, "When a check fails"):
 // sql/ and pgwire/ hold nothing that outlives their session, so a check there throws a Defect, and
 // so does one in base/ that they called. Everywhere else a failed check ends the process.
 //

@@ -1,4 +1,4 @@
-// Every bound of the system, with its unit and its reason. What happens at a bound is told where it
+// Bounds that several parts share, with unit and reason. What happens at a bound is told where it
 // is used.
 #pragma once
 

@@ -1,5 +1,5 @@
 // Plain structs in Protobuf's encoding (proto3): the form of messages between nodes. The .proto
-// file of each room is the contract; docs/versions.md has the rules for changing a message.
+// file of each room is the contract; docs/dev/versions.md has the rules for changing a message.
 //
 //   Bytes b = proto::encode(frame);   Status s = proto::decode(b, frame);
 //

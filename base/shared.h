@@ -1,4 +1,4 @@
-// State that several reactors of a node use. docs/architecture.md lists all of it.
+// State that several reactors of a node use. docs/dev/architecture.md lists all of it.
 //
 // A lock is held for a moment and never across a wait, so the simulator's one thread never finds
 // one taken.

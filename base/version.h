@@ -1,5 +1,5 @@
 // Cluster versions: the one number that gates everything an older binary could not read
-// (docs/versions.md).
+// (docs/dev/versions.md).
 #pragma once
 
 #include <atomic>

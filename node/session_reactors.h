@@ -1,5 +1,5 @@
 // A node's further reactors, which run connections, SQL and transaction coordinators
-// (docs/architecture.md, "Threads"). This object belongs to the store reactor: it starts them, sends
+// (docs/dev/architecture.md, "Threads"). This object belongs to the store reactor: it starts them, sends
 // connections to them, and asks all of them what concerns the whole node.
 #pragma once
 

@@ -34,7 +34,7 @@ class ReplicaContext {
   virtual NodeId node() const = 0;
   virtual StoreId store() const = 0;
   virtual const RangeDescriptor& descriptor() const = 0;
-  // May this replica serve a request at `ts` now (docs/safety.md, "Leases": below `until`, not within
+  // May this replica serve a request at `ts` now (docs/dev/safety.md, "Leases": below `until`, not within
   // max_clock_offset of it by the physical clock, own term applied, not handing over)?
   // Serving marks T as relied on.
   virtual LeaseView lease(Timestamp ts) = 0;

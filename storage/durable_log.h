@@ -1,4 +1,4 @@
-// LogStore on a disk (docs/safety.md, "Log and checkpoint"). Formats: FORMAT.md; files: log_segments.h;
+// LogStore on a disk (docs/dev/safety.md, "Log and checkpoint"). Formats: FORMAT.md; files: log_segments.h;
 // restart: log_recovery.h.
 //
 //   append … ──► staged ──► [batch being synced] ──► segments        sync() waits for the batch

@@ -1,5 +1,5 @@
 // The durable log of one store: entries and hard states of all its replicas, and the store's own
-// records, in one stream with one sync for many groups (docs/safety.md).
+// records, in one stream with one sync for many groups (docs/dev/safety.md).
 //
 // Calls stage into the next batch; sync() makes all that was staged before it durable. Batches are
 // written one at a time: while one is being synced the next gathers. What is staged is visible to

@@ -1,5 +1,5 @@
 // The structs and the .proto files say the same, as libprotobuf reads them, and no released field
-// has changed (docs/versions.md).
+// has changed (docs/dev/versions.md).
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// COMMIT of a transaction's buffered writes (docs/safety.md, "Commit").
+// COMMIT of a transaction's buffered writes (docs/dev/safety.md, "Commit").
 //
 // All writes in one range: one batch (kOnePhase), which the range evaluates and applies as a whole
 // at the smallest timestamp it can, together with the proof of the reads that lie there.

@@ -1,4 +1,4 @@
-// The replicated cluster version, and how it is raised (docs/versions.md).
+// The replicated cluster version, and how it is raised (docs/dev/versions.md).
 //
 //   row `version`: promised V    from here on older binaries cannot join
 //   every node                   writes its promise, and names the nodes of its ranges

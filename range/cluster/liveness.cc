@@ -55,7 +55,7 @@ runtime::Task<Status> Liveness::start() {
   }
   // Start above the bound, and wait for the physical clock to be there: a logical clock that runs
   // ahead of every physical one, further with each quick restart, would break the order of real
-  // time that clocks within their bound are promised (docs/safety.md, "Clocks").
+  // time that clocks within their bound are promised (docs/dev/safety.md, "Clocks").
   if (options_.planted.clock_starts_anew) clock_bound_ = Timestamp();
   while (clock_bound_.micros() > clock_.physical_micros()) {
     MARK("range: a start waits for its clock");

@@ -1,5 +1,5 @@
 // Store liveness: stores promise each other support until a time, and leases rest on it
-// (docs/safety.md, "Leases"). Cost grows with pairs of stores, not with ranges.
+// (docs/dev/safety.md, "Leases"). Cost grows with pairs of stores, not with ranges.
 //
 //   asker                                   supporter
 //     | -- ask(epoch e, until T) ------------> |  logs "supports e until T", syncs

@@ -1,4 +1,4 @@
-// One node's side of the cluster version (docs/versions.md): its gate, its promise in the file
+// One node's side of the cluster version (docs/dev/versions.md): its gate, its promise in the file
 // `version`, the nodes it knows to be removed, and the greetings by which it refuses strangers.
 #pragma once
 

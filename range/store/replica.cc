@@ -143,7 +143,7 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
   if (leaseholder_ == nullptr || handing_over_ || !core.may_serve() || core.term() != lease_term_)
     return view;
   const Timestamp until = core.lease_until();
-  // Stasis: near T a clock within the bound of ours may have passed it already (docs/safety.md, "Clocks").
+  // Stasis: near T a clock within the bound of ours may have passed it already (docs/dev/safety.md, "Clocks").
   const runtime::Hlc& clock = store_.clock();
   const Timestamp now = std::max(clock.peek(), ts);
   if (!clock.trusted()) {

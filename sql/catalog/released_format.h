@@ -1,5 +1,5 @@
 // Until Version::kFullCatalog is active, the catalog holds only what release 0.1 can read, so that
-// an upgrade can be undone (docs/versions.md).
+// an upgrade can be undone (docs/dev/versions.md).
 #pragma once
 
 #include "sql/catalog/catalog.h"

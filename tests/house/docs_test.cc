@@ -1,5 +1,5 @@
 // Docs that name what is not there mislead. Links between pages lead somewhere, files that pages name
-// exist, and each safety rule that a comment cites is told in docs/safety.md.
+// exist, and each safety rule that a comment cites is told in docs/dev/safety.md.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -84,7 +84,7 @@ TEST(Docs, files_that_are_named_exist) {
 
 TEST(Docs, safety_rules_that_comments_cite_are_told) {
   const std::vector<std::string> told =
-      all_of(read_file(kTop / "docs/safety.md"), R"rx(\n\| ([a-z]+(?:-[a-z]+)*) \|)rx");
+      all_of(read_file(kTop / "docs/dev/safety.md"), R"rx(\n\| ([a-z]+(?:-[a-z]+)*) \|)rx");
   const std::set<std::string> rules(told.begin(), told.end());
   EXPECT_GT(rules.size(), 30u);
   std::set<std::string> cited;
@@ -99,7 +99,7 @@ TEST(Docs, safety_rules_that_comments_cite_are_told) {
   }
   EXPECT_GT(cited.size(), 20u);
   for (const std::string& rule : cited)
-    EXPECT_TRUE(rules.contains(rule)) << "docs/safety.md does not tell " << rule;
+    EXPECT_TRUE(rules.contains(rule)) << "docs/dev/safety.md does not tell " << rule;
 }
 
 }  // namespace

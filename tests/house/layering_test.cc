@@ -1,5 +1,5 @@
 // Who may include whom, which foreign headers may appear where, and which names are banned above
-// the runtime seam. The tables below are the house's plan as code: docs/architecture.md says why
+// the runtime seam. The tables below are the house's plan as code: docs/dev/architecture.md says why
 // each edge is there. A rule that catches nothing is no rule, so each has a planted violation at
 // the end.
 #include <gtest/gtest.h>
