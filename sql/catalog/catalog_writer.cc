@@ -258,6 +258,10 @@ Status CatalogWriter::write(D d) {
 
 Status CatalogWriter::put(TableDescriptor d) {
   RETURN_IF_ERROR(check_interleave(d));
+  // Keys have two bytes for the id, and that of a dropped index is never used again.
+  if (std::ranges::any_of(d.indexes, [](const auto& i) { return i.id >= kOtherPartitionMarkers; }))
+    return resource_exhausted("table \"" + d.name + "\" has had too many indexes")
+        .with_hint("Copy its rows into a new table.");
   // The older format drops storage parameters, and this one tells where the rows are.
   if (!interleave_name(d).empty() && keeps_way_back(client_, published_data_))
     return needs_full_catalog(d.name);

@@ -62,6 +62,13 @@ Status check_interleave(const TableDescriptor& table) {
           "varchar, char or uuid.");
 }
 
+// Plain keys and the index form both begin with one byte, the table and the index.
+Bytes in_other_index(BytesView key, IndexId index) {
+  const Bytes prefix = range::keys::index_prefix(TableId(), index);
+  const size_t at = range::keys::table_prefix(TableId()).size();
+  return Bytes(key).replace(at, prefix.size() - at, prefix, at);
+}
+
 Bytes index_prefix(const TableDescriptor& table, const IndexDescriptor& index) {
   const uint32_t group = interleave_group(table);
   if (group == 0 || is_gin(index) || index.columns[0].descending ||

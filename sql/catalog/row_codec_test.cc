@@ -4,6 +4,7 @@
 
 #include "range/row_view.h"
 #include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
 
 namespace quorate::sql {
 namespace {
@@ -50,6 +51,13 @@ std::vector<uint32_t> all(const RowCodec& codec) {
   std::vector<uint32_t> out(codec.row_width());
   for (uint32_t i = 0; i < out.size(); ++i) out[i] = i;
   return out;
+}
+
+TEST(MoveMarkers, keys_are_frozen) {
+  using namespace std::string_literals;
+  const Bytes key = "\x10\0\0\1\2\0\1row"s;
+  EXPECT_EQ(in_other_index(key, kNewKeyMarkers), "\x10\0\0\1\2\0\0row"s);
+  EXPECT_EQ(in_other_index(key, kOtherPartitionMarkers), "\x10\0\0\1\2\xff\xffrow"s);
 }
 
 TEST(RowCodec, bytes_of_a_row_are_frozen) {

@@ -1,52 +1,10 @@
 #include "base/mark.h"
-#include "sql/exec/index_span.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/exec/operator.h"
-#include "sql/plan/partition_tree.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
-
-// Nothing stored tells a deleted row from one whose key was changed. But a transaction that left no
-// row in the table has moved none, and a small table is searched for such rows.
-enum class GoneRow : uint8_t { kDeleted, kMayHaveMoved, kInOtherPartition, kUnknown };
-constexpr size_t kSearchedRowsMax = 2048;
-constexpr size_t kSearchRequestCost = 16;  // in rows
-// How often a statement starts over for rows of which that is not known. Without an end, a table
-// whose rows are deleted all the time would starve it.
-constexpr int kUnknownAttemptsMax = 3;
-
-runtime::Task<Result<GoneRow>> search_moved_rows(ExecContext* context,
-                                                 const PlanNode::LockTarget* target, BytesView key,
-                                                 Timestamp gone_at) {
-  txn::TxnOptions then;
-  then.as_of = gone_at;
-  const std::unique_ptr<txn::Transaction> past = context->client->begin(then);
-  past->begin_statement();
-  past->set_cancel(context->cancel);
-  const PartitionTree* const tree = target->partitions.get();
-  const size_t own_leaf = tree != nullptr ? tree->leaf_of_key(key) : 0;
-  GoneRow fate = GoneRow::kDeleted;
-  size_t searched = 0;
-  for (size_t t = 0; t < (tree != nullptr ? tree->leaves().size() : 1); ++t) {
-    KeySpan rest = whole_index(tree != nullptr ? *tree->leaves()[t].table : *target->table, 0);
-    while (!rest.empty()) {
-      if (searched >= kSearchedRowsMax) co_return GoneRow::kUnknown;
-      txn::ScanOptions options;
-      options.span = rest;
-      options.keys_only = true;
-      options.rows_max = kSearchedRowsMax - searched;
-      CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await past->scan(std::move(options), &rest));
-      for (size_t i = 0; i < rows.size(); ++i) {
-        if (rows.ts(i) != gone_at) continue;
-        if (t == own_leaf) co_return GoneRow::kMayHaveMoved;
-        fate = GoneRow::kInOtherPartition;
-      }
-      searched += std::max(rows.size(), kSearchRequestCost);
-    }
-  }
-  co_return fate;
-}
 
 bool identical_values(Type type, const Datum& a, const Datum& b) {
   if (a.is_null() || b.is_null()) return a.is_null() == b.is_null();
@@ -153,16 +111,20 @@ class LockRows : public Operator {
     }
     batch_.pin(rows);
     std::vector<Datum> scratch(target.codec->row_width());
+    bool suspect = false;
     for (size_t i = 0; i < places.size(); ++i) {
-      if (rows->present(i)) {
-        CO_RETURN_IF_ERROR(
-            target.codec->decode_primary(rows->key(i), rows->value(i), target.columns, scratch));
-        take_locked(target, scratch, rows->ts(i), places[i]);
+      suspect |= moved_.may_have_moved(*rows, i);
+      if (!rows->present(i)) {
+        (*keep)[places[i]] = false;
         continue;
       }
-      (*keep)[places[i]] = false;
-      if (target.may_move && target.wait != range::WaitPolicy::kSkipLocked && !starts_over_)
-        CO_RETURN_IF_ERROR(co_await judge_gone(&target, rows->key(i), rows->ts(i)));
+      CO_RETURN_IF_ERROR(
+          target.codec->decode_primary(rows->key(i), rows->value(i), target.columns, scratch));
+      take_locked(target, scratch, rows->ts(i), places[i]);
+    }
+    if (suspect && target.may_move && target.wait != range::WaitPolicy::kSkipLocked &&
+        !starts_over_) {
+      CO_ASSIGN_OR_RETURN(starts_over_, co_await moved_.any_moved(&target, rows.get()));
     }
     co_return Status();
   }
@@ -183,26 +145,6 @@ class LockRows : public Operator {
       if (changed && !identical_values(node_.types[slot], row[slot], value)) slots->insert(slot);
       row[slot] = value;
     }
-  }
-
-  // Decides whether the statement starts over for a row that is no longer under its key.
-  runtime::Task<Status> judge_gone(const PlanNode::LockTarget* target, BytesView key,
-                                   Timestamp gone_at) {
-    if (planted_.moved_row_skipped || target->relation == too_large_) co_return Status();
-    const std::pair<uint32_t, Timestamp> deletion(target->relation, gone_at);
-    if (deletions_.contains(deletion)) co_return Status();
-    CO_ASSIGN_OR_RETURN(const GoneRow fate,
-                        co_await search_moved_rows(&context_, target, key, gone_at));
-    if (fate == GoneRow::kInOtherPartition)
-      co_return aborted(
-          "tuple to be locked was already moved to another partition due to concurrent update");
-    if (fate == GoneRow::kDeleted)
-      deletions_.insert(deletion);
-    else if (fate == GoneRow::kUnknown && context_.attempt >= kUnknownAttemptsMax)
-      too_large_ = target->relation;
-    else
-      starts_over_ = true;
-    co_return Status();
   }
 
   // Whether a changed row still meets the condition. Its outer joins may become null.
@@ -258,8 +200,7 @@ class LockRows : public Operator {
   uint64_t given_ = 0;
   uint64_t at_a_time_ = UINT64_MAX;               // rows; what a LIMIT above asks for
   std::map<size_t, std::set<uint32_t>> changed_;  // rows of the batch, and their slots that differ
-  std::set<std::pair<uint32_t, Timestamp>> deletions_;  // of a relation: commits that moved no row
-  std::optional<uint32_t> too_large_;  // a relation whose gone rows count as deleted
+  MovedRows moved_{context_, snapshot_};
   bool starts_over_ = false;
 };
 

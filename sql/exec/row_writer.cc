@@ -8,6 +8,7 @@
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/moved_rows.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
@@ -415,6 +416,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     CO_RETURN_IF_ERROR(context_.txn->remove(b.key, base));
     note_removed(b);
   }
+  if (moved) CO_RETURN_IF_ERROR(mark_move(context_, before[0].key, RowMove::kNewKey));
   for (const IndexEntry& e : updated->entries) {
     const IndexEntry* b = nullptr;
     for (const IndexEntry& x : before) {
@@ -461,6 +463,7 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
     CO_RETURN_IF_ERROR(context_.txn->remove(e.key, base));
     note_removed(e);
   }
+  if (moving()) CO_RETURN_IF_ERROR(mark_move(context_, entries[0].key, RowMove::kOtherPartition));
   CO_RETURN_IF_ERROR(write_gin({entries[0].key, old}, {}));
   if (write_.remembers_rows && !triggers_)
     images_[origin != nullptr ? *origin : entries[0].key].removed = true;
