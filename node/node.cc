@@ -20,7 +20,15 @@ constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
 constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
 constexpr runtime::Duration kDrainPoll = std::chrono::milliseconds(100);
 constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
+constexpr runtime::Duration kGiveBackLimit = std::chrono::milliseconds(300);
 constexpr runtime::Duration kLeaveLimit = std::chrono::seconds(30);
+
+runtime::Task<void> stop_catalog(runtime::Env* env, sql::CatalogManager* catalog,
+                                 std::shared_ptr<runtime::Event> done) {
+  const Status s = co_await runtime::contained(env, "giving back the catalog", catalog->stop());
+  if (!s.ok()) env->log.debug("could not give back the catalog's leases: {}", s.message());
+  done->set();
+}
 
 // Apart from other garbage, since it waits for open transactions as any schema change does.
 runtime::Task<void> drop_orphans(runtime::Env* env, sql::CatalogManager* catalog) {
@@ -104,7 +112,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
   scope_.spawn(report_health(&kv_));
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), options_.catalog);
-  CO_RETURN_IF_ERROR(co_await catalog_->start(token));
+  CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
   view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
   admin_ = std::make_unique<Admin>(kv_, *view_);
   admin_->leave = [this] { return leave(); };
@@ -203,6 +211,13 @@ runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {
   }
 }
 
+// So that schema changes need not wait until this node's leases expire. Without a quorum they do.
+runtime::Task<void> Node::give_back_catalog() {
+  const auto done = std::make_shared<runtime::Event>(*env_.executor);
+  scope_.spawn(stop_catalog(&env_, catalog_.get(), done));
+  (void)co_await done->wait({}, env_.executor->now() + kGiveBackLimit);
+}
+
 runtime::Task<Status> Node::drain(runtime::Duration limit) {
   runtime::Executor& executor = *env_.executor;
   const runtime::Instant deadline = executor.now() + options_.drain_wait + limit;
@@ -217,6 +232,7 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
     co_await reactors_->drain(deadline);
   else if (listener_ != nullptr)
     co_await listener_->drain(std::max(runtime::Duration(0), deadline - executor.now()));
+  if (catalog_ != nullptr && executor.now() < deadline) co_await give_back_catalog();
   // Again, for what their last commits left to do.
   if (drained.ok()) drained = co_await kv_.drain(executor.now() + for_leases);
   if (!drained.ok()) env_.log.info("drain: {}", drained.message());

@@ -69,6 +69,7 @@ class Node {
   runtime::Task<Result<Bytes>> on_drain();
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
+  runtime::Task<void> give_back_catalog();
   runtime::Task<Status> leave();
   runtime::Task<void> collect_garbage();
   runtime::Task<std::vector<sql::SessionRow>> sessions();

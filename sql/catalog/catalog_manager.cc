@@ -73,7 +73,8 @@ Task<Status> bootstrap_once(txn::Client* client) {
 
 }  // namespace
 
-Task<Status> CatalogManager::start(runtime::CancelToken token) {
+Task<Status> CatalogManager::start(runtime::CancelToken token, bool alone) {
+  if (alone) former_.emplace();
   for (;;) {
     Status s = co_await bootstrap_once(&client_);
     if (s.ok()) s = co_await lease_once();
@@ -82,6 +83,27 @@ Task<Status> CatalogManager::start(runtime::CancelToken token) {
   }
   scope_.spawn(run());
   co_return Status();
+}
+
+Task<Status> CatalogManager::stop() {
+  stopped_ = true;
+  while (leasing_)
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(1)));
+  if (!former_) co_return Status();
+  for (Held& h : held_) {
+    if (is_in_doubt(&h)) former_->versions.emplace_back(h.version, h.term->expiry);
+    store_shared(h.term->expiry, Timestamp());
+  }
+  held_.clear();
+  txn::CommitDeadline deadline;
+  deadline.after = client_.now();
+  auto txn = client_.begin({});
+  txn->begin_statement();
+  CO_ASSIGN_OR_RETURN(const Timestamp before, co_await read_own_row(txn.get()));
+  CO_RETURN_IF_ERROR(
+      txn->put(catalog_store::lease_key(node_), encode(*former_), range::kAllColumns, before));
+  txn->set_deadline(std::move(deadline));
+  co_return co_await txn->commit();
 }
 
 CatalogPtr CatalogManager::snapshot() const {
@@ -110,8 +132,7 @@ Task<Result<CatalogPtr>> CatalogManager::acquire(runtime::CancelToken token) {
   }
 }
 
-bool CatalogManager::is_needed(Held* held) {
-  if (!held->users.expired()) return true;
+bool CatalogManager::is_in_doubt(Held* held) {
   if (held->term->prolonged.exchange(false)) {
     MARK("sql: a commit of unknown outcome keeps its version of the catalog");
     held->needed_until = held->term->expiry;
@@ -128,6 +149,21 @@ bool CatalogManager::old_ones_given_back() {
   return false;
 }
 
+// Gives the row's version. The next write rests on it, so a delayed earlier one can't land on top.
+Task<Result<Timestamp>> CatalogManager::read_own_row(txn::Transaction* txn) {
+  std::vector<Bytes> key{catalog_store::lease_key(node_)};
+  CO_ASSIGN_OR_RETURN(const range::RowSet row, co_await txn->get(std::move(key), {}));
+  if (!former_) {
+    NodeLease stored;
+    if (row.present(0) && !client_.planted.doubt_gives_version_back)
+      CO_RETURN_IF_ERROR(decode(row.value(0), stored));
+    former_ = std::move(stored);
+  }
+  std::erase_if(former_->versions,
+                [now = client_.now()](const auto& held) { return held.second <= now; });
+  co_return row.ts(0);
+}
+
 // Takes or renews: one transaction that reads the head and writes this node's row.
 Task<Status> CatalogManager::lease_once() {
   if (inbox_ != nullptr) {
@@ -137,6 +173,7 @@ Task<Status> CatalogManager::lease_once() {
   }
   while (leasing_)
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(1)));
+  if (stopped_) co_return unavailable("the node is stopping");
   leasing_ = true;
   struct Done {
     bool* flag;
@@ -156,9 +193,7 @@ Task<Status> CatalogManager::lease_once() {
     term = std::make_shared<LeaseTerm>();
     fresh->set_lease(term);
   }
-  // The write rests on this read, so a delayed earlier renewal can't land on top of it.
-  std::vector<Bytes> key{catalog_store::lease_key(node_)};
-  CO_ASSIGN_OR_RETURN(const range::RowSet before, co_await txn->get(std::move(key), {}));
+  CO_ASSIGN_OR_RETURN(const Timestamp before, co_await read_own_row(txn.get()));
   std::vector<Held> next;
   txn::CommitDeadline deadline;
   for (Held& h : held_) {
@@ -179,10 +214,10 @@ Task<Status> CatalogManager::lease_once() {
   // After all commits under the versions that are given back.
   deadline.after = client_.now();
   const Timestamp expiry = deadline.after.add_micros(micros(options_.lease));
-  NodeLease lease;
+  NodeLease lease = *former_;
   for (const Held& h : next) lease.versions.emplace_back(h.version, expiry);
   CO_RETURN_IF_ERROR(
-      txn->put(catalog_store::lease_key(node_), encode(lease), range::kAllColumns, before.ts(0)));
+      txn->put(catalog_store::lease_key(node_), encode(lease), range::kAllColumns, before));
   txn->set_deadline(std::move(deadline));
   CO_RETURN_IF_ERROR(co_await txn->commit());
   for (Held& h : next) {

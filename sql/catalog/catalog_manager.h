@@ -11,6 +11,9 @@
 // whose leases have all been given back or have expired is out of use for ever. A lease on any
 // version but the newest is therefore renewed only before it expires (safety: lease-fence).
 //
+// A commit may outlive its node. So after a restart the row keeps the leases of the former life
+// until they expire, unless that life gave them back when it stopped (safety: version-kept).
+//
 // The store reactor's manager holds the node's leases. That of a session reactor follows it: it has
 // the same version at every moment, and has leases taken by a call.
 //
@@ -47,7 +50,11 @@ class CatalogManager {
 
   // Bootstraps a cluster that has no catalog, takes the first lease and begins to renew it.
   // Repeats while the cluster is unavailable, until the token is cancelled.
-  runtime::Task<Status> start(runtime::CancelToken token = {});
+  // `alone`: there is no other node, at which a commit of the former life could still arrive.
+  runtime::Task<Status> start(runtime::CancelToken token = {}, bool alone = false);
+  // Once no session is left: gives back all leases but those of commits of unknown outcome. No
+  // snapshot can be had afterwards.
+  runtime::Task<Status> stop();
 
   // The newest version with a live lease, or null: then acquire() waits for one.
   CatalogPtr snapshot() const;
@@ -101,7 +108,9 @@ class CatalogManager {
   runtime::Task<void> run();
   runtime::Task<Status> lease_once();
   runtime::Task<Result<bool>> head_changed();
-  bool is_needed(Held* held);
+  runtime::Task<Result<Timestamp>> read_own_row(txn::Transaction* txn);
+  bool is_in_doubt(Held* held);
+  bool is_needed(Held* held) { return !held->users.expired() || is_in_doubt(held); }
   bool old_ones_given_back();
 
   txn::Client& client_;
@@ -117,6 +126,8 @@ class CatalogManager {
   std::atomic<uint64_t> published_version_{0};
   std::vector<Held> held_;  // ascending; the last is current_'s
   bool leasing_ = false;    // one lease transaction at a time
+  bool stopped_ = false;
+  std::optional<NodeLease> former_;  // what is left of the former life's; empty: not read yet
   std::set<std::pair<Oid, Timestamp>> owed_;
   Guarded<std::set<std::string>> temporary_schemas_;
   Status failure_;  // why the last renewal failed; ok: it did not

@@ -116,6 +116,33 @@ TEST(CatalogManager, commit_of_unknown_outcome_keeps_its_version_until_its_deadl
   EXPECT_LT(*free, deadline.add_micros(1'000'000));
 }
 
+// Whether a change after a restart waits for the expiry of the former life's lease.
+bool waits_for_former_life(bool stops, bool in_doubt, bool alone) {
+  txn::MapClient client;
+  auto node = std::make_unique<CatalogManager>(client, NodeId(1));
+  EXPECT_TRUE(run_task(client.executor(), node->start()).ok());
+  const Timestamp expiry = node->snapshot()->lease_expiry();
+  if (in_doubt) node->snapshot()->prolong_lease();
+  if (stops) {
+    EXPECT_TRUE(run_task(client.executor(), node->stop()).ok());
+    EXPECT_EQ(node->snapshot(), nullptr);
+  }
+  node = std::make_unique<CatalogManager>(client, NodeId(1));
+  EXPECT_TRUE(run_task(client.executor(), node->start({}, alone)).ok());
+  uint64_t version = 0;
+  EXPECT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+  const Result<Timestamp> free = run_task(client.executor(), node->wait_for_leases(version));
+  EXPECT_LT(*free, expiry.add_micros(1'000'000));
+  return *free >= expiry;
+}
+
+TEST(CatalogManager, restart_keeps_the_leases_under_which_a_commit_may_still_arrive) {
+  EXPECT_TRUE(waits_for_former_life(/*stops=*/false, /*in_doubt=*/false, /*alone=*/false));
+  EXPECT_TRUE(waits_for_former_life(/*stops=*/true, /*in_doubt=*/true, /*alone=*/false));
+  EXPECT_FALSE(waits_for_former_life(/*stops=*/true, /*in_doubt=*/false, /*alone=*/false));
+  EXPECT_FALSE(waits_for_former_life(/*stops=*/false, /*in_doubt=*/false, /*alone=*/true));
+}
+
 TEST(CatalogManager, rolled_back_change_leaves_nothing) {
   txn::MapClient client;
   CatalogManager a(client, NodeId(1));
