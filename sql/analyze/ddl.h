@@ -250,7 +250,10 @@ struct SetHint {
   Parameters parameters;  // a name without "=" is reset
 };
 // REINDEX.
-struct RebuildTable {};
+struct RebuildTable {
+  bool of_index = false;
+  bool partitioned = false;
+};
 // SET WITHOUT OIDS and the like: checked, nothing to do.
 struct AlterNothing {};
 using AlterAction =

@@ -48,8 +48,9 @@ class Alteration {
   }
 
   Result<Change> finish() {
-    RETURN_IF_ERROR(check_view_column_types(w_.data(), c_, t_));
-    RETURN_IF_ERROR(settle_triggers(w_.data(), &t_));
+    settle_triggers(w_.data(), &t_);
+    for (const size_t at : retyped_)
+      RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
     RETURN_IF_ERROR(check_row_type_change(w_.data(), c_.database, t_));
     RETURN_IF_ERROR(check_interleave(t_));
     if (interleave_group(t_) != interleave_group(*old_)) rewrite();

@@ -333,22 +333,23 @@ Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescripto
   return drop_with_dependents(w, c, views, true);
 }
 
-Status check_view_column_types(const CatalogData& data, const DdlContext& c,
-                               const TableDescriptor& changed) {
-  for (const ColumnDescriptor& before : data.table(changed.oid)->columns) {
-    const ColumnDescriptor* now = changed.column(before.id);
-    if (now != nullptr && now->type == before.type && now->collation == before.collation) continue;
-    for (const auto& [oid, names] : bound_queries(data, c.database)) {
-      if (!std::ranges::binary_search(names->dependencies, std::pair(changed.oid, before.id)))
-        continue;
-      const bool view = data.table(oid) != nullptr;
-      return ddl_error(sqlstate::kFeatureNotSupported,
-                       fmt::format("cannot alter type of a column used by a {}",
-                                   view ? "view or rule" : "function or procedure"))
-          .with_detail(fmt::format("{}{} depends on column \"{}\"", view ? "rule _RETURN on " : "",
-                                   describe_object(data, c, oid), before.name));
-    }
+Status check_column_may_be_retyped(const CatalogData& data, const DdlContext& c,
+                                   const TableDescriptor& table, const ColumnDescriptor& column) {
+  const auto refuse = [&](std::string_view use, const std::string& user) {
+    return ddl_error(sqlstate::kFeatureNotSupported,
+                     fmt::format("cannot alter type of a column used {}", use))
+        .with_detail(fmt::format("{} depends on column \"{}\"", user, column.name));
+  };
+  for (const auto& [oid, names] : bound_queries(data, c.database)) {
+    if (!std::ranges::binary_search(names->dependencies, std::pair(table.oid, column.id))) continue;
+    const std::string user = describe_object(data, c, oid);
+    return data.table(oid) != nullptr ? refuse("by a view or rule", "rule _RETURN on " + user)
+                                      : refuse("by a function or procedure", user);
   }
+  for (const TriggerDescriptor& trigger : table.triggers)
+    if (std::ranges::count(trigger.columns_used(), column.id) > 0)
+      return refuse("in a trigger definition",
+                    fmt::format("trigger {} on table {}", trigger.name, table.name));
   return {};
 }
 

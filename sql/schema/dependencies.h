@@ -33,8 +33,9 @@ Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, Column
 Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,
                            bool cascade);
 
-// 0A000 if a column that a view or a bound body uses has another type in `changed` than in the catalog.
-Status check_view_column_types(const CatalogData& data, const DdlContext& c,
-                               const TableDescriptor& changed);
+// ALTER COLUMN TYPE: 0A000 if a view, a bound body or a trigger uses the column. As in PostgreSQL,
+// also if the type stays the same.
+Status check_column_may_be_retyped(const CatalogData& data, const DdlContext& c,
+                                   const TableDescriptor& table, const ColumnDescriptor& column);
 
 }  // namespace quorate::sql

@@ -284,19 +284,11 @@ Status set_trigger_mode(const CatalogData& data, const DdlContext& c, const SetT
   return {};
 }
 
-Status settle_triggers(const CatalogData& data, TableDescriptor* t) {
+void settle_triggers(const CatalogData& data, TableDescriptor* t) {
   const TablePtr stored = data.table(t->oid);
   std::erase_if(t->triggers, [&](const TriggerDescriptor& trigger) {
     return std::ranges::count(stored->triggers, trigger.oid, &TriggerDescriptor::oid) == 0;
   });
-  for (const TriggerDescriptor& trigger : t->triggers)
-    for (ColumnId id : trigger.columns_used())
-      if (t->column(id)->type != stored->column(id)->type)
-        return ddl_error(sqlstate::kFeatureNotSupported,
-                         "cannot alter type of a column used in a trigger definition")
-            .with_detail(fmt::format("trigger {} on table {} depends on column \"{}\"",
-                                     trigger.name, t->name, t->column(id)->name));
-  return {};
 }
 
 }  // namespace quorate::sql

@@ -17,7 +17,7 @@ bool creates_temporary_routine(const Ddl& ddl);
 // --- for ALTER TABLE, which is making `t` ---
 Status set_trigger_mode(const CatalogData& data, const DdlContext& c, const SetTriggerMode& s,
                         TableDescriptor* t);
-// Removes the triggers that went with a column. 0A000 if one uses a column whose type has changed.
-Status settle_triggers(const CatalogData& data, TableDescriptor* t);
+// Removes the triggers that went with a column.
+void settle_triggers(const CatalogData& data, TableDescriptor* t);
 
 }  // namespace quorate::sql

@@ -327,22 +327,26 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
   co_return done;
 }
 
+// The name of a command that PostgreSQL refuses in a transaction block; else empty.
+static std::string name_if_refused_in_block(const Ddl& ddl) {
+  if (const auto* s = std::get_if<CreateIndex>(&ddl); s != nullptr && s->concurrently)
+    return "CREATE INDEX CONCURRENTLY";
+  if (std::holds_alternative<CreateDatabase>(ddl)) return "CREATE DATABASE";
+  if (std::holds_alternative<DropDatabase>(ddl)) return "DROP DATABASE";
+  const auto* alter = std::get_if<AlterTable>(&ddl);
+  if (alter == nullptr) return {};
+  if (alter->partition && alter->partition->kind == PartitionCommand::Kind::kDetachConcurrently)
+    return "ALTER TABLE ... DETACH CONCURRENTLY";
+  for (const AlterAction& action : alter->actions)
+    if (const auto* a = std::get_if<RebuildTable>(&action); a != nullptr && a->partitioned)
+      return a->of_index ? "REINDEX INDEX" : "REINDEX TABLE";
+  return {};
+}
+
 Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
-  if (const auto* s = std::get_if<CreateIndex>(ddl); s != nullptr && s->concurrently)
+  if (const std::string name = name_if_refused_in_block(*ddl); !name.empty())
     co_return ddl_error(sqlstate::kActiveSqlTransaction,
-                        "CREATE INDEX CONCURRENTLY cannot run inside a transaction block");
-  if (const auto* s = std::get_if<AlterTable>(ddl);
-      s != nullptr && s->partition &&
-      s->partition->kind == PartitionCommand::Kind::kDetachConcurrently)
-    co_return ddl_error(
-        sqlstate::kActiveSqlTransaction,
-        "ALTER TABLE ... DETACH CONCURRENTLY cannot run inside a transaction block");
-  if (std::holds_alternative<CreateDatabase>(*ddl))
-    co_return ddl_error(sqlstate::kActiveSqlTransaction,
-                        "CREATE DATABASE cannot run inside a transaction block");
-  if (std::holds_alternative<DropDatabase>(*ddl))
-    co_return ddl_error(sqlstate::kActiveSqlTransaction,
-                        "DROP DATABASE cannot run inside a transaction block");
+                        name + " cannot run inside a transaction block");
   if (!w->begun()) {
     CO_RETURN_IF_ERROR(co_await w->lock());
     auto version = co_await settle(c);

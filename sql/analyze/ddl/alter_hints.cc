@@ -236,7 +236,7 @@ Result<AlterTable> DdlAnalyzer::reindex(const PgQuery__ReindexStmt& s) {
                    "\"" + text_of(s.relation->relname) + "\" is not " +
                        (of_index ? "an index" : "a table or materialized view"));
   AlterTable out = alteration_of(*a_.context().catalog, **found);
-  out.actions.emplace_back(RebuildTable{});
+  out.actions.emplace_back(RebuildTable{of_index, (*found)->partition_key.has_value()});
   return out;
 }
 
