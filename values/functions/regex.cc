@@ -209,10 +209,12 @@ Result<std::unique_ptr<Regex>> Regex::compile(std::string_view pattern, RegexOpt
 
 RegexAutomaton& Regex::automaton(Part& part) {
   if (part.automaton == nullptr) {
-    part.automaton = std::make_unique<RegexAutomaton>(&symbols_);
+    // Kept only when it is whole: a cancel may end the build.
+    auto automaton = std::make_unique<RegexAutomaton>(&symbols_);
     // The whole pattern was not too large, and no part is larger.
-    const Status built = part.automaton->build(part.nodes, false);
+    const Status built = automaton->build(part.nodes, false);
     CHECK(built.ok());
+    part.automaton = std::move(automaton);
   }
   return *part.automaton;
 }

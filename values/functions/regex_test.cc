@@ -7,6 +7,7 @@
 
 #include <fstream>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/scalar_io.h"
 
@@ -42,6 +43,33 @@ std::string answer(std::string_view pattern, std::string_view text) {
   for (const RegexSpan& s : spans)
     out += (&s == spans.data() ? "" : "|") + (s.matched() ? std::string(s.in(text)) : "~");
   return out;
+}
+
+// Ends the work after so many units.
+struct CancelAfter final : WorkMeter {
+  explicit CancelAfter(int64_t units) { left = units; }
+  int64_t look() override { throw Refusal(cancelled("cancelled")); }
+  void run_apart(absl::AnyInvocable<void()> work) override { work(); }
+  void discard(absl::AnyInvocable<void()>) override {}
+};
+
+TEST(Regex, is_still_usable_after_a_cancel_at_any_point) {
+  const std::string_view text = "xaabbc";
+  int cancels = 0;
+  for (int64_t units = 0;; units += 8, ++cancels) {
+    auto regex = Regex::compile("(a{1,3})((b|d)*)(?=c)", {});
+    std::vector<RegexSpan> spans((*regex)->captures() + 1);
+    CancelAfter meter(units);
+    const Result<bool> first = interruptibly([&]() -> Result<bool> {
+      const Metered metered(&meter);
+      return (*regex)->find(text, 0, spans);
+    });
+    ASSERT_TRUE((*regex)->find(text, 0, spans));
+    ASSERT_EQ(spans[1].in(text), "aa");
+    ASSERT_EQ(spans[2].in(text), "bb");
+    if (first.ok()) break;
+  }
+  EXPECT_GT(cancels, 10);
 }
 
 TEST(Regex, matches_as_postgresql_does) {
