@@ -86,6 +86,7 @@ Task<Status> SessionImpl::declare(DeclareStatement* s, Invocation r) {
 Task<Status> SessionImpl::start_cursor(Portal* portal) {
   CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
   portal->is_cursor = true;
+  portal->used_at = node_.client.now();
   portal->made = eval_.statement_micros;
   portal->started = true;
   portal->made_at_mark = txn_->savepoint();
@@ -157,6 +158,9 @@ Task<Status> SessionImpl::fetch(const FetchStatement* s, Invocation r) {
     co_return Status(StatusCode::kFailedPrecondition, sqlstate::kObjectNotInPrerequisiteState,
                      "portal \"" + p->name + "\" cannot be run");
   }
+  p->used_at = node_.client.now();
+  // A transaction that runs again would not find it where it was.
+  if (p->from_earlier_transaction) ++world_.irreversible_calls;
   // Until it has gone well: what a fetch leaves in the middle nobody can go on with.
   p->failed = true;
   Status done = co_await fetch_from(p, s, r);
@@ -264,6 +268,7 @@ Task<Status> SessionImpl::close_cursor(const CloseStatement* s, Invocation r) {
   auto found = portals_.find(s->name);
   if (found == portals_.end() || (routines_->running() && !found->second->is_cursor))
     co_return no_cursor(s->name);
+  if (found->second->from_earlier_transaction) ++world_.irreversible_calls;
   portals_.erase(found);
   co_return co_await finish(r, "CLOSE CURSOR");
 }

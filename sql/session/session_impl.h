@@ -85,7 +85,8 @@ struct Portal {
   int64_t made = 0;  // microseconds since 2000-01-01
   // A cursor: rows fetched so far where it may go back, and where it stands (0: before the first).
   bool is_cursor = false, scroll = false, hold = false, from_earlier_transaction = false;
-  PlanRef keyed;  // the statement's plan, followed by the keys that WHERE CURRENT OF needs
+  Timestamp used_at;  // of a cursor: when it was opened, or last moved
+  PlanRef keyed;      // the statement's plan, followed by the keys that WHERE CURRENT OF needs
   std::unique_ptr<KeptRows> rows;
   bool all_fetched = false;
   int64_t position = 0;

@@ -5,12 +5,15 @@ namespace quorate::sql {
 
 SessionEffects::Mark SessionImpl::RoutineHost::mark_effects() const {
   const notify::SessionChannels::Mark channels = s_.world_.channels.mark();
+  // Changes when a cursor is opened, moved or closed, but not by one that has come and gone.
+  size_t cursors = 0;
+  for (const auto& [name, portal] : s_.portals_) cursors += portal->used_at.packed;
   return {.settings = s_.settings_.mark(),
           .notifications = channels.sent,
           .channels = channels.changes,
           .irreversible_calls = s_.world_.irreversible_calls,
           .schema_changes = s_.writer_ != nullptr ? s_.writer_->mark() + 1 : 0,
-          .cursors = s_.portals_.size()};
+          .cursors = cursors};
 }
 
 bool SessionImpl::RoutineHost::can_undo_effects(const Mark& mark) const {

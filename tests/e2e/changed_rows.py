@@ -4,7 +4,7 @@
     changed_rows.py PORT[,PORT...] [WORD]     sessions are spread over the ports; WORD chooses cases by name
 
 Every answer is also PostgreSQL 15's, but for those in AS_IF_LATER: there it is its answer to a statement that starts
-after the wait.
+after the wait. Those in CANNOT_START_OVER fail only here.
 """
 
 import sys
@@ -28,9 +28,20 @@ CREATE TABLE owner (id int PRIMARY KEY, name text UNIQUE, note int);
 CREATE TABLE pet (id int PRIMARY KEY, owner int REFERENCES owner ON DELETE CASCADE, note int);
 CREATE TABLE card (id int PRIMARY KEY, name text REFERENCES owner (name));
 CREATE TABLE many (id int PRIMARY KEY, n int NOT NULL);
+CREATE TABLE line (shop int, id int, n int, PRIMARY KEY (shop, id)) {interleaved};
 CREATE TABLE log (code text);
 CREATE VIEW open_item AS SELECT * FROM item WHERE kind IN (SELECT id FROM kind WHERE open);
 CREATE FUNCTION note(c text) RETURNS int LANGUAGE sql AS 'INSERT INTO log VALUES (c) RETURNING 1';
+CREATE FUNCTION next_of(c refcursor) RETURNS int LANGUAGE plpgsql AS
+  'DECLARE n int; BEGIN FETCH c INTO n; RETURN n; END';
+CREATE FUNCTION seven() RETURNS int LANGUAGE plpgsql AS $$
+DECLARE c refcursor; n int;
+BEGIN
+  OPEN c FOR SELECT 7;
+  n = next_of(c);
+  CLOSE c;
+  RETURN n;
+END $$;
 CREATE FUNCTION restock() RETURNS int LANGUAGE plpgsql AS $$
 DECLARE n int;
 BEGIN
@@ -41,6 +52,7 @@ BEGIN
 END $$;
 INSERT INTO kind VALUES (1, true), (2, false), (3, true);
 INSERT INTO hold VALUES (2);
+INSERT INTO line VALUES (1, 1, 0), (1, 2, 0);
 INSERT INTO many SELECT g, 0 FROM generate_series(1, 2500) g"""
 ROWS = """
 DELETE FROM item; DELETE FROM part; DELETE FROM card; DELETE FROM owner; DELETE FROM log;
@@ -145,6 +157,10 @@ CASES.update({
     "a new key, earlier writes stay": (
         RENAME, "INSERT INTO log VALUES ('x'); WITH u AS (UPDATE item SET stock = 0 RETURNING code) "
         "INSERT INTO log SELECT * FROM u", "INSERT 0 3", "SELECT * FROM log", "a c x z"),
+    "a new key, and a function's own cursor": (RENAME, "UPDATE item SET stock = 0 WHERE seven() = 7", "UPDATE 3"),
+    "a new key, and a cursor that has moved": (
+        RENAME, "DECLARE c CURSOR FOR SELECT generate_series(1, 9); UPDATE item SET stock = 0 WHERE next_of('c') > 0",
+        "40001"),
     "a new key in a partition": (
         "UPDATE part SET id = 2 WHERE id = 1", "DELETE FROM part WHERE kind = 1 RETURNING id", "11 2"),
     "a new partition": ("UPDATE part SET id = 12 WHERE id = 1", "UPDATE part SET stock = 0", "40001"),
@@ -154,6 +170,28 @@ CASES.update({
     "a new key after many rows": (
         "UPDATE many SET id = id + 9000 WHERE id = 600", "SELECT 1 FROM many WHERE id % 9000 <= 600 FOR UPDATE",
         " ".join("1" * 600)),
+    "a new key, and another row at the old one": (
+        RENAME + "; INSERT INTO item VALUES ('b', 2, 10)", "DELETE FROM item WHERE kind = 1 RETURNING code", "a z"),
+    "a new key in an interleaved table": (
+        "UPDATE line SET shop = 2 WHERE id = 1", "UPDATE line SET n = n + 1 RETURNING shop, id", "1|2 2|1"),
+    "a new key in a large transaction": (
+        "UPDATE many SET id = -id, n = 7; INSERT INTO log SELECT repeat('x', 900) FROM generate_series(1, 9000)",
+        "UPDATE many SET id = abs(id), n = 1", "UPDATE 2500"),
+    "a new key that was undone": (
+        "SAVEPOINT s; " + RENAME + "; ROLLBACK TO s; " + REMOVE, "UPDATE item SET stock = 0 WHERE note(code) = 1",
+        "UPDATE 2", "SELECT * FROM log", "a b c"),
+    "a new partition, seen from the old one": (
+        "UPDATE part SET id = 12 WHERE id = 1", "UPDATE part1 SET stock = 0", "40001"),
+    "deleted beside an insert": (
+        REMOVE + "; INSERT INTO item VALUES ('n', 1, 1)", "UPDATE item SET stock = 0 WHERE note(code) = 1",
+        "UPDATE 2", "SELECT * FROM log", "a b c"),
+    "deleted beside an insert into another partition": (
+        "DELETE FROM part WHERE id = 1; INSERT INTO part VALUES (12, 1, 1)",
+        "UPDATE part SET stock = 0 WHERE id <= 11 RETURNING id", "11"),
+    "deleted after rows were sent": (
+        "DELETE FROM many WHERE id = 2300",
+        "SELECT repeat('x', 200) FROM many WHERE id BETWEEN 700 AND 2300 FOR UPDATE",
+        " ".join(["x" * 200] * 1600)),
     "deleted": (REMOVE, "UPDATE item SET stock = 0 WHERE note(code) = 1", "UPDATE 2", "SELECT * FROM log", "a b c"),
     "deleted, under a session's lock": (
         REMOVE, "SELECT code FROM item WHERE pg_try_advisory_lock(ascii(code)) FOR UPDATE", "a c"),
@@ -180,6 +218,8 @@ CASES.update({
 })
 # PostgreSQL does not test an anti join again, and computes SET before it waits.
 AS_IF_LATER = ("UPDATE, NOT EXISTS", "FOR UPDATE, NOT EXISTS", "a new key, writes are undone")
+# PostgreSQL follows the row to its new key, and need not start over.
+CANNOT_START_OVER = ("a new key, and a cursor that has moved",)
 
 
 def connect(node: int) -> Session:
@@ -292,12 +332,13 @@ def ids_ascend() -> None:
 
 first, second, watcher = connect(0), connect(1), connect(2)
 first("DROP SCHEMA IF EXISTS changed_rows CASCADE", 120)
-check("tables", first(f"CREATE SCHEMA changed_rows; CREATE SEQUENCE ids; {TABLES}", 120), "INSERT 0 2500")
+is_quorate = isinstance(first("SELECT FROM quorate.nodes"), list)
+tables = TABLES.format(interleaved="WITH (interleave = shops)" * is_quorate)
+check("tables", first(f"CREATE SCHEMA changed_rows; CREATE SEQUENCE ids; {tables}", 120), "INSERT 0 2500")
 for session in (second, watcher):
     until("tables", lambda: text(session("SELECT count(*) FROM kind")) == "3")
-is_quorate = isinstance(first("SELECT FROM quorate.nodes"), list)
 for name, case in CASES.items():
-    if CHOSEN in name and (is_quorate or name not in AS_IF_LATER):
+    if CHOSEN in name and (is_quorate or name not in AS_IF_LATER + CANNOT_START_OVER):
         run_case(name, case)
 for test in (own_row_waits, same_key_waits_for_nobody, skip_locked, ids_ascend, large_transactions):
     if CHOSEN in test.__name__:
