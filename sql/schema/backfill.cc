@@ -1,5 +1,6 @@
 #include "sql/schema/backfill.h"
 
+#include "base/defect.h"
 #include "base/mark.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
@@ -460,7 +461,7 @@ Result<int64_t> numbered_value(const SequenceDescriptor& s, uint64_t at) {
 }
 
 Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn::Transaction* txn,
-                                    txn::Client* client, runtime::CancelToken cancel) {
+                                    txn::Client* client, runtime::CancelToken cancel) try {
   CHECK((txn == nullptr) != (client == nullptr));
   Backfiller work(std::move(job));
   CO_RETURN_IF_ERROR(work.open());
@@ -492,6 +493,8 @@ Task<Result<uint64_t>> run_backfill(std::shared_ptr<const BackfillJob> job, txn:
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.settle(txn));
   if (txn != nullptr) CO_RETURN_IF_ERROR(co_await work.prove_deferrable_keys(txn));
   co_return work.rows();
+} catch (const Refusal& refusal) {
+  co_return refusal.status();  // so that the change is undone as after any other error
 }
 
 }  // namespace quorate::sql

@@ -193,7 +193,8 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
   world_.types.io = &eval_.io;
   for (size_t i = 0; i < params.size(); ++i) {
     if (!params[i].bytes) {
-      RETURN_IF_ERROR(check_domain(types[i].oid, Datum::null(), eval_.io));
+      RETURN_IF_ERROR(
+          interruptibly([&] { return check_domain(types[i].oid, Datum::null(), eval_.io); }));
       portal->params.emplace_back();
       continue;
     }

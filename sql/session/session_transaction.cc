@@ -208,7 +208,7 @@ void SessionImpl::forget_objects(Oid first) {
     const Oid defining = defining_object(t.oid);
     if (!is_domain(defining)) return (t.oid & ~kUserTypeBits) >> 2 >= first;
     const TypePtr domain = type_descriptor(writer_->data(), defining);
-    return domain != nullptr && domain->created >= first;
+    return domain == nullptr || domain->created >= first;
   };
   std::erase_if(prepared_, [&](const auto& entry) {
     const PreparedStatement& p = *entry.second;

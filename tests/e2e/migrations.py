@@ -74,6 +74,20 @@ def a_session_forgets_objects_that_were_rolled_back(a: Session, b: Session, c: S
     do(a, "BEGIN", "CREATE TYPE e AS ENUM ('a')", "PREPARE p (e) AS SELECT $1::text", "ROLLBACK")
     do(a, "CREATE TYPE k AS ENUM ('x')")
     assert isinstance(a("EXECUTE p ('x')"), Error), "the parameter has got another type"
+    do(a, "BEGIN", "SAVEPOINT s", "CREATE DOMAIN d AS int", "PREPARE q (d) AS SELECT $1", "ROLLBACK TO s", "ROLLBACK")
+    do(a, "CREATE DOMAIN negative AS int CHECK (VALUE < 0)")
+    assert isinstance(a("EXECUTE q (-5)"), Error), "the parameter has got another domain"
+
+
+@case
+def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c: Session) -> None:
+    """The text of the duplicate key doubles its quotes at each level."""
+    types = "; ".join(f"CREATE TYPE n{i + 1} AS (a n{i})" for i in range(22))
+    do(a, f"CREATE TYPE n0 AS (a text); {types}; CREATE TABLE t (v n22)")
+    do(a, f"INSERT INTO t SELECT {'ROW(' * 23}'a b'{')' * 23}::n22 FROM generate_series(1, 2)")
+    do(a, "SET quorate.max_statement_memory = '1MB'")
+    expect(a("CREATE UNIQUE INDEX i ON t (v)", patience), "53200")
+    expect(a("SELECT count(*) FROM pg_indexes WHERE schemaname = 'work'"), [["0"]])
 
 
 @case
