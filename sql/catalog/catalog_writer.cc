@@ -121,8 +121,10 @@ runtime::Task<Status> CatalogWriter::rebase(uint64_t published) {
 Status CatalogWriter::replay() {
   data_ = std::make_shared<CatalogData>(published_data_);
   published_.reset();
+  restarts_.clear();
   for (const Change& c : changes_) {
     if (c.garbage) continue;
+    if (c.restart) restarts_[c.oid] = static_cast<size_t>(&c - changes_.data());
     if (c.descriptor.empty())
       data_->remove(c.oid);
     else
@@ -200,9 +202,29 @@ Status CatalogWriter::write_garbage() {
   return {};
 }
 
+Status CatalogWriter::write_sequences() {
+  for (const Change& c : changes_) {
+    if (!published_data_.sequence(c.oid) || data_->sequence(c.oid)) continue;
+    RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_key(c.oid), std::nullopt));
+    RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_holders_key(c.oid), std::nullopt));
+  }
+  for (const auto& [oid, at] : restarts_) {
+    if (!data_->sequence(oid)) continue;
+    RETURN_IF_ERROR(txn_->put(catalog_store::sequence_key(oid), encode(*changes_[at].restart),
+                              range::kAllColumns, std::nullopt));
+    if (!published_data_.sequence(oid)) continue;
+    SequenceHolders holders;
+    holders.epoch = client_.now();
+    RETURN_IF_ERROR(txn_->put(catalog_store::sequence_holders_key(oid), encode(holders),
+                              range::kAllColumns, std::nullopt));
+  }
+  return {};
+}
+
 Status CatalogWriter::seal() {
   if (!begun_) return {};
   RETURN_IF_ERROR(write_garbage());
+  RETURN_IF_ERROR(write_sequences());
   RETURN_IF_ERROR(write_descriptors());
   CatalogHead next = head_;
   next.version = new_version();
@@ -225,7 +247,7 @@ Result<TableId> CatalogWriter::allocate_storage() {
 
 void CatalogWriter::discard_storage(const TableDescriptor& table) {
   if (has_storage(table))
-    changes_.push_back({0, {}, false, Garbage{table.storage, {}, interleave_group(table)}});
+    changes_.push_back({0, {}, {}, Garbage{table.storage, {}, interleave_group(table)}});
 }
 
 // Zero: no row can be there, the oid was just allocated.
@@ -294,28 +316,20 @@ Status CatalogWriter::put(const ObjectDescriptor& d) {
 }
 
 Status CatalogWriter::restart(SequenceDescriptor d, int64_t next) {
-  SequenceState state;
-  state.last_value = next;
-  SequenceHolders holders;
-  holders.epoch = client_.now();
-  RETURN_IF_ERROR(txn_->put(catalog_store::sequence_key(d.oid), encode(state), range::kAllColumns,
-                            std::nullopt));
-  RETURN_IF_ERROR(txn_->put(catalog_store::sequence_holders_key(d.oid), encode(holders),
-                            range::kAllColumns, std::nullopt));
+  const Oid oid = d.oid;
   RETURN_IF_ERROR(put(std::move(d)));
-  changes_.back().restarts = true;
+  changes_.back().restart = SequenceState{.last_value = next};
+  restarts_[oid] = changes_.size() - 1;
   return {};
 }
 
-bool CatalogWriter::has_restarted(Oid sequence) const {
-  return std::ranges::any_of(changes_,
-                             [&](const Change& c) { return c.restarts && c.oid == sequence; });
+SequenceState* CatalogWriter::own_sequence(Oid sequence) {
+  const auto found = restarts_.find(sequence);
+  return found != restarts_.end() ? &*changes_[found->second].restart : nullptr;
 }
 
 Status CatalogWriter::remove(Oid oid) {
   CHECK(begun_);
-  if (data_->sequence(oid))
-    RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_holders_key(oid), std::nullopt));
   changes_.push_back({oid, {}});
   data_->remove(oid);
   published_.reset();

@@ -55,9 +55,13 @@ class CatalogWriter {
   Status put(DatabaseDescriptor d);
   Status put(const ObjectDescriptor& d);
   Status remove(Oid oid);
-  // Puts the descriptor, makes `next` the next value, and voids the blocks of all nodes.
+  // Puts a new or changed sequence, and makes `next` its next value. The commit voids the blocks of
+  // all nodes.
   Status restart(SequenceDescriptor d, int64_t next);
-  bool has_restarted(Oid sequence) const;
+  // Of a sequence that this transaction has made or restarted; else null. Valid until the next
+  // change. Only seal() writes it: a lock on the sequence's row would outlast a rollback to a
+  // savepoint, and the session's next nextval() would wait for it for ever.
+  SequenceState* own_sequence(Oid sequence);
   // XX000 if tables would newly share storage, with each other or with garbage.
   Status seal();
   // Whether the table or sequence was made by this transaction: nobody else can know it.
@@ -74,12 +78,13 @@ class CatalogWriter {
   struct Change {
     Oid oid;
     Bytes descriptor;  // empty: removed
-    bool restarts = false;
+    std::optional<SequenceState> restart = {};
     std::optional<Garbage> garbage = {};  // instead of the above
   };
   runtime::Task<Status> load(std::optional<uint64_t> version);
   Status write_descriptors();
   Status write_garbage();
+  Status write_sequences();
   Status replay();
   Timestamp base(Oid oid) const;
   template <class D>
@@ -99,6 +104,7 @@ class CatalogWriter {
   std::shared_ptr<CatalogData> data_;
   CatalogPtr published_;
   std::vector<Change> changes_;
+  std::map<Oid, size_t> restarts_;  // the last one of each sequence, in changes_
 };
 
 }  // namespace quorate::sql

@@ -102,7 +102,6 @@ Status alter_identity(CatalogWriter& w, DdlContext& c, const AlterIdentity& s, s
   column.default_sql.clear();
   const Oid sequence = std::exchange(column.owned_sequence, 0);
   if (!w.data().sequence(sequence)) return {};
-  RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(sequence), std::nullopt));
   return w.remove(sequence);
 }
 

@@ -69,14 +69,6 @@ Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type)
   return d;
 }
 
-Status put_state(CatalogWriter& w, Oid sequence, int64_t value, bool is_called) {
-  SequenceState state;
-  state.last_value = value;
-  state.is_called = is_called;
-  return w.txn()->put(catalog_store::sequence_key(sequence), encode(state), range::kAllColumns,
-                      std::nullopt);
-}
-
 }  // namespace
 
 Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOptions& options,
@@ -94,8 +86,7 @@ Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOp
   c->owned_sequence = d.oid;
   // By oid: the default holds whatever the sequence is called later and wherever it is looked for.
   c->default_sql = "nextval('" + std::to_string(d.oid) + "'::regclass)";
-  RETURN_IF_ERROR(put_state(w, d.oid, d.start, false));
-  return w.put(std::move(d));
+  return w.restart(d, d.start);
 }
 
 IndexDescriptor rowid_index() {
@@ -452,8 +443,7 @@ Status create_sequence(CatalogWriter& w, DdlContext& c, const CreateSequence& s)
     d.owner_column = column->id;
   }
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
-  RETURN_IF_ERROR(put_state(w, d.oid, s.options.restart.value_or(d.start), false));
-  return w.put(std::move(d));
+  return w.restart(d, s.options.restart.value_or(d.start));
 }
 
 Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {

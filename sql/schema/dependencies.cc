@@ -144,8 +144,6 @@ Status remove_column(CatalogWriter& w, DdlContext& c, const TableDescriptor& t, 
 }
 
 Status remove_whole(CatalogWriter& w, Oid object) {
-  if (w.data().sequence(object))
-    RETURN_IF_ERROR(w.txn()->remove(catalog_store::sequence_key(object), std::nullopt));
   const TablePtr t = w.data().table(object);
   RETURN_IF_ERROR(w.remove(object));
   if (!t || t->view || t->composite) return {};

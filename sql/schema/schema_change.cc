@@ -59,11 +59,10 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
 // Leaves the sequences of numbered columns where the numbers of `rows` rows end.
 Status note_numbers(CatalogWriter& w, const BackfillJob& job, uint64_t rows) {
   for (const ColumnNumbers& n : job.numbered) {
-    SequenceState state;
-    ASSIGN_OR_RETURN(state.last_value, numbered_value(*n.sequence, rows - 1));
-    state.is_called = true;
-    RETURN_IF_ERROR(w.txn()->put(catalog_store::sequence_key(n.sequence->oid), encode(state),
-                                 range::kAllColumns, std::nullopt));
+    SequenceState* const state = w.own_sequence(n.sequence->oid);
+    CHECK(state != nullptr);
+    ASSIGN_OR_RETURN(state->last_value, numbered_value(*n.sequence, rows - 1));
+    state->is_called = true;
   }
   return {};
 }

@@ -58,13 +58,6 @@ Status at_the_end(const SequenceDescriptor& s) {
                     ")");
 }
 
-Status check_bounds(const SequenceDescriptor& s, int64_t value) {
-  if (value >= s.min && value <= s.max) return Status();
-  return Status(StatusCode::kInvalidArgument, sqlstate::kNumericValueOutOfRange,
-                "setval: value " + std::to_string(value) + " is out of bounds for sequence \"" +
-                    s.name + "\" (" + std::to_string(s.min) + ".." + std::to_string(s.max) + ")");
-}
-
 // As many values as are used while a block is trusted, if `used` took `time`; at most twice as many.
 int64_t block_length(int64_t used, runtime::Duration time) {
   used = std::min(used, SequenceCache::kBlockMax);
@@ -73,6 +66,13 @@ int64_t block_length(int64_t used, runtime::Duration time) {
 }
 
 }  // namespace
+
+Status check_sequence_bounds(const SequenceDescriptor& s, int64_t value) {
+  if (value >= s.min && value <= s.max) return Status();
+  return Status(StatusCode::kInvalidArgument, sqlstate::kNumericValueOutOfRange,
+                "setval: value " + std::to_string(value) + " is out of bounds for sequence \"" +
+                    s.name + "\" (" + std::to_string(s.min) + ".." + std::to_string(s.max) + ")");
+}
 
 Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* state,
                                  int64_t* wanted) {
@@ -224,7 +224,7 @@ Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool i
 }
 
 Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_called) {
-  CO_RETURN_IF_ERROR(check_bounds(*sequence, value));
+  CO_RETURN_IF_ERROR(check_sequence_bounds(*sequence, value));
   bool contested = false;
   for (int attempt = 0;; ++attempt) {
     const Status s = co_await set_once(sequence, value, is_called, &contested);
@@ -261,16 +261,12 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence) {
   co_return co_await txn->commit();
 }
 
-Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence, txn::Transaction* within,
+Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
                                                  runtime::CancelToken cancel) {
-  std::unique_ptr<txn::Transaction> own;
-  if (within == nullptr) {
-    own = client_.begin({});
-    own->begin_statement();
-    own->set_cancel(cancel);
-    within = own.get();
-  }
-  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(within, sequence->oid, txn::LockMode::kNone));
+  const auto txn = client_.begin({});
+  txn->begin_statement();
+  txn->set_cancel(cancel);
+  CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
   // Where this node has the newest block, it knows how much of it is unused.
   const auto blocks = blocks_->lock();
   if (auto it = blocks->of.find(sequence->oid); it != blocks->of.end() && sequence->cache == 1) {
@@ -282,34 +278,6 @@ Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence, txn::Tran
       row.state.last_value = static_cast<int64_t>(last);
   }
   co_return row.state;
-}
-
-Task<Result<int64_t>> SequenceCache::next_in(txn::Transaction* txn, SequencePtr sequence,
-                                             std::optional<SequenceState>* state) {
-  Row row;
-  if (state->has_value()) {
-    row.state = **state;
-  } else {
-    Result<Row> read = co_await read_row(txn, sequence->oid);
-    if (!read.ok()) co_return read.status();
-    row = *read;
-  }
-  int64_t one = 1;
-  Result<int64_t> v = advance_sequence(*sequence, &row.state, &one);
-  if (!v.ok()) co_return v.status();
-  CO_RETURN_IF_ERROR(write_row(txn, sequence->oid, row));
-  *state = row.state;
-  co_return *v;
-}
-
-Task<Status> SequenceCache::set_in(txn::Transaction* txn, SequencePtr sequence, int64_t value,
-                                   bool is_called) {
-  CO_RETURN_IF_ERROR(check_bounds(*sequence, value));
-  Result<Row> row = co_await read_row(txn, sequence->oid);
-  if (!row.ok()) co_return row.status();
-  row->state.last_value = value;
-  row->state.is_called = is_called;
-  co_return write_row(txn, sequence->oid, *row);
 }
 
 }  // namespace quorate::sql

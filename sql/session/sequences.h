@@ -24,6 +24,8 @@ namespace quorate::sql {
 // last of them. 2200H at the end.
 Result<int64_t> advance_sequence(const SequenceDescriptor& s, SequenceState* state,
                                  int64_t* wanted);
+// 22003 for a value that setval() must refuse.
+Status check_sequence_bounds(const SequenceDescriptor& s, int64_t value);
 
 class SequenceCache {
  public:
@@ -43,19 +45,10 @@ class SequenceCache {
   // not committed).
   runtime::Task<Result<int64_t>> take(SequencePtr sequence, uint64_t catalog_version);
   runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called);
-  // The sequence as a table shows it: no node has handed out a later value. `within`: the
-  // transaction that made the sequence, or null.
-  runtime::Task<Result<SequenceState>> state(SequencePtr sequence, txn::Transaction* within,
-                                             runtime::CancelToken cancel);
+  // The sequence as a table shows it: no node has handed out a later value.
+  runtime::Task<Result<SequenceState>> state(SequencePtr sequence, runtime::CancelToken cancel);
   // Drops this node's block. That leaves no gap if it was the last one taken.
   runtime::Task<Status> give_back(SequencePtr sequence);
-
-  // The same within the transaction that made the sequence: no block, no other node. `state`: the
-  // row as the transaction last wrote it, or empty, then it is read; afterwards as written now.
-  static runtime::Task<Result<int64_t>> next_in(txn::Transaction* txn, SequencePtr sequence,
-                                                std::optional<SequenceState>* state);
-  static runtime::Task<Status> set_in(txn::Transaction* txn, SequencePtr sequence, int64_t value,
-                                      bool is_called);
 
  private:
   struct Block {

@@ -122,7 +122,10 @@ Result<int64_t> SessionWorld::next_value(Oid oid) {
   if (wanted_ && wanted_->done && !wanted_->set && wanted_->sequence->oid == oid) {
     v = wanted_->value;
     wanted_.reset();
-  } else if (!is_own(oid)) {
+  } else if (SequenceState* const own = own_sequence(oid)) {
+    int64_t one = 1;
+    ASSIGN_OR_RETURN(v, advance_sequence(*s, own, &one));
+  } else {
     v = node_.sequences.next(*s, catalog->version());
   }
   if (!v) {
@@ -163,8 +166,19 @@ Result<int64_t> SessionWorld::setval(Oid oid, int64_t value, bool is_called) {
   ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
   RETURN_IF_ERROR(require(oid, privilege::kUpdate));
   if (is_read_only() && !is_temporary_schema(*catalog, s->schema)) return read_only_call("setval");
+  if (SequenceState* const own = own_sequence(oid)) {
+    RETURN_IF_ERROR(check_sequence_bounds(*s, value));
+    *own = {.last_value = value, .is_called = is_called};
+    if (is_called) note(oid, value);
+    return value;
+  }
   wanted_ = Wanted{.sequence = s, .set = true, .is_called = is_called, .value = value};
   return missing();
+}
+
+runtime::Task<Result<SequenceState>> SessionWorld::sequence_state(SequencePtr s) {
+  if (const SequenceState* const own = own_sequence(s->oid)) co_return *own;
+  co_return co_await node_.sequences.state(s, cancel);
 }
 
 // pg_sequence_last_value() and quorate.sequence_state().
@@ -172,8 +186,7 @@ runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call
   CO_ASSIGN_OR_RETURN(const SequencePtr s, sequence(static_cast<Oid>(call.args[0])));
   const bool by_function = call.function == "pg_sequence_last_value";
   CO_RETURN_IF_ERROR(require(s->oid, privilege::kSelect | (by_function ? privilege::kUsage : 0)));
-  txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
-  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await sequence_state(s));
   const Datum last = Datum::of_int(state.last_value);
   if (by_function) co_return state.is_called ? last : Datum::null();
   std::vector<Datum> fields{last, Datum::of_int(state.is_called)};
@@ -181,12 +194,9 @@ runtime::Task<Result<Datum>> SessionWorld::sequence_call(AwaitedCalls::Call call
 }
 
 runtime::Task<Result<int64_t>> SessionWorld::settle_sequence(SequencePtr s) {
-  txn::Transaction* const within = is_own(s->oid) ? writer->txn() : nullptr;
-  if (within != nullptr)
-    within->begin_statement();
-  else
+  if (own_sequence(s->oid) == nullptr)
     (void)co_await node_.sequences.give_back(s);  // a failure leaves a gap
-  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await node_.sequences.state(s, within, cancel));
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await sequence_state(s));
   co_return state.last_value;
 }
 
@@ -317,32 +327,12 @@ runtime::Task<Status> SessionWorld::await_missing() {
   if (!wanted_) co_return internal_error("nothing is missing");
   Wanted w = *wanted_;
   wanted_.reset();
-  bool own = is_own(w.sequence->oid);
   if (w.set) {
-    Status s;
-    if (own)
-      s = co_await SequenceCache::set_in(writer->txn(), w.sequence, w.value, w.is_called);
-    else
-      s = co_await node_.sequences.set(w.sequence, w.value, w.is_called);
-    CO_RETURN_IF_ERROR(s);
-    if (own) own_[w.sequence->oid] = {.last_value = w.value, .is_called = w.is_called};
-    w.done = true;
-    wanted_ = std::move(w);
-    co_return Status();
+    CO_RETURN_IF_ERROR(co_await node_.sequences.set(w.sequence, w.value, w.is_called));
+  } else {
+    const uint64_t version = present()->version();
+    CO_ASSIGN_OR_RETURN(w.value, co_await node_.sequences.take(w.sequence, version));
   }
-  if (own) {
-    std::optional<SequenceState> state;
-    if (auto it = own_.find(w.sequence->oid); it != own_.end()) state = it->second;
-    Result<int64_t> v = co_await SequenceCache::next_in(writer->txn(), w.sequence, &state);
-    if (!v.ok()) co_return v.status();
-    own_[w.sequence->oid] = *state;
-    w.value = *v;
-    w.done = true;
-    wanted_ = std::move(w);
-    co_return Status();
-  }
-  const uint64_t version = present()->version();
-  CO_ASSIGN_OR_RETURN(w.value, co_await node_.sequences.take(w.sequence, version));
   w.done = true;
   wanted_ = std::move(w);
   co_return Status();

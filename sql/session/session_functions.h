@@ -79,8 +79,6 @@ class SessionWorld final : public SessionFunctions,
   // 42501 unless the current role holds one of the privileges.
   Status require(Oid object, uint32_t privileges) const;
 
-  // The open transaction has ended, or gone back to a savepoint.
-  void forget_own() { own_.clear(); }
   // Before COMMIT: of a transaction that has asked for its number.
   Status record_commit();
   // Gets what the last kUnavailable was about.
@@ -181,9 +179,10 @@ class SessionWorld final : public SessionFunctions,
   runtime::Task<Result<Datum>> advisory_call(AwaitedCalls::Call call);
   runtime::Task<Result<Datum>> sequence_call(AwaitedCalls::Call call);
   Result<SequencePtr> sequence(Oid oid) const;
-  bool is_own(Oid oid) const {
-    return writer != nullptr && (writer->is_own(oid) || writer->has_restarted(oid));
+  SequenceState* own_sequence(Oid oid) const {
+    return writer != nullptr ? writer->own_sequence(oid) : nullptr;
   }
+  runtime::Task<Result<SequenceState>> sequence_state(SequencePtr s);
   void note(Oid sequence, int64_t value);
   CatalogReader reader() const;
 
@@ -200,9 +199,6 @@ class SessionWorld final : public SessionFunctions,
   // many have been made since it began. What the next await_missing() waits for.
   int slept_ = 0, sleeps_seen_ = 0;
   std::optional<double> sleep_wanted_;
-  // Rows of the open transaction's own sequences as it last wrote them: a statement does not see
-  // what it has written itself, so they cannot be read again.
-  std::map<Oid, SequenceState> own_;
   std::map<Oid, int64_t> current_;  // by nextval or setval of this session
   std::optional<std::pair<Oid, int64_t>> last_;
 };

@@ -10,7 +10,7 @@
 //   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn
 //     list_prepared list_cursors modes
 //   of one transaction: modes_ statements_in_txn_ transaction_time_fixed_ savepoints_ deferred_
-//     catalog_ used_ writer_ taken_ catalog writer number_ own_ in_past analyzed catalog_unleased_
+//     catalog_ used_ writer_ taken_ catalog writer number_ in_past analyzed catalog_unleased_
 //     tracing_ obstacle_
 //   of one statement: commit_untold_ temporary_use_ described_ utility_columns_ described_formats_
 //     cancel_ query_logged_ notices_ warnings cancel before_lock_wait lock_taken

@@ -224,7 +224,6 @@ Task<void> SessionImpl::end_transaction(bool committed) {
       forget_objects(writer_->first_own_oid());
     writer_.reset();
     world_.writer = nullptr;
-    world_.forget_own();
     DdlContext c;
     c.manager = &node_.catalog;
     c.cancel = cancel_.token();
@@ -434,9 +433,8 @@ Task<Status> SessionImpl::savepoint_statement(const TransactionStatement* t, Inv
   }
   world_.locks.unlock_since(s.locks_mark);
   if (world_.locks.is_releasing()) co_await world_.locks.await_releases(world_.cancel);
-  // The statement around an exception handler could not read its sequences again.
+  // An exception handler that undoes no DDL leaves its statement the catalog that it has.
   if (writer_ != nullptr && (!routines_->running() || writer_->mark() != s.catalog_mark)) {
-    world_.forget_own();
     CO_RETURN_IF_ERROR(writer_->rollback_to(s.catalog_mark));
     CO_RETURN_IF_ERROR(co_await need_catalog());
   }

@@ -528,10 +528,6 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d, DdlContext* c) {
       world_.writer = writer_.get();
     }
     Status s = co_await execute_ddl_in(d, writer_.get(), c);
-    // These may have restarted a sequence.
-    if (std::holds_alternative<AlterSequence>(*d) || std::holds_alternative<Truncate>(*d) ||
-        std::holds_alternative<AlterTable>(*d))
-      world_.forget_own();
     if (s.ok()) break;
     // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
     // another change: where the transaction has done nothing yet, it begins again.

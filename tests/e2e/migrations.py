@@ -80,6 +80,27 @@ def a_session_forgets_objects_that_were_rolled_back(a: Session, b: Session, c: S
 
 
 @case
+def a_sequence_serves_again_after_its_change_was_undone(a: Session, b: Session, c: Session) -> None:
+    """Nothing may keep its row locked. The index sends what the block has written to the ranges."""
+    do(a, "BEGIN; CREATE SEQUENCE s; CREATE TABLE t (id serial, n int); INSERT INTO t (n) VALUES (1); COMMIT")
+    for number, change in enumerate(("DROP SEQUENCE s; CREATE INDEX ON t (n)",
+                                     "ALTER SEQUENCE s RESTART 70; SELECT nextval('s')",
+                                     "ALTER SEQUENCE s RESTART; SELECT setval('s', 80)")):
+        do(a, "BEGIN; SAVEPOINT p", change, "ROLLBACK TO p", f"SELECT setval('s', {number + 1})")
+        expect(a("SELECT nextval('s')", patience), [[str(number + 2)]])
+        do(b, "SELECT setval('s', 9)")
+        do(a, "COMMIT")
+
+
+@case
+def a_savepoint_gives_no_number_of_a_new_sequence_back(a: Session, b: Session, c: Session) -> None:
+    do(a, "BEGIN; CREATE SEQUENCE s; SAVEPOINT p; SELECT nextval('s'); ROLLBACK TO p")
+    expect(a("SELECT nextval('s')"), [["2"]])
+    do(a, "ALTER SEQUENCE s RESTART 50; SELECT nextval('s'); ROLLBACK TO p; COMMIT")
+    expect(a("SELECT nextval('s')"), [["3"]])
+
+
+@case
 def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c: Session) -> None:
     """The text of the duplicate key doubles its quotes at each level."""
     types = "; ".join(f"CREATE TYPE n{i + 1} AS (a n{i})" for i in range(22))
