@@ -49,6 +49,7 @@ def answer(session: Session, statement: str) -> Any:
     try:
         result = session(statement, HANG_SECONDS)
     except RuntimeError as error:
+        print(f"{time.strftime('%T')} port {session.port}, {error}: {statement}", flush=True)
         raise Difference("no answer", statement, "an answer", error) from error
     except UnicodeDecodeError as error:
         raise Difference("text that is not UTF-8", statement, "text", error) from error
@@ -232,6 +233,12 @@ def run_all(options: argparse.Namespace, sources: list[Source], garbage_seconds:
         todo.put(number)
 
     def work(port: int) -> None:
+        try:
+            play_all(port)
+        except Difference as difference:  # in CREATE DATABASE or DROP DATABASE: the other nodes go on
+            outcomes.append(Outcome(difference=difference))
+
+    def play_all(port: int) -> None:
         admin = Session(port)
         waiting: deque[Run] = deque()  # for their garbage to be cleared
         while (number := todo.get()) is not None:
@@ -298,6 +305,9 @@ def main() -> int:
 
     seeds = range(options.seed, options.seed + options.count)
     outcomes = run_all(options, list(seeds), options.garbage_seconds)
+    outcomes, lost_nodes = outcomes[:len(seeds)], outcomes[len(seeds):]
+    for lost in lost_nodes:
+        print(f"FAILED: a node was given up: {lost.difference}")
     counts: Counter[str] = sum((o.counts for o in outcomes), Counter())
     for what, count in counts.items():
         print(f"{count:8} {what}")
@@ -316,14 +326,14 @@ def main() -> int:
         show(seed, shortest(options, outcome, difference))
     failed = sum(map(len, failures.values()))
     print(f"random_migrations: {len(seeds) - failed} of {len(seeds)} histories from seed {seeds[0]} as PostgreSQL")
-    if len(seeds) >= 10 and not failed:
+    if len(seeds) >= 10 and not failed and not lost_nodes:
         if counts["indexes at the end that their query reads"] * 2 <= counts["indexes at the end"]:
             print("FAILED: the queries that should read indexes mostly do not")
             return 1
         if sum(sum(o.refused.values()) for o in outcomes) * 20 > counts["statements"]:
             print("FAILED: more than one statement in twenty was refused")
             return 1
-    return 1 if failed else 0
+    return 1 if failed or lost_nodes else 0
 
 
 if __name__ == "__main__":

@@ -16,4 +16,4 @@ ports=()
 for n in $(seq "$side_by_side"); do node_start "$n"; ports+=("$(sql_port "$n")"); done
 for n in $(seq "$side_by_side"); do wait_sql "$n"; done
 python3 -B random_migrations.py --postgres "$pg_port" --ports "${ports[@]}" --seed "$seed" --count "$count" "${@:3}" ||
-  { grep -h -A12 -i 'check failed' "$cluster_dir"/*.log | head -40; exit 1; }
+  { grep -h -A12 -i 'check failed' "$cluster_dir"/*.log | head -40; grep -iE 'warn|error' "$cluster_dir"/*.log | tail -20; exit 1; }

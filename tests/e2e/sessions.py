@@ -48,6 +48,7 @@ class Error:
 
 class Session:
     def __init__(self, port, user="postgres", database="postgres"):
+        self.port = port
         self.conn = _pq.PQconnectdb(f"host=127.0.0.1 port={port} user={user} dbname={database} connect_timeout=10".encode())
         if _pq.PQstatus(self.conn) != 0:
             raise RuntimeError(_pq.PQerrorMessage(self.conn).decode())
