@@ -3,7 +3,7 @@
 //   statement --snapshot()--> newest version that this node holds a lease on
 //   background: reads the head every poll; a newer version is loaded and leased at once; leases are
 //               renewed well before they end, those of older versions while a transaction holds one
-//   schema change: publishes version v only when no live lease is left on v - 2
+//   schema change: changes definitions in version v only when no live lease is left on v - 2
 //
 // A lease is a row {node, (version, expiry)...}. It is written by a transaction that reads the
 // head, so after a version was published nobody can take a lease on an older one; and every

@@ -14,7 +14,7 @@ runtime::Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step,
 // Whether a change that failed so has had no effect, and may succeed another time.
 bool may_repeat(const Status& failure);
 
-// The newest version, with nobody left on one before it: two versions are in use at most.
+// The newest version, with nobody left on one before it: two sets of definitions are in use at most.
 runtime::Task<Result<uint64_t>> settle(DdlContext* c);
 
 // CatalogManager::wait_for_leases(). 40P01 where a user of an older version waits for the block.

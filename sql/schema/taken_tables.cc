@@ -10,6 +10,9 @@ using runtime::Task;
 namespace {
 
 constexpr int64_t kOfflineMicros = 600'000'000;
+// A session waits so long for another schema change, and then leaves its tables to free_abandoned().
+constexpr uint64_t kGiveBackTimeoutMs = 500;
+constexpr int kGiveBackAttempts = 20;
 
 using Marks = std::map<Oid, Timestamp>;
 
@@ -26,13 +29,28 @@ Status remove_marks(CatalogWriter& w, const Marks& marks) {
   return {};
 }
 
-// Without cancel or fence: a client that went away leaves the tables to others all the same.
-Task<Status> publish_without(CatalogManager* manager, const Marks* marks) {
-  DdlContext context;
-  context.manager = manager;
-  CatalogStep step = [marks](CatalogWriter& w) { return remove_marks(w, *marks); };
-  const Result<uint64_t> version = co_await publish(&context, step);
-  co_return version.status();
+Task<Status> try_to_publish_without(txn::Client* client, const Marks* marks,
+                                    uint64_t lock_timeout_ms) {
+  const auto txn = client->begin({.lock_timeout_ms = lock_timeout_ms});
+  txn->begin_statement();
+  CatalogWriter writer(txn.get(), *client);
+  CO_RETURN_IF_ERROR(co_await writer.begin());
+  CO_RETURN_IF_ERROR(remove_marks(writer, *marks));
+  CO_RETURN_IF_ERROR(writer.seal());
+  co_return co_await txn->commit();
+}
+
+// Without cancel or fence: a client that went away leaves the tables to others all the same. The
+// new version changes no definition, so it need not wait for the users of older ones.
+Task<Status> publish_without(CatalogManager* manager, const Marks* marks,
+                             uint64_t lock_timeout_ms) {
+  for (int attempt = 1;; ++attempt) {
+    const Status s = co_await try_to_publish_without(&manager->client(), marks, lock_timeout_ms);
+    if (s.ok()) break;
+    if (s.code() != StatusCode::kAborted || attempt == kGiveBackAttempts) co_return s;
+  }
+  (void)co_await manager->refresh();
+  co_return Status();
 }
 
 std::vector<TablePtr> offline_tables(const CatalogSnapshot& catalog, Timestamp now) {
@@ -116,7 +134,7 @@ Task<Status> TakenTables::give_back() {
   if (empty()) co_return Status();
   TakenTables owed(manager_);
   owed.until_.swap(until_);
-  const Status freed = co_await publish_without(manager_, &owed.until_);
+  const Status freed = co_await publish_without(manager_, &owed.until_, kGiveBackTimeoutMs);
   MARK_IF(!freed.ok(), "sql: a table is owed");
   if (freed.ok()) owed.clear();
   co_return freed;
@@ -142,7 +160,7 @@ Task<Status> free_abandoned(CatalogManager* manager) {
     if (gone) abandoned.insert(mark);
   }
   if (abandoned.empty()) co_return Status();
-  CO_RETURN_IF_ERROR(co_await publish_without(manager, &abandoned));
+  CO_RETURN_IF_ERROR(co_await publish_without(manager, &abandoned, 0));
   for (const auto& mark : abandoned) owed.erase(mark);
   co_return Status();
 }

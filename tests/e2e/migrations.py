@@ -101,6 +101,18 @@ def a_savepoint_gives_no_number_of_a_new_sequence_back(a: Session, b: Session, c
 
 
 @case
+def a_change_that_timed_out_frees_its_table_at_once(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    for change in ("ALTER TABLE t ADD m int", "TRUNCATE t", "BEGIN; DROP TABLE t"):
+        do(b, "BEGIN; TABLE t")
+        do(a, "SET statement_timeout = 700")
+        expect(a(change, patience), "57014")
+        do(a, "ROLLBACK", "RESET statement_timeout")
+        expect(ids(c, "t"), [1])
+        do(b, "COMMIT")
+
+
+@case
 def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c: Session) -> None:
     """The text of the duplicate key doubles its quotes at each level."""
     types = "; ".join(f"CREATE TYPE n{i + 1} AS (a n{i})" for i in range(22))
