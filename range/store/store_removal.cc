@@ -9,6 +9,7 @@ namespace {
 
 // Batches and proposals that a removed replica had begun have ended by then.
 constexpr auto kBurialPause = std::chrono::seconds(60);
+constexpr auto kClearPause = std::chrono::seconds(1);  // after a full disk
 
 // Those that wait for it, or that nobody has told yet that they need not. Orphans wait no more.
 std::vector<std::pair<RangeId, BirthRecord>> children_of(storage::LogStore& log, RangeId range) {
@@ -152,7 +153,14 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   engine_->log().put_local(birth_key(range), "");
   replica_changed();
   CO_RETURN_IF_ERROR(co_await engine_->log().sync());
-  if (descriptor.id) CO_RETURN_IF_ERROR(co_await engine_->clear_replica(range, descriptor.span));
+  while (descriptor.id) {
+    const Status cleared = co_await engine_->clear_replica(range, descriptor.span);
+    if (cleared.ok()) break;
+    // A full disk does not stop the store, and nobody would begin this removal again.
+    if (cleared.code() != StatusCode::kResourceExhausted) co_return cleared;
+    MARK("range: a removal waits for room on the device");
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kClearPause));
+  }
   clearing_.erase(range);
   co_return Status();
 }
