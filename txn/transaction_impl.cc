@@ -332,7 +332,7 @@ CommitWork TransactionImpl::commit_work() {
     RowWrite* write = write_of(key);
     if (write == nullptr)
       work.locked_reads.push_back(key);
-    else if (locked.mode != LockMode::kKeyShared)
+    else if (locked.mode != LockMode::kKeyShared && !channel_.node().options.bugs.half_row)
       write->base = locked.version;
   }
   work.floor = floor_;

@@ -97,7 +97,7 @@ Raft::Raft(const Config& config, const Start& start, const LogStorage* storage,
   if (start.birth == Birth::kLeader) {
     CHECK(hard_.vote == config_.self && log_.last_index() == start.applied && !damaged_);
     become_leader();
-    if (config_.planted.child_for_anyone) {
+    if (config_.planted.child_for_anyone || config_.planted.newcomer_unbound) {
       for (auto& [id, pr] : progress_)
         pr.accepted_epoch = support_->support_from(conf_.store_of(id)).epoch;
     }
