@@ -14,6 +14,7 @@ namespace {
 constexpr int64_t kHeads = 4;
 constexpr size_t kFirstLines = 8;
 constexpr uint64_t kMigrationKinds = 9;
+constexpr uint64_t kSliceMillis = 400;  // of a pause
 // Statements that are meant to fail end so.
 constexpr std::string_view kFails = " -- fails";
 
@@ -36,6 +37,12 @@ std::map<int64_t, int64_t> column_by_id(const SqlAnswer& answer, size_t column) 
   std::map<int64_t, int64_t> out;
   for (const auto& row : answer.rows) out[sql_int(row.at(0))] = sql_int(row.at(column));
   return out;
+}
+
+// In slices, so that some of it is left when a node that stood still goes on and renews its leases.
+void add_pause(uint64_t millis, std::vector<std::string>* out) {
+  for (uint64_t slept = 0; slept < millis; slept += kSliceMillis)
+    out->push_back(fmt::format("SELECT pg_sleep({} / 1000.0)", std::min(millis, kSliceMillis)));
 }
 
 }  // namespace
@@ -69,6 +76,7 @@ SqlMigrate::SqlMigrate(Random random)
       pause_chance_(0.02 * static_cast<double>(random.below(5))),
       kinds_(random.next() | uint64_t{1} << random.below(kMigrationKinds)),
       split_(random.chance(0.5)),
+      linger_chance_(0.15 * static_cast<double>(random.below(4))),
       entries_(kFirstLines, {Fate::kCommitted}) {
   ask_for_any();
 }
@@ -100,14 +108,17 @@ std::string SqlMigrate::begin_any(Random* random) const {
 }
 
 Task<void> SqlMigrate::step(SqlClient* client, Random* random) {
-  if (random->chance(migrate_chance_))
+  if (random->chance(migrate_chance_)) {
+    ++migrating_;
     co_await migrate(client, random);
-  else if (random->chance(0.2))
+    --migrating_;
+  } else if (random->chance(0.2)) {
     co_await look(client, random);
-  else if (random->chance(0.2))
+  } else if (random->chance(0.2)) {
     co_await retag(client, random);
-  else
+  } else {
     co_await write(client, random);
+  }
 }
 
 // Some fail, since their like is there already or is not: that is no matter.
@@ -187,21 +198,20 @@ Task<void> SqlMigrate::migrate(SqlClient* client, Random* random) {
   if (side && done.ok()) sides_[*side] = Fate::kCommitted;
 }
 
-// What a transaction may do between two of its writes, or before its COMMIT.
-void SqlMigrate::add_detour(Random* random, std::vector<std::string>* out) const {
+// What a transaction may do between two of its writes, or before its COMMIT. After a pause a
+// migration often waits for it, so that is when an error matters most.
+void SqlMigrate::add_detour(Random* random, bool last, std::vector<std::string>* out) const {
   static constexpr const char* kErrors[] = {"SELECT * FROM no_such_table", "SELECT 1 / 0",
                                             "CREATE DATABASE not_in_a_block"};
-  const bool fails = random->chance(detour_chance_);
-  const auto pause = [&] {
-    if (random->chance(pause_chance_))
-      out->push_back(fmt::format("SELECT pg_sleep({} / 1000.0)", 50u << random->below(7)));
-  };
-  pause();
-  if (!fails) return;
+  const auto any_length = [random] { return uint64_t{50} << random->below(7); };
+  const bool lingers = last && migrating_ > 0 && random->chance(linger_chance_);
+  const bool pauses = lingers || random->chance(pause_chance_);
+  if (pauses) add_pause(lingers ? kSliceMillis * (1 + random->below(5)) : any_length(), out);
+  if (!random->chance(pauses ? 2 * detour_chance_ : detour_chance_)) return;
   out->emplace_back("SAVEPOINT detour");
   out->push_back(fmt::format("{}{}", kErrors[random->below(std::size(kErrors))], kFails));
   out->emplace_back("ROLLBACK TO detour");
-  pause();
+  if (random->chance(pauses ? 0.7 : pause_chance_)) add_pause(any_length(), out);
 }
 
 Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
@@ -224,7 +234,7 @@ Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
   std::vector<std::string> texts;
   for (std::string& text : writes) {
     texts.push_back(std::move(text));
-    add_detour(random, &texts);
+    add_detour(random, &text == &writes[1], &texts);
   }
   Steps script(std::move(texts));
   script.leaves = random->chance(0.01);
@@ -246,7 +256,7 @@ Task<void> SqlMigrate::retag(SqlClient* client, Random* random) {
   std::vector<std::string> texts;
   texts.push_back(
       fmt::format("UPDATE heads SET tag = tag + {} WHERE id = {}", kHeads, random->below(kHeads)));
-  add_detour(random, &texts);
+  add_detour(random, true, &texts);
   Steps script(std::move(texts));
   std::string begin = begin_any(random);
   (void)co_await transact(client, random, &script, std::move(begin));

@@ -33,7 +33,7 @@ class SqlMigrate : public SqlWorkload {
 
   std::string begin_any(runtime::Random* random) const;
   void add_migration(runtime::Random* random, bool in_block, std::vector<std::string>* out) const;
-  void add_detour(runtime::Random* random, std::vector<std::string>* out) const;
+  void add_detour(runtime::Random* random, bool last, std::vector<std::string>* out) const;
   runtime::Task<void> migrate(SqlClient* client, runtime::Random* random);
   runtime::Task<void> write(SqlClient* client, runtime::Random* random);
   runtime::Task<void> retag(SqlClient* client, runtime::Random* random);
@@ -45,6 +45,8 @@ class SqlMigrate : public SqlWorkload {
   double migrate_chance_, block_chance_, detour_chance_, pause_chance_;
   uint64_t kinds_;  // a bit for each kind of migration that this run makes
   bool split_;
+  double linger_chance_;        // of a writer that begins beside a migration
+  size_t migrating_ = 0;        // clients
   std::vector<Entry> entries_;  // by id
   std::vector<Fate> sides_;     // tables that migrations create, by number
 };
