@@ -34,6 +34,7 @@ Nemesis::Profile Nemesis::draw_profile(Random& random) {
   Random copy = random;
   Random far = copy.fork("far clocks");
   if (!p.wild_clocks && far.chance(0.15)) p.far_clocks = 0.2 + 0.01 * far.below(180);
+  if (Random(random).fork("sequences").chance(0.15)) p.sequences = 0.15;
   return p;
 }
 
@@ -66,6 +67,16 @@ void Nemesis::later(runtime::Duration d, runtime::Callback work) {
   });
 }
 
+void Nemesis::await(std::function<bool()> ready, runtime::Duration patience,
+                    std::function<void(bool)> then) {
+  static constexpr auto kStep = std::chrono::milliseconds(2);
+  if (ready()) return then(true);
+  if (patience < kStep) return then(false);
+  later(kStep, [this, ready = std::move(ready), patience, then = std::move(then)]() mutable {
+    await(std::move(ready), patience - kStep, std::move(then));
+  });
+}
+
 size_t Nemesis::victim() {
   return random_.chance(profile_.aimed) ? leaseholder() : random_.below(cluster_.size());
 }
@@ -87,6 +98,24 @@ size_t Nemesis::leaseholder_of(const Bytes& key) {
     }
   }
   return random_.below(cluster_.size());
+}
+
+range::Replica* Nemesis::replica_on(size_t i, const Bytes& key) {
+  KvNode* node = cluster_.node(i);
+  range::Replica* replica = node == nullptr ? nullptr : node->store().find_by_key(key);
+  return replica != nullptr && replica->started() ? replica : nullptr;
+}
+
+std::vector<size_t> Nemesis::followers_of(size_t leader, const Bytes& key) {
+  std::vector<size_t> out;
+  const range::Replica* replica = replica_on(leader, key);
+  for (size_t i = 0; replica != nullptr && i < cluster_.size(); ++i) {
+    KvNode* other = cluster_.node(i);
+    if (i != leader && other != nullptr &&
+        replica->descriptor().find(StoreId(other->id().value)) != nullptr)
+      out.push_back(i);
+  }
+  return out;
 }
 
 runtime::Duration Nemesis::draw_any_length(runtime::Duration most) {
@@ -132,9 +161,12 @@ runtime::Duration Nemesis::draw_pause() {
 
 void Nemesis::next() {
   later(draw_pause(), [this] {
-    act();
-    next();
-    end_recording();
+    await([this] { return !in_sequence_; }, std::chrono::hours(1),
+          [this](bool) {
+            act();
+            next();
+            end_recording();
+          });
   });
 }
 
@@ -144,6 +176,7 @@ void Nemesis::act() {
   act_once();
   if (!random_.chance(profile_.together)) return;
   later(draw_any_length(std::chrono::milliseconds(400)), [this] {
+    if (in_sequence_) return;
     act();
     end_recording();
   });
@@ -180,6 +213,13 @@ void Nemesis::act_once() {
       {profile_.crashes / 16, &Nemesis::rot_checkpoint},
       {profile_.far_clocks, &Nemesis::lose_clock},
       {profile_.crashes / 16, &Nemesis::damage_store},
+      {profile_.sequences, &Nemesis::stall_checkpoint},
+      {profile_.sequences, &Nemesis::rot_tail},
+      {profile_.sequences, &Nemesis::lose_answers},
+      {profile_.sequences, &Nemesis::make_newcomer},
+      {profile_.sequences, &Nemesis::pause_past_lease},
+      {profile_.sequences, &Nemesis::delay_commit},
+      {profile_.sequences, &Nemesis::hand_to_slow},
   };
   const Random before = random_;
   double total = 0;
@@ -222,6 +262,7 @@ void Nemesis::heal() {
     cluster_.machine(i).disk().faults() = runtime::SimDiskFaults();
     cluster_.machine(i).disk().fail_next_syncs(0);
     empty_disk(i);
+    cluster_.checkpoint(i).fail_next_write = Status();
     cluster_.machine(i).clock().set_drift(0);
     if (profile_.wild_clocks) cluster_.machine(i).clock().set_offset(0);
     if (cluster_.up(i) && cluster_.env(i).executor().paused()) cluster_.env(i).executor().resume();

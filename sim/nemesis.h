@@ -2,13 +2,20 @@
 // moves leases and splits ranges meanwhile. Faults overlap, and come in bursts where the seed says
 // so. Each ends after a while; heal() ends them all, starts every node and leaves a sound world.
 //
-//   nemesis.cc        what comes when
-//   nemesis_faults.cc what breaks: network, processes, time
-//   nemesis_disks.cc  disks
-//   nemesis_moves.cc  what operators do
-//   nemesis_plan.cc   a run with some of another run's faults
+// A sequence is a fault of several steps, each of which waits for a state of the cluster. No other
+// fault begins while it runs.
+//
+//   nemesis.cc          what comes when
+//   nemesis_faults.cc   what breaks: network, processes
+//   nemesis_clocks.cc   time
+//   nemesis_disks.cc    disks
+//   nemesis_moves.cc    what operators do
+//   nemesis_catalog.cc  sequences against a node that a schema change waits for
+//   nemesis_newcomer.cc a sequence that makes a store vote in a range without its rows
+//   nemesis_plan.cc     a run with some of another run's faults
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -29,6 +36,7 @@ class Nemesis {
     double network = 1, crashes = 1, disk = 1, clocks = 1, pauses = 1, moves = 1;  // weights
     bool wild_clocks = false;  // all of them beyond the bound, as they come
     double far_clocks = 0;     // weight: one clock beyond it, the others within
+    double sequences = 0;      // weight of each kind of sequence
     bool lossy = false;        // links that lose, double and reorder all the time
     double together = 0;       // how often one thing brings the next within moments
     double aimed = 0;          // how often a leaseholder is hit rather than anybody
@@ -62,6 +70,7 @@ class Nemesis {
   // The node whose checkpoint was damaged, if any: until it has looked at all of its rows they may
   // be wrong.
   std::optional<size_t> rotten_checkpoint() const { return rotten_checkpoint_; }
+  bool in_sequence() const { return in_sequence_; }
   // Whether anything that was written has changed by itself.
   bool rotten() const { return rotten_; }
   const std::map<std::string, uint64_t>& done() const { return done_; }
@@ -71,9 +80,17 @@ class Nemesis {
   void act();
   void act_once();
   void later(runtime::Duration d, runtime::Callback work);  // unless healed by then
+  // Calls `then` as soon as `ready`, or with false after `patience`.
+  void await(std::function<bool()> ready, runtime::Duration patience,
+             std::function<void(bool)> then);
+  bool begin_sequence() { return !std::exchange(in_sequence_, true); }
+  void end_sequence() { in_sequence_ = false; }
   size_t victim();
   size_t leaseholder();  // of some range of the workload; anybody where none is held
   size_t leaseholder_of(const Bytes& key);
+  range::Replica* replica_on(size_t i, const Bytes& key);  // null: none has started there
+  // The hosts that are up and have the other members of the range.
+  std::vector<size_t> followers_of(size_t leader, const Bytes& key);
   size_t other_than(size_t i) {
     return (i + 1 + random_.below(cluster_.size() - 1)) % cluster_.size();
   }
@@ -101,6 +118,7 @@ class Nemesis {
   void mend(const Directions& directions);
   void flap(const Directions& directions, size_t times);
   Directions all_of(size_t i) const;  // to and from the others
+  Directions between(size_t a, size_t b) const;
   runtime::Duration draw_pause();
   // Soon after something began, its host is cut off, stopped or killed: now and then.
   void perhaps_trouble(size_t i, runtime::Duration within);
@@ -112,6 +130,10 @@ class Nemesis {
   void silence_candidate(const Bytes& key, size_t deposed, int looks);
   void spoil_links();
   void slow_links();
+  void lose_answers();
+  void lose_answers_of(size_t i);
+  void split_apart(size_t absent);
+  void collect_records();
   void kill(size_t i, runtime::SimCrash how, size_t again);
   void kill(size_t i, runtime::SimCrash how, size_t again, bool quick);
   void crash();
@@ -130,10 +152,13 @@ class Nemesis {
   void damage_store();
   void damage_store_when_spared(size_t i, int tries);
   void rot();
-  void rot_when_spared(size_t i, int tries);
+  void rot_tail();
+  void rot_when_spared(size_t i, bool tail, int tries);
   void rot_checkpoint();
   void rot_checkpoint_when_spared(size_t i, int tries);
-  void turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, int tries);
+  void turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, bool tail, int tries);
+  void stall_checkpoint();
+  void fail_checkpoints(size_t i, runtime::Instant until);
   void slow_disk();
   void fail_sync();
   void move_clock();
@@ -145,8 +170,22 @@ class Nemesis {
   void return_clock();
   void split();
   void leave_behind(const Bytes& key);
+  struct Newcomer;
+  void make_newcomer();
+  void hide_split(Newcomer n);
+  void ask_newcomer(Newcomer n);
+  void restart_newcomer(Newcomer n);
+  void end_newcomer(const Newcomer& n);
+  // When the host's lease on an old version of the catalog expires. Zero: it has none.
+  Timestamp old_catalog_expiry(size_t i);
+  void await_old_catalog(std::function<void(size_t)> then);
+  void pause_past_lease();
+  void delay_commit();
+  void delay_commit_of(size_t gateway, runtime::Duration length);
+  void give_lease(const Bytes& key, size_t to);
   void transfer_lease();
   void hand_around(Bytes key, size_t times);
+  void hand_to_slow();
   void hand_to_deaf(const Bytes& key, size_t to, runtime::Random own);
   void move_replicas();
   void crash_when_left(RangeId range, int looks);
@@ -169,6 +208,7 @@ class Nemesis {
   runtime::Random random_;
   bool started_ = false;
   bool healed_ = false;
+  bool in_sequence_ = false;
   bool wiped_ = false;  // or rotten: one disk a run
   bool rotten_ = false;
   std::optional<size_t> rotten_checkpoint_;

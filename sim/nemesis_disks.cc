@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "raft/driver/raft_frame.h"
 #include "sim/nemesis.h"
 #include "storage/damage.h"
 
@@ -14,6 +15,15 @@ namespace {
 constexpr auto kForgotten = std::chrono::seconds(6);
 // Those whose rows have checksums: all but the checkpoint's own ('m'), and what a start drops.
 constexpr BytesView kCheckedKeyspaces = "dhitrsbc";
+constexpr BytesView kCurrentRows = "d";
+
+bool acknowledges_entries(BytesView payload) {
+  raft::RaftFrame frame;
+  return proto::decode(payload, frame).ok() &&
+         std::ranges::any_of(frame.messages, [](const raft::Message& m) {
+           return m.type == raft::MessageType::kAppendResp && !m.reject;
+         });
+}
 }  // namespace
 
 // Once: a second loss before the first is mended may take a quorum's word away. For the same reason
@@ -173,6 +183,22 @@ void Nemesis::empty_disk(size_t i) {
   cluster_.checkpoint(i).capacity = storage::MapCheckpointDisk::kUsualCapacity;
 }
 
+// The store does not know that it is short of space, so its leaders go on sending it entries.
+void Nemesis::stall_checkpoint() {
+  if (cluster_.options().lmdb || !begin_sequence()) return;
+  const size_t i = other_than(leaseholder_of(workload_.split_key(random_)));
+  note("stall-checkpoint of " + cluster_.host(i));
+  fail_checkpoints(i, cluster_.world().now() + draw(2'000, 12'000));
+}
+
+void Nemesis::fail_checkpoints(size_t i, runtime::Instant until) {
+  const bool fails = cluster_.world().now() < until;
+  cluster_.checkpoint(i).fail_next_write =
+      fails ? resource_exhausted("no space left on device", sqlstate::kDiskFull) : Status();
+  if (!fails) return end_sequence();
+  later(std::chrono::milliseconds(20), [=, this] { fail_checkpoints(i, until); });
+}
+
 // A page of the checkpoint can't be read: the process has ended with a word (storage/lmdb_guard.h),
 // and the node that starts is another one.
 void Nemesis::damage_store() {
@@ -201,14 +227,34 @@ void Nemesis::damage_store_when_spared(size_t i, int tries) {
 // silent for longer than its promises last.
 void Nemesis::rot() {
   const size_t i = victim();
-  rot_when_spared(i, 100);
+  rot_when_spared(i, false, 100);
 }
 
-void Nemesis::rot_when_spared(size_t i, int tries) {
+// The leader outlasts the restart, and so remembers an acknowledgement of entries that are gone.
+void Nemesis::rot_tail() {
+  if (wiped_ || !begin_sequence()) return;
+  const size_t i = other_than(leaseholder_of(workload_.split_key(random_)));
+  // It stops right after the acknowledgement, before its log writes an empty batch behind them.
+  cluster_.world().network().set_filter(
+      [this, alive = alive_, i](const std::string& from, const std::string&,
+                                runtime::Channel channel, Bytes& payload) {
+        if (*alive && from == cluster_.host(i) && channel == runtime::Channel::kRaft &&
+            acknowledges_entries(payload))
+          later(runtime::Duration(0), [this, i] { rot_when_spared(i, true, 0); });
+        return true;
+      });
+  later(std::chrono::seconds(1), [this] {
+    cluster_.world().network().set_filter(nullptr);
+    later(wiped_ ? kForgotten + std::chrono::seconds(8) : runtime::Duration(0),
+          [this] { end_sequence(); });
+  });
+}
+
+void Nemesis::rot_when_spared(size_t i, bool tail, int tries) {
   if (wiped_) return;
   if (cluster_.node(i) == nullptr || !can_spare(i, cluster_.node(i)->id())) {
     if (tries > 0)
-      later(std::chrono::milliseconds(20), [=, this] { rot_when_spared(i, tries - 1); });
+      later(std::chrono::milliseconds(20), [=, this] { rot_when_spared(i, tail, tries - 1); });
     return;
   }
   wiped_ = true;
@@ -216,11 +262,12 @@ void Nemesis::rot_when_spared(size_t i, int tries) {
   note("rot " + cluster_.host(i));
   cluster_.kill(i, SimCrash::kProcess);
   const uint64_t incarnation = cluster_.incarnation(i);
-  later(kForgotten, [=, this] { turn_bits_when_spared(i, node, incarnation, 400); });
+  later(kForgotten, [=, this] { turn_bits_when_spared(i, node, incarnation, tail, 400); });
 }
 
 // Under load somebody lacks something at almost any moment.
-void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, int tries) {
+void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation, bool tail,
+                                    int tries) {
   if (cluster_.up(i) || cluster_.incarnation(i) != incarnation) {  // somebody has started it
     wiped_ = false;
     return;
@@ -228,7 +275,7 @@ void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation,
   if (!can_spare(i, node)) {
     if (tries > 0) {
       later(std::chrono::milliseconds(20),
-            [=, this] { turn_bits_when_spared(i, node, incarnation, tries - 1); });
+            [=, this] { turn_bits_when_spared(i, node, incarnation, tail, tries - 1); });
     } else {
       wiped_ = false;
       start_again(i);
@@ -241,8 +288,9 @@ void Nemesis::turn_bits_when_spared(size_t i, NodeId node, uint64_t incarnation,
   size_t turned = 0;
   // Or one in what was written last, which nobody can tell from what a crash tore.
   Random own = own_draw("rot");
-  if (own.chance(0.4)) {
-    turned += disk.flip_bit_of_last_write("log");
+  if (tail || own.chance(0.4)) {
+    // Most of a small batch is padding.
+    for (size_t n = tail ? 256 : 1; n > 0; --n) turned += disk.flip_bit_of_last_write("log");
   } else {
     for (const std::string& path : disk.paths()) {
       if (path.find("log") == std::string::npos) continue;
@@ -276,9 +324,11 @@ void Nemesis::rot_checkpoint_when_spared(size_t i, int tries) {
   cluster_.kill(i, SimCrash::kProcess);
   storage::MapCheckpointDisk& disk = cluster_.checkpoint(i);
   size_t changed = 0;
+  // Of all that is stored few are current rows, which the next checkpoint may write over.
+  const BytesView keyspaces = own_draw("rot rows").chance(0.5) ? kCurrentRows : kCheckedKeyspaces;
   for (size_t n = size_t{1} << random_.below(5); n > 0; --n) {
-    changed += random_.chance(0.7) ? disk.flip_random_bit(random_, kCheckedKeyspaces)
-                                   : disk.exchange_random_rows(random_, kCheckedKeyspaces);
+    changed += random_.chance(0.7) ? disk.flip_random_bit(random_, keyspaces)
+                                   : disk.exchange_random_rows(random_, keyspaces);
   }
   note(fmt::format("rotten-rows of {}: {}", cluster_.host(i), changed));
   if (changed > 0) {

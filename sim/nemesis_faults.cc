@@ -67,6 +67,10 @@ Nemesis::Directions Nemesis::all_of(size_t i) const {
   return out;
 }
 
+Nemesis::Directions Nemesis::between(size_t a, size_t b) const {
+  return {{cluster_.host(a), cluster_.host(b)}, {cluster_.host(b), cluster_.host(a)}};
+}
+
 void Nemesis::cut(const Directions& directions) {
   for (const auto& [from, to] : directions) cluster_.world().network().cut(from, to);
 }
@@ -191,6 +195,38 @@ void Nemesis::spoil_links() {
   });
 }
 
+// Commits of a host take effect without its knowledge. While it is away others recover them, write
+// over them and collect their records. It is back before it gives up, and sends them again.
+void Nemesis::lose_answers() {
+  if (!begin_sequence()) return;
+  const size_t i = random_.below(cluster_.size());
+  if (random_.chance(0.5)) return lose_answers_of(i);
+  split_apart(i);
+  later(std::chrono::milliseconds(400), [this, i] { lose_answers_of(i); });
+}
+
+void Nemesis::lose_answers_of(size_t i) {
+  const runtime::Duration away = random_.chance(0.5) ? draw(500, 7'500) : draw(5'500, 7'500);
+  const bool splits = random_.chance(0.7), collects = random_.chance(0.6);
+  note("lose-answers of " + cluster_.host(i));
+  cluster_.world().network().set_filter(
+      [host = cluster_.host(i), own = own_draw("lose answers")](
+          const std::string&, const std::string& to, runtime::Channel channel, Bytes&) mutable {
+        return to != host || channel != runtime::Channel::kRpcReply || own.chance(0.6);
+      });
+  later(std::chrono::milliseconds(200), [=, this] {
+    cluster_.world().network().set_filter(nullptr);
+    cut(all_of(i));
+    if (splits) split_apart(i);
+    // One collection finishes a record that was left behind, and the next removes it.
+    for (int n = 6; collects && n < 10; ++n) later(away * n / 10, [this] { collect_records(); });
+    later(away, [this, i] {
+      mend(all_of(i));
+      later(std::chrono::seconds(1), [this] { end_sequence(); });
+    });
+  });
+}
+
 // --- nodes and disks
 
 // And starts it after a while; `again`: so often it dies once more soon after.
@@ -251,7 +287,7 @@ void Nemesis::crash_most() {
 }
 
 void Nemesis::perhaps_trouble(size_t i, runtime::Duration within) {
-  if (!started_ || !random_.chance(profile_.trouble)) return;
+  if (!started_ || in_sequence_ || !random_.chance(profile_.trouble)) return;
   later(draw_any_length(within), [this, i] { trouble(i); });
 }
 

@@ -20,6 +20,20 @@ namespace {
 // Of a member that hears nothing of a change of members.
 constexpr auto kAbsentMost = std::chrono::seconds(20);
 constexpr auto kMeetFor = std::chrono::seconds(5);
+
+// As upkeep does where records are kept for one second.
+Task<void> run_collect(KvNode* node, RangeId range) {
+  range::Replica* replica = node->store().find(range);
+  if (replica == nullptr || replica->leaseholder() == nullptr) co_return;
+  const std::shared_ptr<range::Leaseholder> leaseholder = replica->leaseholder();
+  const Timestamp before = node->clock().now().add_micros(-1'000'000);
+  range::BatchRequest batch;
+  batch.range = range;
+  batch.generation = replica->descriptor().generation;
+  batch.requests.emplace_back(range::GcRequest{Timestamp(), before});
+  const range::BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
+  if (response.outcome == range::Outcome::kOk) leaseholder->sweep(before);
+}
 }  // namespace
 
 // So that other draws stay what they were.
@@ -41,16 +55,7 @@ void Nemesis::split() {
 void Nemesis::leave_behind(const Bytes& key) {
   Random own = own_draw("leave behind");
   const size_t leader = leaseholder_of(key);
-  KvNode* node = cluster_.node(leader);
-  range::Replica* replica = node == nullptr ? nullptr : node->store().find_by_key(key);
-  if (replica == nullptr || !replica->started()) return;
-  std::vector<size_t> others;
-  for (size_t i = 0; i < cluster_.size(); ++i) {
-    KvNode* other = cluster_.node(i);
-    if (i != leader && other != nullptr &&
-        replica->descriptor().find(StoreId(other->id().value)) != nullptr)
-      others.push_back(i);
-  }
+  const std::vector<size_t> others = followers_of(leader, key);
   if (others.size() < 2) return;
   const size_t n = own.below(others.size());
   const size_t absent = others[n], asks = others[(n + 1) % others.size()];
@@ -65,16 +70,29 @@ void Nemesis::leave_behind(const Bytes& key) {
     const size_t now = leaseholder_of(key);
     if (now == asks) return;
     note(fmt::format("split, cut {} <-> {}", cluster_.host(now), cluster_.host(asks)));
-    const Directions between{{cluster_.host(now), cluster_.host(asks)},
-                             {cluster_.host(asks), cluster_.host(now)}};
-    cut(between);
-    later(cluster_.options().node.liveness.support + kMeetFor, [this, between] { mend(between); });
+    const Directions apart = between(now, asks);
+    cut(apart);
+    later(cluster_.options().node.liveness.support + kMeetFor, [this, apart] { mend(apart); });
   });
   if (own.chance(0.5)) {
     later(killed, [this, absent] {
       if (cluster_.up(absent)) kill(absent, SimCrash::kProcess, 0, true);
     });
   }
+}
+
+// The halves get different leaseholders, so that a commit in both must be staged.
+void Nemesis::split_apart(size_t absent) {
+  const Bytes key = workload_.split_key(random_);
+  const size_t leader = leaseholder_of(key);
+  const range::Replica* parent = replica_on(leader, key);
+  if (leader == absent || parent == nullptr) return;
+  note("split apart");
+  cluster_.spawn(leader, run_split(this, cluster_.node(leader), key));
+  later(std::chrono::milliseconds(200), [=, this, left = parent->descriptor().span.start] {
+    for (const size_t to : followers_of(leader, left))
+      if (to != absent) return give_lease(left, to);
+  });
 }
 
 Task<void> Nemesis::run_split(Nemesis* nemesis, KvNode* node, Bytes at) {
@@ -89,6 +107,21 @@ Task<void> Nemesis::run_split(Nemesis* nemesis, KvNode* node, Bytes at) {
   batch.requests.emplace_back(range::SplitRequest{at, RangeId(*id)});
   (void)co_await node->router().send(std::move(batch), {});
   nemesis->perhaps_trouble(nemesis->leaseholder_of(at), std::chrono::milliseconds(200));
+}
+
+void Nemesis::collect_records() {
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    KvNode* node = cluster_.node(i);
+    if (node == nullptr) continue;
+    for (const auto& [range, replica] : node->store().replicas())
+      if (replica->leaseholder() != nullptr) cluster_.spawn(i, run_collect(node, range));
+  }
+}
+
+void Nemesis::give_lease(const Bytes& key, size_t to) {
+  const size_t from = leaseholder_of(key);
+  if (from != to && cluster_.node(from) != nullptr && cluster_.node(to) != nullptr)
+    cluster_.spawn(from, run_transfer(cluster_.node(from), key, cluster_.node(to)->id()));
 }
 
 void Nemesis::transfer_lease() {
@@ -128,6 +161,24 @@ void Nemesis::hand_around(Bytes key, size_t times) {
   if (times <= 1) return;
   later(draw_any_length(std::chrono::milliseconds(1'000)),
         [this, key, times] { hand_around(key, times - 1); });
+}
+
+// The target holds another lease already, so that transactions observe its clock while that is
+// behind writes which are acknowledged. Both clocks stay within the bound.
+void Nemesis::hand_to_slow() {
+  const Bytes key = workload_.split_key(random_);
+  const size_t from = leaseholder_of(key);
+  const std::vector<size_t> followers = followers_of(from, key);
+  if (followers.empty() || far_ || !begin_sequence()) return;
+  const size_t to = followers[random_.below(followers.size())];
+  note("transfer-to-slow " + cluster_.host(to));
+  const int64_t reach = cluster_.options().node.max_clock_offset_micros * 9 / 20;
+  cluster_.machine(from).clock().set_offset(reach);
+  cluster_.machine(to).clock().set_offset(-reach);
+  give_lease(range::keys::system_key("x"), to);
+  later(std::chrono::milliseconds(400),
+        [this, key, to, own = own_draw("hand to slow")] { hand_to_deaf(key, to, own); });
+  later(std::chrono::milliseconds(1'400), [this] { end_sequence(); });
 }
 
 // For a moment too short to end anybody's support the target hears of nothing that the others do,

@@ -22,6 +22,7 @@ namespace {
 
 constexpr auto kFormLimit = std::chrono::seconds(60);
 constexpr auto kHealLimit = std::chrono::seconds(90);
+constexpr auto kSequenceLimit = std::chrono::seconds(30);  // for the last one to end
 constexpr auto kLookEvery = std::chrono::milliseconds(5);
 constexpr auto kCheckLimit = std::chrono::minutes(3);
 
@@ -118,6 +119,9 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   // Where nobody is replaced for being silent, who is known to be gone must be.
   Random patience = copy.fork("patience");
   if (o.nodes == 3 && patience.chance(0.5)) n.upkeep.replace_after = ms(600'000);
+  // Open transactions hold the threshold back, up to a limit that late writes must outlast.
+  if (workload.name() == "overwrite" && copy.fork("history").chance(0.6))
+    n.upkeep.history_most = n.upkeep.history;
   n.txn.run_bytes = 100 + bulk.below(2'000);
   n.txn.load_bytes_max = 200 + bulk.below(4'000);
   if (options.workload.name == Upgrader::kWorkload) {
@@ -246,6 +250,7 @@ void Scenario::look() {
   watch_.look();
   if (upgrader_ && upgrade_violation_.empty()) upgrade_violation_ = upgrader_->look();
   watch_.look_for_damage(nemesis_.rotten());
+  if (const auto rotten = nemesis_.rotten_checkpoint()) watch_.look_at_old_versions(*rotten);
   if (sampler_ != nullptr) sampler_->look();
   world_.after(kLookEvery, [this, alive = alive_] {
     if (*alive) look();
@@ -314,6 +319,10 @@ std::string Scenario::break_and_heal() {
   if (upgrader_) upgrader_->start();
   const runtime::Duration faults = ms(8'000 + random_.below(22'000));
   run_until([] { return false; }, std::min(faults, options_.until));
+  if (nemesis_.in_sequence() && faults < options_.until) {
+    run_until([&] { return !nemesis_.in_sequence(); },
+              std::min<runtime::Duration>(kSequenceLimit, options_.until - faults));
+  }
   if (options_.record != nullptr) return {};
   phase("everything heals");
   nemesis_.heal();

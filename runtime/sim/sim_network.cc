@@ -61,6 +61,7 @@ void SimNetwork::heal_all() {
   world_.line("heal all");
   cuts_.clear();
   isolated_.clear();
+  filter_ = nullptr;
   if (auto* o = world_.observer()) o->on_mend_all();
   for (auto& [hosts, link] : links_) link.clogged_until = Instant();
 }
@@ -112,7 +113,8 @@ bool SimNetwork::send(std::string from, std::string to, Channel channel, Bytes p
     tell(told, SimObserver::Fate::kCut);
     return true;
   }
-  if (!own && random_.chance(f.loss)) {
+  const bool filtered = !own && filter_ && !filter_(hosts.first, hosts.second, channel, payload);
+  if (filtered || (!own && random_.chance(f.loss))) {
     tell(told, SimObserver::Fate::kLost);
     return true;
   }

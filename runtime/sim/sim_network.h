@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -52,7 +53,11 @@ class SimNetwork {
   void isolate(const std::string& host);  // from all others, both ways
   // Nothing gets through until then, and then all of it, in order.
   void clog(const std::string& from, const std::string& to, Duration d);
-  // Undoes cuts, isolation and clogs.
+  // Sees each message from one host to another, and may take parts out of it. False: it is lost.
+  using Filter = std::function<bool(const std::string& from, const std::string& to, Channel channel,
+                                    Bytes& payload)>;
+  void set_filter(Filter filter) { filter_ = std::move(filter); }
+  // Undoes cuts, isolation, clogs and the filter.
   void heal_all();
   bool connected(const std::string& from, const std::string& to) const;
 
@@ -104,6 +109,7 @@ class SimNetwork {
   SimLinkFaults defaults_;
   std::map<HostPair, SimLinkFaults> link_faults_;
   std::set<HostPair> cuts_;
+  Filter filter_;
   std::set<std::string> isolated_;
   std::set<std::string> refusing_;  // hosts without a process whose kernel lives
   std::map<HostPair, Link> links_;

@@ -32,6 +32,11 @@ void Watch::look() {
   if (std::string wrong = elections_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = limits_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = membership_.look(); !wrong.empty()) report(std::move(wrong));
+  if (std::string wrong = replication_.look(); !wrong.empty()) report(std::move(wrong));
+}
+
+void Watch::look_at_old_versions(size_t host) {
+  if (std::string wrong = old_versions_.look(host); !wrong.empty()) report(std::move(wrong));
 }
 
 void Watch::look_for_damage(bool rotten) {

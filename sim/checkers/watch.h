@@ -12,6 +12,8 @@
 //  - a command once: no two entries of a range carry one command;
 //  - one membership an index (membership.h);
 //  - what elections could do (elections.h);
+//  - no leader is stuck on a follower (replication.h);
+//  - after a disk fault, replicas agree on old versions (old_versions.h);
 //  - what nodes keep in memory (limits_watch.h).
 #pragma once
 
@@ -21,6 +23,8 @@
 #include "sim/checkers/elections.h"
 #include "sim/checkers/limits_watch.h"
 #include "sim/checkers/membership.h"
+#include "sim/checkers/old_versions.h"
+#include "sim/checkers/replication.h"
 #include "sim/sim_cluster.h"
 
 namespace quorate::sim {
@@ -34,6 +38,8 @@ class Watch {
   // gone ahead of its log (safety: checkpoint-whole). Who is damaged does not go on (safety:
   // damaged-replica).
   void look_for_damage(bool rotten);
+  // Of a host whose checkpoint was damaged.
+  void look_at_old_versions(size_t host);
   const std::string& violation() const { return violation_; }
   uint64_t ranges() const { return ranges_.size(); }
 
@@ -73,6 +79,8 @@ class Watch {
   Elections elections_;
   Membership membership_;
   LimitsWatch limits_;
+  Replication replication_{cluster_};
+  OldVersions old_versions_{cluster_};
   std::map<NodeId, ClockSeen> clocks_;
   std::map<RangeId, RangeSeen> ranges_;
   // By node, its life and range: since when a damaged replica has been running.

@@ -85,7 +85,9 @@ Task<Result<range::RowSet>> read_rows(txn::Transaction* txn, std::vector<Bytes> 
   co_return co_await txn->get(std::move(keys), options);
 }
 
-Task<Result<std::map<Bytes, Bytes>>> scan_rows(txn::Transaction* txn, KeySpan span) {
+Task<Result<std::map<Bytes, Bytes>>> scan_rows(txn::Transaction* txn, KeySpan span,
+                                               std::set<Timestamp>* versions) {
+  if (versions != nullptr) versions->clear();
   std::map<Bytes, Bytes> rows;
   txn::ScanOptions options;
   options.span = span;
@@ -94,17 +96,19 @@ Task<Result<std::map<Bytes, Bytes>>> scan_rows(txn::Transaction* txn, KeySpan sp
     Result<range::RowSet> got = co_await txn->scan(options, &rest);
     if (!got.ok()) co_return got.status();
     for (size_t i = 0; i < got->size(); ++i) rows[Bytes(got->key(i))] = Bytes(got->value(i));
+    for (size_t i = 0; versions != nullptr && i < got->size(); ++i) versions->insert(got->ts(i));
     options.span = rest;
   }
   co_return std::move(rows);
 }
 
-Task<Result<std::map<Bytes, Bytes>>> read_all(KvNode* node, KeySpan span) {
+Task<Result<std::map<Bytes, Bytes>>> read_all(KvNode* node, KeySpan span,
+                                              std::set<Timestamp>* versions) {
   Status failure;
   for (int n = 0; n < kTriesMax; ++n) {
     std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
     txn->begin_statement();
-    Result<std::map<Bytes, Bytes>> rows = co_await scan_rows(txn.get(), span);
+    Result<std::map<Bytes, Bytes>> rows = co_await scan_rows(txn.get(), span, versions);
     failure = rows.status();
     if (failure.ok()) failure = co_await txn->commit();
     if (failure.ok()) co_return std::move(rows);

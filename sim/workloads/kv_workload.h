@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -55,14 +56,16 @@ Bytes sim_row(uint64_t table, uint64_t n);
 KeySpan sim_table(uint64_t table);
 
 // Every row of `span` in one transaction, tried again until it commits.
-runtime::Task<Result<std::map<Bytes, Bytes>>> read_all(node::KvNode* node, KeySpan span);
+runtime::Task<Result<std::map<Bytes, Bytes>>> read_all(node::KvNode* node, KeySpan span,
+                                                       std::set<Timestamp>* versions = nullptr);
 // Inserts rows that are absent, in one transaction each.
 runtime::Task<Status> insert_rows(node::KvNode* node, std::map<Bytes, Bytes> rows);
 // As sessions read: in place where that goes, else with a wait.
 runtime::Task<Result<range::RowSet>> read_rows(txn::Transaction* txn, std::vector<Bytes> keys,
                                                txn::ReadOptions options);
-// The scan of a whole span within `txn`.
-runtime::Task<Result<std::map<Bytes, Bytes>>> scan_rows(txn::Transaction* txn, KeySpan span);
+// The scan of a whole span within `txn`. `versions`, if given, gets the timestamps of the rows.
+runtime::Task<Result<std::map<Bytes, Bytes>>> scan_rows(txn::Transaction* txn, KeySpan span,
+                                                        std::set<Timestamp>* versions = nullptr);
 // After a failed attempt: whether to run the body again, from a fresh start.
 runtime::Task<bool> try_again(txn::Transaction* txn, Status failure);
 

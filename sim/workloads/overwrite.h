@@ -5,7 +5,8 @@
 // writes: what has been read there only moves their commit.
 //
 // A group shows what somebody wrote who did not fail, and, while clocks keep their bound, nobody
-// who had ended before another began that had ended before the look.
+// who had ended before another began that had ended before the look. Whatever the clocks do, a
+// write is not seen below the timestamp of its commit, and a snapshot shows the last commit.
 #pragma once
 
 #include "sim/workloads/kv_workload.h"
@@ -29,21 +30,48 @@ class Overwrite : public KvWorkload {
     bool deletes = false;
     runtime::Instant began, ended = runtime::Instant::never();  // ended: where it is known
     Fate fate = Fate::kOpen;
+    Timestamp committed;                // as its commit told; zero: it has not
+    Timestamp seen = Timestamp::max();  // the oldest of its versions that a look has seen
   };
   using Group = std::vector<Write>;
+  // A transaction that has begun, and is to write a group.
+  struct Writer {
+    std::unique_ptr<txn::Transaction> txn;
+    runtime::Instant began;
+    uint64_t group = 0;
+    bool deletes = false, locks = false;
+  };
+  // What a look has found beside the rows.
+  struct Snapshot {
+    Timestamp at = Timestamp::max();
+    std::set<Timestamp> versions;
+    std::optional<runtime::Instant> since;  // when the look began; nothing where it was of the past
+  };
+  class Committing;
   static constexpr uint64_t kTable = 130, kGates = 131, kRowsMax = 8;
-  runtime::Task<void> write(node::KvNode* node, runtime::Random* random);
-  runtime::Task<void> look_at_one(node::KvNode* node, runtime::Random* random);
+  uint64_t add_group();
+  uint64_t draw_committing(runtime::Random& random) const;
+  Writer begin_writer(node::KvNode* node, uint64_t group, bool deletes) const;
+  runtime::Task<void> write_any(node::KvNode* node, runtime::Random* random);
+  runtime::Task<void> write_late(node::KvNode* node, runtime::Random* random);
+  runtime::Task<void> write(node::KvNode* node, Writer* writer);
+  runtime::Task<void> pass_gate(node::KvNode* node, uint64_t group);
+  runtime::Task<void> look_at(node::KvNode* node, uint64_t group, txn::TxnOptions options);
   runtime::Task<Status> write_all(txn::Transaction* txn, uint64_t group, uint64_t number,
                                   bool locks);
   KeySpan span_of(uint64_t group) const;
-  // `since`: when the look began; nothing where it was of the past.
-  std::string judge(uint64_t group, const std::map<Bytes, Bytes>& rows,
-                    std::optional<runtime::Instant> since) const;
+  bool is_left_alone(uint64_t group) const { return takes_turns_ && committing_.contains(group); }
+  std::string judge_once(uint64_t group, uint64_t number) const;
+  std::string judge(uint64_t group, const Rows& rows, const Snapshot& snapshot);
+  std::string judge_timestamps(uint64_t group, uint64_t number, const Snapshot& snapshot);
 
   uint64_t rows_;
   double delete_chance_, look_chance_, lock_chance_;
+  uint64_t shared_groups_;  // those behind them belong to one late write each
+  double late_chance_;
+  bool takes_turns_;  // nobody begins with a group while a commit of it is under way
   std::vector<Group> groups_;
+  std::multiset<uint64_t> committing_;  // groups
 };
 
 }  // namespace quorate::sim

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "range/keys.h"
+#include "runtime/sync.h"
+
 namespace quorate::sim {
 
 namespace {
@@ -17,7 +20,8 @@ using runtime::Task;
 Register::Register(Random random)
     : KvWorkload(random),
       keys_(2 + random.below(6)),
-      swap_chance_(random.chance(0.5) ? 0.5 : 0.2) {}
+      swap_chance_(random.chance(0.5) ? 0.5 : 0.2),
+      slow_chance_(random.chance(0.5) ? 0.03 : 0) {}
 
 Task<Status> Register::setup(KvNode* node) {
   std::map<Bytes, Bytes> rows;
@@ -28,6 +32,10 @@ Task<Status> Register::setup(KvNode* node) {
 Bytes Register::split_key(Random& random) const { return sim_row(kTable, 1 + random.below(keys_)); }
 
 Task<void> Register::operate(KvNode* node, Random* random) {
+  if (slow_chance_ > 0 && random->chance(slow_chance_)) {
+    co_await read_slowly_together(node, random);
+    co_return;
+  }
   const size_t number = ops_.size();
   check::RegisterOp op;
   op.key = random->below(keys_);
@@ -53,6 +61,7 @@ Task<void> Register::operate(KvNode* node, Random* random) {
   trail.end(done);
   count(node->env(), done, op.swap ? "swap for" : "read", op.swap ? op.written : op.key);
   if (done.ok()) {
+    if (op.swap) last_swapped_ = op.key;
     ops_[number].fate = check::RegisterOp::Fate::kDone;
     ops_[number].ended = node->env().executor->now();
   } else if (done.code() != StatusCode::kAmbiguous) {
@@ -76,6 +85,46 @@ bool Register::read_alone(KvNode* node, size_t number) {
   trail.done([&] { return fmt::format("{}", *ops_[number].read); });
   trail.end(Status());
   return true;
+}
+
+// Each begins at a time of its own, also while its node hears nobody and the sessions there wait.
+Task<void> Register::read_slowly_together(KvNode* node, Random* random) {
+  constexpr int kReads = 24;
+  std::vector<Task<Status>> reads;
+  for (int n = 0; n < kReads; ++n) reads.push_back(read_slowly(node, random));
+  (void)co_await runtime::when_all(*node->env().executor, std::move(reads));
+}
+
+void Register::read_in_own_store(txn::Transaction* txn) const {
+  for (uint64_t i = 0; i <= keys_ + 1; ++i) {
+    const std::vector<Bytes> keys{i <= keys_ ? sim_row(kTable, i) : range::keys::system_key("x")};
+    range::RowSet rows;
+    if (txn->try_get(keys, {}, &rows)) return;
+  }
+}
+
+Task<Status> Register::read_slowly(KvNode* node, Random* random) {
+  runtime::Executor& executor = *node->env().executor;
+  const std::chrono::milliseconds before(random->below(600)), within(random->below(800));
+  CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, before));
+  check::RegisterOp op;
+  op.key = last_swapped_;
+  op.began = executor.now();
+  const Trail trail =
+      this->trail(node->options().address, [&] { return fmt::format("slow read of {}", op.key); });
+  std::unique_ptr<txn::Transaction> txn = node->txn().begin({});
+  txn->begin_statement();
+  read_in_own_store(txn.get());
+  CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, within));
+  const size_t number = ops_.size();
+  ops_.push_back(op);
+  const Status done = co_await attempt(node, random, txn.get(), number, false, trail);
+  trail.end(done);
+  count(node->env(), done, "slow read", op.key);
+  ops_[number].fate = done.ok() ? check::RegisterOp::Fate::kDone : check::RegisterOp::Fate::kFailed;
+  ops_[number].ended = executor.now();
+  if (!done.ok()) co_await txn->rollback();
+  co_return done;
 }
 
 Task<Status> Register::attempt(KvNode* node, Random* random, txn::Transaction* txn, size_t number,

@@ -1,0 +1,105 @@
+// Sequences against a node that still uses an old version of the catalog. A schema change waits for
+// it, and scans as soon as that lease has expired or is given back.
+#include <fmt/format.h>
+
+#include "base/archive.h"
+#include "range/keys.h"
+#include "sim/nemesis.h"
+#include "sql/catalog/catalog_store.h"
+
+namespace quorate::sim {
+
+namespace {
+constexpr auto kOldCatalogPatience = std::chrono::seconds(6);
+// Longer than a transaction that does not pause keeps a version.
+constexpr auto kOldCatalogKept = std::chrono::milliseconds(300);
+constexpr auto kLeaseMoves = std::chrono::milliseconds(50);
+}  // namespace
+
+Timestamp Nemesis::old_catalog_expiry(size_t i) {
+  if (cluster_.node(i) == nullptr) return {};
+  const Bytes key = sql::catalog_store::lease_key(cluster_.node(i)->id());
+  for (size_t host = 0; host < cluster_.size(); ++host) {
+    range::Replica* replica = replica_on(host, key);
+    if (replica == nullptr || !replica->look_at_lease(Timestamp()).held) continue;
+    const auto view = replica->engine().view();
+    const auto row = view->newest(key);
+    sql::NodeLease lease;
+    if (!row.ok() || !*row || !decode((*row)->value, lease).ok()) return {};
+    return lease.versions.size() > 1 ? lease.versions.front().second : Timestamp();
+  }
+  return {};
+}
+
+// Begins a sequence, and goes on with a host that keeps an old version.
+void Nemesis::await_old_catalog(std::function<void(size_t)> then) {
+  if (cluster_.options().make_node == nullptr || !begin_sequence()) return;
+  struct Seen {
+    std::map<size_t, runtime::Instant> since;  // by host
+    size_t host = 0;
+  };
+  const auto seen = std::make_shared<Seen>();
+  const auto kept = [this, seen] {
+    const runtime::Instant now = cluster_.world().now();
+    for (seen->host = 0; seen->host < cluster_.size(); ++seen->host) {
+      if (!old_catalog_expiry(seen->host))
+        seen->since.erase(seen->host);
+      else if (now - seen->since.try_emplace(seen->host, now).first->second >= kOldCatalogKept)
+        return true;
+    }
+    return false;
+  };
+  await(kept, kOldCatalogPatience,
+        [this, seen, then](bool found) { found ? then(seen->host) : end_sequence(); });
+}
+
+// The change goes ahead, and the node wakes with a transaction that is still open (safety:
+// lease-fence).
+void Nemesis::pause_past_lease() {
+  await_old_catalog([this, beyond = draw(500, 4'000)](size_t i) {
+    const std::chrono::microseconds left(
+        static_cast<int64_t>(old_catalog_expiry(i).micros()) -
+        static_cast<int64_t>(cluster_.node(i)->clock().peek().micros()));
+    // Its ranges need other leaseholders first. A wild clock may have dated the lease.
+    const runtime::Duration length =
+        beyond + std::clamp<runtime::Duration>(left, cluster_.options().node.liveness.support,
+                                               std::chrono::seconds(15));
+    note("pause-past-lease " + cluster_.host(i));
+    cluster_.env(i).executor().pause_for(length);
+    later(length + std::chrono::seconds(2), [this] { end_sequence(); });
+  });
+}
+
+// The node reaches the catalog but not the tables. It gives up on a commit, which arrives later
+// (safety: version-kept).
+void Nemesis::delay_commit() {
+  if (cluster_.options().make_node == nullptr || in_sequence_) return;
+  const Bytes tables = range::keys::table_prefix(range::keys::kFirstUserTable);
+  await_old_catalog(
+      [this, length = draw(11'000, 15'000)](size_t i) { delay_commit_of(i, length); });
+  if (const size_t i = leaseholder_of(tables); cluster_.node(i) != nullptr)
+    cluster_.spawn(i, run_split(this, cluster_.node(i), tables));
+}
+
+// All tables get one leaseholder, since only a commit in one phase can move above a scan by itself.
+void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length) {
+  const Bytes catalog = sql::catalog_store::head_key();
+  const size_t leader = leaseholder_of(catalog);
+  std::vector<size_t> others = followers_of(leader, catalog);
+  others.insert(others.begin(), leader);
+  std::erase(others, gateway);
+  if (others.size() < 2 || cluster_.node(others[1]) == nullptr) return end_sequence();
+  const size_t holder = others[1];
+  give_lease(catalog, others[0]);
+  for (const auto& [range, replica] : cluster_.node(holder)->store().replicas()) {
+    const Bytes start = replica->descriptor().span.start;
+    if (start >= range::keys::table_prefix(range::keys::kFirstUserTable)) give_lease(start, holder);
+  }
+  note(fmt::format("delay-commit {} -> {}", cluster_.host(gateway), cluster_.host(holder)));
+  later(kLeaseMoves, [=, this] {
+    cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder), length);
+    later(length + std::chrono::seconds(1), [this] { end_sequence(); });
+  });
+}
+
+}  // namespace quorate::sim
