@@ -88,10 +88,13 @@ Overwrite::Writer Overwrite::begin_writer(KvNode* node, uint64_t group, bool del
 Task<void> Overwrite::write_any(KvNode* node, Random* random) {
   // Some groups are written seldom, so that what was deleted there is collected.
   const uint64_t among = 1 + random->below(shared_groups_);
-  const uint64_t group = random->below(among);
+  const bool aims = !takes_turns_ && !committing_.empty() && random->chance(0.3);
+  const uint64_t group = aims ? draw_committing(*random) : random->below(among);
   if (is_left_alone(group)) co_return;
+  // A commit in doubt is seen before it is written over, so that a second one would be noticed.
+  if (committing_.contains(group)) co_await look_at(node, group, {});
   Writer writer = begin_writer(node, group, random->chance(delete_chance_));
-  writer.locks = random->chance(lock_chance_);
+  writer.locks = random->chance(takes_turns_ ? 0.9 : lock_chance_);
   if (writer.locks && random->chance(0.7)) co_await pass_gate(node, group);
   co_await write(node, &writer);
 }

@@ -69,7 +69,9 @@ class Overwrite : public KvWorkload {
   double delete_chance_, look_chance_, lock_chance_;
   uint64_t shared_groups_;  // those behind them belong to one late write each
   double late_chance_;
-  bool takes_turns_;  // nobody begins with a group while a commit of it is under way
+  // Nobody begins with a group while a commit of it is under way, and most writers pass its gate. A
+  // commit that is sent again then finds room above its first copy.
+  bool takes_turns_;
   std::vector<Group> groups_;
   std::multiset<uint64_t> committing_;  // groups
 };
