@@ -67,7 +67,8 @@ Task<Status> Committer::run() {
       MARK("txn: a commit outlives its view of the schema");
       co_return co_await end_unknown(fail_deadline());
     }
-    if (node.options.bugs.commit_resent_as_new) attempt_ = node.sender.clock().now();
+    if (node.options.bugs.commit_resent_as_new)
+      attempt_ = first_attempt_ = node.sender.clock().now();
     std::vector<Part> parts;
     s = co_await group(&parts);
     if (!s.ok()) co_return co_await end_unknown(std::move(s));
