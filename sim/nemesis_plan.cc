@@ -10,7 +10,11 @@ void Nemesis::follow_plan() {
   for (size_t i = 0; i < plan_->acts.size(); ++i) {
     const FaultPlan::Act& act = plan_->acts[i];
     if (!filter_.allows(i + 1, fault_kinds()[act.kind].name)) continue;
-    later(act.at - cluster_.world().now(), [this, i] { follow_act(i); });
+    later(act.at - cluster_.world().now(), [this, i] {
+      // The sequence that it waited for may end at this very instant.
+      if (in_sequence_) return later(runtime::Duration(0), [this, i] { follow_act(i); });
+      follow_act(i);
+    });
   }
 }
 
