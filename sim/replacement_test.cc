@@ -417,6 +417,31 @@ TEST_F(ReplacementTest, a_silent_node_is_replaced_and_gives_up_its_replicas_when
   EXPECT_EQ(count(victim, "without it"), kRows);
 }
 
+TEST_F(ReplacementTest, a_removal_that_met_a_full_disk_goes_on) {
+  form(22, 4, std::chrono::seconds(8));
+  put(0, "before");
+  size_t victim = 0;
+  while (!voters(RangeId(3)).contains(cluster->node(victim)->id())) ++victim;
+  const NodeId gone = cluster->node(victim)->id();
+  const size_t other = (victim + 1) % 4;
+  cluster->kill(victim, SimCrash::kPower);
+  ASSERT_TRUE(wait_without(gone, std::chrono::seconds(60)));
+  cluster->start(victim);
+  ASSERT_TRUE(wait_up(victim));
+  ASSERT_NE(cluster->node(victim)->store().find(RangeId(3)), nullptr);
+  Status& failure = cluster->checkpoint(victim).fail_next_write;
+  const auto stay_full = [&] {
+    failure = resource_exhausted("full", sqlstate::kDiskFull);
+    return false;
+  };
+  world->run_until(stay_full, std::chrono::seconds(30));
+  failure = Status();
+  // The store takes new replicas of the same ranges.
+  const NodeId second = cluster->node(other)->id();
+  cluster->kill(other, SimCrash::kPower);
+  EXPECT_TRUE(wait_without(second, std::chrono::seconds(60)));
+}
+
 // It was there when the cluster was made, and has no replica left: it makes no second one (found by
 // `register` 346).
 TEST_F(ReplacementTest, the_first_node_starts_again_when_all_its_replicas_are_elsewhere) {
