@@ -23,13 +23,6 @@ std::string joined(const std::vector<std::string>& names) {
   return out;
 }
 
-// The columns of an index have different names: a repeated one gets a number.
-void add_distinct_name(const std::string& name, std::vector<std::string>* names) {
-  std::string chosen = name;
-  for (int n = 1; std::ranges::count(*names, chosen) > 0; ++n) chosen = name + std::to_string(n);
-  names->push_back(std::move(chosen));
-}
-
 Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type) {
   SequenceDescriptor d;
   d.type = o.type.value_or(type);

@@ -311,8 +311,14 @@ std::vector<Oid> tables_of_drop(const CatalogData& data, const DdlContext& c,
 
 Status drop_column_dependents(CatalogWriter& w, DdlContext& c, Oid table, ColumnId column,
                               bool cascade) {
-  if (w.data().table(table)->column(column) == nullptr) return {};  // added by this statement
-  return drop_dependents(w, c, {ObjectPart{table, PartKind::kColumn, column}}, cascade);
+  const TablePtr top = w.data().table(table);
+  if (top->column(column) == nullptr) return {};  // added by this statement
+  // The partitions lose it too, so their defaults do not hold on to its sequence.
+  std::vector<ObjectPart> columns;
+  for (const TablePtr& t : with_partitions(w.data(), top))
+    if (const ColumnDescriptor* d = t->column(std::string_view(top->column(column)->name)))
+      columns.push_back({t->oid, PartKind::kColumn, d->id});
+  return drop_dependents(w, c, columns, cascade);
 }
 
 Status drop_key_dependents(CatalogWriter& w, DdlContext& c, const TableDescriptor& table,

@@ -12,8 +12,10 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "multiple primary keys for table \"" + t->name + "\" are not allowed");
   std::string columns;
+  std::vector<std::string> names;
   const auto add_name = [&](const std::string& name) {
-    if (!index.primary) columns += (columns.empty() ? "" : "_") + name;
+    add_distinct_name(name, &names);
+    if (!index.primary) columns += (columns.empty() ? "" : "_") + names.back();
   };
   const auto renumber = [&](ColumnId& id) {
     const std::string& name = like.table->column(id)->name;

@@ -13,6 +13,12 @@ void notice(DdlContext* context, std::string message, SqlState state) {
   context->notices.emplace_back(StatusCode::kFailedPrecondition, state, std::move(message));
 }
 
+void add_distinct_name(const std::string& name, std::vector<std::string>* names) {
+  std::string chosen = name;
+  for (int n = 1; std::ranges::count(*names, chosen) > 0; ++n) chosen = name + std::to_string(n);
+  names->push_back(std::move(chosen));
+}
+
 std::string display_name(const ObjectName& name) {
   return name.schema.empty() ? name.name : name.schema + "." + name.name;
 }

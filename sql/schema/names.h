@@ -30,6 +30,8 @@ TablePtr lookup_index(const CatalogData& data, const DdlContext& context, const 
 // 42P01 `relation "x" does not exist`; 42809 for a view.
 Result<TablePtr> require_table(const CatalogData& data, const DdlContext& context,
                                const ObjectName& name);
+// For the name of an index: a column that comes again gets a number.
+void add_distinct_name(const std::string& name, std::vector<std::string>* names);
 std::string display_name(const ObjectName& name);
 // 42P01, or with IF EXISTS the notice that nothing is done.
 Status no_relation(DdlContext* context, const ObjectName& name, bool if_exists);

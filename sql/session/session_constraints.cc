@@ -107,10 +107,13 @@ Status SessionImpl::check_none_deferred(const Ddl& ddl, std::string_view tag) {
   }
   for (const ObjectName& name : names) {
     for (const TablePtr& t :
-         with_partitions(*catalog_, find_table(analyze_context(), name.schema, name.name)))
-      if (deferred_.pending_on(t->oid))
-        return ddl_error(sqlstate::kObjectInUse, "cannot " + std::string(tag) + " \"" + t->name +
-                                                     "\" because it has pending trigger events");
+         with_partitions(*catalog_, find_table(analyze_context(), name.schema, name.name))) {
+      if (!deferred_.pending_on(t->oid)) continue;
+      // It moves the rows, which deferred checks know by their keys. PostgreSQL allows it.
+      if (tag == "REINDEX") return unimplemented("REINDEX of a table with pending trigger events");
+      return ddl_error(sqlstate::kObjectInUse, "cannot " + std::string(tag) + " \"" + t->name +
+                                                   "\" because it has pending trigger events");
+    }
   }
   return {};
 }
