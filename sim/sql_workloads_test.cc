@@ -24,6 +24,16 @@ TEST_P(SqlSeeds, hold_every_promise_under_faults) {
   }
 }
 
+// quorate.verify() begins while the catalog's range has no leaseholder.
+TEST(SqlMigrate, verify_reports_an_unavailable_range) {
+  ScenarioOptions options;
+  for (const WorkloadKind& kind : all_workload_kinds()) {
+    if (kind.name == "sql-migrate") options.workload = kind;
+  }
+  options.seed = 533;
+  EXPECT_EQ(run_scenario(options).violation, "");
+}
+
 std::vector<std::string> names() {
   std::vector<std::string> out;
   for (const WorkloadKind& kind : all_workload_kinds())

@@ -148,8 +148,12 @@ Result<std::unique_ptr<RowGenerator>> SessionImpl::RoutineHost::verify(const Dat
   if (!runtime::Fiber::inside() || !runner.may_wait || s_.txn_ == nullptr || in_schema_change_)
     return unimplemented("quorate.verify() in this place");
   auto verifier = std::make_unique<Verifier>(s_);
-  ASSIGN_OR_RETURN(verify::Request request, verifier->begin(relation));
-  return verify::findings(std::move(verifier), std::move(request));
+  Result<verify::Request> request = verifier->begin(relation);
+  // To the caller kUnavailable would mean that the function waits for something.
+  if (const Status& s = request.status(); s.code() == StatusCode::kUnavailable)
+    return failed_precondition(s.message(), s.sqlstate());
+  if (!request.ok()) return request.status();
+  return verify::findings(std::move(verifier), std::move(*request));
 }
 
 }  // namespace quorate::sql
