@@ -233,8 +233,9 @@ Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
   if (random->chance(0.5)) std::swap(writes[0], writes[1]);
   std::vector<std::string> texts;
   for (std::string& text : writes) {
+    const bool last = &text == &writes[1];
     texts.push_back(std::move(text));
-    add_detour(random, &text == &writes[1], &texts);
+    add_detour(random, last, &texts);
   }
   Steps script(std::move(texts));
   script.leaves = random->chance(0.01);
