@@ -373,7 +373,11 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch) {
     batch.out.descriptors = {descriptor};
     return false;
   }
-  if (!batch.writes && batch.eval.below_gc_threshold(batch.eval.read_ts)) {
+  const auto reads_no_row = [](const Request& r) {
+    return std::holds_alternative<UnlockRequest>(r) || std::holds_alternative<HeartbeatRequest>(r);
+  };
+  if (!batch.writes && batch.eval.below_gc_threshold(batch.eval.read_ts) &&
+      !std::ranges::all_of(batch.request.requests, reads_no_row)) {
     MARK("range: a read of versions that are gone");
     answer_error(batch, aborted("could not serialize access: snapshot too old",
                                 sqlstate::kSerializationFailure)
