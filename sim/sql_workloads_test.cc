@@ -24,14 +24,23 @@ TEST_P(SqlSeeds, hold_every_promise_under_faults) {
   }
 }
 
-// quorate.verify() begins while the catalog's range has no leaseholder.
-TEST(SqlMigrate, verify_reports_an_unavailable_range) {
+std::string violation_of(std::string_view workload, uint64_t seed) {
   ScenarioOptions options;
   for (const WorkloadKind& kind : all_workload_kinds()) {
-    if (kind.name == "sql-migrate") options.workload = kind;
+    if (kind.name == workload) options.workload = kind;
   }
-  options.seed = 533;
-  EXPECT_EQ(run_scenario(options).violation, "");
+  options.seed = seed;
+  return run_scenario(options).violation;
+}
+
+// quorate.verify() begins while the catalog's range has no leaseholder.
+TEST(SqlMigrate, verify_reports_an_unavailable_range) {
+  EXPECT_EQ(violation_of("sql-migrate", 533), "");
+}
+
+// An update loses its lock. Its row moves away, and the tombstone is collected before it commits.
+TEST(SqlGuard, a_late_update_does_not_bring_a_deleted_row_back) {
+  EXPECT_EQ(violation_of("sql-guard", 979648090), "");
 }
 
 std::vector<std::string> names() {

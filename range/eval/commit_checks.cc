@@ -49,7 +49,11 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
   }
   auto newest = e.view->newest(write.key);
   if (!newest.ok()) return e.fail(newest.status());
-  if (write.base && !base_holds(e, *write.base, *newest)) {
+  // Collection takes a row's last version only if that is a tombstone. So a row that is updated or
+  // deleted here, and has no version left, was deleted by another.
+  const bool from_live_row = write.deleted || write.changed != kAllColumns;
+  const bool collected = write.base && *write.base && !*newest && from_live_row;
+  if (collected || (write.base && !base_holds(e, *write.base, *newest))) {
     MARK("range: a row has changed that was written from");
     return e.fail_at(
         write.key,
