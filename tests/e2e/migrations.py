@@ -119,7 +119,10 @@ def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c
     do(a, f"CREATE TYPE n0 AS (a text); {types}; CREATE TABLE t (v n22)")
     do(a, f"INSERT INTO t SELECT {'ROW(' * 23}'a b'{')' * 23}::n22 FROM generate_series(1, 2)")
     do(a, "SET quorate.max_statement_memory = '1MB'")
-    expect(a("CREATE UNIQUE INDEX i ON t (v)", patience), "53200")
+    answer = a("CREATE UNIQUE INDEX i ON t (v)", patience)
+    # A sanitizer has its own operator new, which knows no limit.
+    sanitized = int(os.environ.get("QUORATE_SLOWER", 1)) > 1
+    assert answer == "53200" or (sanitized and answer == "23505"), repr(answer)
     expect(a("SELECT count(*) FROM pg_indexes WHERE schemaname = 'work'"), [["0"]])
 
 
