@@ -100,6 +100,7 @@ class TransactionImpl : public Transaction {
     Timestamp version;  // the row's when it was first locked so
     LockMode mode;
     uint64_t sequence;  // of the write buffer then
+    bool present;       // false: `version` is that of a tombstone, or zero
   };
   struct Slot;  // of a get over several ranges
 

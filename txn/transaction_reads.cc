@@ -118,13 +118,14 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
   if (at != locked_keys_.end() && at->first == key) {
     Locked& locked = at->second;
     // Others may change what is not the key of a row that is locked FOR KEY SHARE.
-    if (locked.mode == LockMode::kKeyShared && mode != LockMode::kKeyShared)
+    if (locked.mode == LockMode::kKeyShared && mode != LockMode::kKeyShared &&
+        locked.present == rows.present(row)) {
       locked.version = version;
+    }
     locked.mode = std::max(locked.mode, mode);
     if (locked.mode == LockMode::kKeyShared) return Status();
     // A tombstone may have been collected meanwhile.
-    if (locked.version == version || (!rows.present(row) && version == Timestamp()))
-      return Status();
+    if (locked.version == version || (!locked.present && version == Timestamp())) return Status();
     if (channel_.node().options.bugs.write_past_lost_lock) {
       locked.version = version;
       return Status();
@@ -138,7 +139,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
-  locked_keys_.emplace_hint(at, key, Locked{version, mode, buffer_.sequence()});
+  locked_keys_.emplace_hint(at, key, Locked{version, mode, buffer_.sequence(), rows.present(row)});
   return Status();
 }
 

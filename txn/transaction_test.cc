@@ -176,6 +176,22 @@ TEST_F(TransactionTest, read_committed_does_not_write_over_what_came_while_its_l
   }
 }
 
+// safety: base-stays. The second lock finds no version at all.
+TEST_F(TransactionTest, read_committed_notices_a_row_that_went_while_its_lock_was_lost) {
+  for (const LockMode first : {LockMode::kExclusive, LockMode::kKeyShared}) {
+    ASSERT_TRUE(set("a", "1").ok());
+    TxnOptions options;
+    options.isolation = Isolation::kReadCommitted;
+    auto t = client_->begin(options);
+    ASSERT_TRUE(get(*t, "a", first).ok());
+    ranges_.forget("a");
+    EXPECT_EQ(get(*t, "a", LockMode::kExclusive).status().sqlstate(),
+              sqlstate::kSerializationFailure);
+    run(t->rollback());
+    settle();
+  }
+}
+
 // Seen by `sql-keys` 675: INSERT ... ON CONFLICT locks an entry of an index, and what a later
 // DELETE and INSERT write there was not made from it. Staged as written and as locked, the write
 // was lost.

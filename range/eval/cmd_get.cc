@@ -7,6 +7,7 @@
 // read_ts means depends on the isolation level: a later read timestamp (SERIALIZABLE), an error
 // (REPEATABLE READ), the row (READ COMMITTED).
 #include "base/mark.h"
+#include "range/eval/commit_checks.h"
 #include "range/eval/runs.h"
 
 namespace quorate::range {
@@ -59,7 +60,7 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
   if (version && !version->deleted)
     rows.add(key, version->value, version->ts);
   else
-    rows.add_absent(key, version ? version->ts : Timestamp());
+    rows.add_absent(key, base_of(e, version));
   return Verdict::kDone;
 }
 
@@ -100,7 +101,7 @@ Verdict locking_get(Evaluation& e, BytesView key, const GetView& request, GetRes
   if (version && !version->deleted)
     out.rows.add(key, version->value, version->ts);
   else
-    out.rows.add_absent(key, version ? version->ts : Timestamp());
+    out.rows.add_absent(key, base_of(e, version));
   return Verdict::kDone;
 }
 

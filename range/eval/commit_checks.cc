@@ -8,11 +8,15 @@
 
 namespace quorate::range {
 
+Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& version) {
+  if (!version || (version->deleted && version->ts <= e.txn.began)) return Timestamp();
+  return version->ts;
+}
+
 bool base_holds(const Evaluation& e, Timestamp base,
                 const std::optional<storage::Version>& newest) {
   if (e.planted.ignore_lost_locks) return true;
-  if (newest) return newest->ts == base;
-  return !base || base <= e.context.gc_threshold();
+  return base == base_of(e, newest) || (newest && newest->ts == base);
 }
 
 Status check_space(Evaluation& e, bool grows) {
@@ -49,11 +53,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
   }
   auto newest = e.view->newest(write.key);
   if (!newest.ok()) return e.fail(newest.status());
-  // Collection takes a row's last version only if that is a tombstone. So a row that is updated or
-  // deleted here, and has no version left, was deleted by another.
-  const bool from_live_row = write.deleted || write.changed != kAllColumns;
-  const bool collected = write.base && *write.base && !*newest && from_live_row;
-  if (collected || (write.base && !base_holds(e, *write.base, *newest))) {
+  if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
     return e.fail_at(
         write.key,

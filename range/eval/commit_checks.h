@@ -14,7 +14,12 @@ Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest);
 // Whoever takes the locks next commits above `ts`, at which the transaction relied on them: in the
 // order of timestamps, too, the row was there when it was needed (a parent, and its child).
 void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp ts);
-// A tombstone that was collected since leaves no version: then its row is still absent.
+// The timestamp that a read reports for a version, and that a write names as its base. It is zero for
+// a tombstone from before the transaction began, which may be collected at any time. Later ones stay
+// while the transaction is open (safety: base-stays).
+Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& version);
+// False also where the base is gone: its row may have been deleted, and the tombstone collected.
+// Release 0.2 names every tombstone by its timestamp, which is accepted.
 bool base_holds(const Evaluation& e, Timestamp base, const std::optional<storage::Version>& newest);
 // In the simulator, now and then: what the first row's write must be above as if it had just been
 // read. Noted as such a read is, since what a range refuses, a copy that comes later must not find

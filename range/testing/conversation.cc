@@ -174,6 +174,8 @@ bool Conversation::change_world(const Script& c) {
     txn(c).header.uncertainty = ts_of(c, "ts");
   } else if (c.name == "lease") {
     ranges_->change_lease(range, c.has("hand_over"));
+  } else if (c.name == "collect") {
+    ranges_->engine().collect(ranges_->replica(range).threshold);
   } else if (c.name == "pause") {
     ranges_->replica(range).paused = true;
   } else if (c.name == "resume") {

@@ -141,6 +141,12 @@ void MemoryEngine::apply(RangeId, LogIndex index, std::shared_ptr<const Bytes>,
   CHECK(reader.status().ok());
 }
 
+void MemoryEngine::collect(Timestamp threshold) {
+  std::erase_if(rows_, [threshold](const auto& row) {
+    return row.second.back().deleted && row.second.back().ts <= threshold;
+  });
+}
+
 storage::ReadView& MemoryEngine::view_now() {
   if (now_ == nullptr) now_ = view();
   return *now_;

@@ -34,6 +34,9 @@ class MemoryEngine : public storage::Engine {
   LogIndex checkpointed_index(RangeId) const override { return {}; }
   Status health() const override { return Status(); }
 
+  // Drops the rows that were deleted at or below `threshold`, as a checkpoint would.
+  void collect(Timestamp threshold);
+
   // For checks of a test's end.
   const std::map<Bytes, Versions, std::less<>>& rows() const { return rows_; }
   const Plain& plains(storage::Keyspace keyspace) const;

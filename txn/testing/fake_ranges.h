@@ -38,6 +38,8 @@ class FakeRanges : public range::Router {
   FakeFaults faults;
   // Locks of this node's coordinators are orphans from now on.
   void node_died(NodeId node) { dead_.insert(node); }
+  // As if the row had lost its locks and been deleted, and its tombstone collected.
+  void forget(const Bytes& key) { rows_.erase(key); }
 
   // The newest committed value of `key`, after all intents are settled.
   std::optional<Bytes> settled_value(const Bytes& key);
