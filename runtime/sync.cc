@@ -29,6 +29,15 @@ void Waiter::await_suspend(std::coroutine_handle<> h) {
     timer_ = executor_.schedule_at(deadline_, [this] {
       timer_ = 0;
       finish(deadline_exceeded("timed out"));
+      // Callers tell the two apart by the token. If it is cancelled before they run, they pass the
+      // result on as its reason.
+      hook_.hook(
+          token_,
+          [](void* self) {
+            auto* waiter = static_cast<Waiter*>(self);
+            waiter->result_ = waiter->token_.status();
+          },
+          this);
     });
   }
 }

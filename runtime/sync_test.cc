@@ -52,6 +52,21 @@ struct Primitives {
   std::vector<Primitive> all;
 };
 
+// A schema change that polled told its client "timed out" in the place of the cancel's reason.
+TEST_F(Sync, cancel_just_behind_the_deadline_gives_its_own_reason) {
+  Primitives p(executor);
+  TaskScope scope(executor);
+  CancelSource source;
+  const Instant deadline = in(milliseconds(5));
+  for (auto& w : p.all)
+    scope.spawn_now(note_status(w.wait(source.token(), deadline), &log, w.name));
+  scope.spawn_now(note_status(sleep_until(executor, deadline, source.token()), &log, "sleep"));
+  executor.schedule_at(deadline, [&] { source.cancel(cancelled("by the user")); });
+  run(milliseconds(10));
+  ASSERT_EQ(log.size(), p.all.size() + 1);
+  for (const std::string& line : log) EXPECT_TRUE(line.ends_with(" kCancelled")) << line;
+}
+
 TEST_F(Sync, every_wait_ends_when_it_is_satisfied) {
   Primitives p(executor);
   TaskScope scope(executor);
