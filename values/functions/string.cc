@@ -569,6 +569,9 @@ Result<Datum> quote_nullable(EvalContext&, Args a) {
   return Datum::of_bytes(a[0].is_null() ? "NULL" : quoted_literal(a[0].as_bytes()));
 }
 
+// PostgreSQL's largest string. A statement's memory ends below it (53200).
+constexpr size_t kFormattedBytesMax = (1u << 30) - 1;
+
 // One % of format(): %[position$][-][width]type.
 struct FormatSpec {
   int64_t position = 0, width = 0, width_position = 0;
@@ -576,12 +579,18 @@ struct FormatSpec {
   char type = 0;
 };
 
+Status format_number_out_of_range() {
+  return invalid_argument("number is out of range", sqlstate::kNumericValueOutOfRange);
+}
+
 Result<FormatSpec> take_spec(BytesView f, size_t* at) {
   FormatSpec s;
+  bool overflow = false;
   auto number = [&](int64_t* v) {
     size_t start = *at;
-    while (*at < f.size() && is_digit(f[*at]) && *at - start < 9) *v = *v * 10 + (f[(*at)++] - '0');
-    return *at > start;
+    while (*at < f.size() && is_digit(f[*at]) && *v <= INT32_MAX) *v = *v * 10 + (f[(*at)++] - '0');
+    overflow = overflow || *v > INT32_MAX;
+    return *at > start && !overflow;
   };
   int64_t n = 0;
   size_t before = *at;
@@ -608,6 +617,7 @@ Result<FormatSpec> take_spec(BytesView f, size_t* at) {
   } else {
     number(&s.width);
   }
+  if (overflow) return format_number_out_of_range();
   if (*at >= f.size()) {
     return invalid_argument("unterminated format() type specifier")
         .with_hint("For a single \"%\" use \"%%\".");
@@ -643,7 +653,8 @@ Result<Datum> format(EvalContext& ctx, Args a) {
       if (!a[next].is_null()) {
         if (!a[next].holds_int())
           return unimplemented("format() with a width that is not an integer");
-        spec.width = std::clamp<int64_t>(a[next].as_int(), -1'000'000, 1'000'000);
+        spec.width = a[next].as_int();
+        if (spec.width > INT32_MAX || spec.width < -INT32_MAX) return format_number_out_of_range();
         if (spec.width < 0) spec.left = true, spec.width = -spec.width;
       }
       ++next;
@@ -651,6 +662,8 @@ Result<Datum> format(EvalContext& ctx, Args a) {
     size_t i = spec.position > 0 ? static_cast<size_t>(spec.position) : next;
     if (i >= a.size()) return invalid_argument("too few arguments for format()");
     next = i + 1;
+    if (out.size() + static_cast<size_t>(spec.width) >= kFormattedBytesMax)
+      return resource_exhausted("out of memory", sqlstate::kProgramLimitExceeded);
     count_work(kItemWork + static_cast<size_t>(spec.width));
     Bytes value;
     if (!a[i].is_null()) output_text(ctx.arg_types[i], a[i], ctx.io, value);
