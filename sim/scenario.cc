@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "check/sql_workload.h"
+#include "check/workloads/sql_migrate.h"
 #include "runtime/sim/sim_fault_points.h"
 #include "sim/checkers/watch.h"
 #include "sim/nemesis.h"
@@ -148,6 +149,8 @@ class Scenario {
     if (options.workload.name == Upgrader::kWorkload)
       upgrader_.emplace(cluster_, random_.fork("upgrader"));
     if (profile_.wild_clocks) workload_->forgive_real_time();
+    if (auto* migrate = dynamic_cast<check::SqlMigrate*>(workload_.get()))
+      migrate->forgive_damage_if([this] { return nemesis_.rotten(); });
     if (options.log != nullptr) {
       options.log->open(world_, cluster_.hosts());
       sampler_ = std::make_unique<ReplicaSampler>(cluster_, *options.log);

@@ -243,9 +243,8 @@ Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (script.missed && real_time())
     find(fmt::format("the writer of row {} does not find a row that is there", id), script.trail);
-  // A checksum that fails is the disk's fault, which the store reports as it must.
-  const bool misread =
-      done.sqlstate() == sqlstate::kDataCorrupted && !done.message().ends_with(" is damaged");
+  const bool forgiven = rotten_() && done.message().ends_with(" is damaged");
+  const bool misread = done.sqlstate() == sqlstate::kDataCorrupted && !forgiven;
   if (done.sqlstate() == sqlstate::kUndefinedTable || misread)
     find(fmt::format("the writer of row {} fails: {}", id, done.message()), script.trail);
   if (done.code() == StatusCode::kAmbiguous) co_return;

@@ -6,6 +6,8 @@
 // whole or absent. At every snapshot each index equals its table, and the foreign key holds.
 #pragma once
 
+#include <functional>
+
 #include "check/sql_workload.h"
 
 namespace quorate::check {
@@ -14,6 +16,8 @@ class SqlMigrate : public SqlWorkload {
  public:
   explicit SqlMigrate(runtime::Random random);
   std::string_view name() const override { return "sql-migrate"; }
+  // A failed checksum is the right answer once `rotten` says that a disk was damaged on purpose.
+  void forgive_damage_if(std::function<bool()> rotten) { rotten_ = std::move(rotten); }
 
  protected:
   std::vector<std::string> tables() const override;
@@ -45,6 +49,7 @@ class SqlMigrate : public SqlWorkload {
   double migrate_chance_, block_chance_, detour_chance_, pause_chance_;
   uint64_t kinds_;  // a bit for each kind of migration that this run makes
   bool split_;
+  std::function<bool()> rotten_ = [] { return false; };
   double linger_chance_;        // of a writer that begins beside a migration
   size_t migrating_ = 0;        // clients
   std::vector<Entry> entries_;  // by id
