@@ -7,10 +7,12 @@ Sessions a, b and c are at the three nodes. Where a case accepts an error, Postg
 """
 
 import os
+import re
 import signal
 import sys
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 from sessions import Error, Session
 
@@ -115,15 +117,26 @@ def a_change_that_timed_out_frees_its_table_at_once(a: Session, b: Session, c: S
 @case
 def a_limit_that_a_backfill_meets_is_an_ordinary_error(a: Session, b: Session, c: Session) -> None:
     """The text of the duplicate key doubles its quotes at each level."""
+    if re.search(rb"__[at]san_init", Path(f"/proc/{sys.argv[2]}/exe").read_bytes()):
+        print("skipped a_limit_that_a_backfill_meets_is_an_ordinary_error: a sanitizer's allocator knows no limit")
+        return
     types = "; ".join(f"CREATE TYPE n{i + 1} AS (a n{i})" for i in range(22))
     do(a, f"CREATE TYPE n0 AS (a text); {types}; CREATE TABLE t (v n22)")
     do(a, f"INSERT INTO t SELECT {'ROW(' * 23}'a b'{')' * 23}::n22 FROM generate_series(1, 2)")
     do(a, "SET quorate.max_statement_memory = '1MB'")
-    answer = a("CREATE UNIQUE INDEX i ON t (v)", patience)
-    # A sanitizer has its own operator new, which knows no limit.
-    sanitized = int(os.environ.get("QUORATE_SLOWER", 1)) > 1
-    assert answer == "53200" or (sanitized and answer == "23505"), repr(answer)
+    expect(a("CREATE UNIQUE INDEX i ON t (v)", patience), "53200")
     expect(a("SELECT count(*) FROM pg_indexes WHERE schemaname = 'work'"), [["0"]])
+
+
+@case
+def reindex_beside_deferred_checks_is_refused(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "CREATE TABLE u (id int PRIMARY KEY, t int REFERENCES t INITIALLY DEFERRED)")
+    do(a, "BEGIN", "INSERT INTO u VALUES (1, 1)")
+    expect(a("REINDEX TABLE u", patience), "0A000")
+    do(a, "ROLLBACK", "BEGIN", "INSERT INTO u VALUES (2, 1)")
+    do(a, "SET CONSTRAINTS ALL IMMEDIATE", "REINDEX TABLE u", "COMMIT")
+    expect(ids(a, "u"), [2])
 
 
 @case
