@@ -42,6 +42,14 @@ Status reserve_bytes(size_t size, Bytes* buffer) {
   });
 }
 
+// The size of the message that `begun` is the start of, if its session can go on without it. Else 0.
+size_t refusable_bytes(BytesView begun) {
+  if (begun.size() < 5 || BytesView("QPBd").find(begun[0]) == BytesView::npos) return 0;
+  size_t length = 0;
+  for (const char byte : begun.substr(1, 4)) length = length << 8 | static_cast<uint8_t>(byte);
+  return 1 + length;
+}
+
 bool is_gone(const Status& s) { return s.sqlstate() == sqlstate::kConnectionFailure; }
 
 }  // namespace
@@ -108,14 +116,34 @@ void Connection::tell_defect() {
 Task<void> Connection::serve() {
   bool started = session_ != nullptr;
   if (!started) started = co_await start_up();
+  size_t unwanted = 0;  // bytes of a refused message that are still to come
   while (started && !ending_) {
-    if (move_due_ && depart()) break;
+    if (move_due_ && unwanted == 0 && depart()) break;
     if (slices_.is_due()) (void)co_await slices_.rest();
     Result<std::optional<Frame>> next = next_frame(pending(), limits::kClientMessageBytesMax);
     if (next.ok() && !next->has_value()) {
       Result<bool> more = co_await more_input();
-      if (more.ok() && *more) continue;
+      if (more.ok() && *more) {
+        in_at_ = std::min(unwanted, in_.size());
+        unwanted -= in_at_;
+        continue;
+      }
       if (more.ok()) break;
+      if (const size_t bytes = refusable_bytes(pending());
+          bytes > 0 && more.status().sqlstate() == sqlstate::kOutOfMemory) {
+        // It fails unread, and its rest is dropped as it comes.
+        const char type = pending()[0];
+        unwanted = bytes - pending().size();
+        Bytes().swap(in_);
+        ++messages_;
+        if (skipping_ || type == 'd') continue;  // its COPY has failed already
+        put_error(out_, 'E', "ERROR", more.status());
+        co_await session_->fail();
+        skipping_ = type != 'Q';
+        flush_wanted_ = true;
+        if (!skipping_) ready();
+        continue;
+      }
       next = more.status();
     }
     if (!next.ok()) {

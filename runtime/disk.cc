@@ -1,16 +1,22 @@
 #include "runtime/disk.h"
 
 #include <cstdlib>
-#include <new>
 #include <utility>
+
+#include "base/memory.h"
 
 namespace quorate::runtime {
 
 AlignedBuffer::AlignedBuffer(size_t capacity)
     : capacity_((capacity + kAlignment - 1) / kAlignment * kAlignment) {
   if (capacity_ == 0) return;
-  data_ = static_cast<char*>(std::aligned_alloc(kAlignment, capacity_));
-  if (data_ == nullptr) throw std::bad_alloc();
+  // allocate_memory() makes room from the reserve, or throws.
+  for (size_t room = capacity_ + kAlignment;; room += capacity_) {
+    data_ = static_cast<char*>(std::aligned_alloc(kAlignment, capacity_));
+    if (data_ != nullptr) return;
+    void* const volatile block = allocate_memory(room);
+    std::free(block);
+  }
 }
 
 AlignedBuffer::~AlignedBuffer() { std::free(data_); }

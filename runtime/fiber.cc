@@ -10,6 +10,7 @@
 #include "base/defect.h"
 #include "base/memory.h"
 #include "runtime/large_stack.h"
+#include "runtime/memory_pressure.h"
 #include "runtime/pausable.h"
 
 #if defined(__SANITIZE_ADDRESS__)
@@ -46,6 +47,9 @@ constexpr size_t kStackGuardBytes = 256u << 10;
 // A thread keeps a few stacks of which little was used.
 constexpr size_t kSpareStacksMax = 64, kShallowStackBytes = 256u << 10;
 
+// Under a limit a stack that is kept takes its whole size from all statements, for good.
+size_t spare_stacks_max() { return address_space_is_limited() ? 0 : kSpareStacksMax; }
+
 struct SpareStacks {
   std::vector<char*> stacks;
   ~SpareStacks() {
@@ -56,8 +60,18 @@ thread_local SpareStacks spare_stacks;
 thread_local Fiber::State* running_fiber = nullptr;
 
 char* map_stack(size_t bytes) {
-  void* stack = mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
-                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
+  const auto map = [bytes] {
+    return mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
+                MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
+  };
+  void* stack = map();
+  if (stack == MAP_FAILED) {
+    // The allocator may hold free address space, which recovering gives back.
+    note_memory_shortage();
+    (void)out_of_memory();
+    recover_memory();
+    stack = map();
+  }
   if (stack == MAP_FAILED) return nullptr;
   madvise(stack, bytes, MADV_NOHUGEPAGE);
   if (mprotect(stack, kStackGuardBytes, PROT_NONE) != 0) {
@@ -171,7 +185,7 @@ Fiber::~Fiber() {
 #elif defined(__SANITIZE_THREAD__)
   if (s.own.identity != nullptr) __tsan_destroy_fiber(s.own.identity);
 #endif
-  if (s.went_deep || spare_stacks.stacks.size() >= kSpareStacksMax)
+  if (s.went_deep || spare_stacks.stacks.size() >= spare_stacks_max())
     munmap(s.stack, kStackBytes);
   else
     spare_stacks.stacks.push_back(s.stack);
@@ -255,6 +269,8 @@ struct Pausable::Stack {
 namespace {
 
 constexpr size_t kLentStacksKept = 4;
+// Under a limit: what one statement that pauses needs.
+size_t lent_stacks_kept() { return address_space_is_limited() ? 2 : kLentStacksKept; }
 constexpr size_t kUsualWaitDepth = 32;
 
 thread_local std::vector<std::unique_ptr<Pausable::Stack>> stacks_to_lend;
@@ -315,7 +331,7 @@ bool Pausable::step() {
   running_fiber = outer;
   if (pause_.valid()) return false;
   std::unique_ptr<Stack> free(std::exchange(stack_, nullptr));
-  if (stacks_to_lend.size() < kLentStacksKept) stacks_to_lend.push_back(std::move(free));
+  if (stacks_to_lend.size() < lent_stacks_kept()) stacks_to_lend.push_back(std::move(free));
   return waits_.empty();
 }
 

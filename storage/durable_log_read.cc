@@ -2,12 +2,15 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
+#include "runtime/memory_pressure.h"
 #include "storage/durable_log.h"
 
 namespace quorate::storage {
 namespace {
 
 constexpr size_t kReadBytes = 1u << 20;  // of one read from a segment
+// The cache keeps this part of its size while memory is short.
+constexpr size_t kShortCacheDivisor = 16;
 
 LogEntry make_entry(const LogSlot& slot, LogIndex index) {
   return {slot.term, index, slot.kind, slot.payload};
@@ -200,8 +203,9 @@ void DurableLog::cache(RangeId range, LogIndex index, size_t bytes) {
 }
 
 void DurableLog::trim_cache() {
+  const size_t limit = options_.cache_bytes / (runtime::memory_is_short() ? kShortCacheDivisor : 1);
   // What is not written yet stays whatever the limit says; it is few, and the newest.
-  while (cached_bytes_ > options_.cache_bytes) {
+  while (cached_bytes_ > limit) {
     Cached oldest = cached_.front();
     auto it = groups_.find(oldest.range);
     bool held = it != groups_.end() && it->second.holds(oldest.index);

@@ -2,7 +2,9 @@
 #include <fmt/format.h>
 
 #include "base/archive.h"
+#include "base/limits.h"
 #include "base/mark.h"
+#include "runtime/memory_pressure.h"
 #include "storage/engine_format.h"
 #include "storage/engine_impl.h"
 
@@ -10,6 +12,8 @@ namespace quorate::storage {
 namespace {
 
 constexpr runtime::Duration kRetryDelay = std::chrono::seconds(1);  // after a full disk
+// LMDB holds all pages of a part in memory. While that is short, a part has about so many bytes.
+constexpr size_t kShortPartBytes = 1u << 20;
 // Between checkpoints while the disk is short of space: what was removed is free only after two.
 constexpr runtime::Duration kAgeWithoutSpace = std::chrono::seconds(2);
 constexpr runtime::Duration kLogPollDelay = std::chrono::milliseconds(2);
@@ -108,7 +112,12 @@ runtime::Task<Status> EngineImpl::flush() {
     auto part = std::make_shared<CheckpointInput>();
     part->memtable = memtable;
     part->rows_from = next;
-    part->rows_until = next = advance(next, options_.checkpoint_rows);
+    size_t rows = options_.checkpoint_rows;
+    if (runtime::memory_is_short()) {
+      rows = std::min(rows, 1 + memtable->rows() * kShortPartBytes / (memtable->bytes() + 1));
+      runtime::make_room(std::min(memtable->bytes(), limits::kValueBytesMax) + 2 * kShortPartBytes);
+    }
+    part->rows_until = next = advance(next, rows);
     if (next == nullptr || options_.planted.seal_before_rows) {
       part->seal = log_->changes_for_checkpoint();
       part->sweep_entries = std::min(sweep_left, part_sweep);

@@ -7,6 +7,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/mark.h"
+#include "runtime/memory_pressure.h"
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
@@ -347,13 +348,13 @@ Space EngineImpl::space() const {
 }
 
 // A checkpoint needs room for all pages that it changes, before it frees what they were: small ones
-// need less at a time.
+// need less at a time. They also give back memory sooner.
 bool EngineImpl::memtable_full() const {
   const size_t bytes = active_->bytes();
   if (bytes >= options_.memtable_bytes) return true;
   const bool large =
       bytes >= options_.memtable_bytes / 8 || active_->rows() >= kRowsWithoutSpaceMax;
-  return large && space() != Space::kPlenty;
+  return large && (space() != Space::kPlenty || runtime::memory_is_short());
 }
 
 Status EngineImpl::health() const { return failed_.ok() ? log_->health() : failed_; }

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "runtime/memory_pressure.h"
 #include "storage/lmdb_guard.h"
 
 namespace quorate::storage {
@@ -247,6 +248,12 @@ void close_txn(ReadTxn& read) {
 }
 
 Status LmdbEnv::error(int rc, std::string_view what) const {
+  // It passes, as a full disk does.
+  if (rc == ENOMEM) {
+    runtime::note_memory_shortage();
+    return resource_exhausted(fmt::format("could not {}: out of memory", what),
+                              sqlstate::kOutOfMemory);
+  }
   Status status = lmdb_error(rc, what);
   if (rc == MDB_MAP_FULL) {
     (void)std::move(status).with_hint(

@@ -27,6 +27,7 @@ class RunWriter {
   // Something may lie in a range, or a record be there.
   bool active() const { return begun_; }
   bool empty() const { return piled_ == 0; }
+  size_t bytes() const { return piled_; }
   // Whether it is time for send_full().
   bool full() const { return sorted_full_ || piled_ >= bytes_max(); }
 

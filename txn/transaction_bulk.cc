@@ -1,6 +1,7 @@
 // How a transaction that outgrows its buffer writes: sorted runs (run_writer), and its COMMIT.
 #include "base/mark.h"
 #include "range/interleaving.h"
+#include "runtime/memory_pressure.h"
 #include "txn/bulk_committer.h"
 #include "txn/ender.h"
 #include "txn/retry.h"
@@ -20,6 +21,7 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
     return load(range::keys::stored_key(key), value, must_be_absent);
   RETURN_IF_ERROR(usable(true));
   RETURN_IF_ERROR(WriteBuffer::check_sizes(key, value));
+  RETURN_IF_ERROR(runtime::check_room_for_writes(runs_.bytes(), key.size() + value.size()));
   loading_ = true;
   runs_.add({key, value, false, must_be_absent, std::nullopt});
   return Status();

@@ -1,6 +1,7 @@
 #include "txn/write_buffer.h"
 
 #include "base/limits.h"
+#include "runtime/memory_pressure.h"
 
 namespace quorate::txn {
 
@@ -41,6 +42,7 @@ Status WriteBuffer::write(BytesView key, BytesView value, bool deleted, ColumnSe
   if (bytes_ + cost > bytes_max_) {
     return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
   }
+  RETURN_IF_ERROR(runtime::check_room_for_writes(bytes_, cost));
   auto it = rows_.lower_bound(key);
   bool fresh = it == rows_.end() || it->first != key;
   if (fresh) it = rows_.emplace_hint(it, Bytes(key), Row{base, {}});

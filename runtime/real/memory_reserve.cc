@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "base/memory.h"
+#include "runtime/memory_pressure.h"
 
 // jemalloc's, in the programs that link it.
 extern "C" {
@@ -34,11 +35,15 @@ void configure_allocator(int, char**, char**) {
                                                                      char**) = configure_allocator;
 #endif
 
+void purge_allocator() {
+  if (mallctl != nullptr) mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // all arenas
+}
+
 class MappedReserve final : public MemoryReserve {
  public:
   void purge() override {
-    if (mallctl != nullptr)
-      mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // all arenas
+    note_memory_shortage();
+    purge_allocator();
   }
 
   bool give_up_piece() override {
@@ -52,12 +57,13 @@ class MappedReserve final : public MemoryReserve {
     const std::lock_guard lock(mutex_);
     const auto now = std::chrono::steady_clock::now();
     if (now < next_attempt_) return false;
-    purge();
+    purge_allocator();
     while (held_ < pieces_.size()) {
       // Leaves as much as it takes, for libraries that call malloc themselves.
       void* const both = ::mmap(nullptr, 2 * kPieceBytes, PROT_READ | PROT_WRITE,
                                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
       if (both == MAP_FAILED) {
+        note_memory_shortage();
         next_attempt_ = now + kAttemptInterval;
         return false;
       }

@@ -10,6 +10,7 @@
 #include <cstdlib>
 
 #include "base/mark.h"
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/exec/keyed_rows.h"
 #include "sql/exec/pushdown.h"
@@ -173,7 +174,7 @@ class Aggregate : public Operator, PartialSink {
     for (const AggregateStep& step : node_.aggregates) {
       Held h;
       const size_t size = (step.info->ops.size + 15) / 16 * 16;
-      h.state = std::aligned_alloc(16, std::max<size_t>(size, 16));
+      h.state = allocate_memory(std::max<size_t>(size, 16));
       step.info->ops.init(h.state);
       if (step.distinct && !order_decides(step))
         h.seen = std::make_unique<absl::flat_hash_set<Bytes>>();

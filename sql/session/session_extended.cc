@@ -1,6 +1,7 @@
 // The extended protocol.
 #include <fmt/format.h>
 
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "sql/parse/length.h"
 #include "sql/parse/statement_shape.h"
@@ -103,7 +104,10 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
   if (!name.empty()) CO_RETURN_IF_ERROR(check_room_for_statement(name.size() + text.size()));
   if (name.empty()) prepared_.erase(std::string());
   auto prepared = std::make_shared<PreparedStatement>();
-  prepared->text = text;
+  CO_RETURN_IF_ERROR(within_limits(AllocationLimit::kAnySize, [&] {
+    prepared->text = text;
+    return Status();
+  }));
   prepared->made = eval_.statement_micros;
   for (Oid t : types) prepared->declared.push_back(Type{t == 0 ? oid::kUnknown : t, -1});
   // Drivers that parse the same text again and again find its plan without parsing.
@@ -115,7 +119,8 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     for (const Type& t : prepared->declared)
       key_.append(reinterpret_cast<const char*>(&t.oid), sizeof t.oid);
     key_.push_back('\0');
-    key_ += without_outer_comments(text);
+    // A longer key is never kept.
+    key_ += without_outer_comments(text).substr(0, PlanCache::kKeyBytesMax);
     if (StatementRef known = node_.plans.find(key_)) {
       prepared->current = known;
       prepared->prefix = cache_prefix();

@@ -419,7 +419,8 @@ Task<Result<StatementRef>> SessionImpl::current(PreparedStatement* prepared) {
     key.push_back('P');
     for (const Type& t : params) key.append(reinterpret_cast<const char*>(&t.oid), sizeof t.oid);
     key.push_back('\0');
-    key += without_outer_comments(prepared->text);
+    // A longer key is never kept.
+    key += without_outer_comments(prepared->text).substr(0, PlanCache::kKeyBytesMax);
     if (StatementRef known = node_.plans.find(key)) {
       CO_RETURN_IF_ERROR(check_same_result(before.get(), *known));
       prepared->current = known;

@@ -1,6 +1,9 @@
 """out_of_memory.py PORT PID: see out_of_memory.sh."""
+import ctypes
 import resource
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +25,8 @@ VALUES = [
     f"replace(repeat('x', 10000), 'x', {PIECE})",
     f"regexp_replace(repeat('x', 10000), 'x', {PIECE}, 'g')",
     "format('%100000000s', 'x')",
+    "format('%1000000000s', 'x')",
+    "format('%*s', 1000000000, 'x')",
     f"array_to_string(array_fill(1, ARRAY[10000]), {PIECE})",
     "ROW(" * 30 + "'\"'" + ")" * 30 + "::text",
     "jsonb_pretty(('[' || repeat(repeat('[', 1000) || repeat(']', 1000) || ',', 50) || '1]')::jsonb)",
@@ -53,6 +58,23 @@ def status(name: str) -> int:
     return int(Path(f"/proc/{PID}/status").read_text().split(name + ":")[1].split()[0]) * 1024
 
 
+def with_parameter(cursor: Any, text: str, value: bytes | None) -> str | None:
+    """The SQLSTATE, by the extended protocol, which psycopg2 does not speak."""
+    libpq = ctypes.CDLL("libpq.so.5")
+    libpq.PQexecParams.restype = ctypes.c_void_p
+    libpq.PQresultErrorField.restype = ctypes.c_char_p
+    result = ctypes.c_void_p(libpq.PQexecParams(ctypes.c_void_p(cursor.connection.pgconn_ptr), text.encode(), 1, None,
+                                                (ctypes.c_char_p * 1)(value), None, None, 0))
+    state = libpq.PQresultErrorField(result, ord("C"))
+    libpq.PQclear(result)
+    assert run(cursor, "SELECT 1") == 1, f"{text[:100]}: the session has ended"
+    return state.decode() if state else None
+
+
+def leave_room(size: int) -> None:
+    resource.prlimit(PID, resource.RLIMIT_AS, (status("VmSize") + size, resource.RLIM_INFINITY))
+
+
 def large_values(cursor: Any) -> None:
     peak = status("VmHWM")
     run(cursor, "SET quorate.max_statement_memory = '4MB'")
@@ -63,6 +85,10 @@ def large_values(cursor: Any) -> None:
     refused(cursor, f"PREPARE p AS SELECT length({VALUES[0]}); EXECUTE p")
     refused(cursor, "DO $$ DECLARE t text := 'x'; BEGIN LOOP t := t || t; END LOOP; END $$")
     assert run(cursor, f"DO $$ BEGIN PERFORM {VALUES[0]}; EXCEPTION WHEN out_of_memory THEN END $$") is None
+    # A null parameter is checked against its domain when it is bound.
+    assert run(cursor, "CREATE DOMAIN heavy AS int CHECK (repeat('x', coalesce(VALUE, 1000000000)) <> '')") is None
+    assert with_parameter(cursor, "SELECT $1::heavy", b"1") is None
+    assert with_parameter(cursor, "SELECT $1::heavy", None) == "53200"
     # What has gone does not count.
     assert run(cursor, "SELECT " + " + ".join([f"length(repeat({PIECE}, 30))"] * 3)) == 9_000_000
     assert status("VmHWM") - peak < 80 * MIB
@@ -74,7 +100,7 @@ def large_values(cursor: Any) -> None:
 def full_process(cursor: Any) -> None:
     other = connect()
     run(other, "CREATE TABLE t (a int PRIMARY KEY); CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 7'")
-    resource.prlimit(PID, resource.RLIMIT_AS, (status("VmSize") + 60 * MIB, resource.RLIM_INFINITY))
+    leave_room(60 * MIB)
     hungry = [
         f"SELECT length(repeat({PIECE}, 4000))",
         f"SELECT length(repeat({PIECE}, 1000) || 'x')",
@@ -89,10 +115,55 @@ def full_process(cursor: Any) -> None:
     for n, text in enumerate(hungry):
         refused(cursor, text)
         assert run(other, f"INSERT INTO t VALUES ({n}) RETURNING f()") == 7, text[:100]
-    # A message that does not fit ends its session.
-    assert run(connect(), f"SELECT '{'x' * (200 * MIB)}'") != 1
     assert run(other, "SELECT count(*) FROM t") == len(hungry)
+
+
+def large_writes(cursor: Any) -> None:
+    run(cursor, "CREATE TABLE w (a int PRIMARY KEY, v text); INSERT INTO w VALUES (0, 'kept')")
+    leave_room(60 * MIB)
+    huge = "x" * (100 * MIB)
+    for text in [f"INSERT INTO w VALUES (1, '{huge}')",
+                 f"INSERT INTO w SELECT g, repeat({PIECE}, 150) FROM generate_series(1, 20) g",
+                 # Rows out of order wait to be sorted.
+                 "INSERT INTO w SELECT -g, repeat(repeat('x', 100), 20) FROM generate_series(1, 50000) g"]:
+        refused(cursor, text)
+    assert with_parameter(cursor, "INSERT INTO w VALUES (1, $1)", huge.encode()) == "53200"
+    for text in (huge, huge[:36 * MIB]):
+        assert with_parameter(cursor, f"INSERT INTO w VALUES ($1, '{text}')", b"1") == "53200"
+    # A message that is not read fails its block.
+    assert run(cursor, "BEGIN; INSERT INTO w VALUES (1, 'undone')") is None
+    assert run(cursor, f"INSERT INTO w VALUES (2, '{huge}')") == "53200"
+    assert run(cursor, "SELECT 1") == "25P02"
+    assert run(cursor, "COMMIT") is None
+    assert run(cursor, "SELECT string_agg(v, ',') FROM w") == "kept"
+    # These fit if the store keeps up. They are there whole or not at all.
+    answer = run(cursor, f"INSERT INTO w SELECT g, repeat({PIECE}, 10) FROM generate_series(1, 150) g")
+    assert (answer, run(cursor, "SELECT count(*) FROM w")) in [(None, 151), ("53200", 1)], answer
+
+
+def recovers(cursor: Any) -> None:
+    """What the node has kept of earlier work does not stay in the way."""
+    def wait_for_room() -> None:
+        deadline = time.monotonic() + 30
+        while (answer := run(cursor, f"SELECT octet_length(repeat({PIECE}, 200))")) != 20_000_000:
+            assert answer == "53200" and time.monotonic() < deadline, f"the idle node answers {answer}"
+            time.sleep(0.5)
+
+    run(cursor, "CREATE FUNCTION nap() RETURNS void LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.3); END'")
+    run(cursor, "CREATE TABLE c (v text)")
+    leave_room(100 * MIB)
+    wait_for_room()
+    # Each call has a stack.
+    with ThreadPoolExecutor(8) as pool:
+        assert set(pool.map(lambda c: run(c, "SELECT nap()"), [connect() for _ in range(8)])) == {"", "53200"}
+    wait_for_room()
+    # The memtable and the log's cache fill.
+    for _ in range(120):
+        assert run(cursor, f"INSERT INTO c VALUES (repeat({PIECE}, 5))") in (None, "53200")
+    wait_for_room()
 
 
 large_values(connect())
 full_process(connect())
+recovers(connect())
+large_writes(connect())
