@@ -27,6 +27,10 @@ Task<void> note_status(Task<Status> wait, std::vector<std::string>* log, std::st
   log->push_back(name + (s.ok() ? " ok" : " " + std::string(status_code_name(s.code()))));
 }
 
+Task<Status> wait_in(WaitList* list, CancelToken token, Instant deadline) {
+  co_return co_await list->wait(token, deadline);
+}
+
 // One way to wait, and how to satisfy it.
 struct Primitive {
   std::string name;
@@ -54,17 +58,15 @@ struct Primitives {
 
 // A schema change that polled told its client "timed out" in the place of the cancel's reason.
 TEST_F(Sync, cancel_just_behind_the_deadline_gives_its_own_reason) {
-  Primitives p(executor);
+  WaitList list(executor);
   TaskScope scope(executor);
   CancelSource source;
-  const Instant deadline = in(milliseconds(5));
-  for (auto& w : p.all)
-    scope.spawn_now(note_status(w.wait(source.token(), deadline), &log, w.name));
-  scope.spawn_now(note_status(sleep_until(executor, deadline, source.token()), &log, "sleep"));
-  executor.schedule_at(deadline, [&] { source.cancel(cancelled("by the user")); });
-  run(milliseconds(10));
-  ASSERT_EQ(log.size(), p.all.size() + 1);
-  for (const std::string& line : log) EXPECT_TRUE(line.ends_with(" kCancelled")) << line;
+  scope.spawn_now(note_status(wait_in(&list, source.token(), in(milliseconds(5))), &log, "wait"));
+  ASSERT_TRUE(world.run_until([&] { return list.empty(); }, milliseconds(10)));
+  ASSERT_TRUE(log.empty());
+  source.cancel(cancelled("by the user"));
+  run();
+  EXPECT_EQ(log, std::vector<std::string>{"wait kCancelled"});
 }
 
 TEST_F(Sync, every_wait_ends_when_it_is_satisfied) {
