@@ -30,16 +30,16 @@ add_test(NAME soak_scheduler COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak
 
 # Clients that the end-to-end scripts run.
 foreach(name wire_client pqxx_client)
-  add_executable(${name} e2e/${name}.cc)
+  add_executable(${name} e2e/clients/${name}.cc)
   target_compile_options(${name} PRIVATE -O0)
 endforeach()
 target_link_libraries(pqxx_client PRIVATE pqxx pq)
 
 math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
-# End-to-end scripts: real processes; a script that lacks what it needs leaves with 77. These have
-# limits of a second or a few, and nothing runs beside them.
+# End-to-end scripts (e2e/README.md): real processes; a script that lacks what it needs leaves with 77.
+# These have limits of a second or a few, and nothing runs beside them.
 set(alone activity locks membership three_nodes)
-file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*.sh)
+file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh)
 foreach(f ${scripts})
   get_filename_component(name ${f} NAME_WE)
   add_test(NAME e2e_${name} COMMAND ${f} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

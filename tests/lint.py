@@ -19,9 +19,10 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 RELEASED = "446857d"
-PROGRAM_FOLDERS = ("tests", "tests/e2e", "tests/micro")  # each file is a program of its own
+PROGRAM_FOLDERS = ("tests", "tests/e2e/clients", "tests/micro")  # each file is a program of its own
 FLAKE8 = ["flake8", "--max-line-length=120"]
-MYPY = ["mypy", "--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent"]
+MYPY = ["env", "MYPYPATH=tests/e2e/fixture",
+        "mypy", "--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent"]
 
 
 def git(*arguments: str) -> set[str]:
@@ -74,9 +75,9 @@ def tidy(files: list[str], build: str) -> bool:
 
 def eslint(build: str) -> bool:
     if shutil.which("npm") is None:
-        print("JavaScript was not linted: it needs Node.js and npm")
+        print("skipped: ESLint needs Node.js and npm")
         return True
-    return run(["env", f"QUORATE_BUILD_DIR={build}", "tests/e2e/page/node", "tests/e2e/page/lint.js"])
+    return run(["env", f"QUORATE_BUILD_DIR={build}", "tests/e2e/demo/page/node", "tests/e2e/demo/page/lint.js"])
 
 
 def new_files() -> list[str]:

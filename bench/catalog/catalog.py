@@ -2,7 +2,7 @@
 """CPU time that a node takes for each catalog query of psql, pg_dump and ORMs, in a database with many tables.
 
 The clients connect through a proxy that passes one query at a time and reads the node's CPU clock around it.
-Needs cmake/debian-packages-test.txt, and the npm packages that tests/e2e/clients.sh installs.
+Needs cmake/debian-packages-test.txt, and the npm packages that tests/e2e/clients/clients.sh installs.
 """
 
 import argparse
@@ -37,7 +37,7 @@ CLIENTS = {
     "django": ["/usr/bin/python3", "-c", DJANGO],
     "sqlalchemy": ["/usr/bin/python3", "-c", SQLALCHEMY],
     **{orm: ["node", str(HERE / "introspect.js"), orm] for orm in ("knex", "kysely", "prisma", "sequelize", "typeorm")},
-    "psql": [str(ROOT / "tests/e2e/clients/psql.sh")],
+    "psql": [str(ROOT / "tests/e2e/clients/drivers/psql.sh")],
 }
 
 

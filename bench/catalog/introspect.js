@@ -1,6 +1,6 @@
 // introspect.js ORM: reads the schema that catalog.py has made.
 const orms = {
-  prisma: async () => (await require('../../tests/e2e/clients/prisma_engine')()).pull(),
+  prisma: async () => (await require('../../tests/e2e/clients/drivers/prisma_engine')()).pull(),
   knex: () => require('knex')({ client: 'pg', connection: {} })('t7').columnInfo(),
   kysely() {
     const { Kysely, PostgresDialect } = require('kysely');

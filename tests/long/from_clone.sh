@@ -20,7 +20,7 @@ step build env -C clone ./dev build quorate
 step install cmake --install clone/build --prefix "$work/prefix" --strip
 step move mv clone clone.moved
 
-source "$root/tests/e2e/ports.bash"
+source "$root/tests/e2e/fixture/ports.bash"
 quorate=$work/prefix/bin/quorate url=postgresql://postgres@127.0.0.1:$base_port/postgres
 "$quorate" start --single --data data --sql "127.0.0.1:$base_port" --rpc "127.0.0.1:$((base_port + 1))" >node.log 2>&1 &
 node=$!

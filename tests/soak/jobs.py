@@ -34,10 +34,12 @@ def output(*command: str) -> str:
 
 def comparisons() -> Iterator[Job]:
     def job(name: str, arguments: str, *touched_by: str, alone: bool = False) -> Job:
-        return Job(name, f"tests/e2e/{name}.sh {arguments}", (f"tests/e2e/{name}", *touched_by), RELEASE, alone=alone)
+        script = f"tests/e2e/random/{name}"
+        return Job(name, f"{script}.sh {arguments}", (script, *touched_by), RELEASE, alone=alone)
 
-    yield job("random_migrations", "{seed} 500", "sql/", "txn/", "tests/e2e/migration_", alone=True)
-    yield job("random_interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/interleaving_", alone=True)
+    yield job("random_migrations", "{seed} 500", "sql/", "txn/", "tests/e2e/random/migration_", alone=True)
+    yield job("random_interleavings", "{seed} 1000", "sql/", "txn/", "range/", "tests/e2e/random/interleaving_",
+              alone=True)
     yield job("random_queries", "{seed} 20000", "sql/")
     yield job("random_windows", "{seed} 20000", "sql/")
     yield job("random_expressions", "{seed}", "values/", "sql/eval/", "sql/analyze/")
@@ -56,8 +58,8 @@ def upgrades() -> Iterator[Job]:
     released = Job("build/released", "tests/soak/build_released.sh build/released", ("tests/stored/",), RELEASE,
                    alone=True, resumes=True)
     yield released
-    yield Job("upgrade", "BENCHMARKS=1 tests/e2e/upgrade.sh 2 build/released/quorate",
-              STORE + SERVER + ("sql/catalog/", "sql/schema/", "tests/e2e/upgrade"), released, alone=True)
+    yield Job("upgrade", "BENCHMARKS=1 tests/e2e/upgrade/upgrade.sh 2 build/released/quorate",
+              STORE + SERVER + ("sql/catalog/", "sql/schema/", "tests/e2e/upgrade/upgrade"), released, alone=True)
 
 
 def sanitized_tests() -> Iterator[Job]:
@@ -65,7 +67,7 @@ def sanitized_tests() -> Iterator[Job]:
     for preset in "asan", "tsan":
         for test in (t for t in tests if t["name"] not in ("lint", "soak_scheduler")):
             name = test["name"]
-            touched_by = ((f"tests/e2e/{name[4:]}", "runtime/real/", *SERVER) if name.startswith("e2e_")
+            touched_by = ((*glob.glob(f"tests/e2e/*/{name[4:]}*"), "runtime/real/", *SERVER) if name.startswith("e2e_")
                           else (f"{name.removesuffix('_test')}/", f"tests/{name}"))
             yield Job(f"{preset}/{name}",
                       f"ctest --test-dir build/{preset} --output-on-failure --no-tests=error -R '^{name}$'",

@@ -4,7 +4,7 @@
 set -u
 folder=$(realpath "${1:?usage: add_release.sh FOLDER}")
 [ ! -e "$folder/store.tar.xz" ] || { echo "$folder has its data already"; exit 1; }
-cd "$(dirname "$0")/../e2e" && NODES=1 source ./cluster.bash
+NODES=1 source "$(dirname "$0")/../e2e/fixture/cluster.bash"
 script() { (cd "$folder" && psql -Xq -h 127.0.0.1 -p "$(sql_port 1)" -U postgres -d postgres "$@" 2>&1); }
 
 cluster_start

@@ -1,0 +1,34 @@
+#!/bin/bash
+# `quorate learn`: every lesson passes its own checks, and leaves the demo healed however it ends.
+set -u
+source "$(dirname "$0")/../fixture/demo.bash"
+learn=("$quorate" learn --port "$(sql_port 1)")
+healed() { [[ ! $(demo status) =~ down|paused|starting|link ]] || fail "$1 left faults: $(demo status)"; }
+
+shows 'no demo runs.*start one' "${learn[@]}"
+shows 'not in range' "${learn[@]}" 11
+shows '10  Replaying' "${learn[@]}" --list
+
+demo_start
+shows '^10$' sql 1 "SELECT json_array_length(\$json\$$(demo lessons)\$json\$)"
+shows '"ok":true.*were run first' demo lesson 1 3
+shows 'the step must be' demo lesson 2 9
+
+# Leaving at a prompt, and a signal in the middle of a step.
+shows 'node 3 is killed' "${learn[@]}" 3 <<<$'\nq'
+healed "q"
+"${learn[@]}" --yes 3 >"$cluster_dir/learn.log" 2>&1 &
+node_pid[1]=$!
+soon 'node 2  down' demo status
+kill -INT "${node_pid[1]}"
+wait "${node_pid[1]}"
+expect $? 130 "the exit code after Ctrl-C"
+unset 'node_pid[1]'
+healed "Ctrl-C"
+
+for number in {1..10}; do
+  shows "Lesson $number passed" "${learn[@]}" --yes "$number"
+  healed "lesson $number"
+done
+demo_stop
+echo "demo lessons: passed"

@@ -1,0 +1,52 @@
+#!/bin/bash
+# The live page: who is let in, and then each of its controls in Chromium (page/browser.js).
+set -u
+source "$(dirname "$0")/../fixture/demo.bash"
+d=$cluster_dir
+
+# single N HTTP_HOST FLAG...
+single() {
+  "$quorate" start --single --data "$d/n$1" --sql "127.0.0.1:$((base_port + 60 + $1))" --rpc "127.0.0.1:$((base_port + 70 + $1))" \
+    --http "$2:$((base_port + 80 + $1))" "${@:3}" >"$d/n$1.log" 2>&1 &
+  node_pid[$1]=$!
+  url=http://127.0.0.1:$((base_port + 80 + $1))
+  soon '^ok' curl -s "$url/health"
+}
+answers() { shows "^$1\$" curl -s -o /dev/null -w '%{http_code}' "$url$2" "${@:3}"; }
+
+single 1 127.0.0.1
+answers 200 /api/feed -d ''
+answers 200 /api/feed -d '0 1 99999 -1 x' -H "Origin: $url"
+answers 503 /api/feed -d 9
+answers 405 /api/feed
+answers 400 /api/feed -d "$(printf %20000s)"
+for origin in http://site.example null http://127.0.0.1:1 http://localhost; do answers 403 /api/feed -d '' -H "Origin: $origin"; done
+answers 401 /api/feed -d '' -H 'Host: 127.0.0.1.example' -H 'Origin: http://127.0.0.1.example'
+for path in demo sql; do shows 'only `quorate demo`' curl -s "$url/api/$path" -d state; done
+
+single 2 0.0.0.0
+answers 401 /api/feed -d ''
+
+echo 'host all all all scram-sha-256' >"$d/hba"
+single 3 127.0.0.1 --hba "$d/hba" --insecure
+token=$(<"$d/n3/page-token") locked=$url/
+answers 200 /metrics
+answers 401 /api/feed -d ''
+answers 401 /api/feed -d '' -H "Authorization: Bearer ${token%?}"
+answers 200 /api/feed -d '' -H "Authorization: Bearer $token"
+
+demo_start --secure
+export PGSSLCERT=$d/demo/certs/client.postgres.crt PGSSLKEY=$d/demo/certs/client.postgres.key
+soon '#token=' cat "$d/demo.log"
+printed=$(grep -o 'http://[^ ]*#token=[0-9a-f]*' "$d/demo.log")
+url=${printed%/*}
+answers 401 /api/demo -d 'kill 1'
+answers 401 /api/sql -d 'SELECT 1'
+shows '^3$' sql 2 'SELECT count(DISTINCT node_id) FROM quorate.events'
+shows 'lease_acquired.*replicas' sql 2 'SELECT kind FROM quorate.events WHERE range_id = 3 AND time <= now()'
+
+export CHROMIUM=${CHROMIUM:-$(command -v chromium)}
+[ -n "$CHROMIUM" ] && command -v npm >/dev/null || skip "the browser's part needs Chromium, Node.js and npm"
+"$quorate" sim --seed 4 --scenario register --until 3 --sessions 1 --timeline "$d/run.html" >/dev/null || fail "quorate sim"
+page/node page/browser.js "$d" "$printed" "$(sql_port 1)" "$locked" "$token" || fail "in the browser"
+demo_stop

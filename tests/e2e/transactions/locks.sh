@@ -1,0 +1,12 @@
+#!/bin/bash
+# Sessions at three nodes that wait for each other's row locks: deadlocks over ranges, timeouts, NOWAIT, SKIP LOCKED,
+# and rows that change meanwhile.
+set -u
+source "$(dirname "$0")/../fixture/cluster.bash"
+needs python3
+cluster_start
+wait_replicated
+sleep 1
+python3 locks.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" quorate || fail "locks.py"
+python3 changed_rows.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "changed_rows.py"
+echo "locks: passed"
