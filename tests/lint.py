@@ -21,8 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 RELEASED = "446857d"
 PROGRAM_FOLDERS = ("tests", "tests/e2e/clients", "tests/micro")  # each file is a program of its own
 FLAKE8 = ["flake8", "--max-line-length=120"]
-MYPY = ["env", "MYPYPATH=tests/e2e/fixture",
-        "mypy", "--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent"]
+MYPY = ["mypy", "--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent"]
 
 
 def git(*arguments: str) -> set[str]:
@@ -94,6 +93,7 @@ def main() -> int:
     if subprocess.run(["git", "cat-file", "-e", RELEASED], stderr=subprocess.DEVNULL).returncode != 0:
         print(f"needs commit {RELEASED}, to tell new files from old ones: git fetch --unshallow")
         return 1
+    os.environ["MYPYPATH"] = "tests/e2e/fixture"
     new = new_files()
     cc = [f for f in new if f.endswith((".cc", ".h"))]
     py = [f for f in new if f.endswith(".py")]
