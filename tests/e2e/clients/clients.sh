@@ -20,7 +20,7 @@ installed() {
     go_pq) go list github.com/lib/pq ;;
     go_pgx) go list github.com/jackc/pgx/v4 ;;
     jdbc) command -v javac && [ -e $jdbc ] ;;
-    node_*) command -v npm && node -e 'process.exit(process.features.require_module ? 0 : 1)' ;;
+    node_*) has_node ;;
     perl_dbd) perl -MDBD::Pg -e1 ;;
     ruby_pg) ruby -rpg -e1 ;;
     php_pdo) php --ri pdo_pgsql ;;
@@ -84,4 +84,4 @@ for client; do
   compare "drivers/$client"
 done
 [ $failed = 0 ] || exit 1
-[ -z "$missing" ] || skip "$missing(they need cmake/debian-packages-test.txt, Node.js 20.19 and npm)"
+[ -z "$missing" ] || skip "$missing(they need cmake/debian-packages-test.txt, Node.js 18.18 or later, and npm)"

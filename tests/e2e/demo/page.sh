@@ -46,7 +46,7 @@ shows '^3$' sql 2 'SELECT count(DISTINCT node_id) FROM quorate.events'
 shows 'lease_acquired.*replicas' sql 2 'SELECT kind FROM quorate.events WHERE range_id = 3 AND time <= now()'
 
 export CHROMIUM=${CHROMIUM:-$(command -v chromium)}
-[ -n "$CHROMIUM" ] && command -v npm >/dev/null || skip "the browser's part needs Chromium, Node.js and npm"
+[ -n "$CHROMIUM" ] && has_node || skip "the browser's part needs Chromium, Node.js 18.18 or later, and npm"
 "$quorate" sim --seed 4 --scenario register --until 3 --sessions 1 --timeline "$d/run.html" >/dev/null || fail "quorate sim"
 page/node page/browser.js "$d" "$printed" "$(sql_port 1)" "$locked" "$token" || fail "in the browser"
 demo_stop

@@ -1,8 +1,8 @@
 // Postgres.js: pipelined transactions, savepoints, cursors, notifications and the statement cache.
-const sql = require('postgres').default({ max: 1 });
 const show = (...values) => console.log(JSON.stringify(values));
 
 (async () => {
+  const sql = (await import(require.resolve('postgres'))).default({ max: 1 });
   await sql`CREATE TABLE item (id int PRIMARY KEY, doc jsonb, tags text[])`;
   show(await sql`INSERT INTO item ${sql([1, 2, 3].map((id) => ({ id, doc: { id }, tags: ['a b'] })))} RETURNING *`);
   show(await sql.begin((tx) => [tx`DELETE FROM item WHERE id IN ${tx([2, 9])}`, tx`SELECT count(*) FROM item`]));

@@ -37,7 +37,7 @@ global.PRISMA_WASM_PANIC_REGISTRY = { set_message: console.error };
 
 module.exports = async () => {
   const path = require.resolve('@prisma/schema-engine-wasm/schema_engine_bg');
-  const bindings = require(path);
+  const bindings = await import(path);
   const code = fs.readFileSync(path.replace(/js$/, 'wasm'));
   const { instance } = await WebAssembly.instantiate(code, { './schema_engine_bg.js': bindings });
   bindings.__wbg_set_wasm(instance.exports);
