@@ -65,7 +65,7 @@ def upgrades() -> Iterator[Job]:
 def sanitized_tests() -> Iterator[Job]:
     tests = json.loads(output("ctest", "--test-dir", "build", "--show-only=json-v1"))["tests"]
     for preset in "asan", "tsan":
-        for test in (t for t in tests if t["name"] not in ("lint", "soak_scheduler")):
+        for test in (t for t in tests if t["name"] not in ("lint", "soak_scheduler", "skipped_summary")):
             name = test["name"]
             touched_by = ((*glob.glob(f"tests/e2e/*/{name[4:]}*"), "runtime/real/", *SERVER) if name.startswith("e2e_")
                           else (f"{name.removesuffix('_test')}/", f"tests/{name}"))
