@@ -5,6 +5,7 @@
 #include "range/command.h"
 #include "range/eval/records.h"
 #include "range/keys.h"
+#include "range/store/store.h"
 
 namespace quorate::range {
 namespace {
@@ -63,6 +64,23 @@ TEST(FrozenFormats, part_record) {
             "0000000000000001700000000000000002");
   EXPECT_EQ(to_hex(keys::newest_part_key(RangeId(1), Term(2))),
             "00000000000000016e0000000000000002");
+}
+
+TEST(FrozenFormats, keys) {
+  EXPECT_EQ(to_hex(keys::directory_key("a")), "01610001");
+  EXPECT_EQ(to_hex(keys::system_key("a")), "0261");
+  EXPECT_EQ(to_hex(keys::index_prefix(TableId(0x102), IndexId(0x304))), "10000001020304");
+  using keys::RangeRecord;
+  EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kDescriptor)),
+            "000000000000000164");
+  EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kConf)), "000000000000000163");
+  EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), RangeRecord::kGc)), "000000000000000167");
+}
+
+TEST(FrozenFormats, birth_record) {
+  const raft::ConfState conf{.voters = {ReplicaId(3)}, .stores = {{ReplicaId(3), StoreId(2)}}};
+  expect_frozen(BirthRecord{1, descriptor(), conf, LogIndex(10), Term(5), RangeId(8), LogIndex(9)},
+                "01" + hex(descriptor()) + "0103000000000103020a050809");
 }
 
 TEST(FrozenFormats, txn_record) {

@@ -300,6 +300,19 @@ TEST(DurableLog, a_damaged_middle_is_reported_and_never_taken_for_a_torn_tail) {
   EXPECT_EQ(w.log->damaged().size(), 2u);
 }
 
+TEST(DurableLog, the_record_of_damage_is_frozen) {
+  LogWorld w(12);
+  ASSERT_TRUE(w.open().ok());
+  w.append(7, entry(1, 1, "entry"));
+  w.log->set_damaged(RangeId(7));
+  EXPECT_EQ(to_hex(w.log->local("damaged/7")), "070100");
+  ASSERT_TRUE(w.sync().ok());
+  w.crash();
+  ASSERT_TRUE(w.open().ok());
+  ASSERT_EQ(w.log->damaged().size(), 1u);
+  EXPECT_EQ(w.log->damaged()[0].range, RangeId(7));
+}
+
 // The segment that shows the damage goes, and is written over.
 TEST(DurableLog, damage_is_remembered_when_nothing_shows_it_any_more) {
   LogWorld w(12);
