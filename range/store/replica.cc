@@ -259,6 +259,12 @@ runtime::Task<Status> Replica::wait_applied(raft::Proposed proposed,
                                             std::shared_ptr<const Bytes> payload) {
   if (!proposed.ok()) {
     MARK("range: a proposal is refused");
+    // The sender tries only a few times. Each would be refused until the transfer ends.
+    const runtime::Instant deadline = env().executor->now() + kTransferPatience;
+    while (proposed.refusal == raft::Refusal::kTransferring && group_ != nullptr &&
+           group_->core().transferring_to() && env().executor->now() < deadline) {
+      if (!(co_await runtime::sleep_for(*env().executor, std::chrono::milliseconds(1))).ok()) break;
+    }
     co_return unavailable("range " + range().to_string() + ": proposal refused: " +
                           std::string(raft::refusal_name(proposed.refusal)));
   }
