@@ -31,8 +31,10 @@ Status bad_moment(std::string message) {
 Result<int64_t> SessionImpl::moment_of(std::string_view text) const {
   if (text.starts_with('-')) {
     ASSIGN_OR_RETURN(const Interval ago, parse_interval(text, -1, eval_.io.interval_style));
-    return static_cast<int64_t>(node_.client.now().micros()) - kEpochMicros + ago.micros +
-           (ago.days + kDaysOfMonth * ago.months) * kMicrosPerDay;
+    const __int128 days = ago.days + __int128{kDaysOfMonth} * ago.months;
+    const __int128 micros =
+        __int128{node_.client.now().micros()} - kEpochMicros + ago.micros + days * kMicrosPerDay;
+    return static_cast<int64_t>(std::clamp<__int128>(micros, INT64_MIN, INT64_MAX));
   }
   ASSIGN_OR_RETURN(const Datum moment, timestamp_input(text, -1, true, eval_.io));
   return moment.as_int();
@@ -45,9 +47,10 @@ Status SessionImpl::set_as_of(std::string_view text) {
                                sqlstate::kActiveSqlTransaction);
   }
   ASSIGN_OR_RETURN(const int64_t micros, moment_of(text));
-  const int64_t unix_micros = micros + kEpochMicros;
-  if (unix_micros <= 0) return bad_moment("the timestamp is too far in the past");
-  const auto moment = Timestamp::from_micros(static_cast<uint64_t>(unix_micros));
+  if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
+  // A Timestamp ends in 2112, and would wrap around.
+  const auto moment = Timestamp::from_micros(
+      std::min(static_cast<uint64_t>(micros) + kEpochMicros, Timestamp::max().micros()));
   if (moment >= node_.client.now()) return bad_moment("the timestamp is in the future");
   modes_.as_of = moment;
   modes_.read_only = true;

@@ -26,6 +26,11 @@ refused 25001 "BEGIN; SELECT 1; SET TRANSACTION AS OF SYSTEM TIME '$moment'"
 refused 42703 "SELECT w FROM t AS OF SYSTEM TIME '$moment'"
 refused 22023 "SELECT * FROM t AS OF SYSTEM TIME '1999-01-01'"
 refused 22023 "SELECT * FROM t AS OF SYSTEM TIME '2999-01-01'"
+# 2^52 microseconds later: the clock's bits are the same.
+wrapped=$(sql 1 "SELECT timestamptz '$moment' + interval '4503599627.370496 seconds'")
+refused 22023 "SELECT * FROM t AS OF SYSTEM TIME '$wrapped'"
+refused 22023 "SELECT * FROM t AS OF SYSTEM TIME 'infinity'"
+refused 22023 "SELECT * FROM t AS OF SYSTEM TIME '-100000000 years'"
 refused 22007 "SELECT * FROM t AS OF SYSTEM TIME 'yesterday-ish'"
 refused 22007 "SELECT * FROM t AS OF SYSTEM TIME '-1 moment'"
 refused 42601 "SELECT * FROM (SELECT * FROM t AS OF SYSTEM TIME '$moment') x"
