@@ -60,7 +60,8 @@ Lesson quorum() {
         "in the same order.",
         {soon(2,
               fmt::format("SELECT term, index, replicas, description\nFROM "
-                          "quorate.raft_log({})\nORDER BY index DESC LIMIT 3",
+                          "quorate.raft_log({})\nWHERE description LIKE '%lesson_accounts%'\n"
+                          "ORDER BY index DESC LIMIT 3",
                           kRange),
               "lesson_accounts"),
          reads(3, 70)}}}};
