@@ -7,6 +7,7 @@
 
 #include <fstream>
 
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/scalar_io.h"
@@ -96,8 +97,12 @@ TEST(Regex, patterns_that_grow_beyond_all_bounds_are_errors) {
   std::string wide;
   for (int i = 0; i < 100'000; ++i) wide += "()";
   for (const std::string& pattern : {std::string("((a{255}){255}){255}"), deep, wide}) {
-    auto regex = Regex::compile(pattern, {});
+    auto regex = within_limits(SIZE_MAX, [&] { return Regex::compile(pattern, {}); });
     ASSERT_FALSE(regex.ok());
+#ifdef __SANITIZE_ADDRESS__
+    // Its frames are larger, so the stack ends first.
+    if (regex.status().sqlstate() == too_deep().sqlstate()) continue;
+#endif
     EXPECT_EQ(regex.status().message(),
               "invalid regular expression: regular expression is too complex");
   }
