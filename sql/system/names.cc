@@ -52,27 +52,35 @@ std::string argument_list(const ProcedureRef& f, std::string_view separator) {
 }
 
 Result<std::vector<std::string>> split_name(std::string_view s) {
+  // Far more than any object's name has. The rest of a longer part is left out of messages too.
+  constexpr size_t kPartsMax = 64, kCharactersMax = 256;
   std::vector<std::string> parts;
   size_t i = 0;
   const auto skip = [&] {
-    while (i < s.size() && is_blank(s[i])) ++i;
+    for (; i < s.size() && is_blank(s[i]); ++i) count_work(kByteWork);
   };
   while (true) {
     skip();
     std::string part;
+    size_t characters = 0;
+    const auto put = [&](char c) {
+      count_work(kByteWork);
+      characters += (c & 0xc0) != 0x80;
+      if (characters <= kCharactersMax) part += c;
+    };
     if (i < s.size() && s[i] == '"') {
       for (++i;; ++i) {
         if (i >= s.size()) return syntax_error();
         if (s[i] == '"' && (i + 1 >= s.size() || s[i + 1] != '"')) break;
         if (s[i] == '"') ++i;
-        part += s[i];
+        put(s[i]);
       }
       ++i;
     } else {
       for (; i < s.size() && s[i] != '.' && !is_blank(s[i]); ++i)
-        part += s[i] >= 'A' && s[i] <= 'Z' ? static_cast<char>(s[i] + 32) : s[i];
+        put(s[i] >= 'A' && s[i] <= 'Z' ? static_cast<char>(s[i] + 32) : s[i]);
     }
-    if (part.empty()) return syntax_error();
+    if (part.empty() || parts.size() == kPartsMax) return syntax_error();
     parts.push_back(std::move(part));
     skip();
     if (i == s.size()) return parts;
@@ -128,8 +136,11 @@ Result<Oid> resolve_procedure(const CatalogView& view, const std::vector<std::st
 
 // name(type, type)
 Result<Oid> resolve_signature(const CatalogView& view, std::string_view text) {
-  const Status missing = Status(StatusCode::kNotFound, sqlstate::kUndefinedFunction,
-                                "function \"" + std::string(text) + "\" does not exist");
+  size_t shown = std::min<size_t>(text.size(), 16'384);
+  while (shown < text.size() && (text[shown] & 0xc0) == 0x80) ++shown;
+  const Status missing =
+      Status(StatusCode::kNotFound, sqlstate::kUndefinedFunction,
+             "function \"" + std::string(text.substr(0, shown)) + "\" does not exist");
   const size_t open = text.find('(');
   if (open == std::string_view::npos || !text.ends_with(')'))
     return Status(StatusCode::kInvalidArgument, sqlstate::kInvalidTextRepresentation,
@@ -140,8 +151,8 @@ Result<Oid> resolve_signature(const CatalogView& view, std::string_view text) {
   while (!list.empty()) {
     const size_t comma = std::min(list.find(','), list.size());
     std::string_view one = list.substr(0, comma);
-    while (!one.empty() && is_blank(one.front())) one.remove_prefix(1);
-    while (!one.empty() && is_blank(one.back())) one.remove_suffix(1);
+    for (; !one.empty() && is_blank(one.front()); one.remove_prefix(1)) count_work(kByteWork);
+    for (; !one.empty() && is_blank(one.back()); one.remove_suffix(1)) count_work(kByteWork);
     list.remove_prefix(std::min(comma + 1, list.size()));
     ASSIGN_OR_RETURN(Type type, parse_type_name(one));
     types.push_back(type.oid);

@@ -332,17 +332,27 @@ struct ArrayAgg {
 };
 
 template <bool kJsonb>
+Result<Datum> closed_json(BytesView items, BytesView end) {
+  Bytes json;
+  json.reserve(items.size() + end.size());
+  append_counted(items, &json);
+  json += end;
+  return kJsonb ? jsonb_input(json) : Datum::of_bytes(json);
+}
+
+template <bool kJsonb>
 struct JsonAgg {
   Bytes out = "[";
   Status step(EvalContext& ctx, Args a) {
     const Type type = ctx.arg_types[0];
-    if (out.size() > 1) out += !a[0].is_null() && is_json_structure(type) ? ", \n " : ", ";
+    if (out.size() > 1)
+      append_counted(!a[0].is_null() && is_json_structure(type) ? ", \n " : ", ", &out);
     put_json(type, a[0], ctx.io, &out);
     return {};
   }
   Result<Datum> finish(EvalContext&) {
     if (out.size() == 1) return Datum::null();
-    return kJsonb ? jsonb_input(out + "]") : Datum::of_bytes(out + "]");
+    return closed_json<kJsonb>(out, "]");
   }
   size_t memory() const { return out.capacity(); }
 };
@@ -352,15 +362,15 @@ struct JsonObjectAgg {
   Bytes out = "{ ";
   Status step(EvalContext& ctx, Args a) {
     if (a[0].is_null()) return invalid_argument("field name must not be null");
-    if (out.size() > 2) out += ", ";
+    if (out.size() > 2) append_counted(", ", &out);
     RETURN_IF_ERROR(put_json_key(ctx.arg_types[0], a[0], ctx.io, &out));
-    out += " : ";
+    append_counted(" : ", &out);
     put_json(ctx.arg_types[1], a[1], ctx.io, &out);
     return {};
   }
   Result<Datum> finish(EvalContext&) {
     if (out.size() == 2) return Datum::null();
-    return kJsonb ? jsonb_input(out + " }") : Datum::of_bytes(out + " }");
+    return closed_json<kJsonb>(out, " }");
   }
   size_t memory() const { return out.capacity(); }
 };

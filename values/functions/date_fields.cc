@@ -9,10 +9,16 @@
 #include "values/types/date_time_fields.h"
 #include "values/types/interval.h"
 #include "values/types/numeric.h"
+#include "values/types/scalar_io.h"
 #include "values/types/zone_text.h"
 
 namespace quorate::sql {
 namespace {
+
+// As in PostgreSQL, no more of it counts than of an identifier.
+std::string unit_word(std::string_view name) {
+  return ascii_lower(name.substr(0, utf8_prefix(name, 63)));
+}
 
 using Args = std::span<const Datum>;
 
@@ -21,17 +27,17 @@ Status field_out_of_range(std::string_view what) {
 }
 Status not_recognized(BytesView name, Oid type) {
   return invalid_argument(
-      fmt::format("unit \"{}\" not recognized for type {}", ascii_lower(name), format_type(type)));
+      fmt::format("unit \"{}\" not recognized for type {}", unit_word(name), format_type(type)));
 }
 Status not_supported(BytesView name, Oid type) {
   return invalid_argument(
-      fmt::format("unit \"{}\" not supported for type {}", ascii_lower(name), format_type(type)),
+      fmt::format("unit \"{}\" not supported for type {}", unit_word(name), format_type(type)),
       sqlstate::kFeatureNotSupported);
 }
 
 // A field that may be extracted; those that no interval's number has are known by other words.
 Result<TimeUnit> field_of(BytesView name, Oid type) {
-  const std::string word = ascii_lower(name);
+  const std::string word = unit_word(name);
   if (std::optional<TimeUnit> unit = find_time_unit(word)) return *unit;
   const DateToken* token = find_date_token(word);
   if (token != nullptr && token->word == DateWord::kUnit)
@@ -272,7 +278,7 @@ Result<Datum> part_of_date(EvalContext& ctx, Args a) {
 // --- date_trunc, date_bin ---
 
 Result<TimeUnit> truncated_unit(BytesView name, Oid type) {
-  if (std::optional<TimeUnit> unit = find_time_unit(ascii_lower(name))) return *unit;
+  if (std::optional<TimeUnit> unit = find_time_unit(unit_word(name))) return *unit;
   return not_recognized(name, type);
 }
 
@@ -345,9 +351,11 @@ Result<Datum> trunc_timestamptz(EvalContext& ctx, Args a) {
 }
 Result<Datum> trunc_timestamptz_zone(EvalContext&, Args a) {
   if (is_infinite_timestamp(a[1].as_int())) return a[1];
-  const std::optional<ZoneText> zone = ZoneText::find(a[2].as_bytes());
+  const BytesView name = a[2].as_bytes();
+  const std::optional<ZoneText> zone = ZoneText::find(name);
   if (!zone)
-    return invalid_argument(fmt::format("time zone \"{}\" not recognized", a[2].as_bytes()));
+    return invalid_argument(
+        fmt::format("time zone \"{}\" not recognized", name.substr(0, utf8_prefix(name, 255))));
   const auto used = zone->fixed() ? fixed_time_zone(*zone->fixed()) : zone->zone();
   return trunc_in_zone(a[0].as_bytes(), a[1].as_int(), used.get());
 }

@@ -8,6 +8,7 @@
 #include "values/types/date_time.h"
 #include "values/types/interval.h"
 #include "values/types/letters.h"
+#include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
 #include "values/types/zone_text.h"
 
@@ -258,7 +259,9 @@ Result<Datum> age_today_zone(EvalContext& ctx, Args a) {
 
 Result<ZoneText> zone_of(BytesView name) {
   std::optional<ZoneText> zone = ZoneText::find(name);
-  if (!zone) return invalid_argument(fmt::format("time zone \"{}\" not recognized", name));
+  if (!zone)
+    return invalid_argument(
+        fmt::format("time zone \"{}\" not recognized", name.substr(0, utf8_prefix(name, 255))));
   return std::move(*zone);
 }
 // Seconds east. An interval counts eastward, a zone's text as POSIX does.

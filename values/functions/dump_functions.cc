@@ -1,6 +1,7 @@
 // Functions that the catalog queries of pg_dump, psql and drivers need.
 #include <map>
 
+#include "base/work_meter.h"
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
@@ -12,7 +13,9 @@ namespace {
 Result<std::unique_ptr<RowGenerator>> options_to_table(EvalContext&, std::span<const Datum> a) {
   const Array options = Array::open(a[0]);
   std::vector<Datum> values;
+  values.reserve(2 * options.values.size());
   for (const Datum& option : options.values) {
+    count_work(kCallWork);
     if (option.is_null())
       return invalid_argument("null array element not allowed in this context",
                               sqlstate::kNullValueNotAllowed);

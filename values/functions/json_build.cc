@@ -1,6 +1,7 @@
 // Functions that make json and jsonb of SQL values. What gives jsonb makes json and reads it.
 #include "values/functions/json_build.h"
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/functions/families.h"
 #include "values/types/array.h"
@@ -81,12 +82,13 @@ void put_record(const Datum& v, const IoContext& io, bool lines, Bytes* out) {
 bool is_json_structure(Type type) { return is_row_type(type.oid) || is_array(stored_as(type.oid)); }
 
 void put_json(Type type, const Datum& v, const IoContext& io, Bytes* out) {
+  count_work(kItemWork);
   if (v.is_null()) {
     *out += "null";
   } else if (type.oid == oid::kBool) {
     *out += v.as_bool() ? "true" : "false";
   } else if (is_json(type.oid)) {
-    *out += v.as_bytes();
+    append_counted(v.as_bytes(), out);
   } else if (is_domain(type.oid)) {
     const TypeScope scope(io);
     put_json(base_type(type), v, io, out);
@@ -115,7 +117,7 @@ Status put_json_key(Type type, const Datum& v, const IoContext& io, Bytes* out) 
   Bytes text;
   put_json(type, v, io, &text);
   if (text[0] == '"') {
-    *out += text;
+    append_counted(text, out);
   } else {
     json_quote(text, *out);
   }

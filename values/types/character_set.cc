@@ -6,6 +6,7 @@
 #include <array>
 #include <memory>
 
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/letters.h"
 #include "values/types/scan.h"
@@ -149,13 +150,14 @@ const CharacterSet* find_character_set(int number) {
 Result<std::string> decode_text(const CharacterSet& from, BytesView bytes) {
   if (from.number == kUtf8 || from.number == kSqlAscii) {
     RETURN_IF_ERROR(check_utf8(bytes));
-    return std::string(bytes);
+    return copy_counted(bytes);
   }
   const UpperHalf* upper = upper_half(from);
   if (upper == nullptr) return not_converted(from);
   std::string out;
   out.reserve(bytes.size());
   for (const char& c : bytes) {
+    count_work(kByteWork);
     const auto byte = static_cast<unsigned char>(c);
     if (byte == 0) {
       return invalid_argument(
@@ -170,12 +172,13 @@ Result<std::string> decode_text(const CharacterSet& from, BytesView bytes) {
 }
 
 Result<Bytes> encode_text(const CharacterSet& to, std::string_view text) {
-  if (to.number == kUtf8 || to.number == kSqlAscii) return Bytes(text);
+  if (to.number == kUtf8 || to.number == kSqlAscii) return copy_counted(text);
   const UpperHalf* upper = upper_half(to);
   if (upper == nullptr) return not_converted(to);
   Bytes out;
   out.reserve(text.size());
   for (size_t size = 0; !text.empty(); text.remove_prefix(size)) {
+    count_work(kItemWork);
     const char32_t c = first_character(text, &size);
     if (c < 0x80) {
       out.push_back(static_cast<char>(c));

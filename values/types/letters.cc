@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "values/types/scan.h"
 
 namespace quorate::sql {
@@ -89,8 +90,10 @@ template <class Map>
 std::string map_text(std::string_view s, Map map) {
   std::string out;
   out.reserve(s.size());
-  for (size_t size = 0; !s.empty(); s.remove_prefix(size))
+  for (size_t size = 0; !s.empty(); s.remove_prefix(size)) {
+    count_work(kItemWork);
     put_character(map(first_character(s, &size)), out);
+  }
   return out;
 }
 

@@ -1,5 +1,6 @@
 #include "values/types/scalar_io.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -270,9 +271,15 @@ Datum name_input(std::string_view text) {
 
 Result<Datum> reg_input(Oid type, std::string_view text, const IoContext& io) {
   if (text == "-") return Datum::of_int(0);
-  bool number = !text.empty();
-  for (char c : text) number = number && is_digit(c);
-  if (number) return oid_input(oid::kOid, text);
+  const auto counted_digit = [](char c) {
+    count_work(kByteWork);
+    return is_digit(c);
+  };
+  if (!text.empty() && std::ranges::all_of(text, counted_digit)) {
+    constexpr size_t kDigitsMax = 256;  // so many are out of range, whatever follows
+    for (; text.size() > kDigitsMax && text[0] == '0'; text.remove_prefix(1)) count_work(kByteWork);
+    return oid_input(oid::kOid, text.substr(0, kDigitsMax));
+  }
   if (type == oid::kRegtype) {
     const TypeScope scope(io);
     ASSIGN_OR_RETURN(Type t, parse_type_name(text));

@@ -20,6 +20,7 @@ constexpr int64_t kEpochSeconds = kEpochMicros / kMicrosPerSecond;
 constexpr int64_t kDaySeconds = 86400;
 // More than the database has. What comes later (POSIX strings) is made each time.
 constexpr size_t kZonesMax = 1024;
+constexpr size_t kZoneNameBytesMax = 255;  // as in PostgreSQL
 
 int64_t unix_seconds(int64_t micros) {
   const int64_t s = micros / kMicrosPerSecond;
@@ -78,6 +79,7 @@ class TableZone final : public TimeZone {
 const TableZone& table_zone(const TimeZone& zone) { return static_cast<const TableZone&>(zone); }
 
 std::shared_ptr<const TimeZone> load_time_zone(std::string_view name) {
+  if (name.size() > kZoneNameBytesMax) return nullptr;
   // GMT needs no file.
   if (!equals_ignoring_case(name, "gmt")) {
     if (std::optional<ZoneFile> file = read_zone_file(name)) {
@@ -94,6 +96,7 @@ std::shared_ptr<const TimeZone> load_time_zone(std::string_view name) {
 }
 
 const ZoneAbbreviation* known_abbreviation(std::string_view text) {
+  if (text.size() > kZoneNameBytesMax) return nullptr;
   const std::string word = ascii_lower(text);
   const auto* end = std::end(kZoneAbbreviations);
   const auto* it =

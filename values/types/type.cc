@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/work_meter.h"
 #include "fmt/format.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/scalar_io.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -130,12 +132,17 @@ Result<int32_t> numeric_typmod(std::span<const int32_t> args) {
 // PostgreSQL reduces larger ones to 6 with a warning.
 int32_t fraction_digits(int32_t n) { return std::min(n, 6); }
 
+// What is kept of a long word or quoted of a long text: more than any type's name has.
+std::string_view shortened(std::string_view text) { return text.substr(0, utf8_prefix(text, 256)); }
+
 struct TypeNameParser {
   std::string_view text;
   size_t at = 0;
 
   void skip_blanks() {
-    while (at < text.size() && std::isspace(static_cast<unsigned char>(text[at]))) ++at;
+    count_work(kItemWork);
+    for (; at < text.size() && std::isspace(static_cast<unsigned char>(text[at])); ++at)
+      count_work(kByteWork);
   }
   bool take(char c) {
     skip_blanks();
@@ -151,20 +158,22 @@ struct TypeNameParser {
     if (at < text.size() && text[at] == '"') {
       *quoted = true;
       for (++at; at < text.size(); ++at) {
+        count_work(kByteWork);
         if (text[at] == '"' && (at + 1 >= text.size() || text[at + 1] != '"')) break;
         if (text[at] == '"') ++at;
         out.push_back(text[at]);
       }
       ++at;
-      return out;
+      return std::string(shortened(out));
     }
     while (at < text.size()) {
+      count_work(kByteWork);
       unsigned char c = static_cast<unsigned char>(text[at]);
       if (!std::isalnum(c) && c != '_' && c < 0x80) break;
       out.push_back(static_cast<char>(std::tolower(c)));
       ++at;
     }
-    return out;
+    return std::string(shortened(out));
   }
   bool number(int32_t* n) {
     skip_blanks();
@@ -182,7 +191,8 @@ struct TypeNameParser {
 };
 
 Status bad_type_name(std::string_view text) {
-  return invalid_argument(fmt::format("invalid type name \"{}\"", text), sqlstate::kSyntaxError);
+  return invalid_argument(fmt::format("invalid type name \"{}\"", shortened(text)),
+                          sqlstate::kSyntaxError);
 }
 
 }  // namespace
@@ -302,7 +312,7 @@ Result<Type> parse_type_name(std::string_view text) {
       p.at = before;
       break;
     }
-    name += " " + more;
+    name = std::string(shortened(name + " " + more));
     if (!take_args()) return bad_type_name(text);
   }
   // Unquoted CHAR is SQL's character; the internal one-byte type must be quoted.

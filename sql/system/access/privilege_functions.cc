@@ -25,8 +25,12 @@ Result<Asked> asked_for(std::string_view list, uint32_t valid) {
   for (size_t at = 0; at <= list.size();) {
     std::string_view given = list.substr(at, list.find(',', at) - at);
     at += given.size() + 1;
-    while (given.starts_with(' ')) given.remove_prefix(1);
-    while (given.ends_with(' ')) given.remove_suffix(1);
+    count_work(kCallWork);
+    for (; given.starts_with(' '); given.remove_prefix(1)) count_work(kByteWork);
+    for (; given.ends_with(' '); given.remove_suffix(1)) count_work(kByteWork);
+    size_t kept = 256;  // more than any privilege's name has
+    while (kept < given.size() && (given[kept] & 0xc0) == 0x80) ++kept;
+    given = given.substr(0, kept);
     std::string word = ascii_upper(given);
     const bool option = word.ends_with(" WITH GRANT OPTION") ||
                         ((valid & kMember) && word.ends_with(" WITH ADMIN OPTION"));
@@ -55,9 +59,12 @@ Result<Rights> subject(const CatalogReader& r, Args a, size_t others) {
 }
 
 Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string& name) {
+  size_t kept = 256;  // of a name that is not parsed: more than any object's has
+  while (kept < name.size() && (name[kept] & 0xc0) == 0x80) ++kept;
+  const std::string plain = name.substr(0, kept);
   switch (kind) {
     case AclKind::kSchema:
-      return r.resolve(oid::kRegnamespace, quoted_identifier(name));
+      return r.resolve(oid::kRegnamespace, quoted_identifier(plain));
     case AclKind::kRoutine:
       return r.resolve(oid::kRegprocedure, name);
     case AclKind::kType: {
@@ -67,15 +74,15 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
       return as_oid(type);
     }
     case AclKind::kDatabase:
-      if (const auto* d = r.view().catalog().database(name)) return d->oid;
-      return not_found("database \"" + name + "\" does not exist", sqlstate::kInvalidCatalogName);
+      if (const auto* d = r.view().catalog().database(plain)) return d->oid;
+      return not_found("database \"" + plain + "\" does not exist", sqlstate::kInvalidCatalogName);
     case AclKind::kLanguage: {
-      ASSIGN_OR_RETURN(const BuiltinLanguage language, language_named(name));
+      ASSIGN_OR_RETURN(const BuiltinLanguage language, language_named(plain));
       return language.oid;
     }
     case AclKind::kTablespace:
-      if (name == "pg_default" || name == "pg_global") return Oid{0};
-      return not_found("tablespace \"" + name + "\" does not exist");
+      if (plain == "pg_default" || plain == "pg_global") return Oid{0};
+      return not_found("tablespace \"" + plain + "\" does not exist");
     default:
       return r.resolve(oid::kRegclass, name);
   }
@@ -85,7 +92,7 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
 Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind kind,
                                                  const Datum& v) {
   ASSIGN_OR_RETURN(Oid id, v.holds_int() ? Result<Oid>(as_oid(v))
-                                         : object_named(r, kind, std::string(v.as_bytes())));
+                                         : object_named(r, kind, copy_counted(v.as_bytes())));
   if (kind == AclKind::kLanguage) {
     const auto* language = std::ranges::find(kLanguages, id, &BuiltinLanguage::oid);
     if (language == std::end(kLanguages)) return std::optional<Securable>();

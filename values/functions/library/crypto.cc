@@ -10,6 +10,7 @@
 #include "values/functions/families.h"
 #include "values/functions/library/extensions.h"
 #include "values/types/letters.h"
+#include "values/types/scan.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -62,7 +63,7 @@ Result<Datum> gen_salt(EvalContext& ctx, Args a) {
                                         {"xdes", "_", 725, 1, 0xffffff},
                                         {"bf", "$2a$", 6, 4, 31}};
   for (const Method& m : kMethods) {
-    if (lower_text(a[0].as_bytes()) != m.name) continue;
+    if (!equals_ignoring_case(a[0].as_bytes(), m.name)) continue;
     const int64_t rounds = a.size() > 1 && a[1].as_int() != 0 ? a[1].as_int() : m.usual;
     const Bytes random = random_bytes(ctx, 16);
     char out[CRYPT_GENSALT_OUTPUT_SIZE];
