@@ -8,12 +8,16 @@ import random
 import re
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from edge_values import VALUES
 from held_node import BLOCKED_MS_MAX, LATE_SECONDS_MAX, Node, state_of
 
+Call = tuple[str, tuple[str, ...]]  # a template with {} for each argument, and their types or values
+
 TIMEOUT_MS = 100
+LARGE_BYTES = 6_000_000
 STORED_BYTES_MAX = 8_000_000  # larger values are computed by each call
 CALLS = """
 SELECT CASE prokind WHEN 'a' THEN 'aggregate ' ELSE '' END || quote_ident(nspname) || '."' || proname || '"('
@@ -47,6 +51,16 @@ AWKWARD = {
     "jsonpath": ["$.**", "$.**.**.**", "$[*] ? (@ == $[*])", '$.** ? (@ like_regex "a*b|(a*)\\\\1c")', "$.keyvalue()"],
     "interval": ["1 microsecond", "1000 years"],
 }
+# These run on the reactor's thread however large the argument is. Each gets every large value of its type.
+HARD = [
+    ("aggregate json_agg({})", "jsonb"), ("aggregate jsonb_agg({})", "jsonb"),
+    ("aggregate json_object_agg('a', {})", "jsonb"),
+    ("has_table_privilege({}, 'SELECT')", "text"), ("has_table_privilege('pg_class', {})", "text"),
+    ("has_column_privilege({}, 'a', 'SELECT')", "text"), ("has_type_privilege({}, 'USAGE')", "text"),
+    ("pg_get_serial_sequence({}, 'a')", "text"), ("{}::regoperator", "text"), ("{}::regtype", "text"),
+    ("gen_salt({})", "text"), ("timezone({}, timetz '12:00+05')", "text"),
+    ("length({}, 'WIN1258')", "bytea"), ("pg_options_to_table({})", "_text"), ("pg_get_viewdef({})", "text"),
+]
 
 
 def large_values(size: int) -> dict[str, list[str]]:
@@ -69,7 +83,7 @@ def large_values(size: int) -> dict[str, list[str]]:
         "text": texts, "varchar": texts[:4], "bpchar": texts[:4],
         "bytea": [repeated("a"), repeated("a", "", "b", size // 2), repeated("ä")],
         "json": json, "jsonb": json,
-        "jsonpath": [repeated("1,", "$[", "1]", 50_000), repeated("a", '$."', '"')],
+        "jsonpath": [repeated("1,", "$[", "1]", 50_000), repeated("a", '$."', '"', 900_000)],  # more is refused
         "numeric": [repeated("9", most=131_000), repeated("7", "1.", most=16_000), repeated("3", most=60_000)],
         "bit": [repeated("10")], "varbit": [repeated("10"), repeated("0"), repeated("0", "", "1", size // 2)],
         "_int4": [joined("g::text", 4, "{}"), joined("(-g)::text", 4, "{}"), repeated("1,", "{", "1}")],
@@ -112,8 +126,7 @@ class Arguments:
         return f"SELECT count(r) FROM (SELECT {call} AS r FROM {sources} OFFSET 0) s"
 
 
-def signatures(cursor: Any) -> list[tuple[str, tuple[str, ...]]]:
-    """A template with {} for each argument, and their types."""
+def signatures(cursor: Any) -> list[Call]:
     cursor.execute("SELECT oid, typname FROM pg_type")
     names = {str(oid): name for oid, name in cursor.fetchall()}
     cursor.execute(CALLS)
@@ -132,49 +145,67 @@ def signatures(cursor: Any) -> list[tuple[str, tuple[str, ...]]]:
     return sorted(out)
 
 
+def drawn_calls(arguments: Arguments, chosen: list[Call], draws: int, seed: int) -> Iterator[Call]:
+    for template, types in chosen:
+        rng = random.Random(f"{seed} {arguments.size} {template} {types}")  # the same whatever else is called
+        choices = [arguments.choices(t) for t in types]
+        if math.prod(map(len, choices)) <= draws:
+            drawn = list(itertools.product(*choices))
+        else:
+            drawn = [tuple(map(rng.choice, choices)) for _ in range(draws)]
+        yield from ((template, values) for values in dict.fromkeys(drawn))
+
+
+def hard_calls(arguments: Arguments) -> Iterator[Call]:
+    for template, name in HARD:
+        yield from ((template, (value,)) for value in arguments.large[name])
+
+
+def count_faults(node: Node, arguments: Arguments, calls: Iterator[Call]) -> int:
+    cursor, count, faults = None, 0, 0
+    for template, values in calls:
+        if cursor is None or cursor.connection.closed:
+            cursor = node.connect()
+            cursor.execute(f"SET statement_timeout = {TIMEOUT_MS}")
+        query = arguments.query(template, values)
+        began = time.time()
+        state = state_of(cursor, query)
+        took = time.time() - began
+        blocked = node.blocked_ms() if took > 0.1 else 0
+        count += 1
+        if blocked > BLOCKED_MS_MAX or took > TIMEOUT_MS / 1000 + LATE_SECONDS_MAX or cursor.connection.closed:
+            faults += 1
+            print(f"{state} after {took:.1f} s, blocked {blocked} ms: {template.format(*values)}", flush=True)
+    print(f"{count} calls with values of {arguments.size} bytes, {faults} faults", flush=True)
+    return faults
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("port")
     parser.add_argument("http")
     parser.add_argument("--all", action="store_true", help="every signature, not 150 of those with large types")
+    parser.add_argument("--hard", action="store_true", help="only the fixed calls that a whole run ends with")
     parser.add_argument("--draws", type=int, help="calls for each signature and size (1; with --all 4)")
     parser.add_argument("--bytes", type=int, nargs="+", help="sizes of values (900000; with --all also 6000000)")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--only", default="", help="a pattern for the signatures")
+    parser.add_argument("--start", default="", help="leave out the signatures that sort before this text")
     options = parser.parse_args()
-    rng = random.Random(options.seed)
     node = Node(options.port, options.http)
-    setup, cursor = node.connect(), node.connect()
+    setup = node.connect()
     setup.execute('CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp"')
-    cursor.execute(f"SET statement_timeout = {TIMEOUT_MS}")
-    calls = [c for c in signatures(setup) if re.search(options.only, c[0].format(*c[1]))]
-    if not options.all and not options.only:
-        calls = rng.sample([c for c in calls if set(c[1]) & set(large_values(1))], 150)
+    calls = [c for c in signatures(setup) if c[0] >= options.start and re.search(options.only, c[0].format(*c[1]))]
+    if not (options.all or options.only or options.start):
+        calls = random.Random(options.seed).sample([c for c in calls if set(c[1]) & set(large_values(1))], 150)
     draws = options.draws or (4 if options.all else 1)
-    count = faults = 0
     # Two of the first size are just small enough for a call on the reactor's own thread.
-    for size in options.bytes or [900_000] + [6_000_000] * options.all:
-        arguments = Arguments(setup, size)
-        for template, types in calls:
-            choices = [arguments.choices(t) for t in types]
-            if math.prod(map(len, choices)) <= draws:
-                drawn = list(itertools.product(*choices))
-            else:
-                drawn = [tuple(map(rng.choice, choices)) for _ in range(draws)]
-            for values in dict.fromkeys(drawn):
-                query = arguments.query(template, values)
-                began = time.time()
-                state = state_of(cursor, query)
-                took = time.time() - began
-                blocked = node.blocked_ms() if took > 0.1 else 0
-                count += 1
-                if blocked > BLOCKED_MS_MAX or took > TIMEOUT_MS / 1000 + LATE_SECONDS_MAX or cursor.connection.closed:
-                    faults += 1
-                    print(f"{state} after {took:.1f} s, blocked {blocked} ms: {template.format(*values)}", flush=True)
-                if cursor.connection.closed:
-                    cursor = node.connect()
-                    cursor.execute(f"SET statement_timeout = {TIMEOUT_MS}")
-    print(f"{count} calls of {len(calls)} signatures, {faults} faults")
+    sizes = [] if options.hard else options.bytes or [900_000] + [LARGE_BYTES] * options.all
+    by_size = {size: Arguments(setup, size) for size in sizes + [LARGE_BYTES]}
+    faults = sum(count_faults(node, by_size[size], drawn_calls(by_size[size], calls, draws, options.seed))
+                 for size in sizes)
+    if options.hard or not (options.only or options.start):
+        faults += count_faults(node, by_size[LARGE_BYTES], hard_calls(by_size[LARGE_BYTES]))
     sys.exit(faults > 0)
 
 

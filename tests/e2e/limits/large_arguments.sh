@@ -2,6 +2,7 @@
 # No built-in function, operator, aggregate or cast holds up its node or outlasts its timeout on large arguments.
 #
 #   large_arguments.sh           some of them
+#   large_arguments.sh --hard    only the fixed list of calls that both other forms end with
 #   large_arguments.sh --all     each, several times; see --help
 set -u
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
