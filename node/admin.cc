@@ -195,7 +195,7 @@ runtime::Task<Result<AdminReply>> Admin::decommission() {
         .with_hint("Add a node first.");
   }
   self.leaving = true;
-  // The new leaseholders replace the replicas (range/store/replicator.h).
+  // The new leaseholders replace the replicas (range/upkeep/replicator.h).
   const runtime::Instant deadline = node_.env().executor->now() + kLeaseMoveTime;
   Status moved = co_await node_.drain(deadline);
   if (!moved.ok()) co_return pending(moved.message());

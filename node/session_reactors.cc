@@ -4,7 +4,7 @@
 
 #include "node/cluster_view_port.h"
 #include "node/consensus/consensus_view.h"
-#include "range/store_port.h"
+#include "range/route/store_port.h"
 
 namespace quorate::node {
 

@@ -1,4 +1,4 @@
-// What serving a range (latches, locks, evaluation: range/leaseholder.h) needs of the replica
+// What serving a range (latches, locks, evaluation: range/serve/leaseholder.h) needs of the replica
 // beneath it (Raft group, lease, life cycle: range/store/replica.h), and the other way round. The seam
 // between the two halves of this room; tests of the upper half stand on a context that applies at
 // once.

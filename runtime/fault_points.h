@@ -15,8 +15,8 @@
 namespace quorate::runtime {
 
 enum class FaultPoint : uint8_t {
-  kForgetRange,     // range/range_router: a cached descriptor goes while it is used
-  kForgetLease,     // range/range_router: who led last is forgotten
+  kForgetRange,     // range/route/range_router: a cached descriptor goes while it is used
+  kForgetLease,     // range/route/range_router: who led last is forgotten
   kForgetCommits,   // range/eval: recent commits are forgotten, a proof reads the rows
   kRaiseCommit,     // range/eval: a commit is asked for a later timestamp
   kRefuseProposal,  // range/store/replica: too much waits already
@@ -27,8 +27,8 @@ enum class FaultPoint : uint8_t {
   kManyEnds,        // txn/transaction: an end is not left to the background
   kForgetPlan,      // sql/session: a plan is not in the cache
   kLateSnapshot,    // range/store/store: a snapshot waits long for another checkpoint's end
-  kLoseAnswer,      // range/range_router: a commit's answer is lost, and it is sent again
-  kRepeatCommit,    // range/range_router: a copy of a commit comes when it has ended
+  kLoseAnswer,      // range/route/range_router: a commit's answer is lost, and it is sent again
+  kRepeatCommit,    // range/route/range_router: a copy of a commit comes when it has ended
   kForgetLock,      // range/eval: a lock that is in the way was lost
   kHoldSnapshot,    // range/store/store: a snapshot is not made for seconds
   kFailCheck,       // sql/session: a check of a statement fails

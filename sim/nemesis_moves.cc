@@ -5,7 +5,7 @@
 
 #include "base/proto.h"
 #include "range/keys.h"
-#include "range/store/retirement.h"
+#include "range/upkeep/retirement.h"
 #include "runtime/sync.h"
 #include "sim/nemesis.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/planted.h"
-#include "range/router.h"
+#include "range/route/router.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/sync.h"
@@ -39,7 +39,7 @@ class RangeSender {
       : router_(router), clock_(clock), env_(env), node_(node), bugs_(bugs) {}
 
   // Outcome kOk has one response of the right kind a request; everything else is as in
-  // range/router.h. Reads wait while this node's clock is in doubt, and are refused while it is
+  // range/route/router.h. Reads wait while this node's clock is in doubt, and are refused while it is
   // out; what a clock beyond the bound answers to one is not used (safety: restart-clock).
   runtime::Task<range::BatchResponse> send(range::BatchRequest batch, runtime::CancelToken token);
 

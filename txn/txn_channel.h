@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "range/leaseholder.h"
+#include "range/serve/leaseholder.h"
 #include "txn/node_parts.h"
 #include "txn/retry.h"
 #include "txn/trace.h"

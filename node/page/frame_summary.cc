@@ -10,8 +10,8 @@
 #include "range/api.h"
 #include "range/cluster/membership.h"
 #include "range/keys.h"
-#include "range/store/retirement.h"
 #include "range/store/store.h"
+#include "range/upkeep/retirement.h"
 #include "runtime/rpc_frames.h"
 
 namespace quorate::node {

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "range/cluster/cluster.h"
-#include "range/system_kv.h"
+#include "range/route/system_kv.h"
 
 namespace quorate::range {
 

@@ -1,6 +1,6 @@
 // Evaluating one batch against one state of its range: what a command may look at, and what it
 // leaves behind. Commands (eval/cmd_*.cc, one a file) are plain functions: they never wait, and
-// touch storage only through `view`. Whoever calls them (range/leaseholder.cc) holds the latches
+// touch storage only through `view`. Whoever calls them (range/serve/leaseholder.cc) holds the latches
 // that latches_of() names.
 //
 //     kDone     the answer is in `out`; writes, effects and trigger have been added to

@@ -85,7 +85,7 @@ Result<Intent> parse_intent(BytesView value);
 Result<TxnRecord> parse_record(BytesView value);
 
 // A range's part of a colocated commit, kept until all parts are known to be applied
-// (range/commit_parts.h).
+// (range/serve/commit_parts.h).
 struct PartRecord {
   struct Other {
     Bytes range_start;

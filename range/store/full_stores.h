@@ -4,7 +4,7 @@
 //   - growth is refused only where no quorum of living stores has room (room());
 //   - a leaseholder sends nothing more to a full follower, which goes on to promise (step()). When
 //     the store has room again, the log or a snapshot brings it up to date;
-//   - a lease leaves a full store (range/store/upkeep).
+//   - a lease leaves a full store (range/upkeep/upkeep).
 //
 // A follower may be full of rows that the range has long deleted, so from time to time it is asked
 // whether its replica would get smaller: then it is brought up to date, in the room that a full

@@ -15,8 +15,8 @@
 #include <memory>
 
 #include "raft/driver/multi_raft.h"
-#include "range/leaseholder.h"
 #include "range/replica_context.h"
+#include "range/serve/leaseholder.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {

@@ -1,9 +1,9 @@
 #include "range/store/store.h"
 
 #include "base/mark.h"
-#include "range/colocated_commit.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
+#include "range/serve/colocated_commit.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"

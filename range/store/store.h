@@ -14,7 +14,6 @@
 #include "raft/driver/multi_raft.h"
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
-#include "range/router.h"
 #include "range/store/replica.h"
 #include "runtime/rpc.h"
 

@@ -1,6 +1,6 @@
 #include "range/testing/local_ranges.h"
 
-#include "range/colocated_commit.h"
+#include "range/serve/colocated_commit.h"
 
 namespace quorate::range {
 

@@ -10,9 +10,9 @@
 #include <memory>
 #include <vector>
 
-#include "range/leaseholder.h"
-#include "range/pusher.h"
 #include "range/replica_context.h"
+#include "range/route/pusher.h"
+#include "range/serve/leaseholder.h"
 #include "range/testing/memory_engine.h"
 #include "runtime/hlc.h"
 #include "runtime/sim/sim_env.h"

@@ -74,6 +74,22 @@ const std::vector<Room>& rooms() {
   return table;
 }
 
+// The order inside range/, lowest first. The longest matching prefix gives a file its place, and it
+// may include nothing from a later one. Tests may include all.
+size_t place_in_range(const std::string& path) {
+  static const Strings order = {
+      "range/", "range/concurrency/", "range/wire/", "range/eval/", "range/tracing/",
+      "range/serve/", "range/cluster/", "range/store/", "range/route/", "range/upkeep/",
+      // These need the store or the router, unlike the rest of their folders.
+      "range/cluster/cluster_version.", "range/cluster/membership.", "range/tracing/log_summary.",
+      "range/wire/messages.cc"};
+  size_t best = 0;
+  for (size_t i = 0; i < order.size(); ++i) {
+    if (path.starts_with(order[i]) && order[i].size() > order[best].size()) best = i;
+  }
+  return best;
+}
+
 // Foreign headers that have a home, by the beginning of their name, and that home.
 struct Foreign {
   std::string header;
@@ -263,6 +279,9 @@ class Checker {
     const bool to_real_runtime = to->folder == "runtime/real/";
     if (!starts_with_any(target, may)) {
       report(path, line, from->folder + " may not include " + target);
+    } else if (from->folder == "range/" && !is_test(path) &&
+               place_in_range(target) > place_in_range(path)) {
+      report(path, line, "the order inside range/ forbids " + target);
     } else if (to_testing && !is_test(path)) {
       report(path, line, "only tests include " + target);
     } else if (to_simulated && !is_test(path) && path.find("sim/") == std::string::npos) {
@@ -380,7 +399,7 @@ const Planted kPlanted[] = {
     {"raft/core/a.cc", "#include \"base/ids.h\"\n", ""},
     {"raft/driver/a.cc", "#include \"raft/core/raft.h\"\n#include \"storage/log_store.h\"\n", ""},
     {"txn/a.cc", "#include \"storage/engine.h\"\n", "may not include"},
-    {"sql/exec/a.cc", "#include \"range/leaseholder.h\"\n", "may not include"},
+    {"sql/exec/a.cc", "#include \"range/serve/leaseholder.h\"\n", "may not include"},
     {"sql/exec/a.cc", "#include \"range/api.h\"\n#include \"sql/plan/physical.h\"\n", ""},
     {"sql/plan/a.cc", "#include \"sql/exec/operator.h\"\n", "may not include"},
     {"sql/plan/a.h", "#include \"sql/eval/expr_eval.h\"\n", ""},
@@ -393,6 +412,11 @@ const Planted kPlanted[] = {
     {"pgwire/a.cc", "#include \"sql/plan/physical.h\"\n", "may not include"},
     {"pgwire/a.cc", "#include \"sql/session/session.h\"\n", ""},
     {"range/a.h", "#include \"node/node.h\"\n", "may not include"},
+    {"range/a.h", "#include \"range/eval/records.h\"\n", "the order inside range/"},
+    {"range/serve/a.cc", "#include \"range/store/store.h\"\n", "the order inside range/"},
+    {"range/store/a.cc", "#include \"range/cluster/membership.h\"\n", "the order inside range/"},
+    {"range/upkeep/a.cc", "#include \"range/route/router.h\"\n", ""},
+    {"range/serve/a_test.cc", "#include \"range/route/pusher.h\"\n", ""},
     {"node/node.cc", "#include \"sim/cluster.h\"\n", "may not include"},
     {"sim/a.cc", "#include \"server/cli.h\"\n", "may not include"},
     {"sim/a.cc", "#include \"txn/testing/map_client.h\"\n", "only tests"},

@@ -11,7 +11,7 @@
 #include <set>
 #include <vector>
 
-#include "range/router.h"
+#include "range/route/router.h"
 #include "runtime/hlc.h"
 #include "runtime/random.h"
 #include "runtime/sync.h"

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "range/router.h"
+#include "range/route/router.h"
 
 namespace quorate::txn {
 

@@ -1,4 +1,4 @@
-#include "range/store/lease_balance.h"
+#include "range/upkeep/lease_balance.h"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "range/range_router.h"
+#include "range/route/range_router.h"
 #include "runtime/inbox.h"
 
 namespace quorate::range {

@@ -1,12 +1,12 @@
-#include "range/colocated_commit.h"
+#include "range/serve/colocated_commit.h"
 
 #include <algorithm>
 #include <deque>
 
 #include "base/mark.h"
-#include "range/commit_parts.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/latch_plan.h"
+#include "range/serve/commit_parts.h"
 #include "range/tracing/batch_trace.h"
 #include "runtime/sync.h"
 

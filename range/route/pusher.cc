@@ -1,4 +1,4 @@
-#include "range/pusher.h"
+#include "range/route/pusher.h"
 
 #include <algorithm>
 

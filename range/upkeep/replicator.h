@@ -8,8 +8,8 @@
 // Runs where the lease is. Each decision is a log line with its reason.
 #pragma once
 
-#include "range/store/retirement.h"
 #include "range/store/store.h"
+#include "range/upkeep/retirement.h"
 
 namespace quorate::range {
 

@@ -15,8 +15,8 @@
 // step is idempotent and the record changes once.
 #pragma once
 
-#include "range/leaseholder.h"
-#include "range/router.h"
+#include "range/route/router.h"
+#include "range/serve/leaseholder.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 

@@ -1,4 +1,4 @@
-#include "range/commit_parts.h"
+#include "range/serve/commit_parts.h"
 
 #include "base/mark.h"
 #include "range/keys.h"

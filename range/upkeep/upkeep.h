@@ -4,12 +4,12 @@
 // a time, so that its cost is bounded; each decision is a log line with its reason.
 #pragma once
 
-#include "range/range_router.h"
-#include "range/store/lease_balance.h"
-#include "range/store/replicator.h"
-#include "range/store/retirement.h"
-#include "range/store/scrubber.h"
+#include "range/route/range_router.h"
 #include "range/store/store.h"
+#include "range/upkeep/lease_balance.h"
+#include "range/upkeep/replicator.h"
+#include "range/upkeep/retirement.h"
+#include "range/upkeep/scrubber.h"
 
 namespace quorate::range {
 

@@ -1,4 +1,4 @@
-#include "range/system_kv.h"
+#include "range/route/system_kv.h"
 
 #include "base/archive.h"
 #include "runtime/sync.h"

@@ -1,4 +1,4 @@
-// A leaseholder's side of colocated commits (range/colocated_commit.h).
+// A leaseholder's side of colocated commits (range/serve/colocated_commit.h).
 //
 // A part's entry writes its versions at once, and a PartRecord. Normally all parts are applied and
 // the range's next entry removes the record. If a lease ends first, the record is in doubt. Its rows
@@ -11,7 +11,7 @@
 #pragma once
 
 #include "range/eval/evaluation.h"
-#include "range/leaseholder.h"
+#include "range/serve/leaseholder.h"
 
 namespace quorate::range {
 

@@ -1,4 +1,4 @@
-#include "range/store_port.h"
+#include "range/route/store_port.h"
 
 #include "base/mark.h"
 

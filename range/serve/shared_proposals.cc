@@ -1,4 +1,4 @@
-#include "range/shared_proposals.h"
+#include "range/serve/shared_proposals.h"
 
 #include <algorithm>
 

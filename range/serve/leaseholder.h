@@ -28,7 +28,7 @@ struct RangeLoad {
 };
 
 // Carries what conflict resolution needs of other ranges: pushing and recovering transactions whose
-// intents are met. Implemented over the router (range/pusher.h).
+// intents are met. Implemented over the router (range/route/pusher.h).
 class ConflictResolver {
  public:
   virtual ~ConflictResolver() = default;
@@ -77,7 +77,7 @@ class Leaseholder {
   virtual bool try_get(const Reader& reader, const GetView& get, GetResponse* out) = 0;
   virtual bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) = 0;
 
-  // For a commit that this range has a part in (range/colocated_commit.h).
+  // For a commit that this range has a part in (range/serve/colocated_commit.h).
   virtual CommitParts& join_commit(NodeId gateway) = 0;
 
   // Answers everything that waits with kNotLeaseholder; serve() does so from now on. Proposals in

@@ -1,4 +1,4 @@
-#include "range/colocated_commit.h"
+#include "range/serve/colocated_commit.h"
 
 #include <gtest/gtest.h>
 

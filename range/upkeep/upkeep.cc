@@ -1,4 +1,4 @@
-#include "range/store/upkeep.h"
+#include "range/upkeep/upkeep.h"
 
 #include "base/mark.h"
 #include "range/keys.h"

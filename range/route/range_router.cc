@@ -1,4 +1,4 @@
-#include "range/range_router.h"
+#include "range/route/range_router.h"
 
 #include <algorithm>
 

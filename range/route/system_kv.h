@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "range/router.h"
+#include "range/route/router.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 

@@ -1,4 +1,4 @@
-#include "range/store/replicator.h"
+#include "range/upkeep/replicator.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-// The router of a node (range/router.h): a cache of descriptors over the directory, and delivery to
+// The router of a node (range/route/router.h): a cache of descriptors over the directory, and delivery to
 // leaseholders, this node's own without a message.
 #pragma once
 
@@ -7,9 +7,9 @@
 #include <set>
 
 #include "range/cluster/cluster.h"
-#include "range/router.h"
+#include "range/route/router.h"
+#include "range/route/system_kv.h"
 #include "range/store/store.h"
-#include "range/system_kv.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {

@@ -1,14 +1,14 @@
-#include "range/leaseholder.h"
+#include "range/serve/leaseholder.h"
 
 #include <algorithm>
 
 #include "base/limits.h"
 #include "base/mark.h"
-#include "range/commit_parts.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
-#include "range/shared_proposals.h"
+#include "range/serve/commit_parts.h"
+#include "range/serve/shared_proposals.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
 #include "runtime/store_lock.h"

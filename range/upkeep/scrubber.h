@@ -3,7 +3,7 @@
 //
 // A damaged replica can't be mended by itself, and goes as one with a damaged log does: the log
 // keeps that it is damaged, the store stops, and at its next start the replica stays down and is
-// replaced (range/store/retirement.h). Where the others are no quorum it stays until they are: its other
+// replaced (range/upkeep/retirement.h). Where the others are no quorum it stays until they are: its other
 // rows are worth more than none.
 //
 // What it can't find: a row that is absent.

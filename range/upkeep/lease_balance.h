@@ -1,5 +1,5 @@
 // Decides which leases a busy node gives to others. Plain arithmetic on measured requests per
-// second; range/store/upkeep.cc measures, waits until the advice has lasted, and acts.
+// second; range/upkeep/upkeep.cc measures, waits until the advice has lasted, and acts.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "range/store/retirement.h"
+#include "range/upkeep/retirement.h"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 //                              │ all are applied             │ not all
 //                              ▼                             ▼
 //                         release the latches          each range decides by itself
-//                                                      (range/commit_parts.h)
+//                                                      (range/serve/commit_parts.h)
 //
 // The transaction is committed if and only if every part's entry is (safety: all-parts). The
 // anchor's part holds the commit record, so a resend is answered as in one range.
@@ -16,7 +16,7 @@
 #include <memory>
 #include <vector>
 
-#include "range/leaseholder.h"
+#include "range/serve/leaseholder.h"
 
 namespace quorate::range {
 

@@ -1,4 +1,4 @@
-#include "range/store/scrubber.h"
+#include "range/upkeep/scrubber.h"
 
 #include "base/mark.h"
 #include "runtime/sync.h"
