@@ -8,6 +8,8 @@
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
 #include "range/serve/commit_parts.h"
+#include "range/serve/intent_resolver.h"
+#include "range/serve/lease.h"
 #include "range/serve/shared_proposals.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
@@ -21,13 +23,6 @@ namespace {
 using runtime::CancelToken;
 using runtime::Instant;
 using runtime::Task;
-
-// Before anyone pushes a staged transaction: its coordinator is usually about to resolve it.
-constexpr runtime::Duration kResolutionGrace = std::chrono::milliseconds(1);
-constexpr runtime::Duration kResolutionRetry = std::chrono::milliseconds(50);
-// Intents that a sweep looks at, and transactions that are found out about beside each other for
-// it.
-constexpr size_t kSweepMax = 1'000, kSweptMax = 64;
 
 // One batch on its way. Lives in serve()'s frame.
 struct ServedBatch {
@@ -61,23 +56,11 @@ class LeaseholderImpl final : public Leaseholder {
  public:
   LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
                   PlantedBugs planted)
-      : context_(context),
-        resolver_(resolver),
-        planted_(planted),
-        executor_(*context.env().executor),
-        latches_(executor_),
-        state_(
-            executor_,
-            [this](const TxnHeader& t) {
-              return !t.coordinator ||
-                     context_.coordinator_alive(t.coordinator, t.coordinator_incarnation);
-            },
-            low_water, context.limits()),
-        resolving_(executor_) {
-    if (planted_.forget_reads) state_.reads = TimestampCache(Timestamp());
+      : lease_(context, low_water, planted), resolver_(resolver) {
+    if (lease_.planted.forget_reads) lease_.state.reads = TimestampCache(Timestamp());
     count_intents();
   }
-  ~LeaseholderImpl() override { resolving_.cancel_all(); }
+  ~LeaseholderImpl() override { intents_.abandon(); }
 
   using Leaseholder::serve;
   Task<BatchResponse> serve(std::shared_ptr<const BatchRequest> request,
@@ -91,47 +74,40 @@ class LeaseholderImpl final : public Leaseholder {
     return parts_;
   }
   void abandon() override {
-    resolving_.cancel_all();
+    intents_.abandon();
     parts_.abandon();
   }
   std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) override;
   Bytes export_locks() override;
   Status import_locks(BytesView blob) override;
-  std::vector<LockInfo> locks() const override { return state_.locks.list(); }
-  std::vector<LockInfo> contended_locks() const override { return state_.locks.list(true); }
-  std::vector<LockUse> lock_uses(const LockQuery& q) const override { return state_.locks.uses(q); }
+  std::vector<LockInfo> locks() const override { return lease_.state.locks.list(); }
+  std::vector<LockInfo> contended_locks() const override { return lease_.state.locks.list(true); }
+  std::vector<LockUse> lock_uses(const LockQuery& q) const override {
+    return lease_.state.locks.uses(q);
+  }
   Kept kept() const override {
-    return {state_.recent.size(), state_.reads.spans(), state_.reads.slots(), state_.runs.size()};
+    return {lease_.state.recent.size(), lease_.state.reads.spans(), lease_.state.reads.slots(),
+            lease_.state.runs.size()};
   }
   bool abort_waits(TxnId victim, Status reason) override {
-    return state_.locks.abort_waits(victim, reason);
+    return lease_.state.locks.abort_waits(victim, reason);
   }
-  void drop_locks(TxnId txn) override { state_.locks.release_all(txn, false); }
-  bool collecting() const override { return !state_.collect_from.empty(); }
+  void drop_locks(TxnId txn) override { lease_.state.locks.release_all(txn, false); }
+  bool collecting() const override { return !lease_.state.collect_from.empty(); }
   RangeLoad take_load() override {
     requests_taken_ += load_.requests;
     return std::exchange(load_, RangeLoad());
   }
   uint64_t requests() const override { return requests_taken_ + load_.requests; }
-  uint64_t run_bytes() const override { return state_.runs.bytes(); }
-  void sweep_runs() override;
-  void sweep(Timestamp before) override;
+  uint64_t run_bytes() const override { return lease_.state.runs.bytes(); }
+  void sweep_runs() override { intents_.sweep_runs(); }
+  void sweep(Timestamp before) override { intents_.sweep(before); }
 
  private:
-  // Readers that wait for an intent, and the task that finds out about its transaction.
-  struct Resolution {
-    explicit Resolution(runtime::Executor& executor) : waiters(executor) {}
-    Bytes anchor;
-    std::set<Bytes> keys;      // met, and not resolved since
-    bool left_behind = false;  // its record is here, and nobody else may come to finish it
-    bool waits = true;         // until it has ended
-    runtime::WaitList waiters;
-    runtime::CancelSource cancel;
-  };
-
   template <class KeyOrSpan>
   bool free_to_read(const KeyOrSpan& rows, Timestamp at) {
-    return latches_.free_to_read(LatchSpace::kRows, rows, at) || planted_.read_past_latches;
+    return lease_.latches.free_to_read(LatchSpace::kRows, rows, at) ||
+           lease_.planted.read_past_latches;
   }
   MutexLock join_readers(Evaluation& e, LockMode lock);
   bool open_in_place(Evaluation& e, NodeId gateway);
@@ -153,41 +129,25 @@ class LeaseholderImpl final : public Leaseholder {
   void answer_not_leaseholder(ServedBatch& batch, NodeId hint);
 
   void count_intents();
-  void start_resolution(const TxnId& txn, const Bytes& anchor, const Bytes& key);
-  void sweep_intents(Timestamp before);
-  Task<void> resolve(TxnId txn);
-  Task<bool> resolve_runs(TxnId txn, TxnStatus status, Timestamp commit_ts, CancelToken token);
-  Task<bool> resolve_once(TxnId txn, Bytes anchor, CancelToken token);
-  bool resolved_meanwhile(const TxnId& txn);
-  void end_resolution(const TxnId& txn, bool resolved);
-
   void count_request(NodeId gateway, uint64_t weight = 1);
 
-  ReplicaContext& context_;
+  Lease lease_;
   ConflictResolver& resolver_;
-  const PlantedBugs planted_;
-  runtime::Executor& executor_;
-  Latches latches_;
-  RangeState state_;
-  SharedProposals shared_{context_, planted_};
-  CommitParts parts_{context_, resolver_, latches_, state_, planted_};
+  SharedProposals shared_{lease_.context, lease_.planted};
+  CommitParts parts_{lease_.context, resolver_, lease_.latches, lease_.state, lease_.planted};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
-  // Among session reactors: guards load_, state_.reads and state_.locks. On its own cache line.
+  // Among session reactors: guards load_, lease_.state.reads and lease_.state.locks. On its own cache line.
   alignas(64) Mutex readers_;
   alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
-  bool closed_ = false;
-  NodeId successor_;
-  Bytes sweep_from_;  // where the next sweep goes on; empty: from the start
-  std::map<TxnId, std::unique_ptr<Resolution>> resolutions_;
-  runtime::TaskScope resolving_;
+  IntentResolver intents_{lease_, *this, resolver_};
 };
 
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
   CHECK(runtime::on_store_core());
   count_request(request->gateway);
-  ServedBatch batch(context_, state_, planted_, std::move(request));
+  ServedBatch batch(lease_.context, lease_.state, lease_.planted, std::move(request));
   if (!admit(batch)) co_return std::move(batch.out);
   if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
       std::holds_alternative<TransferLeaseRequest>(batch.request.requests[0])) {
@@ -197,7 +157,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
   for (;;) {
     // A checkpoint that finds no room gets it by what collection lets go.
     const bool collects = std::holds_alternative<GcRequest>(batch.request.requests[0]);
-    if (batch.writes && !collects && context_.engine().write_stalled()) {
+    if (batch.writes && !collects && lease_.context.engine().write_stalled()) {
       MARK("range: a write waits for a checkpoint");
       batch.trace.stalled();
       Status room = co_await wait_for_room(batch, token);
@@ -208,7 +168,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     }
     if (!latch(batch)) {
       batch.trace.waits_for(batch.guard);
-      Status latched = co_await latches_.wait(batch.guard, token, batch.deadline);
+      Status latched = co_await lease_.latches.wait(batch.guard, token, batch.deadline);
       if (!latched.ok()) {
         MARK("range: a latch is waited for in vain");
         batch.guard.release();
@@ -230,7 +190,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     }
     if (verdict == Verdict::kYield) {
       MARK("range: a long read lets others run");
-      co_await runtime::yield(executor_);
+      co_await runtime::yield(lease_.executor);
       continue;
     }
     batch.trace.blocked();
@@ -251,34 +211,34 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
   if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
   batch.trace.served();
   if (!batch.eval.conflict.empty()) report_conflict(batch.request, batch.eval, batch.out);
-  batch.out.now = context_.clock().peek();
+  batch.out.now = lease_.context.clock().peek();
   co_return std::move(batch.out);
 }
 
 // What does not change while the batch is served.
 bool LeaseholderImpl::admit(ServedBatch& batch) {
   const BatchRequest& request = batch.request;
-  batch.out.store = context_.store();
-  batch.out.now = context_.clock().peek();
-  batch.deadline = executor_.now() + std::chrono::milliseconds(request.patience_ms);
+  batch.out.store = lease_.context.store();
+  batch.out.now = lease_.context.clock().peek();
+  batch.deadline = lease_.executor.now() + std::chrono::milliseconds(request.patience_ms);
   if (request.requests.empty()) {
     answer_error(batch, internal_error("an empty batch"));
     return false;
   }
   // One of the two clocks is wrong, and both nodes find out which. Nothing has happened yet.
-  if (!context_.clock().update(std::max(request.now, request.txn.read_ts)).ok()) {
+  if (!lease_.context.clock().update(std::max(request.now, request.txn.read_ts)).ok()) {
     MARK("range: a request from a clock beyond the bound");
     answer_not_leaseholder(batch, NodeId());
     return false;
   }
   Evaluation& e = batch.eval;
-  e.read_ts = request.txn.read_ts ? request.txn.read_ts : context_.clock().now();
+  e.read_ts = request.txn.read_ts ? request.txn.read_ts : lease_.context.clock().now();
   batch.out.responses.reserve(request.requests.size());
   if (!may_serve(batch)) return false;
   // Both would wait for the part's latches, and all commits behind them.
   if (parts_.in_doubt() && (std::holds_alternative<SplitRequest>(request.requests[0]) ||
                             std::holds_alternative<GcRequest>(request.requests[0]))) {
-    answer_error(batch, unavailable("range " + context_.descriptor().id.to_string() +
+    answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                     " is waiting for the outcome of a commit"));
     return false;
   }
@@ -289,8 +249,8 @@ bool LeaseholderImpl::admit(ServedBatch& batch) {
 // Safety, observed: only what was taken under this lease bounds the uncertainty.
 void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
   e.uncertainty = std::max(e.read_ts, e.txn.uncertainty);
-  if (planted_.ignore_uncertainty) e.uncertainty = e.read_ts;
-  if (e.txn.observed && (e.txn.observed >= lease.start || planted_.observed_before_lease))
+  if (lease_.planted.ignore_uncertainty) e.uncertainty = e.read_ts;
+  if (e.txn.observed && (e.txn.observed >= lease.start || lease_.planted.observed_before_lease))
     e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
 }
 
@@ -314,27 +274,30 @@ bool is_load_sample(Timestamp read_ts) {
 // What admit() and may_serve() look at, for a read that does not wait.
 bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
-  if (closed_ || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
-  if (!context_.clock().update(e.read_ts).ok()) return false;
+  if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
+  if (!lease_.context.clock().update(e.read_ts).ok()) return false;
   if (e.reads_mutex == nullptr) {
     count_request(gateway);
   } else if (is_load_sample(e.read_ts)) {
     const MutexLock lock(e.reads_mutex);
     count_request(gateway, kReadsPerSample);
   }
-  const LeaseView lease = context_.lease(e.read_ts);
+  const LeaseView lease = lease_.context.lease(e.read_ts);
   if (!lease.held) return false;
   if (e.below_gc_threshold(e.read_ts)) return false;
   set_uncertainty(e, lease);
-  e.view = &context_.engine().view_now();
+  e.view = &lease_.context.engine().view_now();
   return true;
 }
 
 bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept {
-  Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
+  Evaluation e{.context = lease_.context,
+               .state = lease_.state,
+               .planted = lease_.planted,
+               .txn = reader.txn};
   const MutexLock whole = join_readers(e, get.lock);
   if (!open_in_place(e, reader.gateway)) return false;
-  const KeySpan& span = context_.descriptor().span;
+  const KeySpan& span = lease_.context.descriptor().span;
   const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   for (const Bytes& key : get.keys) {
     if (!span.contains(key)) return false;
@@ -347,9 +310,12 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
 bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
                                ScanResponse* out) noexcept {
   if (scan.rows_max == 0 || scan.rows_max > limits::kScanYieldRows) return false;
-  Evaluation e{.context = context_, .state = state_, .planted = planted_, .txn = reader.txn};
+  Evaluation e{.context = lease_.context,
+               .state = lease_.state,
+               .planted = lease_.planted,
+               .txn = reader.txn};
   const MutexLock whole = join_readers(e, scan.lock);
-  if (!open_in_place(e, reader.gateway) || !context_.descriptor().span.contains(scan.span))
+  if (!open_in_place(e, reader.gateway) || !lease_.context.descriptor().span.contains(scan.span))
     return false;
   const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
   if (!free_to_read(scan.span, at)) return false;
@@ -361,12 +327,12 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
 
 // What may have changed over any wait.
 bool LeaseholderImpl::may_serve(ServedBatch& batch) {
-  batch.lease = context_.lease(batch.eval.read_ts);
-  if (closed_ || !batch.lease.held) {
-    answer_not_leaseholder(batch, closed_ ? successor_ : batch.lease.leaseholder_hint);
+  batch.lease = lease_.context.lease(batch.eval.read_ts);
+  if (lease_.closed || !batch.lease.held) {
+    answer_not_leaseholder(batch, lease_.closed ? lease_.successor : batch.lease.leaseholder_hint);
     return false;
   }
-  const RangeDescriptor& descriptor = context_.descriptor();
+  const RangeDescriptor& descriptor = lease_.context.descriptor();
   if (batch.request.range != descriptor.id || !lies_in(batch.request, descriptor.span)) {
     MARK("range: a batch comes for a range that has changed");
     batch.out.outcome = Outcome::kRangeMismatch;
@@ -389,28 +355,28 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch) {
 
 // False: the guard must be waited for.
 bool LeaseholderImpl::latch(ServedBatch& batch) {
-  if (!batch.writes &&
-      (planted_.read_past_latches || free_to_evaluate(latches_, batch.request, batch.eval.read_ts)))
+  if (!batch.writes && (lease_.planted.read_past_latches ||
+                        free_to_evaluate(lease_.latches, batch.request, batch.eval.read_ts)))
     return true;
-  batch.guard =
-      latches_.enqueue(latches_of(batch.request, batch.eval.read_ts, context_.descriptor().span),
-                       batch.request.txn.id, batch.request.txn.coordinator);
-  return batch.guard.granted() || (batch.writes && planted_.write_past_latches);
+  batch.guard = lease_.latches.enqueue(
+      latches_of(batch.request, batch.eval.read_ts, lease_.context.descriptor().span),
+      batch.request.txn.id, batch.request.txn.coordinator);
+  return batch.guard.granted() || (batch.writes && lease_.planted.write_past_latches);
 }
 
 Task<Status> LeaseholderImpl::wait_for_room(ServedBatch& batch, CancelToken token) {
-  Status s = co_await context_.engine().wait_for_room(token, batch.deadline);
+  Status s = co_await lease_.context.engine().wait_for_room(token, batch.deadline);
   co_return s;
 }
 
 Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
   Evaluation& e = batch.eval;
-  std::unique_ptr<storage::ReadView> view = context_.engine().view();
+  std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
   e.view = view.get();
   if (!parts_.health().ok()) return e.fail(parts_.health());
   if (runs_uncertain_) {
     MARK("range: runs are looked up after a proposal of unknown fate");
-    Status loaded = state_.runs.load(*view, context_.descriptor().span);
+    Status loaded = lease_.state.runs.load(*view, lease_.context.descriptor().span);
     if (!loaded.ok()) return e.fail(std::move(loaded));
   }
   if (batch.writes) {
@@ -473,26 +439,26 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
 Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
   const Blocked blocked = batch.eval.blocked;
   if (!blocked.by_intent) {
-    for (const TxnHeader& holder : state_.locks.staged_holders(blocked.key, batch.request.txn.id))
-      start_resolution(holder.id, holder.anchor, blocked.key);
-    Status s = co_await state_.locks.wait(
+    for (const TxnHeader& holder :
+         lease_.state.locks.staged_holders(blocked.key, batch.request.txn.id))
+      intents_.meet(holder.id, holder.anchor, blocked.key);
+    Status s = co_await lease_.state.locks.wait(
         blocked.key, batch.request.txn, blocked.mode, token, batch.deadline,
         std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
     co_return s;
   }
-  start_resolution(blocked.txn, blocked.anchor, blocked.key);
-  Resolution& resolution = *resolutions_.find(blocked.txn)->second;
-  Status s = co_await resolution.waiters.wait(token, batch.deadline);
+  runtime::WaitList& resolved = intents_.meet(blocked.txn, blocked.anchor, blocked.key);
+  Status s = co_await resolved.wait(token, batch.deadline);
   co_return s;
 }
 
 Command LeaseholderImpl::command_of(ServedBatch& batch) {
   Command command;
-  command.id_high = context_.env().random->next();
-  command.id_low = context_.env().random->next();
+  command.id_high = lease_.context.env().random->next();
+  command.id_low = lease_.context.env().random->next();
   command.lease_term = batch.lease.term;
-  if (batch.eval.write_ts) context_.clock().forward(batch.eval.write_ts);
-  command.clock = context_.clock().now();
+  if (batch.eval.write_ts) lease_.context.clock().forward(batch.eval.write_ts);
+  command.clock = lease_.context.clock().now();
   command.trigger = std::move(batch.eval.trigger);
   command.operations = batch.eval.writes.bytes();
   return command;
@@ -510,7 +476,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     co_return;
   }
   Command command = command_of(batch);
-  if (batch.eval.write_ts) latches_.raise(batch.guard, batch.eval.write_ts);
+  if (batch.eval.write_ts) lease_.latches.raise(batch.guard, batch.eval.write_ts);
   batch.guard.keep_if_dropped();
   batch.out.proposals = 1;
   batch.trace.proposes(command);
@@ -518,7 +484,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   if (may_share_proposal(batch.request)) {
     applied = co_await shared_.propose(std::move(command));
   } else {
-    applied = co_await context_.propose(std::move(command));
+    applied = co_await lease_.context.propose(std::move(command));
   }
   if (applied.ok()) {
     take_effect(batch);
@@ -527,7 +493,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   if (applied.code() != StatusCode::kUnavailable) {
     MARK("range: a write of unknown fate");
     // It may still be applied: nobody reads around it under this lease.
-    state_.intents_uncertain = true;
+    lease_.state.intents_uncertain = true;
     runs_uncertain_ = true;
     {
       Latches::Guard kept = std::move(batch.guard);
@@ -537,10 +503,10 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     answer_error(batch, std::move(applied));
     co_return;
   }
-  const LeaseView lease = context_.lease(batch.eval.read_ts);
-  if (closed_ || !lease.held) {
+  const LeaseView lease = lease_.context.lease(batch.eval.read_ts);
+  if (lease_.closed || !lease.held) {
     MARK("range: a write is lost with its lease");
-    answer_not_leaseholder(batch, closed_ ? successor_ : lease.leaseholder_hint);
+    answer_not_leaseholder(batch, lease_.closed ? lease_.successor : lease.leaseholder_hint);
   } else
     answer_error(batch, std::move(applied));
 }
@@ -548,51 +514,47 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
 void LeaseholderImpl::take_effect(ServedBatch& batch) {
   Effects& effects = batch.eval.effects;
   const TxnHeader& txn = batch.request.txn;
-  CHECK(effects.intents >= 0 || state_.intents_uncertain ||
-        state_.intents >= static_cast<uint64_t>(-effects.intents));
-  if (!state_.intents_uncertain) state_.intents += static_cast<uint64_t>(effects.intents);
-  for (const Bytes& key : effects.staged) state_.locks.add_staged(key, txn);
-  for (const TxnId& id : effects.unlocked) state_.unlock(id);
+  CHECK(effects.intents >= 0 || lease_.state.intents_uncertain ||
+        lease_.state.intents >= static_cast<uint64_t>(-effects.intents));
+  if (!lease_.state.intents_uncertain)
+    lease_.state.intents += static_cast<uint64_t>(effects.intents);
+  for (const Bytes& key : effects.staged) lease_.state.locks.add_staged(key, txn);
+  for (const TxnId& id : effects.unlocked) lease_.state.unlock(id);
   if (!effects.spent_record.empty())
-    state_.spent_records.push_back(std::move(effects.spent_record));
+    lease_.state.spent_records.push_back(std::move(effects.spent_record));
   take_runs_effect(batch);
-  for (const auto& [id, key] : effects.resolved) state_.locks.release(key, id);
-  for (const auto& [id, key] : effects.resolved) {
-    auto it = resolutions_.find(id);
-    if (it == resolutions_.end()) continue;
-    it->second->keys.erase(key);
-    it->second->waiters.wake_all();
-  }
+  for (const auto& [id, key] : effects.resolved) lease_.state.locks.release(key, id);
+  for (const auto& [id, key] : effects.resolved) intents_.intent_resolved(id, key);
 }
 
 void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
   Effects& effects = batch.eval.effects;
-  for (auto& [key, record] : effects.runs) state_.runs.put(key, std::move(record));
-  for (const Bytes& key : effects.runs_gone) state_.runs.remove(key);
+  for (auto& [key, record] : effects.runs) lease_.state.runs.put(key, std::move(record));
+  for (const Bytes& key : effects.runs_gone) lease_.state.runs.remove(key);
   // A run that lies is the lock of its rows.
   for (const Request& r : batch.request.requests) {
     const auto* lay = std::get_if<LayRunRequest>(&r);
     if (lay == nullptr) continue;
     auto body = storage::RunReader::open(lay->body);
     if (!body.ok()) continue;
-    state_.locks.release_where(lay->first, lay->last, batch.request.txn.id,
-                               [&](BytesView key) { return body->find(key).has_value(); });
+    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn.id,
+                                     [&](BytesView key) { return body->find(key).has_value(); });
   }
   if (!effects.runs_ended) return;
-  state_.locks.release_all(effects.runs_ended, true);
-  auto it = resolutions_.find(effects.runs_ended);
-  if (it != resolutions_.end()) it->second->waiters.wake_all();
+  lease_.state.locks.release_all(effects.runs_ended, true);
+  intents_.runs_resolved(effects.runs_ended);
 }
 
 // Where runs lie, a range is cut between them. Empty: nowhere.
 Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
-  const KeySpan& span = context_.descriptor().span;
-  if (state_.runs.empty()) return wanted;
-  Bytes at = wanted.empty() ? context_.engine().middle_key(span) : wanted;
-  const bool mostly_runs = context_.engine().span_stats(span).bytes < state_.runs.bytes();
-  if (wanted.empty() && (at.empty() || mostly_runs || state_.runs.crossed_by(at)))
-    at = state_.runs.middle(span);
-  return state_.runs.crossed_by(at) ? Bytes() : at;
+  const KeySpan& span = lease_.context.descriptor().span;
+  if (lease_.state.runs.empty()) return wanted;
+  Bytes at = wanted.empty() ? lease_.context.engine().middle_key(span) : wanted;
+  const bool mostly_runs =
+      lease_.context.engine().span_stats(span).bytes < lease_.state.runs.bytes();
+  if (wanted.empty() && (at.empty() || mostly_runs || lease_.state.runs.crossed_by(at)))
+    at = lease_.state.runs.middle(span);
+  return lease_.state.runs.crossed_by(at) ? Bytes() : at;
 }
 
 // A split waits until nothing is in flight; both are the replica's own work.
@@ -604,10 +566,10 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   }
   Status done;
   if (auto* transfer = std::get_if<TransferLeaseRequest>(&batch.request.requests[0])) {
-    done = co_await context_.transfer_lease(transfer->to);
+    done = co_await lease_.context.transfer_lease(transfer->to);
   } else {
-    if (!latch(batch) && !planted_.split_in_flight) {
-      Status latched = co_await latches_.wait(batch.guard, token, batch.deadline);
+    if (!latch(batch) && !lease_.planted.split_in_flight) {
+      Status latched = co_await lease_.latches.wait(batch.guard, token, batch.deadline);
       if (!latched.ok()) {
         answer_error(batch, std::move(latched));
         co_return;
@@ -616,18 +578,18 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
     if (!may_serve(batch)) co_return;
     batch.guard.keep_if_dropped();
     SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
-    if (!state_.runs.empty()) {
+    if (!lease_.state.runs.empty()) {
       MARK("range: a range is split where runs lie");
       split.at = split_point(split.at);
       if (split.at.empty()) {
         MARK("range: runs leave no place for a split");
         batch.guard.release();
-        answer_error(batch, unavailable("range " + context_.descriptor().id.to_string() +
+        answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                         " cannot be split at this key during a bulk load"));
         co_return;
       }
     }
-    done = co_await context_.admin_split(std::move(split));
+    done = co_await lease_.context.admin_split(std::move(split));
     if (done.code() == StatusCode::kAmbiguous) {
       Latches::Guard kept = std::move(batch.guard);
     } else {
@@ -641,9 +603,9 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
 }
 
 void LeaseholderImpl::answer_error(ServedBatch& batch, Status error) {
-  if (closed_ && error.code() != StatusCode::kAmbiguous) {
+  if (lease_.closed && error.code() != StatusCode::kAmbiguous) {
     MARK("range: an error of who has lost its lease");
-    answer_not_leaseholder(batch, successor_);
+    answer_not_leaseholder(batch, lease_.successor);
     return;
   }
   batch.out.outcome = Outcome::kError;
@@ -656,196 +618,48 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
 }
 
 void LeaseholderImpl::close(NodeId successor_hint) {
-  closed_ = true;
+  lease_.closed = true;
   shared_.close();
   parts_.close();
-  successor_ = successor_hint;
-  latches_.close(unavailable("lease was lost"));
-  state_.locks.wake_all();
-  for (auto& [txn, resolution] : resolutions_) {
-    resolution->waiters.wake_all();
-    resolution->cancel.cancel(unavailable("lease was lost"));
-  }
+  lease_.successor = successor_hint;
+  lease_.latches.close(unavailable("lease was lost"));
+  lease_.state.locks.wake_all();
+  intents_.close();
 }
 
 void LeaseholderImpl::count_intents() {
-  state_.intents = 0;
-  std::unique_ptr<storage::ReadView> view = context_.engine().view();
-  auto it = view->plains(storage::Keyspace::kIntent, context_.descriptor().span);
-  for (; it->valid(); it->next()) ++state_.intents;
+  lease_.state.intents = 0;
+  std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
+  auto it = view->plains(storage::Keyspace::kIntent, lease_.context.descriptor().span);
+  for (; it->valid(); it->next()) ++lease_.state.intents;
   // Unreadable: every command looks for itself, and tells.
-  if (!it->status().ok()) state_.intents_uncertain = true;
-  if (!state_.runs.load(*view, context_.descriptor().span).ok()) runs_uncertain_ = true;
-}
-
-void LeaseholderImpl::start_resolution(const TxnId& txn, const Bytes& anchor, const Bytes& key) {
-  auto [it, fresh] = resolutions_.try_emplace(txn);
-  if (fresh) it->second = std::make_unique<Resolution>(executor_);
-  it->second->anchor = anchor;
-  it->second->keys.insert(key);
-  if (fresh) resolving_.spawn(resolve(txn));
-}
-
-Task<void> LeaseholderImpl::resolve(TxnId txn) {
-  (void)co_await runtime::sleep_for(executor_, kResolutionGrace);
-  Resolution& resolution = *resolutions_.find(txn)->second;  // ended by this task alone
-  const CancelToken token = resolution.cancel.token();
-  const Bytes anchor = resolution.anchor;
-  bool resolved = false;
-  if (!closed_) resolved = co_await resolve_once(txn, anchor, token);
-  if (!resolved && !closed_) (void)co_await runtime::sleep_for(executor_, kResolutionRetry, token);
-  end_resolution(txn, resolved);
-}
-
-// Usually by its coordinator. Resolving again would latch rows that the next writer is using.
-bool LeaseholderImpl::resolved_meanwhile(const TxnId& txn) {
-  const Resolution& resolution = *resolutions_.find(txn)->second;
-  return resolution.keys.empty() && !resolution.left_behind &&
-         state_.runs.of(txn, KeySpan::all()).empty();
-}
-
-Task<bool> LeaseholderImpl::resolve_once(TxnId txn, Bytes anchor, CancelToken token) {
-  if (resolved_meanwhile(txn)) co_return true;
-  const bool waits = resolutions_.find(txn)->second->waits;
-  Result<TxnRecord> record = co_await resolver_.outcome(txn, anchor, waits, token);
-  if (resolved_meanwhile(txn)) co_return true;
-  if (!record.ok() && !waits) co_return false;
-  if (planted_.intents_stay) co_return false;
-  if (!record.ok()) {
-    MARK("range: the outcome of an intent's transaction is not found");
-    context_.env().log.info("r{}: could not determine the outcome of {}: {}",
-                            context_.descriptor().id.value, txn.to_string(),
-                            record.status().to_string());
-    co_return false;
-  }
-  auto it = resolutions_.find(txn);
-  const KeySpan span = context_.descriptor().span;
-  ResolveRequest resolve;
-  resolve.txn = txn;
-  resolve.status = planted_.resolve_as_aborted ? TxnStatus::kAborted : record->status;
-  resolve.commit_ts = record->commit_ts;
-  std::set<Bytes> keys = it->second->keys;
-  keys.insert(record->keys.begin(), record->keys.end());
-  for (const Bytes& key : keys) {
-    if (span.contains(key)) resolve.keys.push_back(key);
-  }
-  BatchRequest batch;
-  batch.range = context_.descriptor().id;
-  batch.generation = context_.descriptor().generation;
-  batch.gateway = context_.node();
-  batch.requests.emplace_back(std::move(resolve));
-  BatchResponse response = co_await serve(std::move(batch), token);
-  if (response.outcome == Outcome::kError) {
-    MARK("range: intents can't be resolved");
-    context_.env().log.info("r{}: could not resolve intents of {}: {}",
-                            context_.descriptor().id.value, txn.to_string(),
-                            response.error.to_string());
-  }
-  if (response.outcome != Outcome::kOk) co_return false;
-  const bool runs_gone = co_await resolve_runs(txn, record->status, record->commit_ts, token);
-  if (!runs_gone || !it->second->left_behind) co_return runs_gone;
-  const Status finished = co_await resolver_.finish(txn, anchor, std::move(*record), token);
-  MARK_IF(finished.ok(), "range: a record that was left behind is finished");
-  co_return finished.ok();
-}
-
-Task<bool> LeaseholderImpl::resolve_runs(TxnId txn, TxnStatus status, Timestamp commit_ts,
-                                         CancelToken token) {
-  for (;;) {
-    if (state_.runs.of(txn, KeySpan::all()).empty()) co_return true;
-    BatchRequest batch;
-    batch.range = context_.descriptor().id;
-    batch.generation = context_.descriptor().generation;
-    batch.gateway = context_.node();
-    batch.requests.emplace_back(
-        ResolveRunsRequest{txn, context_.descriptor().span, status, commit_ts});
-    BatchResponse response = co_await serve(std::move(batch), token);
-    if (response.outcome != Outcome::kOk) co_return false;
-  }
-}
-
-void LeaseholderImpl::end_resolution(const TxnId& txn, bool resolved) {
-  auto it = resolutions_.find(txn);
-  it->second->waiters.wake_all();
-  // Nobody else would try again for those that queue behind the intents.
-  if (!resolved) {
-    MARK("range: whoever waits for intents tries again");
-    for (const Bytes& key : it->second->keys) state_.locks.wake_all(KeySpan::point(key));
-  }
-  resolutions_.erase(it);
-}
-
-void LeaseholderImpl::sweep(Timestamp before) {
-  if (closed_ || planted_.never_sweep) return;
-  sweep_intents(before);
-  // Its coordinator may live and have given up ending it. A long load may also be under way.
-  for (const auto& [stored, run] : state_.runs.runs()) {
-    if (run.began >= before || resolutions_.size() >= kSweptMax || resolutions_.contains(run.txn))
-      continue;
-    start_resolution(run.txn, run.anchor, run.first);
-    resolutions_.find(run.txn)->second->waits = false;
-  }
-  for (const auto& [txn, anchor] : std::exchange(state_.left_behind, {})) {
-    if (resolutions_.size() >= kSweptMax || !context_.descriptor().span.contains(anchor)) continue;
-    start_resolution(txn, anchor, anchor);
-    resolutions_.find(txn)->second->left_behind = true;
-  }
-}
-
-void LeaseholderImpl::sweep_intents(Timestamp before) {
-  if (state_.intents == 0 && !state_.intents_uncertain) return;
-  KeySpan span = context_.descriptor().span;
-  span.start = std::max(span.start, std::exchange(sweep_from_, Bytes()));
-  std::unique_ptr<storage::ReadView> view = context_.engine().view();
-  auto it = view->plains(storage::Keyspace::kIntent, span);
-  for (size_t looked_at = 0; it->valid(); it->next()) {
-    if (++looked_at > kSweepMax || resolutions_.size() >= kSweptMax) {
-      sweep_from_ = it->key();
-      return;
-    }
-    auto intent = parse_intent(it->value());
-    if (!intent.ok()) continue;  // whoever reads it tells
-    if (intent->ts >= before &&
-        context_.coordinator_alive(intent->coordinator, intent->coordinator_incarnation))
-      continue;
-    MARK("range: an intent that nobody has met");
-    start_resolution(intent->txn, intent->anchor, Bytes(it->key()));
-  }
-}
-
-void LeaseholderImpl::sweep_runs() {
-  if (closed_) return;
-  for (const auto& [stored, run] : state_.runs.runs()) {
-    if (!context_.coordinator_alive(run.coordinator, run.coordinator_incarnation) &&
-        !resolutions_.contains(run.txn)) {
-      MARK("range: runs of a dead coordinator");
-      start_resolution(run.txn, run.anchor, run.first);
-    }
-  }
+  if (!it->status().ok()) lease_.state.intents_uncertain = true;
+  if (!lease_.state.runs.load(*view, lease_.context.descriptor().span).ok()) runs_uncertain_ = true;
 }
 
 std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, Bytes at) {
-  auto child =
-      std::make_unique<LeaseholderImpl>(right, resolver_, state_.reads.low_water(), planted_);
-  if (!planted_.child_forgets_reads) child->state_.reads = state_.reads;
-  child->state_.recent = state_.recent;
-  child->state_.intents_uncertain |= state_.intents_uncertain;
+  auto child = std::make_unique<LeaseholderImpl>(right, resolver_, lease_.state.reads.low_water(),
+                                                 lease_.planted);
+  if (!lease_.planted.child_forgets_reads) child->lease_.state.reads = lease_.state.reads;
+  child->lease_.state.recent = lease_.state.recent;
+  child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
   child->runs_uncertain_ |= runs_uncertain_;
-  state_.runs.cut(at);
-  state_.locks.split_off(at, child->state_.locks);
-  if (!state_.intents_uncertain) {
-    CHECK(child->state_.intents_uncertain || child->state_.intents <= state_.intents);
-    state_.intents -= child->state_.intents;
+  lease_.state.runs.cut(at);
+  lease_.state.locks.split_off(at, child->lease_.state.locks);
+  if (!lease_.state.intents_uncertain) {
+    CHECK(child->lease_.state.intents_uncertain ||
+          child->lease_.state.intents <= lease_.state.intents);
+    lease_.state.intents -= child->lease_.state.intents;
   }
   // Readers that wait for the right half's intents find out that they are at the wrong range.
-  for (auto& [txn, resolution] : resolutions_) resolution->waiters.wake_all();
+  intents_.wake_all();
   return child;
 }
 
 Bytes LeaseholderImpl::export_locks() {
   HandOver blob;
-  blob.clock = context_.clock().now();
-  blob.locks = state_.locks.export_held();
+  blob.clock = lease_.context.clock().now();
+  blob.locks = lease_.state.locks.export_held();
   return proto::encode(blob);
 }
 
@@ -853,10 +667,10 @@ Status LeaseholderImpl::import_locks(BytesView bytes) {
   HandOver blob;
   RETURN_IF_ERROR(proto::decode(bytes, blob));
   // At or above every read that was served there.
-  context_.clock().forward(blob.clock);
-  if (!planted_.forget_reads) state_.reads.raise_low_water(blob.clock);
+  lease_.context.clock().forward(blob.clock);
+  if (!lease_.planted.forget_reads) lease_.state.reads.raise_low_water(blob.clock);
   MARK_IF(!blob.locks.empty(), "range: locks come with a lease");
-  state_.locks.import_held(blob.locks);
+  lease_.state.locks.import_held(blob.locks);
   return Status();
 }
 

@@ -1,0 +1,33 @@
+// What the parts of one leaseholder share. It lasts as long as the leaseholder does.
+#pragma once
+
+#include "range/eval/evaluation.h"
+
+namespace quorate::range {
+
+struct Lease {
+  // `low_water`: no write at or below it.
+  Lease(ReplicaContext& replica, Timestamp low_water, PlantedBugs bugs)
+      : context(replica),
+        executor(*replica.env().executor),
+        planted(bugs),
+        latches(executor),
+        state(
+            executor,
+            [&replica](const TxnHeader& t) {
+              return !t.coordinator ||
+                     replica.coordinator_alive(t.coordinator, t.coordinator_incarnation);
+            },
+            low_water, replica.limits()) {}
+
+  // A replica that was removed does not outlive all waits: after one, look at `closed` first.
+  ReplicaContext& context;
+  runtime::Executor& executor;
+  const PlantedBugs planted;
+  bool closed = false;  // the lease has ended, or is being handed over
+  NodeId successor;     // who may hold it then; zero: unknown
+  Latches latches;
+  RangeState state;
+};
+
+}  // namespace quorate::range
