@@ -119,14 +119,14 @@ Task<BatchResponse> ColocatedCommit::run(CancelToken token) {
   if (!may_serve()) co_return decline();
   // All are queued in one step, so two such commits wait for each other in one direction only.
   for (Part& part : parts_) {
-    part.guard =
-        part.range.latches().enqueue(latches_of_part(part.rows, batch_.txn, request_.commit_ts),
-                                     batch_.txn.id, batch_.txn.coordinator);
+    part.guard = part.range.lease().latches.enqueue(
+        latches_of_part(part.rows, batch_.txn, request_.commit_ts), batch_.txn.id,
+        batch_.txn.coordinator);
   }
   for (Part& part : parts_) {
     if (part.guard.granted()) continue;
     MARK("range: a colocated commit waits for latches");
-    Status latched = co_await part.range.latches().wait(part.guard, token, deadline);
+    Status latched = co_await part.range.lease().latches.wait(part.guard, token, deadline);
     if (!may_serve()) co_return decline();
     if (!latched.ok()) co_return fail(std::move(latched));
   }
@@ -188,9 +188,7 @@ std::vector<Command> ColocatedCommit::commands() {
       write_part_record(part->eval, record, part->term);
     }
     remove_spent_records(part->eval);
-    Command& command = out.emplace_back();
-    command.lease_term = part->term;
-    command.operations = part->eval.writes.bytes();
+    out.push_back(Proposer::command_of(part->eval, part->term));
   }
   return out;
 }
@@ -199,14 +197,13 @@ Task<BatchResponse> ColocatedCommit::propose() {
   std::vector<Command> entries = commands();
   // All or none: a range tells whether it has a part by the newest stamp it has applied.
   for (size_t i = 0; i < written_.size(); ++i) {
-    if (!written_[i]->eval.context.may_propose(entries[i])) co_return decline();
+    if (!written_[i]->range.lease().proposer.accepts(entries[i])) co_return decline();
   }
   std::vector<Task<Status>> proposals;
   for (size_t i = 0; i < written_.size(); ++i) {
     Part& part = *written_[i];
-    part.range.latches().raise(part.guard, ts_);
-    part.guard.keep_if_dropped();
-    proposals.push_back(part.eval.context.propose_now(std::move(entries[i])));
+    proposals.push_back(part.range.lease().proposer.propose(std::move(entries[i]), part.guard, ts_,
+                                                            Proposer::Entry::kAtOnce));
   }
   // The timestamp cache holds what these have proved.
   for (Part& part : parts_) {

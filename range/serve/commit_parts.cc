@@ -32,75 +32,68 @@ void write_part_record(Evaluation& e, const PartRecord& record, Term term) {
   e.writes.put(Keyspace::kRange, keys::newest_part_key(range, term), encode(record.stamp));
 }
 
-CommitParts::CommitParts(ReplicaContext& context, ConflictResolver& resolver, Latches& latches,
-                         RangeState& state, PlantedBugs planted)
-    : context_(context),
-      resolver_(resolver),
-      latches_(latches),
-      state_(state),
-      planted_(planted),
-      tasks_(*context.env().executor) {
+CommitParts::CommitParts(Lease& lease, ConflictResolver& resolver)
+    : lease_(lease), resolver_(resolver), tasks_(lease.executor) {
   health_ = load();
 }
 
 Status CommitParts::load() {
-  const std::unique_ptr<storage::ReadView> view = context_.engine().view();
-  const Bytes prefix = keys::range_record_key(context_.descriptor().id, keys::RangeRecord::kPart);
+  const std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
+  const Bytes prefix =
+      keys::range_record_key(lease_.context.descriptor().id, keys::RangeRecord::kPart);
   auto it = view->plains(Keyspace::kRange, KeySpan::prefix(prefix));
   for (; it->valid(); it->next()) {
     PartRecord record;
     RETURN_IF_ERROR(decode(it->value(), record));
     MARK("range: a lease begins with a part in doubt");
-    Latches::Guard guard = latches_.enqueue(latches_of(record), record.txn);
-    if (planted_.part_unlatched) guard.release();
+    Latches::Guard guard = lease_.latches.enqueue(latches_of(record), record.txn);
+    if (lease_.planted.part_unlatched) guard.release();
     decide(std::move(record), std::move(guard));
   }
   return it->status();
 }
 
-void CommitParts::close() {
-  closed_ = true;
-  cancel_.cancel(unavailable("lease was lost"));
-}
+void CommitParts::close() { cancel_.cancel(unavailable("lease was lost")); }
 
 Evaluation CommitParts::evaluation(const TxnHeader& txn) {
-  return {.context = context_,
-          .state = state_,
-          .planted = planted_,
+  return {.context = lease_.context,
+          .state = lease_.state,
+          .planted = lease_.planted,
           .txn = txn,
           .read_ts = txn.read_ts};
 }
 
 void CommitParts::committed(const PartRecord& record) {
-  if (closed_) return;
-  state_.spent_parts.push_back(keys::part_record_key(context_.descriptor().id, record.stamp));
+  if (lease_.closed) return;
+  lease_.state.spent_parts.push_back(
+      keys::part_record_key(lease_.context.descriptor().id, record.stamp));
   if (!std::exchange(removing_, true)) tasks_.spawn(remove_spent_later());
 }
 
 Task<void> CommitParts::remove_spent_later() {
-  (void)co_await runtime::sleep_for(*context_.env().executor, kRemovalDelay, cancel_.token());
+  (void)co_await runtime::sleep_for(lease_.executor, kRemovalDelay, cancel_.token());
   removing_ = false;
-  if (closed_ || state_.spent_parts.empty()) co_return;
+  if (lease_.closed || lease_.state.spent_parts.empty()) co_return;
   storage::WriteBatch writes;
-  for (const Bytes& key : std::exchange(state_.spent_parts, {}))
+  for (const Bytes& key : std::exchange(lease_.state.spent_parts, {}))
     writes.remove(Keyspace::kRange, key);
-  (void)co_await propose(writes);  // else the next lease decides them again
+  (void)co_await lease_.proposer.propose(writes);  // else the next lease decides them again
 }
 
 void CommitParts::decide(PartRecord record, Latches::Guard guard) {
   if (guard.valid()) guard.keep_if_dropped();
-  if (closed_) return;
+  if (lease_.closed) return;
   ++undecided_;
   tasks_.spawn(settle(std::move(record), std::move(guard)));
 }
 
 // It need not wait for `guard`: only records of committed parts can be ahead of it.
 Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
-  for (auto pause = kAskPauseFirst; !closed_; pause = std::min(2 * pause, kAskPauseMost)) {
+  for (auto pause = kAskPauseFirst; !lease_.closed; pause = std::min(2 * pause, kAskPauseMost)) {
     const Result<bool> whole = co_await all_applied(record);
-    if (closed_) break;
+    if (lease_.closed) break;
     Status ended = whole.status();
-    if (whole.ok() && !*whole && !planted_.part_never_undone) {
+    if (whole.ok() && !*whole && !lease_.planted.part_never_undone) {
       ended = co_await undo(record);
     } else if (whole.ok()) {
       MARK("range: a part in doubt is committed");
@@ -112,7 +105,7 @@ Task<void> CommitParts::settle(PartRecord record, Latches::Guard guard) {
       break;
     }
     if (ended.code() == StatusCode::kCorruption && whole.ok()) health_ = ended;
-    (void)co_await runtime::sleep_for(*context_.env().executor, pause, cancel_.token());
+    (void)co_await runtime::sleep_for(lease_.executor, pause, cancel_.token());
   }
 }
 
@@ -124,7 +117,7 @@ Task<Result<bool>> CommitParts::all_applied(const PartRecord& record) {
     asked.push_back(resolver_.part_applied(query, cancel_.token()));
   }
   const std::vector<Result<bool>> answers =
-      co_await runtime::when_all(*context_.env().executor, std::move(asked));
+      co_await runtime::when_all(lease_.executor, std::move(asked));
   Result<bool> out = true;
   for (const Result<bool>& answer : answers) {
     if (answer.ok() && !*answer) co_return false;
@@ -138,7 +131,7 @@ Task<Status> CommitParts::undo(const PartRecord& record) {
   MARK("range: a part in doubt is undone");
   storage::WriteBatch writes;
   {
-    const std::unique_ptr<storage::ReadView> view = context_.engine().view();
+    const std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
     for (const Bytes& key : record.keys) {
       CO_ASSIGN_OR_RETURN(const auto before, view->get(key, record.commit_ts.prev()));
       if (before && !before->deleted)
@@ -148,7 +141,7 @@ Task<Status> CommitParts::undo(const PartRecord& record) {
     }
   }
   // A staging of the same transaction must not take these versions for its own.
-  state_.recent.disown(record.txn);
+  lease_.state.recent.disown(record.txn);
   // Another copy of the commit may still come: it fails like the first.
   if (!record.anchor.empty()) {
     TxnRecord aborted;
@@ -156,15 +149,9 @@ Task<Status> CommitParts::undo(const PartRecord& record) {
     aborted.attempt = aborted.heartbeat = record.stamp;
     writes.put(Keyspace::kTxnRecord, txn_record_key(record.anchor, record.txn), encode(aborted));
   }
-  writes.remove(Keyspace::kRange, keys::part_record_key(context_.descriptor().id, record.stamp));
-  co_return co_await propose(writes);
-}
-
-Task<Status> CommitParts::propose(const storage::WriteBatch& writes) {
-  Command command;
-  command.lease_term = context_.lease(Timestamp()).term;
-  command.operations = writes.bytes();
-  return context_.propose(std::move(command));
+  writes.remove(Keyspace::kRange,
+                keys::part_record_key(lease_.context.descriptor().id, record.stamp));
+  co_return co_await lease_.proposer.propose(writes);
 }
 
 }  // namespace quorate::range

@@ -10,7 +10,7 @@
 // A range answers from the newest stamp that it applied in the part's term, which it keeps for good.
 #pragma once
 
-#include "range/eval/evaluation.h"
+#include "range/serve/lease.h"
 #include "range/serve/leaseholder.h"
 
 namespace quorate::range {
@@ -18,17 +18,16 @@ namespace quorate::range {
 class CommitParts {
  public:
   // Latches the rows of all records that are in the range, and starts to decide them.
-  CommitParts(ReplicaContext& context, ConflictResolver& resolver, Latches& latches,
-              RangeState& state, PlantedBugs planted);
+  CommitParts(Lease& lease, ConflictResolver& resolver);
   ~CommitParts() { abandon(); }
 
   void close();                                     // the lease has ended
   void abandon() { tasks_.cancel_all(); }           // the store goes
   const Status& health() const { return health_; }  // not ok: the records can't be read
-  bool open() const { return !closed_ && health_.ok() && !state_.intents_uncertain; }
+  bool open() const { return !lease_.closed && health_.ok() && !lease_.state.intents_uncertain; }
   bool in_doubt() const { return undecided_ > 0; }
 
-  Latches& latches() { return latches_; }
+  Lease& lease() { return lease_; }
   Evaluation evaluation(const TxnHeader& txn);
   // All parts of the record's commit are applied.
   void committed(const PartRecord& record);
@@ -40,17 +39,13 @@ class CommitParts {
   runtime::Task<void> settle(PartRecord record, Latches::Guard guard);
   runtime::Task<Result<bool>> all_applied(const PartRecord& record);
   runtime::Task<Status> undo(const PartRecord& record);
-  runtime::Task<Status> propose(const storage::WriteBatch& writes);
   runtime::Task<void> remove_spent_later();
 
-  ReplicaContext& context_;
+  Lease& lease_;
   ConflictResolver& resolver_;
-  Latches& latches_;
-  RangeState& state_;
-  const PlantedBugs planted_;
   Status health_;
   size_t undecided_ = 0;
-  bool closed_ = false, removing_ = false;
+  bool removing_ = false;
   runtime::CancelSource cancel_;
   runtime::TaskScope tasks_;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "range/eval/evaluation.h"
+#include "range/serve/proposer.h"
 
 namespace quorate::range {
 
@@ -18,7 +19,8 @@ struct Lease {
               return !t.coordinator ||
                      replica.coordinator_alive(t.coordinator, t.coordinator_incarnation);
             },
-            low_water, replica.limits()) {}
+            low_water, replica.limits()),
+        proposer(replica, latches, bugs) {}
 
   // A replica that was removed does not outlive all waits: after one, look at `closed` first.
   ReplicaContext& context;
@@ -28,6 +30,7 @@ struct Lease {
   NodeId successor;     // who may hold it then; zero: unknown
   Latches latches;
   RangeState state;
+  Proposer proposer;
 };
 
 }  // namespace quorate::range

@@ -10,7 +10,6 @@
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/lease.h"
-#include "range/serve/shared_proposals.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
 #include "runtime/store_lock.h"
@@ -120,7 +119,6 @@ class LeaseholderImpl final : public Leaseholder {
   Verdict evaluate_one(ServedBatch& batch);
   Task<Status> wait_out(ServedBatch& batch, CancelToken token);
   Task<void> propose(ServedBatch& batch);
-  Command command_of(ServedBatch& batch);
   void take_effect(ServedBatch& batch);
   void take_runs_effect(ServedBatch& batch);
   Bytes split_point(const Bytes& wanted);
@@ -133,11 +131,10 @@ class LeaseholderImpl final : public Leaseholder {
 
   Lease lease_;
   ConflictResolver& resolver_;
-  SharedProposals shared_{lease_.context, lease_.planted};
-  CommitParts parts_{lease_.context, resolver_, lease_.latches, lease_.state, lease_.planted};
+  CommitParts parts_{lease_, resolver_};
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
-  // Among session reactors: guards load_, lease_.state.reads and lease_.state.locks. On its own cache line.
+  // Among session reactors: guards load_, the timestamp cache and the locks. On its own cache line.
   alignas(64) Mutex readers_;
   alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
   IntentResolver intents_{lease_, *this, resolver_};
@@ -452,40 +449,24 @@ Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
   co_return s;
 }
 
-Command LeaseholderImpl::command_of(ServedBatch& batch) {
-  Command command;
-  command.id_high = lease_.context.env().random->next();
-  command.id_low = lease_.context.env().random->next();
-  command.lease_term = batch.lease.term;
-  if (batch.eval.write_ts) lease_.context.clock().forward(batch.eval.write_ts);
-  command.clock = lease_.context.clock().now();
-  command.trigger = std::move(batch.eval.trigger);
-  command.operations = batch.eval.writes.bytes();
-  return command;
-}
-
 Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   const bool changes = !batch.eval.writes.empty() || batch.eval.trigger.index() != 0;
   if (!changes) {
     take_effect(batch);
     co_return;
   }
-  if (batch.eval.writes.bytes().size() > limits::kEntryBytesMax / 2) {
-    answer_error(batch, resource_exhausted("a commit to one range exceeds " +
-                                           std::to_string(limits::kEntryBytesMax / 2) + " bytes"));
+  if (Status size = Proposer::check_size(batch.eval); !size.ok()) {
+    answer_error(batch, std::move(size));
     co_return;
   }
-  Command command = command_of(batch);
-  if (batch.eval.write_ts) lease_.latches.raise(batch.guard, batch.eval.write_ts);
-  batch.guard.keep_if_dropped();
+  Command command = Proposer::command_of(batch.eval, batch.lease.term);
+  lease_.proposer.stamp(command, batch.eval.write_ts);
   batch.out.proposals = 1;
   batch.trace.proposes(command);
-  Status applied;
-  if (may_share_proposal(batch.request)) {
-    applied = co_await shared_.propose(std::move(command));
-  } else {
-    applied = co_await lease_.context.propose(std::move(command));
-  }
+  const Proposer::Entry entry =
+      may_share_proposal(batch.request) ? Proposer::Entry::kShared : Proposer::Entry::kOwn;
+  Status applied =
+      co_await lease_.proposer.propose(std::move(command), batch.guard, batch.eval.write_ts, entry);
   if (applied.ok()) {
     take_effect(batch);
     co_return;
@@ -619,7 +600,7 @@ void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
 
 void LeaseholderImpl::close(NodeId successor_hint) {
   lease_.closed = true;
-  shared_.close();
+  lease_.proposer.close();
   parts_.close();
   lease_.successor = successor_hint;
   lease_.latches.close(unavailable("lease was lost"));

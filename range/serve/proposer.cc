@@ -1,0 +1,52 @@
+#include "range/serve/proposer.h"
+
+#include "base/limits.h"
+
+namespace quorate::range {
+
+Status Proposer::check_size(const Evaluation& e) {
+  constexpr size_t kBytesMax = limits::kEntryBytesMax / 2;
+  if (e.writes.bytes().size() <= kBytesMax) return Status();
+  return resource_exhausted("a commit to one range exceeds " + std::to_string(kBytesMax) +
+                            " bytes");
+}
+
+Command Proposer::command_of(Evaluation& e, Term term) {
+  Command command;
+  command.lease_term = term;
+  command.trigger = std::move(e.trigger);
+  command.operations = e.writes.bytes();
+  return command;
+}
+
+void Proposer::stamp(Command& command, Timestamp write_ts) {
+  command.id_high = context_.env().random->next();
+  command.id_low = context_.env().random->next();
+  if (write_ts) context_.clock().forward(write_ts);
+  command.clock = context_.clock().now();
+}
+
+// Not a coroutine: the caller awaits the replica's own task.
+runtime::Task<Status> Proposer::propose(Command command, Latches::Guard& guard, Timestamp write_ts,
+                                        Entry entry) {
+  if (write_ts) latches_.raise(guard, write_ts);
+  guard.keep_if_dropped();
+  switch (entry) {
+    case Entry::kOwn:
+      return context_.propose(std::move(command));
+    case Entry::kShared:
+      return shared_.propose(std::move(command));
+    case Entry::kAtOnce:
+      return context_.propose_now(std::move(command));
+  }
+  UNREACHABLE("kind of entry");
+}
+
+runtime::Task<Status> Proposer::propose(const storage::WriteBatch& writes) {
+  Command command;
+  command.lease_term = context_.lease(Timestamp()).term;
+  command.operations = writes.bytes();
+  return context_.propose(std::move(command));
+}
+
+}  // namespace quorate::range
