@@ -5,7 +5,7 @@
 
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
-#include "range/eval/latch_plan.h"
+#include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
 #include "range/tracing/batch_trace.h"
 #include "runtime/sync.h"
@@ -19,36 +19,36 @@ using runtime::Task;
 class ColocatedCommit {
  public:
   ColocatedCommit(const BatchRequest& batch, Leaseholder& anchor)
-      : batch_(batch), request_(*colocated_commit_of(batch)) {
-    add(anchor, request_);
-    store_ = context().store();
-    clock_ = &context().clock();
-  }
-  void add(Leaseholder& holder, const CommitRows& rows) {
-    parts_.emplace_back(holder.join_commit(batch_.gateway), rows, batch_.txn);
-  }
+      : batch_(batch),
+        request_(*colocated_commit_of(batch)),
+        admission_(batch, join(anchor, request_)),
+        store_(context().store()),
+        clock_(context().clock()) {}
+  void add(Leaseholder& holder, const CommitRows& rows) { admission_.add(join(holder, rows)); }
   Task<BatchResponse> run(CancelToken token);
   BatchResponse decline();
 
  private:
   struct Part {
     Part(CommitParts& r, const CommitRows& w, const TxnHeader& txn)
-        : range(r), rows(w), eval(r.evaluation(txn)) {}
+        : range(r), rows(w), eval(r.evaluation(txn)), claim(r.lease(), &w) {}
     CommitParts& range;
     const CommitRows& rows;
     Evaluation eval;
-    Latches::Guard guard;
-    Term term;
+    Claim claim;
     std::optional<PartRecord> record;  // where other ranges are written too
   };
 
+  Claim& join(Leaseholder& holder, const CommitRows& rows) {
+    return parts_.emplace_back(holder.join_commit(batch_.gateway), rows, batch_.txn).claim;
+  }
   // After a wait, only for a part that is still open: a removed replica does not outlive all waits.
   ReplicaContext& context() { return parts_[0].eval.context; }
   BatchResponse answer(Outcome outcome);
   BatchResponse fail(Status error);
   BatchResponse refuse(Part& part, Verdict verdict);
   BatchResponse succeed(Timestamp commit_ts);
-  bool may_serve();
+  bool all_open() const;
   std::optional<BatchResponse> evaluate();
   std::vector<Command> commands();
   Task<BatchResponse> propose();
@@ -57,16 +57,17 @@ class ColocatedCommit {
   const CommitRequest& request_;
   std::deque<Part> parts_;      // the anchor's first
   std::vector<Part*> written_;  // those that have an entry
+  Admission admission_;
   Timestamp ts_;
-  StoreId store_;
-  runtime::Hlc* clock_ = nullptr;
+  const StoreId store_;
+  runtime::Hlc& clock_;
 };
 
 BatchResponse ColocatedCommit::answer(Outcome outcome) {
   BatchResponse out;
   out.outcome = outcome;
   out.store = store_;
-  out.now = clock_->peek();
+  out.now = clock_.peek();
   return out;
 }
 
@@ -98,38 +99,19 @@ BatchResponse ColocatedCommit::succeed(Timestamp commit_ts) {
   return out;
 }
 
-bool ColocatedCommit::may_serve() {
-  for (Part& part : parts_) {
-    if (!part.range.open()) return false;
-    const LeaseView lease = part.eval.context.lease(batch_.txn.read_ts);
-    if (!lease.held || !lies_in(part.rows, part.eval.context.descriptor().span)) return false;
-    part.term = lease.term;
-  }
-  return context().descriptor().span.contains(batch_.txn.anchor);
+bool ColocatedCommit::all_open() const {
+  return std::ranges::all_of(parts_, [](const Part& part) { return part.range.open(); });
 }
 
 Task<BatchResponse> ColocatedCommit::run(CancelToken token) {
-  const runtime::Instant deadline =
-      context().env().executor->now() + std::chrono::milliseconds(batch_.patience_ms);
-  if (!context().clock().update(std::max(batch_.now, batch_.txn.read_ts)).ok()) co_return decline();
-  if (context().engine().write_stalled()) {
-    Status room = co_await context().engine().wait_for_room(token, deadline);
-    if (!room.ok()) co_return fail(std::move(room));
-  }
-  if (!may_serve()) co_return decline();
-  // All are queued in one step, so two such commits wait for each other in one direction only.
-  for (Part& part : parts_) {
-    part.guard = part.range.lease().latches.enqueue(
-        latches_of_part(part.rows, batch_.txn, request_.commit_ts), batch_.txn.id,
-        batch_.txn.coordinator);
-  }
-  for (Part& part : parts_) {
-    if (part.guard.granted()) continue;
-    MARK("range: a colocated commit waits for latches");
-    Status latched = co_await part.range.lease().latches.wait(part.guard, token, deadline);
-    if (!may_serve()) co_return decline();
-    if (!latched.ok()) co_return fail(std::move(latched));
-  }
+  Admitted admitted = admission_.arrive();
+  if (admitted != Admitted::kYes || !all_open()) co_return decline();
+  admitted = admission_.try_enter();
+  if (admitted == Admitted::kMustWait) admitted = co_await admission_.enter(token, nullptr);
+  if (!all_open()) co_return decline();
+  if (admitted == Admitted::kFailed && admission_.check() == Admitted::kYes)
+    co_return fail(admission_.take_error());
+  if (admitted != Admitted::kYes) co_return decline();
   if (std::optional<BatchResponse> ended = evaluate()) co_return std::move(*ended);
   co_return co_await propose();
 }
@@ -183,12 +165,13 @@ std::vector<Command> ColocatedCommit::commands() {
       for (const RowWrite& w : part->rows.writes) record.keys.push_back(w.key);
       for (Part* other : written_) {
         if (other != part)
-          record.others.push_back({other->eval.context.descriptor().span.start, other->term});
+          record.others.push_back(
+              {other->eval.context.descriptor().span.start, other->claim.view.term});
       }
-      write_part_record(part->eval, record, part->term);
+      write_part_record(part->eval, record, part->claim.view.term);
     }
     remove_spent_records(part->eval);
-    out.push_back(Proposer::command_of(part->eval, part->term));
+    out.push_back(Proposer::command_of(part->eval, part->claim.view.term));
   }
   return out;
 }
@@ -197,17 +180,17 @@ Task<BatchResponse> ColocatedCommit::propose() {
   std::vector<Command> entries = commands();
   // All or none: a range tells whether it has a part by the newest stamp it has applied.
   for (size_t i = 0; i < written_.size(); ++i) {
-    if (!written_[i]->range.lease().proposer.accepts(entries[i])) co_return decline();
+    if (!written_[i]->claim.lease.proposer.accepts(entries[i])) co_return decline();
   }
   std::vector<Task<Status>> proposals;
   for (size_t i = 0; i < written_.size(); ++i) {
     Part& part = *written_[i];
-    proposals.push_back(part.range.lease().proposer.propose(std::move(entries[i]), part.guard, ts_,
-                                                            Proposer::Entry::kAtOnce));
+    proposals.push_back(part.claim.lease.proposer.propose(std::move(entries[i]), part.claim.guard,
+                                                          ts_, Proposer::Entry::kAtOnce));
   }
   // The timestamp cache holds what these have proved.
   for (Part& part : parts_) {
-    if (part.rows.writes.empty()) part.guard.release();
+    if (part.rows.writes.empty()) part.claim.guard.release();
   }
   if (parts_[0].eval.planted.answer_after_one_part) proposals.resize(1);
   const std::vector<Status> applied =
@@ -215,7 +198,7 @@ Task<BatchResponse> ColocatedCommit::propose() {
   if (std::ranges::all_of(applied, &Status::ok)) {
     MARK_IF(written_.size() > 1, "range: a colocated commit writes several ranges");
     for (Part* part : written_) {
-      part->guard.release();
+      part->claim.guard.release();
       if (part->record) part->range.committed(*part->record);
     }
     if (Bytes& spent = parts_[0].eval.effects.spent_record; !spent.empty())
@@ -226,7 +209,7 @@ Task<BatchResponse> ColocatedCommit::propose() {
   // A range whose own entry is not confirmed has lost its lease. Its latches stay.
   for (size_t i = 0; i < applied.size(); ++i) {
     Part& part = *written_[i];
-    if (applied[i].ok()) part.range.decide(std::move(*part.record), std::move(part.guard));
+    if (applied[i].ok()) part.range.decide(std::move(*part.record), std::move(part.claim.guard));
   }
   const Status& failure = *std::ranges::find_if_not(applied, &Status::ok);
   co_return fail(ambiguous("a commit may have happened: " + failure.message()));

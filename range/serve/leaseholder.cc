@@ -5,8 +5,8 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/eval/evaluation.h"
-#include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
+#include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
 #include "range/serve/lease.h"
@@ -20,30 +20,29 @@ namespace quorate::range {
 namespace {
 
 using runtime::CancelToken;
-using runtime::Instant;
 using runtime::Task;
 
 // One batch on its way. Lives in serve()'s frame.
 struct ServedBatch {
-  ServedBatch(ReplicaContext& context, RangeState& state, PlantedBugs planted,
-              std::shared_ptr<const BatchRequest> r)
+  ServedBatch(Lease& lease, std::shared_ptr<const BatchRequest> r)
       : shared(std::move(r)),
         request(*shared),
-        writes(may_write(request)),
-        eval{.context = context, .state = state, .planted = planted, .txn = request.txn} {
-    eval.may_yield = !writes;
+        eval{.context = lease.context,
+             .state = lease.state,
+             .planted = lease.planted,
+             .txn = request.txn},
+        claim(lease) {
+    eval.may_yield = !admission.writes();
   }
   ServedBatch(const ServedBatch&) = delete;
 
   const std::shared_ptr<const BatchRequest> shared;
   const BatchRequest& request;
-  const bool writes;
   Evaluation eval;
   BatchResponse out;
   BatchTrace trace{request, eval, out};
-  Instant deadline;
-  LeaseView lease;
-  Latches::Guard guard;
+  Claim claim;
+  Admission admission{request, claim};
   // The request that is evaluated next, and how far it has come. Batches that may write begin
   // again from the first after every wait; others go on where they were, since what they have read
   // can't change any more.
@@ -111,10 +110,8 @@ class LeaseholderImpl final : public Leaseholder {
   MutexLock join_readers(Evaluation& e, LockMode lock);
   bool open_in_place(Evaluation& e, NodeId gateway);
   void set_uncertainty(Evaluation& e, const LeaseView& lease);
-  bool admit(ServedBatch& batch);
-  bool may_serve(ServedBatch& batch);
-  bool latch(ServedBatch& batch);
-  Task<Status> wait_for_room(ServedBatch& batch, CancelToken token);
+  bool arrive(ServedBatch& batch);
+  bool may_serve(ServedBatch& batch, Admitted admitted);
   Verdict evaluate(ServedBatch& batch);
   Verdict evaluate_one(ServedBatch& batch);
   Task<Status> wait_out(ServedBatch& batch, CancelToken token);
@@ -144,43 +141,25 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
                                            CancelToken token) {
   CHECK(runtime::on_store_core());
   count_request(request->gateway);
-  ServedBatch batch(lease_.context, lease_.state, lease_.planted, std::move(request));
-  if (!admit(batch)) co_return std::move(batch.out);
+  ServedBatch batch(lease_, std::move(request));
+  if (!arrive(batch)) co_return std::move(batch.out);
   if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
       std::holds_alternative<TransferLeaseRequest>(batch.request.requests[0])) {
     co_await administer(batch, token);
     co_return std::move(batch.out);
   }
   for (;;) {
-    // A checkpoint that finds no room gets it by what collection lets go.
-    const bool collects = std::holds_alternative<GcRequest>(batch.request.requests[0]);
-    if (batch.writes && !collects && lease_.context.engine().write_stalled()) {
-      MARK("range: a write waits for a checkpoint");
-      batch.trace.stalled();
-      Status room = co_await wait_for_room(batch, token);
-      if (!room.ok()) {
-        answer_error(batch, std::move(room));
-        break;
-      }
-    }
-    if (!latch(batch)) {
-      batch.trace.waits_for(batch.guard);
-      Status latched = co_await lease_.latches.wait(batch.guard, token, batch.deadline);
-      if (!latched.ok()) {
-        MARK("range: a latch is waited for in vain");
-        batch.guard.release();
-        answer_error(batch, std::move(latched));
-        break;
-      }
-    }
+    Admitted admitted = batch.admission.try_enter();
+    if (admitted == Admitted::kMustWait)
+      admitted = co_await batch.admission.enter(token, &batch.trace);
     batch.trace.resumed();
-    if (!may_serve(batch)) break;
+    if (!may_serve(batch, admitted)) break;
     const Verdict verdict = evaluate(batch);
     if (verdict == Verdict::kDone) {
       if (!batch.eval.need) co_await propose(batch);
       break;
     }
-    batch.guard.release();
+    batch.claim.guard.release();
     if (verdict == Verdict::kFailed) {
       answer_error(batch, std::move(batch.eval.error));
       break;
@@ -198,7 +177,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
       break;
     }
   }
-  batch.guard.release();
+  batch.claim.guard.release();
   if (batch.out.outcome == Outcome::kOk && batch.eval.need) {
     MARK("range: a batch needs a later timestamp");
     batch.out.outcome = Outcome::kNeedTimestamp;
@@ -213,25 +192,19 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
 }
 
 // What does not change while the batch is served.
-bool LeaseholderImpl::admit(ServedBatch& batch) {
+bool LeaseholderImpl::arrive(ServedBatch& batch) {
   const BatchRequest& request = batch.request;
   batch.out.store = lease_.context.store();
   batch.out.now = lease_.context.clock().peek();
-  batch.deadline = lease_.executor.now() + std::chrono::milliseconds(request.patience_ms);
   if (request.requests.empty()) {
     answer_error(batch, internal_error("an empty batch"));
     return false;
   }
-  // One of the two clocks is wrong, and both nodes find out which. Nothing has happened yet.
-  if (!lease_.context.clock().update(std::max(request.now, request.txn.read_ts)).ok()) {
-    MARK("range: a request from a clock beyond the bound");
-    answer_not_leaseholder(batch, NodeId());
-    return false;
-  }
+  const Admitted admitted = batch.admission.arrive();
   Evaluation& e = batch.eval;
-  e.read_ts = request.txn.read_ts ? request.txn.read_ts : lease_.context.clock().now();
+  e.read_ts = batch.admission.read_ts();
+  if (!may_serve(batch, admitted)) return false;
   batch.out.responses.reserve(request.requests.size());
-  if (!may_serve(batch)) return false;
   // Both would wait for the part's latches, and all commits behind them.
   if (parts_.in_doubt() && (std::holds_alternative<SplitRequest>(request.requests[0]) ||
                             std::holds_alternative<GcRequest>(request.requests[0]))) {
@@ -239,7 +212,7 @@ bool LeaseholderImpl::admit(ServedBatch& batch) {
                                     " is waiting for the outcome of a commit"));
     return false;
   }
-  set_uncertainty(e, batch.lease);
+  set_uncertainty(e, batch.claim.view);
   return true;
 }
 
@@ -268,7 +241,7 @@ bool is_load_sample(Timestamp read_ts) {
   return (read_ts.packed * 0x9e3779b97f4a7c15) <= UINT64_MAX / kReadsPerSample;
 }
 
-// What admit() and may_serve() look at, for a read that does not wait.
+// What admission and may_serve() look at, for a read that does not wait.
 bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
   if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
@@ -322,24 +295,29 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
   return true;
 }
 
-// What may have changed over any wait.
-bool LeaseholderImpl::may_serve(ServedBatch& batch) {
-  batch.lease = lease_.context.lease(batch.eval.read_ts);
-  if (lease_.closed || !batch.lease.held) {
-    answer_not_leaseholder(batch, lease_.closed ? lease_.successor : batch.lease.leaseholder_hint);
-    return false;
-  }
-  const RangeDescriptor& descriptor = lease_.context.descriptor();
-  if (batch.request.range != descriptor.id || !lies_in(batch.request, descriptor.span)) {
-    MARK("range: a batch comes for a range that has changed");
-    batch.out.outcome = Outcome::kRangeMismatch;
-    batch.out.descriptors = {descriptor};
-    return false;
+// False: the batch has its answer.
+bool LeaseholderImpl::may_serve(ServedBatch& batch, Admitted admitted) {
+  switch (admitted) {
+    case Admitted::kYes:
+      break;
+    case Admitted::kNoLease:
+      answer_not_leaseholder(batch, batch.admission.hint());
+      return false;
+    case Admitted::kRangeChanged:
+      MARK("range: a batch comes for a range that has changed");
+      batch.out.outcome = Outcome::kRangeMismatch;
+      batch.out.descriptors = {lease_.context.descriptor()};
+      return false;
+    case Admitted::kFailed:
+      answer_error(batch, batch.admission.take_error());
+      return false;
+    case Admitted::kMustWait:
+      UNREACHABLE("a batch is served before it is admitted");
   }
   const auto reads_no_row = [](const Request& r) {
     return std::holds_alternative<UnlockRequest>(r) || std::holds_alternative<HeartbeatRequest>(r);
   };
-  if (!batch.writes && batch.eval.below_gc_threshold(batch.eval.read_ts) &&
+  if (!batch.admission.writes() && batch.eval.below_gc_threshold(batch.eval.read_ts) &&
       !std::ranges::all_of(batch.request.requests, reads_no_row)) {
     MARK("range: a read of versions that are gone");
     answer_error(batch, aborted("could not serialize access: snapshot too old",
@@ -348,22 +326,6 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch) {
     return false;
   }
   return true;
-}
-
-// False: the guard must be waited for.
-bool LeaseholderImpl::latch(ServedBatch& batch) {
-  if (!batch.writes && (lease_.planted.read_past_latches ||
-                        free_to_evaluate(lease_.latches, batch.request, batch.eval.read_ts)))
-    return true;
-  batch.guard = lease_.latches.enqueue(
-      latches_of(batch.request, batch.eval.read_ts, lease_.context.descriptor().span),
-      batch.request.txn.id, batch.request.txn.coordinator);
-  return batch.guard.granted() || (batch.writes && lease_.planted.write_past_latches);
-}
-
-Task<Status> LeaseholderImpl::wait_for_room(ServedBatch& batch, CancelToken token) {
-  Status s = co_await lease_.context.engine().wait_for_room(token, batch.deadline);
-  co_return s;
 }
 
 Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
@@ -376,7 +338,7 @@ Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
     Status loaded = lease_.state.runs.load(*view, lease_.context.descriptor().span);
     if (!loaded.ok()) return e.fail(std::move(loaded));
   }
-  if (batch.writes) {
+  if (batch.admission.writes()) {
     e.reset();
     batch.out.responses.clear();
     batch.next = 0;
@@ -440,12 +402,12 @@ Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
          lease_.state.locks.staged_holders(blocked.key, batch.request.txn.id))
       intents_.meet(holder.id, holder.anchor, blocked.key);
     Status s = co_await lease_.state.locks.wait(
-        blocked.key, batch.request.txn, blocked.mode, token, batch.deadline,
+        blocked.key, batch.request.txn, blocked.mode, token, batch.admission.deadline(),
         std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
     co_return s;
   }
   runtime::WaitList& resolved = intents_.meet(blocked.txn, blocked.anchor, blocked.key);
-  Status s = co_await resolved.wait(token, batch.deadline);
+  Status s = co_await resolved.wait(token, batch.admission.deadline());
   co_return s;
 }
 
@@ -459,14 +421,14 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     answer_error(batch, std::move(size));
     co_return;
   }
-  Command command = Proposer::command_of(batch.eval, batch.lease.term);
+  Command command = Proposer::command_of(batch.eval, batch.claim.view.term);
   lease_.proposer.stamp(command, batch.eval.write_ts);
   batch.out.proposals = 1;
   batch.trace.proposes(command);
   const Proposer::Entry entry =
       may_share_proposal(batch.request) ? Proposer::Entry::kShared : Proposer::Entry::kOwn;
-  Status applied =
-      co_await lease_.proposer.propose(std::move(command), batch.guard, batch.eval.write_ts, entry);
+  Status applied = co_await lease_.proposer.propose(std::move(command), batch.claim.guard,
+                                                    batch.eval.write_ts, entry);
   if (applied.ok()) {
     take_effect(batch);
     co_return;
@@ -477,7 +439,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     lease_.state.intents_uncertain = true;
     runs_uncertain_ = true;
     {
-      Latches::Guard kept = std::move(batch.guard);
+      Latches::Guard kept = std::move(batch.claim.guard);
     }
     if (applied.code() != StatusCode::kAmbiguous)
       applied = ambiguous("a write may have happened: " + applied.to_string());
@@ -549,22 +511,17 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   if (auto* transfer = std::get_if<TransferLeaseRequest>(&batch.request.requests[0])) {
     done = co_await lease_.context.transfer_lease(transfer->to);
   } else {
-    if (!latch(batch) && !lease_.planted.split_in_flight) {
-      Status latched = co_await lease_.latches.wait(batch.guard, token, batch.deadline);
-      if (!latched.ok()) {
-        answer_error(batch, std::move(latched));
-        co_return;
-      }
-    }
-    if (!may_serve(batch)) co_return;
-    batch.guard.keep_if_dropped();
+    Admitted admitted = batch.admission.try_enter();
+    if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
+    if (!may_serve(batch, admitted)) co_return;
+    batch.claim.guard.keep_if_dropped();
     SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
     if (!lease_.state.runs.empty()) {
       MARK("range: a range is split where runs lie");
       split.at = split_point(split.at);
       if (split.at.empty()) {
         MARK("range: runs leave no place for a split");
-        batch.guard.release();
+        batch.claim.guard.release();
         answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                         " cannot be split at this key during a bulk load"));
         co_return;
@@ -572,9 +529,9 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
     }
     done = co_await lease_.context.admin_split(std::move(split));
     if (done.code() == StatusCode::kAmbiguous) {
-      Latches::Guard kept = std::move(batch.guard);
+      Latches::Guard kept = std::move(batch.claim.guard);
     } else {
-      batch.guard.release();
+      batch.claim.guard.release();
     }
   }
   if (!done.ok())

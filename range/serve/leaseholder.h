@@ -1,8 +1,8 @@
 // Serves a range's batches at its leaseholder: latch, lock, evaluate, propose, answer.
 //
-//     BatchRequest ──► lease ──► latches ──► locks ──► evaluation ──► proposal ──► applied ──► answer
-//                                   ▲                      │
-//                                   └── let go, then again ┘ waits for a lock or an intent
+//     BatchRequest ──► admission ──► evaluation ──► proposal ──► applied ──► answer
+//                          ▲             │
+//                          └─────────────┘ releases its latches, waits for a lock or an intent
 //
 // One a replica; made when the replica gains the lease and dropped when it loses it: its in-memory
 // locks and timestamp cache go with it, and start with the clock at which the new lease began as

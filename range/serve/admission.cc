@@ -1,0 +1,125 @@
+#include "range/serve/admission.h"
+
+#include <algorithm>
+
+#include "base/mark.h"
+#include "range/eval/latch_plan.h"
+
+namespace quorate::range {
+
+Admission::Admission(const BatchRequest& batch, Claim& first)
+    : batch_(batch),
+      first_(first),
+      last_(&first),
+      writes_(may_write(batch)),
+      deadline_(first.lease.executor.now() + std::chrono::milliseconds(batch.patience_ms)) {}
+
+void Admission::add(Claim& claim) {
+  last_->next = &claim;
+  last_ = &claim;
+}
+
+Admitted Admission::arrive() {
+  runtime::Hlc& clock = first_.lease.context.clock();
+  // One of the two clocks is wrong, and both nodes find out which.
+  if (!clock.update(std::max(batch_.now, batch_.txn.read_ts)).ok()) {
+    MARK("range: a request from a clock beyond the bound");
+    return Admitted::kNoLease;
+  }
+  read_ts_ = batch_.txn.read_ts ? batch_.txn.read_ts : clock.now();
+  just_arrived_ = true;
+  return check();
+}
+
+Admitted Admission::check() {
+  for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    Lease& lease = claim->lease;
+    if (lease.closed) {
+      hint_ = lease.successor;
+      return Admitted::kNoLease;
+    }
+    claim->view = lease.context.lease(read_ts_);
+    if (!claim->view.held) {
+      hint_ = claim->view.leaseholder_hint;
+      return Admitted::kNoLease;
+    }
+    if (!inside(*claim)) return Admitted::kRangeChanged;
+  }
+  return Admitted::kYes;
+}
+
+bool Admission::inside(const Claim& claim) const {
+  const RangeDescriptor& range = claim.lease.context.descriptor();
+  if (claim.part == nullptr) return batch_.range == range.id && lies_in(batch_, range.span);
+  return lies_in(*claim.part, range.span) &&
+         (&claim != &first_ || range.span.contains(batch_.txn.anchor));
+}
+
+// A checkpoint that finds no room gets it by what collection lets go. A split waits in its replica.
+bool Admission::needs_room() const {
+  const Request& request = batch_.requests[0];
+  return writes_ && !std::holds_alternative<GcRequest>(request) &&
+         !std::holds_alternative<SplitRequest>(request) &&
+         first_.lease.context.engine().write_stalled();
+}
+
+// All are queued in one step, so two batches wait for each other in one direction only.
+void Admission::enqueue() {
+  queued_ = true;
+  const TxnHeader& txn = batch_.txn;
+  for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    Lease& lease = claim->lease;
+    if (!writes_ &&
+        (lease.planted.read_past_latches || free_to_evaluate(lease.latches, batch_, read_ts_)))
+      continue;
+    std::vector<Latch> latches =
+        claim->part == nullptr
+            ? latches_of(batch_, read_ts_, lease.context.descriptor().span)
+            : latches_of_part(*claim->part, txn,
+                              std::get<CommitRequest>(batch_.requests[0]).commit_ts);
+    claim->guard = lease.latches.enqueue(std::move(latches), txn.id, txn.coordinator);
+  }
+}
+
+bool Admission::latched(const Claim& claim) const {
+  if (!claim.guard.valid() || claim.guard.granted()) return true;
+  const PlantedBugs& planted = claim.lease.planted;
+  if (planted.write_past_latches && writes_ && claim.part == nullptr) return true;
+  return planted.split_in_flight && std::holds_alternative<SplitRequest>(batch_.requests[0]);
+}
+
+Admitted Admission::try_enter() {
+  const bool checked = std::exchange(just_arrived_, false);
+  queued_ = false;
+  if (needs_room()) return Admitted::kMustWait;
+  enqueue();
+  for (const Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    if (!latched(*claim)) return Admitted::kMustWait;
+  }
+  return checked ? Admitted::kYes : check();
+}
+
+runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace* trace) {
+  if (!queued_) {
+    MARK("range: a write waits for a checkpoint");
+    if (trace != nullptr) trace->stalled();
+    error_ = co_await first_.lease.context.engine().wait_for_room(token, deadline_);
+    if (!error_.ok()) co_return Admitted::kFailed;
+    if (const Admitted now = check(); now != Admitted::kYes) co_return now;
+    enqueue();
+  }
+  for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    if (latched(*claim)) continue;
+    MARK_IF(claim->part != nullptr, "range: a colocated commit waits for latches");
+    if (trace != nullptr) trace->waits_for(claim->guard);
+    error_ = co_await claim->lease.latches.wait(claim->guard, token, deadline_);
+    if (!error_.ok()) {
+      MARK("range: a latch is waited for in vain");
+      co_return Admitted::kFailed;
+    }
+    if (const Admitted now = check(); now != Admitted::kYes) co_return now;
+  }
+  co_return Admitted::kYes;
+}
+
+}  // namespace quorate::range
