@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/proto.h"
+#include "range/wire/rpc_methods.h"
 #include "values/types/date_time.h"
 
 namespace quorate::node {
@@ -54,9 +55,9 @@ ActivityService::ActivityService(KvNode& node, sql::NodeServices& services)
       inbox_(executor_),
       scope_(executor_) {
   services.cluster_activity = this;
-  node.rpc().handle(kGatherMethod,
+  node.rpc().handle(range::Method::kActivity,
                     [this](runtime::PeerId, Bytes r) { return on_gather(std::move(r)); });
-  node.rpc().handle(kSignalMethod,
+  node.rpc().handle(range::Method::kSignal,
                     [this](runtime::PeerId, Bytes r) { return on_signal(std::move(r)); });
 }
 
@@ -81,8 +82,8 @@ Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request) {
 }
 
 Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request) {
-  auto call = node_.rpc().call(node_.cluster().peer(id), kGatherMethod, std::move(request),
-                               executor_.now() + kActivityPatience);
+  auto call = node_.rpc().call(node_.cluster().peer(id), range::Method::kActivity,
+                               std::move(request), executor_.now() + kActivityPatience);
   const Result<Bytes> answer = co_await call;
   sql::Activity out;
   if (!answer.ok() || !proto::decode(*answer, out).ok()) co_return sql::Activity();
@@ -151,8 +152,8 @@ void ActivityService::signal(NodeId node, sql::SessionSignal signal) {
 }
 
 Task<void> ActivityService::send_signal(NodeId id, sql::SessionSignal signal) {
-  auto call = node_.rpc().call(node_.cluster().peer(id), kSignalMethod, proto::encode(signal),
-                               executor_.now() + kActivityPatience);
+  auto call = node_.rpc().call(node_.cluster().peer(id), range::Method::kSignal,
+                               proto::encode(signal), executor_.now() + kActivityPatience);
   const Result<Bytes> answer = co_await call;
   if (!answer.ok())
     node_.env().log.warning("session {}: n{} did not confirm a signal: {}", signal.pid, id.value,

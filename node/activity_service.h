@@ -13,8 +13,6 @@ namespace quorate::node {
 // Belongs to the store reactor.
 class ActivityService final : public sql::ClusterActivity {
  public:
-  static constexpr runtime::RpcMethod kGatherMethod = 60, kSignalMethod = 61;
-
   ActivityService(KvNode& node, sql::NodeServices& services);
   void set_reactors(SessionReactors* reactors) { reactors_ = reactors; }
 

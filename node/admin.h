@@ -36,7 +36,6 @@ struct AdminReply {
 
 class Admin {
  public:
-  static constexpr runtime::RpcMethod kMethod = 41;
   Admin(KvNode& node, ClusterView& view) : node_(node), view_(view) {}
 
   runtime::Task<Result<Bytes>> serve(Bytes request);

@@ -2,6 +2,7 @@
 
 #include "base/proto.h"
 #include "node/cancel_request.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::node {
 namespace {
@@ -15,7 +16,7 @@ constexpr runtime::Duration kCancelPatience = std::chrono::seconds(2);
 CancelForwarder::CancelForwarder(KvNode& node, pgwire::CancelRegistry& registry)
     : node_(node), registry_(registry) {
   registry.forward = [this](pgwire::CancelKey key) { return forward(key); };
-  node.rpc().handle(kCancelMethod,
+  node.rpc().handle(range::Method::kCancel,
                     [this](runtime::PeerId, Bytes r) { return on_request(std::move(r)); });
 }
 
@@ -30,7 +31,7 @@ runtime::Task<void> CancelForwarder::forward(pgwire::CancelKey key) {
     const runtime::PeerId peer = node_.cluster().peer(id);
     if (peer == 0 || unanswered_[id] >= kUnansweredCancelsMax) continue;
     ++unanswered_[id];
-    auto call = node_.rpc().call(peer, kCancelMethod, proto::encode(request),
+    auto call = node_.rpc().call(peer, range::Method::kCancel, proto::encode(request),
                                  node_.env().executor->now() + kCancelPatience);
     (void)co_await call;
     --unanswered_[id];

@@ -10,8 +10,6 @@ namespace quorate::node {
 // Belongs to the store reactor.
 class CancelForwarder {
  public:
-  static constexpr runtime::RpcMethod kCancelMethod = 65;
-
   CancelForwarder(KvNode& node, pgwire::CancelRegistry& registry);
   CancelForwarder(const CancelForwarder&) = delete;
 

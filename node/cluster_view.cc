@@ -5,6 +5,7 @@
 #include "base/proto.h"
 #include "node/index_size.h"
 #include "range/keys.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
 
@@ -34,16 +35,17 @@ std::vector<sql::EventRow> own_events(KvNode& node) {
 ClusterView::ClusterView(KvNode& node,
                          std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions)
     : node_(node), sessions_(std::move(sessions)) {
-  for (runtime::RpcMethod method : {kStatusMethod, kEventsMethod, kLocksMethod}) {
+  for (runtime::RpcMethod method :
+       {range::Method::kRangeStatus, range::Method::kEvents, range::Method::kLockRows}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
   }
-  node_.rpc().handle(kChecksumMethod,
+  node_.rpc().handle(range::Method::kChecksum,
                      [this](runtime::PeerId, Bytes r) { return on_checksum(std::move(r)); });
 }
 
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
-  if (method == kStatusMethod) co_return proto::encode(node_.store().status());
-  if (method == kEventsMethod) co_return proto::encode(own_events(node_));
+  if (method == range::Method::kRangeStatus) co_return proto::encode(node_.store().status());
+  if (method == range::Method::kEvents) co_return proto::encode(own_events(node_));
   co_return proto::encode(own_locks());
 }
 
@@ -69,7 +71,7 @@ runtime::Task<std::vector<Bytes>> ClusterView::ask_all(runtime::RpcMethod method
 
 runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
   std::vector<range::RangeStatus> all;
-  for (Bytes& answer : co_await ask_all(kStatusMethod)) {
+  for (Bytes& answer : co_await ask_all(range::Method::kRangeStatus)) {
     std::vector<range::RangeStatus> part;
     if (!proto::decode(answer, part).ok()) continue;
     for (auto& s : part) all.push_back(std::move(s));
@@ -132,7 +134,7 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
 runtime::Task<Result<std::vector<sql::EventRow>>> ClusterView::events() {
   if (!node_.txn().active(Version::kFullCatalog)) co_return own_events(node_);
   std::vector<sql::EventRow> rows;
-  for (Bytes& answer : co_await ask_all(kEventsMethod)) {
+  for (Bytes& answer : co_await ask_all(range::Method::kEvents)) {
     std::vector<sql::EventRow> part;
     if (proto::decode(answer, part).ok()) rows.insert(rows.end(), part.begin(), part.end());
   }
@@ -185,7 +187,7 @@ std::vector<sql::LockRow> ClusterView::own_locks() {
 
 runtime::Task<Result<std::vector<sql::LockRow>>> ClusterView::locks() {
   std::vector<sql::LockRow> rows;
-  for (Bytes& answer : co_await ask_all(kLocksMethod)) {
+  for (Bytes& answer : co_await ask_all(range::Method::kLockRows)) {
     std::vector<sql::LockRow> part;
     if (!proto::decode(answer, part).ok()) continue;
     for (auto& row : part) rows.push_back(std::move(row));
@@ -210,7 +212,8 @@ runtime::Task<Result<range::ReplicaChecksum>> ClusterView::ask_checksum(NodeId n
   const runtime::Instant deadline = node_.env().executor->now() + kChecksumPatience;
   const runtime::PeerId peer = node_.cluster().peer(node);
   if (peer == 0) co_return unavailable("the node's address is not known");
-  auto answer = co_await node_.rpc().call(peer, kChecksumMethod, proto::encode(range), deadline);
+  auto answer =
+      co_await node_.rpc().call(peer, range::Method::kChecksum, proto::encode(range), deadline);
   if (!answer.ok()) co_return answer.status();
   range::ReplicaChecksum made;
   CO_RETURN_IF_ERROR(proto::decode(*answer, made));

@@ -39,11 +39,6 @@ class ClusterView : public sql::ClusterInfo {
                                      const sql::IndexDescriptor& index,
                                      runtime::StoreLock* lock = nullptr);
 
-  static constexpr runtime::RpcMethod kStatusMethod = 10;
-  static constexpr runtime::RpcMethod kEventsMethod = 50;
-  static constexpr runtime::RpcMethod kLocksMethod = 20;
-  static constexpr runtime::RpcMethod kChecksumMethod = 21;
-
  private:
   runtime::Task<std::vector<Bytes>> ask_all(runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);

@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/concurrency/deadlock.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "storage/damage.h"
 
@@ -19,7 +20,7 @@ using runtime::Task;
 constexpr runtime::Duration kHandOverTime = std::chrono::seconds(1);
 
 Task<Result<Bytes>> call_locks(runtime::Rpc* rpc, runtime::PeerId peer, runtime::Instant deadline) {
-  co_return co_await rpc->call(peer, KvNode::kLocksMethod, Bytes(), deadline);
+  co_return co_await rpc->call(peer, range::Method::kLockWaits, Bytes(), deadline);
 }
 
 }  // namespace
@@ -40,8 +41,9 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
   version_.on_refused = [this](Status why) {
     if (!departing_) report_failure(std::move(why));
   };
-  rpc_.handle(kLocksMethod, [this](runtime::PeerId, Bytes) { return on_locks(); });
-  rpc_.handle(kOpenMethod, [this](runtime::PeerId, Bytes request) { return on_open(request); });
+  rpc_.handle(range::Method::kLockWaits, [this](runtime::PeerId, Bytes) { return on_locks(); });
+  rpc_.handle(range::Method::kOpenTransactions,
+              [this](runtime::PeerId, Bytes request) { return on_open(request); });
 }
 
 // Frames that are suspended hold references downward and sideways: what others asked of us goes
@@ -374,7 +376,8 @@ Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<Txn
   runtime::PeerId peer = cluster_->peer(coordinator);
   if (peer == 0 || !cluster_->alive(coordinator)) co_return ended;  // its locks are orphans by that
   const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
-  Result<Bytes> answer = co_await rpc_.call(peer, kOpenMethod, proto::encode(txns), deadline);
+  Result<Bytes> answer =
+      co_await rpc_.call(peer, range::Method::kOpenTransactions, proto::encode(txns), deadline);
   if (!answer.ok() || !proto::decode(*answer, ended).ok()) ended.clear();
   co_return std::move(ended);
 }

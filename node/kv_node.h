@@ -107,9 +107,6 @@ class KvNode {
   const range::Identity& identity() const { return identity_; }
   const KvNodeOptions& options() const { return options_; }
 
-  static constexpr runtime::RpcMethod kLocksMethod = 5;
-  static constexpr runtime::RpcMethod kOpenMethod = 6;
-
  private:
   range::NodeInfo self_info() const;
   runtime::Task<Result<range::Membership::Joined>> find_place(std::optional<range::Identity> known,

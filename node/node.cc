@@ -2,6 +2,7 @@
 
 #include "node/consensus/consensus_view.h"
 #include "node/health_report.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "runtime/sync.h"
 #include "sql/catalog/released_format.h"
@@ -71,8 +72,8 @@ Node::Node(runtime::Env& env, NodeOptions options)
       kv_(env, kv_options(options_)),
       scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
-  kv_.rpc().handle(kDrainMethod, [this](runtime::PeerId, Bytes) { return on_drain(); });
-  kv_.rpc().handle(Admin::kMethod,
+  kv_.rpc().handle(range::Method::kDrain, [this](runtime::PeerId, Bytes) { return on_drain(); });
+  kv_.rpc().handle(range::Method::kAdmin,
                    [this](runtime::PeerId, Bytes r) { return on_admin(std::move(r)); });
 }
 

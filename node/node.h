@@ -56,9 +56,6 @@ class Node {
   // not done by then is done by recovery.
   runtime::Task<Status> drain(runtime::Duration limit);
 
-  // Asked by `quorate node drain`: the leases move away, the node stays.
-  static constexpr runtime::RpcMethod kDrainMethod = 11;
-
   KvNode& kv() { return kv_; }
   SessionReactors* reactors() { return reactors_.get(); }
   std::string sql_address() const {

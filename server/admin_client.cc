@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/proto.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::server {
 namespace {
@@ -16,7 +17,7 @@ runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::strin
   const Bytes encoded = proto::encode(request);
   std::string missing = "no answer from " + address;
   while (env->executor->now() < deadline) {
-    auto answer = co_await rpc->call(peer, node::Admin::kMethod, encoded, deadline);
+    auto answer = co_await rpc->call(peer, range::Method::kAdmin, encoded, deadline);
     node::AdminReply reply{answer.status().message(), true};
     if (answer.ok()) {
       CO_RETURN_IF_ERROR(proto::decode(*answer, reply));

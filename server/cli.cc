@@ -8,6 +8,7 @@
 #include <iostream>
 
 #include "base/log_format.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
 #include "runtime/real/signals.h"
@@ -271,7 +272,7 @@ struct ClientCall {
                                    Status* out, runtime::RealEnv* real) {
     const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(60);
     auto answer =
-        co_await rpc.call(env.network->peer(address), node::Node::kDrainMethod, Bytes(), deadline);
+        co_await rpc.call(env.network->peer(address), range::Method::kDrain, Bytes(), deadline);
     *out = answer.status();
     if (answer.status().code() == StatusCode::kDeadlineExceeded)
       *out = unavailable("no node answers at " + address);
@@ -429,7 +430,8 @@ int run_command_line(int argc, char** argv) {
                    "address that other nodes connect to; default: --rpc. Needed if --rpc is "
                    "0.0.0.0 or [::]")
       ->check(CLI::Validator([](std::string& a) { return check_advertised(a); }, "HOST[:PORT]"));
-  start_command->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
+  start_command
+      ->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
       ->check(address);
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
   start_command

@@ -5,7 +5,7 @@
 
 #include "base/proto.h"
 #include "range/keys.h"
-#include "range/upkeep/retirement.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "sim/nemesis.h"
 
@@ -266,7 +266,7 @@ Task<void> tell_left(KvNode* node, NodeId left, range::RangeDescriptor after) {
     const runtime::PeerId peer = node->cluster().peer(left);
     if (peer == 0) co_return;
     const runtime::Instant deadline = node->env().executor->now() + std::chrono::seconds(1);
-    auto answer = co_await node->store().rpc().call(peer, range::Retirement::kDescriptorMethod,
+    auto answer = co_await node->store().rpc().call(peer, range::Method::kDescriptor,
                                                     proto::encode(after), deadline);
     if (answer.ok()) co_return;
     Status slept =

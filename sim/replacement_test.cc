@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "range/cluster/membership.h"
+#include "range/wire/rpc_methods.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
 
@@ -21,7 +22,7 @@ Task<Status> join_again(KvNode* node, std::string at) {
   self.address = node->cluster().find(node->id())->address;
   const runtime::Instant deadline = node->env().executor->now() + std::chrono::seconds(5);
   const runtime::PeerId peer = node->env().network->peer(at);
-  auto answer = co_await node->store().rpc().call(peer, range::Membership::kJoinMethod,
+  auto answer = co_await node->store().rpc().call(peer, range::Method::kJoin,
                                                   range::Membership::join_request(self), deadline);
   co_return answer.status();
 }

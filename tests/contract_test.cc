@@ -1,9 +1,10 @@
 // The structs and the .proto files say the same, as libprotobuf reads them, and no released field
-// has changed (docs/dev/versions.md).
+// or number of a call has changed (docs/dev/versions.md).
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <sstream>
 
 #include "node/admin.h"
@@ -245,6 +246,36 @@ TEST_F(Contract, released_fields_are_unchanged_or_reserved) {
     EXPECT_TRUE(type(name) != nullptr && type(name)->IsReservedNumber(number)) << line;
   }
   EXPECT_GT(lines, 300);
+}
+
+// A new call is added here too.
+TEST_F(Contract, rpc_methods_keep_their_numbers) {
+  const Names frozen = {"kBatch = 1",        "kSnapshot = 2",     "kJoin = 3",
+                        "kInit = 4",         "kLockWaits = 5",    "kOpenTransactions = 6",
+                        "kDescribe = 7",     "kDescriptor = 8",   "kDamaged = 9",
+                        "kRangeStatus = 10", "kDrain = 11",       "kCluster = 12",
+                        "kVoter = 13",       "kClock = 14",       "kShrinks = 18",
+                        "kLockRows = 20",    "kChecksum = 21",    "kVersionPromise = 40",
+                        "kAdmin = 41",       "kEvents = 50",      "kFeed = 51",
+                        "kPing = 55",        "kReplication = 56", "kLog = 57",
+                        "kStatements = 58",  "kActivity = 60",    "kSignal = 61",
+                        "kCancel = 65"};
+  const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
+  const std::string code = std::regex_replace(header, std::regex("//.*"), "");
+  EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);
+  const Names numbers = all_of(code, R"(= (\d+))");
+  EXPECT_EQ(std::set(numbers.begin(), numbers.end()).size(), frozen.size());
+}
+
+TEST_F(Contract, rpc_methods_are_numbered_in_one_place) {
+  for (const char* room : {"range", "txn", "sql", "pgwire", "node", "server", "sim"}) {
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(kTop / room)) {
+      if (!entry.is_regular_file()) continue;
+      const std::string text = read_file(entry.path());
+      if (text.find("RpcMethod") == std::string::npos) continue;
+      EXPECT_EQ(all_of(text, R"(RpcMethod (\w+) *[={] *\d)"), Names()) << entry.path();
+    }
+  }
 }
 
 TEST_F(Contract, inspect_prints_stored_records) {

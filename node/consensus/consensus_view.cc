@@ -5,6 +5,7 @@
 #include "node/page/feed.h"
 #include "range/tracing/log_summary.h"
 #include "range/tracing/proposal_watch.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::node {
 namespace {
@@ -17,8 +18,6 @@ using runtime::Task;
 using std::chrono::milliseconds;
 using Statements = std::vector<sql::WriterRow>;
 
-constexpr runtime::RpcMethod kPingMethod = 55, kReplicationMethod = 56, kLogMethod = 57,
-                             kStatementsMethod = 58;
 constexpr Duration kPingLimit = milliseconds(1000), kReportLimit = milliseconds(3000),
                    kLateAckLimit = milliseconds(100), kStatementsLimit = milliseconds(300);
 // A short link is measured several times, since scheduling can take longer than the link itself.
@@ -32,7 +31,8 @@ class ConsensusView final : public sql::ConsensusInfo {
   ConsensusView(KvNode& node, ActivityService& activity)
       : node_(node), activity_(activity), executor_(*node.env().executor) {
     http_address = page_address(node.options().http_address, node.options().address);
-    for (auto method : {kPingMethod, kReplicationMethod, kLogMethod, kStatementsMethod})
+    for (auto method : {range::Method::kPing, range::Method::kReplication, range::Method::kLog,
+                        range::Method::kStatements})
       node.rpc().handle(method, [this, method](runtime::PeerId, Bytes request) {
         return answer(method, std::move(request), {});
       });
@@ -44,7 +44,8 @@ class ConsensusView final : public sql::ConsensusInfo {
       parts.push_back(measure(id, token));
       if (list.empty()) continue;
       const Bytes request = proto::encode(ReplicationReport{std::move(list), {}});
-      parts.push_back(ask<ReplicationReport>(id, kReplicationMethod, request, kReportLimit, token));
+      parts.push_back(
+          ask<ReplicationReport>(id, range::Method::kReplication, request, kReportLimit, token));
     }
     return join(std::move(parts));
   }
@@ -53,7 +54,8 @@ class ConsensusView final : public sql::ConsensusInfo {
     std::vector<Task<range::ReplicaLog>> asks;
     const Bytes request = proto::encode(range);
     for (const auto& entry : node_.cluster().nodes())
-      asks.push_back(ask<range::ReplicaLog>(entry.first, kLogMethod, request, kReportLimit, token));
+      asks.push_back(
+          ask<range::ReplicaLog>(entry.first, range::Method::kLog, request, kReportLimit, token));
     auto all = co_await runtime::when_all(executor_, std::move(asks));
     std::erase_if(all, [](const range::ReplicaLog& log) { return !log.node; });
     co_return std::move(all);
@@ -82,8 +84,8 @@ class ConsensusView final : public sql::ConsensusInfo {
       lookups_ = 0;
     }
     if (++lookups_ > kStatementLookupsPerSecond) co_return Statements();
-    auto asking =
-        ask<sql::Activity>(id, kStatementsMethod, proto::encode(txn), kStatementsLimit, token);
+    auto asking = ask<sql::Activity>(id, range::Method::kStatements, proto::encode(txn),
+                                     kStatementsLimit, token);
     sql::Activity found = co_await asking;
     co_return std::move(found.writers);
   }
@@ -130,19 +132,19 @@ class ConsensusView final : public sql::ConsensusInfo {
   }
 
   Task<Result<Bytes>> answer(runtime::RpcMethod method, Bytes request, CancelToken token) {
-    if (method == kReplicationMethod) {
+    if (method == range::Method::kReplication) {
       ReplicationReport asked;
       CO_RETURN_IF_ERROR(proto::decode(request, asked));
       const ReplicationReport report = co_await own_replication(&asked, token);
       co_return proto::encode(report);
     }
-    if (method == kLogMethod) {
+    if (method == range::Method::kLog) {
       RangeId range;
       CO_RETURN_IF_ERROR(proto::decode(request, range));
       CO_ASSIGN_OR_RETURN(const auto log, co_await range::summarize_log(&node_.store(), range));
       co_return proto::encode(log);
     }
-    if (method == kStatementsMethod) {
+    if (method == range::Method::kStatements) {
       TxnId txn;
       CO_RETURN_IF_ERROR(proto::decode(request, txn));
       sql::Activity found;
@@ -184,7 +186,7 @@ class ConsensusView final : public sql::ConsensusInfo {
     ReplicationReport out;
     for (int n = 0; n < kPingsMax && to != node_.id(); ++n) {
       const Instant sent = executor_.now();
-      auto ping = call(to, kPingMethod, Bytes(), kPingLimit, token);
+      auto ping = call(to, range::Method::kPing, Bytes(), kPingLimit, token);
       const Result<Bytes> answered = co_await ping;
       if (!answered.ok()) break;
       const Duration took = executor_.now() - sent;

@@ -5,13 +5,10 @@
 #include <algorithm>
 
 #include "base/proto.h"
-#include "node/kv_node.h"
 #include "raft/driver/raft_frame.h"
 #include "range/api.h"
-#include "range/cluster/membership.h"
 #include "range/keys.h"
-#include "range/store/store.h"
-#include "range/upkeep/retirement.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/rpc_frames.h"
 
 namespace quorate::node {
@@ -99,16 +96,16 @@ std::string tell(const raft::Message& m) {
 }
 
 std::string_view method_name(runtime::RpcMethod method) {
-  if (method == range::Store::kSnapshotMethod) return "snapshot chunk";
-  if (method == range::Membership::kJoinMethod) return "join";
-  if (method == range::Membership::kInitMethod) return "init";
-  if (method == range::Membership::kClusterMethod) return "cluster?";
-  if (method == KvNode::kLocksMethod) return "wait-for graph";
-  if (method == KvNode::kOpenMethod) return "open transactions?";
-  if (method == range::Retirement::kDescribeMethod) return "describe range";
-  if (method == range::Retirement::kDescriptorMethod) return "descriptor?";
-  if (method == range::Retirement::kDamagedMethod) return "damaged?";
-  if (method == range::ClusterVersion::kPromiseMethod) return "version promise";
+  if (method == range::Method::kSnapshot) return "snapshot chunk";
+  if (method == range::Method::kJoin) return "join";
+  if (method == range::Method::kInit) return "init";
+  if (method == range::Method::kCluster) return "cluster?";
+  if (method == range::Method::kLockWaits) return "wait-for graph";
+  if (method == range::Method::kOpenTransactions) return "open transactions?";
+  if (method == range::Method::kDescribe) return "describe range";
+  if (method == range::Method::kDescriptor) return "descriptor?";
+  if (method == range::Method::kDamaged) return "damaged?";
+  if (method == range::Method::kVersionPromise) return "version promise";
   return "request";
 }
 
@@ -227,7 +224,7 @@ FrameSummary FrameReader::read_request(BytesView payload) {
   if (!proto::decode(payload, request).ok()) return out;
   out.text = method_name(request.method);
   range::BatchRequest batch;
-  if (request.method == range::Store::kBatchMethod && proto::decode(request.body, batch).ok()) {
+  if (request.method == range::Method::kBatch && proto::decode(request.body, batch).ok()) {
     out.ranges.push_back(static_cast<uint32_t>(batch.range.value));
     out.text = fmt::format("r{}", batch.range.value);
     size_t told = 0;

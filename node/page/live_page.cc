@@ -5,6 +5,7 @@
 #include "base/proto.h"
 #include "node/node.h"
 #include "node/page/try_sql.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
 #include "values/types/password.h"
 
@@ -50,7 +51,8 @@ bool is_loopback(const std::string& address) {
 
 LivePage::LivePage(KvNode& kv, MessageTap& tap, const NodeOptions& options)
     : kv_(kv), options_(options), feed_(kv, tap) {
-  kv_.rpc().handle(kFeedMethod, [this](runtime::PeerId, Bytes r) { return on_feed(std::move(r)); });
+  kv_.rpc().handle(range::Method::kFeed,
+                   [this](runtime::PeerId, Bytes r) { return on_feed(std::move(r)); });
 }
 
 runtime::Task<void> LivePage::load_token() {
@@ -164,7 +166,7 @@ runtime::Task<Result<std::string>> LivePage::feed(FeedRequest request) {
     co_return unavailable("the cluster's upgrade is not finalized");
   const runtime::PeerId peer = kv_.cluster().peer(NodeId(std::exchange(request.node, 0)));
   const runtime::Instant deadline = kv_.env().executor->now() + kRelayPatience;
-  co_return co_await kv_.rpc().call(peer, kFeedMethod, proto::encode(request), deadline);
+  co_return co_await kv_.rpc().call(peer, range::Method::kFeed, proto::encode(request), deadline);
 }
 
 runtime::Task<Result<Bytes>> LivePage::on_feed(Bytes request) {

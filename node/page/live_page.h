@@ -28,7 +28,6 @@ bool is_loopback(const std::string& address);
 
 class LivePage {
  public:
-  static constexpr runtime::RpcMethod kFeedMethod = 51;
   static constexpr const char* kTokenFile = "page-token";
 
   // A node without an HTTP server has one too, to answer other nodes.

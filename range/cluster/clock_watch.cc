@@ -5,6 +5,7 @@
 
 #include "base/mark.h"
 #include "base/proto.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
 namespace {
@@ -41,7 +42,7 @@ ClockWatch::ClockWatch(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc
       scope_(*env.executor) {
   trusted_.set(1);
   clock_.on_doubt = [this](runtime::Hlc::Doubt why) { doubt(why); };
-  rpc_.handle(kClockMethod,
+  rpc_.handle(Method::kClock,
               [this](runtime::PeerId, Bytes request) { return on_question(std::move(request)); });
 }
 
@@ -116,7 +117,7 @@ runtime::Task<void> ClockWatch::ask(runtime::PeerId peer) {
   const int64_t asked = steady();
   Bytes question = proto::encode(clock_.wall_micros());
   const runtime::Instant deadline = env_.executor->now() + kAnswerTime;
-  auto answer = co_await rpc_.call(peer, kClockMethod, std::move(question), deadline);
+  auto answer = co_await rpc_.call(peer, Method::kClock, std::move(question), deadline);
   const int64_t came = steady();
   uint64_t theirs = 0;
   if (!answer.ok() || !proto::decode(*answer, theirs).ok()) co_return;

@@ -46,8 +46,6 @@ class ClockWatch {
   // At start, before anything is gone by: ok when the clock is trusted, else what is wrong with it.
   runtime::Task<Status> settle(runtime::CancelToken token);
 
-  static constexpr runtime::RpcMethod kClockMethod = 14;
-
  private:
   // What another node's clock was ahead of our steady one: between the two, since nobody knows how
   // long which way took.

@@ -6,6 +6,7 @@
 #include "range/cluster/gossip_codec.h"
 #include "range/keys.h"
 #include "range/store/store.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
 namespace {
@@ -47,7 +48,7 @@ ClusterVersion::ClusterVersion(Store& store, SystemKv& system, runtime::Duration
       system_(system),
       finalize_after_(finalize_after),
       scope_(*env_.executor) {
-  store_.rpc().handle(kPromiseMethod,
+  store_.rpc().handle(Method::kVersionPromise,
                       [this](runtime::PeerId, Bytes r) { return on_promise(std::move(r)); });
   scope_.spawn(loop());
 }
@@ -233,8 +234,8 @@ runtime::Task<Result<Bytes>> ClusterVersion::ask(std::string address, Version ve
   pb::ClusterVersion request;
   own_.tell(&request);
   request.set_promised(version_number(version));
-  return store_.rpc().call(env_.network->peer(address), kPromiseMethod, request.SerializeAsString(),
-                           env_.executor->now() + kPromisePatience);
+  return store_.rpc().call(env_.network->peer(address), Method::kVersionPromise,
+                           request.SerializeAsString(), env_.executor->now() + kPromisePatience);
 }
 
 // Sooner than gossip would, so that an operator's next statement finds it on every node.

@@ -16,8 +16,6 @@ class Store;
 
 class ClusterVersion {
  public:
-  static constexpr runtime::RpcMethod kPromiseMethod = 40;
-
   // Finalizes by itself when all nodes have known a newer version for `finalize_after`.
   ClusterVersion(Store& store, SystemKv& system, runtime::Duration finalize_after);
   // Up to `version` it does not wait for that time.

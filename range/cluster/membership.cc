@@ -2,15 +2,16 @@
 
 #include "base/archive.h"
 #include "range/cluster/gossip_codec.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
 
 Membership::Membership(runtime::Env& env, runtime::Rpc& rpc) : env_(env), rpc_(rpc) {
-  rpc_.handle(kJoinMethod,
+  rpc_.handle(Method::kJoin,
               [this](runtime::PeerId, Bytes request) { return on_join(std::move(request)); });
-  rpc_.handle(kInitMethod, [this](runtime::PeerId, Bytes) { return on_init(); });
-  rpc_.handle(kClusterMethod, [this](runtime::PeerId, Bytes) { return on_cluster(); });
+  rpc_.handle(Method::kInit, [this](runtime::PeerId, Bytes) { return on_init(); });
+  rpc_.handle(Method::kCluster, [this](runtime::PeerId, Bytes) { return on_cluster(); });
 }
 
 runtime::Task<Result<std::optional<Identity>>> Membership::load() {
@@ -54,8 +55,8 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
     const std::string& address = addresses[turn % addresses.size()];
     if (address != self.address) {
       const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(5);
-      auto answer = co_await rpc_.call(env_.network->peer(address), kJoinMethod, join_request(self),
-                                       deadline, token);
+      auto answer = co_await rpc_.call(env_.network->peer(address), Method::kJoin,
+                                       join_request(self), deadline, token);
       if (answer.ok()) {
         pb::JoinAnswer a;
         CO_RETURN_IF_ERROR(parse(*answer, &a));
@@ -134,7 +135,7 @@ runtime::Task<Status> Membership::confirm(std::vector<std::string> addresses,
       const runtime::PeerId peer = env_.network->peer(address);
       std::string theirs = cluster_->version().other_cluster(peer);
       if (theirs.empty()) {
-        auto answer = co_await rpc_.call(peer, kClusterMethod, Bytes(), deadline);
+        auto answer = co_await rpc_.call(peer, Method::kCluster, Bytes(), deadline);
         pb::Greeting greeting;
         if (!answer.ok() || !parse(*answer, &greeting).ok()) continue;
         theirs = greeting.cluster();
@@ -152,7 +153,7 @@ runtime::Task<Status> Membership::init(runtime::Env& env, runtime::Rpc& rpc, std
   const runtime::Instant deadline = env.executor->now() + std::chrono::seconds(10);
   Result<Bytes> answer(unavailable("no request was sent"));
   for (;;) {
-    answer = co_await rpc.call(env.network->peer(address), kInitMethod, Bytes(), deadline);
+    answer = co_await rpc.call(env.network->peer(address), Method::kInit, Bytes(), deadline);
     // It may be starting still.
     if (answer.status().code() != StatusCode::kUnavailable) break;
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, std::chrono::milliseconds(100)));

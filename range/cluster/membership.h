@@ -19,10 +19,6 @@ namespace quorate::range {
 
 class Membership {
  public:
-  static constexpr runtime::RpcMethod kJoinMethod = 3;
-  static constexpr runtime::RpcMethod kInitMethod = 4;
-  static constexpr runtime::RpcMethod kClusterMethod = 12;
-
   Membership(runtime::Env& env, runtime::Rpc& rpc);
 
   // The identity in the data directory; nullopt: a new one.

@@ -6,6 +6,7 @@
 #include "base/proto.h"
 #include "range/keys.h"
 #include "range/tracing/batch_trace.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
 
 namespace quorate::range {
@@ -224,8 +225,8 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
   runtime::CancelHook forward;
   forward.hook(token, [](void* c) { static_cast<Call*>(c)->cancel.cancel(cancelled()); }, &call);
   Bytes encoded = proto::encode(*request);
-  auto answer = co_await rpc_.call(peer, Store::kBatchMethod, std::move(encoded), deadline,
-                                   call.cancel.token());
+  auto answer =
+      co_await rpc_.call(peer, Method::kBatch, std::move(encoded), deadline, call.cancel.token());
   if (!answer.ok()) {
     response.error = token.cancelled() ? token.status() : answer.status();
     co_return response;

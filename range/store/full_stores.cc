@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "raft/core/quorum.h"
 #include "range/wire/messages.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -65,7 +66,7 @@ FullStores::FullStores(runtime::Env& env, Cluster& cluster, Store& store)
           "quorate_full_followers",
           "Followers to which replication is paused because their stores are full")),
       scope_(*env.executor) {
-  store.rpc().handle(kShrinksMethod,
+  store.rpc().handle(Method::kShrinks,
                      [this](runtime::PeerId, Bytes r) { return on_shrinks(std::move(r)); });
 }
 
@@ -143,8 +144,8 @@ runtime::Task<void> FullStores::ask(NodeId node, std::set<RangeId> ranges) {
   }
   if (ours.empty()) co_return;
   const runtime::Instant deadline = env_.executor->now() + kRoomPatience;
-  auto answer = co_await store_.rpc().call(cluster_.peer(node), kShrinksMethod, proto::encode(ours),
-                                           deadline);
+  auto answer = co_await store_.rpc().call(cluster_.peer(node), Method::kShrinks,
+                                           proto::encode(ours), deadline);
   std::vector<RangeId> smaller;
   if (!answer.ok() || !proto::decode(*answer, smaller).ok()) smaller.clear();
   MARK_IF(!smaller.empty(), "range: a full store gets what makes it emptier");

@@ -31,8 +31,6 @@ class FullStores {
   // Cheap where no store is full. A few times a second.
   void step();
 
-  static constexpr runtime::RpcMethod kShrinksMethod = 18;
-
  private:
   std::set<ReplicaId> held_back(const Replica& replica);
   runtime::Task<void> ask(NodeId node, std::set<RangeId> ranges);

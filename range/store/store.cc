@@ -7,6 +7,7 @@
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
 #include "runtime/shield.h"
 
@@ -59,13 +60,13 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
   env_.network->receive(runtime::Channel::kLiveness, [this](runtime::PeerId, BytesView frame) {
     if (raft_ != nullptr) liveness_->receive(frame);
   });
-  rpc_.handle(kSnapshotMethod, [this](runtime::PeerId from, Bytes request) {
+  rpc_.handle(Method::kSnapshot, [this](runtime::PeerId from, Bytes request) {
     return on_snapshot_chunk(from, std::move(request));
   });
-  rpc_.handle(kVoterMethod, [this](runtime::PeerId, Bytes request) {
+  rpc_.handle(Method::kVoter, [this](runtime::PeerId, Bytes request) {
     return on_voter_query(std::move(request));
   });
-  rpc_.handle(kBatchMethod,
+  rpc_.handle(Method::kBatch,
               [this](runtime::PeerId, Bytes request) { return on_batch(std::move(request)); });
 }
 
@@ -554,7 +555,7 @@ runtime::Task<void> Store::stream_snapshot(RangeId range, raft::Message message)
       chunk.message.clock = clock_.now();
     }
     const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(30);
-    auto answer = co_await rpc_.call(peer, kSnapshotMethod, proto::encode(chunk), deadline);
+    auto answer = co_await rpc_.call(peer, Method::kSnapshot, proto::encode(chunk), deadline);
     if (!answer.ok()) {
       MARK("range: a snapshot breaks off");
       outcome = answer.status();

@@ -144,10 +144,6 @@ class Store {
   void lease_dropped(std::shared_ptr<Leaseholder> leaseholder);
   void replica_changed();  // replicas or their stores changed: liveness learns whom to ask
 
-  static constexpr runtime::RpcMethod kBatchMethod = 1;
-  static constexpr runtime::RpcMethod kSnapshotMethod = 2;
-  static constexpr runtime::RpcMethod kVoterMethod = 13;
-
  private:
   struct IncomingSnapshot;
   runtime::Task<Status> start_replica(RangeId range);

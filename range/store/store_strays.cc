@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"
+#include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
 namespace {
@@ -78,7 +79,7 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
   const runtime::Instant deadline = env_.executor->now() + kStrayAskPatience;
   Result<Bytes> answer = unavailable("the requesting node is unknown");
   if (peer != 0) {
-    answer = co_await rpc_.call(peer, kVoterMethod,
+    answer = co_await rpc_.call(peer, Method::kVoter,
                                 proto::encode(VoterQuery{range, options_.id, self}), deadline);
   }
   becoming_voters_.erase(range);

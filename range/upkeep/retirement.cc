@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/wire/messages.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -23,11 +24,12 @@ constexpr size_t kDamagedMax = 10'000;
 Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store)
     : env_(env), cluster_(cluster), store_(store) {
   runtime::Rpc& rpc = store.rpc();
-  rpc.handle(kDescribeMethod,
+  rpc.handle(Method::kDescribe,
              [this](runtime::PeerId, Bytes r) { return on_describe(std::move(r)); });
-  rpc.handle(kDescriptorMethod,
+  rpc.handle(Method::kDescriptor,
              [this](runtime::PeerId, Bytes r) { return on_descriptor(std::move(r)); });
-  rpc.handle(kDamagedMethod, [this](runtime::PeerId, Bytes r) { return on_damaged(std::move(r)); });
+  rpc.handle(Method::kDamaged,
+             [this](runtime::PeerId, Bytes r) { return on_damaged(std::move(r)); });
 }
 
 bool Retirement::damaged(RangeId range, ReplicaId replica) const {
@@ -84,7 +86,7 @@ runtime::Task<void> Retirement::tell(NodeId node, RangeDescriptor after) {
   runtime::PeerId peer = cluster_.peer(node);
   if (peer == 0 || !cluster_.alive(node)) co_return;
   const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-  (void)co_await store_.rpc().call(peer, kDescriptorMethod, proto::encode(after), deadline);
+  (void)co_await store_.rpc().call(peer, Method::kDescriptor, proto::encode(after), deadline);
 }
 
 // --- what this store's own replicas do
@@ -108,7 +110,7 @@ runtime::Task<bool> Retirement::is_known(RangeDescriptor now, ReplicaId own) {
     if (peer == 0 || !cluster_.alive(r.node)) continue;
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;
     auto answer =
-        co_await store_.rpc().call(peer, kDescribeMethod, proto::encode(now.id), deadline);
+        co_await store_.rpc().call(peer, Method::kDescribe, proto::encode(now.id), deadline);
     RangeDescriptor theirs;
     if (!answer.ok() || !proto::decode(*answer, theirs).ok() || theirs.id != now.id ||
         theirs.generation < now.generation || !removes(theirs, own)) {
@@ -191,7 +193,8 @@ runtime::Task<void> Retirement::ask_about(RangeId range, std::vector<NodeId> nod
     runtime::PeerId peer = cluster_.peer(node);
     if (node == cluster_.self() || peer == 0 || !cluster_.alive(node)) continue;
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-    auto answer = co_await store_.rpc().call(peer, kDescribeMethod, proto::encode(range), deadline);
+    auto answer =
+        co_await store_.rpc().call(peer, Method::kDescribe, proto::encode(range), deadline);
     RangeDescriptor now;
     if (!answer.ok() || !proto::decode(*answer, now).ok() || now.id != range) continue;
     Status ended = co_await end_if_removed(std::move(now));
@@ -214,7 +217,7 @@ runtime::Task<void> Retirement::report_damaged() {
   for (NodeId node : nodes) {
     runtime::PeerId peer = cluster_.peer(node);
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;
-    if (peer != 0) (void)co_await store_.rpc().call(peer, kDamagedMethod, report, deadline);
+    if (peer != 0) (void)co_await store_.rpc().call(peer, Method::kDamaged, report, deadline);
   }
   // Those that were removed meanwhile and did not hear of it.
   for (const DamagedReplica& d : damages) co_await ask_about(d.range, nodes);

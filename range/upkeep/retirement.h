@@ -37,10 +37,6 @@ class Retirement {
   // What its own store says of it.
   bool damaged(RangeId range, ReplicaId replica) const;
 
-  static constexpr runtime::RpcMethod kDescribeMethod = 7;
-  static constexpr runtime::RpcMethod kDescriptorMethod = 8;
-  static constexpr runtime::RpcMethod kDamagedMethod = 9;
-
  private:
   runtime::Task<Result<Bytes>> on_describe(Bytes request);
   runtime::Task<Result<Bytes>> on_descriptor(Bytes request);

@@ -1,0 +1,42 @@
+// The numbers of all calls between nodes (runtime/rpc.h), those of node/ included. A number never
+// changes and is never used for another call: tests/contract_test.cc freezes them.
+#pragma once
+
+#include "runtime/rpc.h"
+
+namespace quorate::range {
+
+struct Method {
+  enum Number : runtime::RpcMethod {
+    kBatch = 1,             // a batch for a leaseholder
+    kSnapshot = 2,          // a chunk of a snapshot
+    kJoin = 3,              // a new node asks for its id
+    kInit = 4,              // makes a waiting node the first of a cluster
+    kLockWaits = 5,         // contended locks, for deadlock detection
+    kOpenTransactions = 6,  // which of these transactions are still open
+    kDescribe = 7,          // a replica's descriptor
+    kDescriptor = 8,        // tells a replica of its removal
+    kDamaged = 9,           // reports damaged replicas
+    kRangeStatus = 10,      // the state of a store's replicas
+    kDrain = 11,            // `quorate node drain`: the leases move away, the node stays
+    kCluster = 12,          // which cluster a node belongs to
+    kVoter = 13,            // a store without the replica asks a candidate about its range
+    kClock = 14,            // a clock reading
+    kShrinks = 18,          // which ranges would shrink on a full store
+    kLockRows = 20,         // row locks, for monitoring
+    kChecksum = 21,         // a replica's checksum
+    kVersionPromise = 40,   // a promise to run no older binary
+    kAdmin = 41,            // an operator's command
+    kEvents = 50,           // a node's events
+    kFeed = 51,             // a node's part of the live page
+    kPing = 55,             // times a link
+    kReplication = 56,      // the acknowledgements of a traced proposal
+    kLog = 57,              // a summary of a replica's log
+    kStatements = 58,       // the statements of a transaction
+    kActivity = 60,         // sessions, statement statistics and row locks
+    kSignal = 61,           // a signal to a session
+    kCancel = 65,           // a forwarded cancel request
+  };
+};
+
+}  // namespace quorate::range
