@@ -2,6 +2,7 @@
 
 #include "base/archive.h"
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/wire/messages.h"
 #include "runtime/sync.h"
 
@@ -110,7 +111,17 @@ void Liveness::stage_clock_bound() {
 }
 
 void Liveness::stage_promise(StoreId peer, const Promise& promise) {
-  bool fresh = promises_.find(peer) == promises_.end();
+  const auto known = promises_.find(peer);
+  const bool fresh = known == promises_.end();
+  if (!fresh) {
+    const Promise& old = known->second;
+    CHECK_RULE("support-epoch", options_.planted, promise.epoch >= old.epoch);
+    // Within an epoch a promise only grows, and once withdrawn it stays so.
+    CHECK_RULE("support-epoch", options_.planted,
+               promise.epoch > old.epoch || (!old.withdrawn && promise.until >= old.until));
+  }
+  CHECK_RULE("support-epoch", options_.planted,
+             !promise.withdrawn || promise.until < clock_.peek());
   promises_[peer] = promise;
   log_.put_local(promise_key(peer), encode(promise));
   if (!fresh) return;

@@ -8,6 +8,7 @@
 //        │
 //     versions + record in one write batch
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/commit_checks.h"
 
 namespace quorate::range {
@@ -79,6 +80,8 @@ Verdict prove_reads(Evaluation& e, const CommitRows& rows, Timestamp ts) {
 }
 
 void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
+  CHECK_RULE("refresh", e.planted, ts >= e.read_ts);
+  CHECK_RULE("gc-threshold", e.planted, rows.writes.empty() || ts > e.context.gc_threshold());
   keep_locked_reads(e, rows.locked_reads, ts);
   for (const RowWrite& w : rows.writes) {
     if (w.deleted)

@@ -19,6 +19,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/commit_checks.h"
 
 namespace quorate::range {
@@ -62,6 +63,7 @@ Verdict eval_end_txn(Evaluation& e, const EndTxnRequest& request, EndTxnResponse
   if (!found.ok()) return e.fail(found.status());
   if (!*found) return end_without_record(e, request, out);
   TxnRecord record = std::move(**found);
+  const TxnStatus was = record.status;
   MARK_IF(request.commit && record.status == TxnStatus::kAborted,
           "range: a commit's end finds it aborted");
   bool changed = false;
@@ -102,6 +104,8 @@ Verdict eval_end_txn(Evaluation& e, const EndTxnRequest& request, EndTxnResponse
     MARK("range: an abort that others made says nothing of what was before");
     out.status = TxnStatus::kUnknown;
   }
+  CHECK_RULE("prevent-then-abort", e.planted,
+             record.status == was || was == TxnStatus::kPending || was == TxnStatus::kStaging);
   if (changed) put_record(e, record, out);
   return Verdict::kDone;
 }

@@ -7,6 +7,7 @@
 // proved stands in the timestamp cache afterwards.
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/runs.h"
 #include "range/row_view.h"
 #include "runtime/fault_points.h"
@@ -34,6 +35,7 @@ Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
 // Does the row answer the read at `to` as it did at read.from? The latches on the span are held up
 // to `to`: nothing is in flight there that the view does not show.
 Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesView key) {
+  CHECK_RULE("gc-threshold", e.planted, read.from >= e.context.gc_threshold());
   if (e.planted.skip_compare) return true;
   if (read.mixed) {
     MARK("range: what was read with different columns can't be compared");

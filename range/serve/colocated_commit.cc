@@ -4,10 +4,12 @@
 #include <deque>
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/commit_checks.h"
 #include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
 #include "range/tracing/batch_trace.h"
+#include "runtime/store_lock.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -119,7 +121,10 @@ Task<BatchResponse> ColocatedCommit::run(CancelToken token) {
 // nullopt: the commit may be written at ts_.
 std::optional<BatchResponse> ColocatedCommit::evaluate() {
   const std::unique_ptr<storage::ReadView> view = context().engine().view();
-  for (Part& part : parts_) part.eval.view = view.get();
+  for (Part& part : parts_) {
+    CHECK_RULE("all-parts", part.eval.planted, part.range.open() && part.claim.guard.granted());
+    part.eval.view = view.get();
+  }
   CommitResponse earlier;
   bool answered = false;
   if (Verdict v = consult_record(parts_[0].eval, request_, earlier, &answered); v != Verdict::kDone)
@@ -209,7 +214,9 @@ Task<BatchResponse> ColocatedCommit::propose() {
   // A range whose own entry is not confirmed has lost its lease. Its latches stay.
   for (size_t i = 0; i < applied.size(); ++i) {
     Part& part = *written_[i];
-    if (applied[i].ok()) part.range.decide(std::move(*part.record), std::move(part.claim.guard));
+    if (!applied[i].ok()) continue;
+    CHECK_RULE("all-parts", part.eval.planted, part.record.has_value());
+    part.range.decide(std::move(*part.record), std::move(part.claim.guard));
   }
   const Status& failure = *std::ranges::find_if_not(applied, &Status::ok);
   co_return fail(ambiguous("a commit may have happened: " + failure.message()));
@@ -225,6 +232,7 @@ const CommitRequest* colocated_commit_of(const BatchRequest& batch) {
 
 Task<BatchResponse> commit_colocated(std::vector<std::shared_ptr<Leaseholder>> holders,
                                      std::shared_ptr<const BatchRequest> batch, CancelToken token) {
+  CHECK(runtime::on_store_core());
   const std::vector<CommitPart>& others = colocated_commit_of(*batch)->others;
   CHECK(holders.size() == others.size() + 1 && holders[0] != nullptr);
   ColocatedCommit commit(*batch, *holders[0]);

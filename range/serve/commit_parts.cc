@@ -1,6 +1,7 @@
 #include "range/serve/commit_parts.h"
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/keys.h"
 
 namespace quorate::range {
@@ -81,6 +82,7 @@ Task<void> CommitParts::remove_spent_later() {
 }
 
 void CommitParts::decide(PartRecord record, Latches::Guard guard) {
+  CHECK_RULE("all-parts", lease_.planted, guard.valid());
   if (guard.valid()) guard.keep_if_dropped();
   if (lease_.closed) return;
   ++undecided_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 
 namespace quorate::range {
 namespace {
@@ -100,6 +101,8 @@ Task<bool> IntentResolver::resolve_once(TxnId txn, const Resolution* resolution)
                            record.status().to_string());
     co_return false;
   }
+  CHECK_RULE("prevent-then-abort", lease_.planted,
+             record->status == TxnStatus::kCommitted || record->status == TxnStatus::kAborted);
   ResolveRequest resolve;
   resolve.txn = txn;
   resolve.status = lease_.planted.resolve_as_aborted ? TxnStatus::kAborted : record->status;

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/runs.h"
 #include "range/serve/admission.h"
@@ -329,6 +330,11 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch, Admitted admitted) {
 }
 
 Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
+  CHECK_RULE("hand-over", lease_.planted, !lease_.closed && batch.claim.view.held);
+  // No latch only where nothing is in the way, which holds for this step alone.
+  CHECK_RULE(
+      "scan-yield", lease_.planted,
+      batch.claim.guard.granted() || (!batch.admission.writes() && !batch.claim.guard.valid()));
   Evaluation& e = batch.eval;
   std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
   e.view = view.get();
@@ -417,6 +423,8 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     take_effect(batch);
     co_return;
   }
+  // The store keeps a batch alive without its caller only if may_write() says so.
+  CHECK_RULE("write-ends", lease_.planted, batch.admission.writes());
   if (Status size = Proposer::check_size(batch.eval); !size.ok()) {
     answer_error(batch, std::move(size));
     co_return;
@@ -514,6 +522,8 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
     Admitted admitted = batch.admission.try_enter();
     if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
     if (!may_serve(batch, admitted)) co_return;
+    CHECK_RULE("child-lease", lease_.planted, batch.claim.guard.granted());
+    CHECK_RULE("all-parts", lease_.planted, !parts_.in_doubt());
     batch.claim.guard.keep_if_dropped();
     SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
     if (!lease_.state.runs.empty()) {
@@ -576,6 +586,8 @@ void LeaseholderImpl::count_intents() {
 }
 
 std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, Bytes at) {
+  CHECK_RULE("child-lease", lease_.planted,
+             lease_.context.descriptor().span.end == at && right.descriptor().span.start == at);
   auto child = std::make_unique<LeaseholderImpl>(right, resolver_, lease_.state.reads.low_water(),
                                                  lease_.planted);
   if (!lease_.planted.child_forgets_reads) child->lease_.state.reads = lease_.state.reads;

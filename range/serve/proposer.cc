@@ -1,6 +1,7 @@
 #include "range/serve/proposer.h"
 
 #include "base/limits.h"
+#include "range/check_rule.h"
 
 namespace quorate::range {
 
@@ -29,6 +30,8 @@ void Proposer::stamp(Command& command, Timestamp write_ts) {
 // Not a coroutine: the caller awaits the replica's own task.
 runtime::Task<Status> Proposer::propose(Command command, Latches::Guard& guard, Timestamp write_ts,
                                         Entry entry) {
+  CHECK_RULE("shared-entry", planted_, guard.granted());
+  CHECK_RULE("hand-over", planted_, !closed_);
   if (write_ts) latches_.raise(guard, write_ts);
   guard.keep_if_dropped();
   switch (entry) {
@@ -43,6 +46,7 @@ runtime::Task<Status> Proposer::propose(Command command, Latches::Guard& guard, 
 }
 
 runtime::Task<Status> Proposer::propose(const storage::WriteBatch& writes) {
+  CHECK_RULE("hand-over", planted_, !closed_);
   Command command;
   command.lease_term = context_.lease(Timestamp()).term;
   command.operations = writes.bytes();

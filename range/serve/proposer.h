@@ -17,7 +17,7 @@ class Proposer {
   };
 
   Proposer(ReplicaContext& context, Latches& latches, PlantedBugs planted)
-      : context_(context), latches_(latches), shared_(context, planted) {}
+      : context_(context), latches_(latches), planted_(planted), shared_(context, planted) {}
 
   // An error if the writes do not fit an entry.
   static Status check_size(const Evaluation& e);
@@ -35,12 +35,18 @@ class Proposer {
   // Writes that belong to no batch. The caller holds the latches that they need.
   runtime::Task<Status> propose(const storage::WriteBatch& writes);
 
-  void close() { shared_.close(); }  // the lease has ended
+  // The lease has ended: nothing may be proposed any more.
+  void close() {
+    closed_ = true;
+    shared_.close();
+  }
 
  private:
   ReplicaContext& context_;
   Latches& latches_;
+  const PlantedBugs planted_;
   SharedProposals shared_;
+  bool closed_ = false;
 };
 
 }  // namespace quorate::range

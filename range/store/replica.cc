@@ -1,6 +1,7 @@
 #include "range/store/replica.h"
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/interleaving.h"
 #include "range/store/full_stores.h"
 #include "range/store/store.h"
@@ -86,6 +87,7 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
   return store_.cluster().coordinator_alive(node, incarnation);
 }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
+const PlantedBugs& Replica::planted() const { return store_.options().planted; }
 LogIndex Replica::applied() const { return store_.engine().applied_index(descriptor_.id); }
 
 void Replica::start(const raft::Start& start) {
@@ -210,6 +212,12 @@ runtime::Task<Status> Replica::propose(Command command) {
   const auto* split = std::get_if<SplitTrigger>(&command.trigger);
   if (split != nullptr && (changing() || split->left.generation != descriptor_.generation + 1))
     co_return refuse_change();
+  // A split is not evaluated, and comes without a term.
+  CHECK_RULE("shared-entry", planted(), !command.lease_term || command.lease_term == core.term());
+  if (const auto* gc = std::get_if<GcTrigger>(&command.trigger)) {
+    CHECK_RULE("gc-threshold", planted(), gc->threshold >= gc_.threshold);
+    CHECK_RULE("record-mark", planted(), gc->record_mark >= gc_.record_mark);
+  }
   auto payload = payload_of(command);
   raft::Proposed proposed = group_->propose(payload);
   if (watch_ != nullptr && watch_->proposed(command.id_low, proposed, descriptor_)) {
@@ -238,6 +246,8 @@ bool Replica::may_propose(const Command& command) {
 }
 
 runtime::Task<Status> Replica::propose_now(Command command) {
+  CHECK_RULE("all-parts", planted(), command.lease_term == group_->core().term());
+  CHECK_RULE("hand-over", planted(), leaseholder_ != nullptr && !handing_over_);
   const raft::Proposed proposed = group_->propose(payload_of(command));
   CHECK(proposed.ok());
   return wait_applied(proposed);
@@ -422,6 +432,8 @@ void Replica::on_soft_state(const raft::SoftState& state) {
 void Replica::take_lease_if_due() {
   const raft::Raft& core = group_->core();
   if (leaseholder_ != nullptr || handing_over_ || !core.leads() || !core.may_serve()) return;
+  CHECK_RULE("hand-over", planted(), core.term() > lease_term_);
+  CHECK_RULE("child-lease", planted(), core.term() != kBirthTerm || adopted_ != nullptr);
   lease_term_ = core.term();
   lease_start_ = clock().now();
   if (adopted_ != nullptr && lease_term_ == kBirthTerm) {
@@ -552,6 +564,14 @@ runtime::Task<Status> Replica::transfer_lease(NodeId to) {
 runtime::Task<Status> Replica::change_replicas(raft::ConfChange change, RangeDescriptor after) {
   if (leaseholder_ == nullptr) co_return unavailable("not the leaseholder");
   if (changing()) co_return refuse_change();
+  CHECK_RULE("descriptor-truth", planted(), after.id == range() && after.span == descriptor_.span);
+  CHECK_RULE("descriptor-truth", planted(), after.generation == descriptor_.generation + 1);
+  CHECK_RULE("replica-id", planted(), after.next_replica >= descriptor_.next_replica);
+  for (const auto& step : change.steps) {
+    if (step.op != raft::ConfChangeOp::kAddLearner) continue;
+    CHECK_RULE("replica-id", planted(),
+               step.replica >= descriptor_.next_replica && step.replica < after.next_replica);
+  }
   const raft::Raft& core = group_->core();
   Command command;
   command.lease_term = core.term();

@@ -94,6 +94,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
     Term term;
     runtime::OneShot<Status> done;
   };
+  const PlantedBugs& planted() const;
   // Whether an entry that changes span or members was proposed in this term and is not applied yet.
   // Each of them holds the whole descriptor, so a second one would undo the first: one at a time.
   bool changing() const;

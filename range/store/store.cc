@@ -1,6 +1,7 @@
 #include "range/store/store.h"
 
 #include "base/mark.h"
+#include "range/check_rule.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
 #include "range/serve/colocated_commit.h"
@@ -259,6 +260,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
 
 Replica& Store::add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf) {
   const RangeId range = descriptor.id;
+  CHECK_RULE("replica-id", options_.planted, id >= engine_->log().tombstone(range));
   strays_.erase(range);
   by_start_[descriptor.span.start] = range;
   auto replica = std::make_unique<Replica>(*this, id, std::move(descriptor), std::move(conf));

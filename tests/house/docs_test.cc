@@ -95,6 +95,8 @@ TEST(Docs, safety_rules_that_comments_cite_are_told) {
       for (const std::string& rule :
            all_of(read_file(path), R"rx(\(safety:(?:\s|//)+([a-z]+(?:-[a-z]+)+|[a-z]+\)))rx"))
         cited.insert(rule.substr(0, rule.find(')')));
+      for (const std::string& rule : all_of(read_file(path), R"rx(CHECK_RULE\(\s*"([^"]*)")rx"))
+        cited.insert(rule);
     }
   }
   EXPECT_GT(cited.size(), 20u);
