@@ -191,6 +191,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   pusher_ = std::make_unique<range::Pusher>(*router_, env_, clock_, identity_.node);
   store_->on_descriptor_changed = [this](RangeId range) {
     if (range::Replica* replica = store_->find(range)) router_->learn(replica->descriptor());
+    if (upkeep_ != nullptr) upkeep_->range_changed(range);
   };
 
   CO_ASSIGN_OR_RETURN(std::unique_ptr<storage::CheckpointStore> checkpoint,

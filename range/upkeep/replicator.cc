@@ -80,6 +80,15 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
   return out;
 }
 
+bool Replicator::has_work(const Replica& replica) const {
+  const raft::Raft& core = replica.group().core();
+  if (core.conf().joint()) return core.must_hand_over();
+  const Standing now = look(replica);
+  if (now.learner || now.voters > options_.replicas) return true;
+  return now.usable < options_.replicas &&
+         (now.gone_is_damaged || choose_node(replica.descriptor()));
+}
+
 runtime::Task<Status> Replicator::step(RangeId range) {
   Replica* replica = store_.find(range);
   const raft::Raft& core = replica->group().core();

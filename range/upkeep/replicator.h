@@ -22,6 +22,8 @@ class Replicator {
   Replicator(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
              Retirement& retirement, Options options);
 
+  // False where step() would certainly do nothing.
+  bool has_work(const Replica& replica) const;
   // One step for a range that this store leads.
   runtime::Task<Status> step(RangeId range);
   // Gives the lease to the voter that is the furthest; `full`: since the store here is, to one that

@@ -22,7 +22,12 @@ constexpr size_t kDamagedMax = 10'000;
 }  // namespace
 
 Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store)
-    : env_(env), cluster_(cluster), store_(store) {
+    : env_(env),
+      cluster_(cluster),
+      store_(store),
+      removals_(*env.executor, [this](RangeId range) { return end_after_own_removal(range); }),
+      questions_(*env.executor, [this](RangeId range) { return ask_about(range); }),
+      reports_(*env.executor) {
   runtime::Rpc& rpc = store.rpc();
   rpc.handle(Method::kDescribe,
              [this](runtime::PeerId, Bytes r) { return on_describe(std::move(r)); });
@@ -65,6 +70,7 @@ runtime::Task<Result<Bytes>> Retirement::on_damaged(Bytes request) {
     if (store_.local_leaseholder(d.range) == nullptr) continue;
     if (damaged_.size() >= kDamagedMax) damaged_.clear();  // they say it again
     damaged_[d.range] = d.replica;
+    if (on_damage_reported) on_damage_reported(d.range);
   }
   co_return Bytes();
 }
@@ -127,6 +133,8 @@ runtime::Task<Status> Retirement::end_if_removed(RangeDescriptor now) {
   if (!removes(now, own)) co_return Status();
   if (store_.options().planted.removed_replica_stays) co_return Status();
   const bool known = co_await is_known(now, own);
+  // Another run may have removed it meanwhile, and the range may have put a new one here.
+  if (store_.replica_id(now.id) != own) co_return Status();
   if (!known && !store_.options().planted.removed_leaves_at_once)
     co_return unavailable("not all voters have confirmed the removal");
   co_return co_await store_.remove_replica(now.id, own.next());
@@ -155,40 +163,49 @@ RangeId Retirement::next_to_ask() {
   return chosen;
 }
 
-runtime::Task<void> Retirement::step() {
-  // Those that have applied their own removal.
-  std::vector<RangeDescriptor> own;
+bool Retirement::applied_own_removal(const Replica& replica) const {
+  const RangeDescriptor& d = replica.descriptor();
+  return replica.started() && !replica.conf().joint() && d.next_replica > replica.id() &&
+         d.find(store_.options().id) == nullptr;
+}
+
+void Retirement::step() {
+  removals_.next_step();
+  questions_.next_step();
   for (const auto& [range, replica] : store_.replicas()) {
-    const RangeDescriptor& d = replica->descriptor();
-    if (replica->started() && !replica->conf().joint() && d.next_replica > replica->id() &&
-        d.find(store_.options().id) == nullptr)
-      own.push_back(d);
-  }
-  for (RangeDescriptor& d : own) {
-    Status ended = co_await end_if_removed(std::move(d));
-    if (!ended.ok())
-      env_.log.debug("deletion of a removed replica is postponed: {}", ended.message());
+    if (applied_own_removal(*replica)) removals_.add(range);
   }
   if (const RangeId range = next_to_ask()) {
     asked_ = range;
     looked_at_[range] = env_.executor->now();
-    std::vector<NodeId> nodes;
-    for (const auto& r : store_.find(range)->descriptor().replicas) nodes.push_back(r.node);
-    // They may all have been replaced; whoever else holds it now knows as well.
-    for (const auto& [id, node] : cluster_.nodes()) {
-      if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) nodes.push_back(id);
-    }
-    co_await ask_about(range, std::move(nodes));
+    questions_.add(range);
   }
   std::erase_if(leaderless_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
   std::erase_if(looked_at_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
-  if (env_.executor->now() >= next_report_) {
+  if (reports_.size() == 0 && env_.executor->now() >= next_report_) {
     next_report_ = env_.executor->now() + kReportEvery;
-    co_await report_damaged();
+    reports_.spawn(report_damaged());
   }
 }
 
-runtime::Task<void> Retirement::ask_about(RangeId range, std::vector<NodeId> nodes) {
+runtime::Task<void> Retirement::end_after_own_removal(RangeId range) {
+  const Replica* replica = store_.find(range);
+  if (replica == nullptr || !applied_own_removal(*replica)) co_return;
+  RangeDescriptor descriptor = replica->descriptor();
+  Status ended = co_await end_if_removed(std::move(descriptor));
+  if (!ended.ok())
+    env_.log.debug("deletion of a removed replica is postponed: {}", ended.message());
+}
+
+runtime::Task<void> Retirement::ask_about(RangeId range) {
+  std::vector<NodeId> nodes;
+  if (const Replica* replica = store_.find(range)) {
+    for (const auto& r : replica->descriptor().replicas) nodes.push_back(r.node);
+  }
+  // They may all have been replaced; whoever else holds it now knows as well.
+  for (const auto& [id, node] : cluster_.nodes()) {
+    if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) nodes.push_back(id);
+  }
   for (NodeId node : nodes) {
     runtime::PeerId peer = cluster_.peer(node);
     if (node == cluster_.self() || peer == 0 || !cluster_.alive(node)) continue;
@@ -220,7 +237,7 @@ runtime::Task<void> Retirement::report_damaged() {
     if (peer != 0) (void)co_await store_.rpc().call(peer, Method::kDamaged, report, deadline);
   }
   // Those that were removed meanwhile and did not hear of it.
-  for (const DamagedReplica& d : damages) co_await ask_about(d.range, nodes);
+  for (const DamagedReplica& d : damages) questions_.add(d.range);
 }
 
 }  // namespace quorate::range

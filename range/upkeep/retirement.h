@@ -21,6 +21,7 @@
 
 #include "range/cluster/cluster.h"
 #include "range/store/store.h"
+#include "range/upkeep/range_queue.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
@@ -30,18 +31,23 @@ class Retirement {
   // Takes its methods of the store's Rpc; all outlive it.
   Retirement(runtime::Env& env, Cluster& cluster, Store& store);
 
-  // One bounded step: asks about a few replicas, reports the damaged ones.
-  runtime::Task<void> step();
+  // Never waits. Queues the replicas that have applied their removal, and one to ask about; reports
+  // the damaged ones.
+  void step();
   // After a removal was applied here: tells the one that it concerns, which may be away.
   runtime::Task<void> tell(NodeId node, RangeDescriptor after);
   // What its own store says of it.
   bool damaged(RangeId range, ReplicaId replica) const;
+  // Another store has said so of its replica of a range that is led here.
+  std::function<void(RangeId)> on_damage_reported;
 
  private:
   runtime::Task<Result<Bytes>> on_describe(Bytes request);
   runtime::Task<Result<Bytes>> on_descriptor(Bytes request);
   runtime::Task<Result<Bytes>> on_damaged(Bytes request);
-  runtime::Task<void> ask_about(RangeId range, std::vector<NodeId> nodes);
+  runtime::Task<void> ask_about(RangeId range);
+  bool applied_own_removal(const Replica& replica) const;
+  runtime::Task<void> end_after_own_removal(RangeId range);
   runtime::Task<void> report_damaged();
   bool removes(const RangeDescriptor& now, ReplicaId own) const;
   runtime::Task<bool> is_known(RangeDescriptor now, ReplicaId own);
@@ -56,6 +62,9 @@ class Retirement {
   std::map<RangeId, runtime::Instant> leaderless_;  // since when
   std::map<RangeId, runtime::Instant> looked_at_;
   std::map<RangeId, ReplicaId> damaged_;  // of other stores, as they say
+  // Last, so that their tasks are destroyed first.
+  RangeQueue removals_, questions_;
+  runtime::TaskScope reports_;
 };
 
 }  // namespace quorate::range

@@ -33,75 +33,107 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       replicator_(env, clock, cluster, store, retirement_,
                   {options.replicas, options.replace_after}),
       scrubber_(env, store, options.scrub),
-      scope_(*env.executor) {}
+      scope_(*env.executor) {
+  retirement_.on_damage_reported = [this](RangeId range) { replicas_.add(range); };
+}
 
-Upkeep::~Upkeep() { scope_.cancel_all(); }
+void Upkeep::start() {
+  scope_.spawn(loop());
+  scope_.spawn(scrub_loop());
+}
 
-void Upkeep::start() { scope_.spawn(loop()); }
+RangeQueue Upkeep::queue_for(Work work) {
+  return RangeQueue(*env_.executor, [this, work](RangeId range) { return run(work, range); });
+}
+
+runtime::Task<void> Upkeep::run(Work work, RangeId range) {
+  if (led(range) == nullptr) co_return;
+  const Status done = co_await (this->*work)(range);
+  if (!done.ok()) env_.log.info("r{}: upkeep: {}", range.value, done.to_string());
+}
 
 Replica* Upkeep::led(RangeId range) {
   Replica* replica = store_.find(range);
   return replica == nullptr || replica->leaseholder() == nullptr ? nullptr : replica;
 }
 
+void Upkeep::range_changed(RangeId range) {
+  const Replica* replica = led(range);
+  if (replica == nullptr) return;
+  directory_.add(range);
+  const Term term = replica->group().core().term();
+  if (std::exchange(states_[range].lease_term, term) != term) replicas_.add(range);
+  splits_.add(range);
+}
+
 runtime::Task<void> Upkeep::loop() {
   for (;;) {
-    std::vector<RangeId> ranges;
-    uint64_t leases = 0;
-    for (const auto& [range, replica] : store_.replicas()) {
-      ranges.push_back(range);
-      if (replica->leaseholder() != nullptr) ++leases;
-      if (range == kDirectoryRange) cluster_.learn_root(replica->descriptor());
-    }
-    cluster_.mutable_self().ranges = ranges.size();
-    cluster_.mutable_self().leases = leases;
-    for (RangeId range : ranges) {
-      if (led(range) == nullptr) {
-        states_.erase(range);
-        continue;
-      }
-      co_await look_after(range);
-    }
-    co_await balance_leases();
-    co_await retirement_.step();
-    co_await scrubber_.step();
-    truncate_logs();
+    step();
     Status slept = co_await runtime::sleep_for(*env_.executor, options_.step);
     if (!slept.ok()) co_return;
   }
 }
 
-runtime::Task<void> Upkeep::look_after(RangeId range) {
-  Replica* replica = led(range);
-  RangeState& state = states_[range];
-  const RangeDescriptor descriptor = replica->descriptor();
-  const Term term = replica->group().core().term();
-  if (state.published < descriptor.generation || state.published_in != term) {
-    Status published = co_await publish(descriptor);
-    if (published.ok()) {
-      states_[range].published = descriptor.generation;
-      states_[range].published_in = term;
-    } else {
-      MARK("range: the directory can't be updated");
-      env_.log.info("r{}: directory not updated yet: {}", range.value, published.message());
-    }
-  }
-  if (led(range) != nullptr) led(range)->leaseholder()->sweep_runs();
-  static constexpr runtime::Task<Status> (Upkeep::* kSteps[])(RangeId) = {
-      &Upkeep::leave_full_store, &Upkeep::replicate, &Upkeep::split_if_large,
-      &Upkeep::follow_traffic, &Upkeep::collect};
-  for (auto step : kSteps) {
-    if (led(range) == nullptr) co_return;
-    Status done = co_await (this->*step)(range);
-    if (!done.ok()) env_.log.info("r{}: upkeep: {}", range.value, done.to_string());
+runtime::Task<void> Upkeep::scrub_loop() {
+  for (;;) {
+    co_await scrubber_.step();
+    Status slept = co_await runtime::sleep_for(*env_.executor, options_.step);
+    if (!slept.ok()) co_return;
   }
 }
 
-// Where another can lead it, the range grows on (range/store/full_stores.h).
-runtime::Task<Status> Upkeep::leave_full_store(RangeId range) {
-  if (store_.engine().space() == storage::Space::kPlenty) co_return Status();
-  runtime::Task<Status> moved = replicator_.hand_over(range, true);
-  co_return co_await std::move(moved);
+void Upkeep::step() {
+  for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &leases_, &collections_})
+    queue->next_step();
+  std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
+  uint64_t leases = 0;
+  for (const auto& [range, replica] : store_.replicas()) {
+    if (range == kDirectoryRange) cluster_.learn_root(replica->descriptor());
+    if (replica->leaseholder() == nullptr) continue;
+    ++leases;
+    look_at(*replica);
+  }
+  cluster_.mutable_self().ranges = store_.replicas().size();
+  cluster_.mutable_self().leases = leases;
+  balance_leases();
+  retirement_.step();
+  truncate_logs();
+}
+
+void Upkeep::look_at(Replica& replica) {
+  const RangeId range = replica.range();
+  RangeState& state = states_[range];
+  if (!is_published(replica, state)) directory_.add(range);
+  replica.leaseholder()->sweep_runs();
+  if (store_.engine().space() != storage::Space::kPlenty) leases_.add(range);
+  if (replicator_.has_work(replica)) replicas_.add(range);
+  if (too_large(replica)) splits_.add(range);
+  follow_traffic(replica, state);
+  const runtime::Instant now = env_.executor->now();
+  if (state.next_collection && now < *state.next_collection) return;
+  if (state.next_collection) collections_.add(range);
+  state.next_collection = now + options_.collect_every;
+}
+
+bool Upkeep::is_published(const Replica& replica, const RangeState& state) {
+  return state.published >= replica.descriptor().generation &&
+         state.published_in == replica.group().core().term();
+}
+
+runtime::Task<Status> Upkeep::update_directory(RangeId range) {
+  const Replica* replica = led(range);
+  if (is_published(*replica, states_[range])) co_return Status();
+  const RangeDescriptor descriptor = replica->descriptor();
+  const Term term = replica->group().core().term();
+  const Status published = co_await publish(descriptor);
+  if (published.ok()) {
+    states_[range].published = descriptor.generation;
+    states_[range].published_in = term;
+  } else {
+    MARK("range: the directory can't be updated");
+    env_.log.info("r{}: directory not updated yet: {}", range.value, published.message());
+  }
+  co_return Status();
 }
 
 runtime::Task<Status> Upkeep::publish(RangeDescriptor descriptor) {
@@ -125,14 +157,18 @@ BatchRequest Upkeep::request_to(const RangeDescriptor& descriptor, Request reque
 
 runtime::Task<Status> Upkeep::replicate(RangeId range) { return replicator_.step(range); }
 
-runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
+bool Upkeep::too_large(const Replica& replica) {
   // The directory stays whole: nodes find it as one range.
-  if (range == kDirectoryRange) co_return Status();
+  if (replica.range() == kDirectoryRange) return false;
+  const uint64_t stored = store_.engine().span_stats(replica.descriptor().span).bytes;
+  return stored + replica.leaseholder()->run_bytes() >= options_.split_bytes;
+}
+
+runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
   Replica* replica = led(range);
+  if (!too_large(*replica)) co_return Status();
   const RangeDescriptor descriptor = replica->descriptor();
   const uint64_t loading = replica->leaseholder()->run_bytes();
-  if (store_.engine().span_stats(descriptor.span).bytes + loading < options_.split_bytes)
-    co_return Status();
   if (loading == 0 && store_.engine().middle_key(descriptor.span).empty()) co_return Status();
   CO_ASSIGN_OR_RETURN(uint64_t id,
                       co_await router_.system().take(keys::system_key("next_range"), 1, 100));
@@ -165,12 +201,6 @@ Timestamp Upkeep::history_threshold() const {
 }
 
 runtime::Task<Status> Upkeep::collect(RangeId range) {
-  RangeState& state = states_[range];
-  const runtime::Instant now = env_.executor->now();
-  if (now < state.next_collection) co_return Status();
-  const bool first = state.next_collection == runtime::Instant();
-  state.next_collection = now + options_.collect_every;
-  if (first) co_return Status();
   const GcRequest gc{history_threshold(), before(clock_.peek(), options_.records)};
   for (int piece = 0; piece < kPiecesAStep; ++piece) {
     Replica* replica = led(range);
@@ -185,15 +215,43 @@ runtime::Task<Status> Upkeep::collect(RangeId range) {
     co_await runtime::yield(*env_.executor);
   }
   MARK("range: collection goes on with the next step");
-  states_[range].next_collection = now;  // goes on with the next step
+  collections_.add(range);
   co_return Status();
 }
 
-// The lease moves, with damping, to the node that sends most of the range's requests.
-runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
-  Replica* replica = led(range);
+runtime::Task<Status> Upkeep::move_lease(RangeId range) {
+  const NodeId to = std::exchange(states_[range].move_to, NodeId());
+  const MoveReason reason = states_[range].move_reason;
+  // Where another can lead it, the range grows on (range/store/full_stores.h).
+  if (store_.engine().space() != storage::Space::kPlenty) {
+    runtime::Task<Status> left = replicator_.hand_over(range, true);
+    CO_RETURN_IF_ERROR(co_await std::move(left));
+    if (led(range) == nullptr) co_return Status();
+  }
+  if (!to) co_return Status();
+  if (reason == MoveReason::kTraffic) {
+    if (!cluster_.alive(to)) co_return Status();
+    MARK("range: a lease follows its traffic");
+    env_.log.info("r{}: transferring the lease to n{}, which sends most requests", range.value,
+                  to.value);
+  } else {
+    if (!takes_leases(to)) co_return Status();
+    MARK("range: a lease moves to a node with less load");
+    env_.log.info("r{}: transferring the lease to n{}, which has less load", range.value, to.value);
+  }
+  co_return co_await led(range)->transfer_lease(to);
+}
+
+void Upkeep::queue_move(RangeId range, NodeId to, MoveReason reason) {
   RangeState& state = states_[range];
-  const RangeLoad load = replica->leaseholder()->take_load();
+  state.move_to = to;
+  state.move_reason = reason;
+  leases_.add(range);
+}
+
+// The lease moves, with damping, to the node that sends most of the range's requests.
+void Upkeep::follow_traffic(Replica& replica, RangeState& state) {
+  const RangeLoad load = replica.leaseholder()->take_load();
   measure(state, load);
   NodeId favourite;
   if (load.requests >= options_.lease_requests_least) {
@@ -206,26 +264,20 @@ runtime::Task<Status> Upkeep::follow_traffic(RangeId range) {
   if (!favourite || favourite == cluster_.self() || favourite != state.favourite) {
     state.favourite = favourite;
     state.favoured = 0;
-    co_return Status();
+    return;
   }
   const runtime::Instant now = env_.executor->now();
   if (++state.favoured < kFavouredSteps || now - state.lease_moved < kLeaseRest ||
       !cluster_.alive(favourite)) {
-    co_return Status();
+    return;
   }
-  if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && node->draining)
-    co_return Status();
-  if (space_at(cluster_, favourite) != storage::Space::kPlenty) co_return Status();
-  const RangeDescriptor& descriptor = replica->descriptor();
-  for (const auto& r : descriptor.replicas) {
+  if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && node->draining) return;
+  if (space_at(cluster_, favourite) != storage::Space::kPlenty) return;
+  for (const auto& r : replica.descriptor().replicas) {
     if (r.node != favourite || r.role != ReplicaRole::kVoter) continue;
     state.lease_moved = now;
-    MARK("range: a lease follows its traffic");
-    env_.log.info("r{}: transferring the lease to n{}, which sends most requests", range.value,
-                  favourite.value);
-    co_return co_await replica->transfer_lease(favourite);
+    queue_move(replica.range(), favourite, MoveReason::kTraffic);
   }
-  co_return Status();
 }
 
 void Upkeep::measure(RangeState& state, const RangeLoad& load) {
@@ -260,7 +312,6 @@ std::vector<NodeId> Upkeep::lease_targets(const Replica& replica) const {
 // Also publishes this node's load.
 std::vector<LeaseMove> Upkeep::plan_balance() {
   const runtime::Instant now = env_.executor->now();
-  std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
   double own = 0;
   std::vector<MovableLease> leases;
   for (const auto& [range, state] : states_) {
@@ -279,28 +330,17 @@ std::vector<LeaseMove> Upkeep::plan_balance() {
 }
 
 // The wait begins again after each round of moves, so the next one sees their effect.
-runtime::Task<void> Upkeep::balance_leases() {
+void Upkeep::balance_leases() {
   const std::vector<LeaseMove> moves = plan_balance();
   if (moves.empty()) {
     unbalanced_since_.reset();
-    co_return;
+    return;
   }
   const runtime::Instant now = env_.executor->now();
   if (!unbalanced_since_) unbalanced_since_ = now;
-  if (now - *unbalanced_since_ < options_.balance_after) co_return;
+  if (now - *unbalanced_since_ < options_.balance_after) return;
   unbalanced_since_.reset();
-  for (const LeaseMove& move : moves) {
-    Replica* replica = led(move.range);
-    if (replica == nullptr || !takes_leases(move.to)) continue;
-    MARK("range: a lease moves to a node with less load");
-    env_.log.info("r{}: transferring the lease to n{}, which has less load", move.range.value,
-                  move.to.value);
-    const Status moved = co_await replica->transfer_lease(move.to);
-    if (!moved.ok()) {
-      env_.log.info("r{}: upkeep: {}", move.range.value, moved.to_string());
-      co_return;
-    }
-  }
+  for (const LeaseMove& move : moves) queue_move(move.range, move.to, MoveReason::kLoad);
 }
 
 // What the checkpoint holds need not stay in the log, but for followers that are not far behind.

@@ -1,12 +1,21 @@
-// What each store does in the background for the ranges whose lease it holds: publishes their
-// descriptors in the directory, brings them onto enough nodes, splits large ones, hands leases to
-// where the traffic comes from or to idler nodes, collects old versions and records, and lets the log go. One step at
-// a time, so that its cost is bounded; each decision is a log line with its reason.
+// What each store does in the background for the ranges whose lease it holds. Each task has a queue
+// (range/upkeep/range_queue.h), so a range that is slow in one holds up no other range and no other
+// task. Each decision is a log line with its reason.
+//
+//   queue        does                            at once after                  at a step, if
+//   directory    publishes the descriptor        a new lease or descriptor      that has failed
+//   replicas     adds and removes replicas       a new lease, reported damage   a replica is missing, lost or ready
+//   splits       splits a large range            a new lease or descriptor      it has grown
+//   leases       hands the lease over                                           traffic, load or space say so
+//   collections  collects versions and records                                  its period is over
+//
+// A step never waits. It finds what only time brings, measures load and truncates the logs.
 #pragma once
 
 #include "range/route/range_router.h"
 #include "range/store/store.h"
 #include "range/upkeep/lease_balance.h"
+#include "range/upkeep/range_queue.h"
 #include "range/upkeep/replicator.h"
 #include "range/upkeep/retirement.h"
 #include "range/upkeep/scrubber.h"
@@ -37,35 +46,52 @@ class Upkeep {
 
   Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
          RangeRouter& router, Options options);
-  ~Upkeep();
   void start();
+  // This store has taken the range's lease, or changed its descriptor under it.
+  void range_changed(RangeId range);
 
  private:
+  enum class MoveReason : uint8_t { kTraffic, kLoad };
   struct RangeState {
     uint64_t published = 0;  // generation that the directory is known to have
     Term published_in;
-    runtime::Instant next_collection;
+    Term lease_term;  // at the last range_changed()
+    std::optional<runtime::Instant> next_collection;
     runtime::Instant lease_moved;
     NodeId favourite;
     int favoured = 0;
+    NodeId move_to;  // decided, and waiting in the queue
+    MoveReason move_reason = MoveReason::kTraffic;
     RequestRates rates;
     std::optional<runtime::Instant> measured;
     runtime::Instant movable_from = runtime::Instant::never();  // for balance
   };
+  // Called for a range whose lease is here.
+  using Work = runtime::Task<Status> (Upkeep::*)(RangeId);
+  RangeQueue queue_for(Work work);
+  runtime::Task<void> run(Work work, RangeId range);
+
   runtime::Task<void> loop();
-  runtime::Task<void> look_after(RangeId range);
+  runtime::Task<void> scrub_loop();
+  void step();
+  void look_at(Replica& replica);
+
+  static bool is_published(const Replica& replica, const RangeState& state);
+  runtime::Task<Status> update_directory(RangeId range);
   runtime::Task<Status> publish(RangeDescriptor descriptor);
-  runtime::Task<Status> leave_full_store(RangeId range);
   runtime::Task<Status> replicate(RangeId range);
+  bool too_large(const Replica& replica);
   runtime::Task<Status> split_if_large(RangeId range);
   runtime::Task<Status> collect(RangeId range);
   Timestamp history_threshold() const;
-  runtime::Task<Status> follow_traffic(RangeId range);
+  runtime::Task<Status> move_lease(RangeId range);
+  void queue_move(RangeId range, NodeId to, MoveReason reason);
+  void follow_traffic(Replica& replica, RangeState& state);
   void measure(RangeState& state, const RangeLoad& load);
   bool takes_leases(NodeId node) const;
   std::vector<NodeId> lease_targets(const Replica& replica) const;
   std::vector<LeaseMove> plan_balance();
-  runtime::Task<void> balance_leases();
+  void balance_leases();
   void truncate_logs();
   BatchRequest request_to(const RangeDescriptor& descriptor, Request request);
   Replica* led(RangeId range);
@@ -81,6 +107,12 @@ class Upkeep {
   Scrubber scrubber_;
   std::map<RangeId, RangeState> states_;
   std::optional<runtime::Instant> unbalanced_since_;
+  // Last, so that their tasks are destroyed first.
+  RangeQueue directory_ = queue_for(&Upkeep::update_directory);
+  RangeQueue replicas_ = queue_for(&Upkeep::replicate);
+  RangeQueue splits_ = queue_for(&Upkeep::split_if_large);
+  RangeQueue leases_ = queue_for(&Upkeep::move_lease);
+  RangeQueue collections_ = queue_for(&Upkeep::collect);
   runtime::TaskScope scope_;
 };
 
