@@ -84,6 +84,11 @@ TEST_F(RpcTest, a_call_to_a_process_that_is_gone_ends_at_once) {
   EXPECT_EQ(losses, 1);
 }
 
+TEST_F(RpcTest, a_call_to_a_node_without_an_address_fails) {
+  to_b = 0;
+  EXPECT_EQ(call(1, "x").status().code(), StatusCode::kUnavailable);
+}
+
 TEST_F(RpcTest, a_server_takes_so_many_at_once_and_refuses_the_rest) {
   std::vector<Result<Bytes>> out;
   TaskScope scope(a.executor());

@@ -47,9 +47,6 @@ TEST(FarClock, a_node_returns_after_a_late_answer) {
   EXPECT_EQ(run(785, "register", "far-clock").violation, "");
 }
 
-// A node calls another for which Cluster::peer() has no address.
-TEST(Calls, to_a_node_without_an_address_fail) { EXPECT_EQ(run(657, "upgrade").violation, ""); }
-
 uint64_t hash_in_a_process(uint64_t seed) {
   int ends[2];
   EXPECT_EQ(pipe(ends), 0);
