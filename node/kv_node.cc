@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/concurrency/deadlock.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "storage/damage.h"
 
@@ -19,7 +20,7 @@ using runtime::Task;
 constexpr runtime::Duration kHandOverTime = std::chrono::seconds(1);
 
 Task<Result<Bytes>> call_locks(runtime::Rpc* rpc, runtime::PeerId peer, runtime::Instant deadline) {
-  co_return co_await rpc->call(peer, KvNode::kLocksMethod, Bytes(), deadline);
+  co_return co_await rpc->call(peer, range::Method::kLockWaits, Bytes(), deadline);
 }
 
 }  // namespace
@@ -40,8 +41,9 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
   version_.on_refused = [this](Status why) {
     if (!departing_) report_failure(std::move(why));
   };
-  rpc_.handle(kLocksMethod, [this](runtime::PeerId, Bytes) { return on_locks(); });
-  rpc_.handle(kOpenMethod, [this](runtime::PeerId, Bytes request) { return on_open(request); });
+  rpc_.handle(range::Method::kLockWaits, [this](runtime::PeerId, Bytes) { return on_locks(); });
+  rpc_.handle(range::Method::kOpenTransactions,
+              [this](runtime::PeerId, Bytes request) { return on_open(request); });
 }
 
 // Frames that are suspended hold references downward and sideways: what others asked of us goes
@@ -189,6 +191,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   pusher_ = std::make_unique<range::Pusher>(*router_, env_, clock_, identity_.node);
   store_->on_descriptor_changed = [this](RangeId range) {
     if (range::Replica* replica = store_->find(range)) router_->learn(replica->descriptor());
+    if (upkeep_ != nullptr) upkeep_->range_changed(range);
   };
 
   CO_ASSIGN_OR_RETURN(std::unique_ptr<storage::CheckpointStore> checkpoint,
@@ -374,7 +377,8 @@ Task<std::vector<TxnId>> KvNode::ended_among(NodeId coordinator, std::vector<Txn
   runtime::PeerId peer = cluster_->peer(coordinator);
   if (peer == 0 || !cluster_->alive(coordinator)) co_return ended;  // its locks are orphans by that
   const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(1);
-  Result<Bytes> answer = co_await rpc_.call(peer, kOpenMethod, proto::encode(txns), deadline);
+  Result<Bytes> answer =
+      co_await rpc_.call(peer, range::Method::kOpenTransactions, proto::encode(txns), deadline);
   if (!answer.ok() || !proto::decode(*answer, ended).ok()) ended.clear();
   co_return std::move(ended);
 }

@@ -22,11 +22,11 @@
 #include "range/cluster/clock_watch.h"
 #include "range/cluster/cluster.h"
 #include "range/cluster/membership.h"
-#include "range/pusher.h"
-#include "range/range_router.h"
+#include "range/route/pusher.h"
+#include "range/route/range_router.h"
 #include "range/store/full_stores.h"
 #include "range/store/store.h"
-#include "range/store/upkeep.h"
+#include "range/upkeep/upkeep.h"
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/rpc.h"
@@ -106,9 +106,6 @@ class KvNode {
   NodeId id() const { return identity_.node; }
   const range::Identity& identity() const { return identity_; }
   const KvNodeOptions& options() const { return options_; }
-
-  static constexpr runtime::RpcMethod kLocksMethod = 5;
-  static constexpr runtime::RpcMethod kOpenMethod = 6;
 
  private:
   range::NodeInfo self_info() const;

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "range/cluster/cluster.h"
-#include "range/system_kv.h"
+#include "range/route/system_kv.h"
 
 namespace quorate::range {
 
@@ -16,8 +16,6 @@ class Store;
 
 class ClusterVersion {
  public:
-  static constexpr runtime::RpcMethod kPromiseMethod = 40;
-
   // Finalizes by itself when all nodes have known a newer version for `finalize_after`.
   ClusterVersion(Store& store, SystemKv& system, runtime::Duration finalize_after);
   // Up to `version` it does not wait for that time.

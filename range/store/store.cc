@@ -1,12 +1,14 @@
 #include "range/store/store.h"
 
 #include "base/mark.h"
-#include "range/colocated_commit.h"
+#include "range/check_rule.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
+#include "range/serve/colocated_commit.h"
 #include "range/store/full_stores.h"
 #include "range/store/store_internal.h"
 #include "range/wire/messages.h"
+#include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
 #include "runtime/shield.h"
 
@@ -59,13 +61,13 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
   env_.network->receive(runtime::Channel::kLiveness, [this](runtime::PeerId, BytesView frame) {
     if (raft_ != nullptr) liveness_->receive(frame);
   });
-  rpc_.handle(kSnapshotMethod, [this](runtime::PeerId from, Bytes request) {
+  rpc_.handle(Method::kSnapshot, [this](runtime::PeerId from, Bytes request) {
     return on_snapshot_chunk(from, std::move(request));
   });
-  rpc_.handle(kVoterMethod, [this](runtime::PeerId, Bytes request) {
+  rpc_.handle(Method::kVoter, [this](runtime::PeerId, Bytes request) {
     return on_voter_query(std::move(request));
   });
-  rpc_.handle(kBatchMethod,
+  rpc_.handle(Method::kBatch,
               [this](runtime::PeerId, Bytes request) { return on_batch(std::move(request)); });
 }
 
@@ -258,6 +260,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
 
 Replica& Store::add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf) {
   const RangeId range = descriptor.id;
+  CHECK_RULE("replica-id", options_.planted, id >= engine_->log().tombstone(range));
   strays_.erase(range);
   by_start_[descriptor.span.start] = range;
   auto replica = std::make_unique<Replica>(*this, id, std::move(descriptor), std::move(conf));
@@ -554,7 +557,7 @@ runtime::Task<void> Store::stream_snapshot(RangeId range, raft::Message message)
       chunk.message.clock = clock_.now();
     }
     const runtime::Instant deadline = env_.executor->now() + std::chrono::seconds(30);
-    auto answer = co_await rpc_.call(peer, kSnapshotMethod, proto::encode(chunk), deadline);
+    auto answer = co_await rpc_.call(peer, Method::kSnapshot, proto::encode(chunk), deadline);
     if (!answer.ok()) {
       MARK("range: a snapshot breaks off");
       outcome = answer.status();

@@ -14,7 +14,6 @@
 #include "raft/driver/multi_raft.h"
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
-#include "range/router.h"
 #include "range/store/replica.h"
 #include "runtime/rpc.h"
 
@@ -144,10 +143,6 @@ class Store {
   void split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex index);
   void lease_dropped(std::shared_ptr<Leaseholder> leaseholder);
   void replica_changed();  // replicas or their stores changed: liveness learns whom to ask
-
-  static constexpr runtime::RpcMethod kBatchMethod = 1;
-  static constexpr runtime::RpcMethod kSnapshotMethod = 2;
-  static constexpr runtime::RpcMethod kVoterMethod = 13;
 
  private:
   struct IncomingSnapshot;

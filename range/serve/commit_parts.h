@@ -1,0 +1,56 @@
+// A leaseholder's side of colocated commits (range/serve/colocated_commit.h).
+//
+// A part's entry writes its versions at once, and a PartRecord. Normally all parts are applied and
+// the range's next entry removes the record. If a lease ends first, the record is in doubt. Its rows
+// stay latched while the other ranges are asked whether they have applied their parts:
+//
+//     all have    the record is removed
+//     one never   each version is overwritten with the row as it was before (safety: all-parts)
+//
+// A range answers from the newest stamp that it applied in the part's term, which it keeps for good.
+#pragma once
+
+#include "range/serve/lease.h"
+#include "range/serve/leaseholder.h"
+
+namespace quorate::range {
+
+class CommitParts {
+ public:
+  // Latches the rows of all records that are in the range, and starts to decide them.
+  CommitParts(Lease& lease, ConflictResolver& resolver);
+  ~CommitParts() { abandon(); }
+
+  void close();                                     // the lease has ended
+  void abandon() { tasks_.cancel_all(); }           // the store goes
+  const Status& health() const { return health_; }  // not ok: the records can't be read
+  bool open() const { return !lease_.closed && health_.ok() && !lease_.state.intents_uncertain; }
+  bool in_doubt() const { return undecided_ > 0; }
+
+  Lease& lease() { return lease_; }
+  Evaluation evaluation(const TxnHeader& txn);
+  // All parts of the record's commit are applied.
+  void committed(const PartRecord& record);
+  // This part is applied, and others may not be. `guard` holds its rows.
+  void decide(PartRecord record, Latches::Guard guard);
+
+ private:
+  Status load();
+  runtime::Task<void> settle(PartRecord record, Latches::Guard guard);
+  runtime::Task<Result<bool>> all_applied(const PartRecord& record);
+  runtime::Task<Status> undo(const PartRecord& record);
+  runtime::Task<void> remove_spent_later();
+
+  Lease& lease_;
+  ConflictResolver& resolver_;
+  Status health_;
+  size_t undecided_ = 0;
+  bool removing_ = false;
+  runtime::CancelSource cancel_;
+  runtime::TaskScope tasks_;
+};
+
+// The record and its stamp, into the entry of a part.
+void write_part_record(Evaluation& e, const PartRecord& record, Term term);
+
+}  // namespace quorate::range

@@ -1,0 +1,645 @@
+#include "range/serve/leaseholder.h"
+
+#include <algorithm>
+
+#include "base/limits.h"
+#include "base/mark.h"
+#include "range/check_rule.h"
+#include "range/eval/evaluation.h"
+#include "range/eval/runs.h"
+#include "range/serve/admission.h"
+#include "range/serve/commit_parts.h"
+#include "range/serve/intent_resolver.h"
+#include "range/serve/lease.h"
+#include "range/tracing/batch_trace.h"
+#include "range/wire/messages.h"
+#include "runtime/store_lock.h"
+#include "runtime/sync.h"
+
+namespace quorate::range {
+
+namespace {
+
+using runtime::CancelToken;
+using runtime::Task;
+
+// One batch on its way. Lives in serve()'s frame.
+struct ServedBatch {
+  ServedBatch(Lease& lease, std::shared_ptr<const BatchRequest> r)
+      : shared(std::move(r)),
+        request(*shared),
+        eval{.context = lease.context,
+             .state = lease.state,
+             .planted = lease.planted,
+             .txn = request.txn},
+        claim(lease) {
+    eval.may_yield = !admission.writes();
+  }
+  ServedBatch(const ServedBatch&) = delete;
+
+  const std::shared_ptr<const BatchRequest> shared;
+  const BatchRequest& request;
+  Evaluation eval;
+  BatchResponse out;
+  BatchTrace trace{request, eval, out};
+  Claim claim;
+  Admission admission{request, claim};
+  // The request that is evaluated next, and how far it has come. Batches that may write begin
+  // again from the first after every wait; others go on where they were, since what they have read
+  // can't change any more.
+  size_t next = 0;
+  Progress progress;
+};
+
+class LeaseholderImpl final : public Leaseholder {
+ public:
+  LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
+                  PlantedBugs planted)
+      : lease_(context, low_water, planted), resolver_(resolver) {
+    if (lease_.planted.forget_reads) lease_.state.reads = TimestampCache(Timestamp());
+    count_intents();
+  }
+  ~LeaseholderImpl() override { intents_.abandon(); }
+
+  using Leaseholder::serve;
+  Task<BatchResponse> serve(std::shared_ptr<const BatchRequest> request,
+                            CancelToken token) override;
+  // Called in place by statements, whose defects are contained: none of these may be one of them.
+  bool try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept override;
+  bool try_scan(const Reader& reader, const ScanRequest& scan, ScanResponse* out) noexcept override;
+  void close(NodeId successor_hint) override;
+  CommitParts& join_commit(NodeId gateway) override {
+    count_request(gateway);
+    return parts_;
+  }
+  void abandon() override {
+    intents_.abandon();
+    parts_.abandon();
+  }
+  std::unique_ptr<Leaseholder> split_off(ReplicaContext& right, Bytes at) override;
+  Bytes export_locks() override;
+  Status import_locks(BytesView blob) override;
+  std::vector<LockInfo> locks() const override { return lease_.state.locks.list(); }
+  std::vector<LockInfo> contended_locks() const override { return lease_.state.locks.list(true); }
+  std::vector<LockUse> lock_uses(const LockQuery& q) const override {
+    return lease_.state.locks.uses(q);
+  }
+  Kept kept() const override {
+    return {lease_.state.recent.size(), lease_.state.reads.spans(), lease_.state.reads.slots(),
+            lease_.state.runs.size()};
+  }
+  bool abort_waits(TxnId victim, Status reason) override {
+    return lease_.state.locks.abort_waits(victim, reason);
+  }
+  void drop_locks(TxnId txn) override { lease_.state.locks.release_all(txn, false); }
+  bool collecting() const override { return !lease_.state.collect_from.empty(); }
+  RangeLoad take_load() override {
+    requests_taken_ += load_.requests;
+    return std::exchange(load_, RangeLoad());
+  }
+  uint64_t requests() const override { return requests_taken_ + load_.requests; }
+  uint64_t run_bytes() const override { return lease_.state.runs.bytes(); }
+  void sweep_runs() override { intents_.sweep_runs(); }
+  void sweep(Timestamp before) override { intents_.sweep(before); }
+
+ private:
+  template <class KeyOrSpan>
+  bool free_to_read(const KeyOrSpan& rows, Timestamp at) {
+    return lease_.latches.free_to_read(LatchSpace::kRows, rows, at) ||
+           lease_.planted.read_past_latches;
+  }
+  MutexLock join_readers(Evaluation& e, LockMode lock);
+  bool open_in_place(Evaluation& e, NodeId gateway);
+  void set_uncertainty(Evaluation& e, const LeaseView& lease);
+  bool arrive(ServedBatch& batch);
+  bool may_serve(ServedBatch& batch, Admitted admitted);
+  Verdict evaluate(ServedBatch& batch);
+  Verdict evaluate_one(ServedBatch& batch);
+  Task<Status> wait_out(ServedBatch& batch, CancelToken token);
+  Task<void> propose(ServedBatch& batch);
+  void take_effect(ServedBatch& batch);
+  void take_runs_effect(ServedBatch& batch);
+  Bytes split_point(const Bytes& wanted);
+  Task<void> administer(ServedBatch& batch, CancelToken token);
+  void answer_error(ServedBatch& batch, Status error);
+  void answer_not_leaseholder(ServedBatch& batch, NodeId hint);
+
+  void count_intents();
+  void count_request(NodeId gateway, uint64_t weight = 1);
+
+  Lease lease_;
+  ConflictResolver& resolver_;
+  CommitParts parts_{lease_, resolver_};
+  RangeLoad load_;
+  uint64_t requests_taken_ = 0;
+  // Among session reactors: guards load_, the timestamp cache and the locks. On its own cache line.
+  alignas(64) Mutex readers_;
+  alignas(64) bool runs_uncertain_ = false;  // a proposal's fate was unknown
+  IntentResolver intents_{lease_, *this, resolver_};
+};
+
+Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
+                                           CancelToken token) {
+  CHECK(runtime::on_store_core());
+  count_request(request->gateway);
+  ServedBatch batch(lease_, std::move(request));
+  if (!arrive(batch)) co_return std::move(batch.out);
+  if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
+      std::holds_alternative<TransferLeaseRequest>(batch.request.requests[0])) {
+    co_await administer(batch, token);
+    co_return std::move(batch.out);
+  }
+  for (;;) {
+    Admitted admitted = batch.admission.try_enter();
+    if (admitted == Admitted::kMustWait)
+      admitted = co_await batch.admission.enter(token, &batch.trace);
+    batch.trace.resumed();
+    if (!may_serve(batch, admitted)) break;
+    const Verdict verdict = evaluate(batch);
+    if (verdict == Verdict::kDone) {
+      if (!batch.eval.need) co_await propose(batch);
+      break;
+    }
+    batch.claim.guard.release();
+    if (verdict == Verdict::kFailed) {
+      answer_error(batch, std::move(batch.eval.error));
+      break;
+    }
+    if (verdict == Verdict::kYield) {
+      MARK("range: a long read lets others run");
+      co_await runtime::yield(lease_.executor);
+      continue;
+    }
+    batch.trace.blocked();
+    Status waited = co_await wait_out(batch, token);
+    if (!waited.ok()) {
+      batch.eval.conflict = batch.eval.blocked.key;
+      answer_error(batch, std::move(waited));
+      break;
+    }
+  }
+  batch.claim.guard.release();
+  if (batch.out.outcome == Outcome::kOk && batch.eval.need) {
+    MARK("range: a batch needs a later timestamp");
+    batch.out.outcome = Outcome::kNeedTimestamp;
+    batch.out.need = batch.eval.need;
+    batch.out.responses.clear();
+  }
+  if (batch.out.outcome != Outcome::kOk) batch.out.responses.clear();
+  batch.trace.served();
+  if (!batch.eval.conflict.empty()) report_conflict(batch.request, batch.eval, batch.out);
+  batch.out.now = lease_.context.clock().peek();
+  co_return std::move(batch.out);
+}
+
+// What does not change while the batch is served.
+bool LeaseholderImpl::arrive(ServedBatch& batch) {
+  const BatchRequest& request = batch.request;
+  batch.out.store = lease_.context.store();
+  batch.out.now = lease_.context.clock().peek();
+  if (request.requests.empty()) {
+    answer_error(batch, internal_error("an empty batch"));
+    return false;
+  }
+  const Admitted admitted = batch.admission.arrive();
+  Evaluation& e = batch.eval;
+  e.read_ts = batch.admission.read_ts();
+  if (!may_serve(batch, admitted)) return false;
+  batch.out.responses.reserve(request.requests.size());
+  // Both would wait for the part's latches, and all commits behind them.
+  if (parts_.in_doubt() && (std::holds_alternative<SplitRequest>(request.requests[0]) ||
+                            std::holds_alternative<GcRequest>(request.requests[0]))) {
+    answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
+                                    " is waiting for the outcome of a commit"));
+    return false;
+  }
+  set_uncertainty(e, batch.claim.view);
+  return true;
+}
+
+// Safety, observed: only what was taken under this lease bounds the uncertainty.
+void LeaseholderImpl::set_uncertainty(Evaluation& e, const LeaseView& lease) {
+  e.uncertainty = std::max(e.read_ts, e.txn.uncertainty);
+  if (lease_.planted.ignore_uncertainty) e.uncertainty = e.read_ts;
+  if (e.txn.observed && (e.txn.observed >= lease.start || lease_.planted.observed_before_lease))
+    e.uncertainty = std::max(e.read_ts, std::min(e.uncertainty, e.txn.observed));
+}
+
+// Under the store lock rows, intents, latches and the lease stand still. A locking read has the
+// rest to itself. A plain one locks it only to note what it has read or met, which nobody needs
+// before the store's next step (safety: store-lock).
+MutexLock LeaseholderImpl::join_readers(Evaluation& e, LockMode lock) {
+  if (runtime::on_store_core()) return MutexLock(nullptr);
+  CHECK(runtime::holds_store_lock());
+  if (lock != LockMode::kNone) return MutexLock(&readers_);
+  e.reads_mutex = &readers_;
+  return MutexLock(nullptr);
+}
+
+// Session reactors count a sample of their plain reads, so that they seldom write shared memory.
+constexpr uint64_t kReadsPerSample = 16;
+bool is_load_sample(Timestamp read_ts) {
+  return (read_ts.packed * 0x9e3779b97f4a7c15) <= UINT64_MAX / kReadsPerSample;
+}
+
+// What admission and may_serve() look at, for a read that does not wait.
+bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
+  e.read_ts = e.txn.read_ts;
+  if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
+  if (!lease_.context.clock().update(e.read_ts).ok()) return false;
+  if (e.reads_mutex == nullptr) {
+    count_request(gateway);
+  } else if (is_load_sample(e.read_ts)) {
+    const MutexLock lock(e.reads_mutex);
+    count_request(gateway, kReadsPerSample);
+  }
+  const LeaseView lease = lease_.context.lease(e.read_ts);
+  if (!lease.held) return false;
+  if (e.below_gc_threshold(e.read_ts)) return false;
+  set_uncertainty(e, lease);
+  e.view = &lease_.context.engine().view_now();
+  return true;
+}
+
+bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetResponse* out) noexcept {
+  Evaluation e{.context = lease_.context,
+               .state = lease_.state,
+               .planted = lease_.planted,
+               .txn = reader.txn};
+  const MutexLock whole = join_readers(e, get.lock);
+  if (!open_in_place(e, reader.gateway)) return false;
+  const KeySpan& span = lease_.context.descriptor().span;
+  const Timestamp at = get.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
+  for (const Bytes& key : get.keys) {
+    if (!span.contains(key)) return false;
+    if (!free_to_read(BytesView(key), at)) return false;
+  }
+  if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
+  return true;
+}
+
+bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
+                               ScanResponse* out) noexcept {
+  if (scan.rows_max == 0 || scan.rows_max > limits::kScanYieldRows) return false;
+  Evaluation e{.context = lease_.context,
+               .state = lease_.state,
+               .planted = lease_.planted,
+               .txn = reader.txn};
+  const MutexLock whole = join_readers(e, scan.lock);
+  if (!open_in_place(e, reader.gateway) || !lease_.context.descriptor().span.contains(scan.span))
+    return false;
+  const Timestamp at = scan.lock == LockMode::kNone ? e.read_ts : Timestamp::max();
+  if (!free_to_read(scan.span, at)) return false;
+  e.may_yield = true;
+  Progress progress;
+  if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
+  return true;
+}
+
+// False: the batch has its answer.
+bool LeaseholderImpl::may_serve(ServedBatch& batch, Admitted admitted) {
+  switch (admitted) {
+    case Admitted::kYes:
+      break;
+    case Admitted::kNoLease:
+      answer_not_leaseholder(batch, batch.admission.hint());
+      return false;
+    case Admitted::kRangeChanged:
+      MARK("range: a batch comes for a range that has changed");
+      batch.out.outcome = Outcome::kRangeMismatch;
+      batch.out.descriptors = {lease_.context.descriptor()};
+      return false;
+    case Admitted::kFailed:
+      answer_error(batch, batch.admission.take_error());
+      return false;
+    case Admitted::kMustWait:
+      UNREACHABLE("a batch is served before it is admitted");
+  }
+  const auto reads_no_row = [](const Request& r) {
+    return std::holds_alternative<UnlockRequest>(r) || std::holds_alternative<HeartbeatRequest>(r);
+  };
+  if (!batch.admission.writes() && batch.eval.below_gc_threshold(batch.eval.read_ts) &&
+      !std::ranges::all_of(batch.request.requests, reads_no_row)) {
+    MARK("range: a read of versions that are gone");
+    answer_error(batch, aborted("could not serialize access: snapshot too old",
+                                sqlstate::kSerializationFailure)
+                            .with_detail("The required row versions have been garbage collected."));
+    return false;
+  }
+  return true;
+}
+
+Verdict LeaseholderImpl::evaluate(ServedBatch& batch) {
+  CHECK_RULE("hand-over", lease_.planted, !lease_.closed && batch.claim.view.held);
+  // No latch only where nothing is in the way, which holds for this step alone.
+  CHECK_RULE(
+      "scan-yield", lease_.planted,
+      batch.claim.guard.granted() || (!batch.admission.writes() && !batch.claim.guard.valid()));
+  Evaluation& e = batch.eval;
+  std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
+  e.view = view.get();
+  if (!parts_.health().ok()) return e.fail(parts_.health());
+  if (runs_uncertain_) {
+    MARK("range: runs are looked up after a proposal of unknown fate");
+    Status loaded = lease_.state.runs.load(*view, lease_.context.descriptor().span);
+    if (!loaded.ok()) return e.fail(std::move(loaded));
+  }
+  if (batch.admission.writes()) {
+    e.reset();
+    batch.out.responses.clear();
+    batch.next = 0;
+    batch.progress = Progress();
+  }
+  while (batch.next < batch.request.requests.size()) {
+    if (batch.out.responses.size() == batch.next) batch.out.responses.emplace_back();
+    if (Verdict v = evaluate_one(batch); v != Verdict::kDone) return v;
+    ++batch.next;
+    batch.progress = Progress();
+  }
+  return Verdict::kDone;
+}
+
+Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
+  Evaluation& e = batch.eval;
+  const Request& request = batch.request.requests[batch.next];
+  Response& out = batch.out.responses[batch.next];
+  auto into = [&]<class T>(std::in_place_type_t<T>) -> T& {
+    return std::holds_alternative<T>(out) ? std::get<T>(out) : out.emplace<T>();
+  };
+  if (auto* r = std::get_if<GetRequest>(&request))
+    return eval_get(e, r->view(), into(std::in_place_type<GetResponse>));
+  if (auto* r = std::get_if<ScanRequest>(&request))
+    return eval_scan(e, *r, into(std::in_place_type<ScanResponse>), batch.progress);
+  if (auto* r = std::get_if<RefreshRequest>(&request))
+    return eval_refresh(e, *r, into(std::in_place_type<RefreshResponse>), batch.progress);
+  if (auto* r = std::get_if<CommitRequest>(&request)) {
+    auto& response = into(std::in_place_type<CommitResponse>);
+    return r->kind == CommitKind::kOnePhase ? eval_commit(e, *r, response)
+                                            : eval_stage(e, *r, response);
+  }
+  if (auto* r = std::get_if<EndTxnRequest>(&request))
+    return eval_end_txn(e, *r, into(std::in_place_type<EndTxnResponse>));
+  if (auto* r = std::get_if<ResolveRequest>(&request)) return eval_resolve(e, *r);
+  if (auto* r = std::get_if<PushRequest>(&request))
+    return eval_push(e, *r, into(std::in_place_type<PushResponse>));
+  if (auto* r = std::get_if<QueryIntentRequest>(&request))
+    return eval_query_intent(e, *r, into(std::in_place_type<QueryIntentResponse>));
+  if (auto* r = std::get_if<QueryPartRequest>(&request))
+    return eval_query_part(e, *r, into(std::in_place_type<QueryIntentResponse>));
+  if (auto* r = std::get_if<LayRunRequest>(&request))
+    return eval_lay_run(e, *r, into(std::in_place_type<LayRunResponse>));
+  if (auto* r = std::get_if<ResolveRunsRequest>(&request))
+    return eval_resolve_runs(e, *r, into(std::in_place_type<ResolveRunsResponse>));
+  if (auto* r = std::get_if<KeepPendingRequest>(&request)) return eval_keep_pending(e, *r);
+  if (std::holds_alternative<UnlockRequest>(request)) return eval_unlock(e);
+  if (auto* r = std::get_if<HeartbeatRequest>(&request)) return eval_heartbeat(e, *r);
+  if (auto* r = std::get_if<GcRequest>(&request)) return eval_gc(e, *r);
+  if (auto* r = std::get_if<ClearRequest>(&request))
+    return eval_clear(e, *r, into(std::in_place_type<ClearResponse>));
+  return e.fail(internal_error("a split or lease transfer must be the only request in its batch"));
+}
+
+// Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
+// whose outcome is found out.
+Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
+  const Blocked blocked = batch.eval.blocked;
+  if (!blocked.by_intent) {
+    for (const TxnHeader& holder :
+         lease_.state.locks.staged_holders(blocked.key, batch.request.txn.id))
+      intents_.meet(holder.id, holder.anchor, blocked.key);
+    Status s = co_await lease_.state.locks.wait(
+        blocked.key, batch.request.txn, blocked.mode, token, batch.admission.deadline(),
+        std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
+    co_return s;
+  }
+  runtime::WaitList& resolved = intents_.meet(blocked.txn, blocked.anchor, blocked.key);
+  Status s = co_await resolved.wait(token, batch.admission.deadline());
+  co_return s;
+}
+
+Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
+  const bool changes = !batch.eval.writes.empty() || batch.eval.trigger.index() != 0;
+  if (!changes) {
+    take_effect(batch);
+    co_return;
+  }
+  // The store keeps a batch alive without its caller only if may_write() says so.
+  CHECK_RULE("write-ends", lease_.planted, batch.admission.writes());
+  if (Status size = Proposer::check_size(batch.eval); !size.ok()) {
+    answer_error(batch, std::move(size));
+    co_return;
+  }
+  Command command = Proposer::command_of(batch.eval, batch.claim.view.term);
+  lease_.proposer.stamp(command, batch.eval.write_ts);
+  batch.out.proposals = 1;
+  batch.trace.proposes(command);
+  const Proposer::Entry entry =
+      may_share_proposal(batch.request) ? Proposer::Entry::kShared : Proposer::Entry::kOwn;
+  Status applied = co_await lease_.proposer.propose(std::move(command), batch.claim.guard,
+                                                    batch.eval.write_ts, entry);
+  if (applied.ok()) {
+    take_effect(batch);
+    co_return;
+  }
+  if (applied.code() != StatusCode::kUnavailable) {
+    MARK("range: a write of unknown fate");
+    // It may still be applied: nobody reads around it under this lease.
+    lease_.state.intents_uncertain = true;
+    runs_uncertain_ = true;
+    {
+      Latches::Guard kept = std::move(batch.claim.guard);
+    }
+    if (applied.code() != StatusCode::kAmbiguous)
+      applied = ambiguous("a write may have happened: " + applied.to_string());
+    answer_error(batch, std::move(applied));
+    co_return;
+  }
+  const LeaseView lease = lease_.context.lease(batch.eval.read_ts);
+  if (lease_.closed || !lease.held) {
+    MARK("range: a write is lost with its lease");
+    answer_not_leaseholder(batch, lease_.closed ? lease_.successor : lease.leaseholder_hint);
+  } else
+    answer_error(batch, std::move(applied));
+}
+
+void LeaseholderImpl::take_effect(ServedBatch& batch) {
+  Effects& effects = batch.eval.effects;
+  const TxnHeader& txn = batch.request.txn;
+  CHECK(effects.intents >= 0 || lease_.state.intents_uncertain ||
+        lease_.state.intents >= static_cast<uint64_t>(-effects.intents));
+  if (!lease_.state.intents_uncertain)
+    lease_.state.intents += static_cast<uint64_t>(effects.intents);
+  for (const Bytes& key : effects.staged) lease_.state.locks.add_staged(key, txn);
+  for (const TxnId& id : effects.unlocked) lease_.state.unlock(id);
+  if (!effects.spent_record.empty())
+    lease_.state.spent_records.push_back(std::move(effects.spent_record));
+  take_runs_effect(batch);
+  for (const auto& [id, key] : effects.resolved) lease_.state.locks.release(key, id);
+  for (const auto& [id, key] : effects.resolved) intents_.intent_resolved(id, key);
+}
+
+void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
+  Effects& effects = batch.eval.effects;
+  for (auto& [key, record] : effects.runs) lease_.state.runs.put(key, std::move(record));
+  for (const Bytes& key : effects.runs_gone) lease_.state.runs.remove(key);
+  // A run that lies is the lock of its rows.
+  for (const Request& r : batch.request.requests) {
+    const auto* lay = std::get_if<LayRunRequest>(&r);
+    if (lay == nullptr) continue;
+    auto body = storage::RunReader::open(lay->body);
+    if (!body.ok()) continue;
+    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn.id,
+                                     [&](BytesView key) { return body->find(key).has_value(); });
+  }
+  if (!effects.runs_ended) return;
+  lease_.state.locks.release_all(effects.runs_ended, true);
+  intents_.runs_resolved(effects.runs_ended);
+}
+
+// Where runs lie, a range is cut between them. Empty: nowhere.
+Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
+  const KeySpan& span = lease_.context.descriptor().span;
+  if (lease_.state.runs.empty()) return wanted;
+  Bytes at = wanted.empty() ? lease_.context.engine().middle_key(span) : wanted;
+  const bool mostly_runs =
+      lease_.context.engine().span_stats(span).bytes < lease_.state.runs.bytes();
+  if (wanted.empty() && (at.empty() || mostly_runs || lease_.state.runs.crossed_by(at)))
+    at = lease_.state.runs.middle(span);
+  return lease_.state.runs.crossed_by(at) ? Bytes() : at;
+}
+
+// A split waits until nothing is in flight; both are the replica's own work.
+Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
+  if (batch.request.requests.size() != 1) {
+    answer_error(batch,
+                 internal_error("a split or lease transfer must be the only request in its batch"));
+    co_return;
+  }
+  Status done;
+  if (auto* transfer = std::get_if<TransferLeaseRequest>(&batch.request.requests[0])) {
+    done = co_await lease_.context.transfer_lease(transfer->to);
+  } else {
+    Admitted admitted = batch.admission.try_enter();
+    if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
+    if (!may_serve(batch, admitted)) co_return;
+    CHECK_RULE("child-lease", lease_.planted, batch.claim.guard.granted());
+    CHECK_RULE("all-parts", lease_.planted, !parts_.in_doubt());
+    batch.claim.guard.keep_if_dropped();
+    SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
+    if (!lease_.state.runs.empty()) {
+      MARK("range: a range is split where runs lie");
+      split.at = split_point(split.at);
+      if (split.at.empty()) {
+        MARK("range: runs leave no place for a split");
+        batch.claim.guard.release();
+        answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
+                                        " cannot be split at this key during a bulk load"));
+        co_return;
+      }
+    }
+    done = co_await lease_.context.admin_split(std::move(split));
+    if (done.code() == StatusCode::kAmbiguous) {
+      Latches::Guard kept = std::move(batch.claim.guard);
+    } else {
+      batch.claim.guard.release();
+    }
+  }
+  if (!done.ok())
+    answer_error(batch, std::move(done));
+  else
+    batch.out.responses.emplace_back(EmptyResponse());
+}
+
+void LeaseholderImpl::answer_error(ServedBatch& batch, Status error) {
+  if (lease_.closed && error.code() != StatusCode::kAmbiguous) {
+    MARK("range: an error of who has lost its lease");
+    answer_not_leaseholder(batch, lease_.successor);
+    return;
+  }
+  batch.out.outcome = Outcome::kError;
+  batch.out.error = std::move(error);
+}
+
+void LeaseholderImpl::answer_not_leaseholder(ServedBatch& batch, NodeId hint) {
+  batch.out.outcome = Outcome::kNotLeaseholder;
+  batch.out.leaseholder = hint;
+}
+
+void LeaseholderImpl::close(NodeId successor_hint) {
+  lease_.closed = true;
+  lease_.proposer.close();
+  parts_.close();
+  lease_.successor = successor_hint;
+  lease_.latches.close(unavailable("lease was lost"));
+  lease_.state.locks.wake_all();
+  intents_.close();
+}
+
+void LeaseholderImpl::count_intents() {
+  lease_.state.intents = 0;
+  std::unique_ptr<storage::ReadView> view = lease_.context.engine().view();
+  auto it = view->plains(storage::Keyspace::kIntent, lease_.context.descriptor().span);
+  for (; it->valid(); it->next()) ++lease_.state.intents;
+  // Unreadable: every command looks for itself, and tells.
+  if (!it->status().ok()) lease_.state.intents_uncertain = true;
+  if (!lease_.state.runs.load(*view, lease_.context.descriptor().span).ok()) runs_uncertain_ = true;
+}
+
+std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, Bytes at) {
+  CHECK_RULE("child-lease", lease_.planted,
+             lease_.context.descriptor().span.end == at && right.descriptor().span.start == at);
+  auto child = std::make_unique<LeaseholderImpl>(right, resolver_, lease_.state.reads.low_water(),
+                                                 lease_.planted);
+  if (!lease_.planted.child_forgets_reads) child->lease_.state.reads = lease_.state.reads;
+  child->lease_.state.recent = lease_.state.recent;
+  child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
+  child->runs_uncertain_ |= runs_uncertain_;
+  lease_.state.runs.cut(at);
+  lease_.state.locks.split_off(at, child->lease_.state.locks);
+  if (!lease_.state.intents_uncertain) {
+    CHECK(child->lease_.state.intents_uncertain ||
+          child->lease_.state.intents <= lease_.state.intents);
+    lease_.state.intents -= child->lease_.state.intents;
+  }
+  // Readers that wait for the right half's intents find out that they are at the wrong range.
+  intents_.wake_all();
+  return child;
+}
+
+Bytes LeaseholderImpl::export_locks() {
+  HandOver blob;
+  blob.clock = lease_.context.clock().now();
+  blob.locks = lease_.state.locks.export_held();
+  return proto::encode(blob);
+}
+
+Status LeaseholderImpl::import_locks(BytesView bytes) {
+  HandOver blob;
+  RETURN_IF_ERROR(proto::decode(bytes, blob));
+  // At or above every read that was served there.
+  lease_.context.clock().forward(blob.clock);
+  if (!lease_.planted.forget_reads) lease_.state.reads.raise_low_water(blob.clock);
+  MARK_IF(!blob.locks.empty(), "range: locks come with a lease");
+  lease_.state.locks.import_held(blob.locks);
+  return Status();
+}
+
+void LeaseholderImpl::count_request(NodeId gateway, uint64_t weight) {
+  load_.requests += weight;
+  if (!gateway) return;
+  auto& gateways = load_.by_gateway;
+  auto it = std::lower_bound(gateways.begin(), gateways.end(), gateway,
+                             [](const auto& entry, NodeId node) { return entry.first < node; });
+  if (it == gateways.end() || it->first != gateway) it = gateways.insert(it, {gateway, 0});
+  it->second += weight;
+}
+
+}  // namespace
+
+std::unique_ptr<Leaseholder> Leaseholder::create(ReplicaContext& context,
+                                                 ConflictResolver& resolver, Timestamp low_water,
+                                                 PlantedBugs planted) {
+  return std::make_unique<LeaseholderImpl>(context, resolver, low_water, planted);
+}
+
+}  // namespace quorate::range

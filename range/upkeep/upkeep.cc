@@ -1,0 +1,375 @@
+#include "range/upkeep/upkeep.h"
+
+#include "base/mark.h"
+#include "range/keys.h"
+#include "range/store/full_stores.h"
+
+namespace quorate::range {
+namespace {
+
+constexpr RangeId kDirectoryRange{1};
+constexpr int kFavouredSteps = 4;  // how long one gateway must lead before the lease follows it
+constexpr auto kLeaseRest = std::chrono::seconds(10);
+// A gateway this close to attracting a lease counts as dominant, or the two rules would take turns.
+constexpr double kDominanceMargin = 0.05;
+constexpr uint64_t kTargetLagMax = 100;  // committed entries that a new leaseholder may lack
+constexpr int kPiecesAStep = 20;         // of the records that are collected
+
+Timestamp before(Timestamp now, runtime::Duration d) {
+  return now.add_micros(-std::chrono::duration_cast<std::chrono::microseconds>(d).count());
+}
+
+}  // namespace
+
+Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
+               RangeRouter& router, Options options)
+    : env_(env),
+      clock_(clock),
+      cluster_(cluster),
+      store_(store),
+      router_(router),
+      options_(options),
+      retirement_(env, cluster, store),
+      replicator_(env, clock, cluster, store, retirement_,
+                  {options.replicas, options.replace_after}),
+      scrubber_(env, store, options.scrub),
+      scope_(*env.executor) {
+  retirement_.on_damage_reported = [this](RangeId range) { replicas_.add(range); };
+}
+
+void Upkeep::start() {
+  scope_.spawn(loop());
+  scope_.spawn(scrub_loop());
+}
+
+RangeQueue Upkeep::queue_for(Work work) {
+  return RangeQueue(*env_.executor, [this, work](RangeId range) { return run(work, range); });
+}
+
+runtime::Task<void> Upkeep::run(Work work, RangeId range) {
+  if (led(range) == nullptr) co_return;
+  const Status done = co_await (this->*work)(range);
+  if (!done.ok()) env_.log.info("r{}: upkeep: {}", range.value, done.to_string());
+}
+
+Replica* Upkeep::led(RangeId range) {
+  Replica* replica = store_.find(range);
+  return replica == nullptr || replica->leaseholder() == nullptr ? nullptr : replica;
+}
+
+void Upkeep::range_changed(RangeId range) {
+  const Replica* replica = led(range);
+  if (replica == nullptr) return;
+  directory_.add(range);
+  const Term term = replica->group().core().term();
+  if (std::exchange(states_[range].lease_term, term) != term) replicas_.add(range);
+  splits_.add(range);
+}
+
+runtime::Task<void> Upkeep::loop() {
+  for (;;) {
+    step();
+    Status slept = co_await runtime::sleep_for(*env_.executor, options_.step);
+    if (!slept.ok()) co_return;
+  }
+}
+
+runtime::Task<void> Upkeep::scrub_loop() {
+  for (;;) {
+    co_await scrubber_.step();
+    Status slept = co_await runtime::sleep_for(*env_.executor, options_.step);
+    if (!slept.ok()) co_return;
+  }
+}
+
+void Upkeep::step() {
+  for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &leases_, &collections_})
+    queue->next_step();
+  std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
+  uint64_t leases = 0;
+  for (const auto& [range, replica] : store_.replicas()) {
+    if (range == kDirectoryRange) cluster_.learn_root(replica->descriptor());
+    if (replica->leaseholder() == nullptr) continue;
+    ++leases;
+    look_at(*replica);
+  }
+  cluster_.mutable_self().ranges = store_.replicas().size();
+  cluster_.mutable_self().leases = leases;
+  balance_leases();
+  retirement_.step();
+  truncate_logs();
+}
+
+void Upkeep::look_at(Replica& replica) {
+  const RangeId range = replica.range();
+  RangeState& state = states_[range];
+  if (!is_published(replica, state)) directory_.add(range);
+  replica.leaseholder()->sweep_runs();
+  if (store_.engine().space() != storage::Space::kPlenty) leases_.add(range);
+  if (replicator_.has_work(replica)) replicas_.add(range);
+  if (too_large(replica)) splits_.add(range);
+  follow_traffic(replica, state);
+  const runtime::Instant now = env_.executor->now();
+  if (state.next_collection && now < *state.next_collection) return;
+  if (state.next_collection) collections_.add(range);
+  state.next_collection = now + options_.collect_every;
+}
+
+bool Upkeep::is_published(const Replica& replica, const RangeState& state) {
+  return state.published >= replica.descriptor().generation &&
+         state.published_in == replica.group().core().term();
+}
+
+runtime::Task<Status> Upkeep::update_directory(RangeId range) {
+  const Replica* replica = led(range);
+  if (is_published(*replica, states_[range])) co_return Status();
+  const RangeDescriptor descriptor = replica->descriptor();
+  const Term term = replica->group().core().term();
+  const Status published = co_await publish(descriptor);
+  if (published.ok()) {
+    states_[range].published = descriptor.generation;
+    states_[range].published_in = term;
+  } else {
+    MARK("range: the directory can't be updated");
+    env_.log.info("r{}: directory not updated yet: {}", range.value, published.message());
+  }
+  co_return Status();
+}
+
+runtime::Task<Status> Upkeep::publish(RangeDescriptor descriptor) {
+  const Bytes key = keys::directory_key(descriptor.span.start);
+  CO_ASSIGN_OR_RETURN(SystemKv::Entry entry, co_await router_.system().get(key));
+  RangeDescriptor known;
+  if (!entry.value.empty()) CO_RETURN_IF_ERROR(decode(entry.value, known));
+  if (known.generation >= descriptor.generation) co_return Status();
+  co_return co_await router_.system().put(key, encode(descriptor), entry.version);
+}
+
+BatchRequest Upkeep::request_to(const RangeDescriptor& descriptor, Request request) {
+  BatchRequest batch;
+  batch.range = descriptor.id;
+  batch.generation = descriptor.generation;
+  batch.now = clock_.now();
+  batch.gateway = cluster_.self();
+  batch.requests.push_back(std::move(request));
+  return batch;
+}
+
+runtime::Task<Status> Upkeep::replicate(RangeId range) { return replicator_.step(range); }
+
+bool Upkeep::too_large(const Replica& replica) {
+  // The directory stays whole: nodes find it as one range.
+  if (replica.range() == kDirectoryRange) return false;
+  const uint64_t stored = store_.engine().span_stats(replica.descriptor().span).bytes;
+  return stored + replica.leaseholder()->run_bytes() >= options_.split_bytes;
+}
+
+runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
+  Replica* replica = led(range);
+  if (!too_large(*replica)) co_return Status();
+  const RangeDescriptor descriptor = replica->descriptor();
+  const uint64_t loading = replica->leaseholder()->run_bytes();
+  if (loading == 0 && store_.engine().middle_key(descriptor.span).empty()) co_return Status();
+  CO_ASSIGN_OR_RETURN(uint64_t id,
+                      co_await router_.system().take(keys::system_key("next_range"), 1, 100));
+  replica = led(range);
+  if (replica == nullptr) co_return Status();
+  SplitRequest split;
+  split.new_range = RangeId(id);
+  BatchRequest batch = request_to(descriptor, std::move(split));
+  std::shared_ptr<Leaseholder> leaseholder = replica->leaseholder();
+  BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
+  // Between runs that all overlap there is no border: when they are published there will be.
+  if (response.outcome == Outcome::kError)
+    co_return loading > 0 ? Status() : std::move(response.error);
+  if (response.outcome == Outcome::kOk) {
+    MARK("range: a range is split for its size");
+    env_.log.info("r{}: split by size; the right half is r{}", range.value, id);
+  }
+  co_return Status();
+}
+
+// What is younger than `history` is kept for everybody; older versions while an open transaction
+// may read them, which its node tells in time, since it tells it twice a second.
+Timestamp Upkeep::history_threshold() const {
+  const Timestamp now = clock_.peek();
+  Timestamp threshold = before(now, options_.history);
+  for (const auto& [id, node] : cluster_.nodes()) {
+    if (node.oldest_read && cluster_.alive(id)) threshold = std::min(threshold, node.oldest_read);
+  }
+  return std::max(threshold, before(now, options_.history_most));
+}
+
+runtime::Task<Status> Upkeep::collect(RangeId range) {
+  const GcRequest gc{history_threshold(), before(clock_.peek(), options_.records)};
+  for (int piece = 0; piece < kPiecesAStep; ++piece) {
+    Replica* replica = led(range);
+    if (replica == nullptr) co_return Status();
+    std::shared_ptr<Leaseholder> leaseholder = replica->leaseholder();
+    BatchRequest batch = request_to(replica->descriptor(), gc);
+    BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
+    if (response.outcome == Outcome::kError) co_return response.error;
+    if (response.outcome != Outcome::kOk) co_return Status();
+    leaseholder->sweep(gc.records_before);
+    if (!leaseholder->collecting()) co_return Status();
+    co_await runtime::yield(*env_.executor);
+  }
+  MARK("range: collection goes on with the next step");
+  collections_.add(range);
+  co_return Status();
+}
+
+runtime::Task<Status> Upkeep::move_lease(RangeId range) {
+  const NodeId to = std::exchange(states_[range].move_to, NodeId());
+  const MoveReason reason = states_[range].move_reason;
+  // Where another can lead it, the range grows on (range/store/full_stores.h).
+  if (store_.engine().space() != storage::Space::kPlenty) {
+    runtime::Task<Status> left = replicator_.hand_over(range, true);
+    CO_RETURN_IF_ERROR(co_await std::move(left));
+    if (led(range) == nullptr) co_return Status();
+  }
+  if (!to) co_return Status();
+  if (reason == MoveReason::kTraffic) {
+    if (!cluster_.alive(to)) co_return Status();
+    MARK("range: a lease follows its traffic");
+    env_.log.info("r{}: transferring the lease to n{}, which sends most requests", range.value,
+                  to.value);
+  } else {
+    if (!takes_leases(to)) co_return Status();
+    MARK("range: a lease moves to a node with less load");
+    env_.log.info("r{}: transferring the lease to n{}, which has less load", range.value, to.value);
+  }
+  co_return co_await led(range)->transfer_lease(to);
+}
+
+void Upkeep::queue_move(RangeId range, NodeId to, MoveReason reason) {
+  RangeState& state = states_[range];
+  state.move_to = to;
+  state.move_reason = reason;
+  leases_.add(range);
+}
+
+// The lease moves, with damping, to the node that sends most of the range's requests.
+void Upkeep::follow_traffic(Replica& replica, RangeState& state) {
+  const RangeLoad load = replica.leaseholder()->take_load();
+  measure(state, load);
+  NodeId favourite;
+  if (load.requests >= options_.lease_requests_least) {
+    for (const auto& [node, requests] : load.by_gateway) {
+      if (static_cast<double>(requests) >=
+          options_.lease_majority * static_cast<double>(load.requests))
+        favourite = node;
+    }
+  }
+  if (!favourite || favourite == cluster_.self() || favourite != state.favourite) {
+    state.favourite = favourite;
+    state.favoured = 0;
+    return;
+  }
+  const runtime::Instant now = env_.executor->now();
+  if (++state.favoured < kFavouredSteps || now - state.lease_moved < kLeaseRest ||
+      !cluster_.alive(favourite)) {
+    return;
+  }
+  if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && node->draining) return;
+  if (space_at(cluster_, favourite) != storage::Space::kPlenty) return;
+  for (const auto& r : replica.descriptor().replicas) {
+    if (r.node != favourite || r.role != ReplicaRole::kVoter) continue;
+    state.lease_moved = now;
+    queue_move(replica.range(), favourite, MoveReason::kTraffic);
+  }
+}
+
+void Upkeep::measure(RangeState& state, const RangeLoad& load) {
+  const runtime::Instant now = env_.executor->now();
+  const runtime::Duration elapsed = state.measured ? now - *state.measured : options_.step;
+  state.rates.add(load.by_gateway, std::chrono::duration<double>(elapsed).count());
+  if (!state.measured || state.rates.top_share() >= options_.lease_majority - kDominanceMargin)
+    state.movable_from = now + options_.balance_after;
+  state.measured = now;
+}
+
+bool Upkeep::takes_leases(NodeId node) const {
+  const NodeInfo* info = cluster_.find(node);
+  return node != cluster_.self() && info != nullptr && info->load && !info->draining &&
+         !info->leaving && cluster_.alive(node) && cluster_.reachable(node) &&
+         space_at(cluster_, node) == storage::Space::kPlenty;
+}
+
+std::vector<NodeId> Upkeep::lease_targets(const Replica& replica) const {
+  const raft::Raft& core = replica.group().core();
+  std::vector<NodeId> targets;
+  for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
+    if (r.role != ReplicaRole::kVoter) return {};  // its replicas are changing
+    const auto progress = core.progress().find(r.replica);
+    if (takes_leases(r.node) && progress != core.progress().end() &&
+        progress->second.match.value + kTargetLagMax >= core.log().committed().value)
+      targets.push_back(r.node);
+  }
+  return targets;
+}
+
+// Also publishes this node's load.
+std::vector<LeaseMove> Upkeep::plan_balance() {
+  const runtime::Instant now = env_.executor->now();
+  double own = 0;
+  std::vector<MovableLease> leases;
+  for (const auto& [range, state] : states_) {
+    const double load = state.rates.total();
+    own += load;
+    if (load > 0 && now >= state.movable_from)
+      leases.push_back({range, load, lease_targets(*led(range))});
+  }
+  cluster_.mutable_self().load = static_cast<uint64_t>(own);
+  std::map<NodeId, double> others;
+  for (const auto& [id, node] : cluster_.nodes()) {
+    if (takes_leases(id)) others[id] = static_cast<double>(*node.load);
+  }
+  return plan_lease_moves(own, std::move(others), std::move(leases),
+                          static_cast<double>(options_.balance_load_least));
+}
+
+// The wait begins again after each round of moves, so the next one sees their effect.
+void Upkeep::balance_leases() {
+  const std::vector<LeaseMove> moves = plan_balance();
+  if (moves.empty()) {
+    unbalanced_since_.reset();
+    return;
+  }
+  const runtime::Instant now = env_.executor->now();
+  if (!unbalanced_since_) unbalanced_since_ = now;
+  if (now - *unbalanced_since_ < options_.balance_after) return;
+  unbalanced_since_.reset();
+  for (const LeaseMove& move : moves) queue_move(move.range, move.to, MoveReason::kLoad);
+}
+
+// What the checkpoint holds need not stay in the log, but for followers that are not far behind.
+void Upkeep::truncate_logs() {
+  storage::LogStore& log = store_.engine().log();
+  for (const auto& [range, replica] : store_.replicas()) {
+    if (!replica->started()) continue;
+    LogIndex upto = store_.options().planted.truncate_applied
+                        ? replica->applied()
+                        : store_.engine().checkpointed_index(range);
+    const raft::Raft& core = replica->group().core();
+    if (core.leads()) {
+      for (const auto& [id, progress] : core.progress()) {
+        if (progress.match.value + options_.log_entries_kept > log.last_index(range).value) {
+          upto = std::min(upto, progress.match);
+        }
+      }
+    } else if (upto.value > options_.log_entries_kept) {
+      // A follower may have to lead and then to serve those behind it.
+      upto = std::min(upto,
+                      LogIndex(log.last_index(range).value -
+                               std::min(log.last_index(range).value, options_.log_entries_kept)));
+    } else {
+      continue;
+    }
+    if (upto < log.first_index(range)) continue;
+    Term term = log.term(range, upto);
+    if (term) log.truncate_prefix(range, upto, term);
+  }
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,119 @@
+// What each store does in the background for the ranges whose lease it holds. Each task has a queue
+// (range/upkeep/range_queue.h), so a range that is slow in one holds up no other range and no other
+// task. Each decision is a log line with its reason.
+//
+//   queue        does                            at once after                  at a step, if
+//   directory    publishes the descriptor        a new lease or descriptor      that has failed
+//   replicas     adds and removes replicas       a new lease, reported damage   a replica is missing, lost or ready
+//   splits       splits a large range            a new lease or descriptor      it has grown
+//   leases       hands the lease over                                           traffic, load or space say so
+//   collections  collects versions and records                                  its period is over
+//
+// A step never waits. It finds what only time brings, measures load and truncates the logs.
+#pragma once
+
+#include "range/route/range_router.h"
+#include "range/store/store.h"
+#include "range/upkeep/lease_balance.h"
+#include "range/upkeep/range_queue.h"
+#include "range/upkeep/replicator.h"
+#include "range/upkeep/retirement.h"
+#include "range/upkeep/scrubber.h"
+
+namespace quorate::range {
+
+class Upkeep {
+ public:
+  struct Options {
+    size_t replicas = 3;
+    // Replicas on a node of which nobody has heard for so long are replaced on others.
+    runtime::Duration replace_after = std::chrono::minutes(5);
+    uint64_t split_bytes = 512u << 20;  // docs/decisions/0013
+    runtime::Duration step = std::chrono::milliseconds(500);
+    runtime::Duration history = std::chrono::seconds(30);    // versions kept for readers
+    runtime::Duration history_most = std::chrono::hours(1);  // the same, for open transactions
+    runtime::Duration records = std::chrono::seconds(60);    // commit records kept for resends
+    runtime::Duration collect_every = std::chrono::seconds(10);
+    uint64_t log_entries_kept = 20'000;  // beyond the applied index, for followers that lag
+    double lease_majority =
+        0.6;  // a gateway must send this share of a range's requests to attract its lease
+    uint64_t lease_requests_least = 200;  // in a step, below which nothing is inferred
+    uint64_t balance_load_least = 2000;  // requests per second, below which a node keeps its leases
+    // How long an imbalance must last, and a lease be here without a dominant gateway before that.
+    runtime::Duration balance_after = std::chrono::seconds(10);
+    Scrubber::Options scrub;
+  };
+
+  Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
+         RangeRouter& router, Options options);
+  void start();
+  // This store has taken the range's lease, or changed its descriptor under it.
+  void range_changed(RangeId range);
+
+ private:
+  enum class MoveReason : uint8_t { kTraffic, kLoad };
+  struct RangeState {
+    uint64_t published = 0;  // generation that the directory is known to have
+    Term published_in;
+    Term lease_term;  // at the last range_changed()
+    std::optional<runtime::Instant> next_collection;
+    runtime::Instant lease_moved;
+    NodeId favourite;
+    int favoured = 0;
+    NodeId move_to;  // decided, and waiting in the queue
+    MoveReason move_reason = MoveReason::kTraffic;
+    RequestRates rates;
+    std::optional<runtime::Instant> measured;
+    runtime::Instant movable_from = runtime::Instant::never();  // for balance
+  };
+  // Called for a range whose lease is here.
+  using Work = runtime::Task<Status> (Upkeep::*)(RangeId);
+  RangeQueue queue_for(Work work);
+  runtime::Task<void> run(Work work, RangeId range);
+
+  runtime::Task<void> loop();
+  runtime::Task<void> scrub_loop();
+  void step();
+  void look_at(Replica& replica);
+
+  static bool is_published(const Replica& replica, const RangeState& state);
+  runtime::Task<Status> update_directory(RangeId range);
+  runtime::Task<Status> publish(RangeDescriptor descriptor);
+  runtime::Task<Status> replicate(RangeId range);
+  bool too_large(const Replica& replica);
+  runtime::Task<Status> split_if_large(RangeId range);
+  runtime::Task<Status> collect(RangeId range);
+  Timestamp history_threshold() const;
+  runtime::Task<Status> move_lease(RangeId range);
+  void queue_move(RangeId range, NodeId to, MoveReason reason);
+  void follow_traffic(Replica& replica, RangeState& state);
+  void measure(RangeState& state, const RangeLoad& load);
+  bool takes_leases(NodeId node) const;
+  std::vector<NodeId> lease_targets(const Replica& replica) const;
+  std::vector<LeaseMove> plan_balance();
+  void balance_leases();
+  void truncate_logs();
+  BatchRequest request_to(const RangeDescriptor& descriptor, Request request);
+  Replica* led(RangeId range);
+
+  runtime::Env& env_;
+  runtime::Hlc& clock_;
+  Cluster& cluster_;
+  Store& store_;
+  RangeRouter& router_;
+  const Options options_;
+  Retirement retirement_;
+  Replicator replicator_;
+  Scrubber scrubber_;
+  std::map<RangeId, RangeState> states_;
+  std::optional<runtime::Instant> unbalanced_since_;
+  // Last, so that their tasks are destroyed first.
+  RangeQueue directory_ = queue_for(&Upkeep::update_directory);
+  RangeQueue replicas_ = queue_for(&Upkeep::replicate);
+  RangeQueue splits_ = queue_for(&Upkeep::split_if_large);
+  RangeQueue leases_ = queue_for(&Upkeep::move_lease);
+  RangeQueue collections_ = queue_for(&Upkeep::collect);
+  runtime::TaskScope scope_;
+};
+
+}  // namespace quorate::range
