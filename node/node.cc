@@ -8,8 +8,8 @@
 #include "sql/schema/garbage.h"
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
+#include "sql/services/txn_status.h"
 #include "sql/session/slices.h"
-#include "sql/session/txn_status.h"
 #include "sql/statistics/background.h"
 #include "sql/system/system_tables.h"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "runtime/real/real_env.h"
-#include "sql/session/auth/login.h"
+#include "sql/auth/login.h"
 
 namespace quorate::server {
 

@@ -3,7 +3,7 @@
 
 #include "node/kv_node.h"
 #include "runtime/inbox.h"
-#include "sql/session/consensus/consensus_info.h"
+#include "sql/monitor/consensus_info.h"
 
 namespace quorate::node {
 

@@ -7,13 +7,13 @@
 //   table 4   key: sequence's oid         value: SequenceState
 //             index 2, the same key       value: SequenceHolders
 //   table 5   key: table id, 8 bytes      value: empty; the table's rows are to be removed
-//   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/session/txn_status.h
+//   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/services/txn_status.h
 //   table 7   key: table's oid, no row    its key is locked by LOCK TABLE
-//   table 8   advisory locks; see sql/session/advisory/lock_store.h
-//   table 9   notifications; see sql/session/notify/queue_store.h
+//   table 8   advisory locks; see sql/services/advisory/lock_store.h
+//   table 9   notifications; see sql/services/notify/queue_store.h
 //   table 12  statistics; see sql/statistics/store.h
 //   table 15  index builds; see sql/catalog/index_build.h
-//   table 19  the secret for logins; see sql/session/auth/login_secret.h
+//   table 19  the secret for logins; see sql/auth/login_secret.h
 //
 // Schema changes are serialized by that lock, so a change knows the whole catalog as of its version
 // and checks names in memory. A lock may be lost with its leaseholder: then the head's version,
@@ -59,7 +59,7 @@ struct SequenceState {
   }
 };
 
-// Who may hold blocks of a sequence (sql/session/sequences.h).
+// Who may hold blocks of a sequence (sql/services/sequences.h).
 struct SequenceHolders {
   uint8_t format = 1;
   Timestamp epoch;            // when the sequence was last set: older blocks are void

@@ -1,8 +1,8 @@
 // The session as its routines see it (sql/routine/host.h).
 #pragma once
 
+#include "sql/auth/call_rights.h"
 #include "sql/routine/runner.h"
-#include "sql/session/auth/call_rights.h"
 #include "sql/session/session_impl.h"
 
 namespace quorate::sql {
@@ -27,7 +27,7 @@ class SessionImpl::RoutineHost final : public routine::Host, public SessionEffec
   Oid switch_role(Oid role) override { return s_.world_.roles.exchange_definer(role); }
   Status restricted(Oid owner, const std::function<Status()>& work) override;
   Status may_call(const RoutineDescriptor& r, Oid role) override {
-    return call_rights_.check(s_.world_, r, role);
+    return call_rights_.check(s_.world_.catalog, s_.world_.in_past, r, role);
   }
   Status subtransaction(const std::function<Status()>& work) override;
   bool may_end_transaction() const override { return top_level_call; }
@@ -92,7 +92,7 @@ class SessionImpl::RoutineHost final : public routine::Host, public SessionEffec
   uint64_t levels_ = 0, unnamed_cursors_ = 0;
   bool in_schema_change_ = false;
   std::string_view utility_tag_;
-  CallRights call_rights_;
+  CallRights call_rights_{s_.world_, s_.world_.roles};
 };
 
 }  // namespace quorate::sql

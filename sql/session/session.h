@@ -26,8 +26,8 @@
 #include "runtime/cancel.h"
 #include "runtime/keep_alive.h"
 #include "runtime/task.h"
+#include "sql/services/notify/notification.h"
 #include "sql/session/node_services.h"
-#include "sql/session/notify/notification.h"
 #include "sql/session/result_sink.h"
 #include "sql/system/cluster_info.h"
 
@@ -41,17 +41,10 @@ struct ClientWatch {
   friend bool operator==(const ClientWatch&, const ClientWatch&) = default;
 };
 
-struct SessionOptions {
-  std::string user, database;
+struct SessionOptions : ClientLogin {
   // Settings of the start-up packet, in order; unknown ones are errors.
   std::vector<std::pair<std::string, std::string>> settings;
   int32_t backend_pid = 0;
-  // Where the client is; empty: not over TCP.
-  std::string client_addr;
-  int32_t client_port = 0;
-  ChannelSecurity channel;
-  // Whether the client knows the password. Needed where the node has rules for authentication.
-  std::function<runtime::Task<Result<bool>>(const scram::Verifier*, bool cleartext)> ask_password;
   // Ends the connection after what runs (57P01): pg_terminate_backend(). Empty: it cannot be ended.
   std::function<void()> terminate;
   // Told when the session is open, and when its settings change that. Empty: nobody watches.

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/work_meter.h"
-#include "sql/session/advisory/lock_store.h"
+#include "sql/services/advisory/lock_store.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 #include "values/types/date_time.h"

@@ -3,15 +3,15 @@
 
 #include "runtime/random.h"
 #include "sql/analyze/statement.h"
+#include "sql/auth/session_roles.h"
 #include "sql/catalog/catalog_writer.h"
-#include "sql/session/advisory/session_locks.h"
-#include "sql/session/auth/session_roles.h"
+#include "sql/monitor/wait_event.h"
+#include "sql/services/advisory/session_locks.h"
+#include "sql/services/notify/session_channels.h"
 #include "sql/session/awaited_calls.h"
-#include "sql/session/monitor/wait_event.h"
 #include "sql/session/node_services.h"
-#include "sql/session/notify/session_channels.h"
 #include "sql/session/session_types.h"
-#include "sql/session/settings.h"
+#include "sql/settings/settings.h"
 #include "sql/system/catalog_functions.h"
 #include "sql/system/session_lists.h"
 
@@ -20,7 +20,8 @@ namespace quorate::sql {
 class SessionWorld final : public SessionFunctions,
                            public SessionLists,
                            public CatalogNames,
-                           public RightsSource {
+                           public RightsSource,
+                           public RoleCatalog {
  public:
   SessionWorld(NodeServices& node, Settings& settings)
       : types(*this, node.catalog),
@@ -72,9 +73,9 @@ class SessionWorld final : public SessionFunctions,
   SessionRoles roles;
   std::vector<StatisticsPtr> analyzed;  // by the open transaction, the latest last
   bool in_past = false;                 // `catalog` is that of AS OF SYSTEM TIME
-  // The catalog whose roles and privileges count. Never null.
-  CatalogPtr present() const;
-  Rights rights() const override;
+  CatalogPtr present() const override;
+  Oid database_oid() const override { return database; }
+  Rights rights() const override { return roles.rights(); }
   bool may_read(const TableDescriptor& table, ColumnId column) const override;
   // 42501 unless the current role holds one of the privileges.
   Status require(Oid object, uint32_t privileges) const;
@@ -164,7 +165,7 @@ class SessionWorld final : public SessionFunctions,
   Status may_signal(Oid role, bool terminates) const;
   Result<int64_t> next_value(Oid sequence);
   Result<Datum> stop_backend(int64_t pid, bool terminates);
-  // These five: monitor/other_sessions.cc.
+  // These five: other_sessions.cc.
   Result<const SessionRow*> find_session(int64_t pid);  // null: there is none
   Result<Datum> stop_remote_backend(int64_t pid, bool terminates);
   Result<Datum> blocking_pids(int64_t pid);

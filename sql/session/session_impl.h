@@ -7,8 +7,8 @@
 //   session_now.cc          those of them that need not wait
 //   session_transaction.cc  transaction blocks
 //   session_constraints.cc  SET CONSTRAINTS, deferred checks
-//   session_advisory.cc     advisory locks (with advisory/)
-//   session_notify.cc       LISTEN and NOTIFY (with notify/)
+//   session_advisory.cc     advisory locks
+//   session_notify.cc       LISTEN and NOTIFY
 //   session_past.cc         AS OF SYSTEM TIME
 //   session_utility.cc      SET, SHOW, PREPARE, EXPLAIN and their like; DDL
 //   session_lock_table.cc   LOCK TABLE
@@ -18,8 +18,10 @@
 //   session_move.cc         changing reactors: it must name every data member
 //   session_copy.cc         COPY
 //   session_verify.cc       quorate.verify()
-//   monitor/                statement statistics, spans, other sessions
-//   consensus/              EXPLAIN (CONSENSUS), details of conflicts
+//   session_rights.cc       admission, privileges, the audit log
+//   session_statements.cc   statement statistics, spans
+//   session_tracing.cc      EXPLAIN (CONSENSUS)
+//   error_details.cc        details of conflicts
 //   routine_host.cc         statements inside routines
 //   statement_effects.cc    what is undone when a statement starts over
 //
@@ -295,14 +297,14 @@ class SessionImpl final : public Session {
 
   // --- session_notify.cc ---
   runtime::Task<Status> channel_statement(const ChannelStatement* s, Invocation r);
-  // --- auth/session_roles.cc ---
+  // --- session_rights.cc ---
   // CONNECT and the limits on connections; then the session takes its role.
   Status admit();
   void audit(std::string_view event, std::string_view text, const Status& outcome);
   Result<std::pair<std::string, std::string>> check_stored_setting(
       const std::string& name, const std::vector<std::string>& values);
 
-  // --- monitor/session_statements.cc ---
+  // --- session_statements.cc ---
   void begin_measuring(std::string_view text);
   void measure(const StatementRef& statement);
   // Charges the statement with what the transaction has cost since the last call. Before it goes.
@@ -312,11 +314,11 @@ class SessionImpl final : public Session {
   void measured_in_place(const CachedStatement& statement, uint64_t rows);
   void record_statement(const CachedStatement* statement, const Status& outcome);
   void describe_work(SessionRow* row) const;
-  // --- monitor/without_lease.cc ---
+  // --- without_lease.cc ---
   // Before need_catalog() for a statement of the client.
   void choose_catalog(std::string_view text, const std::vector<Type>& params);
 
-  // --- consensus/session_tracing.cc ---
+  // --- session_tracing.cc ---
   struct Tracing;
   bool is_traced() const { return tracing_ != nullptr || settings_.typed().trace_consensus; }
   void attach_trace();
@@ -328,7 +330,7 @@ class SessionImpl final : public Session {
   runtime::Task<void> add_consensus(const ExplainStatement* s, bool committed,
                                     std::vector<std::string>* lines);
 
-  // --- consensus/error_details.cc ---
+  // --- error_details.cc ---
   // For an error that goes to the client, after its transaction has released its locks.
   runtime::Task<Status> explain_error(Status error);
 

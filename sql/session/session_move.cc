@@ -7,7 +7,7 @@
 // Every other data member of SessionImpl, SessionWorld and SessionRoles is named in can_move() or here, which
 // tests/house/session_move_test.cc checks:
 //
-//   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn
+//   made by the constructor: node_ routines_ world_ eval_ terminate_ watch_client_ txn settings_
 //     list_prepared list_cursors modes
 //   of one transaction: modes_ statements_in_txn_ transaction_time_fixed_ savepoints_ deferred_
 //     catalog_ used_ writer_ taken_ catalog writer number_ in_past analyzed catalog_unleased_

@@ -3,9 +3,9 @@
 #include "base/work_meter.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/reached_tables.h"
+#include "sql/auth/restricted.h"
 #include "sql/exec/explain.h"
-#include "sql/session/auth/restricted.h"
-#include "sql/session/monitor/blocked_sessions.h"
+#include "sql/session/blocked_sessions.h"
 #include "sql/session/routine_host.h"
 #include "sql/session/session_impl.h"
 

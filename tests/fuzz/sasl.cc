@@ -1,7 +1,7 @@
 // A client's two SCRAM messages, separated by a line break: without the password no proof passes.
 // The input is also read as a verifier and as hba rules.
 #include "pgwire/scram.h"
-#include "sql/session/auth/hba.h"
+#include "sql/auth/hba.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace quorate::pgwire {

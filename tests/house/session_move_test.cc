@@ -16,7 +16,7 @@ std::vector<std::string> data_members(const std::string& header, const std::stri
   const std::regex noise(R"(//.*|<[^(]*>(?=[ &*:])|<.*\)>| = [^,;]*|\{.*\})"),
       declared(R"((\w+)[,;])");
   const std::regex declaration(R"(  (?!using|friend|class|enum|struct|static)\w[^(]*; *)");
-  std::ifstream in(QUORATE_SOURCE_DIR "/sql/session/" + header);
+  std::ifstream in(QUORATE_SOURCE_DIR "/sql/" + header);
   std::vector<std::string> members;
   bool inside = false;
   for (std::string line; std::getline(in, line);) {
@@ -41,14 +41,14 @@ void expect_named_in(const std::string& file, const std::vector<std::string>& me
 
 TEST(SessionMove, every_member_of_a_session_is_accounted_for) {
   const std::string file = "sql/session/session_move.cc";
-  expect_named_in(file, data_members("session_impl.h", "class SessionImpl"));
-  expect_named_in(file, data_members("session_functions.h", "class SessionWorld"));
+  expect_named_in(file, data_members("session/session_impl.h", "class SessionImpl"));
+  expect_named_in(file, data_members("session/session_functions.h", "class SessionWorld"));
   expect_named_in(file, data_members("auth/session_roles.h", "class SessionRoles"));
 }
 
 TEST(SessionMove, every_service_of_a_reactor_is_accounted_for) {
   expect_named_in("node/session_reactors.cc",
-                  data_members("node_services.h", "struct NodeServices"));
+                  data_members("session/node_services.h", "struct NodeServices"));
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+// Whether a routine may be called, asked at each call. Analysis does not see the calls in domains,
+// indexes, generated columns, trigger conditions, parameter defaults and aggregates.
+#pragma once
+
+#include <set>
+#include <tuple>
+
+#include "sql/auth/session_roles.h"
+#include "sql/catalog/routine.h"
+
+namespace quorate::sql {
+
+class CallRights {
+ public:
+  CallRights(const RoleCatalog& source, const SessionRoles& roles)
+      : source_(source), roles_(roles) {}
+
+  // 42501 unless the role has EXECUTE now; role 0 is the current one. In a transaction that reads the
+  // past, only its owner may call a routine that has been changed or dropped since.
+  // `r` is from `catalog`.
+  Status check(const CatalogPtr& catalog, bool in_past, const RoutineDescriptor& r, Oid role);
+
+ private:
+  const RoleCatalog& source_;
+  const SessionRoles& roles_;
+  // Weak: schema changes wait for their owners.
+  std::weak_ptr<const CatalogSnapshot> catalog_, present_;
+  std::set<std::tuple<Oid, Oid, Oid>> allowed_;  // routine, role, outer role
+};
+
+}  // namespace quorate::sql

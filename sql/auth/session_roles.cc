@@ -1,0 +1,62 @@
+#include "sql/auth/session_roles.h"
+
+#include <fmt/format.h>
+
+#include "sql/catalog/role.h"
+
+namespace quorate::sql {
+
+void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& database) {
+  login_ = role.oid;
+  session_names_[role.name] = {role.oid, role.superuser};
+  settings_.force("session_authorization", role.name);
+  settings_.guard = this;
+  roles_changed();
+
+  StoredSettings stored = database.settings;
+  for (Oid where : {Oid{0}, database.oid})
+    if (const auto at = role.settings.find(where); at != role.settings.end())
+      stored.insert(stored.end(), at->second.begin(), at->second.end());
+  applying_stored_ = true;
+  // One that has become invalid must not lock the role out.
+  for (const auto& [name, value] : stored)
+    if (settings_.set(name, value, false).ok()) settings_.make_default(name);
+  applying_stored_ = false;
+}
+
+Rights SessionRoles::rights() const {
+  if (current() == kPostgresRole) return Rights();
+  return Rights(*catalog_.present(), catalog_.database_oid(), current());
+}
+
+Status SessionRoles::check_setting(std::string_view setting, const std::string* value) {
+  const bool of_role = setting == "role";
+  if (!of_role && setting != "session_authorization") {
+    if (applying_stored_ || !is_superuser_setting(setting) || rights().superuser()) return {};
+    return denied(fmt::format("permission denied to set parameter \"{}\"", setting));
+  }
+  if (definer_ != 0)
+    return denied(fmt::format("cannot set parameter \"{}\" within security-{}", setting,
+                              restricted() ? "restricted operation" : "definer function"));
+  if (value == nullptr || (of_role && *value == "none")) return {};
+  const CatalogPtr catalog = catalog_.present();
+  const RolePtr role = find_role(*catalog, *value);
+  if (!role) return invalid_argument("role \"" + *value + "\" does not exist");
+  if (of_role && !is_role_member(*catalog, catalog_.database_oid(), session_, role->oid))
+    return denied("permission denied to set role \"" + *value + "\"");
+  if (!of_role && role->oid != login_ && !Rights(*catalog, 0, login_).superuser())
+    return denied("permission denied to set session authorization \"" + *value + "\"");
+  (of_role ? role_names_ : session_names_)[*value] = {role->oid, role->superuser};
+  return {};
+}
+
+void SessionRoles::roles_changed() {
+  const Named session = session_names_[*settings_.find("session_authorization")];
+  const std::string role = *settings_.find("role");
+  const Named outer = role == "none" ? session : role_names_[role];
+  session_ = session.oid;
+  outer_ = outer.oid;
+  settings_.force("is_superuser", outer.superuser ? "on" : "off");
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,91 @@
+// The roles of a session: who logged in, SET SESSION AUTHORIZATION, SET ROLE, SECURITY DEFINER.
+//
+// The settings "session_authorization" and "role" hold the names, so that transactions undo them.
+// This class checks their changes and follows them.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "sql/catalog/privileges.h"
+#include "sql/settings/settings.h"
+
+namespace quorate::sql {
+
+// Where a session looks roles and privileges up.
+class RoleCatalog {
+ public:
+  virtual ~RoleCatalog() = default;
+  // The catalog whose roles and privileges count. Never null.
+  virtual CatalogPtr present() const = 0;
+  virtual Oid database_oid() const = 0;
+};
+
+class SessionRoles final : public SettingGuard {
+ public:
+  SessionRoles(const RoleCatalog& catalog, Settings& settings)
+      : catalog_(catalog), settings_(settings) {}
+  SessionRoles(const SessionRoles&) = delete;
+
+  // Also applies the settings that are stored for the role and the database.
+  void log_in(const RoleDescriptor& role, const DatabaseDescriptor& database);
+
+  Oid session() const { return session_; }
+  // Whose privileges count. Whatever keeps a plan must keep it for this role alone.
+  Oid current() const { return definer_ != 0 ? definer_ : outer_; }
+  // The current role outside all SECURITY DEFINER routines.
+  Oid outer() const { return outer_; }
+  // Of the current role.
+  Rights rights() const;
+  // As Switch, for who undoes it by another call with the result.
+  Oid exchange_definer(Oid role) { return std::exchange(definer_, role); }
+
+  // Makes a role the current one while it lives, and forbids SET ROLE. Role 0 changes nothing.
+  class Switch {
+   public:
+    Switch(SessionRoles& roles, Oid role) : roles_(roles), before_(roles.definer_) {
+      if (role != 0) roles.definer_ = role;
+    }
+    ~Switch() { roles_.definer_ = before_; }
+    Switch(const Switch&) = delete;
+
+   private:
+    SessionRoles& roles_;
+    const Oid before_;
+  };
+
+  // Runs an owner's functions for another role: a refresh or an index build. They may leave nothing
+  // in the session that its later statements could run, such as a temporary view.
+  class Restriction {
+   public:
+    Restriction(SessionRoles& roles, Oid owner) : roles_(roles), as_owner_(roles, owner) {
+      ++roles.restrictions_;
+    }
+    ~Restriction() { --roles_.restrictions_; }
+
+   private:
+    SessionRoles& roles_;
+    const Switch as_owner_;
+  };
+  bool restricted() const { return restrictions_ > 0; }
+
+  Status check_setting(std::string_view name, const std::string* value) override;
+  void roles_changed() override;
+
+ private:
+  friend struct MovedSession;
+  struct Named {
+    Oid oid = 0;
+    bool superuser = false;
+  };
+
+  const RoleCatalog& catalog_;
+  Settings& settings_;
+  Oid login_ = kPostgresRole, session_ = kPostgresRole, outer_ = kPostgresRole, definer_ = 0;
+  // What each name meant when it was set.
+  std::map<std::string, Named> session_names_, role_names_;
+  int restrictions_ = 0;
+  bool applying_stored_ = false;
+};
+
+}  // namespace quorate::sql

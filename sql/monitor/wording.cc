@@ -1,0 +1,139 @@
+#include "sql/monitor/wording.h"
+
+#include <fmt/format.h>
+
+#include "range/interleaving.h"
+#include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
+#include "sql/catalog/row_codec.h"
+#include "values/functions/quote.h"
+#include "values/types/key_encoding.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql {
+namespace {
+
+// Numbers as they are, all else as a string literal.
+std::string key_literal(const std::string& text) {
+  if (!text.empty() && text.find_first_not_of("0123456789.", text[0] == '-') == text.npos)
+    return text;
+  std::string out = "'";
+  for (char c : text) out.append(c == '\'' ? 2 : 1, c);
+  return out + "'";
+}
+
+}  // namespace
+
+// A table's keys have its OID until it is truncated or rewritten.
+TablePtr RowNames::table_stored_as(TableId id) const {
+  TablePtr table = catalog_->table(static_cast<Oid>(id.value));
+  if (table != nullptr && table->storage == id) return table;
+  if (all_tables_.empty()) {
+    for (const DatabaseDescriptor* database : catalog_->databases())
+      for (const TablePtr& t : catalog_->tables(database->oid)) all_tables_[t->storage] = t;
+  }
+  return all_tables_[id];
+}
+
+RowNames::Place RowNames::place(BytesView key) const {
+  Place out;
+  TableId table;
+  IndexId index;
+  const Bytes seen = range::keys::index_form(key);
+  BytesView values;
+  if (range::keys::is_vital(key) || !range::keys::parse_table_key(seen, table, index, values))
+    return out;
+  out.values = values;
+  out.table = table_stored_as(table);
+  if (out.table == nullptr) return out;
+  for (const IndexDescriptor& i : out.table->indexes)
+    if (i.id == index) out.index = &i;
+  return out;
+}
+
+std::string RowNames::table(BytesView key) const {
+  const Place p = place(key);
+  return p.table != nullptr ? p.table->name : "";
+}
+
+std::string RowNames::relation(BytesView key) const {
+  if (key.empty() || key[0] == range::keys::kDirectoryPrefix) return "the range directory";
+  if (key[0] == range::keys::kSystemPrefix) return "the system's data";
+  if (range::keys::is_vital(key)) return "the catalog";
+  const Place p = place(key);
+  if (p.table == nullptr && range::keys::through_prefix(key) == key) return "interleaved tables";
+  if (p.index == nullptr) return "a dropped or uncommitted relation";
+  const SchemaDescriptor* schema = catalog_->schema(p.table->schema);
+  const std::string prefix =
+      schema == nullptr || schema->name == "public" ? "" : quoted_identifier(schema->name) + ".";
+  if (p.index == &p.table->indexes[0]) return prefix + quoted_identifier(p.table->name);
+  return "index " + prefix + quoted_identifier(p.index->name);
+}
+
+std::string RowNames::row(BytesView key) const {
+  const Place p = place(key);
+  BytesView rest = p.values;
+  const std::string name = relation(key);
+  if (p.index == nullptr) return "a row of " + name;
+  if (p.values.empty()) return name;
+  std::string values;
+  for (const IndexColumn& c : p.index->columns) {
+    if ((rights_.held(*p.table, c.column) & privilege::kSelect) == 0) return "a row of " + name;
+  }
+  if (is_gin(*p.index)) {
+    if (p.values.size() <= sizeof(uint64_t)) return name;
+    Bytes primary = primary_prefix(*p.table);
+    primary += p.values.substr(sizeof(uint64_t));
+    return name + " for " + row(primary);
+  }
+  for (const IndexColumn& c : p.index->columns) {
+    if (rest.empty()) break;
+    const ColumnDescriptor* column = p.table->column(c.column);
+    const bool rowid = c.column == kRowidColumn;
+    const Type type = column != nullptr ? column->type : rowid ? Type{oid::kInt8, -1} : c.type;
+    values += values.empty() ? " " : ", ";
+    values += quoted_identifier(column != nullptr ? column->name : rowid ? "rowid" : c.name) + "=";
+    Datum value;
+    // Not every type's value can be read back from a key.
+    if (is_user_type(stored_as(type.oid)) ||
+        !decode_key(type, rest, c.descending, c.nulls_first, &value).ok())
+      return name + values + "...";
+    const std::string text =
+        value.is_null() ? "NULL" : key_literal(to_text(Type{stored_as(type.oid), -1}, value, io_));
+    values += check_utf8(text).ok() ? text : "...";
+  }
+  return name + values;
+}
+
+std::string RowNames::columns(BytesView key, const std::vector<uint64_t>& slots) const {
+  const Place p = place(key);
+  std::string out;
+  if (slots.empty() || p.index == nullptr || p.index != &p.table->indexes[0]) return out;
+  const auto codec = RowCodec::create(p.table);
+  const std::span<const uint32_t> positions = codec->stored_positions();
+  for (uint64_t slot : slots) {
+    if (slot >= positions.size() || positions[slot] >= p.table->columns.size()) continue;
+    const ColumnDescriptor& column = p.table->columns[positions[slot]];
+    if (!column.dropped) out += (out.empty() ? "" : ", ") + quoted_identifier(column.name);
+  }
+  return out;
+}
+
+std::string nodes_text(std::vector<NodeId> nodes) {
+  std::sort(nodes.begin(), nodes.end());
+  std::string out = nodes.size() == 1 ? "node" : "nodes";
+  for (size_t i = 0; i < nodes.size(); ++i)
+    out += (i == 0 ? " " : i + 1 == nodes.size() ? " and " : ", ") + nodes[i].to_string();
+  return out;
+}
+
+std::string transaction_text(TxnId txn, NodeId node) {
+  if (!txn) return "another transaction";
+  return "transaction " + txn.to_string() + (node ? " on node " + node.to_string() : "");
+}
+
+std::string counted_text(uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+}  // namespace quorate::sql
