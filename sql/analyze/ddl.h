@@ -296,14 +296,6 @@ struct Rename {
   bool only = false;
 };
 
-// ALTER TABLE t SPLIT AT VALUES (...), ...: each row gives the first columns of the primary key, as
-// constants of the columns' types; ALTER INDEX i SPLIT AT VALUES ...: those of the index.
-struct SplitAt {
-  TablePtr table;
-  size_t index = 0;
-  std::vector<std::vector<Datum>> rows;
-};
-
 struct CreateType {
   ObjectName name;
   std::vector<std::string> labels;
@@ -395,7 +387,7 @@ struct DropTemporary {};
 
 using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
-                         Rename, SplitAt, CreateView, Comment, DropTemporary, AccessChange,
-                         CreateType, AlterType, ChangeExtension, RoutineChange, RefreshView>;
+                         Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
+                         AlterType, ChangeExtension, RoutineChange, RefreshView>;
 
 }  // namespace quorate::sql

@@ -11,6 +11,7 @@ extern "C" {
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
+#include "sql/analyze/own_statements.h"
 #include "sql/catalog/privileges.h"
 #include "sql/parse/command_tag.h"
 #include "values/types/interval.h"
@@ -583,6 +584,7 @@ class CopyBuilder {
 Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& context) {
   const Node& n = *parsed.node();
   Analyzer a(parsed, context);
+  if (parsed.own() != nullptr) return analyze_own_statement(parsed, a);
   ASSIGN_OR_RETURN(auto access, analyze_access(parsed, a));
   if (access) return StatementBody(std::move(*access));
   switch (n.node_case) {

@@ -145,6 +145,14 @@ struct ChannelStatement {
   std::string payload;
 };
 
+// ALTER TABLE t SPLIT AT VALUES (...), ...: each row gives the first columns of the primary key, as
+// constants of the columns' types; ALTER INDEX i SPLIT AT VALUES ...: those of the index.
+struct SplitAtStatement {
+  TablePtr table;
+  size_t index = 0;
+  std::vector<std::vector<Datum>> rows;
+};
+
 // What is so already: CHECKPOINT (commits are on disk).
 struct NothingStatement {};
 
@@ -153,7 +161,7 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement>;
+                 CreateTableAsStatement, SplitAtStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

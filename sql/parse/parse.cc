@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include <algorithm>
+#include <span>
 
 #include "base/memory.h"
 #include "base/work_meter.h"
@@ -12,6 +13,7 @@ extern "C" {
 #include "sql/parse/command_tag.h"
 #include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
+#include "sql/parse/own_statements.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -19,28 +21,33 @@ namespace quorate::sql {
 // The library can't pause, and takes up to a microsecond a byte.
 constexpr size_t kParsedInPlaceMax = 32 * 1024;
 
+// What a text holds beyond PostgreSQL's grammar.
+struct OwnSyntax {
+  std::vector<std::pair<size_t, std::string>> moments;  // of AS OF SYSTEM TIME, by where they stood
+  std::vector<OwnStatement> statements;
+};
+
 class ParseTree {
  public:
-  using Moments = std::vector<std::pair<size_t, std::string>>;
   using Memory = std::unique_ptr<std::pmr::memory_resource>;
-  ParseTree(std::string source, Memory memory, PgQuery__ParseResult* result, Moments moments)
+  ParseTree(std::string source, Memory memory, PgQuery__ParseResult* result, OwnSyntax own)
       : source_(std::move(source)),
         memory_(std::move(memory)),
         result_(result),
-        moments_(std::move(moments)) {}
+        own_(std::move(own)) {}
   ~ParseTree() {
     if (source_.size() > kParsedInPlaceMax) discard_apart(std::move(memory_));
   }
   ParseTree(const ParseTree&) = delete;
   const std::string& source() const { return source_; }
   const PgQuery__ParseResult& result() const { return *result_; }
-  const Moments& moments() const { return moments_; }
+  const OwnSyntax& own() const { return own_; }
 
  private:
   std::string source_;
   Memory memory_;
   PgQuery__ParseResult* result_;
-  Moments moments_;  // of AS OF SYSTEM TIME, by where they stood
+  OwnSyntax own_;
 };
 
 std::string_view ParsedStatement::source() const {
@@ -48,7 +55,7 @@ std::string_view ParsedStatement::source() const {
 }
 
 std::string_view ParsedStatement::as_of() const {
-  for (const auto& [at, moment] : owner_->moments())
+  for (const auto& [at, moment] : owner_->own().moments)
     if (at >= begin_ && at < begin_ + size_) return moment;
   return {};
 }
@@ -87,8 +94,7 @@ class TreeBlocks final : public std::pmr::memory_resource {
 };
 
 // `written`: what the client sent, where that differs from the text for the grammar.
-Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
-                                                    ParseTree::Moments moments = {},
+Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source, OwnSyntax own = {},
                                                     const TreeChange& change = nullptr,
                                                     std::string_view written = {}) {
   static TreeBlocks* const blocks = new TreeBlocks;  // trees may outlive other static objects
@@ -98,90 +104,67 @@ Result<std::shared_ptr<const ParseTree>> parse_tree(std::string source,
     change(result->stmts[i]->stmt, memory.get());
   return std::make_shared<const ParseTree>(
       written.empty() ? std::move(source) : std::string(written), std::move(memory), result,
-      std::move(moments));
+      std::move(own));
 }
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f'; }
 
-// A word of `text` at or after `from`, letters compared without case; npos where it isn't next.
-size_t skip_word(std::string_view text, size_t from, std::string_view word) {
-  while (from < text.size() && is_blank(text[from])) ++from;
-  if (text.size() - from < word.size()) return std::string_view::npos;
-  for (size_t i = 0; i < word.size(); ++i)
-    if ((text[from + i] | 0x20) != word[i]) return std::string_view::npos;
-  return from + word.size();
-}
-
-// The end of a possibly qualified, possibly quoted name.
-size_t skip_name(std::string_view text, size_t from) {
-  while (from < text.size() && is_blank(text[from])) ++from;
-  bool quoted = false;
-  while (from < text.size() && (quoted || !is_blank(text[from]))) {
-    if (text[from] == '"') quoted = !quoted;
-    ++from;
-  }
-  return from;
-}
-
-// ALTER TABLE t SPLIT AT VALUES (...) is read by PostgreSQL's grammar as INSERT INTO t VALUES (...)
-// with every location kept: both beginnings have eleven characters, SPLIT AT becomes blanks. So is
-// ALTER INDEX, and `kind` tells which it was.
-std::optional<std::string> split_at_as_insert(std::string_view sql, SplitKind* kind) {
-  constexpr size_t kNone = std::string_view::npos;
-  size_t start = 0;
-  while (start < sql.size() && is_blank(sql[start])) ++start;
-  const size_t object = skip_word(sql, start, "alter");
-  if (object == kNone) return std::nullopt;
-  size_t at = skip_word(sql, object, "table");
-  *kind = at != kNone ? SplitKind::kTable : SplitKind::kIndex;
-  if (at == kNone) at = skip_word(sql, object, "index");
-  if (at == kNone || at - start != 11) return std::nullopt;
-  size_t split = skip_name(sql, at);
-  size_t end = skip_word(sql, split, "split");
-  if (end != kNone) end = skip_word(sql, end, "at");
-  if (end == kNone || skip_word(sql, end, "values") == kNone) return std::nullopt;
-  std::string out(sql);
-  out.replace(start, 11, "INSERT INTO");
-  std::fill(out.begin() + static_cast<ptrdiff_t>(split), out.begin() + static_cast<ptrdiff_t>(end),
-            ' ');
-  return out;
-}
-
-std::vector<ParsedStatement> statements(const std::shared_ptr<const ParseTree>& tree,
-                                        SplitKind split_at) {
+std::vector<ParsedStatement> statements(const std::shared_ptr<const ParseTree>& tree) {
   std::vector<ParsedStatement> out;
   const PgQuery__ParseResult& result = tree->result();
+  std::span<const OwnStatement> later = tree->own().statements;
   for (size_t i = 0; i < result.n_stmts; ++i) {
     const PgQuery__RawStmt& raw = *result.stmts[i];
     size_t begin = static_cast<size_t>(raw.stmt_location);
     size_t size =
         raw.stmt_len > 0 ? static_cast<size_t>(raw.stmt_len) : tree->source().size() - begin;
     while (size > 0 && is_blank(tree->source()[begin])) ++begin, --size;
-    out.emplace_back(tree, raw.stmt, begin, size, split_at);
+    const OwnStatement* own = nullptr;
+    for (; !later.empty() && later.front().begin < begin + size; later = later.subspan(1))
+      if (raw.stmt->node_case == PG_QUERY__NODE__NODE_SELECT_STMT) own = &later.front();
+    out.emplace_back(tree, raw.stmt, begin, size, own);
   }
   return out;
+}
+
+// The grammar counts the characters of the stand-ins, which are one a byte.
+Status placed_in_source(Status error, std::string_view stand_ins, std::string_view source) {
+  int32_t before = error.fields().position - 1;
+  if (before < 0) return error;
+  size_t at = 0;
+  for (; at < stand_ins.size(); ++at)
+    if ((static_cast<unsigned char>(stand_ins[at]) & 0xc0) != 0x80 && before-- == 0) break;
+  return std::move(error).with_position(error_position(source, static_cast<int32_t>(at)));
+}
+
+// `refusal`: the grammar's of the text as it is.
+Result<std::vector<ParsedStatement>> parse_with_own_syntax(std::string_view sql, Status refusal) {
+  const std::optional<TextWithoutAsOf> present = without_as_of(sql);
+  const std::string_view source = present ? std::string_view(present->sql) : sql;
+  const OwnStatements own = parse_own_statements(source);
+  if (!present && own.list.empty() && own.error.ok()) return refusal;
+  OwnSyntax syntax{.moments = {}, .statements = own.list};
+  if (present) syntax.moments = present->moments;
+  const auto tree = parse_tree(own.stand_ins, std::move(syntax), nullptr, source);
+  if (!tree.ok()) return placed_in_source(tree.status(), own.stand_ins, source);
+  RETURN_IF_ERROR(own.error);
+  std::vector<ParsedStatement> list = statements(*tree);
+  size_t moments = 0, ours = 0;
+  for (const ParsedStatement& s : list) {
+    moments += !s.as_of().empty();
+    ours += s.own() != nullptr;
+  }
+  // AS OF stood alone, twice in one statement, or said nothing; a statement stood inside another.
+  if (moments != (*tree)->own().moments.size() || ours != own.list.size()) return refusal;
+  return list;
 }
 
 Result<std::vector<ParsedStatement>> parse_here(std::string_view sql) {
   RETURN_IF_ERROR(check_length(sql));
   auto tree = parse_tree(std::string(sql));
-  if (tree.ok()) return statements(*tree, SplitKind::kNone);
+  if (tree.ok()) return statements(*tree);
   if (tree.status().sqlstate() != sqlstate::kSyntaxError) return tree.status();
-  SplitKind kind;
-  if (auto insert = split_at_as_insert(sql, &kind)) {
-    auto split = parse_tree(std::move(*insert), {}, nullptr, sql);
-    if (split.ok() && (*split)->result().n_stmts == 1) return statements(*split, kind);
-  }
-  if (auto present = without_as_of(sql)) {
-    auto past = parse_tree(std::move(present->sql), std::move(present->moments));
-    if (!past.ok()) return past.status();
-    std::vector<ParsedStatement> list = statements(*past, SplitKind::kNone);
-    const auto with = std::count_if(list.begin(), list.end(),
-                                    [](const ParsedStatement& s) { return !s.as_of().empty(); });
-    // Else it stood alone, twice in one statement, or said nothing.
-    if (static_cast<size_t>(with) == (*past)->moments().size()) return list;
-  }
-  return tree.status();
+  return parse_with_own_syntax(sql, tree.status());
 }
 
 }  // namespace
@@ -195,15 +178,13 @@ Result<std::vector<ParsedStatement>> parse(std::string_view sql) {
 Result<ParsedStatement> parse_one(std::string_view sql, const TreeChange& change) {
   RETURN_IF_ERROR(check_length(sql));
   ASSIGN_OR_RETURN(auto tree, parse_tree(std::string(sql), {}, change));
-  std::vector<ParsedStatement> list = statements(tree, SplitKind::kNone);
+  std::vector<ParsedStatement> list = statements(tree);
   if (list.size() != 1) return internal_error("expected exactly one statement");
   return list[0];
 }
 
 std::string_view ParsedStatement::tag() const {
-  if (split_at_ == SplitKind::kTable) return "ALTER TABLE";
-  if (split_at_ == SplitKind::kIndex) return "ALTER INDEX";
-  return command_tag(*node_);
+  return own_ != nullptr ? own_->tag : command_tag(*node_);
 }
 
 bool ParsedStatement::is_transaction_control() const {
@@ -221,12 +202,12 @@ bool ParsedStatement::is_call() const {
 }
 
 bool ParsedStatement::is_query() const {
+  if (own_ != nullptr) return false;
   if (is_call()) return true;
   switch (node_->node_case) {
     case PG_QUERY__NODE__NODE_SELECT_STMT:
       return node_->select_stmt->into_clause == nullptr;
     case PG_QUERY__NODE__NODE_INSERT_STMT:
-      return split_at_ == SplitKind::kNone;
     case PG_QUERY__NODE__NODE_UPDATE_STMT:
     case PG_QUERY__NODE__NODE_DELETE_STMT:
     case PG_QUERY__NODE__NODE_MERGE_STMT:

@@ -18,9 +18,8 @@ struct PgQuery__Node;  // pg_query/pg_query.pb-c.h
 
 namespace quorate::sql {
 
-enum class SplitKind : uint8_t { kNone, kTable, kIndex };
-
-class ParseTree;  // owns one result of the grammar and its text
+struct OwnStatement;  // sql/parse/own_statements.h
+class ParseTree;      // owns one result of the grammar and its text
 
 // One statement of a string. Cheap to copy; copies share the tree, which lives as long as any of
 // them.
@@ -28,8 +27,8 @@ class ParsedStatement {
  public:
   ParsedStatement() = default;
   ParsedStatement(std::shared_ptr<const ParseTree> owner, const PgQuery__Node* node, size_t begin,
-                  size_t size, SplitKind split_at = SplitKind::kNone)
-      : owner_(std::move(owner)), node_(node), begin_(begin), size_(size), split_at_(split_at) {}
+                  size_t size, const OwnStatement* own = nullptr)
+      : owner_(std::move(owner)), node_(node), begin_(begin), size_(size), own_(own) {}
 
   explicit operator bool() const { return node_ != nullptr; }
   const PgQuery__Node* node() const { return node_; }
@@ -44,9 +43,8 @@ class ParsedStatement {
   }
   // What AS OF SYSTEM TIME says in it; empty: it is not there.
   std::string_view as_of() const;
-  // ALTER TABLE t or ALTER INDEX t SPLIT AT VALUES (...): `node` is an INSERT of the same values
-  // into t.
-  SplitKind split_at() const { return split_at_; }
+  // Null: it is a statement of PostgreSQL. Else node() is its stand-in.
+  const OwnStatement* own() const { return own_; }
 
   // PostgreSQL's command tag without row counts: "SELECT", "INSERT", "CREATE TABLE", "BEGIN".
   std::string_view tag() const;
@@ -62,7 +60,7 @@ class ParsedStatement {
   std::shared_ptr<const ParseTree> owner_;
   const PgQuery__Node* node_ = nullptr;
   size_t begin_ = 0, size_ = 0;
-  SplitKind split_at_ = SplitKind::kNone;
+  const OwnStatement* own_ = nullptr;  // in owner_
 };
 
 // The statements of a string in order; none for an empty one. 42601 with PostgreSQL's message and

@@ -34,21 +34,6 @@ TEST(Parse, syntax_error_has_postgres_message_and_character_position) {
   EXPECT_EQ(bad.status().fields().position, 17);
 }
 
-TEST(Parse, split_at_is_read_with_its_locations) {
-  auto list = parse(" alter table \"A b\".t  split AT values (1, 'x'), (2, 'y');");
-  ASSERT_TRUE(list.ok());
-  ASSERT_EQ(list->size(), 1u);
-  EXPECT_EQ(list->front().split_at(), SplitKind::kTable);
-  EXPECT_EQ(list->front().tag(), "ALTER TABLE");
-  auto index = parse("ALTER INDEX i SPLIT AT VALUES (1)");
-  ASSERT_TRUE(index.ok());
-  EXPECT_EQ(index->front().split_at(), SplitKind::kIndex);
-  EXPECT_EQ(index->front().tag(), "ALTER INDEX");
-  EXPECT_FALSE(parse("alter view v split at values (1)").ok());
-  EXPECT_FALSE(parse("alter table t split here").ok());
-  EXPECT_FALSE(parse("insert table t split at values (1)").ok());
-}
-
 TEST(Parse, as_of_belongs_to_its_statement_and_moves_nothing) {
   const std::string text =
       "SELECT a FROM t /* as of system time '1' */ As Of System Time '-1s' WHERE b = 'AS OF SYSTEM "

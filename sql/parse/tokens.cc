@@ -49,7 +49,8 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
     out.reserve(result->n_tokens);
     for (size_t i = 0; i < result->n_tokens; ++i) {
       const PgQuery__ScanToken& t = *result->tokens[i];
-      out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end)});
+      out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end),
+                     t.keyword_kind != PG_QUERY__KEYWORD_KIND__NO_KEYWORD});
     }
   }
   if (raw.error != nullptr && error != nullptr)

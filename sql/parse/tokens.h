@@ -11,6 +11,7 @@ namespace quorate::sql {
 struct ScannedToken {
   int kind = 0;               // PgQuery__Token
   size_t start = 0, end = 0;  // bytes of the text
+  bool is_keyword = false;
 };
 
 // None where the text is empty or can't be cut.

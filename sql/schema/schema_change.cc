@@ -268,8 +268,6 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       changes_partitions(static_cast<const CatalogData&>(*c->manager->last_known()), *c, *ddl);
   if (const auto* s = std::get_if<CreateIndex>(ddl); s != nullptr && !of_partitions)
     co_return co_await create_index_alone(s, c);
-  if (std::holds_alternative<SplitAt>(*ddl))
-    co_return internal_error("SPLIT AT must be executed by the session");
   TakenTables taken(c->manager);
   c->taken = &taken;
   Status done;
@@ -415,17 +413,6 @@ Task<Status> finish_block(DdlContext* c) {
   Status freed = co_await c->taken->give_back();
   if (known.ok()) co_await wait_for_all(c, version);
   co_return known.ok() ? freed : known;
-}
-
-Result<std::vector<Bytes>> split_keys(const SplitAt& split) {
-  auto codec = RowCodec::create(split.table);
-  std::vector<Bytes> out;
-  for (const auto& row : split.rows) {
-    Bytes key;
-    RETURN_IF_ERROR(codec->encode_prefix(split.index, row, &key));
-    out.push_back(range::keys::stored_bound(key));
-  }
-  return out;
 }
 
 }  // namespace quorate::sql

@@ -79,7 +79,4 @@ runtime::Task<Status> finish_block(DdlContext* context);
 // Finishes index builds whose node is gone or has restarted, and removes those that failed here and could not be undone then. Called in the background by every node, one call at a time.
 runtime::Task<Status> resume_index_builds(CatalogManager* manager);
 
-// The keys at which ALTER TABLE ... SPLIT AT wants ranges to begin; the caller asks for the splits.
-Result<std::vector<Bytes>> split_keys(const SplitAt& split);
-
 }  // namespace quorate::sql

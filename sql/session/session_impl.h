@@ -371,7 +371,7 @@ class SessionImpl final : public Session {
   void tell_notices(DdlContext* c, ResultSink* sink);
   runtime::Task<Status> ddl(const Ddl* d, Invocation r);
   runtime::Task<Status> ddl_in_block(const Ddl* d, DdlContext* c);
-  runtime::Task<Status> split_ranges(const SplitAt* s, Invocation r);
+  runtime::Task<Status> split_ranges(const SplitAtStatement* s, Invocation r);
   runtime::Task<Result<Description>> describe_utility(const CachedStatement* s);
 
   // --- session_lock_table.cc ---

@@ -145,6 +145,21 @@ TEST_F(SessionTest, lock_table_waits_for_other_lockers_alone) {
   (void)s.query("ROLLBACK");
 }
 
+TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
+  size_t keys = 0;
+  node.services.split_at = [&keys](std::vector<Bytes> at) {
+    keys += at.size();
+    return []() -> runtime::Task<Status> { co_return Status(); }();
+  };
+  EXPECT_EQ(
+      s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
+      "CREATE TABLE\nALTER TABLE\n");
+  EXPECT_EQ(s.prepared("ALTER INDEX t_pkey SPLIT AT VALUES (3)"), "ALTER INDEX\n");
+  EXPECT_EQ(s.query("BEGIN READ ONLY; ALTER TABLE t SPLIT AT VALUES (4)"),
+            "BEGIN\nERROR 25006: cannot execute ALTER TABLE in a read-only transaction\n");
+  EXPECT_EQ(keys, 3u);
+}
+
 TEST_F(SessionTest, check_follows_its_column) {
   (void)s.query("CREATE TABLE t (\"from\" int CHECK (\"from\" > 0), b int CHECK (b < \"from\"))");
   EXPECT_EQ(s.query("ALTER TABLE t RENAME COLUMN \"from\" TO \"to\""), "ALTER TABLE\n");

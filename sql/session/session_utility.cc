@@ -1,6 +1,7 @@
 // Statements that are not plans.
 #include "base/defect.h"
 #include "base/work_meter.h"
+#include "range/interleaving.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/reached_tables.h"
 #include "sql/auth/restricted.h"
@@ -83,6 +84,7 @@ Task<Status> SessionImpl::run_utility(Invocation r) {
   const auto* set = std::get_if<SetStatement>(&body.body);
   const bool audited =
       std::holds_alternative<Ddl>(body.body) ||
+      std::holds_alternative<SplitAtStatement>(body.body) ||
       std::holds_alternative<CreateTableAsStatement>(body.body) ||
       (set != nullptr && (set->name == "role" || set->name == "session_authorization"));
   Status outcome;
@@ -116,6 +118,7 @@ Task<Status> SessionImpl::run_body(Statement* statement, Invocation r) {
   if (auto* s = std::get_if<ChannelStatement>(&b)) return channel_statement(s, r);
   if (auto* s = std::get_if<VacuumStatement>(&b)) return vacuum(s, r);
   if (auto* s = std::get_if<LockTableStatement>(&b)) return lock_tables(s, r);
+  if (auto* s = std::get_if<SplitAtStatement>(&b)) return split_ranges(s, r);
   if (auto* s = std::get_if<DiscardStatement>(&b)) return discard(s, r);
   return finish(r, r.statement->tag);
 }
@@ -475,7 +478,6 @@ Task<Status> SessionImpl::ddl(const Ddl* d, Invocation r) {
         StatusCode::kFailedPrecondition, sqlstate::kReadOnlySqlTransaction,
         "cannot execute " + std::string(r.statement->tag) + " in a read-only transaction");
   }
-  if (auto* split = std::get_if<SplitAt>(d)) co_return co_await split_ranges(split, r);
   const auto* view = std::get_if<CreateView>(d);
   if ((view != nullptr && view->materialized) || std::holds_alternative<RefreshView>(*d))
     co_return co_await materialize(d, r);
@@ -561,12 +563,22 @@ Task<Status> SessionImpl::ddl_in_block(const Ddl* d, DdlContext* c) {
   co_return co_await need_catalog();
 }
 
-Task<Status> SessionImpl::split_ranges(const SplitAt* s, Invocation r) {
+Task<Status> SessionImpl::split_ranges(const SplitAtStatement* s, Invocation r) {
+  if (modes_.read_only.value_or(settings_.typed().default_read_only)) {
+    co_return failed_precondition(
+        "cannot execute " + std::string(r.statement->tag) + " in a read-only transaction",
+        sqlstate::kReadOnlySqlTransaction);
+  }
   if (!node_.split_at) co_return unimplemented("SPLIT AT on this server");
   CO_RETURN_IF_ERROR(world_.rights().require_owner(*world_.present(), s->table->oid));
-  Result<std::vector<Bytes>> keys = split_keys(*s);
-  if (!keys.ok()) co_return keys.status();
-  CO_RETURN_IF_ERROR(co_await node_.split_at(std::move(*keys)));
+  const auto codec = RowCodec::create(s->table);
+  std::vector<Bytes> keys;
+  for (const std::vector<Datum>& row : s->rows) {
+    Bytes key;
+    CO_RETURN_IF_ERROR(codec->encode_prefix(s->index, row, &key));
+    keys.push_back(range::keys::stored_bound(key));
+  }
+  CO_RETURN_IF_ERROR(co_await node_.split_at(std::move(keys)));
   co_return co_await finish(r, r.statement->tag);
 }
 

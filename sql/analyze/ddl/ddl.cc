@@ -56,9 +56,6 @@ Result<std::optional<Ddl>> DdlAnalyzer::run() {
     case PG_QUERY__NODE__NODE_DROPDB_STMT:
       return std::optional<Ddl>(
           DropDatabase{text_of(n.dropdb_stmt->dbname), n.dropdb_stmt->missing_ok != 0});
-    case PG_QUERY__NODE__NODE_INSERT_STMT:
-      if (parsed_.split_at() != SplitKind::kNone) return wrap(split_at(*n.insert_stmt));
-      return std::optional<Ddl>();
     default:
       return std::optional<Ddl>();
   }

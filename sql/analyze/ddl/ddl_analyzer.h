@@ -180,9 +180,6 @@ class DdlAnalyzer {
   Result<Rename> rename(const PgQuery__RenameStmt& s);
   Result<Rename> set_schema(const PgQuery__AlterObjectSchemaStmt& s);
 
-  // --- split.cc ---
-  Result<SplitAt> split_at(const PgQuery__InsertStmt& s);
-
   const ParsedStatement& parsed_;
   Analyzer& a_;
 };

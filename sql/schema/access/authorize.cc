@@ -24,7 +24,6 @@ class Authorizer {
   Status operator()(const RoutineChange& s) const {
     return authorize_routine_change(data_, c_, *s.statement);
   }
-  Status operator()(const SplitAt& s) const { return own(s.table->oid); }
 
   Status operator()(const CreateTable& s) const {
     RETURN_IF_ERROR(create_in(s.name));

@@ -1,0 +1,68 @@
+#include "sql/analyze/own_statements.h"
+
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/gin.h"
+#include "sql/parse/own_statements.h"
+
+namespace quorate::sql {
+namespace {
+
+// Points into `name`.
+PgQuery__RangeVar as_range_var(QualifiedName& name) {
+  PgQuery__RangeVar out = PG_QUERY__RANGE_VAR__INIT;
+  out.catalogname = name.database.data();
+  out.schemaname = name.schema.data();
+  out.relname = name.name.data();
+  out.inh = 1;
+  out.location = static_cast<int32_t>(name.begin);
+  return out;
+}
+
+Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyzer& a) {
+  SplitAtStatement out;
+  const PgQuery__RangeVar relation = as_range_var(s.relation);
+  ASSIGN_OR_RETURN(out.table,
+                   s.of_index ? a.table_of_index(relation, &out.index) : a.table_of(relation));
+  if (out.table->view)
+    return a.fail(sqlstate::kWrongObjectType, "\"" + out.table->name + "\" is not a table");
+  if (out.table->partition_key)
+    return a.unsupported("SPLIT AT of a partitioned table").with_hint("Split its partitions.");
+  const IndexDescriptor& index = out.table->indexes[out.index];
+  if (is_gin(index)) return a.unsupported("SPLIT AT of a GIN index");
+  Query q;
+  ScopeGuard scope(a, &q);
+  const PgQuery__SelectStmt& v = *stand_in.select_stmt;
+  for (size_t i = 0; i < v.n_values_lists; ++i) {
+    const PgQuery__List& row = *v.values_lists[i]->list;
+    if (row.n_items > index.columns.size())
+      return a.fail(sqlstate::kSyntaxError,
+                    out.index == 0 ? "SPLIT AT has more values than the primary key has columns"
+                                   : "SPLIT AT has more values than the index has columns");
+    auto& values = out.rows.emplace_back();
+    for (size_t k = 0; k < row.n_items; ++k) {
+      const ColumnDescriptor* c = out.table->column(index.columns[k].column);
+      Type type = c != nullptr ? c->type : Type{oid::kInt8, -1};
+      if (index.columns[k].column == 0) type = index.columns[k].type;
+      ASSIGN_OR_RETURN(ExprPtr e, a.expr_in(row.items[k], Place::kValues));
+      ASSIGN_OR_RETURN(e, a.assign(std::move(e), type, c != nullptr ? c->name : "rowid"));
+      if (!is_constant(*e) || e->value.is_null())
+        return a.fail(sqlstate::kSyntaxError, "SPLIT AT takes constants that are not null",
+                      e->location);
+      values.push_back(e->value);
+    }
+  }
+  return StatementBody(std::move(out));
+}
+
+}  // namespace
+
+Result<StatementBody> analyze_own_statement(const ParsedStatement& parsed, Analyzer& a) {
+  return std::visit([&](const auto& syntax) { return analyze_own(syntax, *parsed.node(), a); },
+                    parsed.own()->syntax);
+}
+
+}  // namespace quorate::sql

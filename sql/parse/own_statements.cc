@@ -1,0 +1,181 @@
+#include "sql/parse/own_statements.h"
+
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
+#include <algorithm>
+#include <optional>
+#include <span>
+
+#include "base/work_meter.h"
+#include "sql/parse/parse.h"
+#include "sql/parse/tokens.h"
+
+namespace quorate::sql {
+namespace {
+
+// The tokens of one statement, with its semicolon if it has one.
+class TokenReader {
+ public:
+  TokenReader(std::string_view sql, std::span<const ScannedToken> tokens)
+      : sql_(sql), tokens_(tokens) {}
+
+  bool at_end() const { return at_ == tokens_.size() || is(PG_QUERY__TOKEN__ASCII_59); }
+  bool is(int kind) const { return at_ < tokens_.size() && tokens_[at_].kind == kind; }
+  // Where the next token begins, and where the last one ended.
+  size_t position() const { return at_ < tokens_.size() ? tokens_[at_].start : sql_.size(); }
+  size_t last_end() const { return tokens_[at_ - 1].end; }
+  std::string_view text_since(size_t begin) const { return sql_.substr(begin, last_end() - begin); }
+
+  // These pass over the next token if it is what they name.
+  bool take(int kind) { return advance_if(is(kind)); }
+  // `word` is in lower case. It need not be a keyword of PostgreSQL, and may not be quoted.
+  bool take_word(std::string_view word) {
+    const auto same = [](char written, char letter) { return (written | 0x20) == letter; };
+    return advance_if(!at_end() && std::ranges::equal(text(), word, same));
+  }
+  // Any keyword counts: the grammar tells later which of them may be names.
+  bool take_identifier() {
+    return advance_if(is(PG_QUERY__TOKEN__IDENT) || is(PG_QUERY__TOKEN__UIDENT) ||
+                      (!at_end() && tokens_[at_].is_keyword));
+  }
+  void skip() { ++at_; }
+
+  // PostgreSQL's error at the next token.
+  Status unexpected() const {
+    const int32_t at = error_position(sql_, static_cast<int32_t>(position()));
+    if (at_ == tokens_.size()) return parse_error("syntax error at end of input", at);
+    return parse_error("syntax error at or near \"" + std::string(text()) + "\"", at);
+  }
+  // Of an error in a part of the text that was parsed behind `prefix_size` other characters.
+  Status placed(Status error, size_t begin, size_t prefix_size) const {
+    const int32_t inside = error.fields().position - 1 - static_cast<int32_t>(prefix_size);
+    const int32_t at = error_position(sql_, static_cast<int32_t>(begin)) + std::max(inside, 0);
+    return std::move(error).with_position(at);
+  }
+
+ private:
+  std::string_view text() const {
+    return sql_.substr(tokens_[at_].start, tokens_[at_].end - tokens_[at_].start);
+  }
+  bool advance_if(bool matches) {
+    at_ += matches;
+    return matches;
+  }
+
+  const std::string_view sql_;
+  const std::span<const ScannedToken> tokens_;
+  size_t at_ = 0;
+};
+
+// --- parts of statements ---
+
+bool skip_qualified_name(TokenReader& in) {
+  do {
+    if (!in.take_identifier()) return false;
+  } while (in.take(PG_QUERY__TOKEN__ASCII_46));
+  return true;
+}
+
+// The grammar knows the reserved words, the escapes and how long a name may be.
+Result<QualifiedName> read_qualified_name(TokenReader& in) {
+  constexpr std::string_view kPrefix = "TABLE ";
+  const size_t begin = in.position();
+  if (!skip_qualified_name(in)) return in.unexpected();
+  const Result<ParsedStatement> parsed =
+      parse_one(std::string(kPrefix).append(in.text_since(begin)), nullptr);
+  if (!parsed.ok()) return in.placed(parsed.status(), begin, kPrefix.size());
+  const PgQuery__RangeVar& name = *parsed->node()->select_stmt->from_clause[0]->range_var;
+  const auto part = [](const char* text) { return std::string(text != nullptr ? text : ""); };
+  return QualifiedName{part(name.catalogname), part(name.schemaname), part(name.relname), begin};
+}
+
+// What stands between the parentheses is left to the grammar.
+Status skip_parenthesized(TokenReader& in) {
+  if (!in.take(PG_QUERY__TOKEN__ASCII_40)) return in.unexpected();
+  for (size_t depth = 1; depth > 0; in.skip()) {
+    if (in.at_end()) return in.unexpected();
+    depth += in.is(PG_QUERY__TOKEN__ASCII_40);
+    depth -= in.is(PG_QUERY__TOKEN__ASCII_41);
+  }
+  return Status();
+}
+
+// --- statements ---
+
+struct OwnReading {
+  OwnStatement::Syntax syntax;
+  std::string_view tag;
+  // From here on the statement is a query, and its own stand-in. Empty: that is a bare SELECT.
+  std::optional<size_t> query;
+};
+
+bool begins_split_at(TokenReader in) {
+  return in.take_word("alter") && (in.take_word("table") || in.take_word("index")) &&
+         skip_qualified_name(in) && in.take_word("split");
+}
+
+Result<OwnReading> read_split_at(TokenReader& in) {
+  SplitAtSyntax out;
+  in.skip();
+  out.of_index = in.is(PG_QUERY__TOKEN__INDEX);
+  in.skip();
+  ASSIGN_OR_RETURN(out.relation, read_qualified_name(in));
+  if (!in.take_word("split") || !in.take_word("at")) return in.unexpected();
+  const size_t values = in.position();
+  if (!in.take_word("values")) return in.unexpected();
+  do {
+    RETURN_IF_ERROR(skip_parenthesized(in));
+  } while (in.take(PG_QUERY__TOKEN__ASCII_44));
+  const std::string_view tag = out.of_index ? "ALTER INDEX" : "ALTER TABLE";
+  return OwnReading{std::move(out), tag, values};
+}
+
+struct OwnRule {
+  // True only of what can't be a statement of PostgreSQL.
+  bool (*begins)(TokenReader);
+  Result<OwnReading> (*read)(TokenReader&);
+};
+
+constexpr OwnRule kOwnRules[] = {
+    {begins_split_at, read_split_at},
+};
+
+// Adds the statement if it is ours.
+Status read_own_statement(TokenReader in, OwnStatements* out) {
+  const auto* rule =
+      std::ranges::find_if(kOwnRules, [&](const OwnRule& r) { return r.begins(in); });
+  if (rule == std::end(kOwnRules)) return Status();
+  const size_t begin = in.position();
+  ASSIGN_OR_RETURN(OwnReading read, rule->read(in));
+  if (!in.at_end()) return in.unexpected();
+  const size_t end = in.last_end();
+  std::string stand_in = read.query ? "" : "SELECT";
+  const size_t size = read.query.value_or(end) - begin;
+  CHECK(stand_in.size() <= size);
+  stand_in.resize(size, ' ');
+  out->stand_ins.replace(begin, size, stand_in);
+  out->list.push_back({std::move(read.syntax), read.tag, begin, end});
+  return Status();
+}
+
+}  // namespace
+
+OwnStatements parse_own_statements(std::string_view sql) {
+  OwnStatements out;
+  out.stand_ins = sql;
+  const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
+  for (std::span<const ScannedToken> rest = tokens; !rest.empty() && out.error.ok();) {
+    const auto semicolon =
+        std::ranges::find(rest, static_cast<int>(PG_QUERY__TOKEN__ASCII_59), &ScannedToken::kind);
+    const size_t size = std::min(rest.size(), static_cast<size_t>(semicolon - rest.begin()) + 1);
+    count_work(kItemWork * size);
+    out.error = read_own_statement(TokenReader(sql, rest.first(size)), &out);
+    if (!out.error.ok()) out.stand_ins.resize(rest.front().start);
+    rest = rest.subspan(size);
+  }
+  return out;
+}
+
+}  // namespace quorate::sql

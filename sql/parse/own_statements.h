@@ -1,0 +1,47 @@
+// The statements that PostgreSQL's grammar does not have, read from its scanner's tokens.
+//
+// parse() comes here only after that grammar has refused a text. Each of our statements becomes a
+// struct. In the text it is overwritten by a stand-in of the same length, so that the grammar can
+// read the statements around it, and the expressions in it, at their own positions.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "base/status.h"
+
+namespace quorate::sql {
+
+// [[database.]schema.]name, with case and quotes read as PostgreSQL reads them.
+struct QualifiedName {
+  std::string database, schema, name;
+  size_t begin = 0;  // in the text
+};
+
+// ALTER {TABLE | INDEX} name SPLIT AT VALUES (expression, ...), ...
+// The stand-in is its VALUES clause.
+struct SplitAtSyntax {
+  bool of_index = false;
+  QualifiedName relation;
+};
+
+struct OwnStatement {
+  using Syntax = std::variant<SplitAtSyntax>;
+  Syntax syntax;
+  std::string_view tag;       // static
+  size_t begin = 0, end = 0;  // of its tokens in the text
+};
+
+struct OwnStatements {
+  std::vector<OwnStatement> list;  // in the order of the text
+  std::string stand_ins;           // the text for the grammar; every other byte is where it was
+  // 42601 with its position, for the first statement that begins as one of ours and goes on
+  // otherwise. Then `list` and `stand_ins` end before that statement.
+  Status error;
+};
+
+OwnStatements parse_own_statements(std::string_view sql);
+
+}  // namespace quorate::sql

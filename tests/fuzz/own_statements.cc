@@ -1,0 +1,64 @@
+// Texts through the parser of the statements that PostgreSQL does not have. What could go wrong: a
+// stand-in moves or changes what stands around it, hides a statement that PostgreSQL's grammar
+// takes, or reaches the analyzer as a query; an error lies outside of the text.
+#include "sql/parse/own_statements.h"
+
+#include "sql/parse/grammar.h"
+#include "sql/parse/parse.h"
+#include "tests/fuzz/fuzz_target.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql {
+namespace {
+
+void check_stand_ins(std::string_view text, const OwnStatements& own) {
+  CHECK(own.error.ok() ? own.stand_ins.size() == text.size() : own.stand_ins.size() < text.size());
+  std::string restored = own.stand_ins;
+  size_t end = 0;
+  for (const OwnStatement& s : own.list) {
+    CHECK(end <= s.begin && s.begin < s.end && s.end <= restored.size() && !s.tag.empty());
+    restored.replace(s.begin, s.end - s.begin, text.substr(s.begin, s.end - s.begin));
+    end = s.end;
+  }
+  CHECK(text.starts_with(restored));
+}
+
+}  // namespace
+
+FUZZ_TARGET(own_statements) {
+  // The session refuses other texts before they get here.
+  if (!check_utf8(input).ok()) return;
+  const OwnStatements own = parse_own_statements(input);
+  check_stand_ins(input, own);
+  if (own.list.empty() && own.error.ok()) return;
+  std::pmr::monotonic_buffer_resource memory;
+  CHECK(!run_grammar(std::string(input), &memory).ok());
+  const auto statements = parse(input);
+  if (!statements.ok()) {
+    const Status& error = statements.status();
+    CHECK_MSG(error.sqlstate() != sqlstate::kInternalError, error.to_string());
+    CHECK(error.fields().position <= error_position(input, static_cast<int32_t>(input.size())));
+    CHECK(check_utf8(error.message()).ok());
+    return;
+  }
+  size_t ours = 0;
+  for (const ParsedStatement& s : *statements) {
+    if (s.own() == nullptr) continue;
+    ++ours;
+    CHECK(!s.is_query() && s.begin() <= s.own()->begin);
+    CHECK(s.own()->end <= s.begin() + s.text().size());
+  }
+  CHECK(ours >= own.list.size());
+}
+
+FUZZ_SEEDS(own_statements) {
+  return {
+      "ALTER TABLE t SPLIT AT VALUES (1, 'x'), ((2), ';')",
+      "/* c */ alter  index \"é\".U&\"\\0061\" split at values(1); SELECT 1 AS OF SYSTEM TIME "
+      "'-1s'",
+      "BEGIN; ALTER TABLE a.b.c SPLIT AT VALUES (1);; ALTER TABLE t SPLIT AT VALUES (",
+      "CREATE PROCEDURE p() BEGIN ATOMIC SELECT; ALTER TABLE t SPLIT AT VALUES (1); END",
+  };
+}
+
+}  // namespace quorate::sql
