@@ -96,7 +96,7 @@ Task<sql::Activity> ActivityService::of_this_node(sql::ActivityRequest request) 
     for (sql::Activity& part : parts) out.merge(std::move(part));
     if (request.sessions) out.sessions = co_await reactors_->sessions();
   } else if (request.sessions) {
-    for (const sql::Session* s : services_.sessions) out.sessions.push_back(s->activity());
+    for (const sql::SessionHandle* s : services_.sessions) out.sessions.push_back(s->activity());
   }
   if (request.sessions) add_locks(request, &out);
   keep_highest(out.statements, kStatementsShownMax, &sql::StatementRow::total_micros);

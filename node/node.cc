@@ -166,7 +166,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
 runtime::Task<std::vector<sql::SessionRow>> Node::sessions() {
   if (reactors_ != nullptr) co_return co_await reactors_->sessions();
   std::vector<sql::SessionRow> rows;
-  for (const sql::Session* s : services_->sessions) rows.push_back(s->activity());
+  for (const sql::SessionHandle* s : services_->sessions) rows.push_back(s->activity());
   co_return std::move(rows);
 }
 

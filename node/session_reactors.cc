@@ -23,7 +23,7 @@ constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
 
 std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
   std::vector<sql::SessionRow> rows;
-  for (const sql::Session* s : services.sessions) rows.push_back(s->activity());
+  for (const sql::SessionHandle* s : services.sessions) rows.push_back(s->activity());
   return rows;
 }
 
@@ -35,7 +35,7 @@ sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpac
 }  // namespace
 
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
-  for (sql::Session* s : services.sessions) {
+  for (sql::SessionHandle* s : services.sessions) {
     if (s->activity().pid != pid) continue;
     if (terminates)
       s->terminate();

@@ -3,7 +3,7 @@
 #include <cstring>
 
 #include "base/limits.h"
-#include "sql/session/changed_result.h"
+#include "sql/context/changed_result.h"
 
 namespace quorate::pgwire {
 namespace {

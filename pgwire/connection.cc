@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "pgwire/row_encoder.h"
 #include "runtime/contain.h"
-#include "sql/session/changed_result.h"
+#include "sql/context/changed_result.h"
 
 namespace quorate::pgwire {
 namespace {

@@ -1,7 +1,7 @@
 // Rows as DataRow messages, straight from the executor's batches into the output buffer.
 #pragma once
 
-#include "sql/session/result_sink.h"
+#include "sql/context/result_sink.h"
 
 namespace quorate::pgwire {
 

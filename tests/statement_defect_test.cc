@@ -118,7 +118,7 @@ TEST_F(StatementDefect, costs_its_session_alone) {
     ASSERT_EQ(victim.ask("UPDATE t SET v = 100 WHERE id = 1"), "UPDATE 1");
     faults_.arm(stage);
     const std::string told = victim.ask("SELECT v AS stage" + std::to_string(stage) + " FROM t");
-    EXPECT_TRUE(told.starts_with("FATAL XX000 sql/session/")) << told;
+    EXPECT_TRUE(told.starts_with("FATAL XX000 sql/context/")) << told;
     EXPECT_FALSE(victim.lives());
     // The row's lock is free, and what was done under it is undone.
     EXPECT_EQ(other.ask("UPDATE t SET v = v + 1 WHERE id = 1"), "UPDATE 1");

@@ -10,7 +10,7 @@
 #include "node/page/json.h"
 #include "node/page/message_tap.h"
 #include "pgwire/sampler.h"
-#include "sql/session/node_services.h"
+#include "sql/services/node_services.h"
 #include "sql/system/activity.h"
 
 namespace quorate::node {

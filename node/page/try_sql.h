@@ -5,7 +5,7 @@
 
 #include "pgwire/cancel_registry.h"
 #include "pgwire/sampler.h"
-#include "sql/session/node_services.h"
+#include "sql/services/node_services.h"
 
 namespace quorate::node {
 

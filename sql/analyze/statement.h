@@ -1,4 +1,4 @@
-// One analyzed statement, whatever its kind, as sql/session works on it: nobody above sees a parse
+// One analyzed statement, whatever its kind, as sql/commands works on it: nobody above sees a parse
 // tree. What the grammar accepts and nothing here stands for was refused with 0A000.
 #pragma once
 

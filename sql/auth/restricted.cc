@@ -5,12 +5,12 @@
 
 namespace quorate::sql {
 
-Status check_restricted(const Statement& statement, std::string_view tag) {
+Status check_restricted(const Statement& statement, bool stays_in_session) {
   const auto refuse = [](const std::string& what) {
     return denied("cannot " + what + " within security-restricted operation");
   };
-  for (const char* verb : {"PREPARE", "DEALLOCATE", "CLOSE", "LISTEN", "UNLISTEN", "DISCARD"})
-    if (tag.starts_with(verb)) return refuse(std::string("execute ") + verb);
+  if (stays_in_session)
+    return refuse("execute " + std::string(statement.tag.substr(0, statement.tag.find(' '))));
   if (const auto* s = std::get_if<DeclareStatement>(&statement.body); s != nullptr && s->hold)
     return refuse("create a cursor WITH HOLD");
   const auto* filled = std::get_if<CreateTableAsStatement>(&statement.body);

@@ -7,10 +7,9 @@
 namespace quorate::sql {
 
 void SessionRoles::log_in(const RoleDescriptor& role, const DatabaseDescriptor& database) {
-  login_ = role.oid;
-  session_names_[role.name] = {role.oid, role.superuser};
+  state_.login = role.oid;
+  state_.session_names[role.name] = {role.oid, role.superuser};
   settings_.force("session_authorization", role.name);
-  settings_.guard = this;
   roles_changed();
 
   StoredSettings stored = database.settings;
@@ -42,20 +41,20 @@ Status SessionRoles::check_setting(std::string_view setting, const std::string* 
   const CatalogPtr catalog = catalog_.present();
   const RolePtr role = find_role(*catalog, *value);
   if (!role) return invalid_argument("role \"" + *value + "\" does not exist");
-  if (of_role && !is_role_member(*catalog, catalog_.database_oid(), session_, role->oid))
+  if (of_role && !is_role_member(*catalog, catalog_.database_oid(), state_.session, role->oid))
     return denied("permission denied to set role \"" + *value + "\"");
-  if (!of_role && role->oid != login_ && !Rights(*catalog, 0, login_).superuser())
+  if (!of_role && role->oid != state_.login && !Rights(*catalog, 0, state_.login).superuser())
     return denied("permission denied to set session authorization \"" + *value + "\"");
-  (of_role ? role_names_ : session_names_)[*value] = {role->oid, role->superuser};
+  (of_role ? state_.role_names : state_.session_names)[*value] = {role->oid, role->superuser};
   return {};
 }
 
 void SessionRoles::roles_changed() {
-  const Named session = session_names_[*settings_.find("session_authorization")];
+  const RoleState::Named session = state_.session_names[*settings_.find("session_authorization")];
   const std::string role = *settings_.find("role");
-  const Named outer = role == "none" ? session : role_names_[role];
-  session_ = session.oid;
-  outer_ = outer.oid;
+  const RoleState::Named outer = role == "none" ? session : state_.role_names[role];
+  state_.session = session.oid;
+  state_.outer = outer.oid;
   settings_.force("is_superuser", outer.superuser ? "on" : "off");
 }
 

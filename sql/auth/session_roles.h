@@ -21,20 +21,33 @@ class RoleCatalog {
   virtual Oid database_oid() const = 0;
 };
 
+// The part of the roles that outlasts a statement.
+struct RoleState {
+  struct Named {
+    Oid oid = 0;
+    bool superuser = false;
+  };
+  Oid login = kPostgresRole, session = kPostgresRole, outer = kPostgresRole;
+  // What each name meant when it was set.
+  std::map<std::string, Named> session_names, role_names;
+};
+
 class SessionRoles final : public SettingGuard {
  public:
-  SessionRoles(const RoleCatalog& catalog, Settings& settings)
-      : catalog_(catalog), settings_(settings) {}
+  SessionRoles(const RoleCatalog& catalog, Settings& settings, RoleState& state)
+      : catalog_(catalog), settings_(settings), state_(state) {
+    settings.guard = this;
+  }
   SessionRoles(const SessionRoles&) = delete;
 
   // Also applies the settings that are stored for the role and the database.
   void log_in(const RoleDescriptor& role, const DatabaseDescriptor& database);
 
-  Oid session() const { return session_; }
+  Oid session() const { return state_.session; }
   // Whose privileges count. Whatever keeps a plan must keep it for this role alone.
-  Oid current() const { return definer_ != 0 ? definer_ : outer_; }
+  Oid current() const { return definer_ != 0 ? definer_ : state_.outer; }
   // The current role outside all SECURITY DEFINER routines.
-  Oid outer() const { return outer_; }
+  Oid outer() const { return state_.outer; }
   // Of the current role.
   Rights rights() const;
   // As Switch, for who undoes it by another call with the result.
@@ -73,17 +86,10 @@ class SessionRoles final : public SettingGuard {
   void roles_changed() override;
 
  private:
-  friend struct MovedSession;
-  struct Named {
-    Oid oid = 0;
-    bool superuser = false;
-  };
-
   const RoleCatalog& catalog_;
   Settings& settings_;
-  Oid login_ = kPostgresRole, session_ = kPostgresRole, outer_ = kPostgresRole, definer_ = 0;
-  // What each name meant when it was set.
-  std::map<std::string, Named> session_names_, role_names_;
+  RoleState& state_;
+  Oid definer_ = 0;
   int restrictions_ = 0;
   bool applying_stored_ = false;
 };

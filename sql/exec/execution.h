@@ -10,6 +10,7 @@
 // for good; after that the error is 40001.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 
@@ -83,8 +84,10 @@ struct NodeCounters {
 // What a statement changes in its session, besides rows and deferred checks.
 class SessionEffects {
  public:
+  using ParticipantMarks = std::array<uint64_t, 8>;
   struct Mark {
-    size_t settings = 0, notifications = 0, channels = 0;
+    size_t settings = 0;
+    ParticipantMarks participants = {};
     // These can't be undone.
     uint64_t irreversible_calls = 0;
     size_t schema_changes = 0, cursors = 0;

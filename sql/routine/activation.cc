@@ -280,8 +280,9 @@ Result<Activation::Outcome> Activation::run_plan(const Sql* sql, const Prepared&
   }
   RETURN_IF_ERROR(runner_.check_may_wait());
   ExecContext context;
-  host_.fill_exec(&context, params);
-  const std::unique_ptr<Execution> execution = Execution::create(p.plan, context);
+  running_ = sql;
+  ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
+                   host_.start(p.plan, &context, params));
   const bool reads = p.plan->command == Command::kSelect || p.plan->command == Command::kValues;
   uint64_t rows = 0;
   bool wanted = true;

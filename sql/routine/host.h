@@ -50,6 +50,10 @@ class Host {
                                bool* cacheable) = 0;
   // Takes a new snapshot.
   virtual Status begin_statement(const Plan& plan) = 0;
+  // `exec` outlives the execution.
+  virtual Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
+                                                   std::span<const Datum> params) = 0;
+  // For who keeps rows without a plan.
   virtual void fill_exec(ExecContext* exec, std::span<const Datum> params) = 0;
   virtual Result<UtilityResult> run_utility(const ParsedStatement& parsed,
                                             Variables* variables) = 0;

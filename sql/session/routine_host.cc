@@ -2,17 +2,15 @@
 
 #include <charconv>
 
-#include "base/shared.h"
-#include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/routine/statement.h"
-#include "sql/exec/triggers.h"
-#include "sql/schema/access/access.h"
-#include "sql/schema/changes.h"
-#include "sql/schema/names.h"
+#include "sql/commands/dispatch.h"
+#include "sql/commands/handlers.h"
+#include "sql/services/verify_tables.h"
 
 namespace quorate::sql {
 namespace {
 
+using commands::CommandContext;
 using routine::UtilityResult;
 using runtime::Fiber;
 
@@ -65,403 +63,271 @@ class RoutineSink final : public ResultSink {
 
 }  // namespace
 
-Status SessionImpl::RoutineHost::notice(std::string_view severity, const Status& notice) {
+Status RoutineHost::notice(std::string_view severity, const Status& notice) {
   if (severity == "LOG")
-    s_.node_.client.env().log.info("session {}: {}", s_.world_.pid, notice.message());
+    s_.node.client.env().log.info("session {}: {}", s_.state.about.pid, notice.message());
   if (severity == "LOG" || severity == "DEBUG") {
     const std::string level = setting("client_min_messages").value_or("");
     if (!level.starts_with("debug") && upper_keyword(level) != severity) return {};
   }
-  if (client == nullptr) return {};
+  if (s_.client == nullptr) return {};
   if (severity == "INFO")
-    client->notice(severity, notice);
+    s_.client->notice(severity, notice);
   else
-    s_.notice(client, severity, notice);
+    s_.notice(s_.client, severity, notice);
   // Notices wait in the buffer, so that a statement can be run again, but not for long.
   constexpr int64_t kUntoldMicros = 200'000;
-  const bool due = client->should_flush() ||
-                   s_.world_.clock_micros() - s_.eval_.statement_micros > kUntoldMicros;
-  return due && runner.may_wait ? Fiber::wait(client->flush()) : Status();
+  const bool due =
+      s_.client->should_flush() || s_.clock_micros() - s_.eval.statement_micros > kUntoldMicros;
+  return due && runner.may_wait ? Fiber::wait(s_.client->flush()) : Status();
 }
 
-Status SessionImpl::RoutineHost::breathe() {
-  Fiber::wait(runtime::yield(*s_.node_.client.env().executor));
-  if (client != nullptr && client->should_flush()) RETURN_IF_ERROR(Fiber::wait(client->flush()));
-  return s_.cancel_.token().status();
+Status RoutineHost::breathe() {
+  Fiber::wait(runtime::yield(*s_.node.client.env().executor));
+  if (s_.client != nullptr && s_.client->should_flush())
+    RETURN_IF_ERROR(Fiber::wait(s_.client->flush()));
+  return s_.cancel.status();
 }
 
-Status SessionImpl::RoutineHost::await_missing() {
+Status RoutineHost::await_missing() {
   ExecContext none;
-  return Fiber::wait(s_.await_missing(&none));
+  return Fiber::wait(s_.runner.await_missing(&none));
 }
 
 // --- nesting ---
 
-Status SessionImpl::RoutineHost::nested(const std::function<Status()>& work) {
+Status RoutineHost::nested(const std::function<Status()>& work) {
   if (!runner.may_wait) {
-    const CatalogPtr before = s_.catalog_;
-    if (before == nullptr) s_.catalog_ = s_.world_.present();
+    const CatalogPtr before = s_.transaction.catalog;
+    if (before == nullptr) s_.transaction.catalog = s_.present();
     const Status done = work();
-    s_.catalog_ = before;
+    s_.transaction.catalog = before;
     return done;
   }
-  if (s_.catalog_ == nullptr) return during_schema_change(work);
-  if (s_.txn_ == nullptr) {
-    RETURN_IF_ERROR(Fiber::wait(s_.need_txn()));
-    s_.begin_statement();
+  if (s_.transaction.catalog == nullptr) return during_schema_change(work);
+  if (s_.transaction.txn == nullptr) {
+    RETURN_IF_ERROR(Fiber::wait(s_.block.need_txn()));
+    s_.block.begin_statement();
   }
   // The statement around counts as done, so that nothing inside starts the transaction again.
-  ++s_.statements_in_txn_;
+  ++s_.transaction.statements;
   ++levels_;
-  s_.txn_->suspend_statement(false);
-  Variables* const outer = std::exchange(variables, nullptr);
+  s_.transaction.txn->suspend_statement(false);
+  Variables* const outer = std::exchange(s_.statement.variables, nullptr);
   const Status done = work();
-  variables = outer;
-  if (s_.txn_ != nullptr) s_.txn_->resume_statement();
+  s_.statement.variables = outer;
+  if (s_.transaction.txn != nullptr) s_.transaction.txn->resume_statement();
   follow_settings();
   --levels_;
-  --s_.statements_in_txn_;
+  --s_.transaction.statements;
   return done;
 }
 
 // A schema change computes index entries, defaults and checks while the session holds no catalog,
 // and outside a block in transactions of its own.
-Status SessionImpl::RoutineHost::during_schema_change(const std::function<Status()>& work) {
-  const CatalogPtr of_change = s_.world_.catalog;
-  const bool alone = s_.txn_ == nullptr;
-  RETURN_IF_ERROR(Fiber::wait(s_.need_catalog()));
-  in_schema_change_ = true;
+Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
+  const CatalogPtr of_change = s_.transaction.visible;
+  const bool alone = s_.transaction.txn == nullptr;
+  RETURN_IF_ERROR(Fiber::wait(s_.versions.need_catalog()));
+  s_.statement.in_schema_change = true;
   Status done = nested(work);
-  in_schema_change_ = false;
-  if (alone && s_.txn_ != nullptr) {
-    if (s_.txn_->has_writes() || !std::exchange(offline_tables, {}).empty())
+  s_.statement.in_schema_change = false;
+  if (alone && s_.transaction.txn != nullptr) {
+    if (s_.transaction.txn->has_writes() ||
+        !std::exchange(s_.transaction.offline_tables, {}).empty())
       done = unimplemented(
                  "a function that writes or reads the changed table during an online schema change")
                  .with_hint("Run the statement in a transaction block.");
-    Fiber::wait(s_.txn_->rollback());
-    s_.txn_.reset();
-    s_.transaction_time_fixed_ = false;
+    Fiber::wait(s_.transaction.txn->rollback());
+    s_.transaction.txn.reset();
+    s_.transaction.time_fixed = false;
   }
-  s_.drop_catalog();
-  s_.world_.catalog = of_change;
+  s_.versions.drop_catalog();
+  s_.transaction.visible = of_change;
   return done;
 }
 
-void SessionImpl::RoutineHost::follow_settings() {
-  IoContext io = s_.settings_.typed().io;
-  io.memory_limit = s_.node_.memory.value_limit(s_.settings_.typed().statement_memory);
-  io.catalog = s_.eval_.io.catalog;
-  io.types = s_.eval_.io.types;
-  io.transaction_micros = s_.eval_.io.transaction_micros;
-  s_.eval_.io = io;
-}
-
-Status SessionImpl::RoutineHost::as_routine(const RoutineDescriptor& r,
-                                            const std::function<Status()>& work) {
-  const SessionRoles::Switch role(s_.world_.roles, r.security_definer ? r.ownership.owner : 0);
+Status RoutineHost::as_routine(const RoutineDescriptor& r, const std::function<Status()>& work) {
+  const SessionRoles::Switch role(s_.roles, r.security_definer ? r.ownership.owner : 0);
   if (r.settings.empty()) return work();
-  const size_t first = s_.settings_.mark();
+  const size_t first = s_.settings.mark();
   Status done;
   for (const auto& [name, value] : r.settings)
-    if (done.ok()) done = s_.settings_.set(name, value, true);
-  const size_t last = s_.settings_.mark();
+    if (done.ok()) done = s_.settings.set(name, value, true);
+  const size_t last = s_.settings.mark();
   follow_settings();
   if (done.ok()) done = work();
-  s_.settings_.take_back(first, last);
+  s_.settings.take_back(first, last);
   follow_settings();
   return done;
 }
 
-Status SessionImpl::RoutineHost::restricted(Oid owner, const std::function<Status()>& work) {
-  const SessionRoles::Restriction as_owner(s_.world_.roles, owner);
-  const size_t mark = s_.settings_.mark();
+Status RoutineHost::restricted(Oid owner, const std::function<Status()>& work) {
+  const SessionRoles::Restriction as_owner(s_.roles, owner);
+  const size_t mark = s_.settings.mark();
   const Status done = work();
-  if (s_.settings_.mark() != mark) undo_settings(mark);
+  if (s_.settings.mark() != mark) s_.undo_settings(mark);
   return done;
-}
-
-Result<std::pair<std::string, std::string>> SessionImpl::RoutineHost::setting_value(
-    const std::string& name, const std::vector<std::string>& values) {
-  const size_t mark = s_.settings_.mark();
-  if (!values.empty()) RETURN_IF_ERROR(s_.settings_.set(name, values, true));
-  const Result<Settings::Shown> shown = s_.settings_.show(name);
-  undo_settings(mark);
-  if (!shown.ok()) return shown.status();
-  return std::pair(std::string(shown->name), shown->value);
 }
 
 // --- transactions ---
 
-Status SessionImpl::RoutineHost::savepoint(TransactionStatement::Kind kind) {
+Status RoutineHost::savepoint(TransactionStatement::Kind kind) {
   TransactionStatement t;
   t.kind = kind;
-  return collect({}, [&](Invocation r) { return s_.savepoint_statement(&t, r); }).status();
+  return collect({}, [&](CommandContext call) { return commands::transaction_control(call, &t); })
+      .status();
 }
 
-Status SessionImpl::RoutineHost::subtransaction(const std::function<Status()>& work) {
+Status RoutineHost::subtransaction(const std::function<Status()>& work) {
   using enum TransactionStatement::Kind;
   if (!runner.may_wait) return work();
   RETURN_IF_ERROR(savepoint(kSavepoint));
   const Status done = work();
   if (!done.ok() && routine::can_be_caught(done)) {
-    s_.eval_.journal.suspended = nullptr;
-    s_.world_.settled();
-    Status undone =
-        s_.node_.client.planted.handler_keeps_writes ? Status() : savepoint(kRollbackTo);
-    if (undone.ok()) undone = Fiber::wait(s_.need_catalog());
+    s_.eval.journal.suspended = nullptr;
+    s_.statement.awaited.clear();
+    Status undone = s_.node.client.planted.handler_keeps_writes ? Status() : savepoint(kRollbackTo);
+    if (undone.ok()) undone = Fiber::wait(s_.versions.need_catalog());
     if (!undone.ok()) return aborted(undone.message(), undone.sqlstate());
   }
-  if (s_.txn_ != nullptr) RETURN_IF_ERROR(savepoint(kRelease));
+  if (s_.transaction.txn != nullptr) RETURN_IF_ERROR(savepoint(kRelease));
   return done;
 }
 
-// A schema change waits until nobody holds an older version of the catalog: statements in progress
-// go on with a copy that has no lease.
-void SessionImpl::RoutineHost::release_catalog() {
-  std::shared_ptr<CatalogData> copy;
-  const auto release = [&](ExecContext* exec) {
-    const auto* data = dynamic_cast<const CatalogData*>(exec->system.catalog.get());
-    if (data == nullptr || load_shared(data->lease_expiry()) == Timestamp::max()) return;
-    if (copy == nullptr) copy = std::make_shared<CatalogData>(*data);
-    copy->set_lease(nullptr);
-    exec->system.catalog = copy;
-  };
-  for (const auto& execution : runner.executions) release(execution.second);
-  for (const auto& portal : s_.portals_) release(&portal.second->exec);
-}
-
-Status SessionImpl::RoutineHost::end_transaction(bool commit, bool chain) {
-  const TransactionModes modes = s_.modes_;
-  const Block block = s_.block_;
-  release_catalog();
-  Portals kept;
-  for (const std::string& name : runner.loop_cursors) kept.insert(s_.portals_.extract(name));
+Status RoutineHost::end_transaction(bool commit, bool chain) {
+  const TransactionModes modes = s_.transaction.modes;
+  const Block block = s_.transaction.block;
+  s_.runner.release_catalogs();
+  Portals::Map kept;
+  for (const std::string& name : runner.loop_cursors) kept.insert(s_.portals.open.extract(name));
   Status done;
   if (commit)
-    done = Fiber::wait(s_.commit_all());
+    done = Fiber::wait(s_.block.commit_all());
   else
-    Fiber::wait(s_.rollback_all());
+    Fiber::wait(s_.block.rollback_all());
   for (auto& cursor : kept) cursor.second->made_at_mark = 0;
-  s_.portals_.merge(kept);
-  s_.block_ = block;
-  s_.statements_in_txn_ = levels_ + 1;  // the client's statement can't be run again any more
-  if (chain) s_.modes_ = modes;
-  s_.show_modes();
+  s_.portals.open.merge(kept);
+  s_.transaction.block = block;
+  s_.transaction.statements = levels_ + 1;  // the client's statement can't be run again any more
+  if (chain) s_.transaction.modes = modes;
+  s_.block.show_modes();
   follow_settings();
   RETURN_IF_ERROR(done);
-  s_.eval_.io.transaction_micros = s_.world_.clock_micros();
-  RETURN_IF_ERROR(Fiber::wait(s_.need_txn()));
-  s_.begin_statement();
-  for (const auto& execution : runner.executions) execution.second->txn = s_.txn_.get();
+  s_.eval.io.transaction_micros = s_.clock_micros();
+  RETURN_IF_ERROR(Fiber::wait(s_.block.need_txn()));
+  s_.block.begin_statement();
+  for (const auto& execution : runner.executions) execution.second->txn = s_.transaction.txn.get();
   return {};
 }
 
 // --- statements ---
 
-Result<PlanRef> SessionImpl::RoutineHost::plan(const ParsedStatement& parsed, Variables* names,
-                                               bool* cacheable) {
+Result<PlanRef> RoutineHost::plan(const ParsedStatement& parsed, Variables* names,
+                                  bool* cacheable) {
   if (!parsed.as_of().empty()) return unimplemented("AS OF SYSTEM TIME in a routine");
-  Variables* const outer = std::exchange(variables, names);
+  Variables* const outer = std::exchange(s_.statement.variables, names);
   std::vector<Oid> used;
   const Result<StatementRef> made = runner.may_wait
-                                        ? Fiber::wait(s_.make_statement(parsed, {}, false))
-                                        : s_.make_now(parsed, {}, false, &used);
-  variables = outer;
+                                        ? Fiber::wait(s_.preparer.make_statement(parsed, {}, false))
+                                        : s_.preparer.make_now(parsed, {}, false, &used);
+  s_.statement.variables = outer;
   if (!made.ok()) return made.status();
   *cacheable &= (*made)->reusable;
   return (*made)->plan;
 }
 
-Status SessionImpl::RoutineHost::begin_statement(const Plan& plan) {
+Status RoutineHost::begin_statement(const Plan& plan) {
   if (!runner.may_wait) return {};
-  if (!plan.read_only && in_schema_change_)
+  if (!plan.read_only && s_.statement.in_schema_change)
     return unimplemented("a function that writes during a schema change");
-  s_.begin_statement();
-  s_.txn_->set_lock_timeout_ms(static_cast<uint64_t>(s_.settings_.typed().lock_timeout_ms));
+  s_.block.begin_statement();
+  s_.transaction.txn->set_lock_timeout_ms(
+      static_cast<uint64_t>(s_.settings.typed().lock_timeout_ms));
   return {};
 }
 
-Result<UtilityResult> SessionImpl::RoutineHost::collect(
-    const ParsedStatement& parsed, const std::function<runtime::Task<Status>(Invocation)>& run) {
+Result<UtilityResult> RoutineHost::collect(
+    const ParsedStatement& parsed,
+    const std::function<runtime::Task<Status>(CommandContext)>& run) {
   RETURN_IF_ERROR(runner.check_may_wait());
-  RoutineSink sink(client, &s_.node_.memory);
+  RoutineSink sink(s_.client, &s_.node.memory);
   auto statement = std::make_shared<CachedStatement>();
   statement->parsed = parsed;
   statement->tag = parsed ? parsed.tag() : "";
-  const Block block = std::exchange(s_.block_, Block::kExplicit);
-  RowBatch outer_rows = std::exchange(s_.batch_, {});
-  const Status done = Fiber::wait(run({.statement = statement, .sink = &sink, .describe = true}));
-  s_.batch_ = std::move(outer_rows);
-  s_.block_ = block;
+  const Block block = std::exchange(s_.transaction.block, Block::kExplicit);
+  RowBatch outer_rows = std::exchange(s_.runner.batch, {});
+  const Status done =
+      Fiber::wait(run({{.statement = statement, .sink = &sink, .describe = true}, s_, services_}));
+  s_.runner.batch = std::move(outer_rows);
+  s_.transaction.block = block;
   follow_settings();
   RETURN_IF_ERROR(done);
   return std::move(sink.result);
 }
 
-Result<UtilityResult> SessionImpl::RoutineHost::run_utility(const ParsedStatement& parsed,
-                                                            Variables* names) {
-  const std::string_view tag = utility_tag_ = parsed.tag();
+Result<UtilityResult> RoutineHost::run_utility(const ParsedStatement& parsed, Variables* names) {
+  const std::string_view tag = s_.statement.utility_tag = parsed.tag();
   if (tag == "COPY")
     return invalid_argument("cannot COPY to/from client in an SQL function",
                             sqlstate::kFeatureNotSupported);
   if (!parsed.as_of().empty()) return unimplemented("AS OF SYSTEM TIME in a routine");
   if (tag == "EXPLAIN" || tag == "CREATE TABLE AS" || tag == "DECLARE CURSOR" ||
       tag.starts_with("SELECT"))
-    variables = names;
-  Result<UtilityResult> done = collect(parsed, [&](Invocation r) { return s_.run_utility(r); });
-  variables = nullptr;
+    s_.statement.variables = names;
+  Result<UtilityResult> done = collect(parsed, commands::run_command);
+  s_.statement.variables = nullptr;
   const std::string& message = done.status().message();
   if (const size_t at = message.find(" cannot run inside a transaction block");
-      at != message.npos && !s_.in_block())
+      at != message.npos && !s_.transaction.in_block())
     return failed_precondition(message.substr(0, at) + " cannot be executed from a function",
                                sqlstate::kActiveSqlTransaction);
   return done;
 }
 
-Status SessionImpl::RoutineHost::open_cursor(std::string* name, const ParsedStatement& query,
-                                             Variables* names, PlanRef plan,
-                                             std::vector<Datum> params, bool scroll) {
+Status RoutineHost::open_cursor(std::string* name, const ParsedStatement& query, Variables* names,
+                                PlanRef plan, std::vector<Datum> params, bool scroll) {
   RETURN_IF_ERROR(runner.check_may_wait());
   if (name->empty()) {
-    do *name = fmt::format("<unnamed portal {}>", ++unnamed_cursors_);
-    while (s_.portals_.contains(*name));
+    do *name = fmt::format("<unnamed portal {}>", ++s_.state.unnamed_cursors);
+    while (s_.portals.open.contains(*name));
   }
   const Status taken =
       invalid_argument("cursor \"" + *name + "\" already in use", sqlstate::kDuplicateCursor);
-  if (s_.portals_.contains(*name)) return taken;
+  if (s_.portals.open.contains(*name)) return taken;
   constexpr size_t kCursorsMax = 10'000;
-  if (s_.portals_.size() >= kCursorsMax) return resource_exhausted("too many open cursors");
+  if (s_.portals.open.size() >= kCursorsMax) return resource_exhausted("too many open cursors");
   auto statement = std::make_shared<CachedStatement>();
   statement->plan = plan;
   auto portal = std::make_unique<Portal>();
   portal->name = *name;
   statement->parsed = query;
-  variables = names;
+  s_.statement.variables = names;
   const Result<PlanRef> keyed =
-      plan->command == Command::kSelect ? s_.plan_with_keys(*statement) : plan;
-  variables = nullptr;
+      plan->command == Command::kSelect ? s_.portals.plan_with_keys(*statement) : plan;
+  s_.statement.variables = nullptr;
   ASSIGN_OR_RETURN(portal->keyed, keyed);
   portal->statement = std::move(statement);
   portal->params = std::move(params);
   portal->text = query.text();
   portal->scroll = scroll && plan->read_only;
-  RETURN_IF_ERROR(Fiber::wait(s_.start_cursor(portal.get())));
-  return s_.portals_.try_emplace(*name, std::move(portal)).second ? Status() : taken;
+  RETURN_IF_ERROR(Fiber::wait(s_.portals.start_cursor(portal.get())));
+  return s_.portals.open.try_emplace(*name, std::move(portal)).second ? Status() : taken;
 }
 
-Result<UtilityResult> SessionImpl::RoutineHost::fetch(const FetchStatement& fetch) {
-  return collect({}, [&](Invocation r) { return s_.fetch(&fetch, r); });
+Result<UtilityResult> RoutineHost::fetch(const FetchStatement& fetch) {
+  return collect({}, [&](CommandContext call) { return commands::fetch(call, &fetch); });
 }
 
-Status SessionImpl::RoutineHost::close_cursor(const std::string& name) {
+Status RoutineHost::close_cursor(const std::string& name) {
   if (name.empty()) return not_found("cursor \"\" does not exist", sqlstate::kInvalidCursorName);
   const CloseStatement close{name};
-  return collect({}, [&](Invocation r) { return s_.close_cursor(&close, r); }).status();
+  return collect({}, [&](CommandContext call) { return commands::close_cursor(call, &close); })
+      .status();
 }
 
-// --- DDL ---
-
-bool SessionImpl::RoutineHost::may_be_called(const Statement& statement) const {
-  const StatementBody& b = statement.body;
-  const bool evaluates =
-      std::holds_alternative<Ddl>(b) || std::holds_alternative<CopyStatement>(b) ||
-      std::holds_alternative<ExecuteStatement>(b) || std::holds_alternative<ExplainStatement>(b);
-  return evaluates && std::ranges::any_of(s_.catalog_->objects(), [](const auto& o) {
-           return o.second->kind() == ObjectKind::kRoutine;
-         });
-}
-
-Status SessionImpl::RoutineHost::check_body(Statement* statement, const ParsedStatement& parsed) {
-  auto* change = std::get_if<RoutineChange>(std::get_if<Ddl>(&statement->body));
-  auto* s = change != nullptr ? std::get_if<CreateRoutine>(&change->statement->body) : nullptr;
-  if (s == nullptr || s->routine.language == Language::kInternal) return {};
-  const bool checks = setting("check_function_bodies") != "off";
-  RoutineDescriptor& r = s->routine;
-  const bool quoted = r.form == RoutineDescriptor::Form::kQuoted;
-  if (!checks && quoted) return {};
-  const TypeScope types(s_.eval_.io);
-  const std::string schema =
-      s->name.schema.empty() ? default_creation_schema(analyze_context()) : s->name.schema;
-  const auto validate = [&] { return routine::validate(runner, &r, schema, checks); };
-  RoutineDescriptor only_settings;
-  only_settings.settings = r.settings;
-  // As in PostgreSQL, SET clauses don't decide what a body in the standard's form means.
-  Status done = quoted ? as_routine(only_settings, validate) : validate();
-  // The dump of an unbound body has the names as they were written, and an empty search path.
-  if (!done.ok() && !checks && s_.world_.current_schemas(false).empty()) {
-    done = as_routine(only_settings, validate);
-    if (!done.ok() && client != nullptr)
-      s_.notice(client, "WARNING",
-                ddl_error(sqlstate::kWarning, "the body of \"" + r.name + "\" is not bound")
-                    .with_detail("Its names are looked up at each call: " + done.message() + ".")
-                    .with_hint("Create it again with the search path that it was written for."));
-    if (!done.ok()) return {};
-  }
-  if (!s_.node_.client.active(Version::kThirdRelease)) r.bound.reset();
-  if (r.bound) r.format = 2;
-  const int32_t prefix = r.form == RoutineDescriptor::Form::kReturn ? std::ssize("SELECT") : 0;
-  return from_body(done, std::max(0, body_position(parsed, r.body) - prefix));
-}
-
-Status SessionImpl::RoutineHost::before_ddl(const Ddl& ddl, const DdlContext& c) {
-  if (in_schema_change_) return unimplemented("a schema change inside another one");
-  if (!running()) return {};
-  const auto& data = static_cast<const CatalogData&>(*s_.catalog_);
-  std::vector<Oid> tables = tables_of(data, c, ddl);
-  std::vector<ObjectName> names;
-  if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
-  if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == DropKind::kTable)
-    names = s->names;
-  for (const ObjectName& name : names)
-    if (const TablePtr t = lookup_table(data, c, name)) tables.push_back(t->oid);
-  const auto* create = std::get_if<CreateTable>(&ddl);
-  for (Oid oid : tables)
-    if ((create == nullptr || create->partition_of) && runner.uses_table(oid))
-      return ddl_error(
-          sqlstate::kObjectInUse,
-          fmt::format("cannot {} \"{}\" because it is being used by active queries in this session",
-                      std::holds_alternative<Truncate>(ddl) ? "TRUNCATE"
-                      : create != nullptr                   ? "CREATE TABLE .. PARTITION OF"
-                                                            : utility_tag_,
-                      data.table(oid)->name));
-  return {};
-}
-
-std::vector<TablePtr> SessionImpl::RoutineHost::truncated_with_triggers(const Ddl& ddl,
-                                                                        const DdlContext& c) const {
-  std::vector<TablePtr> out;
-  if (!std::holds_alternative<Truncate>(ddl)) return out;
-  const auto& data = static_cast<const CatalogData&>(*s_.catalog_);
-  if (!authorize_ddl(data, c, ddl).ok()) return out;
-  for (Oid oid : truncated_tables(data, c, std::get<Truncate>(ddl)))
-    if (std::ranges::any_of(data.table(oid)->triggers, [](const TriggerDescriptor& t) {
-          return t.fires_on(TriggerEvent::kTruncate);
-        }))
-      out.push_back(data.table(oid));
-  return out;
-}
-
-Status SessionImpl::RoutineHost::truncate(const Ddl& ddl, const std::vector<TablePtr>& tables,
-                                          DdlContext* c) {
-  RETURN_IF_ERROR(Fiber::wait(s_.need_txn()));
-  RETURN_IF_ERROR(Fiber::wait(s_.settle_portals(CachedStatement())));
-  s_.begin_statement();
-  ExecContext exec;
-  s_.fill_exec(&exec, {});
-  exec.system.catalog = nullptr;
-  std::deque<TableWrite> writes;
-  std::deque<TableTriggers> triggers;
-  for (const TablePtr& table : tables) {
-    writes.emplace_back().table = table;
-    RETURN_IF_ERROR(add_triggers(s_.plan_context(), static_cast<uint8_t>(TriggerEvent::kTruncate),
-                                 &writes.back()));
-    RETURN_IF_ERROR(triggers.emplace_back(writes.back(), exec)
-                        .begin(static_cast<uint8_t>(TriggerEvent::kTruncate), {}));
-  }
-  ++s_.statements_in_txn_;
-  RETURN_IF_ERROR(Fiber::wait(s_.ddl_in_block(&ddl, c)));
-  for (TableTriggers& t : triggers) RETURN_IF_ERROR(t.finish());
-  return {};
+Result<std::unique_ptr<RowGenerator>> RoutineHost::verify(const Datum* relation) {
+  return verify_tables(s_, relation);
 }
 
 }  // namespace quorate::sql

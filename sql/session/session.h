@@ -26,9 +26,9 @@
 #include "runtime/cancel.h"
 #include "runtime/keep_alive.h"
 #include "runtime/task.h"
+#include "sql/context/result_sink.h"
+#include "sql/services/node_services.h"
 #include "sql/services/notify/notification.h"
-#include "sql/session/node_services.h"
-#include "sql/session/result_sink.h"
 #include "sql/system/cluster_info.h"
 
 namespace quorate::sql {
@@ -62,9 +62,9 @@ struct BoundParameter {
 // What a session takes to another reactor: plain data, which any thread may hold and destroy.
 struct MovedSession;
 
-class Session {
+// Its destructor rolls back what is open.
+class Session : public SessionHandle {
  public:
-  virtual ~Session() = default;  // rolls back what is open
   // 3D000 where there is no such database; errors of settings. Waits until the node can serve.
   static runtime::Task<Result<std::unique_ptr<Session>>> open(NodeServices* node,
                                                               SessionOptions options);
@@ -126,16 +126,10 @@ class Session {
   static std::unique_ptr<Session> arrive(NodeServices* node, SessionOptions options,
                                          MovedSession& moved);
 
-  // --- from aside ---
-  // Cancels what runs now with this reason; nothing when nothing runs.
-  virtual void cancel(Status reason) = 0;
+  // --- from aside, as are those of SessionHandle ---
   virtual bool is_running() const = 0;
   // What cancel() cancels; a token that can't be when nothing runs.
   virtual runtime::CancelToken running_token() const = 0;
-  // pg_terminate_backend(): what runs is cancelled, then the connection ends. False: it can't.
-  virtual bool terminate() = 0;
-  // Its row in pg_stat_activity.
-  virtual SessionRow activity() const = 0;
   // How long the client may stay silent now; zero: for ever. And what to tell it then (FATAL).
   virtual runtime::Duration idle_limit() const = 0;
   virtual Status idle_error() const = 0;

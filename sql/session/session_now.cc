@@ -13,37 +13,12 @@ namespace {
 constexpr size_t kKeptRowBytesMax = 64 * 1024;
 }  // namespace
 
-// need_catalog() where the node has one.
-bool SessionImpl::catalog_now() {
-  if (writer_ != nullptr || catalog_unleased_) return false;
-  if (catalog_ != nullptr) return true;
-  if (modes_.as_of) return false;
-  catalog_ = node_.catalog.snapshot();
-  const DatabaseDescriptor* d =
-      catalog_ == nullptr ? nullptr : catalog_->database(world_.database_name);
-  if (d == nullptr) {
-    drop_catalog();
-    return false;
-  }
-  world_.catalog = catalog_;
-  world_.database = d->oid;
-  return true;
-}
-
-// current() where nothing has changed.
-const CachedStatement* SessionImpl::current_now(const PreparedStatement& prepared) {
-  const CachedStatement* known = prepared.current.get();
-  if (known == nullptr || block_ == Block::kFailed || !catalog_now()) return nullptr;
-  if (known->utility != nullptr) return known;
-  return known->cacheable && prepared.prefix == cache_prefix() ? known : nullptr;
-}
-
 bool SessionImpl::describe_portal_now(std::string_view name, Description* out) {
-  auto found = portals_.find(name);
-  if (found == portals_.end()) return false;
+  auto found = s_.portals.open.find(name);
+  if (found == s_.portals.open.end()) return false;
   const Portal& portal = *found->second;
   if (portal.empty || portal.statement != nullptr) return false;
-  const CachedStatement* statement = current_now(*portal.prepared);
+  const CachedStatement* statement = s_.preparer.current_now(*portal.prepared);
   if (statement == nullptr) return false;
   out->has_rows = statement->gives_rows();
   if (!out->has_rows) return statement->plan != nullptr || statement->utility != nullptr;
@@ -54,31 +29,35 @@ bool SessionImpl::describe_portal_now(std::string_view name, Description* out) {
 bool SessionImpl::execute_now(std::string_view name, uint64_t rows_max, bool commits,
                               ResultSink* sink) {
   // The nameless portal ends with its one execution; others stay.
-  if (!name.empty() || rows_max != 0 || portals_.size() != 1) return false;
-  auto found = portals_.begin();
-  if (!found->first.empty() || settings_.typed().trace_consensus) return false;
+  if (!name.empty() || rows_max != 0 || s_.portals.open.size() != 1) return false;
+  auto found = s_.portals.open.begin();
+  if (!found->first.empty() || s_.settings.typed().trace_consensus) return false;
   Portal& portal = *found->second;
-  if (portal.started || portal.empty || portal.is_cursor || settings_.typed().logs()) return false;
-  const CachedStatement* statement = current_now(*portal.prepared);
+  if (portal.started || portal.empty || portal.is_cursor || s_.settings.typed().logs())
+    return false;
+  const CachedStatement* statement = s_.preparer.current_now(*portal.prepared);
   if (statement == nullptr) return false;
   const bool done = statement->utility != nullptr
                         ? control_now(*statement, portal.prepared->text, sink)
                         : query_now(*statement, portal, commits, sink);
   if (!done) return false;
   tell_settings(sink);
-  if (!portals_.empty()) spare_portal_ = portals_.extract(portals_.begin());
+  if (!s_.portals.open.empty()) spare_portal_ = s_.portals.open.extract(s_.portals.open.begin());
   return true;
 }
 
 bool SessionImpl::query_now(const CachedStatement& statement, const Portal& portal, bool commits,
                             ResultSink* sink) {
   if (statement.plan == nullptr || statement.plan->in_place == InPlace::kNo) return false;
-  const bool alone = block_ == Block::kNone && txn_ == nullptr && commits && !has_modes();
+  const bool alone = s_.transaction.block == Block::kNone && s_.transaction.txn == nullptr &&
+                     commits && !s_.transaction.has_modes();
   // A block's first statement is admitted, which may have to wait.
-  if (!alone && (block_ != Block::kExplicit || txn_ == nullptr || !catalog_fits())) return false;
+  if (!alone && (s_.transaction.block != Block::kExplicit || s_.transaction.txn == nullptr ||
+                 !s_.versions.catalog_fits()))
+    return false;
   Running running(*this);
-  note_query(portal.prepared->text);
-  if (!alone) begin_statement();
+  s_.meter.note_query(portal.prepared->text);
+  if (!alone) s_.block.begin_statement();
   const uint64_t mark = sink->mark();
   uint64_t rows = 0;
   if (!read_now(statement, portal, sink, &rows)) {
@@ -86,13 +65,12 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     return false;
   }
   if (alone) {
-    drop_catalog();
+    s_.versions.drop_catalog();
   } else {
-    ++statements_in_txn_;
-    txn_->note_results_seen();
+    s_.block.end_statement();
   }
-  sink->complete(complete_tag(statement, {}, rows));
-  measured_in_place(statement, rows);
+  sink->complete(complete_tag(statement, rows));
+  s_.meter.measured_in_place(statement, rows);
   return true;
 }
 
@@ -102,29 +80,26 @@ bool SessionImpl::control_now(const CachedStatement& statement, std::string_view
   const auto& control = std::get<TransactionStatement>(statement.utility->body);
   const TransactionModes& modes = control.modes;
   if (control.kind == TransactionStatement::Kind::kBegin) {
-    if (block_ != Block::kNone || txn_ != nullptr || has_modes()) return false;
+    if (s_.transaction.block != Block::kNone || s_.transaction.txn != nullptr ||
+        s_.transaction.has_modes())
+      return false;
     if (modes.isolation || modes.read_only || modes.deferrable) return false;
     Running running(*this);
-    note_query(text);
-    block_ = Block::kExplicit;
-    transaction_time_fixed_ = true;
-    eval_.io.transaction_micros = eval_.statement_micros;
-    show_modes();
+    s_.meter.note_query(text);
+    s_.block.begin_explicit();
+    s_.block.show_modes();
   } else if (control.kind == TransactionStatement::Kind::kCommit) {
-    if (block_ != Block::kExplicit || control.chain || changes_schema()) return false;
-    if (world_.locks.mark() > 0 || world_.channels.pending()) return false;
-    if (txn_ != nullptr && !txn_->try_commit()) return false;
-    eval_.statement_micros = world_.clock_micros();
-    note_query(text);
+    if (control.chain || !s_.block.commit_in_place()) return false;
+    s_.eval.statement_micros = s_.clock_micros();
+    s_.meter.note_query(text);
     // The portal that says COMMIT is made use of again.
-    spare_portal_ = portals_.extract(portals_.begin());
-    forget_transaction(true);
-    world_.analyzed.clear();  // a savepoint has undone them
+    spare_portal_ = s_.portals.open.extract(s_.portals.open.begin());
+    s_.block.end_in_place();
   } else {
     return false;
   }
   sink->complete(control.kind == TransactionStatement::Kind::kCommit ? "COMMIT" : statement.tag);
-  measured_in_place(statement, 0);
+  s_.meter.measured_in_place(statement, 0);
   return true;
 }
 
@@ -133,12 +108,12 @@ bool SessionImpl::read_now(const CachedStatement& statement, const Portal& porta
   const PlanNode& node = *statement.plan->root;
   Frame frame;
   frame.params = portal.params;
-  frame.context = &eval_;
+  frame.context = &s_.eval;
   now_rows_.clear();
   const bool read = statement.plan->in_place == InPlace::kPoint ? read_point_now(node, frame)
                                                                 : read_range_now(node, frame);
   if (!read) return false;
-  batch_.reset(node.width);
+  s_.runner.batch.reset(node.width);
   now_values_.resize(node.codec->row_width());
   for (size_t i = 0; i < now_rows_.size(); ++i) {
     if (!now_rows_.present(i)) continue;
@@ -148,13 +123,13 @@ bool SessionImpl::read_now(const CachedStatement& statement, const Portal& porta
                          ? node.codec->decode_primary(key, value, node.columns, now_values_)
                          : node.codec->decode_index(index, key, value, node.columns, now_values_);
     if (!decoded.ok()) return false;
-    std::span<Datum> row = batch_.add();
+    std::span<Datum> row = s_.runner.batch.add();
     for (size_t c = 0; c < row.size(); ++c) row[c] = std::move(now_values_[node.columns[c]]);
   }
-  *rows = batch_.rows();
+  *rows = s_.runner.batch.rows();
   if (*rows > 0) {
     const ResultShape shape = shape_of(statement, portal.formats);
-    if (!sink->add_rows(shape, batch_, 0, *rows, eval_.io).ok()) return false;
+    if (!sink->add_rows(shape, s_.runner.batch, 0, *rows, s_.eval.io).ok()) return false;
   }
   if (now_rows_.bytes() > kKeptRowBytesMax) now_rows_ = range::RowSet();
   return true;
@@ -168,11 +143,11 @@ bool SessionImpl::read_point_now(const PlanNode& node, const Frame& frame) {
     if (now_values_[i].is_null()) return true;  // nothing equals it
   }
   if (!node.codec->encode_prefix(0, now_values_, &now_key_[0]).ok()) return false;
-  if (txn_ == nullptr) return node_.client.try_get(now_key_, node.used, &now_rows_);
+  if (s_.transaction.txn == nullptr) return s_.node.client.try_get(now_key_, node.used, &now_rows_);
   txn::ReadOptions options;
   options.columns = node.used;
   options.stored = node.codec->stored_columns();
-  return txn_->try_get(now_key_, options, &now_rows_);
+  return s_.transaction.txn->try_get(now_key_, options, &now_rows_);
 }
 
 // What fits into one chunk.
@@ -185,16 +160,17 @@ bool SessionImpl::read_range_now(const PlanNode& node, const Frame& frame) {
   now_scan_.columns = node.used;
   if (node.range.index == 0) now_scan_.stored = node.codec->stored_columns();
   now_scan_.rows_max = limits::kScanYieldRows;
-  const bool read = txn_ == nullptr ? node_.client.try_scan(now_scan_, &now_scan_.span, &now_rows_)
-                                    : txn_->try_scan(now_scan_, &now_scan_.span, &now_rows_);
+  const bool read = s_.transaction.txn == nullptr
+                        ? s_.node.client.try_scan(now_scan_, &now_scan_.span, &now_rows_)
+                        : s_.transaction.txn->try_scan(now_scan_, &now_scan_.span, &now_rows_);
   return read && now_scan_.span.empty();
 }
 
 bool SessionImpl::sync_now(ResultSink* sink) {
-  if (!in_block()) {
-    if (txn_ != nullptr || block_ == Block::kImplicit) return false;
-    drop_catalog();
-    if (!portals_.empty()) drop_portals(true);
+  if (!s_.transaction.in_block()) {
+    if (s_.transaction.txn != nullptr || s_.transaction.block == Block::kImplicit) return false;
+    s_.versions.drop_catalog();
+    if (!s_.portals.open.empty()) s_.portals.drop_portals(true);
   }
   tell_settings(sink);
   return true;

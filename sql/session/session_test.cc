@@ -160,6 +160,63 @@ TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write)
   EXPECT_EQ(keys, 3u);
 }
 
+TEST_F(SessionTest, every_way_to_start_a_plan_refuses_a_write_in_a_read_only_transaction) {
+  s.set_up(
+      "CREATE TABLE t (a int); CREATE FUNCTION w() RETURNS void LANGUAGE sql AS 'DELETE FROM t'");
+  s.set_up("PREPARE p AS DELETE FROM t");
+  for (const std::string sql :
+       {"DELETE FROM t", "EXECUTE p", "EXPLAIN ANALYZE DELETE FROM t", "SELECT w()",
+        "COPY (DELETE FROM t RETURNING a) TO STDOUT", "COPY t FROM STDIN",
+        "DECLARE c CURSOR FOR SELECT a FROM t FOR UPDATE", "CREATE TABLE u AS SELECT 1",
+        "CREATE MATERIALIZED VIEW v AS SELECT 1", "LOCK TABLE t", "TRUNCATE t"}) {
+    s.set_up("BEGIN READ ONLY");
+    EXPECT_NE(s.query(sql).find("ERROR 25006"), std::string::npos) << sql;
+    s.set_up("ROLLBACK");
+  }
+}
+
+TEST_F(SessionTest, services_follow_savepoints_and_the_end_of_the_transaction) {
+  ClientSession other(node);
+  const auto is_free = [&](const std::string& key) {
+    return other.run("SELECT pg_try_advisory_xact_lock(" + key + ")").rows.at(0) == "t";
+  };
+  const std::string listening = "SELECT string_agg(c, ',') FROM pg_listening_channels() c";
+  s.set_up("BEGIN; SELECT pg_advisory_xact_lock(1); LISTEN a; SAVEPOINT p");
+  s.set_up("SELECT pg_advisory_xact_lock(2), pg_advisory_lock(3); LISTEN b; ROLLBACK TO p");
+  EXPECT_FALSE(is_free("1"));
+  EXPECT_TRUE(is_free("2"));
+  s.set_up("COMMIT");
+  EXPECT_TRUE(is_free("1"));
+  EXPECT_FALSE(is_free("3"));
+  EXPECT_EQ(s.run(listening).rows.at(0), "a");
+  // A service that joins after the savepoint, in a block that fails.
+  (void)s.query("BEGIN; SAVEPOINT p; LISTEN c; SELECT pg_advisory_xact_lock(4); SELECT 1 / 0");
+  EXPECT_TRUE(is_free("4"));
+  s.set_up("ROLLBACK TO p; COMMIT");
+  EXPECT_EQ(s.run(listening).rows.at(0), "a");
+}
+
+TEST_F(SessionTest, what_was_drawn_from_an_undone_sequence_is_forgotten) {
+  s.set_up("BEGIN; CREATE SEQUENCE q; SELECT nextval('q'); ROLLBACK");
+  s.set_up("CREATE SEQUENCE r");
+  EXPECT_NE(s.query("SELECT currval('r')").find("ERROR 55000"), std::string::npos);
+}
+
+TEST_F(SessionTest, a_session_that_changes_reactors_keeps_its_state) {
+  s.set_up("CREATE ROLE guest SUPERUSER; CREATE SEQUENCE q; SET ROLE guest; SET app.shop = '7'");
+  s.set_up("CREATE TEMP TABLE t (a int) ON COMMIT DELETE ROWS");
+  s.set_up("PREPARE p AS SELECT current_user, current_setting('app.shop'), currval('q')");
+  s.set_up("SELECT nextval('q'), pg_advisory_lock(1)");
+  EXPECT_FALSE(s.session().can_move());
+  s.set_up("SELECT pg_advisory_unlock(1)");
+  s.move();
+  EXPECT_EQ(s.run("EXECUTE p").rows.at(0), "guest|7|1");
+  s.set_up("INSERT INTO t VALUES (1)");
+  EXPECT_EQ(s.run("SELECT count(*) FROM t").rows.at(0), "0");
+  s.set_up("RESET ROLE");
+  EXPECT_EQ(s.run("SELECT current_user").rows.at(0), "postgres");
+}
+
 TEST_F(SessionTest, check_follows_its_column) {
   (void)s.query("CREATE TABLE t (\"from\" int CHECK (\"from\" > 0), b int CHECK (b < \"from\"))");
   EXPECT_EQ(s.query("ALTER TABLE t RENAME COLUMN \"from\" TO \"to\""), "ALTER TABLE\n");

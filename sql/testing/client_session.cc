@@ -134,6 +134,12 @@ runtime::Task<Answer> ClientSession::run_async(std::string sql) {
   co_return sink_->take_answer();
 }
 
+void ClientSession::move() {
+  const std::shared_ptr<MovedSession> moved = session_->depart();
+  session_.reset();
+  session_ = Session::arrive(&node_.services, {}, *moved);
+}
+
 void ClientSession::set_up(std::string_view sql) {
   const Status s = run(sql).status;
   CHECK_MSG(s.ok(), s.to_string());

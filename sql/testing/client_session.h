@@ -44,6 +44,8 @@ class ClientSession {
   // The statement kept under a name by prepare(), once more.
   std::string prepare(std::string_view name, std::string_view sql);
   std::string execute(std::string_view name, const std::vector<std::string>& params);
+  // As between two reactors: another object takes the session over.
+  void move();
   Session& session() { return *session_; }
 
  private:

@@ -5,21 +5,22 @@
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/plan/planner.h"
-#include "sql/session/session_functions.h"
+#include "sql/services/services.h"
 
 namespace quorate::sql {
 
 class StageContexts {
  public:
-  explicit StageContexts(NodeServices& node) : world_(node, settings_) {
-    world_.catalog = analyze.catalog = plan.catalog = node.catalog.snapshot();
-    world_.database = analyze.database = kPostgresDatabase;
-    world_.database_name = analyze.database_name = "postgres";
-    world_.user = analyze.user = "postgres";
-    eval.session = &world_;
-    eval.io.catalog = &world_;
+  explicit StageContexts(NodeServices& node)
+      : session_(node, {}), services_(node, session_, nullptr, {}) {
+    session_.transaction.visible = analyze.catalog = plan.catalog = node.catalog.snapshot();
+    session_.state.database = analyze.database = kPostgresDatabase;
+    session_.state.about.database = analyze.database_name = "postgres";
+    session_.state.about.user = analyze.user = "postgres";
+    eval.session = &services_;
+    eval.io.catalog = &session_;
     analyze.system_tables = node.system_tables;
-    analyze.search_path = world_.search_path();
+    analyze.search_path = session_.search_path();
     analyze.io = &eval.io;
     analyze.infer_params = true;
     plan.codec = [&node](const TablePtr& table) { return node.codecs.codec(table); };
@@ -32,8 +33,8 @@ class StageContexts {
   EvalContext eval;
 
  private:
-  Settings settings_;
-  SessionWorld world_;
+  SessionContext session_;
+  SessionServices services_;
 };
 
 }  // namespace quorate::sql

@@ -2,8 +2,8 @@
 // catalog; also the texts that plans are cached by. What could go wrong: some text crashes the
 // node, is refused as an internal error or at a position outside of it, or means something else
 // when its literals are lifted out.
+#include "sql/context/literals.h"
 #include "sql/parse/lift.h"
-#include "sql/session/literals.h"
 #include "sql/testing/client_session.h"
 #include "sql/testing/stage_contexts.h"
 #include "tests/fuzz/fuzz_target.h"

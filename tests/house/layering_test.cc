@@ -45,7 +45,9 @@ const std::vector<Room>& rooms() {
         {"txn/", {"base/", "runtime/", "range/", "storage/run_body"}},
         {"values/types/", {"base/"}},
         {"values/functions/", {"base/", "values/types/"}},
-        {"pgwire/", {"base/", "runtime/", "sql/session/", "values/types/"}},
+        {"pgwire/",
+         {"base/", "runtime/", "sql/session/", "sql/context/result_sink",
+          "sql/context/changed_result", "values/types/"}},
         {"check/",
          {"base/", "runtime/", "range/keys", "range/interleaving", "txn/", "pgwire/codec",
           "pgwire/scram"}},
@@ -59,12 +61,12 @@ const std::vector<Room>& rooms() {
       }
     };
     // Of range/, sql/ knows the plain data only.
-    stack(
-        {"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
-         "range/descriptor", "range/row_view", "range/trace_"},
-        {"sql/catalog/", "sql/statistics/", "sql/parse/", "sql/analyze/", "sql/eval/", "sql/plan/",
-         "sql/exec/", "sql/schema/", "sql/system/", "sql/routine/", "sql/verify/", "sql/monitor/",
-         "sql/settings/", "sql/auth/", "sql/services/", "sql/session/", "sql/testing/", "sql/"});
+    stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
+           "range/descriptor", "range/row_view", "range/trace_"},
+          {"sql/catalog/",  "sql/statistics/", "sql/parse/",    "sql/analyze/", "sql/eval/",
+           "sql/plan/",     "sql/exec/",       "sql/schema/",   "sql/system/",  "sql/routine/",
+           "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",    "sql/context/",
+           "sql/services/", "sql/commands/",   "sql/session/",  "sql/testing/", "sql/"});
     Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
                        "txn/",  "values/",  "sql/",     "pgwire/"};
     t.push_back({"node/", product});

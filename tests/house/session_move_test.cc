@@ -1,5 +1,5 @@
-// A session that changes reactors keeps only the members that sql/session/session_move.cc lists. One
-// that nobody thought of would be lost without a word, and only under load.
+// A session that changes reactors finds there the services that node/session_reactors.cc sets up. One
+// that nobody thought of would be missing without a word, and only under load.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -39,16 +39,11 @@ void expect_named_in(const std::string& file, const std::vector<std::string>& me
   }
 }
 
-TEST(SessionMove, every_member_of_a_session_is_accounted_for) {
-  const std::string file = "sql/session/session_move.cc";
-  expect_named_in(file, data_members("session/session_impl.h", "class SessionImpl"));
-  expect_named_in(file, data_members("session/session_functions.h", "class SessionWorld"));
-  expect_named_in(file, data_members("auth/session_roles.h", "class SessionRoles"));
-}
-
 TEST(SessionMove, every_service_of_a_reactor_is_accounted_for) {
   expect_named_in("node/session_reactors.cc",
-                  data_members("session/node_services.h", "struct NodeServices"));
+                  data_members("context/node_context.h", "struct NodeContext"));
+  expect_named_in("node/session_reactors.cc",
+                  data_members("services/node_services.h", "struct NodeServices"));
 }
 
 }  // namespace

@@ -74,7 +74,6 @@ constexpr FunctionInfo kFunctions[] = {
     {1689, "aclexplode", 2249, {1034}, Volatility::kStable, true, nullptr, explode, 0, false, 0, kExploded},
     {1062, "aclitemeq", 16, {1033, 1033}, Volatility::kImmutable, true, equal},
     {1365, "makeaclitem", 1033, {26, 26, 25, 16}, Volatility::kStable, true, ask<1365>},
-    {2621, "pg_reload_conf", 16, {}, Volatility::kVolatile, true, ask<2621>},
     {4093, "to_regrole", 4096, {25}, Volatility::kStable, true, ask<4093>},
     {2256, "has_function_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2256>},
     {2257, "has_function_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2257>},

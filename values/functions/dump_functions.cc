@@ -33,21 +33,6 @@ Result<Datum> name_byte(EvalContext&, std::span<const Datum> a) {
   return Datum::of_bytes(name.substr(std::min<size_t>(at, name.size()), 1));
 }
 
-// A sequence in FROM. The session gives {last_value, is_called}.
-Result<std::unique_ptr<RowGenerator>> sequence_state(EvalContext& ctx, std::span<const Datum> a) {
-  ASSIGN_OR_RETURN(const Datum state,
-                   ctx.session->catalog_function(13961, "quorate.sequence_state", a));
-  const Array fields = Array::open(state);
-  std::vector<Datum> row{fields.values[0], Datum::of_int(0),
-                         Datum::of_bool(fields.values[1].as_int() != 0)};
-  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(row), 3));
-}
-
-Result<Datum> export_snapshot(EvalContext& ctx, std::span<const Datum> a) {
-  if (ctx.session == nullptr) return unimplemented("pg_export_snapshot() outside a session");
-  return ctx.session->catalog_function(3809, "pg_export_snapshot", a);
-}
-
 // The elements of a catalog's array with their positions, from 1.
 Result<std::unique_ptr<RowGenerator>> numbered_elements(EvalContext&, std::span<const Datum> a) {
   const Array array = Array::open(a[0]);
@@ -157,14 +142,11 @@ constexpr OutColumn kPartitionTreeColumns[] = {
     {"relid", 2205}, {"parentrelid", 2205}, {"isleaf", 16}, {"level", 23}};
 constexpr OutColumn kAncestorColumns[] = {{"relid", 2205}};
 constexpr OutColumn kOptionColumns[] = {{"option_name", 25}, {"option_value", 25}};
-constexpr OutColumn kSequenceColumns[] = {{"last_value", 20}, {"log_cnt", 20}, {"is_called", 16}};
 
 constexpr FunctionInfo kDumpFunctions[] = {
     // clang-format off
-    {3809, "pg_export_snapshot", 25, {}, Volatility::kVolatile, true, export_snapshot},
     {2289, "pg_options_to_table", 2249, {1009}, Volatility::kStable, true, nullptr, options_to_table, 0, false, 0, kOptionColumns},
     {13960, "quorate.name_byte", 18, {19, 23}, Volatility::kImmutable, true, name_byte},
-    {13961, "quorate.sequence_state", 2249, {2205}, Volatility::kVolatile, true, nullptr, sequence_state, 0, false, 0, kSequenceColumns},
     {1686, "pg_get_keywords", 2249, {}, Volatility::kStable, true, nullptr, keyword_rows, 0, false, 0, kKeywordColumns},
     {3423, "pg_partition_tree", 2249, {2205}, Volatility::kVolatile, true, nullptr, partition_rows<3423, 4>, 0, false, 0, kPartitionTreeColumns},
     {3425, "pg_partition_ancestors", 2205, {2205}, Volatility::kVolatile, true, nullptr, partition_rows<3425, 1>, 0, false, 0, kAncestorColumns},

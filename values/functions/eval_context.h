@@ -33,7 +33,7 @@ class RoutineCalls {
   virtual int32_t trigger_depth() const = 0;
 };
 
-// What only a session can answer. Implemented by sql/session (and by small fakes in tests); never
+// What only a session can answer. Implemented by SessionServices of sql/services; never
 // blocks. Where an answer needs the cluster (a sequence's next value that is not reserved yet) the
 // method returns StatusCode::kUnavailable; the executor then awaits what is missing and evaluates
 // the expression again.
@@ -57,21 +57,9 @@ class SessionFunctions {
   virtual int32_t backend_pid() = 0;
   // pg_postmaster_start_time() and the like may be added here.
 
-  virtual Result<int64_t> nextval(Oid sequence) = 0;
-  virtual Result<int64_t> currval(Oid sequence) = 0;
-  virtual Result<int64_t> lastval() = 0;
-  virtual Result<int64_t> setval(Oid sequence, int64_t value, bool is_called) = 0;
+  // nextval() as the default of an identity column, which needs no privilege.
+  virtual Result<int64_t> identity_value(Oid sequence) = 0;
 
-  // quorate.transfer_lease(): ok when the range's lease is at the node.
-  virtual Status transfer_lease(int64_t range, int64_t node) {
-    (void)range, (void)node;
-    return unimplemented("quorate.transfer_lease()");
-  }
-  // pg_sleep: kUnavailable until the time has passed.
-  virtual Status sleep(double seconds) {
-    (void)seconds;
-    return unimplemented("pg_sleep()");
-  }
   // A call that had to wait has its result: what was kept for its repetition may go.
   virtual void settled() {}
 

@@ -18,7 +18,6 @@ auto catching(EvalContext& ctx, std::span<const Datum> args) -> decltype(kFuncti
 
 std::span<const FunctionInfo> arithmetic_functions();
 std::span<const FunctionInfo> comparison_functions();
-std::span<const FunctionInfo> consensus_functions();
 std::span<const FunctionInfo> enum_functions();
 std::span<const FunctionInfo> json_record_functions();
 std::span<const FunctionInfo> string_functions();
@@ -40,7 +39,6 @@ std::span<const FunctionInfo> array_functions();
 std::span<const FunctionInfo> set_functions();
 std::span<const FunctionInfo> system_functions();
 std::span<const FunctionInfo> dump_functions();
-std::span<const FunctionInfo> notify_functions();
 std::span<const FunctionInfo> row_address_functions();
 std::span<const FunctionInfo> acl_functions();
 std::span<const FunctionInfo> hash_functions();

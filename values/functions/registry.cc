@@ -4,7 +4,6 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "values/functions/date_fields.h"
-#include "values/functions/demo_functions.h"
 #include "values/functions/extended/families.h"
 #include "values/functions/families.h"
 #include "values/functions/library/extensions.h"
@@ -14,25 +13,46 @@
 
 namespace quorate::sql {
 
+namespace {
+
+struct Registered {
+  std::vector<std::span<const FunctionInfo>> families;
+  bool closed = false;
+};
+Registered& registered() {
+  static Registered all;
+  return all;
+}
+
+}  // namespace
+
+FunctionRegistration::FunctionRegistration(
+    std::initializer_list<std::span<const FunctionInfo>> families) {
+  CHECK(!registered().closed);
+  registered().families.insert(registered().families.end(), families);
+}
+
 // The indexes are built once, at the first use, and never change: magic statics make that safe
 // between threads.
 const RegistryIndex& registry_index() {
   static const RegistryIndex index = [] {
     RegistryIndex x;
-    for (std::span<const FunctionInfo> family :
-         {arithmetic_functions(),  comparison_functions(),  string_functions(),
-          pattern_functions(),     regex_functions(),       encoding_functions(),
-          json_functions(),        json_build_functions(),  digest_functions(),
-          period_functions(),      text_functions(),        math_functions(),
-          binary_functions(),      array_shape_functions(), json_path_functions(),
-          date_time_functions(),   date_field_functions(),  format_functions(),
-          array_functions(),       set_functions(),         system_functions(),
-          dump_functions(),        notify_functions(),      row_address_functions(),
-          demo_functions(),        hash_functions(),        enum_functions(),
-          json_record_functions(), bit_functions(),         network_functions(),
-          quantity_functions(),    range_functions(),       shape_functions(),
-          ordering_functions(),    acl_functions(),         consensus_functions(),
-          verify_functions()}) {
+    std::vector<std::span<const FunctionInfo>> families = {
+        arithmetic_functions(), comparison_functions(),  string_functions(),
+        pattern_functions(),    regex_functions(),       encoding_functions(),
+        json_functions(),       json_build_functions(),  digest_functions(),
+        period_functions(),     text_functions(),        math_functions(),
+        binary_functions(),     array_shape_functions(), json_path_functions(),
+        date_time_functions(),  date_field_functions(),  format_functions(),
+        array_functions(),      set_functions(),         system_functions(),
+        dump_functions(),       row_address_functions(), hash_functions(),
+        enum_functions(),       json_record_functions(), bit_functions(),
+        network_functions(),    quantity_functions(),    range_functions(),
+        shape_functions(),      ordering_functions(),    acl_functions(),
+        verify_functions()};
+    families.insert(families.end(), registered().families.begin(), registered().families.end());
+    registered().closed = true;
+    for (std::span<const FunctionInfo> family : families) {
       for (const FunctionInfo& f : family) {
         CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
         x.functions.push_back(&f);

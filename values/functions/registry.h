@@ -137,6 +137,11 @@ struct AggregateInfo {
   AggregateOps ops;
 };
 
+// Adds the functions of a layer above. A static object, since the tables are fixed at their first use.
+struct FunctionRegistration {
+  FunctionRegistration(std::initializer_list<std::span<const FunctionInfo>> families);
+};
+
 std::span<const FunctionInfo* const> all_functions();
 std::span<const OperatorInfo> all_operators();
 std::span<const AggregateInfo> all_aggregates();

@@ -38,28 +38,6 @@ Result<Datum> backend_pid(EvalContext& ctx, Args) {
   return Datum::of_int(ctx.session->backend_pid());
 }
 
-Result<Datum> int_datum(Result<int64_t> r) {
-  if (!r.ok()) return r.status();
-  return Datum::of_int(*r);
-}
-Oid sequence_of(const Datum& v) { return static_cast<Oid>(v.as_int()); }
-Result<Datum> nextval(EvalContext& ctx, Args a) {
-  return int_datum(ctx.session->nextval(sequence_of(a[0])));
-}
-Result<Datum> currval(EvalContext& ctx, Args a) {
-  return int_datum(ctx.session->currval(sequence_of(a[0])));
-}
-Result<Datum> lastval(EvalContext& ctx, Args) { return int_datum(ctx.session->lastval()); }
-Result<Datum> setval(EvalContext& ctx, Args a) {
-  return int_datum(
-      ctx.session->setval(sequence_of(a[0]), a[1].as_int(), a.size() < 3 || a[2].as_bool()));
-}
-
-Result<Datum> transfer_lease(EvalContext& ctx, Args a) {
-  RETURN_IF_ERROR(ctx.session->transfer_lease(a[0].as_int(), a[1].as_int()));
-  return Datum::of_bool(true);
-}
-
 Result<Datum> current_setting(EvalContext& ctx, Args a) {
   bool missing_ok = a.size() > 1 && a[1].as_bool();
   Result<std::string> r = ctx.session->setting(a[0].as_bytes());
@@ -130,15 +108,8 @@ Result<Datum> from_catalog(EvalContext& ctx, Args a) {
   return ctx.session->catalog_function(kOid, f->name, a);
 }
 
-Result<Datum> pg_sleep(EvalContext& ctx, std::span<const Datum> a) {
-  RETURN_IF_ERROR(ctx.session->sleep(a[0].as_double()));
-  return Datum::of_bytes("");
-}
-
 constexpr FunctionInfo kSystemFunctions[] = {
     // clang-format off
-    // Of the schema quorate: found by this name alone.
-    {13950, "quorate.transfer_lease", 16, {20, 20}, Volatility::kVolatile, true, transfer_lease},
     {89, "version", 25, {}, Volatility::kStable, true, version},
     {861, "current_database", 19, {}, Volatility::kStable, true, current_database},
     {745, "current_user", 19, {}, Volatility::kStable, true, current_user},
@@ -147,11 +118,6 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {1402, "current_schema", 19, {}, Volatility::kStable, true, current_schema},
     {1403, "current_schemas", 1003, {16}, Volatility::kStable, true, current_schemas},
     {2026, "pg_backend_pid", 23, {}, Volatility::kStable, true, backend_pid},
-    {1574, "nextval", 20, {2205}, Volatility::kVolatile, true, nextval},
-    {1575, "currval", 20, {2205}, Volatility::kVolatile, true, currval},
-    {2559, "lastval", 20, {}, Volatility::kVolatile, true, lastval},
-    {1576, "setval", 20, {2205, 20}, Volatility::kVolatile, true, setval},
-    {1765, "setval", 20, {2205, 20, 16}, Volatility::kVolatile, true, setval},
     {2077, "current_setting", 25, {25}, Volatility::kStable, true, current_setting},
     {3294, "current_setting", 25, {25, 16}, Volatility::kStable, true, current_setting},
     {2078, "set_config", 25, {25, 25, 16}, Volatility::kVolatile, false, set_config},
@@ -214,30 +180,11 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {1925, "has_table_privilege", 16, {26, 26, 25}, Volatility::kStable, true, from_catalog<1925>},
     {1926, "has_table_privilege", 16, {25, 25}, Volatility::kStable, true, from_catalog<1926>},
     {1927, "has_table_privilege", 16, {26, 25}, Volatility::kStable, true, from_catalog<1927>},
-    {2196, "inet_client_addr", 869, {}, Volatility::kStable, false, from_catalog<2196>},
-    {2197, "inet_client_port", 23, {}, Volatility::kStable, false, from_catalog<2197>},
     {2199, "inet_server_port", 23, {}, Volatility::kStable, false, from_catalog<2199>},
     {1215, "obj_description", 25, {26, 19}, Volatility::kStable, true, from_catalog<1215>},
     {1348, "obj_description", 25, {26}, Volatility::kStable, true, from_catalog<1348>},
-    {2880, "pg_advisory_lock", 2278, {20}, Volatility::kVolatile, true, from_catalog<2880>},
-    {2886, "pg_advisory_lock", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<2886>},
-    {2881, "pg_advisory_lock_shared", 2278, {20}, Volatility::kVolatile, true, from_catalog<2881>},
-    {2887, "pg_advisory_lock_shared", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<2887>},
-    {2884, "pg_advisory_unlock", 16, {20}, Volatility::kVolatile, true, from_catalog<2884>},
-    {2890, "pg_advisory_unlock", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<2890>},
-    {2892, "pg_advisory_unlock_all", 2278, {}, Volatility::kVolatile, true, from_catalog<2892>},
-    {2885, "pg_advisory_unlock_shared", 16, {20}, Volatility::kVolatile, true, from_catalog<2885>},
-    {2891, "pg_advisory_unlock_shared", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<2891>},
-    {3089, "pg_advisory_xact_lock", 2278, {20}, Volatility::kVolatile, true, from_catalog<3089>},
-    {3093, "pg_advisory_xact_lock", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<3093>},
-    {3090, "pg_advisory_xact_lock_shared", 2278, {20}, Volatility::kVolatile, true, from_catalog<3090>},
-    {3094, "pg_advisory_xact_lock_shared", 2278, {23, 23}, Volatility::kVolatile, true, from_catalog<3094>},
-    {2561, "pg_blocking_pids", 1007, {23}, Volatility::kVolatile, true, from_catalog<2561>},
-    {13790, "pg_stat_statements_reset", 2278, {26, 26, 20}, Volatility::kVolatile, true, from_catalog<13790>, nullptr, 0, false, 3},
-    {2171, "pg_cancel_backend", 16, {23}, Volatility::kVolatile, true, from_catalog<2171>},
     {3815, "pg_collation_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<3815>},
     {2034, "pg_conf_load_time", 1184, {}, Volatility::kStable, true, from_catalog<2034>},
-    {5059, "pg_current_xact_id", 5069, {}, Volatility::kStable, true, from_catalog<5059>},
     {2168, "pg_database_size", 20, {19}, Volatility::kVolatile, true, from_catalog<2168>},
     {2324, "pg_database_size", 20, {26}, Volatility::kVolatile, true, from_catalog<2324>},
     {2322, "pg_tablespace_size", 20, {26}, Volatility::kVolatile, true, from_catalog<2322>},
@@ -255,7 +202,6 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {2098, "pg_get_functiondef", 25, {26}, Volatility::kStable, true, from_catalog<2098>},
     {6197, "pg_get_function_sqlbody", 25, {26}, Volatility::kStable, true, from_catalog<6197>},
     {3808, "pg_get_function_arg_default", 25, {26, 23}, Volatility::kStable, true, from_catalog<3808>},
-    {3163, "pg_trigger_depth", 23, {}, Volatility::kStable, true, from_catalog<3163>},
     {3479, "to_regprocedure", 2202, {25}, Volatility::kStable, true, from_catalog<3479>},
     {1643, "pg_get_indexdef", 25, {26}, Volatility::kStable, true, from_catalog<1643>},
     {2507, "pg_get_indexdef", 25, {26, 23, 16}, Volatility::kStable, true, from_catalog<2507>},
@@ -290,25 +236,13 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {6121, "pg_relation_is_publishable", 16, {2205}, Volatility::kStable, true, from_catalog<6121>},
     {2325, "pg_relation_size", 20, {2205}, Volatility::kVolatile, true, from_catalog<2325>},
     {2332, "pg_relation_size", 20, {2205, 25}, Volatility::kVolatile, true, from_catalog<2332>},
-    {4032, "pg_sequence_last_value", 20, {2205}, Volatility::kVolatile, true, from_catalog<4032>},
     {2288, "pg_size_pretty", 25, {20}, Volatility::kImmutable, true, from_catalog<2288>},
     {3166, "pg_size_pretty", 25, {1700}, Volatility::kImmutable, true, from_catalog<3166>},
-    {2626, "pg_sleep", 2278, {701}, Volatility::kVolatile, true, pg_sleep},
     {2079, "pg_table_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<2079>},
     {2997, "pg_table_size", 20, {2205}, Volatility::kVolatile, true, from_catalog<2997>},
     {3778, "pg_tablespace_location", 25, {26}, Volatility::kStable, true, from_catalog<3778>},
-    {2096, "pg_terminate_backend", 16, {23, 20}, Volatility::kVolatile, true, from_catalog<2096>, nullptr, 0, false, 1},
     {2286, "pg_total_relation_size", 20, {2205}, Volatility::kVolatile, true, from_catalog<2286>},
-    {2882, "pg_try_advisory_lock", 16, {20}, Volatility::kVolatile, true, from_catalog<2882>},
-    {2888, "pg_try_advisory_lock", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<2888>},
-    {2883, "pg_try_advisory_lock_shared", 16, {20}, Volatility::kVolatile, true, from_catalog<2883>},
-    {2889, "pg_try_advisory_lock_shared", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<2889>},
-    {3091, "pg_try_advisory_xact_lock", 16, {20}, Volatility::kVolatile, true, from_catalog<3091>},
-    {3095, "pg_try_advisory_xact_lock", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<3095>},
-    {3092, "pg_try_advisory_xact_lock_shared", 16, {20}, Volatility::kVolatile, true, from_catalog<3092>},
-    {3096, "pg_try_advisory_xact_lock_shared", 16, {23, 23}, Volatility::kVolatile, true, from_catalog<3096>},
     {2080, "pg_type_is_visible", 16, {26}, Volatility::kStable, true, from_catalog<2080>},
-    {5066, "pg_xact_status", 25, {5069}, Volatility::kVolatile, true, from_catalog<5066>},
     {3298, "row_security_active", 16, {26}, Volatility::kStable, true, from_catalog<3298>},
     {3299, "row_security_active", 16, {25}, Volatility::kStable, true, from_catalog<3299>},
     {1993, "shobj_description", 25, {26, 19}, Volatility::kStable, true, from_catalog<1993>},
@@ -316,7 +250,6 @@ constexpr FunctionInfo kSystemFunctions[] = {
     {4086, "to_regnamespace", 4089, {25}, Volatility::kStable, true, from_catalog<4086>},
     {3494, "to_regproc", 24, {25}, Volatility::kStable, true, from_catalog<3494>},
     {3493, "to_regtype", 2206, {25}, Volatility::kStable, true, from_catalog<3493>},
-    {2943, "txid_current", 20, {}, Volatility::kStable, true, from_catalog<2943>},
     // clang-format on
 };
 

@@ -29,7 +29,9 @@ Oid role_behind(TablePtr view, const AnalyzeContext& context) {
 
 constexpr Oid kNextval = 1574;
 Result<Datum> identity_value(EvalContext& ctx, std::span<const Datum> args) {
-  return ctx.session->catalog_function(kNextval, "nextval", args);
+  ASSIGN_OR_RETURN(const int64_t value,
+                   ctx.session->identity_value(static_cast<Oid>(args[0].as_int())));
+  return Datum::of_int(value);
 }
 // Not in the registry, so no statement can name it.
 constexpr FunctionInfo kIdentityValue{

@@ -37,6 +37,7 @@ class SessionLocks {
 
   // The session's commits must stay below this time, which grows. Null: it holds no lock.
   std::shared_ptr<const Timestamp> fence() const;
+  bool is_lost() const { return lost_; }
   // Around each commit. While one may yet take effect, no lock is released below the fence.
   Status begin_commit();
   void end_commit(const Status& outcome);

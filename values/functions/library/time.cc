@@ -10,7 +10,7 @@ namespace {
 
 using Args = std::span<const Datum>;
 
-constexpr Oid kSleep = 2626, kTimestamptzToChar = 1770;
+constexpr Oid kTimestamptzToChar = 1770;
 
 Result<Datum> sum_of(EvalContext& ctx, Oid left, Oid right, Args a) {
   if (a[0].is_null() || a[1].is_null()) return Datum::null();
@@ -62,12 +62,6 @@ Result<Datum> timeofday(EvalContext& ctx, Args) {
   return find_function(kTimestamptzToChar)->fn(ctx, args);
 }
 
-Result<Datum> pg_sleep_for(EvalContext& ctx, Args a) {
-  const std::array seconds = {
-      Datum::of_double(static_cast<double>(Interval::from_datum(a[0]).length()) / 1e6)};
-  return find_function(kSleep)->fn(ctx, seconds);
-}
-
 constexpr FunctionInfo kPeriodFunctions[] = {
     // clang-format off
     {1271, "overlaps", 16, {1266, 1266, 1266, 1266}, Volatility::kImmutable, false, overlaps<1266, 1266, 1266>},
@@ -84,7 +78,6 @@ constexpr FunctionInfo kPeriodFunctions[] = {
     {2043, "overlaps", 16, {1114, 1114, 1114, 1186}, Volatility::kImmutable, false, overlaps<1114, 1114, 1186>},
     {2044, "overlaps", 16, {1114, 1186, 1114, 1114}, Volatility::kImmutable, false, overlaps<1114, 1186, 1114>},
     {3464, "make_interval", 1186, {23, 23, 23, 23, 23, 23, 701}, Volatility::kImmutable, true, make_interval, nullptr, 0, false, 7},
-    {3935, "pg_sleep_for", 2278, {1186}, Volatility::kVolatile, true, pg_sleep_for},
     {274, "timeofday", 25, {}, Volatility::kVolatile, true, timeofday},
     {1176, "timestamptz", 1184, {1082, 1083}, Volatility::kStable, true, date_at_time<1083>},
     {1359, "timestamptz", 1184, {1082, 1266}, Volatility::kImmutable, true, date_at_time<1266>},

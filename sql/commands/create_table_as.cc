@@ -1,0 +1,43 @@
+// CREATE TABLE ... AS: the table and its rows in one transaction.
+#include "sql/commands/handlers.h"
+#include "sql/commands/schema_change.h"
+
+namespace quorate::sql::commands {
+
+using runtime::Task;
+
+Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* analyzed) {
+  CreateTableAsStatement s = *analyzed;
+  SessionContext& session = call.session;
+
+  session.block.begin_implicit();
+  std::vector<Datum> arguments;
+  std::vector<Type> types;
+  if (s.execute) {
+    CO_ASSIGN_OR_RETURN(const StatementRef target,
+                        co_await execute_target(&session, &*s.execute, &arguments));
+    s.prepared = target->parsed;
+    call.params = arguments;
+    AnalyzeContext context = session.preparer.analyze_context();
+    context.params = types = target->params;
+    CO_RETURN_IF_ERROR(analyze_create_table_as_prepared(&s, context));
+  }
+  Ddl table = s.table;
+  call.services.temporary.claim(table);
+  DdlContext c = session.ddl_context();
+  const Status created = co_await ddl_in_block(call, &table, &c);
+  const bool existed = c.skipped_existing();
+  tell_notices(call, &c);
+  CO_RETURN_IF_ERROR(created);
+  if (existed || !s.with_data) co_return co_await call.finish();
+
+  AnalyzeContext context = session.preparer.analyze_context();
+  if (s.execute) context.params = types;
+  CO_ASSIGN_OR_RETURN(const auto insert, analyze_create_table_as_rows(s, context));
+  context.catalog = nullptr;
+  CO_ASSIGN_OR_RETURN(const uint64_t count,
+                      co_await insert_rows(&session, insert.get(), call.params));
+  co_return co_await call.finish("SELECT " + std::to_string(count));
+}
+
+}  // namespace quorate::sql::commands

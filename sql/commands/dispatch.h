@@ -1,0 +1,16 @@
+// Runs a statement of any kind.
+#pragma once
+
+#include "sql/commands/command_context.h"
+
+namespace quorate::sql::commands {
+
+// Runs it, whether it has a plan or not, and tells its completion.
+runtime::Task<Status> run_statement(CommandContext call);
+// One without a plan: analyzes it, checks the rules of its row (command_table.h), and runs it.
+runtime::Task<Status> run_command(CommandContext call);
+// The columns of one without a plan. None: it gives no rows.
+runtime::Task<Result<Columns>> describe_command(SessionContext* session,
+                                                const CachedStatement* statement);
+
+}  // namespace quorate::sql::commands

@@ -1,0 +1,156 @@
+// EXPLAIN, also with CONSENSUS (docs/explain.md).
+#include "sql/exec/explain.h"
+
+#include "sql/commands/handlers.h"
+
+namespace quorate::sql::commands {
+
+using runtime::Task;
+
+namespace {
+
+PlanColumn plan_column(const ExplainStatement& s) {
+  const bool json = s.format == ExplainStatement::Format::kJson;
+  return {.name = "QUERY PLAN", .type = Type{json ? oid::kJson : oid::kText, -1}};
+}
+
+Task<void> add_consensus(SessionContext* session, const ExplainStatement* s, bool committed,
+                         std::vector<std::string>* lines) {
+  const bool json = s->format == ExplainStatement::Format::kJson;
+  auto telling = session->tracer.tell_trace(committed ? std::optional<bool>(true) : std::nullopt,
+                                            json, s->timing);
+  const std::string story = co_await telling;
+  if (json) {
+    std::string& plan = lines->back();
+    plan.insert(plan.find_last_not_of(" \n", plan.rfind('}') - 1) + 1,
+                ",\n    \"Consensus\": " + story);
+    co_return;
+  }
+  for (size_t at = 0; at < story.size(); at += lines->back().size() + 1)
+    lines->push_back(story.substr(at, story.find('\n', at) - at));
+}
+
+}  // namespace
+
+Task<Status> explain(CommandContext call, const ExplainStatement* s) {
+  SessionContext& session = call.session;
+  const bool json = s->format == ExplainStatement::Format::kJson;
+  if (!json && s->format != ExplainStatement::Format::kText)
+    co_return unimplemented("EXPLAIN in XML or YAML");
+  const runtime::Instant asked = session.node.client.env().executor->now();
+  std::vector<Datum> params;
+  StatementRef target;
+  if (s->body.is_query()) {
+    Result<StatementRef> made = co_await session.preparer.make_statement(
+        s->body, std::vector<Type>(call.statement->params), false);
+    if (!made.ok()) co_return made.status();
+    target = *made;
+    params.assign(call.params.begin(), call.params.end());
+  } else {
+    AnalyzeContext context = session.preparer.analyze_context();
+    Result<Statement> body = analyze_statement(s->body, context);
+    if (!body.ok()) co_return body.status();
+    auto* execute = std::get_if<ExecuteStatement>(&body->body);
+    if (execute == nullptr) co_return unimplemented("EXPLAIN of this statement");
+    ExecuteStatement named = *execute;
+    Result<StatementRef> made = co_await execute_target(&session, &named, &params);
+    if (!made.ok()) co_return made.status();
+    target = *made;
+  }
+  ExplainOptions options{.analyze = s->analyze,
+                         .costs = s->costs,
+                         .timing = s->timing,
+                         .summary = s->summary,
+                         .json = json};
+  runtime::Executor& executor = *session.node.client.env().executor;
+  const std::map<const PlanNode*, NodeCounters>* counters = nullptr;
+  std::unique_ptr<Execution> execution;
+  ExecContext exec;
+  runtime::Instant begun = executor.now();
+  options.planning_time = begun - asked;
+  if (s->analyze) {
+    CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+    if (!session.portals.open.empty())
+      CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(target->plan.get()));
+    session.block.begin_statement();
+    exec.instrument = true;
+    CO_ASSIGN_OR_RETURN(execution, session.runner.start(target->plan, &exec, params));
+    for (RowBatch batch;;) {
+      CO_RETURN_IF_ERROR(co_await execution->next(&batch));
+      if (batch.rows() == 0) break;
+    }
+    ++session.transaction.statements;
+    counters = &execution->counters();
+    options.execution_time = executor.now() - begun;
+    // What it costs to commit belongs to a statement that is a transaction by itself.
+    if (call.ends_transaction()) {
+      const runtime::Instant ended = executor.now();
+      CO_RETURN_IF_ERROR(co_await session.block.commit_txn());
+      options.commit_time = executor.now() - ended;
+    }
+    options.stats = session.transaction.txn->stats();
+  }
+  std::vector<std::vector<Datum>> rows;
+  std::vector<std::string> lines = explain_plan(*target->plan, options, counters);
+  if (s->consensus) co_await add_consensus(&session, s, options.commit_time.has_value(), &lines);
+  for (const std::string& line : lines) rows.push_back({Datum::of_bytes(line)});
+  std::vector<PlanColumn> columns{plan_column(*s)};
+  CO_RETURN_IF_ERROR(call.tell_rows(columns, rows));
+  execution.reset();
+  if (options.commit_time) {
+    co_await session.block.end_transaction(true);
+    call.sink->complete(call.statement->tag);
+    co_return Status();
+  }
+  co_return co_await call.finish();
+}
+
+// Retries as the statement would without EXPLAIN. One that fails tells its story in a notice.
+Task<Status> explain_consensus(CommandContext call, const ExplainStatement* s) {
+  SessionContext& session = call.session;
+  CO_RETURN_IF_ERROR(check_traceable(session.node));
+  if (session.transaction.tracing == nullptr && session.settings.typed().trace_consensus)
+    session.transaction.tracing = std::make_shared<Tracing>(session.node, false);
+  const auto own = std::make_shared<Tracing>(session.node, true);
+  const auto outer = std::exchange(session.transaction.tracing, own);
+  const uint64_t statements = session.transaction.statements;
+  const size_t settings_mark = session.settings.mark();
+  const Participants::Marks marks = session.transaction.participants.mark();
+  const uint64_t irreversible_calls = session.statement.irreversible_calls;
+  Status outcome;
+  for (int attempt = 0; outcome.ok(); ++attempt) {
+    outcome = co_await explain(call, s);
+    if (outcome.ok() || session.transaction.txn == nullptr || session.in_routine()) break;
+    session.transaction.statements = statements;
+    if (!session.runner.may_retry(outcome, attempt) ||
+        !session.transaction.txn->can_restart(outcome) ||
+        session.statement.irreversible_calls != irreversible_calls)
+      break;
+    session.tracer.trace_retry(outcome);
+    session.statement.awaited.clear();
+    session.transaction.participants.undo_statement(marks);
+    session.undo_settings(settings_mark);
+    session.transaction.deferred.forget_checks();
+    outcome = co_await session.transaction.txn->restart();
+  }
+  if (session.transaction.tracing == nullptr) co_return outcome;  // the transaction has ended
+  if (!outcome.ok()) co_await session.tracer.notify_trace(false);
+  session.transaction.tracing =
+      session.transaction.txn != nullptr && (outcome.ok() || session.transaction.in_block())
+          ? outer
+          : nullptr;
+  if (session.transaction.txn != nullptr) session.transaction.txn->set_trace(nullptr);
+  if (session.transaction.tracing != nullptr) {
+    session.transaction.tracing->statement =
+        std::make_pair(session.state.query_start, session.state.query);
+    session.transaction.tracing->trace.append(own->trace);
+    session.tracer.attach_trace();
+  }
+  co_return outcome;
+}
+
+Task<Result<Columns>> describe_explain(SessionContext*, const ExplainStatement* s) {
+  co_return Columns(1, plan_column(*s));
+}
+
+}  // namespace quorate::sql::commands

@@ -1,0 +1,91 @@
+// PREPARE, EXECUTE and DEALLOCATE.
+#include "sql/commands/dispatch.h"
+#include "sql/commands/handlers.h"
+
+namespace quorate::sql::commands {
+
+using runtime::Task;
+
+namespace {
+
+Status no_prepared(const std::string& name) {
+  return Status(StatusCode::kNotFound, sqlstate::kInvalidSqlStatementName,
+                "prepared statement \"" + name + "\" does not exist");
+}
+
+}  // namespace
+
+Task<Status> prepare(CommandContext call, const PrepareStatement* s) {
+  SessionContext& session = call.session;
+  if (session.state.prepared.contains(s->name)) {
+    co_return Status(StatusCode::kAlreadyExists, sqlstate::kDuplicatePreparedStatement,
+                     "prepared statement \"" + s->name + "\" already exists");
+  }
+  CO_RETURN_IF_ERROR(
+      session.preparer.check_room_for_statement(call.statement->parsed.source().size()));
+  auto prepared = std::make_shared<PreparedStatement>();
+  prepared->parsed = s->body;
+  prepared->declared = s->params;
+  prepared->statement = call.statement->parsed.source();
+  prepared->made = session.eval.statement_micros;
+  Result<StatementRef> made = co_await session.preparer.current(prepared.get());
+  if (!made.ok()) co_return made.status();
+  session.state.prepared[s->name] = std::move(prepared);
+  co_return co_await call.finish();
+}
+
+// The statement that EXECUTE names, and its arguments' values.
+Task<Result<StatementRef>> execute_target(SessionContext* session, const ExecuteStatement* s,
+                                          std::vector<Datum>* params) {
+  auto found = session->state.prepared.find(s->name);
+  if (found == session->state.prepared.end()) co_return no_prepared(s->name);
+  std::shared_ptr<PreparedStatement> prepared = found->second;
+  Result<StatementRef> target = co_await session->preparer.current(prepared.get());
+  if (!target.ok()) co_return target;
+  AnalyzeContext context = session->preparer.analyze_context();
+  auto args = analyze_execute_args(*s, (*target)->params, context);
+  if (!args.ok()) co_return args.status();
+  const std::span<const Datum> no_row;
+  for (const ExprPtr& e : *args) {
+    Result<CompiledExpr> compiled =
+        CompiledExpr::compile(*e, [](const Expr&) -> std::optional<Slot> { return std::nullopt; });
+    if (!compiled.ok()) co_return compiled.status();
+    Datum v;
+    CO_RETURN_IF_ERROR(co_await session->runner.evaluate(&*compiled, no_row, &v));
+    params->push_back(v.own());
+  }
+  co_return target;
+}
+
+Task<Status> execute(CommandContext call, const ExecuteStatement* s) {
+  std::vector<Datum> params;
+  Result<StatementRef> target = co_await execute_target(&call.session, s, &params);
+  if (!target.ok()) co_return target.status();
+  CommandContext inner = call;
+  inner.statement = *target;
+  inner.params = params;
+  co_return co_await run_statement(inner);
+}
+
+Task<Result<Columns>> describe_execute(SessionContext* session, const ExecuteStatement* s) {
+  const auto found = session->state.prepared.find(s->name);
+  if (found == session->state.prepared.end()) co_return no_prepared(s->name);
+  const std::shared_ptr<PreparedStatement> prepared = found->second;
+  CO_ASSIGN_OR_RETURN(const StatementRef target,
+                      co_await session->preparer.current(prepared.get()));
+  co_return target->plan != nullptr ? target->plan->columns : Columns();
+}
+
+Task<Status> deallocate(CommandContext call, const DeallocateStatement* s) {
+  SessionContext& session = call.session;
+  if (s->name.empty()) {
+    session.state.prepared.clear();
+    co_return co_await call.finish();
+  }
+  auto found = session.state.prepared.find(s->name);
+  if (found == session.state.prepared.end()) co_return no_prepared(s->name);
+  session.state.prepared.erase(found);
+  co_return co_await call.finish();
+}
+
+}  // namespace quorate::sql::commands

@@ -1,0 +1,114 @@
+#include "sql/commands/schema_change.h"
+
+#include <fmt/format.h>
+
+#include "base/mark.h"
+#include "sql/schema/changes.h"
+#include "sql/schema/names.h"
+#include "sql/services/other_sessions.h"
+
+namespace quorate::sql::commands {
+
+using runtime::Task;
+
+namespace {
+
+// 55006 if a statement around it uses one of its tables.
+Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const DdlContext& c) {
+  if (session.statement.in_schema_change)
+    return unimplemented("a schema change inside another one");
+  if (!session.in_routine()) return {};
+  const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
+  std::vector<Oid> tables = tables_of(data, c, ddl);
+  std::vector<ObjectName> names;
+  if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
+  if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == DropKind::kTable)
+    names = s->names;
+  for (const ObjectName& name : names)
+    if (const TablePtr t = lookup_table(data, c, name)) tables.push_back(t->oid);
+  const auto* create = std::get_if<CreateTable>(&ddl);
+  for (Oid oid : tables)
+    if ((create == nullptr || create->partition_of) && session.routines->uses_table(oid))
+      return ddl_error(
+          sqlstate::kObjectInUse,
+          fmt::format("cannot {} \"{}\" because it is being used by active queries in this session",
+                      std::holds_alternative<Truncate>(ddl) ? "TRUNCATE"
+                      : create != nullptr                   ? "CREATE TABLE .. PARTITION OF"
+                                                            : session.statement.utility_tag,
+                      data.table(oid)->name));
+  return {};
+}
+
+}  // namespace
+
+void join_block(const CommandContext& call, DdlContext* c) {
+  c->taken = &call.session.block.taken();
+  c->blocks_older_transaction = [services = &call.services](Timestamp t) {
+    return blocks_older_transaction(services, t);
+  };
+}
+
+void tell_notices(const CommandContext& call, DdlContext* c) {
+  for (const Status& n : std::exchange(c->notices, {}))
+    call.session.notice(call.sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
+}
+
+Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
+  SessionContext& session = call.session;
+  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+  if (!session.portals.open.empty())
+    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
+  CO_RETURN_IF_ERROR(check_inside_routine(session, *d, *c));
+  join_block(call, c);
+  for (int attempt = 0;; ++attempt) {
+    session.block.begin_statement();
+    session.versions.give_back_catalog();
+    if (session.transaction.writer == nullptr) {
+      session.transaction.writer = std::make_unique<CatalogWriter>(session.transaction.txn.get(),
+                                                                   session.node.catalog.client());
+      // What earlier statements used must still be so when others are kept from changing it.
+      if (session.transaction.statements > 0)
+        session.transaction.writer->expect(&session.transaction.used);
+    }
+    Status s = co_await execute_ddl_in(d, session.transaction.writer.get(), c);
+    if (s.ok()) break;
+    // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
+    // another change: where the transaction has done nothing yet, it begins again.
+    std::vector<Oid> held = std::exchange(c->held_by_others, {});
+    bool again = s.code() == StatusCode::kAborted && session.transaction.statements == 0 &&
+                 session.transaction.savepoints.empty() &&
+                 (!held.empty() || (attempt < 10 && session.transaction.txn->can_restart(s)));
+    // A transaction that has not begun to change the catalog may go on as an ordinary one.
+    if (again || !session.transaction.writer->begun()) session.transaction.writer.reset();
+    if (!again) co_return s;
+    c->notices.clear();
+    if (held.empty()) {
+      CO_RETURN_IF_ERROR(co_await session.transaction.txn->restart());
+      continue;
+    }
+    MARK("sql: a block gives way to another schema change");
+    co_await session.transaction.txn->rollback();
+    session.transaction.txn.reset();
+    CO_RETURN_IF_ERROR(co_await session.transaction.taken->give_back());
+    {
+      const WaitScope wait(session.statement.waiting, wait_event::kSchemaChange);
+      CO_RETURN_IF_ERROR(
+          co_await session.node.catalog.wait_online(std::move(held), session.cancel));
+    }
+    CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+    attempt = 0;
+  }
+  session.block.end_statement();
+  co_return co_await session.versions.need_catalog();
+}
+
+Task<Result<uint64_t>> insert_rows(SessionContext* session, const Query* insert,
+                                   std::span<const Datum> params) {
+  CO_ASSIGN_OR_RETURN(const PlanRef rows, plan(*insert, session->preparer.plan_context()));
+  CO_ASSIGN_OR_RETURN(const uint64_t count, co_await session->runner.run_to_end(rows, params));
+  session->block.end_statement();
+  session->meter.cost.rows = count;
+  co_return count;
+}
+
+}  // namespace quorate::sql::commands

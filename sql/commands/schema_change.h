@@ -1,0 +1,20 @@
+// What the statements that change schemas share.
+#pragma once
+
+#include "sql/commands/command_context.h"
+
+namespace quorate::sql::commands {
+
+// As part of the session's transaction.
+runtime::Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c);
+// Lets `c` take tables for the session's transaction.
+void join_block(const CommandContext& call, DdlContext* c);
+void tell_notices(const CommandContext& call, DdlContext* c);
+// Plans and runs the INSERT that fills a new table. Gives the number of rows.
+runtime::Task<Result<uint64_t>> insert_rows(SessionContext* session, const Query* insert,
+                                            std::span<const Datum> params);
+// Checks the body of a new routine, and binds it. Other statements pass.
+Status check_routine_body(SessionContext& session, Statement* statement,
+                          const ParsedStatement& parsed);
+
+}  // namespace quorate::sql::commands

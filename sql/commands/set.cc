@@ -1,0 +1,95 @@
+// SET and RESET.
+#include "sql/commands/handlers.h"
+#include "sql/context/past.h"
+
+namespace quorate::sql::commands {
+
+using runtime::Task;
+
+namespace {
+
+Status set_value(SessionContext& session, const SetStatement& s) {
+  if (s.name == "transaction_isolation" || s.name == "transaction_read_only") {
+    TransactionModes modes;
+    RETURN_IF_ERROR(session.settings.set(s.name, s.values, true));
+    std::string canonical = *session.settings.find(s.name);
+    if (s.name == "transaction_read_only")
+      modes.read_only = canonical == "on";
+    else
+      modes.isolation = canonical == "serializable"      ? range::Isolation::kSerializable
+                        : canonical == "repeatable read" ? range::Isolation::kRepeatableRead
+                                                         : range::Isolation::kReadCommitted;
+    modes.uncommitted = canonical == "read uncommitted";
+    return session.block.set_modes(modes);
+  }
+  return session.settings.set(s.name, s.values, s.is_local);
+}
+
+Status set_characteristics(SessionContext& session, const TransactionModes& modes) {
+  if (modes.isolation) {
+    std::string_view level = *modes.isolation == range::Isolation::kSerializable ? "serializable"
+                             : *modes.isolation == range::Isolation::kRepeatableRead
+                                 ? "repeatable read"
+                             : modes.uncommitted ? "read uncommitted"
+                                                 : "read committed";
+    RETURN_IF_ERROR(session.settings.set("default_transaction_isolation", level, false));
+  }
+  if (modes.read_only)
+    RETURN_IF_ERROR(session.settings.set("default_transaction_read_only",
+                                         *modes.read_only ? "on" : "off", false));
+  if (modes.deferrable)
+    RETURN_IF_ERROR(session.settings.set("default_transaction_deferrable",
+                                         *modes.deferrable ? "on" : "off", false));
+  return Status();
+}
+
+}  // namespace
+
+Task<Status> set_variable(CommandContext call, const SetStatement* s) {
+  SessionContext& session = call.session;
+  using Kind = SetStatement::Kind;
+  const bool alone = session.transaction.block == Block::kNone;
+  // A new default is for later transactions.
+  if (session.transaction.in_block() && !session.transaction.modes.read_only)
+    session.transaction.modes.read_only = session.settings.typed().default_read_only;
+  switch (s->kind) {
+    case Kind::kValue:
+      if (s->is_local && alone) {
+        call.warn(sqlstate::kNoActiveSqlTransaction,
+                  "SET LOCAL can only be used in transaction blocks");
+      }
+      CO_RETURN_IF_ERROR(set_value(session, *s));
+      break;
+    case Kind::kDefault:
+      CO_RETURN_IF_ERROR(session.settings.reset(s->name, s->is_local));
+      break;
+    case Kind::kResetAll:
+      session.settings.reset_all();
+      break;
+    case Kind::kTransaction:
+      if (alone) {
+        call.warn(sqlstate::kNoActiveSqlTransaction,
+                  "SET TRANSACTION can only be used in transaction blocks");
+      } else {
+        if (!s->values.empty()) CO_RETURN_IF_ERROR(import_snapshot(session, s->values[0]));
+        CO_RETURN_IF_ERROR(session.block.set_modes(s->modes));
+        CO_RETURN_IF_ERROR(set_as_of(session, call.statement->parsed.as_of()));
+        session.block.show_modes();
+      }
+      break;
+    case Kind::kCharacteristics:
+      CO_RETURN_IF_ERROR(set_characteristics(session, s->modes));
+      break;
+    case Kind::kConstraints:
+      if (alone) {
+        call.warn(sqlstate::kNoActiveSqlTransaction,
+                  "SET CONSTRAINTS can only be used in transaction blocks");
+      }
+      CO_RETURN_IF_ERROR(co_await set_constraints(&session, s));
+      break;
+  }
+  if (!session.transaction.in_block()) session.block.show_modes();
+  co_return co_await call.finish();
+}
+
+}  // namespace quorate::sql::commands

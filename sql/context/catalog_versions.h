@@ -1,0 +1,40 @@
+// Which version of the catalog a transaction's statements use.
+//
+// The version is held under a lease, and schema changes wait for it. So it is dropped as soon as
+// nothing rests on it, and given back before a wait for somebody who may be changing schemas.
+#pragma once
+
+#include "sql/context/state.h"
+
+namespace quorate::sql {
+
+class SessionContext;
+
+class CatalogVersions {
+ public:
+  CatalogVersions(SessionContext& session, TransactionState& state) : s_(session), t_(state) {}
+  CatalogVersions(const CatalogVersions&) = delete;
+
+  // Sets TransactionState::catalog unless it is set. 3D000 where the database is gone.
+  runtime::Task<Status> need_catalog();
+  // The same without a wait. False: call the other.
+  bool catalog_now();
+  void drop_catalog();
+  // Before a wait for somebody who may wait for the transaction's versions.
+  void give_back_catalog();
+  // Whether the open transaction may read with its catalog as they are; else fit_catalog().
+  bool catalog_fits();
+  runtime::Task<Status> fit_catalog();
+  bool may_be_stale(const Status& failure) const;
+  runtime::Task<Result<bool>> catch_up();
+  runtime::Task<Result<bool>> wait_for_tables(std::vector<Oid> used);
+
+ private:
+  runtime::Task<Result<CatalogPtr>> past_catalog();
+  Status check_temporary_schema();
+
+  SessionContext& s_;
+  TransactionState& t_;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,219 @@
+#include "sql/context/context.h"
+
+#include <algorithm>
+
+#include "runtime/fault_points.h"
+#include "sql/catalog/database_catalog.h"
+#include "sql/catalog/temporary_schema.h"
+#include "values/types/date_time.h"
+
+namespace quorate::sql {
+
+namespace {
+
+CatalogFacts catalog_facts(const NodeContext& node, Oid role) {
+  return {role, node.index_bytes, static_cast<int64_t>(node.started_micros) - kEpochMicros};
+}
+
+}  // namespace
+
+SessionContext::SessionContext(NodeContext& node, SessionState state)
+    : node(node), state(std::move(state)) {
+  eval.io.catalog = this;
+  eval.io.types = &types;
+}
+
+void SessionContext::close() {
+  // Executions look at the transaction, which rolls back by itself.
+  portals.open.clear();
+  renew(transaction, &node.memory);
+  renew(statement);
+}
+
+Result<Datum> SessionContext::await(AwaitedCalls::Key key, AwaitedCalls::Work work) {
+  return statement.awaited.call(key, std::move(work));
+}
+
+// --- settings ---
+
+void SessionContext::follow_settings() {
+  const int64_t transaction_micros = eval.io.transaction_micros;
+  eval.io = settings.typed().io;
+  eval.io.memory_limit = node.memory.value_limit(settings.typed().statement_memory);
+  eval.io.catalog = this;
+  eval.io.types = &types;
+  eval.io.transaction_micros = transaction_micros;
+}
+
+void SessionContext::undo_settings(size_t mark) {
+  settings.rollback_to(mark);
+  follow_settings();
+}
+
+Result<std::pair<std::string, std::string>> SessionContext::setting_value(
+    const std::string& name, const std::vector<std::string>& values) {
+  const size_t mark = settings.mark();
+  if (!values.empty()) RETURN_IF_ERROR(settings.set(name, values, true));
+  const Result<Settings::Shown> shown = settings.show(name);
+  undo_settings(mark);
+  if (!shown.ok()) return shown.status();
+  return std::pair(std::string(shown->name), shown->value);
+}
+
+Result<std::pair<std::string, std::string>> SessionContext::check_stored_setting(
+    const std::string& name, const std::vector<std::string>& values) const {
+  Settings trial = settings;
+  trial.guard = nullptr;
+  if (!values.empty())
+    RETURN_IF_ERROR(trial.set(name, values, false));
+  else if (!trial.find(name))
+    RETURN_IF_ERROR(trial.set(name, "", false));
+  ASSIGN_OR_RETURN(const Settings::Shown shown, trial.show(name));
+  if (shown.name == "session_authorization") return unimplemented("a stored session authorization");
+  // PostgreSQL keeps a value as it was written.
+  const bool as_given = values.size() == 1 && shown.name != "search_path";
+  return std::pair(std::string(shown.name), as_given ? values[0] : shown.value);
+}
+
+// --- names ---
+
+std::vector<std::string> SessionContext::search_path() const {
+  std::vector<std::string> path = settings.typed().search_path;
+  for (std::string& s : path)
+    if (s == "$user") s = role_name(*present(), roles.current());
+  std::erase_if(path, [this](const std::string& s) {
+    const SchemaDescriptor* d = (transaction.visible != nullptr ? transaction.visible : present())
+                                    ->schema(state.database, s);
+    return d != nullptr && !require(d->oid, privilege::kUsage).ok();
+  });
+  std::erase_if(path, [](const std::string& s) { return is_temporary_schema(s); });
+  if (!state.temporary_schema.empty()) {
+    const auto named = std::find(path.begin(), path.end(), kTemporaryAlias);
+    path.insert(named != path.end() ? named : path.begin(), state.temporary_schema);
+  }
+  return path;
+}
+
+std::vector<std::string> SessionContext::current_schemas(bool implicit) const {
+  std::vector<std::string> out;
+  std::vector<std::string> path = search_path();
+  bool named = std::find(path.begin(), path.end(), "pg_catalog") != path.end();
+  if (!state.temporary_schema.empty() &&
+      std::find(path.begin(), path.end(), kTemporaryAlias) == path.end()) {
+    if (implicit) out.push_back(state.temporary_schema);
+    path.erase(path.begin());
+  }
+  if (implicit && !named) out.push_back("pg_catalog");
+  for (const std::string& s : path) {
+    bool known = is_system_schema(s) || (transaction.visible != nullptr &&
+                                         transaction.visible->schema(state.database, s) != nullptr);
+    if (known && std::find(out.begin(), out.end(), s) == out.end()) out.push_back(s);
+  }
+  return out;
+}
+
+CatalogReader SessionContext::reader() const {
+  return CatalogReader(transaction.visible, state.database, search_path(),
+                       catalog_facts(node, roles.current()));
+}
+
+Result<Oid> SessionContext::resolve(Oid type, std::string_view name) const {
+  if (transaction.visible != nullptr) return reader().resolve(type, name);
+  // Bind reads its parameters before the statement has taken a catalog.
+  return CatalogReader(present(), state.database, search_path(),
+                       catalog_facts(node, roles.current()))
+      .resolve(type, name);
+}
+
+std::string SessionContext::name_of(Oid type, Oid object) const {
+  return transaction.visible == nullptr ? std::string() : reader().name_of(type, object);
+}
+
+StatisticsPtr SessionContext::table_statistics(const TableDescriptor& table) const {
+  for (auto own = transaction.analyzed.rbegin(); own != transaction.analyzed.rend(); ++own)
+    if ((*own)->storage == table.storage) return *own;
+  return node.table_statistics->find(table.storage);
+}
+
+DdlContext SessionContext::ddl_context() {
+  DdlContext c;
+  c.manager = &node.catalog;
+  c.database = state.database;
+  c.database_name = state.about.database;
+  c.search_path = search_path();
+  c.user = state.about.user;
+  c.pid = state.about.pid;
+  c.role = roles.current();
+  c.session_role = roles.session();
+  c.check_setting = [this](const auto& name, const auto& values) {
+    return check_stored_setting(name, values);
+  };
+  c.io = &eval.io;
+  c.eval = &eval;
+  c.await_missing = [this] { return statement.awaited.finish(); };
+  c.use_catalog = [this](CatalogPtr used) { transaction.visible = std::move(used); };
+  c.cancel = cancel;
+  return c;
+}
+
+// --- rights ---
+
+CatalogPtr SessionContext::present() const {
+  return transaction.visible != nullptr && !transaction.in_past ? transaction.visible
+                                                                : node.catalog.last_known();
+}
+
+bool SessionContext::may_read(const TableDescriptor& table, ColumnId column) const {
+  if (!transaction.in_past) return (rights().held(table, column) & privilege::kSelect) != 0;
+  const TablePtr now = present()->table(table.oid);
+  const ColumnDescriptor* c = now ? now->column(column) : nullptr;
+  if (c == nullptr || c->dropped) return rights().superuser();
+  return (rights().held(*now, column) & privilege::kSelect) != 0;
+}
+
+Status SessionContext::require(Oid object, uint32_t privileges) const {
+  if (roles.current() == kPostgresRole) return {};
+  return rights().require(DatabaseCatalog(*present(), state.database), object, privileges);
+}
+
+// --- telling ---
+
+void SessionContext::notice(ResultSink* sink, std::string_view severity, const Status& s) const {
+  int level = settings.typed().client_min_messages;
+  if (level == 2 || (level == 1 && severity != "WARNING")) return;
+  sink->notice(severity, s);
+}
+
+void SessionContext::warn(ResultSink* sink, SqlState code, std::string message) const {
+  notice(sink, "WARNING", Status(StatusCode::kFailedPrecondition, code, std::move(message)));
+}
+
+void SessionContext::audit(std::string_view event, std::string_view text,
+                           const Status& outcome) const {
+  if (!node.auth.audit) return;
+  const SqlState code = outcome.sqlstate();
+  node.client.env().log.info(
+      "audit: {} session={} user={} database={} from={} sqlstate={}{}", event, state.about.pid,
+      logged_text(state.about.user), logged_text(state.about.database), state.about.client_addr,
+      code.view(),
+      text.empty() ? ""
+                   : fmt::format(" role={} statement={}", logged_text(current_user()),
+                                 logged_text(without_password(std::string(text)))));
+}
+
+int64_t SessionContext::clock_micros() const {
+  return static_cast<int64_t>(node.client.env().clock->wall_micros()) - kEpochMicros;
+}
+
+uint64_t SessionContext::random_u64() const {
+  uint64_t v = 0;
+  node.client.env().entropy(reinterpret_cast<char*>(&v), sizeof v);
+  return v;
+}
+
+void SessionContext::perhaps_fail_check() const {
+  if (runtime::fires(node.client.env().faults, runtime::FaultPoint::kFailCheck))
+    UNREACHABLE("a fault point");
+}
+
+}  // namespace quorate::sql

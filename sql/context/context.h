@@ -1,0 +1,111 @@
+// What a statement runs in: the state of its session, and the parts that work on it.
+//
+//     state.h               what is remembered, by its lifetime
+//     transaction_block.h   begin, savepoints, commit and rollback; participant.h for features
+//     catalog_versions.h    the version of the catalog that the transaction uses
+//     preparer.h            from text to a plan
+//     plan_runner.h         from a plan to rows
+//     portals.h             plans that stop halfway
+//     statement_meter.h     what the statement has cost; tracer.h: where it has been
+//
+// One a session, on its reactor. It knows no protocol, no service and no statement without a plan.
+#pragma once
+
+#include "sql/context/catalog_versions.h"
+#include "sql/context/node_context.h"
+#include "sql/context/plan_runner.h"
+#include "sql/context/portals.h"
+#include "sql/context/preparer.h"
+#include "sql/context/session_types.h"
+#include "sql/context/state.h"
+#include "sql/context/statement_meter.h"
+#include "sql/context/tracer.h"
+#include "sql/context/transaction_block.h"
+#include "sql/routine/runner.h"
+#include "sql/schema/schema_change.h"
+#include "sql/system/catalog_functions.h"
+
+namespace quorate::sql {
+
+class SessionContext final : public CatalogNames, public RightsSource, public RoleCatalog {
+ public:
+  SessionContext(NodeContext& node, SessionState state);
+  SessionContext(const SessionContext&) = delete;
+  // Rolls back what is open. Before anything goes that executions and participants look at.
+  void close();
+
+  NodeContext& node;
+  SessionState state;
+  TransactionState transaction{&node.memory};
+  StatementState statement;
+
+  Settings& settings = state.settings;
+  SessionRoles roles{*this, settings, state.roles};
+  SessionTypes types{*this};
+  EvalContext eval;
+
+  TransactionBlock block{*this, transaction};
+  CatalogVersions versions{*this, transaction};
+  Preparer preparer{*this};
+  PlanRunner runner{*this};
+  Portals portals{*this};
+  StatementMeter meter{*this};
+  Tracer tracer{*this};
+
+  // --- set by the session ---
+  routine::Runner* routines = nullptr;
+  runtime::CancelToken cancel;      // of the running call
+  ResultSink* client = nullptr;     // of the running call; null: it has none
+  std::function<void()> terminate;  // ends the connection; empty: it can't be ended
+
+  bool in_routine() const { return routines->depth > 0; }
+  bool is_traced() const {
+    return transaction.tracing != nullptr || settings.typed().trace_consensus;
+  }
+  // The one way for a function to wait: the result of `work`, or an error that it passes on. It may
+  // be called again for the same row, and must do nothing before this that it can't repeat.
+  Result<Datum> await(AwaitedCalls::Key key, AwaitedCalls::Work work);
+
+  // --- settings ---
+  // Brings `eval` up to date with them.
+  void follow_settings();
+  void undo_settings(size_t mark);
+  // A SET clause's name and value as SHOW gives them. No values: FROM CURRENT.
+  Result<std::pair<std::string, std::string>> setting_value(const std::string& name,
+                                                            const std::vector<std::string>& values);
+
+  // --- names ---
+  // With "$user" replaced and the temporary schema in its place, for the analyzer.
+  std::vector<std::string> search_path() const;
+  std::vector<std::string> current_schemas(bool implicit) const;
+  CatalogReader reader() const;
+  Result<Oid> resolve(Oid type, std::string_view name) const override;
+  std::string name_of(Oid type, Oid object) const override;
+  StatisticsPtr table_statistics(const TableDescriptor& table) const;
+  DdlContext ddl_context();
+
+  // --- rights ---
+  CatalogPtr present() const override;
+  Oid database_oid() const override { return state.database; }
+  Rights rights() const override { return roles.rights(); }
+  bool may_read(const TableDescriptor& table, ColumnId column) const override;
+  // 42501 unless the current role holds one of the privileges.
+  Status require(Oid object, uint32_t privileges) const;
+  std::string current_user() const { return role_name(*present(), roles.current()); }
+
+  // --- telling ---
+  void notice(ResultSink* sink, std::string_view severity, const Status& s) const;
+  void warn(ResultSink* sink, SqlState code, std::string message) const;
+  void audit(std::string_view event, std::string_view text, const Status& outcome) const;
+
+  int64_t clock_micros() const;  // since 2000-01-01
+  uint64_t random_u64() const;
+  // A statement's defect, where a fault point wants one (base/defect.h).
+  void perhaps_fail_check() const;
+
+ private:
+  Result<std::pair<std::string, std::string>> check_stored_setting(
+      const std::string& name, const std::vector<std::string>& values) const;
+};
+
+}  // namespace quorate::sql

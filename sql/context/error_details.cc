@@ -1,0 +1,116 @@
+#include "sql/context/error_details.h"
+
+#include <fmt/format.h>
+
+#include "sql/context/context.h"
+#include "sql/monitor/consensus_info.h"
+#include "sql/monitor/wording.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kStatementsShownMax = 3;
+
+struct ConflictWords {
+  SqlState state;
+  std::string_view message;  // its beginning
+  std::string_view detail;   // the other transaction, the row
+  std::string_view hint;
+};
+
+constexpr ConflictWords kConflictWords[] = {
+    {sqlstate::kSerializationFailure, "could not serialize access due to read/write",
+     "{} changed {}, which this transaction's reads depend on.",
+     "The transaction might succeed if retried. Reading with FOR UPDATE makes other writers wait."},
+    {sqlstate::kSerializationFailure, "could not serialize access due to concurrent",
+     "{} changed {} while this transaction ran.",
+     "The transaction might succeed if retried. Locking the row earlier makes other writers wait."},
+    {sqlstate::kDeadlockDetected, "deadlock detected",
+     "{} holds the lock on {}, which this transaction waited for.",
+     "Retry the transaction. To avoid deadlocks, lock rows in the same order everywhere."},
+    {sqlstate::kLockNotAvailable, "could not obtain lock", "{} holds the lock on {}.",
+     "Retry when that transaction has ended, or leave out NOWAIT to wait for it."},
+    {sqlstate::kLockNotAvailable, "canceling statement due to lock timeout",
+     "{} holds the lock on {}.", "Retry when that transaction has ended, or raise lock_timeout."}};
+
+const ConflictWords* conflict_words(const Status& error) {
+  for (const ConflictWords& words : kConflictWords)
+    if (error.sqlstate() == words.state && error.message().starts_with(words.message))
+      return &words;
+  return nullptr;
+}
+
+// Its last statements that name the table, or else its last ones.
+std::string statements_text(std::vector<WriterRow> all, const std::string& table,
+                            const Rights& rights) {
+  std::erase_if(all, [&](const WriterRow& s) {
+    return !rights.acts_as(s.key.role) && !rights.acts_as(kReadAllStatsRole);
+  });
+  const auto elsewhere = [&](const WriterRow& s) { return s.query.find(table) == s.query.npos; };
+  if (!std::all_of(all.begin(), all.end(), elsewhere)) std::erase_if(all, elsewhere);
+  std::string out;
+  for (size_t i = all.size() - std::min(all.size(), kStatementsShownMax); i < all.size(); ++i)
+    out += fmt::format("\nIts process {} ran: {}", all[i].pid, all[i].query);
+  return out;
+}
+
+Status with_reachability(Status error, RangeId range, NodeId self, const Reachability& found) {
+  std::string detail = error.fields().detail;
+  const auto add = [&](const std::string& line) { detail += (detail.empty() ? "" : "\n") + line; };
+  const size_t quorum = found.voters.size() / 2 + 1;
+  if (!found.voters.empty())
+    add(fmt::format("Range {} has replicas on {} and needs {} of them.", range.value,
+                    nodes_text(found.voters), quorum));
+  if (!found.silent.empty())
+    add(fmt::format("This is node {}, which cannot reach {}.", self.value,
+                    nodes_text(found.silent)));
+  std::string hint = error.fields().hint;
+  if (error.code() == StatusCode::kAmbiguous)
+    hint =
+        "The transaction may have committed. Before you retry, read its rows, or call "
+        "pg_xact_status() with its pg_current_xact_id().";
+  else if (hint.empty() && !found.silent.empty() &&
+           found.voters.size() < quorum + found.silent.size())
+    hint =
+        "Restart or reconnect those nodes, or connect to a node that reaches a majority. Then "
+        "retry.";
+  else if (hint.empty())
+    hint = "Retry in a few seconds.";
+  return std::move(error).with_detail(std::move(detail)).with_hint(std::move(hint));
+}
+
+}  // namespace
+
+runtime::Task<Status> explain_error(SessionContext* session, Status error) {
+  const txn::Obstacle obstacle = session->block.take_obstacle();
+  if (session->node.consensus == nullptr) co_return error;
+  if (error.code() == StatusCode::kAmbiguous || (error.code() == StatusCode::kUnavailable &&
+                                                 error.sqlstate() == sqlstate::kCannotConnectNow)) {
+    auto asking = session->node.consensus->reachability(obstacle.range, session->cancel);
+    const Reachability found = co_await asking;
+    co_return with_reachability(std::move(error), obstacle.range, session->node.catalog.node(),
+                                found);
+  }
+  const ConflictWords* words = conflict_words(error);
+  if (words == nullptr || obstacle.key.empty()) co_return error;
+  std::vector<WriterRow> statements;
+  if (obstacle.txn && obstacle.node) {
+    auto asking = session->node.consensus->statements(obstacle.node, obstacle.txn, session->cancel);
+    statements = co_await asking;
+  }
+  // The rollback may have undone a SET ROLE.
+  const SessionRoles::Switch as_statement(session->roles, session->meter.key().role);
+  const Rights rights = session->rights();
+  const RowNames names(session->present(), rights, session->eval.io);
+  std::string detail =
+      fmt::format(fmt::runtime(words->detail), transaction_text(obstacle.txn, obstacle.node),
+                  names.row(obstacle.key));
+  detail[0] = static_cast<char>(detail[0] - 'a' + 'A');
+  if (!obstacle.txn && error.message().ends_with("concurrent update"))
+    detail += " Or this transaction's lock on the row was lost with its leaseholder.";
+  if (words->state == sqlstate::kDeadlockDetected) detail = error.fields().detail + "\n" + detail;
+  detail += statements_text(std::move(statements), names.table(obstacle.key), rights);
+  co_return std::move(error).with_detail(std::move(detail)).with_hint(std::string(words->hint));
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,101 @@
+// What the statements of one reactor share. Made by the node as a part of NodeServices; outlives its
+// sessions.
+//
+// A node has one of these a reactor. What must be one for the whole node is taken from `first` in
+// the constructor, and must be safe for several threads (base/shared.h).
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "runtime/store_lock.h"
+#include "sql/auth/login.h"
+#include "sql/auth/session_directory.h"
+#include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/system_table.h"
+#include "sql/context/plan_cache.h"
+#include "sql/exec/memory_budget.h"
+#include "sql/exec/temporary_rows.h"
+#include "sql/monitor/statement_stats.h"
+#include "sql/statistics/statistics.h"
+#include "sql/system/system_tables.h"
+#include "txn/transaction.h"
+
+namespace quorate::sql {
+
+class DemoControl;
+class ConsensusInfo;
+
+// A session as others of its reactor see it.
+class SessionHandle {
+ public:
+  virtual ~SessionHandle() = default;
+  // Cancels what runs now with this reason; nothing when nothing runs.
+  virtual void cancel(Status reason) = 0;
+  // pg_terminate_backend(): what runs is cancelled, then the connection ends. False: it can't.
+  virtual bool terminate() = 0;
+  // Its row in pg_stat_activity.
+  virtual SessionRow activity() const = 0;
+};
+
+// What a node's statements have for sorting, hashing and keeping rows.
+struct StatementSpace {
+  uint64_t memory = 1u << 30;                // all together
+  size_t share_max = SIZE_MAX;               // of one sort or hash table, whatever work_mem says
+  uint64_t disk_kept_free = 0;               // what temporary files leave on the disk
+  runtime::TemporarySpace* files = nullptr;  // where these are; null: on the node's disk, if it can
+};
+
+struct NodeContext {
+  // `first`: the store reactor's, where this is a session reactor's.
+  NodeContext(txn::Client& client, CatalogManager& catalog, StatementSpace space,
+              NodeContext* first)
+      : client(client),
+        catalog(catalog),
+        space(space),
+        memory(first != nullptr ? first->memory
+                                : own_memory.emplace(space.memory, client.env().metrics)),
+        directory(first != nullptr ? first->directory : SessionDirectory()),
+        table_statistics(first != nullptr ? first->table_statistics
+                                          : std::make_shared<StatisticsCache>()) {
+    runtime::Env& env = client.env();
+    runtime::TemporarySpace* disk = space.files;
+    if (disk == nullptr) disk = runtime::temporary_space(env.disk);
+    if (disk != nullptr)
+      files = std::make_unique<TemporaryFiles>(*disk, *env.metrics, space.disk_kept_free);
+  }
+  NodeContext(const NodeContext&) = delete;
+
+  txn::Client& client;
+  CatalogManager& catalog;
+  const StatementSpace space;
+  const runtime::CoreId core = runtime::this_core();
+  std::optional<MemoryBudget> own_memory;
+  MemoryBudget& memory;
+  std::unique_ptr<TemporaryFiles> files;
+  const SystemTables* system_tables = &sql::system_tables();
+  void* system_node = nullptr;               // SystemTableContext::node
+  DemoControl* demo = nullptr;               // null outside `quorate demo`
+  std::shared_ptr<ConsensusInfo> consensus;  // null: there is no cluster
+  // An estimate of a table's rows, for the planner.
+  std::function<double(const TableDescriptor&)> table_rows = [](const TableDescriptor&) {
+    return 1000.0;
+  };
+  // An estimate of the bytes that this node stores of an index. Empty: this server can't tell.
+  std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
+  uint64_t started_micros = client.env().clock->wall_micros();
+  SessionDirectory directory;  // of the whole node
+  const std::shared_ptr<StatisticsCache> table_statistics;
+  // Those of this reactor only.
+  std::vector<SessionHandle*> sessions;
+  AuthConfig auth;
+  PlanCache plans;
+  StatementStats statements{client.env()};
+  // Takes a span as a line of JSON, on any reactor. Empty: spans are not written.
+  std::function<void(std::string)> write_span;
+  // Codecs of table versions, shared by plans.
+  CodecCache codecs;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,328 @@
+#include "sql/context/plan_runner.h"
+
+#include "base/mark.h"
+#include "base/work_meter.h"
+#include "runtime/sync.h"
+#include "sql/context/context.h"
+#include "sql/context/past.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+constexpr int kAttemptsMax = 30;
+}
+
+ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats) {
+  return {.columns = s.plan->columns, .formats = formats, .description = s.description};
+}
+
+std::string complete_tag(const CachedStatement& statement, uint64_t rows) {
+  std::string out(statement.tag);
+  if (statement.plan != nullptr && !statement.parsed.is_call()) {
+    if (statement.plan->command == Command::kInsert) out += " 0";
+    out.push_back(' ');
+    out += std::to_string(rows);
+  }
+  return out;
+}
+
+void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
+  exec->txn = s_.transaction.txn.get();
+  exec->eval = &s_.eval;
+  exec->executor = s_.node.client.env().executor;
+  exec->params = params;
+  exec->cancel = s_.cancel;
+  exec->system.catalog = s_.transaction.catalog;
+  exec->system.database = s_.state.database;
+  exec->system.eval = &s_.eval;
+  exec->system.node = s_.node.system_node;
+  exec->client = &s_.node.client;
+  const Settings::Typed& settings = s_.settings.typed();
+  exec->memory.use(&s_.node.memory);
+  exec->memory.restrict_to(settings.statement_memory);
+  exec->sort_share = std::min(settings.work_mem, s_.node.space.share_max);
+  exec->hash_share = std::min(settings.hash_mem(), s_.node.space.share_max);
+  exec->skips_damaged_rows = settings.skip_damaged_rows;
+  exec->files = s_.node.files.get();
+  temporary_use_.limit = settings.temp_file_limit;
+  exec->temporary_use = &temporary_use_;
+  exec->deferred = &s_.transaction.deferred;
+  exec->routines = s_.routines;
+  exec->read_only = s_.transaction.is_read_only();
+  exec->effects = this;
+  exec->await_missing = [this, exec] { return await_missing(exec); };
+}
+
+Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecContext* exec,
+                                                     std::span<const Datum> params,
+                                                     ReadOnly read_only) {
+  fill_exec(exec, params);
+  if (read_only == ReadOnly::kIgnored) exec->read_only = false;
+  RETURN_IF_ERROR(check_read_only(*plan, *exec));
+  return Execution::create(plan, *exec);
+}
+
+Task<Result<uint64_t>> PlanRunner::run_to_end(PlanRef plan, std::span<const Datum> params,
+                                              ReadOnly read_only) {
+  s_.block.begin_statement();
+  ExecContext exec;
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
+                      start(plan, &exec, params, read_only));
+  RowBatch rows;
+  do {
+    CO_RETURN_IF_ERROR(co_await execution->next(&rows));
+  } while (rows.rows() > 0);
+  co_return execution->rows_affected();
+}
+
+// --- the client's statements ---
+
+Task<Status> PlanRunner::run_plan(Invocation r) {
+  const uint64_t mark = r.sink->mark();
+  const size_t settings_mark = s_.settings.mark();
+  const Participants::Marks marks = s_.transaction.participants.mark();
+  const uint64_t irreversible_calls = s_.statement.irreversible_calls;
+  for (int attempt = 0;; ++attempt) {
+    s_.statement.warnings.clear();
+    s_.statement.awaited.clear();
+    s_.statement.lock_taken = false;
+    uint64_t rows = 0;
+    bool from_commit = false;
+    Status s = co_await run_plan_once(&r, &rows);
+    if (s.ok() && !r.commits && s_.statement.lock_taken)
+      CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
+    if (s.ok() && r.commits) {
+      s = co_await s_.block.commit_txn();
+      if (s_.node.client.planted.autocommit_unchecked) s = Status();
+      from_commit = !s.ok();
+    }
+    if (s.ok()) {
+      ++s_.transaction.statements;
+      s_.meter.cost.rows = rows;
+      if (r.commits)
+        co_await s_.block.end_transaction(true);
+      else
+        s_.transaction.txn->note_results_seen();
+      for (const Status& w : s_.statement.warnings) s_.notice(r.sink, "WARNING", w);
+      r.sink->complete(complete_tag(*r.statement, rows));
+      co_return Status();
+    }
+    if (s_.transaction.modes.as_of) co_return past_error(s_, std::move(s));
+    if (s_.statement.irreversible_calls != irreversible_calls) co_return s;
+    if (!may_retry(s, attempt) ||
+        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s)))
+      co_return s;
+    if (!s_.node.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
+    ++s_.meter.cost.retries;
+    s_.meter.measure_transaction();
+    if (from_commit) {
+      MARK("sql: a commit is refused and its statement run again");
+      // The transaction is over; the next one may need another version of the catalog.
+      s_.transaction.txn.reset();
+      if (s_.transaction.writer == nullptr) s_.versions.drop_catalog();
+    }
+    s_.transaction.participants.undo_statement(marks);
+    if (r.statement->plan->calls_routines) s_.undo_settings(settings_mark);
+    CO_RETURN_IF_ERROR(co_await start_over(s, attempt, &r));
+  }
+}
+
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
+  // A read of the past holds no version of the catalog, which schema changes would wait for.
+  if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
+      !s_.transaction.modes.as_of) {
+    s_.transaction.modes.as_of = s_.node.client.now();
+    s_.transaction.modes.read_only = true;
+    s_.versions.drop_catalog();
+  }
+  CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
+  if (!s_.portals.open.empty())
+    CO_RETURN_IF_ERROR(co_await s_.portals.settle_portals(r->statement->plan.get()));
+  s_.block.begin_statement();
+  if (r->statement->plan->calls_routines && !s_.in_routine())
+    s_.statement.top_level_call =
+        r->statement->parsed.is_call() &&
+        (r->extended ? !s_.transaction.in_block() : s_.transaction.block == Block::kNone);
+  ExecContext exec;
+
+  const CachedStatement& statement = *r->statement;
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
+                      start(statement.plan, &exec, r->params));
+  ResultShape shape = shape_of(statement, r->formats);
+  const bool gives_rows = statement.gives_rows();
+  if (gives_rows && r->describe) r->sink->describe(shape);
+  exec.take_back_output = [sink = r->sink, mark = r->sink->mark()] { return sink->rewind(mark); };
+  for (;;) {
+    CO_RETURN_IF_ERROR(co_await execution->next(&batch));
+    s_.perhaps_fail_check();
+    if (batch.rows() == 0) break;
+    for (size_t at = 0; at < batch.rows();) {
+      const size_t end = gives_rows ? batch.piece_end(at) : batch.rows();
+      if (gives_rows) CO_RETURN_IF_ERROR(r->sink->add_rows(shape, batch, at, end, s_.eval.io));
+      at = end;
+      if (r->sink->should_flush()) {
+        s_.transaction.txn->note_results_seen();
+        const WaitScope wait(s_.statement.waiting, wait_event::kClientWrite);
+        CO_RETURN_IF_ERROR(co_await r->sink->flush());
+      }
+    }
+  }
+  *rows = execution->rows_affected();
+  co_return Status();
+}
+
+// What the client has not seen can be done again: the statement is alone in its transaction.
+bool PlanRunner::may_retry(const Status& failure, int attempt) const {
+  return failure.code() == StatusCode::kAborted && s_.transaction.statements == 0 &&
+         s_.transaction.savepoints.empty() && s_.transaction.writer == nullptr &&
+         attempt < kAttemptsMax && !s_.cancel.cancelled();
+}
+
+Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) {
+  runtime::Env& env = s_.node.client.env();
+  s_.portals.open.erase(std::string());
+  s_.tracer.trace_retry(failure);
+  s_.transaction.deferred.forget_checks();
+  s_.transaction.used.clear();
+  const WaitScope wait(s_.statement.waiting, wait_event::kRetry);
+  if (attempt >= 2) {
+    int64_t most = int64_t{500} << std::min(attempt, 8);
+    runtime::Duration pause =
+        std::chrono::microseconds(env.random->below(static_cast<uint64_t>(most)) + 100);
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, s_.cancel));
+  }
+  std::vector<Oid> offline = std::exchange(s_.transaction.offline_tables, {});
+  if (s_.transaction.txn != nullptr) {
+    if (s_.transaction.txn->can_restart(failure) && offline.empty()) {
+      MARK("sql: a session runs its transaction again");
+      Status s = co_await s_.transaction.txn->restart();
+      if (s.ok()) co_return s;
+    }
+    if (s_.transaction.in_block()) co_return failure;
+    co_await s_.transaction.txn->rollback();
+    s_.transaction.txn.reset();
+  }
+  if (!offline.empty()) {
+    s_.versions.drop_catalog();
+    CO_RETURN_IF_ERROR(co_await s_.node.catalog.wait_online(std::move(offline), s_.cancel));
+  }
+  if (s_.transaction.catalog == nullptr || r->statement->plan->calls_routines) {
+    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+    if (s_.transaction.catalog->version() != r->statement->catalog_version) {
+      MARK("sql: a statement that runs again meets another catalog");
+      std::vector<Type> params = r->statement->params;
+      Result<StatementRef> made =
+          co_await s_.preparer.make_statement(r->statement->parsed, std::move(params), false);
+      if (!made.ok()) co_return made.status();
+      r->statement = *made;
+    }
+  }
+  co_return Status();
+}
+
+PlanRunner::Mark PlanRunner::mark_effects() const {
+  // Changes when a cursor is opened, moved or closed, but not by one that has come and gone.
+  size_t cursors = 0;
+  for (const auto& [name, portal] : s_.portals.open) cursors += portal->used_at.packed;
+  return {
+      .settings = s_.settings.mark(),
+      .participants = s_.transaction.participants.mark(),
+      .irreversible_calls = s_.statement.irreversible_calls,
+      .schema_changes = s_.transaction.writer != nullptr ? s_.transaction.writer->mark() + 1 : 0,
+      .cursors = cursors};
+}
+
+bool PlanRunner::can_undo_effects(const Mark& mark) const {
+  const Mark now = mark_effects();
+  return s_.transaction.txn != nullptr && now.irreversible_calls == mark.irreversible_calls &&
+         now.schema_changes == mark.schema_changes && now.cursors == mark.cursors;
+}
+
+void PlanRunner::undo_effects(const Mark& mark) {
+  s_.eval.journal.suspended = nullptr;
+  s_.statement.awaited.clear();
+  s_.transaction.participants.undo_statement(mark.participants);
+  s_.undo_settings(mark.settings);
+  ++s_.meter.cost.retries;
+}
+
+// --- waiting ---
+
+Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datum> row,
+                                  Datum* out) {
+  for (;;) {
+    Frame frame;
+    frame.row = row;
+    frame.context = &s_.eval;
+    if (expr->eval(frame, out)) {
+      s_.statement.awaited.clear();
+      co_return Status();
+    }
+    if (frame.error.code() != StatusCode::kUnavailable) co_return frame.error;
+    CO_RETURN_IF_ERROR(co_await s_.statement.awaited.finish());
+  }
+}
+
+// The holder of a lock often changes schemas, which waits until no session uses an old version of
+// the catalog. So a session that waits for the lock keeps only a copy without a lease. If the
+// version has changed after the wait the copy stays, and no write can commit by it (40001).
+Task<Status> PlanRunner::await_missing(ExecContext* exec) {
+  const Interruptible below(false);  // no exception may pass through txn/
+  bool copied = false;
+  s_.statement.before_lock_wait = [this, exec, &copied] {
+    const auto* data = dynamic_cast<const CatalogData*>(s_.transaction.catalog.get());
+    if (data == nullptr || s_.transaction.writer != nullptr || s_.transaction.modes.as_of) return;
+    if (s_.in_routine()) release_catalogs();
+    s_.transaction.used.give_back(
+        s_.state.database, s_.transaction.txn != nullptr && s_.transaction.txn->has_writes());
+    auto copy = std::make_shared<CatalogData>(*data);
+    copy->set_lease(std::make_shared<LeaseTerm>());
+    exec->system.catalog = s_.transaction.visible = s_.transaction.catalog = std::move(copy);
+    copied = true;
+  };
+  const Status s = co_await s_.statement.awaited.finish();
+  s_.statement.before_lock_wait = nullptr;
+  const CatalogPtr leased = copied ? s_.node.catalog.snapshot() : nullptr;
+  if (leased != nullptr && leased->version() == s_.transaction.catalog->version())
+    exec->system.catalog = s_.transaction.visible = s_.transaction.catalog = leased;
+  co_return s;
+}
+
+// A schema change waits until nobody holds an older version of the catalog: statements in progress
+// go on with a copy that has no lease.
+void PlanRunner::release_catalogs() {
+  std::shared_ptr<CatalogData> copy;
+  const auto release = [&](ExecContext* exec) {
+    const auto* data = dynamic_cast<const CatalogData*>(exec->system.catalog.get());
+    if (data == nullptr || load_shared(data->lease_expiry()) == Timestamp::max()) return;
+    if (copy == nullptr) copy = std::make_shared<CatalogData>(*data);
+    copy->set_lease(nullptr);
+    exec->system.catalog = copy;
+  };
+  for (const auto& execution : s_.routines->executions) release(execution.second);
+  for (const auto& portal : s_.portals.open) release(&portal.second->exec);
+}
+
+// --- deferred checks ---
+
+Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
+  CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+  if (s_.transaction.deferred.has_triggers()) {
+    Task<Status> triggers = on_fiber(run_deferred_triggers(&constraints));
+    CO_RETURN_IF_ERROR(co_await triggers);
+  }
+  s_.block.begin_statement();
+  ExecContext exec;
+  fill_exec(&exec, {});
+  const PlanContext tables = s_.preparer.plan_context();
+  co_return co_await s_.transaction.deferred.run(std::move(constraints), &tables, &exec);
+}
+
+Task<Status> PlanRunner::run_deferred_triggers(const std::vector<Oid>* constraints) {
+  s_.block.begin_statement();
+  co_return s_.transaction.deferred.run_triggers(*constraints, s_.transaction.catalog, s_.routines);
+}
+
+}  // namespace quorate::sql

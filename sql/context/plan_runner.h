@@ -1,0 +1,70 @@
+// Running plans: the one place that starts them, rows to the sink, commit, retries.
+#pragma once
+
+#include "sql/context/result_sink.h"
+#include "sql/context/state.h"
+#include "sql/exec/temporary_rows.h"
+
+namespace quorate::sql {
+
+class SessionContext;
+
+// One statement to be run.
+struct Invocation {
+  StatementRef statement;
+  std::span<const Datum> params;
+  std::span<const int16_t> formats;
+  ResultSink* sink = nullptr;
+  bool describe = false;  // the simple protocol sends RowDescription
+  bool commits = false;   // an implicit transaction ends with it
+  bool extended = false;
+};
+
+ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats);
+std::string complete_tag(const CachedStatement& statement, uint64_t rows);
+
+class PlanRunner final : public SessionEffects {
+ public:
+  explicit PlanRunner(SessionContext& session) : s_(session) {}
+  PlanRunner(const PlanRunner&) = delete;
+
+  // Runs a statement that has a plan, again where that is unseen, and tells its completion.
+  runtime::Task<Status> run_plan(Invocation r);
+
+  // kIgnored is for what a commit does on behalf of earlier statements.
+  enum class ReadOnly : uint8_t { kChecked, kIgnored };
+  // Every plan of a session starts here, after TransactionBlock::begin_statement(). 25006 if it
+  // writes or locks and the transaction is read-only. `exec` outlives the execution.
+  Result<std::unique_ptr<Execution>> start(const PlanRef& plan, ExecContext* exec,
+                                           std::span<const Datum> params,
+                                           ReadOnly read_only = ReadOnly::kChecked);
+  // A statement of its own whose rows nobody wants. Gives how many it has affected.
+  runtime::Task<Result<uint64_t>> run_to_end(PlanRef plan, std::span<const Datum> params,
+                                             ReadOnly read_only = ReadOnly::kChecked);
+  // For who uses the executor's parts without a plan.
+  void fill_exec(ExecContext* exec, std::span<const Datum> params);
+  // An expression outside a plan.
+  runtime::Task<Status> evaluate(const CompiledExpr* expr, std::span<const Datum> row, Datum* out);
+  runtime::Task<Status> await_missing(ExecContext* exec);
+  void release_catalogs();
+  // `constraints` empty: all.
+  runtime::Task<Status> run_deferred_checks(std::vector<Oid> constraints);
+  bool may_retry(const Status& failure, int attempt) const;
+
+  // --- SessionEffects: what is undone in the session when an execution starts over ---
+  Mark mark_effects() const override;
+  bool can_undo_effects(const Mark& mark) const override;
+  void undo_effects(const Mark& mark) override;
+
+  RowBatch batch;  // of the statement that runs to its end; kept for its memory
+
+ private:
+  runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
+  runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
+  runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
+
+  SessionContext& s_;
+  TemporaryUse temporary_use_;  // by all statements and portals
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,289 @@
+#include "sql/context/portals.h"
+
+#include <fmt/format.h>
+
+#include "sql/context/context.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kPortalsMax = 10'000;
+constexpr size_t kPortalBytesMax = 64u << 20;  // of their texts and parameters
+
+size_t portal_bytes(const Portal& portal) {
+  size_t bytes = portal.name.size() + portal.text.size();
+  if (portal.prepared != nullptr) bytes += portal.prepared->text.size();
+  for (const Datum& value : portal.params) bytes += sizeof value + value.heap_bytes();
+  return bytes;
+}
+
+}  // namespace
+
+Status no_cursor(const std::string& name) {
+  return Status(StatusCode::kNotFound, sqlstate::kInvalidCursorName,
+                "cursor \"" + name + "\" does not exist");
+}
+
+// The unnamed portal always has room: a client needs it to close the others.
+Status Portals::check_room_for_portal(const Portal& added) const {
+  if (portal_bytes(added) <= kAlwaysFitsBytes && open.size() < kPortalsMax) return Status();
+  size_t count = 0, bytes = 0;
+  for (const auto& [name, portal] : open) {
+    if (name.empty()) continue;
+    ++count;
+    bytes += portal_bytes(*portal);
+  }
+  if (count < kPortalsMax && bytes < kPortalBytesMax) return Status();
+  return resource_exhausted("too many portals in one session")
+      .with_detail(
+          fmt::format("The session has {}, with {} bytes of text and parameters.", count, bytes));
+}
+
+// A portal with a row limit: it stays where it stopped, and its transaction with it.
+// Without a sink the rows are skipped; the portal must not be done then.
+Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
+  const CachedStatement& statement = *portal->statement;
+  if (portal->done && portal->execution == nullptr) {
+    sink->complete(complete_tag(statement, 0));
+    co_return Status();
+  }
+  s_.block.begin_implicit();
+  if (!portal->started) {
+    CO_RETURN_IF_ERROR(co_await s_.block.need_txn());
+    if (open.size() > 1) CO_RETURN_IF_ERROR(co_await settle_portals(statement.plan.get()));
+    s_.block.begin_statement();
+    portal->started = true;
+    CO_ASSIGN_OR_RETURN(portal->execution,
+                        s_.runner.start(statement.plan, &portal->exec, portal->params));
+    if (!statement.plan->read_only || statement.plan->calls_routines) {
+      // What changes rows runs to its end before it gives the first.
+      CO_RETURN_IF_ERROR(co_await keep_rest(&portal->execution, &portal->exec,
+                                            statement.plan->root->width, &portal->batch, 0));
+      portal->kept = true;
+    }
+    s_.block.end_statement();
+  }
+  portal->exec.cancel = s_.cancel;
+  s_.transaction.txn->set_cancel(s_.cancel);
+  bool more = false;
+  uint64_t before = portal->sent;
+  CO_RETURN_IF_ERROR(
+      co_await fetch_rows(portal, rows_max, sink, shape_of(statement, portal->formats), &more));
+  if (sink == nullptr) co_return Status();
+  s_.meter.cost.rows = portal->sent - before;
+  if (more) {
+    sink->suspended();
+    co_return Status();
+  }
+  bool query =
+      statement.plan->command == Command::kSelect || statement.plan->command == Command::kValues;
+  uint64_t rows = query ? portal->sent - before : portal->execution->rows_affected();
+  if (!statement.gives_rows()) s_.meter.cost.rows = rows;
+  sink->complete(complete_tag(statement, rows));
+  co_return Status();
+}
+
+// Gives up to `rows_max` rows (0: all) of a started portal.
+Task<Status> Portals::fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* sink,
+                                 ResultShape shape, bool* more) {
+  uint64_t left = rows_max == 0 ? UINT64_MAX : rows_max;
+  *more = false;
+  const bool gives_rows = sink != nullptr && portal->statement->gives_rows();
+  while (!portal->done) {
+    if (portal->at >= portal->batch.rows()) {
+      portal->at = 0;
+      CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
+      if (portal->batch.rows() == 0) {
+        portal->done = true;
+        break;
+      }
+    }
+    if (left == 0) {
+      *more = true;
+      break;
+    }
+    size_t count = std::min<uint64_t>(left, portal->batch.piece_end(portal->at) - portal->at);
+    if (gives_rows) {
+      CO_RETURN_IF_ERROR(
+          sink->add_rows(shape, portal->batch, portal->at, portal->at + count, s_.eval.io));
+    }
+    portal->at += count;
+    portal->sent += count;
+    left -= count;
+    // As PostgreSQL: exactly as many rows as asked for leave the portal suspended, whether or not
+    // there are more.
+    if (left == 0) {
+      *more = true;
+      break;
+    }
+    if (sink != nullptr && sink->should_flush()) CO_RETURN_IF_ERROR(co_await sink->flush());
+  }
+  co_return Status();
+}
+
+// Open portals see the database as it was when they were opened: what they have not given yet is
+// read now, before a statement that changes something, or moves a READ COMMITTED snapshot.
+Task<Status> Portals::settle_portals(const Plan* next) {
+  // While a routine runs, all but its caller have been read already.
+  if (s_.node.client.planted.cursor_goes_on || s_.in_routine()) co_return Status();
+  bool moves = s_.transaction.txn->isolation() == txn::Isolation::kReadCommitted;
+  if (next != nullptr && next->read_only && !next->calls_routines && !moves) co_return Status();
+  for (auto& [name, portal] : open) {
+    Portal* p = portal.get();
+    if (p->execution == nullptr || p->done || p->kept) continue;
+    if (p->is_cursor) {
+      CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
+      continue;
+    }
+    CO_RETURN_IF_ERROR(co_await keep_rest(&p->execution, &p->exec, p->statement->plan->root->width,
+                                          &p->batch, p->at));
+    p->at = 0;
+    p->kept = true;
+  }
+  co_return Status();
+}
+
+// --- cursors ---
+
+Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
+  AnalyzeContext context = s_.preparer.analyze_context();
+  context.params = statement.params;
+  ASSIGN_OR_RETURN(const std::unique_ptr<Query> q, analyze(statement.parsed, context));
+  if (q->has_aggregates || q->distinct) return statement.plan;
+  for (uint32_t r = 0; r < q->relations.size(); ++r) {
+    const TablePtr& table = q->relations[r].table;
+    if (!table) continue;
+    // Of a table that is named twice, the locked one counts.
+    const auto locks = [r](const RowLock& lock) {
+      return std::ranges::count(lock.relations, r) > 0;
+    };
+    if (!q->locks.empty() && std::ranges::none_of(q->locks, locks)) continue;
+    for (ExprPtr& key : key_columns(*table, r))
+      q->targets.push_back({std::move(key), "key", false, table->oid});
+  }
+  return plan(*q, s_.preparer.plan_context());
+}
+
+Task<Status> Portals::start_cursor(Portal* portal) {
+  CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
+  portal->is_cursor = true;
+  portal->used_at = s_.node.client.now();
+  portal->made = s_.eval.statement_micros;
+  portal->started = true;
+  portal->made_at_mark = s_.transaction.txn->savepoint();
+  s_.transaction.txn->release(portal->made_at_mark);
+  CO_ASSIGN_OR_RETURN(portal->execution,
+                      s_.runner.start(portal->keyed, &portal->exec, portal->params));
+  portal->rows = std::make_unique<KeptRows>(portal->exec, portal->keyed->root->width);
+  s_.block.end_statement();
+  // Routines may write at any time, which a cursor must not see.
+  if (!s_.in_routine() && !portal->statement->plan->calls_routines) co_return Status();
+  CO_RETURN_IF_ERROR(co_await cursor_fill(portal, INT64_MAX));
+  portal->execution.reset();
+  co_return Status();
+}
+
+// Reads until `until` rows have been fetched in all, or to the end.
+Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
+  while (!portal->all_fetched && static_cast<int64_t>(portal->rows->rows()) < until) {
+    if (portal->execution == nullptr) {
+      portal->all_fetched = true;
+      break;
+    }
+    portal->exec.cancel = s_.cancel;
+    s_.transaction.txn->set_cancel(s_.cancel);
+    CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
+    if (portal->batch.rows() == 0) {
+      portal->all_fetched = portal->done = true;
+      break;
+    }
+    for (size_t i = 0; i < portal->batch.rows(); ++i) {
+      portal->rows->add(portal->batch.row(i));
+      if (portal->rows->full()) CO_RETURN_IF_ERROR(co_await portal->rows->relieve());
+    }
+  }
+  co_return Status();
+}
+
+// A cursor knows its row by the primary key.
+Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string& cursor,
+                                                               const TableDescriptor& table) const {
+  auto found = open.find(cursor);
+  if (found == open.end() || !found->second->is_cursor) return no_cursor(cursor);
+  const Portal& p = *found->second;
+  std::vector<size_t> slots;
+  for (size_t i = p.statement->plan->columns.size(); i < p.keyed->columns.size(); ++i)
+    if (p.keyed->columns[i].table_oid == table.oid) slots.push_back(i);
+  if (p.from_earlier_transaction)
+    return failed_precondition("cursor \"" + cursor + "\" is held from a previous transaction",
+                               sqlstate::kInvalidCursorState);
+  if (slots.size() != table.indexes[0].columns.size()) return std::optional<std::vector<Datum>>();
+  if (p.current.empty()) {
+    return Status(StatusCode::kFailedPrecondition, sqlstate::kInvalidCursorState,
+                  "cursor \"" + cursor + "\" is not positioned on a row");
+  }
+  std::vector<Datum> key;
+  for (size_t slot : slots) key.push_back(p.current[slot]);
+  return std::optional(std::move(key));
+}
+
+std::vector<CursorRow> Portals::list_cursors() const {
+  std::vector<CursorRow> out;
+  for (const auto& [name, p] : open) {
+    if (!p->is_cursor) continue;
+    out.push_back({.name = name,
+                   .statement = p->text,
+                   .holdable = p->hold,
+                   .binary = !p->formats.empty(),
+                   .scrollable = p->scroll,
+                   .created = p->made});
+  }
+  return out;
+}
+
+// --- the end ---
+
+Task<Status> Portals::hold_cursors() {
+  for (auto& [name, portal] : open) {
+    Portal* p = portal.get();
+    if (p->is_cursor && p->hold && !p->from_earlier_transaction && !p->failed)
+      CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
+  }
+  co_return Status();
+}
+
+void Portals::drop_portals(bool committed) {
+  for (auto it = open.begin(); it != open.end();) {
+    Portal& p = *it->second;
+    // What was held before stays whatever becomes of this transaction.
+    bool stays = p.is_cursor && p.hold && (p.from_earlier_transaction || (committed && !p.failed));
+    if (stays) {
+      p.from_earlier_transaction = true;
+      // It has all its rows. Schema changes would wait for its version of the catalog.
+      p.exec.system.catalog = nullptr;
+      p.execution.reset();
+      ++it;
+    } else {
+      it = open.erase(it);
+    }
+  }
+}
+
+void Portals::drop_newer_than(uint64_t savepoint) {
+  std::erase_if(open, [savepoint](const auto& entry) {
+    return entry.second->made_at_mark > savepoint && !entry.second->from_earlier_transaction;
+  });
+}
+
+void Portals::drop_after_error(const Savepoint* last) {
+  std::erase_if(open, [last](const auto& entry) {
+    const Portal& p = *entry.second;
+    return !p.is_cursor ||
+           !(p.from_earlier_transaction || (last != nullptr && p.made_at_mark <= last->mark));
+  });
+}
+
+}  // namespace quorate::sql

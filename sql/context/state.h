@@ -1,0 +1,152 @@
+// What a session remembers, by how long it does.
+//
+// Each struct ends as a whole, by destruction, so a new field needs no line anywhere else. Its place
+// alone decides whether it outlasts a COMMIT, and whether it follows the session to another reactor.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/random.h"
+#include "sql/analyze/analyze.h"
+#include "sql/auth/session_directory.h"
+#include "sql/auth/session_roles.h"
+#include "sql/catalog/catalog_writer.h"
+#include "sql/catalog/used_versions.h"
+#include "sql/context/awaited_calls.h"
+#include "sql/context/participant.h"
+#include "sql/exec/deferred_checks.h"
+#include "sql/monitor/wait_event.h"
+#include "sql/plan/cached_statement.h"
+#include "sql/schema/taken_tables.h"
+#include "sql/settings/settings.h"
+#include "sql/system/session_lists.h"
+
+namespace quorate::sql {
+
+struct Tracing;  // sql/context/tracer.h
+
+struct PreparedStatement {
+  std::string text;  // of the protocol's Parse; what the tree's positions refer to
+  ParsedStatement parsed;
+  bool empty = false;  // Parse of an empty text
+  std::vector<Type> declared;
+  bool infer = true;
+  std::string statement;  // the text with PREPARE; empty: the protocol's
+  int64_t made = 0;       // microseconds since 2000-01-01
+  StatementRef current;
+  std::string prefix;  // of the cache's key when `current` was made
+};
+
+// From login to disconnect. Between two transactions it may go to another reactor (safety:
+// session-move). So it holds nothing of its reactor, and no Datum: plans share those, and their
+// counts are not atomic. Times are in microseconds since 2000-01-01.
+struct SessionState {
+  SessionRow about;  // what does not change of its row in pg_stat_activity
+  SessionDirectory::Listing listing;
+  Oid database = 0;
+  Settings settings;
+  RoleState roles;
+  // Their plans are replaced by outlines before a move.
+  std::map<std::string, std::shared_ptr<PreparedStatement>, std::less<>> prepared;
+  std::string temporary_schema;  // empty: none yet
+  bool temporary_schema_published = false;
+  std::optional<runtime::Random> seeded;  // by setseed()
+  uint64_t unnamed_cursors = 0;
+  std::string query;  // the running or last one
+  int64_t query_start = 0, state_change = 0;
+};
+
+//   kNone ──statement──► kImplicit ──end of the query string or Sync──► kNone
+//     │ BEGIN                │ BEGIN
+//     └────────► kExplicit ◄─┘ ──error──► kFailed ──ROLLBACK, COMMIT──► kNone
+//                    ▲                        │ ROLLBACK TO
+//                    └────────────────────────┘
+enum class Block : uint8_t { kNone, kImplicit, kExplicit, kFailed };
+
+struct Savepoint {
+  std::string name;
+  uint64_t mark = 0;  // the transaction's
+  size_t settings_mark = 0;
+  size_t catalog_mark = 0;  // CatalogWriter::mark()
+  DeferredChecks::Mark deferred_mark = {};
+  Participants::Marks participant_marks = {};
+  std::optional<bool> read_only = {};
+};
+
+// Until the client's transaction commits or rolls back. `txn` may be replaced meanwhile, when the
+// first statement runs again.
+struct TransactionState {
+  explicit TransactionState(MemoryBudget* memory) : deferred(memory) {}
+
+  bool in_block() const { return block == Block::kExplicit || block == Block::kFailed; }
+  bool has_modes() const { return modes.isolation || modes.read_only || modes.deferrable; }
+  // SET TRANSACTION may have made it so after it began.
+  bool is_read_only() const {
+    return modes.read_only.value_or(false) || (txn != nullptr && txn->read_only());
+  }
+  bool changes_schema() const { return writer != nullptr || (taken && !taken->empty()); }
+  // Descriptors are written only at COMMIT.
+  bool has_writes() const { return writer != nullptr || (txn != nullptr && txn->has_writes()); }
+
+  Block block = Block::kNone;
+  TransactionModes modes;
+  uint64_t statements = 0;  // that have succeeded
+  bool time_fixed = false;  // now()
+  std::vector<Savepoint> savepoints;
+  DeferredChecks deferred;
+  Participants participants;
+
+  CatalogPtr catalog;  // the version that its statements use; null: none yet
+  // The version that functions see. It differs while a schema change evaluates expressions.
+  CatalogPtr visible;
+  bool catalog_unleased = false;          // see Preparer::choose_catalog()
+  bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
+  UsedVersions used;                      // those before `catalog`
+  std::unique_ptr<CatalogWriter> writer;  // where it changes the catalog
+  std::unique_ptr<TakenTables> taken;     // set whenever `writer` is
+  std::vector<Oid> offline_tables;        // that made a routine's statement fail
+  std::vector<StatisticsPtr> analyzed;    // for its own plans, the latest last
+
+  std::shared_ptr<Tracing> tracing;
+  uint64_t charged_round_trips = 0;  // of `txn`, to statements
+
+  // Begun by the first statement that needs one. Last, so that it is destroyed first.
+  std::unique_ptr<txn::Transaction> txn;
+};
+
+// Until the client's next statement, or next message, begins. The statements inside a routine share
+// that of the client's.
+struct StatementState {
+  // A commit that wrote has begun, and the client has not been told its end.
+  bool commit_untold = false;
+  const WaitEvent* waiting = nullptr;
+  AwaitedCalls awaited;
+  // Counts what no rollback undoes, such as taking a session's lock: the statement is not run again.
+  uint64_t irreversible_calls = 0;
+  bool lock_taken = false;       // see TransactionBlock::renew_snapshot()
+  std::vector<Status> warnings;  // of functions, told at the end
+  ActivityPtr seen_activity;     // the cluster's sessions as it last read them
+  std::weak_ptr<const VerifyProgress> verifying;
+  // Set while a function's work is awaited. Who is about to wait for a lock calls it.
+  std::function<void()> before_lock_wait;
+
+  // --- of routines ---
+  Variables* variables = nullptr;  // of the statement that is being analyzed
+  bool top_level_call = false;     // a CALL or DO outside a block, which may commit
+  bool in_schema_change = false;   // the routine was called by one
+  std::string_view utility_tag;    // of its last statement without a plan
+};
+
+// Ends a state and begins the next one at the same address, which executions keep across the
+// COMMIT of a procedure.
+template <class State, class... Args>
+void renew(State& state, Args... args) {
+  std::destroy_at(&state);
+  std::construct_at(&state, args...);
+}
+
+}  // namespace quorate::sql

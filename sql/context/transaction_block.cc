@@ -1,0 +1,350 @@
+#include "sql/context/transaction_block.h"
+
+#include "base/mark.h"
+#include "sql/catalog/types.h"
+#include "sql/context/context.h"
+#include "values/types/user_oid.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+std::string_view isolation_name(range::Isolation i) {
+  switch (i) {
+    case range::Isolation::kSerializable:
+      return "serializable";
+    case range::Isolation::kRepeatableRead:
+      return "repeatable read";
+    case range::Isolation::kReadCommitted:
+      return "read committed";
+  }
+  UNREACHABLE("isolation level");
+}
+
+}  // namespace
+
+Status in_failed_block() {
+  return failed_precondition(
+      "current transaction is aborted, commands ignored until end of transaction block",
+      sqlstate::kInFailedSqlTransaction);
+}
+
+Status outside_of_block(std::string_view what) {
+  return Status(StatusCode::kFailedPrecondition, sqlstate::kNoActiveSqlTransaction,
+                std::string(what) + " can only be used in transaction blocks");
+}
+
+// --- statements ---
+
+Task<Status> TransactionBlock::need_txn() {
+  if (t_.txn != nullptr) {
+    if (s_.versions.catalog_fits()) co_return Status();
+    co_return co_await s_.versions.fit_catalog();
+  }
+  if (t_.catalog_unleased) {
+    t_.modes.read_only = true;
+    show_modes();
+  }
+  const Settings::Typed& t = s_.settings.typed();
+  txn::TxnOptions options;
+  options.isolation = t_.modes.isolation.value_or(t.default_isolation);
+  options.read_only = t_.modes.read_only.value_or(t.default_read_only);
+  options.as_of = t_.modes.as_of;
+  options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
+  options.obstacle = &obstacle_;
+  t_.txn = s_.node.client.begin(options);
+  t_.charged_round_trips = 0;
+  if (s_.is_traced()) s_.tracer.attach_trace();
+  t_.time_fixed = true;
+  if (t_.block == Block::kExplicit) {
+    const WaitScope wait(s_.statement.waiting, wait_event::kAdmission);
+    Status s = co_await t_.txn->admit(s_.cancel);
+    if (!s.ok()) {
+      t_.txn.reset();
+      co_return s;
+    }
+  }
+  if (t_.writer == nullptr) CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+  if (s_.versions.catalog_fits()) co_return Status();
+  co_return co_await s_.versions.fit_catalog();
+}
+
+void TransactionBlock::begin_statement() {
+  s_.eval.journal.suspended = nullptr;
+  s_.statement.seen_activity.reset();
+  t_.txn->begin_statement();
+  if (s_.is_traced()) s_.tracer.attach_trace();
+  t_.txn->set_cancel(s_.cancel);
+  if (t_.in_block())
+    t_.txn->set_lock_timeout_ms(static_cast<uint64_t>(s_.settings.typed().lock_timeout_ms));
+}
+
+void TransactionBlock::end_statement() {
+  ++t_.statements;
+  t_.txn->note_results_seen();
+}
+
+void TransactionBlock::begin_implicit() {
+  if (t_.block == Block::kNone) t_.block = Block::kImplicit;
+}
+
+void TransactionBlock::begin_explicit() {
+  t_.block = Block::kExplicit;
+  if (!std::exchange(t_.time_fixed, true)) s_.eval.io.transaction_micros = s_.eval.statement_micros;
+}
+
+TakenTables& TransactionBlock::taken() {
+  if (t_.taken == nullptr) t_.taken = std::make_unique<TakenTables>(&s_.node.catalog);
+  return *t_.taken;
+}
+
+Status TransactionBlock::set_modes(const TransactionModes& modes) {
+  if (modes.isolation) {
+    if (t_.txn != nullptr && t_.statements > 0 && t_.txn->isolation() != *modes.isolation) {
+      return failed_precondition("SET TRANSACTION ISOLATION LEVEL must be called before any query",
+                                 sqlstate::kActiveSqlTransaction);
+    }
+    t_.modes.isolation = modes.isolation;
+    t_.modes.uncommitted = modes.uncommitted;
+  }
+  if (t_.modes.as_of && modes.read_only && !*modes.read_only) {
+    return failed_precondition("an AS OF SYSTEM TIME transaction cannot be set read-write",
+                               sqlstate::kActiveSqlTransaction);
+  }
+  if (modes.read_only) {
+    bool was = t_.modes.read_only.value_or(s_.settings.typed().default_read_only);
+    if (t_.txn != nullptr && t_.statements > 0 && was && !*modes.read_only) {
+      return failed_precondition("transaction read-write mode must be set before any query",
+                                 sqlstate::kActiveSqlTransaction);
+    }
+    t_.modes.read_only = modes.read_only;
+  }
+  if (modes.deferrable) t_.modes.deferrable = modes.deferrable;
+  return Status();
+}
+
+void TransactionBlock::show_modes() {
+  const Settings::Typed& t = s_.settings.typed();
+  const bool uncommitted = t_.modes.isolation ? t_.modes.uncommitted : t.default_uncommitted;
+  s_.settings.force(
+      "transaction_isolation",
+      uncommitted ? "read uncommitted"
+                  : std::string(isolation_name(t_.modes.isolation.value_or(t.default_isolation))));
+  s_.settings.force("transaction_read_only",
+                    t_.modes.read_only.value_or(t.default_read_only) ? "on" : "off");
+  s_.settings.force("transaction_deferrable",
+                    t_.modes.deferrable.value_or(t.default_deferrable) ? "on" : "off");
+}
+
+// After a statement that took a lock: the next ones should see what its last holder committed. A
+// transaction that has read nothing begins anew; at READ COMMITTED only the catalog can be old.
+Task<Status> TransactionBlock::renew_snapshot() {
+  if (t_.changes_schema() || t_.modes.as_of || t_.txn->has_writes()) co_return Status();
+  for (const auto& entry : s_.portals.open)
+    if (entry.second->execution != nullptr) co_return Status();
+  if (t_.txn->isolation() == txn::Isolation::kReadCommitted) {
+    s_.versions.drop_catalog();
+    t_.used.clear();
+    co_return co_await s_.versions.need_catalog();
+  }
+  if (t_.txn->stats().requests > 0 || !t_.savepoints.empty()) co_return Status();
+  co_await t_.txn->rollback();
+  t_.txn.reset();
+  s_.versions.drop_catalog();
+  co_return co_await need_txn();
+}
+
+// --- savepoints ---
+
+Task<Status> TransactionBlock::add_savepoint(std::string name) {
+  CO_RETURN_IF_ERROR(co_await need_txn());
+  t_.savepoints.push_back({.name = std::move(name),
+                           .mark = t_.txn->savepoint(),
+                           .settings_mark = s_.settings.mark(),
+                           .catalog_mark = t_.writer != nullptr ? t_.writer->mark() : 0,
+                           .deferred_mark = t_.deferred.mark(),
+                           .participant_marks = t_.participants.mark(),
+                           .read_only = t_.modes.read_only});
+  co_return Status();
+}
+
+void TransactionBlock::restore_read_only(const Savepoint& savepoint) {
+  if (std::exchange(t_.modes.read_only, savepoint.read_only) != savepoint.read_only) show_modes();
+}
+
+void TransactionBlock::release_savepoint(size_t index) {
+  restore_read_only(t_.savepoints[index]);
+  t_.txn->release(t_.savepoints[index].mark);
+  t_.savepoints.resize(index);
+}
+
+Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
+  t_.savepoints.resize(index + 1);
+  const Savepoint s = t_.savepoints.back();
+  restore_read_only(s);
+  s_.settings.rollback_to(s.settings_mark);
+  t_.deferred.rollback_to(s.deferred_mark);
+  CO_RETURN_IF_ERROR(t_.txn->rollback_to(s.mark));
+  t_.txn->set_cancel(s_.cancel);
+  t_.block = Block::kExplicit;
+  s_.portals.drop_newer_than(s.mark);
+  if (!t_.participants.empty()) co_await t_.participants.rollback_to(s.participant_marks);
+  // An exception handler that undoes no DDL leaves its statement the catalog that it has.
+  if (t_.writer != nullptr && (!s_.in_routine() || t_.writer->mark() != s.catalog_mark)) {
+    CO_RETURN_IF_ERROR(t_.writer->rollback_to(s.catalog_mark));
+    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+  }
+  co_return Status();
+}
+
+// --- the end ---
+
+Task<Status> TransactionBlock::commit_txn() {
+  if (!t_.participants.empty() && t_.participants.need_txn())
+    CO_RETURN_IF_ERROR(co_await need_txn());
+  if (t_.txn == nullptr) co_return Status();
+  if (s_.is_traced()) s_.tracer.attach_trace();
+  if (!s_.portals.open.empty()) CO_RETURN_IF_ERROR(co_await s_.portals.hold_cursors());
+  if (!t_.deferred.empty()) {
+    std::vector<Oid> all;
+    CO_RETURN_IF_ERROR(co_await s_.runner.run_deferred_checks(std::move(all)));
+  }
+  if (!t_.participants.empty() && t_.participants.have_work())
+    CO_RETURN_IF_ERROR(co_await t_.participants.before_commit());
+  const PlantedBugs& planted = s_.node.client.planted;
+  // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
+  const bool leased = t_.writer == nullptr && t_.txn->has_writes();
+  if (leased && t_.used.gave_back()) {
+    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+    CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
+  }
+  txn::CommitDeadline deadline;
+  if (leased && !planted.lease_outlived) deadline = t_.used.deadline(t_.catalog);
+  if (planted.commit_below_catalog) deadline.after = Timestamp();
+  if (t_.taken) deadline.fixed = std::min(deadline.fixed, t_.taken->deadline());
+  if (t_.writer != nullptr) CO_RETURN_IF_ERROR(t_.writer->seal());
+  Status s;
+  if (!t_.participants.empty()) s = co_await t_.participants.prepare(&deadline.fixed);
+  t_.txn->set_deadline(std::move(deadline));
+  s_.statement.commit_untold = t_.txn->has_writes();
+  const WaitScope wait(s_.statement.waiting, wait_event::kCommit);
+  UsedVersions::Doubt doubt(t_.used, leased ? t_.catalog : nullptr);
+  if (s.ok()) s = co_await t_.txn->commit();
+  if (s.code() != StatusCode::kAmbiguous || planted.doubt_gives_version_back) doubt.resolve();
+  // safety: commit-above-catalog
+  CHECK(!s.ok() || !leased || !t_.catalog ||
+        t_.txn->commit_timestamp() > t_.catalog->published_at());
+  t_.participants.note_outcome(s);
+  if (!s.ok() && s.code() != StatusCode::kAmbiguous) s_.statement.commit_untold = false;
+  if (s.code() == StatusCode::kAmbiguous && s_.node.client.planted.unknown_as_failed)
+    s = aborted(s.message());
+  co_return s;
+}
+
+Task<Status> TransactionBlock::commit_all() {
+  Status s = co_await commit_txn();
+  if (!s.ok() && t_.txn != nullptr && s.code() != StatusCode::kAmbiguous) {
+    s_.portals.drop_portals(false);
+    co_await t_.txn->rollback();
+  }
+  co_await end_transaction(s.ok());
+  co_return s;
+}
+
+Task<void> TransactionBlock::rollback_all() {
+  s_.portals.drop_portals(false);
+  if (t_.txn != nullptr) co_await t_.txn->rollback();
+  co_await end_transaction(false);
+}
+
+bool TransactionBlock::commit_in_place() {
+  if (t_.block != Block::kExplicit || t_.changes_schema()) return false;
+  if (!t_.participants.empty() && t_.participants.have_work()) return false;
+  return t_.txn == nullptr || t_.txn->try_commit();
+}
+
+void TransactionBlock::end_in_place() { pass_on(forget_transaction(true).participants); }
+
+Task<void> TransactionBlock::end_transaction(bool committed) {
+  if (t_.tracing != nullptr) co_await s_.tracer.notify_trace(committed);
+  Ended ended = forget_transaction(committed);
+  if (ended.taken != nullptr) {
+    DdlContext c;
+    c.manager = &s_.node.catalog;
+    c.cancel = s_.cancel;
+    c.taken = ended.taken.get();
+    Task<Status> rest = committed ? finish_block(&c) : ended.taken->give_back();
+    // The change itself stands or is undone; what is left here is done in the background.
+    (void)co_await rest;
+    ended.taken.reset();
+  }
+  if (ended.participants.empty()) co_return;
+  co_await ended.participants.end(ended.how);
+  pass_on(std::move(ended.participants));
+}
+
+TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
+  if (!s_.portals.open.empty()) s_.portals.drop_portals(committed);
+  s_.meter.measure_transaction();
+  if (committed)
+    s_.settings.commit();
+  else
+    s_.settings.rollback();
+  Ended ended{.participants = std::move(t_.participants), .how = {.committed = committed}};
+  if (t_.changes_schema()) ended.taken = std::move(t_.taken);
+  if (!committed && t_.writer != nullptr) ended.how.first_undone = t_.writer->first_own_oid();
+  if (ended.how.first_undone != UINT32_MAX) forget_statements_of(ended.how.first_undone);
+  const bool modes_were_shown = t_.block != Block::kNone || t_.has_modes();
+  renew(t_, &s_.node.memory);
+  if (modes_were_shown) show_modes();
+  return ended;
+}
+
+void TransactionBlock::pass_on(Participants participants) {
+  CHECK(t_.participants.empty());
+  if (participants.empty()) return;
+  participants.dismiss();
+  t_.participants = std::move(participants);
+}
+
+// Parameters of types that were rolled back would have the next types with their ids.
+void TransactionBlock::forget_statements_of(Oid first) {
+  const auto gone = [&](const Type& t) {
+    if (!is_user_type(t.oid)) return false;
+    const Oid defining = defining_object(t.oid);
+    if (!is_domain(defining)) return (t.oid & ~kUserTypeBits) >> 2 >= first;
+    const TypePtr domain = type_descriptor(t_.writer->data(), defining);
+    return domain == nullptr || domain->created >= first;
+  };
+  std::erase_if(s_.state.prepared, [&](const auto& entry) {
+    const PreparedStatement& p = *entry.second;
+    return std::ranges::any_of(p.current != nullptr ? p.current->params : p.declared, gone);
+  });
+}
+
+Task<void> TransactionBlock::failed() {
+  s_.preparer.notices.clear();
+  if (t_.block == Block::kFailed) co_return;
+  if (t_.block != Block::kExplicit) {
+    co_await rollback_all();
+    co_return;
+  }
+  t_.block = Block::kFailed;
+  // ROLLBACK TO gives back what is older than its savepoint.
+  const Savepoint* const last = t_.savepoints.empty() ? nullptr : &t_.savepoints.back();
+  s_.portals.drop_after_error(last);
+  const Participants::Marks marks =
+      last != nullptr ? last->participant_marks : Participants::Marks{};
+  // Nothing of it can be kept, so what it holds is given back at once.
+  if (t_.savepoints.empty() && t_.txn != nullptr) {
+    s_.meter.measure_transaction();
+    co_await t_.txn->rollback();
+    t_.txn.reset();
+    s_.versions.drop_catalog();
+  }
+  if (!t_.participants.empty()) co_await t_.participants.rollback_to(marks);
+}
+
+}  // namespace quorate::sql

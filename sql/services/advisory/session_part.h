@@ -1,0 +1,17 @@
+// Advisory locks in a session: the pg_advisory_ functions, and their rows in pg_locks.
+#pragma once
+
+#include "sql/services/advisory/lock_store.h"
+#include "sql/services/services.h"
+#include "values/functions/registry.h"
+
+namespace quorate::sql::advisory {
+
+std::span<const FunctionInfo> functions();
+
+// Of the whole cluster. kUnavailable after `timeout`.
+runtime::Task<Result<Queues>> queues_within(SessionContext* session, runtime::Duration timeout);
+// Leaves them out, with a warning, where their range does not answer.
+runtime::Task<Result<std::vector<AdvisoryLockRow>>> list_locks(SessionServices* services);
+
+}  // namespace quorate::sql::advisory

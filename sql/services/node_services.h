@@ -1,0 +1,32 @@
+// What the sessions of one reactor share: the node's part of each service, beside NodeContext.
+#pragma once
+
+#include "sql/context/node_context.h"
+#include "sql/services/advisory/node_locks.h"
+#include "sql/services/notify/node_queue.h"
+#include "sql/services/sequences.h"
+
+namespace quorate::sql {
+
+struct NodeServices : NodeContext {
+  // `first`: the store reactor's, where this is a session reactor's.
+  NodeServices(txn::Client& client, CatalogManager& catalog, StatementSpace space = {},
+               NodeServices* first = nullptr)
+      : NodeContext(client, catalog, space, first),
+        sequences(client, catalog.node(), first != nullptr ? &first->sequences : nullptr),
+        advisory_locks(client, catalog.node()) {}
+
+  // ALTER TABLE ... SPLIT AT: ranges are to begin at these keys. Empty: this server can't.
+  std::function<runtime::Task<Status>(std::vector<Bytes> keys)> split_at;
+  // quorate.transfer_lease(): returns when the range's lease is at the node. Empty: this server
+  // can't.
+  std::function<runtime::Task<Status>(uint64_t range, uint64_t node)> transfer_lease;
+  // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
+  std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
+  ClusterActivity* cluster_activity = nullptr;  // null where there is no server
+  SequenceCache sequences;
+  advisory::NodeLocks advisory_locks;
+  notify::NodeQueue notifications{client};
+};
+
+}  // namespace quorate::sql

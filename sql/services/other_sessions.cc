@@ -1,0 +1,189 @@
+#include "sql/services/other_sessions.h"
+
+#include <algorithm>
+
+#include "range/keys.h"
+#include "sql/services/advisory/session_part.h"
+#include "sql/services/functions.h"
+#include "sql/system/rows.h"
+#include "values/types/date_time.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+constexpr runtime::Duration kBlockersPatience = std::chrono::seconds(1);
+
+void add_blocker(SessionRow* waiter, int32_t pid) {
+  if (pid != waiter->pid && std::ranges::count(waiter->blocked_by, pid) == 0)
+    waiter->blocked_by.push_back(pid);
+}
+
+void add_row_blockers(Activity* activity) {
+  std::map<TxnId, SessionRow*> by_txn;
+  for (SessionRow& s : activity->sessions) by_txn[s.txn] = &s;
+  for (const RowLockRow& wait : activity->waits) {
+    SessionRow* waiter = by_txn[wait.txn];
+    if (!wait.waiting || waiter == nullptr || waiter->state != "active") continue;
+    waiter->wait_event_type = wait_event::kRowLock.type;
+    waiter->wait_event = wait_event::kRowLock.name;
+    if (const SessionRow* holder = by_txn[wait.blocker]) add_blocker(waiter, holder->pid);
+  }
+}
+
+void add_advisory_blockers(const advisory::Queues& queues, Activity* activity) {
+  for (const auto& [name, queue] : queues) {
+    for (const advisory::Claim& claim : queue) {
+      if (claim.granted) continue;
+      const auto waiter = std::ranges::find(activity->sessions, claim.pid, &SessionRow::pid);
+      if (waiter == activity->sessions.end()) continue;
+      // The holders in its way, else the first waiter.
+      for (const advisory::Claim& other : queue) {
+        const bool ahead = other.granted || (&other < &claim && waiter->blocked_by.empty());
+        if (ahead && !(other.shared && claim.shared)) add_blocker(&*waiter, other.pid);
+      }
+    }
+  }
+}
+
+}  // namespace
+
+Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest request) {
+  SessionContext& session = services->session;
+  const NodeServices& node = services->node;
+  const auto found = std::make_shared<Activity>();
+  if (node.cluster_activity != nullptr)
+    *found = co_await node.cluster_activity->gather(*node.client.env().executor, request);
+  if (!request.sessions) co_return found;
+  add_row_blockers(found.get());
+  if (std::ranges::count(found->sessions, wait_event::kAdvisoryLock.name,
+                         &SessionRow::wait_event)) {
+    const Result<advisory::Queues> queues =
+        co_await advisory::queues_within(&session, kBlockersPatience);
+    if (queues.ok()) add_advisory_blockers(*queues, found.get());
+  }
+  session.statement.seen_activity = found;
+  co_return found;
+}
+
+Task<bool> blocks_older_transaction(SessionServices* services, Timestamp before) {
+  ActivityRequest request;
+  request.sessions = true;
+  const ActivityPtr shown = services->session.statement.seen_activity;
+  const ActivityPtr activity = co_await gather_activity(services, request);
+  services->session.statement.seen_activity = shown;
+  const int64_t limit = static_cast<int64_t>(before.micros()) - kEpochMicros;
+  std::vector<int32_t> blockers{services->backend_pid()};
+  for (size_t i = 0; i < blockers.size(); ++i) {
+    for (const SessionRow& s : activity->sessions) {
+      if (std::ranges::count(s.blocked_by, blockers[i]) == 0 ||
+          std::ranges::count(blockers, s.pid) > 0)
+        continue;
+      blockers.push_back(s.pid);
+      const bool older = (s.xact_start != 0 ? s.xact_start : s.query_start) < limit;
+      // Who waits in the catalog, for a schema change or LOCK TABLE, has given its version back.
+      if (older && std::ranges::any_of(activity->waits, [&](const RowLockRow& wait) {
+            return wait.waiting && wait.txn == s.txn && !range::keys::is_vital(wait.key);
+          }))
+        co_return true;
+    }
+  }
+  co_return false;
+}
+
+// --- functions ---
+
+namespace {
+
+Task<Result<Datum>> ask_cluster(SessionServices* services, ActivityRequest request) {
+  co_await gather_activity(services, request);
+  co_return void_value();
+}
+
+// Null: there is none.
+Result<const SessionRow*> find_session(SessionServices& services, int64_t pid) {
+  const ActivityPtr& seen = services.session.statement.seen_activity;
+  if (seen == nullptr)
+    RETURN_IF_ERROR(
+        services.session.await({"activity"}, ask_cluster(&services, {.sessions = true})).status());
+  if (seen == nullptr) return nullptr;
+  const auto found = std::ranges::find(seen->sessions, pid, &SessionRow::pid);
+  return found == seen->sessions.end() ? nullptr : &*found;
+}
+
+Result<Datum> blocking_pids(SessionServices& services, Args args) {
+  ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, args[0].as_int()));
+  return system::number_array(oid::kInt4,
+                              other != nullptr ? other->blocked_by : std::vector<int32_t>());
+}
+
+Status may_signal(const SessionContext& session, Oid role, bool terminates) {
+  const Rights own = session.rights();
+  if (!own.superuser() && Rights(*session.present(), session.state.database, role).superuser())
+    return denied(terminates ? "must be a superuser to terminate superuser process"
+                             : "must be a superuser to cancel superuser query");
+  if (own.acts_as(role) || own.acts_as(kSignalBackendRole)) return {};
+  return denied(
+      fmt::format("must be a member of the role whose {} or member of pg_signal_backend",
+                  terminates ? "process is being terminated" : "query is being canceled"));
+}
+
+Result<Datum> stop_remote_backend(SessionServices& services, int64_t pid, bool terminates) {
+  // A session of this node that has ended.
+  if (pid / kPidsPerNode == services.backend_pid() / kPidsPerNode &&
+      services.session.statement.seen_activity == nullptr)
+    return Datum::of_bool(false);
+  ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, pid));
+  if (other == nullptr || other->node_id == services.node.catalog.node().value)
+    return Datum::of_bool(false);
+  RETURN_IF_ERROR(may_signal(services.session, other->role, terminates));
+  services.node.cluster_activity->signal(NodeId(other->node_id),
+                                         {other->pid, other->role, terminates});
+  return Datum::of_bool(true);
+}
+
+template <bool kTerminates>
+Result<Datum> stop_backend(SessionServices& services, Args args) {
+  const int64_t pid = args[0].as_int();
+  const std::optional<SessionDirectory::Entry> listed = services.node.directory.find(pid);
+  if (!listed) return stop_remote_backend(services, pid, kTerminates);
+  RETURN_IF_ERROR(may_signal(services.session, listed->role, kTerminates));
+  for (SessionHandle* s : services.node.sessions) {
+    if (s->activity().pid != pid) continue;
+    if (kTerminates) return Datum::of_bool(s->terminate());
+    s->cancel(cancelled());
+    return Datum::of_bool(true);
+  }
+  services.node.stop_elsewhere(listed->pid, kTerminates);
+  return Datum::of_bool(true);
+}
+
+// (userid, dbid, queryid)
+Result<Datum> reset_statements(SessionServices& services, Args args) {
+  if (!services.session.rights().superuser())
+    return denied("permission denied for function pg_stat_statements_reset");
+  const auto given = [args](size_t i) { return i < args.size() ? args[i].as_int() : 0; };
+  ActivityRequest request;
+  request.reset = true;
+  request.reset_key.role = static_cast<Oid>(given(0));
+  request.reset_key.database = static_cast<Oid>(given(1));
+  request.reset_key.query_id = static_cast<uint64_t>(given(2));
+  return services.session.await({"pg_stat_statements_reset"}, ask_cluster(&services, request));
+}
+
+constexpr FunctionInfo kOtherSessionFunctions[] = {
+    session_function<blocking_pids>(2561, "pg_blocking_pids", oid::kInt4Array, {oid::kInt4}),
+    session_function<stop_backend<false>>(2171, "pg_cancel_backend", oid::kBool, {oid::kInt4}),
+    session_function<stop_backend<true>>(2096, "pg_terminate_backend", oid::kBool,
+                                         {oid::kInt4, oid::kInt8}, {.defaults = 1}),
+    session_function<reset_statements>(13790, "pg_stat_statements_reset", oid::kVoid,
+                                       {oid::kOid, oid::kOid, oid::kInt8}, {.defaults = 3}),
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> other_session_functions() { return kOtherSessionFunctions; }
+
+}  // namespace quorate::sql

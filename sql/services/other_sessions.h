@@ -1,0 +1,18 @@
+// What a session learns of the cluster's other sessions, and how it signals them.
+//
+// The functions use what the statement has last read from pg_stat_activity or pg_locks, and ask the
+// cluster only if it has read neither.
+#pragma once
+
+#include "sql/services/services.h"
+
+namespace quorate::sql {
+
+// With who blocks whom, where `request` asks for the sessions.
+runtime::Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest request);
+
+// Whether a transaction that began before that time, and so holds a version of the catalog from
+// before it, waits for a row lock of the session, directly or through other sessions.
+runtime::Task<bool> blocks_older_transaction(SessionServices* services, Timestamp before);
+
+}  // namespace quorate::sql

@@ -1,0 +1,96 @@
+// Functions on the server and the connection.
+#include <algorithm>
+#include <cmath>
+
+#include "runtime/sync.h"
+#include "sql/services/functions.h"
+#include "values/types/extended/type_ops.h"
+#include "values/types/interval.h"
+#include "values/types/text_io.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+Task<Result<Datum>> sleep_seconds(SessionContext* session, double wanted) {
+  constexpr double kLongest = 86400.0 * 365;
+  const double seconds = std::isnan(wanted) ? 0 : std::clamp(wanted, 0.0, kLongest);
+  session->statement.seen_activity.reset();
+  const WaitScope wait(session->statement.waiting, wait_event::kSleep);
+  const auto nanos = std::chrono::nanoseconds(static_cast<int64_t>(seconds * 1e9));
+  CO_RETURN_IF_ERROR(
+      co_await runtime::sleep_for(*session->node.client.env().executor, nanos, session->cancel));
+  co_return void_value();
+}
+
+Result<Datum> pg_sleep(SessionServices& services, Args args) {
+  return services.session.await({"pg_sleep"},
+                                sleep_seconds(&services.session, args[0].as_double()));
+}
+
+Result<Datum> pg_sleep_for(SessionServices& services, Args args) {
+  const double seconds = static_cast<double>(Interval::from_datum(args[0]).length()) / 1e6;
+  return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, seconds));
+}
+
+Task<Result<Datum>> move_lease(NodeServices* node, uint64_t range, uint64_t to) {
+  CO_RETURN_IF_ERROR(co_await node->transfer_lease(range, to));
+  co_return Datum::of_bool(true);
+}
+
+Result<Datum> transfer_lease(SessionServices& services, Args args) {
+  const int64_t range = args[0].as_int(), to = args[1].as_int();
+  if (!services.session.rights().superuser())
+    return denied("permission denied for function transfer_lease");
+  if (!services.node.transfer_lease)
+    return unimplemented("quorate.transfer_lease() on this server");
+  if (range <= 0 || to <= 0) return invalid_argument("range and node IDs must be positive");
+  return services.session.await(
+      {"transfer_lease"},
+      move_lease(&services.node, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
+}
+
+Result<Datum> reload_conf(SessionServices& services, Args) {
+  if (!services.session.rights().superuser())
+    return denied("permission denied for function pg_reload_conf");
+  if (services.node.auth.reload) RETURN_IF_ERROR(services.node.auth.reload());
+  return Datum::of_bool(true);
+}
+
+Result<Datum> client_address(SessionServices& services, Args) {
+  std::string host = services.session.state.about.client_addr;
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  const Result<Datum> address = input_text(Type{oid::kInet}, host, IoContext());
+  return address.ok() ? *address : Datum::null();
+}
+
+Result<Datum> client_port(SessionServices& services, Args) {
+  const int32_t port = services.session.state.about.client_port;
+  return port == 0 ? Datum::null() : Datum::of_int(port);
+}
+
+Result<Datum> trigger_depth(SessionServices& services, Args) {
+  return Datum::of_int(services.routines->trigger_depth());
+}
+
+constexpr FunctionInfo kServerFunctions[] = {
+    session_function<pg_sleep>(2626, "pg_sleep", oid::kVoid, {oid::kFloat8}),
+    session_function<pg_sleep_for>(3935, "pg_sleep_for", oid::kVoid, {oid::kInterval}),
+    session_function<transfer_lease>(13950, "quorate.transfer_lease", oid::kBool,
+                                     {oid::kInt8, oid::kInt8}),
+    session_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
+    session_function<client_address>(2196, "inet_client_addr", oid::kInet, {},
+                                     {.volatility = Volatility::kStable, .strict = false}),
+    session_function<client_port>(2197, "inet_client_port", oid::kInt4, {},
+                                  {.volatility = Volatility::kStable, .strict = false}),
+    session_function<trigger_depth>(3163, "pg_trigger_depth", oid::kInt4, {},
+                                    {.volatility = Volatility::kStable}),
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> server_functions() { return kServerFunctions; }
+
+}  // namespace quorate::sql

@@ -1,0 +1,128 @@
+#include "sql/services/services.h"
+
+#include <bit>
+
+#include "sql/services/advisory/session_part.h"
+#include "sql/services/functions.h"
+#include "sql/services/notify/session_part.h"
+#include "sql/services/other_sessions.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+const FunctionRegistration kServiceFunctions{
+    sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
+    other_session_functions(), consensus_functions(),   demo_functions(),      server_functions()};
+
+}  // namespace
+
+SessionServices::SessionServices(NodeServices& node, SessionContext& session, SessionHandle* self,
+                                 State state)
+    : state_(std::move(state)), node(node), session(session) {
+  session.eval.session = this;
+  channels.on_lost = [this, self] {
+    this->node.client.env().log.info("session {}: too far behind its notifications", backend_pid());
+    self->terminate();
+  };
+  locks.on_lost = [this, self] {
+    this->node.client.env().log.info("session {}: {}", backend_pid(),
+                                     advisory::locks_lost().message());
+    self->cancel(advisory::locks_lost());
+    self->terminate();
+  };
+}
+
+bool SessionServices::can_move() const {
+  return locks.fence() == nullptr && channels.channels().empty() && channels.usage() == 0;
+}
+
+Task<Status> SessionServices::discard() {
+  CO_RETURN_IF_ERROR(notify::in_transaction(*this).unlisten(""));
+  if (channels.pending()) session.block.begin_implicit();
+  locks.unlock_all();
+  co_await locks.await_releases(session.cancel);
+  sequences.discard();
+  co_return Status();
+}
+
+void SessionServices::set_seed(double seed) {
+  session.state.seeded.emplace(std::bit_cast<uint64_t>(seed));
+}
+
+double SessionServices::random_double() {
+  return session.state.seeded ? session.state.seeded->uniform()
+                              : node.client.env().random->uniform();
+}
+
+std::string SessionServices::session_user() {
+  return role_name(*session.present(), session.roles.session());
+}
+
+Result<std::string> SessionServices::setting(std::string_view name) {
+  Result<Settings::Shown> shown = session.settings.show(name);
+  if (!shown.ok()) return shown.status();
+  return shown->value;
+}
+
+Result<std::string> SessionServices::set_setting(std::string_view name, std::string_view value,
+                                                 bool local) {
+  const bool was_read_only = session.transaction.is_read_only();
+  RETURN_IF_ERROR(session.settings.set(name, value, local));
+  ASSIGN_OR_RETURN(Settings::Shown shown, session.settings.show(name));
+  if (shown.name == "transaction_read_only") {
+    if (was_read_only && shown.value != "on")
+      return failed_precondition("transaction read-write mode must be set before any query",
+                                 sqlstate::kActiveSqlTransaction);
+    session.transaction.modes.read_only = shown.value == "on";
+  }
+  if (shown.name == "default_transaction_read_only")
+    session.transaction.modes.read_only = was_read_only;
+  return std::move(shown.value);
+}
+
+std::vector<SettingRow> SessionServices::all_settings() {
+  static constexpr std::string_view kTypes[] = {"bool", "integer", "real", "enum", "string"};
+  static constexpr std::string_view kUnits[] = {"", "ms", "s", "kB", "8kB"};
+  static constexpr std::string_view kContexts[] = {"user", "postmaster", "internal"};
+  std::vector<SettingRow> out;
+  for (const SettingInfo& i : sql::all_settings()) {
+    SettingRow r;
+    r.name = i.name;
+    r.value = session.settings.find(i.name).value_or(std::string(i.initial));
+    r.unit = kUnits[static_cast<size_t>(i.unit)];
+    r.description = i.description;
+    r.context = kContexts[static_cast<size_t>(i.context)];
+    if (r.context == "user" && is_superuser_setting(i.name)) r.context = "superuser";
+    r.type = kTypes[static_cast<size_t>(i.kind)];
+    r.boot_value = r.reset_value = i.initial;
+    out.push_back(std::move(r));
+  }
+  return out;
+}
+
+std::vector<HbaRow> SessionServices::hba_rules() const {
+  std::vector<HbaRow> out;
+  if (const auto rules = node.auth.rules ? node.auth.rules() : nullptr)
+    for (const HbaRule& rule : *rules) out.push_back(rule.row);
+  return out;
+}
+
+Result<Datum> SessionServices::catalog_function(Oid oid, std::string_view name,
+                                                std::span<const Datum> args) {
+  if (session.transaction.visible == nullptr)
+    return internal_error("catalog lookup outside a transaction");
+  return session.reader().call(oid, name, args);
+}
+
+Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {
+  return advisory::list_locks(this);
+}
+
+Task<ActivityPtr> SessionServices::activity(ActivityRequest request) {
+  return gather_activity(this, request);
+}
+
+}  // namespace quorate::sql

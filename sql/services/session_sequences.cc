@@ -1,0 +1,224 @@
+#include "sql/services/session_sequences.h"
+
+#include "sql/catalog/database_catalog.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/services/functions.h"
+#include "values/functions/row_list.h"
+#include "values/types/array.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+// What the session knows of sequences that were rolled back would apply to the next with their ids.
+class NewSequences final : public Participant {
+ public:
+  static constexpr Turn kTurn = Turn::kSequences;
+  explicit NewSequences(SessionSequences& sequences) : sequences_(sequences) {}
+
+  Task<void> end(TransactionEnd how) override {
+    if (how.first_undone != UINT32_MAX) sequences_.discard(how.first_undone);
+    co_return;
+  }
+
+ private:
+  SessionSequences& sequences_;
+};
+
+}  // namespace
+
+Result<SequencePtr> SessionSequences::sequence(Oid oid) const {
+  SequencePtr s = s_.transaction.visible != nullptr
+                      ? DatabaseCatalog(*s_.transaction.visible, s_.state.database).sequence(oid)
+                      : nullptr;
+  if (s != nullptr) return s;
+  TablePtr t = s_.transaction.visible != nullptr
+                   ? DatabaseCatalog(*s_.transaction.visible, s_.state.database).table(oid)
+                   : nullptr;
+  if (t != nullptr)
+    return Status(StatusCode::kInvalidArgument, sqlstate::kWrongObjectType,
+                  "\"" + t->name + "\" is not a sequence");
+  return not_found("could not open relation with OID " + std::to_string(oid),
+                   sqlstate::kUndefinedTable);
+}
+
+SequenceState* SessionSequences::own_sequence(Oid oid) const {
+  return s_.transaction.writer != nullptr ? s_.transaction.writer->own_sequence(oid) : nullptr;
+}
+
+Status SessionSequences::check_writable(const SequenceDescriptor& s,
+                                        std::string_view function) const {
+  if (!s_.transaction.is_read_only() || is_temporary_schema(*s_.transaction.visible, s.schema))
+    return Status();
+  return failed_precondition(
+      "cannot execute " + std::string(function) + "() in a read-only transaction",
+      sqlstate::kReadOnlySqlTransaction);
+}
+
+void SessionSequences::note(Oid sequence, int64_t value) {
+  if (s_.transaction.writer != nullptr) s_.transaction.participants.join<NewSequences>(*this);
+  values_.current[sequence] = value;
+}
+
+void SessionSequences::discard(Oid first) {
+  values_.current.erase(values_.current.lower_bound(first), values_.current.end());
+  if (values_.last && values_.last->first >= first) values_.last.reset();
+}
+
+Result<int64_t> SessionSequences::next_value(Oid oid) {
+  ASSIGN_OR_RETURN(const SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(check_writable(*s, "nextval"));
+  const AwaitedCalls::Key key{"nextval", oid};
+  std::optional<int64_t> v;
+  if (SequenceState* const own = own_sequence(oid)) {
+    int64_t one = 1;
+    ASSIGN_OR_RETURN(v, advance_sequence(*s, own, &one));
+  } else if (!s_.statement.awaited.is_recorded(key)) {
+    v = node_.next(*s, s_.transaction.visible->version());
+  }
+  if (!v) {
+    ASSIGN_OR_RETURN(const Datum taken, s_.await(key, take(s)));
+    v = taken.as_int();
+  }
+  note(oid, *v);
+  values_.last = {oid, *v};
+  return *v;
+}
+
+Task<Result<Datum>> SessionSequences::take(SequencePtr s) {
+  const uint64_t version = s_.present()->version();
+  CO_ASSIGN_OR_RETURN(const int64_t value, co_await node_.take(s, version));
+  co_return Datum::of_int(value);
+}
+
+Result<int64_t> SessionSequences::setval(Oid oid, int64_t value, bool is_called) {
+  ASSIGN_OR_RETURN(const SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(s_.require(oid, privilege::kUpdate));
+  RETURN_IF_ERROR(check_writable(*s, "setval"));
+  if (SequenceState* const own = own_sequence(oid)) {
+    RETURN_IF_ERROR(check_sequence_bounds(*s, value));
+    *own = {.last_value = value, .is_called = is_called};
+  } else {
+    RETURN_IF_ERROR(s_.await({"setval", oid}, set(s, value, is_called)).status());
+  }
+  if (is_called) note(oid, value);
+  return value;
+}
+
+Task<Result<Datum>> SessionSequences::set(SequencePtr s, int64_t value, bool is_called) {
+  CO_RETURN_IF_ERROR(co_await node_.set(s, value, is_called));
+  co_return void_value();
+}
+
+Result<int64_t> SessionSequences::currval(Oid oid) const {
+  ASSIGN_OR_RETURN(SequencePtr s, sequence(oid));
+  RETURN_IF_ERROR(s_.require(oid, privilege::kUsage | privilege::kSelect));
+  auto it = values_.current.find(oid);
+  if (it == values_.current.end())
+    return failed_precondition("currval of sequence \"" + s->name +
+                               "\" is not yet defined in this session");
+  return it->second;
+}
+
+Result<int64_t> SessionSequences::lastval() const {
+  if (!values_.last || !sequence(values_.last->first).ok())
+    return failed_precondition("lastval is not yet defined in this session");
+  RETURN_IF_ERROR(s_.require(values_.last->first, privilege::kUsage | privilege::kSelect));
+  // As in PostgreSQL: currval's value, where setval has changed it since.
+  auto it = values_.current.find(values_.last->first);
+  return it != values_.current.end() ? it->second : values_.last->second;
+}
+
+Task<Result<SequenceState>> SessionSequences::sequence_state(SequencePtr s) {
+  if (const SequenceState* const own = own_sequence(s->oid)) co_return *own;
+  co_return co_await node_.state(s, s_.cancel);
+}
+
+Task<Result<int64_t>> SessionSequences::settle_sequence(SequencePtr s) {
+  if (own_sequence(s->oid) == nullptr) (void)co_await node_.give_back(s);  // a failure leaves a gap
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await sequence_state(s));
+  co_return state.last_value;
+}
+
+// --- functions ---
+
+namespace {
+
+Result<Datum> as_bigint(const Result<int64_t>& value) {
+  if (!value.ok()) return value.status();
+  return Datum::of_int(*value);
+}
+Oid sequence_in(Args args) { return static_cast<Oid>(args[0].as_int()); }
+
+Result<Datum> nextval(SessionServices& services, Args args) {
+  RETURN_IF_ERROR(
+      services.session.require(sequence_in(args), privilege::kUsage | privilege::kUpdate));
+  return as_bigint(services.sequences.next_value(sequence_in(args)));
+}
+Result<Datum> currval(SessionServices& services, Args args) {
+  return as_bigint(services.sequences.currval(sequence_in(args)));
+}
+Result<Datum> lastval(SessionServices& services, Args) {
+  return as_bigint(services.sequences.lastval());
+}
+Result<Datum> setval(SessionServices& services, Args args) {
+  const bool is_called = args.size() < 3 || args[2].as_bool();
+  return as_bigint(services.sequences.setval(sequence_in(args), args[1].as_int(), is_called));
+}
+
+// {last_value, is_called}
+Task<Result<Datum>> read_sequence(SessionServices* services, Oid oid, uint32_t privileges) {
+  CO_ASSIGN_OR_RETURN(const SequencePtr s, services->sequences.sequence(oid));
+  CO_RETURN_IF_ERROR(services->session.require(oid, privileges));
+  CO_ASSIGN_OR_RETURN(const SequenceState state, co_await services->sequences.sequence_state(s));
+  std::vector<Datum> fields{Datum::of_int(state.last_value), Datum::of_int(state.is_called)};
+  co_return Array::of(oid::kInt8, std::move(fields)).to_datum();
+}
+
+Result<SequenceState> awaited_state(SessionServices& services, Oid oid, uint32_t privileges) {
+  ASSIGN_OR_RETURN(
+      const Datum state,
+      services.session.await({"sequence_state", oid}, read_sequence(&services, oid, privileges)));
+  const Array fields = Array::open(state);
+  return SequenceState{.last_value = fields.values[0].as_int(),
+                       .is_called = fields.values[1].as_int() != 0};
+}
+
+Result<Datum> sequence_last_value(SessionServices& services, Args args) {
+  ASSIGN_OR_RETURN(
+      const SequenceState state,
+      awaited_state(services, sequence_in(args), privilege::kSelect | privilege::kUsage));
+  return state.is_called ? Datum::of_int(state.last_value) : Datum::null();
+}
+
+// A sequence in FROM.
+constexpr OutColumn kSequenceColumns[] = {
+    {"last_value", oid::kInt8}, {"log_cnt", oid::kInt8}, {"is_called", oid::kBool}};
+RowsResult sequence_row(SessionServices& services, Args args) {
+  ASSIGN_OR_RETURN(const SequenceState state,
+                   awaited_state(services, sequence_in(args), privilege::kSelect));
+  std::vector<Datum> row{Datum::of_int(state.last_value), Datum::of_int(0),
+                         Datum::of_bool(state.is_called)};
+  return std::unique_ptr<RowGenerator>(
+      std::make_unique<RowList>(std::move(row), std::size(kSequenceColumns)));
+}
+
+constexpr FunctionInfo kSequenceFunctions[] = {
+    session_function<nextval>(1574, "nextval", oid::kInt8, {oid::kRegclass}),
+    session_function<currval>(1575, "currval", oid::kInt8, {oid::kRegclass}),
+    session_function<lastval>(2559, "lastval", oid::kInt8, {}),
+    session_function<setval>(1576, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8}),
+    session_function<setval>(1765, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8, oid::kBool}),
+    session_function<sequence_last_value>(4032, "pg_sequence_last_value", oid::kInt8,
+                                          {oid::kRegclass}),
+    session_function<sequence_row>(13961, "quorate.sequence_state", oid::kRecord, {oid::kRegclass},
+                                   {.columns = kSequenceColumns}),
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> sequence_functions() { return kSequenceFunctions; }
+
+}  // namespace quorate::sql

@@ -1,0 +1,50 @@
+// Sequences as one session uses them: nextval(), setval(), and what currval() remembers.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "sql/services/sequences.h"
+#include "values/types/type.h"
+
+namespace quorate::sql {
+
+class SessionContext;
+
+class SessionSequences {
+ public:
+  struct Values {
+    std::map<Oid, int64_t> current;  // by nextval or setval of this session
+    std::optional<std::pair<Oid, int64_t>> last;
+  };
+  SessionSequences(SequenceCache& node, SessionContext& session, Values& values)
+      : node_(node), s_(session), values_(values) {}
+  SessionSequences(const SessionSequences&) = delete;
+
+  // These may wait as functions do (SessionContext::await()). next_value() checks no privilege.
+  Result<int64_t> next_value(Oid sequence);
+  Result<int64_t> setval(Oid sequence, int64_t value, bool is_called);
+  Result<int64_t> currval(Oid sequence) const;
+  Result<int64_t> lastval() const;
+
+  Result<SequencePtr> sequence(Oid oid) const;
+  runtime::Task<Result<SequenceState>> sequence_state(SequencePtr s);
+  // Before ALTER SEQUENCE: gives unused values back, and tells the last one.
+  runtime::Task<Result<int64_t>> settle_sequence(SequencePtr s);
+  // Forgets currval() and lastval() of the sequences from that id on.
+  void discard(Oid first = 0);
+
+ private:
+  // One that the open transaction has made or restarted is used inside it. Null: any other.
+  SequenceState* own_sequence(Oid oid) const;
+  Status check_writable(const SequenceDescriptor& s, std::string_view function) const;
+  void note(Oid sequence, int64_t value);
+  runtime::Task<Result<Datum>> take(SequencePtr s);
+  runtime::Task<Result<Datum>> set(SequencePtr s, int64_t value, bool is_called);
+
+  SequenceCache& node_;
+  SessionContext& s_;
+  Values& values_;
+};
+
+}  // namespace quorate::sql

@@ -1,0 +1,94 @@
+// Functions on transactions: their numbers (txn_status.h) and snapshots.
+#include <fmt/format.h>
+
+#include "sql/services/functions.h"
+#include "sql/services/txn_status.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+// Of a transaction that has asked for its number.
+class TransactionNumber final : public Participant {
+ public:
+  static constexpr Turn kTurn = Turn::kTransactionNumber;
+  explicit TransactionNumber(const TransactionState& transaction) : t_(transaction) {}
+
+  // None after the transaction has begun again: the number's row is no longer locked.
+  std::optional<uint64_t> xid() const {
+    return t_.txn != nullptr && t_.txn->id() == owner_ ? xid_ : std::nullopt;
+  }
+  void set(uint64_t xid) {
+    owner_ = t_.txn->id();
+    xid_ = xid;
+  }
+  Task<Status> prepare(Timestamp*) override {
+    const std::optional<uint64_t> own = xid();
+    co_return own ? record_commit(t_.txn.get(), *own) : Status();
+  }
+
+ private:
+  const TransactionState& t_;
+  TxnId owner_;
+  std::optional<uint64_t> xid_;
+};
+
+std::optional<uint64_t> own_xid(const SessionContext& session) {
+  const auto* number = session.transaction.participants.find<TransactionNumber>();
+  return number != nullptr ? number->xid() : std::nullopt;
+}
+
+Task<Result<Datum>> take_xid(SessionContext* session) {
+  TransactionState& t = session->transaction;
+  if (t.txn == nullptr) co_return internal_error("no transaction is open");
+  CO_ASSIGN_OR_RETURN(const uint64_t xid,
+                      co_await take_txn_number(&session->node.client, t.txn.get()));
+  t.participants.join<TransactionNumber>(t).set(xid);
+  co_return Datum::of_int(static_cast<int64_t>(xid));
+}
+
+Result<Datum> current_xid(SessionServices& services, Args) {
+  SessionContext& session = services.session;
+  if (const auto xid = own_xid(session)) return Datum::of_int(static_cast<int64_t>(*xid));
+  return session.await({"txid_current"}, take_xid(&session));
+}
+
+Task<Result<Datum>> read_xact_status(txn::Client* client, uint64_t xid) {
+  CO_ASSIGN_OR_RETURN(const std::string status, co_await txn_status(client, xid));
+  co_return status.empty() ? Datum::null() : Datum::of_bytes(status).own();
+}
+
+Result<Datum> xact_status(SessionServices& services, Args args) {
+  const auto xid = static_cast<uint64_t>(args[0].as_int());
+  if (own_xid(services.session) == xid) return Datum::of_bytes("in progress");
+  return services.session.await({"pg_xact_status", xid},
+                                read_xact_status(&services.node.client, xid));
+}
+
+// A snapshot's identifier is its timestamp. The exporting transaction keeps its versions alive.
+Result<Datum> export_snapshot(SessionServices& services, Args) {
+  txn::Transaction* open = services.session.transaction.txn.get();
+  if (open == nullptr || !open->read_only() ||
+      open->isolation() == range::Isolation::kReadCommitted)
+    return unimplemented("pg_export_snapshot() in a read-write or READ COMMITTED transaction")
+        .with_hint("Use BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY.");
+  open->fix_read_timestamp();
+  return Datum::of_bytes(fmt::format("{:016X}", open->read_timestamp().packed));
+}
+
+constexpr FunctionInfo kTransactionFunctions[] = {
+    session_function<current_xid>(2943, "txid_current", oid::kInt8, {},
+                                  {.volatility = Volatility::kStable}),
+    session_function<current_xid>(5059, "pg_current_xact_id", oid::kXid8, {},
+                                  {.volatility = Volatility::kStable}),
+    session_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
+    session_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> transaction_functions() { return kTransactionFunctions; }
+
+}  // namespace quorate::sql
