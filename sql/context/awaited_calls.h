@@ -1,8 +1,8 @@
 // Function calls that wait for the cluster and must take effect once.
 //
-// An expression can't wait: its call fails with kUnavailable, the executor awaits the work, and the
-// whole expression is evaluated again. The calls that have been made then get their recorded
-// results.
+// Off a fiber an expression can't wait: its call fails with kUnavailable, the executor awaits the
+// work, and the whole expression is evaluated again. The calls that have been made then get their
+// recorded results.
 #pragma once
 
 #include <optional>
@@ -35,17 +35,26 @@ class AwaitedCalls {
   }
   // Does the work that the last evaluation lacked.
   runtime::Task<Status> finish();
+
+  // --- for a call that waits in place: want(), finish(), then take() or refuse() ---
+  void want(Key key, Work work);
+  Datum take();
+  // Until clear(), finish() fails so and does no work.
+  void refuse(Status error) { refusal_ = std::move(error); }
+
   // The expression has its value, or has failed.
   void clear() {
     results_.clear();
     wanted_.reset();
     next_ = 0;
+    refusal_ = Status();
   }
 
  private:
   std::vector<std::pair<Key, Datum>> results_;
   size_t next_ = 0;
   std::optional<std::pair<Key, Work>> wanted_;
+  Status refusal_;
 };
 
 }  // namespace quorate::sql

@@ -31,6 +31,8 @@ void SessionContext::close() {
 }
 
 Result<Datum> SessionContext::await(AwaitedCalls::Key key, AwaitedCalls::Work work) {
+  if (runtime::Fiber::inside() && routines->may_wait && !statement.awaited.is_recorded(key))
+    return runner.wait_in_place(key, std::move(work));
   return statement.awaited.call(key, std::move(work));
 }
 

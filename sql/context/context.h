@@ -62,8 +62,9 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
   bool is_traced() const {
     return transaction.tracing != nullptr || settings.typed().trace_consensus;
   }
-  // The one way for a function to wait: the result of `work`, or an error that it passes on. It may
-  // be called again for the same row, and must do nothing before this that it can't repeat.
+  // The one way for a function to wait: the result of `work`, or an error that it passes on. On a
+  // fiber it waits here. Elsewhere the function is called again for the same row (awaited_calls.h),
+  // so it must do nothing before this that it can't repeat.
   Result<Datum> await(AwaitedCalls::Key key, AwaitedCalls::Work work);
 
   // --- settings ---

@@ -1,6 +1,7 @@
 #include "sql/context/plan_runner.h"
 
 #include "base/mark.h"
+#include "base/memory.h"
 #include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/context/context.h"
@@ -274,20 +275,36 @@ Task<Status> PlanRunner::await_missing(ExecContext* exec) {
   s_.statement.before_lock_wait = [this, exec, &copied] {
     const auto* data = dynamic_cast<const CatalogData*>(s_.transaction.catalog.get());
     if (data == nullptr || s_.transaction.writer != nullptr || s_.transaction.modes.as_of) return;
-    if (s_.in_routine()) release_catalogs();
+    if (exec == nullptr || s_.in_routine()) release_catalogs();
     s_.transaction.used.give_back(
         s_.state.database, s_.transaction.txn != nullptr && s_.transaction.txn->has_writes());
     auto copy = std::make_shared<CatalogData>(*data);
     copy->set_lease(std::make_shared<LeaseTerm>());
-    exec->system.catalog = s_.transaction.visible = s_.transaction.catalog = std::move(copy);
+    s_.transaction.visible = s_.transaction.catalog = std::move(copy);
+    if (exec != nullptr) exec->system.catalog = s_.transaction.catalog;
     copied = true;
   };
   const Status s = co_await s_.statement.awaited.finish();
   s_.statement.before_lock_wait = nullptr;
   const CatalogPtr leased = copied ? s_.node.catalog.snapshot() : nullptr;
-  if (leased != nullptr && leased->version() == s_.transaction.catalog->version())
-    exec->system.catalog = s_.transaction.visible = s_.transaction.catalog = leased;
+  if (leased != nullptr && leased->version() == s_.transaction.catalog->version()) {
+    s_.transaction.visible = s_.transaction.catalog = leased;
+    if (exec != nullptr) exec->system.catalog = leased;
+  }
   co_return s;
+}
+
+Result<Datum> PlanRunner::wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Work work) {
+  const AllocationLimit::Lifted lifted;  // of the calling expression
+  const TypeScope none(nullptr);
+  AwaitedCalls& awaited = s_.statement.awaited;
+  awaited.want(key, std::move(work));
+  ++s_.eval.waits_in_place;
+  const Status done = runtime::Fiber::wait(await_missing(nullptr));
+  if (done.ok()) return awaited.take();
+  // An operator takes kUnavailable for a call to be repeated. The work must not be.
+  if (done.code() == StatusCode::kUnavailable) awaited.refuse(done);
+  return done;
 }
 
 // A schema change waits until nobody holds an older version of the catalog: statements in progress

@@ -838,6 +838,7 @@ bool CompiledExpr::is_constant() const { return root_->run == eval_const; }
 const Datum* CompiledExpr::constant() const { return is_constant() ? &root_->value : nullptr; }
 
 void CompiledCounts::add(const FunctionInfo& function) {
+  waiting_calls += function.waits;
   if (function.volatility != Volatility::kVolatile) return;
   const bool verifies = function.name == kVerifyName;
   ++(verifies ? verify_calls : volatile_calls);

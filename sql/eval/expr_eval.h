@@ -65,6 +65,7 @@ struct CompiledCounts {
   uint64_t routine_calls = 0, user_type_values = 0;
   // quorate.verify() also counts as a routine, but not as volatile.
   uint64_t verify_calls = 0, volatile_calls = 0;
+  uint64_t waiting_calls = 0;  // FunctionInfo::waits
   void add(const FunctionInfo& function);
 };
 CompiledCounts& compiled_so_far();

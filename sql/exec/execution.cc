@@ -156,7 +156,7 @@ class ExecutionImpl : public Execution {
   bool open_ = false, finished_ = false;
 };
 
-// Of a statement that calls routines or runs inside one.
+// Of a statement that calls routines or functions that wait, or runs inside a routine.
 class NestingExecution final : public ExecutionImpl {
  public:
   NestingExecution(const PlanRef& plan, ExecContext& context)
@@ -191,7 +191,8 @@ Status run_statement_again(ExecContext& context) {
 
 std::unique_ptr<Execution> Execution::create(PlanRef plan, ExecContext& context) {
   context.calls_routines = plan->calls_routines;
-  if (context.routines != nullptr && (plan->calls_routines || context.routines->depth > 0))
+  if (context.routines != nullptr &&
+      (plan->calls_routines || plan->waits || context.routines->depth > 0))
     return std::make_unique<NestingExecution>(plan, context);
   return std::make_unique<ExecutionImpl>(std::move(plan), context);
 }

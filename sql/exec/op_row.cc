@@ -33,6 +33,7 @@ class Filter : public Operator {
           CO_ASSIGN_OR_RETURN(const bool listed, is_listed(f));
           if (!listed) continue;
         }
+        const uint64_t waits = context_.eval->waits_in_place;
         bool all = true, waited = false;
         for (const CompiledExpr& e : node_.exprs) {
           all = e.holds(f);
@@ -49,6 +50,7 @@ class Filter : public Operator {
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
         // WHERE pg_try_advisory_lock(id) LIMIT 1 must not lock a whole batch.
+        waited |= context_.eval->waits_in_place != waits;
         if (waited || needs_single_rows(node_.exprs)) break;
       }
     }

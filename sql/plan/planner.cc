@@ -663,7 +663,8 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
                         (compiled_so_far().user_type_values != before.user_type_values &&
                          a_domain_calls_routines(*context.catalog));
-  if (!out->calls_routines) out->in_place = in_place(*out);
+  out->waits = compiled_so_far().waiting_calls != before.waiting_calls;
+  if (!out->calls_routines && !out->waits) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
   out->estimated_params = std::move(state.estimated_params);
   cost::add_up(out->root.get());

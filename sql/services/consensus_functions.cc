@@ -173,7 +173,7 @@ Result<Datum> range_of_row(EvalContext& context, Args args) {
 }
 
 constexpr FunctionInfo kConsensusFunctions[] = {
-    session_function<raft_log>(13855, "quorate.raft_log", oid::kRecord, {oid::kInt8},
+    waiting_function<raft_log>(13855, "quorate.raft_log", oid::kRecord, {oid::kInt8},
                                {.columns = kRaftLogColumns}),
     {.oid = 13856,
      .name = "quorate.range_of",
@@ -182,7 +182,8 @@ constexpr FunctionInfo kConsensusFunctions[] = {
      .volatility = Volatility::kVolatile,
      .fn = range_of_row,
      .variadic = oid::kAny,
-     .wants_types = true},
+     .wants_types = true,
+     .waits = true},
 };
 
 }  // namespace

@@ -60,6 +60,15 @@ constexpr FunctionInfo session_function(Oid oid, std::string_view name, Oid resu
   return f;
 }
 
+// One that calls SessionContext::await().
+template <auto kFunction>
+constexpr FunctionInfo waiting_function(Oid oid, std::string_view name, Oid result, TypeList args,
+                                        FunctionTraits traits = {}) {
+  FunctionInfo f = session_function<kFunction>(oid, name, result, args, traits);
+  f.waits = true;
+  return f;
+}
+
 // What a function of type void gives.
 inline Datum void_value() { return Datum::of_bytes(""); }
 

@@ -174,11 +174,11 @@ Result<Datum> reset_statements(SessionServices& services, Args args) {
 }
 
 constexpr FunctionInfo kOtherSessionFunctions[] = {
-    session_function<blocking_pids>(2561, "pg_blocking_pids", oid::kInt4Array, {oid::kInt4}),
-    session_function<stop_backend<false>>(2171, "pg_cancel_backend", oid::kBool, {oid::kInt4}),
-    session_function<stop_backend<true>>(2096, "pg_terminate_backend", oid::kBool,
+    waiting_function<blocking_pids>(2561, "pg_blocking_pids", oid::kInt4Array, {oid::kInt4}),
+    waiting_function<stop_backend<false>>(2171, "pg_cancel_backend", oid::kBool, {oid::kInt4}),
+    waiting_function<stop_backend<true>>(2096, "pg_terminate_backend", oid::kBool,
                                          {oid::kInt4, oid::kInt8}, {.defaults = 1}),
-    session_function<reset_statements>(13790, "pg_stat_statements_reset", oid::kVoid,
+    waiting_function<reset_statements>(13790, "pg_stat_statements_reset", oid::kVoid,
                                        {oid::kOid, oid::kOid, oid::kInt8}, {.defaults = 3}),
 };
 

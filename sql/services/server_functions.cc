@@ -76,9 +76,9 @@ Result<Datum> trigger_depth(SessionServices& services, Args) {
 }
 
 constexpr FunctionInfo kServerFunctions[] = {
-    session_function<pg_sleep>(2626, "pg_sleep", oid::kVoid, {oid::kFloat8}),
-    session_function<pg_sleep_for>(3935, "pg_sleep_for", oid::kVoid, {oid::kInterval}),
-    session_function<transfer_lease>(13950, "quorate.transfer_lease", oid::kBool,
+    waiting_function<pg_sleep>(2626, "pg_sleep", oid::kVoid, {oid::kFloat8}),
+    waiting_function<pg_sleep_for>(3935, "pg_sleep_for", oid::kVoid, {oid::kInterval}),
+    waiting_function<transfer_lease>(13950, "quorate.transfer_lease", oid::kBool,
                                      {oid::kInt8, oid::kInt8}),
     session_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
     session_function<client_address>(2196, "inet_client_addr", oid::kInet, {},

@@ -206,14 +206,15 @@ RowsResult sequence_row(SessionServices& services, Args args) {
 }
 
 constexpr FunctionInfo kSequenceFunctions[] = {
+    // It seldom waits, and most inserts call it: a fiber for each would cost too much.
     session_function<nextval>(1574, "nextval", oid::kInt8, {oid::kRegclass}),
     session_function<currval>(1575, "currval", oid::kInt8, {oid::kRegclass}),
     session_function<lastval>(2559, "lastval", oid::kInt8, {}),
-    session_function<setval>(1576, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8}),
-    session_function<setval>(1765, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8, oid::kBool}),
-    session_function<sequence_last_value>(4032, "pg_sequence_last_value", oid::kInt8,
+    waiting_function<setval>(1576, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8}),
+    waiting_function<setval>(1765, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8, oid::kBool}),
+    waiting_function<sequence_last_value>(4032, "pg_sequence_last_value", oid::kInt8,
                                           {oid::kRegclass}),
-    session_function<sequence_row>(13961, "quorate.sequence_state", oid::kRecord, {oid::kRegclass},
+    waiting_function<sequence_row>(13961, "quorate.sequence_state", oid::kRecord, {oid::kRegclass},
                                    {.columns = kSequenceColumns}),
 };
 

@@ -79,11 +79,11 @@ Result<Datum> export_snapshot(SessionServices& services, Args) {
 }
 
 constexpr FunctionInfo kTransactionFunctions[] = {
-    session_function<current_xid>(2943, "txid_current", oid::kInt8, {},
+    waiting_function<current_xid>(2943, "txid_current", oid::kInt8, {},
                                   {.volatility = Volatility::kStable}),
-    session_function<current_xid>(5059, "pg_current_xact_id", oid::kXid8, {},
+    waiting_function<current_xid>(5059, "pg_current_xact_id", oid::kXid8, {},
                                   {.volatility = Volatility::kStable}),
-    session_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
+    waiting_function<xact_status>(5066, "pg_xact_status", oid::kText, {oid::kXid8}),
     session_function<export_snapshot>(3809, "pg_export_snapshot", oid::kText, {}),
 };
 

@@ -89,10 +89,7 @@ Status RoutineHost::breathe() {
   return s_.cancel.status();
 }
 
-Status RoutineHost::await_missing() {
-  ExecContext none;
-  return Fiber::wait(s_.runner.await_missing(&none));
-}
+Status RoutineHost::await_missing() { return Fiber::wait(s_.runner.await_missing(nullptr)); }
 
 // --- nesting ---
 

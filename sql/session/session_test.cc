@@ -217,6 +217,27 @@ TEST_F(SessionTest, a_session_that_changes_reactors_keeps_its_state) {
   EXPECT_EQ(s.run("SELECT current_user").rows.at(0), "postgres");
 }
 
+TEST_F(SessionTest, a_function_waits_in_any_part_of_a_query) {
+  s.set_up("CREATE TABLE t (id int PRIMARY KEY CHECK (pg_sleep(0.001) IS NOT NULL))");
+  s.set_up("INSERT INTO t VALUES (1), (2), (3)");
+  for (const char* sql :
+       {"SELECT id FROM t WHERE id = 2 AND pg_advisory_lock(id) IS NOT NULL FOR UPDATE",
+        "SELECT a.id FROM t a LEFT JOIN t b ON a.id < b.id AND pg_try_advisory_xact_lock(a.id + "
+        "b.id) "
+        "WHERE a.id = 2",
+        "SELECT id FROM t WHERE id = sign(txid_current())::int + 1",
+        "SELECT max(id) FILTER (WHERE pg_try_advisory_xact_lock(id)) OVER () FROM t WHERE id = 2"})
+    EXPECT_EQ(s.run(sql).rows, std::vector<std::string>{"2"}) << s.query(sql);
+}
+
+TEST_F(SessionTest, a_queue_locks_only_the_row_that_it_takes) {
+  ClientSession other(node);
+  s.set_up("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)");
+  const std::string take = "SELECT id FROM t WHERE pg_try_advisory_lock(id) LIMIT 1 FOR UPDATE";
+  EXPECT_EQ(s.run(take).rows, std::vector<std::string>{"1"});
+  EXPECT_EQ(other.run(take).rows, std::vector<std::string>{"2"});
+}
+
 TEST_F(SessionTest, check_follows_its_column) {
   (void)s.query("CREATE TABLE t (\"from\" int CHECK (\"from\" > 0), b int CHECK (b < \"from\"))");
   EXPECT_EQ(s.query("ALTER TABLE t RENAME COLUMN \"from\" TO \"to\""), "ALTER TABLE\n");

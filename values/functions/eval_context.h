@@ -111,6 +111,7 @@ struct EvalContext {
   // The collation to go by, where it isn't the default one (0); see Expr::input_collation.
   Oid collation = 0;
   CallJournal journal;
+  uint64_t waits_in_place = 0;  // calls that have waited on a fiber
 
   EvalContext();
   ~EvalContext();

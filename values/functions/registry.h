@@ -73,6 +73,8 @@ struct FunctionInfo {
       0;  // how many trailing parameters may be left out: the function sees fewer arguments
   // Of a set-returning function; several where each row is a record. Empty: one without a name.
   std::span<const OutColumn> columns = {};
+  // It often waits for the cluster. A plan that calls it runs on a fiber, where it can do so anywhere.
+  bool waits = false;
 
   bool returns_set() const { return set_fn != nullptr; }
 };

@@ -152,7 +152,7 @@ constexpr FunctionInfo kUuidOssp[] = {
 // The views and the function are built in. The extension adds their names to its schema.
 Result<Datum> reset_statements(EvalContext& ctx, std::span<const Datum> a) { return find_function(13790)->fn(ctx, a); }
 constexpr FunctionInfo kStatStatements[] = {
-    {13791, "public.pg_stat_statements_reset", 2278, {26, 26, 20}, Volatility::kVolatile, true, reset_statements, nullptr, 0, false, 3},
+    {13791, "public.pg_stat_statements_reset", 2278, {26, 26, 20}, Volatility::kVolatile, true, reset_statements, nullptr, 0, false, 3, {}, true},
 };
 // clang-format on
 constexpr ExtensionInfo kExtensions[] = {
