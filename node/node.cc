@@ -129,13 +129,10 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   services_->write_span = options_.write_span;
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   services_->system_tables = &sql::system_tables();
-  services_->system_node = static_cast<sql::ClusterInfo*>(view_.get());
+  services_->cluster = view_.get();
   services_->consensus = make_consensus_view(kv_, *activity_);
   services_->split_at = [this](std::vector<Bytes> keys) {
     return view_->split_at(std::move(keys));
-  };
-  services_->transfer_lease = [this](uint64_t range, uint64_t node) {
-    return view_->transfer_lease(range, node);
   };
   services_->table_rows = [this](const sql::TableDescriptor& t) { return view_->table_rows(t); };
   services_->index_bytes = [this](const auto& t, const auto& i) {

@@ -61,12 +61,9 @@ struct SessionReactors::Parts {
         view(*env.executor, node.view_, node.store_),
         services(client, catalog, space_with(node.services_.space, files), &node.services_),
         host(env) {
-    services.system_node = static_cast<sql::ClusterInfo*>(&view);
+    services.cluster = &view;
     services.split_at = [this](std::vector<Bytes> keys) {
       return view.call(&ClusterView::split_at, std::move(keys));
-    };
-    services.transfer_lease = [this](uint64_t range, uint64_t to) {
-      return view.transfer_lease(range, to);
     };
     services.consensus = make_consensus_port(*env.executor, *node.services_.consensus, node.store_);
     services.table_rows = [&node](const sql::TableDescriptor& table) {

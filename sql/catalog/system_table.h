@@ -14,6 +14,9 @@
 
 namespace quorate::sql {
 
+class ClusterInfo;   // sql/system/cluster_info.h
+class SessionLists;  // sql/system/session_lists.h
+
 struct SystemColumn {
   std::string_view name;
   Type type;
@@ -24,7 +27,8 @@ struct SystemTableContext {
   CatalogPtr catalog;
   Oid database = 0;
   EvalContext* eval = nullptr;  // the session behind it
-  void* node = nullptr;         // what `quorate`'s own tables need of the server; null: none there
+  SessionLists* session = nullptr;
+  ClusterInfo* cluster = nullptr;  // null where there is no server
 };
 
 class SystemTable {

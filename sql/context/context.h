@@ -54,6 +54,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
 
   // --- set by the session ---
   routine::Runner* routines = nullptr;
+  SessionLists* lists = nullptr;
   runtime::CancelToken cancel;      // of the running call
   ResultSink* client = nullptr;     // of the running call; null: it has none
   std::function<void()> terminate;  // ends the connection; empty: it can't be ended

@@ -75,7 +75,7 @@ struct NodeContext {
   MemoryBudget& memory;
   std::unique_ptr<TemporaryFiles> files;
   const SystemTables* system_tables = &sql::system_tables();
-  void* system_node = nullptr;               // SystemTableContext::node
+  ClusterInfo* cluster = nullptr;            // null where there is no server
   DemoControl* demo = nullptr;               // null outside `quorate demo`
   std::shared_ptr<ConsensusInfo> consensus;  // null: there is no cluster
   // An estimate of a table's rows, for the planner.

@@ -38,7 +38,8 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->system.catalog = s_.transaction.catalog;
   exec->system.database = s_.state.database;
   exec->system.eval = &s_.eval;
-  exec->system.node = s_.node.system_node;
+  exec->system.session = s_.lists;
+  exec->system.cluster = s_.node.cluster;
   exec->client = &s_.node.client;
   const Settings::Typed& settings = s_.settings.typed();
   exec->memory.use(&s_.node.memory);

@@ -18,9 +18,6 @@ struct NodeServices : NodeContext {
 
   // ALTER TABLE ... SPLIT AT: ranges are to begin at these keys. Empty: this server can't.
   std::function<runtime::Task<Status>(std::vector<Bytes> keys)> split_at;
-  // quorate.transfer_lease(): returns when the range's lease is at the node. Empty: this server
-  // can't.
-  std::function<runtime::Task<Status>(uint64_t range, uint64_t node)> transfer_lease;
   // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
   std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
   ClusterActivity* cluster_activity = nullptr;  // null where there is no server

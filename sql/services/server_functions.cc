@@ -35,8 +35,8 @@ Result<Datum> pg_sleep_for(SessionServices& services, Args args) {
   return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, seconds));
 }
 
-Task<Result<Datum>> move_lease(NodeServices* node, uint64_t range, uint64_t to) {
-  CO_RETURN_IF_ERROR(co_await node->transfer_lease(range, to));
+Task<Result<Datum>> move_lease(ClusterInfo* cluster, uint64_t range, uint64_t to) {
+  CO_RETURN_IF_ERROR(co_await cluster->transfer_lease(range, to));
   co_return Datum::of_bool(true);
 }
 
@@ -44,12 +44,12 @@ Result<Datum> transfer_lease(SessionServices& services, Args args) {
   const int64_t range = args[0].as_int(), to = args[1].as_int();
   if (!services.session.rights().superuser())
     return denied("permission denied for function transfer_lease");
-  if (!services.node.transfer_lease)
+  if (services.node.cluster == nullptr)
     return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || to <= 0) return invalid_argument("range and node IDs must be positive");
   return services.session.await(
       {"transfer_lease"},
-      move_lease(&services.node, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
+      move_lease(services.node.cluster, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
 }
 
 Result<Datum> reload_conf(SessionServices& services, Args) {

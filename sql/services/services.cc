@@ -23,6 +23,7 @@ SessionServices::SessionServices(NodeServices& node, SessionContext& session, Se
                                  State state)
     : state_(std::move(state)), node(node), session(session) {
   session.eval.session = this;
+  session.lists = this;
   channels.on_lost = [this, self] {
     this->node.client.env().log.info("session {}: too far behind its notifications", backend_pid());
     self->terminate();

@@ -25,10 +25,6 @@ Datum numeric_or_null(std::string_view digits) {
   return v.ok() ? *v : null();
 }
 
-SessionLists* asking_session(const SystemTableContext& context) {
-  return context.eval != nullptr ? dynamic_cast<SessionLists*>(context.eval->session) : nullptr;
-}
-
 // The cluster's activity as one role may see it.
 struct ActivityView {
   ActivityView(const SystemTableContext& c, const Activity& a)
@@ -226,8 +222,8 @@ void add_slow_statements(const ActivityView& v, Rows* out) {
 // --- asking ---
 
 template <bool ActivityRequest::* kPart, void (*kAdd)(const ActivityView&, Rows*)>
-runtime::Task<Status> fill_from_activity(ClusterInfo*, SystemTableContext context, Rows* out) {
-  SessionLists* session = asking_session(context);
+runtime::Task<Status> fill_from_activity(SystemTableContext context, Rows* out) {
+  SessionLists* session = context.session;
   if (session == nullptr) co_return Status();
   ActivityRequest request;
   request.*kPart = true;
@@ -236,8 +232,8 @@ runtime::Task<Status> fill_from_activity(ClusterInfo*, SystemTableContext contex
   co_return Status();
 }
 
-runtime::Task<Status> fill_pg_locks(ClusterInfo*, SystemTableContext context, Rows* out) {
-  SessionLists* session = asking_session(context);
+runtime::Task<Status> fill_pg_locks(SystemTableContext context, Rows* out) {
+  SessionLists* session = context.session;
   if (session == nullptr) co_return Status();
   auto locks = co_await session->advisory_locks();
   if (!locks.ok()) co_return locks.status();
@@ -252,8 +248,8 @@ runtime::Task<Status> fill_pg_locks(ClusterInfo*, SystemTableContext context, Ro
   co_return Status();
 }
 
-runtime::Task<Status> fill_contention(ClusterInfo*, SystemTableContext context, Rows* out) {
-  SessionLists* session = asking_session(context);
+runtime::Task<Status> fill_contention(SystemTableContext context, Rows* out) {
+  SessionLists* session = context.session;
   if (session == nullptr) co_return Status();
   const ActivityRequest waits{.sessions = true, .past_waits = true};
   const ActivityPtr now = co_await session->activity(waits);
@@ -270,26 +266,70 @@ runtime::Task<Status> fill_contention(ClusterInfo*, SystemTableContext context, 
   co_return Status();
 }
 
+constexpr SystemRelation kActivityTables[] = {
+    {kQuorateSchema, 13930, "statements", 'v',
+     "query text, calls int8, total_ms float8, mean_ms float8, max_ms float8, rows int8, "
+     "retries int8, round_trips int8, errors int8, user_name text, database text, "
+     "query_id int8",
+     nullptr, fill_from_activity<&ActivityRequest::statements, add_statement_totals>},
+    {kQuorateSchema, 13931, "slow_statements", 'v',
+     "time timestamptz, node_id int8, duration_ms float8, query text, plan text, rows int8, "
+     "retries int8, round_trips int8, sqlstate text, pid int4, user_name text, database text, "
+     "query_id int8, trace_id text",
+     nullptr, fill_from_activity<&ActivityRequest::slow, add_slow_statements>},
+    {kQuorateSchema, 13932, "transactions", 'v',
+     "id text, node_id int8, pid int4, state text, statement text, age interval, "
+     "started_at timestamptz, isolation text, has_writes bool, wait_event text, "
+     "blocked_by _int4, user_name text, database text, application_name text",
+     nullptr, fill_from_activity<&ActivityRequest::sessions, add_open_transactions>},
+    {kQuorateSchema, 13943, "verify_progress", 'v',
+     "pid int4, node_id int8, user_name text, database text, table_name text, phase text, "
+     "tables_done int8, tables_total int8, rows_done int8, rows_estimated int8, findings int8, "
+     "started_at timestamptz",
+     nullptr, fill_from_activity<&ActivityRequest::sessions, add_verify_progress>},
+    {kQuorateSchema, 13933, "contention", 'v',
+     "time timestamptz, duration_ms float8, waiting bool, range_id int8, table_name text, "
+     "key text, mode text, waiter text, waiter_node_id int8, waiter_pid int4, "
+     "waiter_statement text, holder text, holder_node_id int8, holder_pid int4, "
+     "holder_statement text",
+     nullptr, fill_contention},
+    {kPgCatalog, 12014, "pg_locks", 'v',
+     "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, "
+     "transactionid xid, classid oid, objid oid, objsubid int2, virtualtransaction text, "
+     "pid int4, mode text, granted bool, fastpath bool, waitstart timestamptz",
+     nullptr, fill_pg_locks},
+    {kPgCatalog, 12038, "pg_stat_activity", 'v',
+     "datid oid, datname name, pid int4, leader_pid int4, usesysid oid, usename name, "
+     "application_name text, client_addr text, client_hostname text, client_port int4, "
+     "backend_start timestamptz, xact_start timestamptz, query_start timestamptz, "
+     "state_change timestamptz, wait_event_type text, wait_event text, state text, "
+     "backend_xid xid, backend_xmin xid, query_id int8, query text, backend_type text",
+     nullptr, fill_from_activity<&ActivityRequest::sessions, add_stat_activity>},
+    {kPgCatalog, 12040, "pg_stat_ssl", 'v',
+     "pid int4, ssl bool, version text, cipher text, bits int4, client_dn text, "
+     "client_serial numeric, issuer_dn text",
+     nullptr, fill_from_activity<&ActivityRequest::sessions, add_stat_ssl>},
+    {kPgCatalog, 12090, "pg_stat_statements", 'v',
+     "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, "
+     "total_plan_time float8, min_plan_time float8, max_plan_time float8, "
+     "mean_plan_time float8, stddev_plan_time float8, calls int8, total_exec_time float8, "
+     "min_exec_time float8, max_exec_time float8, mean_exec_time float8, "
+     "stddev_exec_time float8, rows int8, shared_blks_hit int8, shared_blks_read int8, "
+     "shared_blks_dirtied int8, shared_blks_written int8, local_blks_hit int8, "
+     "local_blks_read int8, local_blks_dirtied int8, local_blks_written int8, "
+     "temp_blks_read int8, temp_blks_written int8, blk_read_time float8, "
+     "blk_write_time float8, temp_blk_read_time float8, temp_blk_write_time float8, "
+     "wal_records int8, wal_fpi int8, wal_bytes numeric, jit_functions int8, "
+     "jit_generation_time float8, jit_inlining_count int8, jit_inlining_time float8, "
+     "jit_optimization_count int8, jit_optimization_time float8, jit_emission_count int8, "
+     "jit_emission_time float8",
+     nullptr, fill_from_activity<&ActivityRequest::statements, add_stat_statements>},
+    {kPgCatalog, 12091, "pg_stat_statements_info", 'v', "dealloc int8, stats_reset timestamptz",
+     nullptr, fill_from_activity<&ActivityRequest::statements, add_stat_statements_info>},
+};
+
 }  // namespace
 
-ClusterFill activity_fill(std::string_view schema, std::string_view name) {
-  using Part = ActivityRequest;
-  if (schema == "quorate") {
-    if (name == "statements") return fill_from_activity<&Part::statements, add_statement_totals>;
-    if (name == "slow_statements") return fill_from_activity<&Part::slow, add_slow_statements>;
-    if (name == "transactions") return fill_from_activity<&Part::sessions, add_open_transactions>;
-    if (name == "verify_progress") return fill_from_activity<&Part::sessions, add_verify_progress>;
-    if (name == "contention") return fill_contention;
-  }
-  if (schema != "pg_catalog") return nullptr;
-  if (name == "pg_locks") return fill_pg_locks;
-  if (name == "pg_stat_activity") return fill_from_activity<&Part::sessions, add_stat_activity>;
-  if (name == "pg_stat_ssl") return fill_from_activity<&Part::sessions, add_stat_ssl>;
-  if (name == "pg_stat_statements")
-    return fill_from_activity<&Part::statements, add_stat_statements>;
-  if (name == "pg_stat_statements_info")
-    return fill_from_activity<&Part::statements, add_stat_statements_info>;
-  return nullptr;
-}
+std::span<const SystemRelation> activity_tables() { return kActivityTables; }
 
 }  // namespace quorate::sql::system

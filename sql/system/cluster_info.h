@@ -1,5 +1,5 @@
 // What the schema `quorate` tells of the cluster. Implemented by the server; the system tables and
-// the functions of that schema ask through SystemTableContext::node, which points to one of these
+// the functions of that schema ask through SystemTableContext::cluster, which points to one of these
 // (or is null where there is no server, as in tests of a session alone).
 //
 // Answers are snapshots: each row was true at some moment of the call. One executor, the session's.

@@ -1,15 +1,14 @@
 #include "sql/system/cluster_tables.h"
 
 #include "sql/system/access/access.h"
-#include "sql/system/jobs.h"
 #include "sql/system/key_text.h"
 #include "sql/system/session_lists.h"
 
 namespace quorate::sql::system {
 namespace {
 
-runtime::Task<Status> fill_ranges(ClusterInfo* info, SystemTableContext context, Rows* out) {
-  auto ranges = co_await info->ranges();
+runtime::Task<Status> fill_ranges(SystemTableContext context, Rows* out) {
+  auto ranges = co_await context.cluster->ranges();
   if (!ranges.ok()) co_return ranges.status();
   const KeyText names(*context.catalog, context.database);
   for (const RangeRow& r : *ranges)
@@ -22,8 +21,8 @@ runtime::Task<Status> fill_ranges(ClusterInfo* info, SystemTableContext context,
   co_return Status();
 }
 
-runtime::Task<Status> fill_nodes(ClusterInfo* info, SystemTableContext, Rows* out) {
-  auto nodes = co_await info->nodes();
+runtime::Task<Status> fill_nodes(SystemTableContext context, Rows* out) {
+  auto nodes = co_await context.cluster->nodes();
   if (!nodes.ok()) co_return nodes.status();
   for (const NodeRow& n : *nodes)
     out->add({num(static_cast<int64_t>(n.id)), text(n.address), text(n.sql_address),
@@ -33,8 +32,8 @@ runtime::Task<Status> fill_nodes(ClusterInfo* info, SystemTableContext, Rows* ou
   co_return Status();
 }
 
-runtime::Task<Status> fill_events(ClusterInfo* info, SystemTableContext, Rows* out) {
-  auto events = co_await info->events();
+runtime::Task<Status> fill_events(SystemTableContext context, Rows* out) {
+  auto events = co_await context.cluster->events();
   if (!events.ok()) co_return events.status();
   for (const EventRow& e : *events)
     out->add({num(e.time), num(static_cast<int64_t>(e.node_id)),
@@ -43,8 +42,8 @@ runtime::Task<Status> fill_events(ClusterInfo* info, SystemTableContext, Rows* o
   co_return Status();
 }
 
-runtime::Task<Status> fill_versions(ClusterInfo* info, SystemTableContext, Rows* out) {
-  auto nodes = co_await info->versions();
+runtime::Task<Status> fill_versions(SystemTableContext context, Rows* out) {
+  auto nodes = co_await context.cluster->versions();
   if (!nodes.ok()) co_return nodes.status();
   const auto known = [](int64_t version) { return version == 0 ? null() : num(version); };
   for (const VersionRow& n : *nodes)
@@ -54,8 +53,8 @@ runtime::Task<Status> fill_versions(ClusterInfo* info, SystemTableContext, Rows*
   co_return Status();
 }
 
-runtime::Task<Status> fill_locks(ClusterInfo* info, SystemTableContext context, Rows* out) {
-  auto locks = co_await info->locks();
+runtime::Task<Status> fill_locks(SystemTableContext context, Rows* out) {
+  auto locks = co_await context.cluster->locks();
   if (!locks.ok()) co_return locks.status();
   const KeyText names(*context.catalog, context.database);
   for (const LockRow& l : *locks)
@@ -65,8 +64,8 @@ runtime::Task<Status> fill_locks(ClusterInfo* info, SystemTableContext context, 
   co_return Status();
 }
 
-runtime::Task<Status> fill_checksums(ClusterInfo* info, SystemTableContext, Rows* out) {
-  auto checksums = co_await info->replica_checksums();
+runtime::Task<Status> fill_checksums(SystemTableContext context, Rows* out) {
+  auto checksums = co_await context.cluster->replica_checksums();
   if (!checksums.ok()) co_return checksums.status();
   for (const ChecksumRow& c : *checksums) {
     const bool known = !c.checksum.empty();
@@ -78,20 +77,33 @@ runtime::Task<Status> fill_checksums(ClusterInfo* info, SystemTableContext, Rows
   co_return Status();
 }
 
+constexpr SystemRelation kClusterTables[] = {
+    {kQuorateSchema, 13900, "ranges", 'v',
+     "range_id int8, table_name text, start_key text, end_key text, replicas _int8, "
+     "leaseholder int8, term int8, applied_index int8, size_bytes int8, row_count int8",
+     nullptr, fill_ranges},
+    {kQuorateSchema, 13901, "nodes", 'v',
+     "node_id int8, address text, sql_address text, version text, is_live bool, "
+     "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text",
+     nullptr, fill_nodes},
+    {kQuorateSchema, 13950, "events", 'v',
+     "time timestamptz, node_id int8, range_id int8, kind text, detail text", nullptr, fill_events},
+    {kQuorateSchema, 13910, "versions", 'v',
+     "node_id int8, address text, release text, is_live bool, oldest_version int8, "
+     "newest_version int8, promised_version int8, active_version int8, is_held bool",
+     nullptr, fill_versions},
+    {kQuorateSchema, 13902, "locks", 'v',
+     "range_id int8, table_name text, key text, transaction text, mode text, granted bool, "
+     "since timestamptz",
+     nullptr, fill_locks},
+    {kQuorateSchema, 13903, "replica_checksums", 'v',
+     "range_id int8, node_id int8, replica_id int8, applied_index int8, row_count int8, "
+     "checksum text",
+     nullptr, fill_checksums},
+};
+
 }  // namespace
 
-ClusterFill cluster_fill(std::string_view schema, std::string_view name) {
-  if (schema == "pg_catalog" && name == "pg_stat_progress_create_index") return fill_index_progress;
-  if (schema == "quorate") {
-    if (name == "ranges") return fill_ranges;
-    if (name == "nodes") return fill_nodes;
-    if (name == "events") return fill_events;
-    if (name == "jobs") return fill_jobs;
-    if (name == "versions") return fill_versions;
-    if (name == "locks") return fill_locks;
-    if (name == "replica_checksums") return fill_checksums;
-  }
-  return activity_fill(schema, name);
-}
+std::span<const SystemRelation> cluster_tables() { return kClusterTables; }
 
 }  // namespace quorate::sql::system

@@ -6,11 +6,6 @@
 
 namespace quorate::sql::system {
 
-using ClusterFill = runtime::Task<Status> (*)(ClusterInfo*, SystemTableContext, Rows*);
-// nullptr where the server is not asked.
-ClusterFill cluster_fill(std::string_view schema, std::string_view name);
-ClusterFill activity_fill(std::string_view schema, std::string_view name);  // activity_tables.cc
-
 inline Datum text_or_null(const std::string& v) { return v.empty() ? null() : text(v); }
 inline Datum time_or_null(int64_t micros) { return micros == 0 ? null() : num(micros); }
 

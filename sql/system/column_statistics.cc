@@ -26,9 +26,7 @@ Datum sampled_values(Type type, const std::vector<Bytes>& keys, const IoContext&
 }  // namespace
 
 StatisticsPtr statistics_of(const Source& s, const TableDescriptor& table) {
-  const auto* session =
-      s.eval != nullptr ? dynamic_cast<const SessionLists*>(s.eval->session) : nullptr;
-  return session != nullptr ? session->table_statistics(table) : nullptr;
+  return s.session != nullptr ? s.session->table_statistics(table) : nullptr;
 }
 
 void fill_pg_stats(const Source& s, Rows* out) {

@@ -298,15 +298,33 @@ void fill_depend(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kConstraintsFillers[] = {
-    {"pg_index", fill_index},
-    {"pg_constraint", fill_constraint},
-    {"pg_attrdef", fill_attrdef},
-    {"pg_depend", fill_depend},
+constexpr SystemRelation kConstraintTables[] = {
+    {kPgCatalog, 2610, "pg_index", 'r',
+     "indexrelid oid!, indrelid oid!, indnatts int2!, indnkeyatts int2!, "
+     "indisunique bool!, indnullsnotdistinct bool!, indisprimary bool!, "
+     "indisexclusion bool!, indimmediate bool!, indisclustered bool!, indisvalid bool!, "
+     "indcheckxmin bool!, indisready bool!, indislive bool!, indisreplident bool!, "
+     "indkey int2vector!, indcollation oidvector!, indclass oidvector!, "
+     "indoption int2vector!, indexprs pg_node_tree, indpred pg_node_tree",
+     fill_index},
+    {kPgCatalog, 2606, "pg_constraint", 'r',
+     "oid oid!, conname name!, connamespace oid!, contype char!, condeferrable bool!, "
+     "condeferred bool!, convalidated bool!, conrelid oid!, contypid oid!, conindid oid!, "
+     "conparentid oid!, confrelid oid!, confupdtype char!, confdeltype char!, "
+     "confmatchtype char!, conislocal bool!, coninhcount int4!, connoinherit bool!, "
+     "conkey _int2, confkey _int2, conpfeqop _oid, conppeqop _oid, conffeqop _oid, "
+     "confdelsetcols _int2, conexclop _oid, conbin pg_node_tree",
+     fill_constraint},
+    {kPgCatalog, 2604, "pg_attrdef", 'r',
+     "oid oid!, adrelid oid!, adnum int2!, adbin pg_node_tree!", fill_attrdef},
+    {kPgCatalog, 2608, "pg_depend", 'r',
+     "classid oid!, objid oid!, objsubid int4!, refclassid oid!, refobjid oid!, "
+     "refobjsubid int4!, deptype char!",
+     fill_depend},
 };
 
 }  // namespace
 
-std::span<const Filler> constraint_fillers() { return kConstraintsFillers; }
+std::span<const SystemRelation> constraint_tables() { return kConstraintTables; }
 
 }  // namespace quorate::sql::system

@@ -505,28 +505,120 @@ void fill_views(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kInformationSchemaFillers[] = {
-    {"attributes", fill_type_attributes},
-    {"user_defined_types", fill_user_defined_types},
-    {"domains", fill_domains},
-    {"domain_constraints", fill_domain_constraints},
-    {"information_schema_catalog_name", fill_catalog_name},
-    {"schemata", fill_schemata},
-    {"tables", fill_tables},
-    {"columns", fill_columns},
-    {"table_constraints", fill_table_constraints},
-    {"check_constraints", fill_check_constraints},
-    {"key_column_usage", fill_key_column_usage},
-    {"referential_constraints", fill_referential_constraints},
-    {"constraint_column_usage", fill_constraint_column_usage},
-    {"constraint_table_usage", fill_constraint_table_usage},
-    {"sequences", fill_sequences},
-    {"views", fill_views},
-
+constexpr SystemRelation kInformationSchemaTables[] = {
+    {kInformationSchema, 13260, "attributes", 'v',
+     "udt_catalog name, udt_schema name, udt_name name, attribute_name name, ordinal_position "
+     "int4, attribute_default varchar, is_nullable yesno, data_type varchar, "
+     "character_maximum_length int4, character_octet_length int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, collation_schema "
+     "name, collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type varchar, interval_precision int4, "
+     "attribute_udt_catalog name, attribute_udt_schema name, attribute_udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name, is_derived_reference_attribute yesno",
+     fill_type_attributes},
+    {kInformationSchema, 13228, "user_defined_types", 'v',
+     "user_defined_type_catalog name, user_defined_type_schema name, "
+     "user_defined_type_name name, user_defined_type_category varchar, "
+     "is_instantiable yesno, is_final yesno, ordering_form varchar, "
+     "ordering_category varchar, ordering_routine_catalog name, "
+     "ordering_routine_schema name, ordering_routine_name name, reference_type varchar, "
+     "data_type varchar, character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type varchar, interval_precision int4, "
+     "source_dtd_identifier name, ref_dtd_identifier name",
+     fill_user_defined_types},
+    {kInformationSchema, 13211, "domains", 'v',
+     "domain_catalog name, domain_schema name, domain_name name, data_type varchar, "
+     "character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type varchar, interval_precision int4, "
+     "domain_default varchar, udt_catalog name, udt_schema name, udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name",
+     fill_domains},
+    {kInformationSchema, 13210, "domain_constraints", 'v',
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "domain_catalog name, domain_schema name, domain_name name, is_deferrable yesno, "
+     "initially_deferred yesno",
+     fill_domain_constraints},
+    {kInformationSchema, 13200, "information_schema_catalog_name", 'v', "catalog_name name",
+     fill_catalog_name},
+    {kInformationSchema, 13218, "schemata", 'v',
+     "catalog_name name, schema_name name, schema_owner name, "
+     "default_character_set_catalog name, default_character_set_schema name, "
+     "default_character_set_name name, sql_path varchar",
+     fill_schemata},
+    {kInformationSchema, 13224, "tables", 'v',
+     "table_catalog name, table_schema name, table_name name, table_type varchar, "
+     "self_referencing_column_name name, reference_generation varchar, "
+     "user_defined_type_catalog name, user_defined_type_schema name, "
+     "user_defined_type_name name, is_insertable_into yesno, is_typed yesno, "
+     "commit_action varchar",
+     fill_tables},
+    {kInformationSchema, 13207, "columns", 'v',
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "ordinal_position int4, column_default varchar, is_nullable yesno, data_type varchar, "
+     "character_maximum_length int4, character_octet_length int4, numeric_precision int4, "
+     "numeric_precision_radix int4, numeric_scale int4, datetime_precision int4, "
+     "interval_type varchar, interval_precision int4, character_set_catalog name, "
+     "character_set_schema name, character_set_name name, collation_catalog name, "
+     "collation_schema name, collation_name name, domain_catalog name, domain_schema name, "
+     "domain_name name, udt_catalog name, udt_schema name, udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name, is_self_referencing yesno, is_identity yesno, "
+     "identity_generation varchar, identity_start varchar, identity_increment varchar, "
+     "identity_maximum varchar, identity_minimum varchar, identity_cycle yesno, "
+     "is_generated varchar, generation_expression varchar, is_updatable yesno",
+     fill_columns},
+    {kInformationSchema, 13221, "table_constraints", 'v',
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "table_catalog name, table_schema name, table_name name, constraint_type varchar, "
+     "is_deferrable yesno, initially_deferred yesno, enforced yesno, nulls_distinct yesno",
+     fill_table_constraints},
+    {kInformationSchema, 13203, "check_constraints", 'v',
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "check_clause varchar",
+     fill_check_constraints},
+    {kInformationSchema, 13213, "key_column_usage", 'v',
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "ordinal_position int4, position_in_unique_constraint int4",
+     fill_key_column_usage},
+    {kInformationSchema, 13215, "referential_constraints", 'v',
+     "constraint_catalog name, constraint_schema name, constraint_name name, "
+     "unique_constraint_catalog name, unique_constraint_schema name, "
+     "unique_constraint_name name, match_option varchar, update_rule varchar, "
+     "delete_rule varchar",
+     fill_referential_constraints},
+    {kInformationSchema, 13208, "constraint_column_usage", 'v',
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "constraint_catalog name, constraint_schema name, constraint_name name",
+     fill_constraint_column_usage},
+    {kInformationSchema, 13209, "constraint_table_usage", 'v',
+     "table_catalog name, table_schema name, table_name name, constraint_catalog name, "
+     "constraint_schema name, constraint_name name",
+     fill_constraint_table_usage},
+    {kInformationSchema, 13219, "sequences", 'v',
+     "sequence_catalog name, sequence_schema name, sequence_name name, data_type varchar, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "start_value varchar, minimum_value varchar, maximum_value varchar, "
+     "increment varchar, cycle_option yesno",
+     fill_sequences},
+    {kInformationSchema, 13231, "views", 'v',
+     "table_catalog name, table_schema name, table_name name, view_definition varchar, "
+     "check_option varchar, is_updatable yesno, is_insertable_into yesno, "
+     "is_trigger_updatable yesno, is_trigger_deletable yesno, "
+     "is_trigger_insertable_into yesno",
+     fill_views},
 };
 
 }  // namespace
 
-std::span<const Filler> information_schema_fillers() { return kInformationSchemaFillers; }
+std::span<const SystemRelation> information_schema_tables() { return kInformationSchemaTables; }
 
 }  // namespace quorate::sql::system

@@ -285,27 +285,80 @@ void fill_pg_sequences(const Source& s, Rows* out) {
               num(q->min), num(q->max), num(q->increment), flag(q->cycle), num(q->cache), null()});
 }
 
-constexpr Filler kRelationsFillers[] = {
-    {"pg_namespace", fill_namespace},
-    {"pg_database", fill_database},
-    {"pg_class", fill_class},
-    {"pg_attribute", fill_attribute},
-    {"pg_tables", fill_pg_tables},
-    {"pg_views", fill_pg_views},
-    {"pg_matviews", fill_pg_matviews},
-    {"pg_stats", fill_pg_stats},
-    {"pg_rewrite", fill_rewrite},
-    {"pg_description", fill_description},
-    {"pg_shdescription", fill_shared_description},
-    {"pg_indexes", fill_indexes},
-    {"pg_inherits", fill_inherits},
-    {"pg_partitioned_table", fill_partitioned_table},
-    {"pg_sequence", fill_sequence},
-    {"pg_sequences", fill_pg_sequences},
+constexpr SystemRelation kRelationTables[] = {
+    {kPgCatalog, 2615, "pg_namespace", 'r',
+     "oid oid!, nspname name!, nspowner oid!, nspacl _aclitem", fill_namespace},
+    {kPgCatalog, 1262, "pg_database", 'r',
+     "oid oid!, datname name!, datdba oid!, encoding int4!, datlocprovider char!, "
+     "datistemplate bool!, datallowconn bool!, datconnlimit int4!, datfrozenxid xid!, "
+     "datminmxid xid!, dattablespace oid!, datcollate text!, datctype text!, "
+     "daticulocale text, datcollversion text, datacl _aclitem",
+     fill_database},
+    {kPgCatalog, 1259, "pg_class", 'r',
+     "oid oid!, relname name!, relnamespace oid!, reltype oid!, reloftype oid!, "
+     "relowner oid!, relam oid!, relfilenode oid!, reltablespace oid!, relpages int4!, "
+     "reltuples float4!, relallvisible int4!, reltoastrelid oid!, relhasindex bool!, "
+     "relisshared bool!, relpersistence char!, relkind char!, relnatts int2!, "
+     "relchecks int2!, relhasrules bool!, relhastriggers bool!, relhassubclass bool!, "
+     "relrowsecurity bool!, relforcerowsecurity bool!, relispopulated bool!, "
+     "relreplident char!, relispartition bool!, relrewrite oid!, relfrozenxid xid!, "
+     "relminmxid xid!, relacl _aclitem, reloptions _text, relpartbound pg_node_tree",
+     fill_class},
+    {kPgCatalog, 1249, "pg_attribute", 'r',
+     "attrelid oid!, attname name!, atttypid oid!, attstattarget int4!, attlen int2!, "
+     "attnum int2!, attndims int4!, attcacheoff int4!, atttypmod int4!, attbyval bool!, "
+     "attalign char!, attstorage char!, attcompression char!, attnotnull bool!, "
+     "atthasdef bool!, atthasmissing bool!, attidentity char!, attgenerated char!, "
+     "attisdropped bool!, attislocal bool!, attinhcount int4!, attcollation oid!, "
+     "attacl _aclitem, attoptions _text, attfdwoptions _text, attmissingval text",
+     fill_attribute},
+    {kPgCatalog, 12007, "pg_tables", 'v',
+     "schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool, "
+     "hasrules bool, hastriggers bool, rowsecurity bool",
+     fill_pg_tables},
+    {kPgCatalog, 12006, "pg_views", 'v',
+     "schemaname name, viewname name, viewowner name, definition text", fill_pg_views},
+    {kPgCatalog, 12008, "pg_matviews", 'v',
+     "schemaname name, matviewname name, matviewowner name, tablespace name, "
+     "hasindexes bool, ispopulated bool, definition text",
+     fill_pg_matviews},
+    {kPgCatalog, 12011, "pg_stats", 'v',
+     "schemaname name, tablename name, attname name, inherited bool, null_frac float4, "
+     "avg_width int4, n_distinct float4, most_common_vals text, most_common_freqs _float4, "
+     "histogram_bounds text, correlation float4, most_common_elems text, "
+     "most_common_elem_freqs _float4, elem_count_histogram _float4",
+     fill_pg_stats},
+    {kPgCatalog, 2618, "pg_rewrite", 'r',
+     "oid oid!, rulename name!, ev_class oid!, ev_type char!, ev_enabled char!, "
+     "is_instead bool!, ev_qual pg_node_tree!, ev_action pg_node_tree!",
+     fill_rewrite},
+    {kPgCatalog, 2609, "pg_description", 'r',
+     "objoid oid!, classoid oid!, objsubid int4!, description text!", fill_description},
+    {kPgCatalog, 2396, "pg_shdescription", 'r', "objoid oid!, classoid oid!, description text!",
+     fill_shared_description},
+    {kPgCatalog, 12009, "pg_indexes", 'v',
+     "schemaname name, tablename name, indexname name, tablespace name, indexdef text",
+     fill_indexes},
+    {kPgCatalog, 2611, "pg_inherits", 'r',
+     "inhrelid oid!, inhparent oid!, inhseqno int4!, inhdetachpending bool!", fill_inherits},
+    {kPgCatalog, 3350, "pg_partitioned_table", 'r',
+     "partrelid oid!, partstrat char!, partnatts int2!, partdefid oid!, "
+     "partattrs int2vector!, partclass oidvector!, partcollation oidvector!, "
+     "partexprs pg_node_tree",
+     fill_partitioned_table},
+    {kPgCatalog, 2224, "pg_sequence", 'r',
+     "seqrelid oid!, seqtypid oid!, seqstart int8!, seqincrement int8!, seqmax int8!, "
+     "seqmin int8!, seqcache int8!, seqcycle bool!",
+     fill_sequence},
+    {kPgCatalog, 12010, "pg_sequences", 'v',
+     "schemaname name, sequencename name, sequenceowner name, data_type regtype, "
+     "start_value int8, min_value int8, max_value int8, increment_by int8, cycle bool, "
+     "cache_size int8, last_value int8",
+     fill_pg_sequences},
 };
 
 }  // namespace
 
-std::span<const Filler> relation_fillers() { return kRelationsFillers; }
+std::span<const SystemRelation> relation_tables() { return kRelationTables; }
 
 }  // namespace quorate::sql::system

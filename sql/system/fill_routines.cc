@@ -137,15 +137,75 @@ void fill_trigger(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kRoutineFillers[] = {{"pg_trigger", fill_trigger}};
-constexpr Filler kRoutineInformationFillers[] = {{"routines", fill_information_routines},
-                                                 {"parameters", fill_information_parameters},
-                                                 {"triggers", fill_information_triggers}};
+constexpr SystemRelation kRoutineTables[] = {
+    {kPgCatalog, 2620, "pg_trigger", 'r',
+     "oid oid!, tgrelid oid!, tgparentid oid!, tgname name!, tgfoid oid!, tgtype int2!, "
+     "tgenabled char!, tgisinternal bool!, tgconstrrelid oid!, tgconstrindid oid!, "
+     "tgconstraint oid!, tgdeferrable bool!, tginitdeferred bool!, tgnargs int2!, "
+     "tgattr int2vector!, tgargs bytea!, tgqual pg_node_tree, tgoldtable name, "
+     "tgnewtable name",
+     fill_trigger},
+};
+constexpr SystemRelation kRoutineInformationTables[] = {
+    {kInformationSchema, 13217, "routines", 'v',
+     "specific_catalog name, specific_schema name, specific_name name, "
+     "routine_catalog name, routine_schema name, routine_name name, routine_type varchar, "
+     "module_catalog name, module_schema name, module_name name, udt_catalog name, "
+     "udt_schema name, udt_name name, data_type varchar, character_maximum_length int4, "
+     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
+     "character_set_name name, collation_catalog name, collation_schema name, "
+     "collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type varchar, "
+     "interval_precision int4, type_udt_catalog name, type_udt_schema name, "
+     "type_udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name, routine_body varchar, "
+     "routine_definition varchar, external_name varchar, external_language varchar, "
+     "parameter_style varchar, is_deterministic yesno, sql_data_access varchar, "
+     "is_null_call yesno, sql_path varchar, schema_level_routine yesno, "
+     "max_dynamic_result_sets int4, is_user_defined_cast yesno, "
+     "is_implicitly_invocable yesno, security_type varchar, to_sql_specific_catalog name, "
+     "to_sql_specific_schema name, to_sql_specific_name name, as_locator yesno, "
+     "created timestamptz, last_altered timestamptz, new_savepoint_level yesno, "
+     "is_udt_dependent yesno, result_cast_from_data_type varchar, "
+     "result_cast_as_locator yesno, result_cast_char_max_length int4, "
+     "result_cast_char_octet_length int4, result_cast_char_set_catalog name, "
+     "result_cast_char_set_schema name, result_cast_char_set_name name, "
+     "result_cast_collation_catalog name, result_cast_collation_schema name, "
+     "result_cast_collation_name name, result_cast_numeric_precision int4, "
+     "result_cast_numeric_precision_radix int4, result_cast_numeric_scale int4, "
+     "result_cast_datetime_precision int4, result_cast_interval_type varchar, "
+     "result_cast_interval_precision int4, result_cast_type_udt_catalog name, "
+     "result_cast_type_udt_schema name, result_cast_type_udt_name name, "
+     "result_cast_scope_catalog name, result_cast_scope_schema name, "
+     "result_cast_scope_name name, result_cast_maximum_cardinality int4, "
+     "result_cast_dtd_identifier name",
+     fill_information_routines},
+    {kInformationSchema, 13214, "parameters", 'v',
+     "specific_catalog name, specific_schema name, specific_name name, "
+     "ordinal_position int4, parameter_mode varchar, is_result yesno, as_locator yesno, "
+     "parameter_name name, data_type varchar, character_maximum_length int4, "
+     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
+     "character_set_name name, collation_catalog name, collation_schema name, "
+     "collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type varchar, "
+     "interval_precision int4, udt_catalog name, udt_schema name, udt_name name, "
+     "scope_catalog name, scope_schema name, scope_name name, maximum_cardinality int4, "
+     "dtd_identifier name, parameter_default varchar",
+     fill_information_parameters},
+    {kInformationSchema, 13225, "triggers", 'v',
+     "trigger_catalog name, trigger_schema name, trigger_name name, "
+     "event_manipulation varchar, event_object_catalog name, event_object_schema name, "
+     "event_object_table name, action_order int4, action_condition varchar, "
+     "action_statement varchar, action_orientation varchar, action_timing varchar, "
+     "action_reference_old_table name, action_reference_new_table name, "
+     "action_reference_old_row name, action_reference_new_row name, created timestamptz",
+     fill_information_triggers},
+};
 
 }  // namespace
 
-std::span<const Filler> routine_fillers() { return kRoutineFillers; }
-std::span<const Filler> routine_information_fillers() { return kRoutineInformationFillers; }
+std::span<const SystemRelation> routine_tables() { return kRoutineTables; }
+std::span<const SystemRelation> routine_information_tables() { return kRoutineInformationTables; }
 
 Oid catalog_of(const RoutinePtr& r) {
   return r && r->is_operator() ? kUserOperatorClass

@@ -25,22 +25,16 @@ void fill_settings(const Source& s, Rows* out) {
               text(r.boot_value), text(r.reset_value), null(), null(), flag(false)});
 }
 
-const SessionLists* lists_of(const Source& s) {
-  return s.eval != nullptr ? dynamic_cast<const SessionLists*>(s.eval->session) : nullptr;
-}
-
 void fill_prepared_statements(const Source& s, Rows* out) {
-  const SessionLists* session = lists_of(s);
-  if (session == nullptr) return;
-  for (const PreparedRow& r : session->prepared_statements())
+  if (s.session == nullptr) return;
+  for (const PreparedRow& r : s.session->prepared_statements())
     out->add({text(r.name), text(r.statement), num(r.prepared),
               number_array(oid::kRegtype, r.parameters), flag(r.from_sql), num(0), num(0)});
 }
 
 void fill_cursors(const Source& s, Rows* out) {
-  const SessionLists* session = lists_of(s);
-  if (session == nullptr) return;
-  for (const CursorRow& r : session->cursors())
+  if (s.session == nullptr) return;
+  for (const CursorRow& r : s.session->cursors())
     out->add({text(r.name), text(r.statement), flag(r.holdable), flag(r.binary), flag(r.scrollable),
               num(r.created)});
 }
@@ -67,20 +61,41 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kServerFillers[] = {
-    {"pg_tablespace", fill_tablespace},
-    {"pg_extension", fill_extension},
-    {"pg_available_extensions", fill_available_extensions},
-    {"pg_available_extension_versions", fill_extension_versions},
-    {"pg_settings", fill_settings},
-    {"pg_prepared_statements", fill_prepared_statements},
-    {"pg_cursors", fill_cursors},
-    {"pg_timezone_names", fill_timezone_names},
-    {"pg_timezone_abbrevs", fill_timezone_abbrevs},
+constexpr SystemRelation kServerTables[] = {
+    {kPgCatalog, 1213, "pg_tablespace", 'r',
+     "oid oid!, spcname name!, spcowner oid!, spcacl _aclitem, spcoptions _text", fill_tablespace},
+    {kPgCatalog, 3079, "pg_extension", 'r',
+     "oid oid!, extname name!, extowner oid!, extnamespace oid!, extrelocatable bool!, "
+     "extversion text!, extconfig _oid, extcondition _text",
+     fill_extension},
+    {kPgCatalog, 12016, "pg_available_extensions", 'v',
+     "name name, default_version text, installed_version text, comment text",
+     fill_available_extensions},
+    {kPgCatalog, 12017, "pg_available_extension_versions", 'v',
+     "name name, version text, installed bool, superuser bool, trusted bool, "
+     "relocatable bool, schema name, requires _name, comment text",
+     fill_extension_versions},
+    {kPgCatalog, 12021, "pg_settings", 'v',
+     "name text, setting text, unit text, category text, short_desc text, extra_desc text, "
+     "context text, vartype text, source text, min_val text, max_val text, enumvals _text, "
+     "boot_val text, reset_val text, sourcefile text, sourceline int4, pending_restart bool",
+     fill_settings},
+    {kPgCatalog, 12019, "pg_prepared_statements", 'v',
+     "name text, statement text, prepare_time timestamptz, parameter_types _regtype, "
+     "from_sql bool, generic_plans int8, custom_plans int8",
+     fill_prepared_statements},
+    {kPgCatalog, 12015, "pg_cursors", 'v',
+     "name text, statement text, is_holdable bool, is_binary bool, is_scrollable bool, "
+     "creation_time timestamptz",
+     fill_cursors},
+    {kPgCatalog, 12025, "pg_timezone_names", 'v',
+     "name text, abbrev text, utc_offset interval, is_dst bool", fill_timezone_names},
+    {kPgCatalog, 12024, "pg_timezone_abbrevs", 'v', "abbrev text, utc_offset interval, is_dst bool",
+     fill_timezone_abbrevs},
 };
 
 }  // namespace
 
-std::span<const Filler> server_fillers() { return kServerFillers; }
+std::span<const SystemRelation> server_tables() { return kServerTables; }
 
 }  // namespace quorate::sql::system

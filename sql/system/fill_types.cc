@@ -277,17 +277,71 @@ void fill_language(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kTypesFillers[] = {
-    {"pg_type", fill_type},           {"pg_proc", fill_proc},
-    {"pg_aggregate", fill_aggregate}, {"pg_operator", fill_operator},
-    {"pg_cast", fill_cast},           {"pg_am", fill_am},
-    {"pg_opclass", fill_opclass},     {"pg_opfamily", fill_opfamily},
-    {"pg_collation", fill_collation}, {"pg_language", fill_language},
-    {"pg_enum", fill_enum},           {"pg_range", fill_range},
+constexpr SystemRelation kTypeTables[] = {
+    {kPgCatalog, 1247, "pg_type", 'r',
+     "oid oid!, typname name!, typnamespace oid!, typowner oid!, typlen int2!, "
+     "typbyval bool!, typtype char!, typcategory char!, typispreferred bool!, "
+     "typisdefined bool!, typdelim char!, typrelid oid!, typsubscript regproc!, "
+     "typelem oid!, typarray oid!, typinput regproc!, typoutput regproc!, "
+     "typreceive regproc!, typsend regproc!, typmodin regproc!, typmodout regproc!, "
+     "typanalyze regproc!, typalign char!, typstorage char!, typnotnull bool!, "
+     "typbasetype oid!, typtypmod int4!, typndims int4!, typcollation oid!, "
+     "typdefaultbin pg_node_tree, typdefault text, typacl _aclitem",
+     fill_type},
+    {kPgCatalog, 1255, "pg_proc", 'r',
+     "oid oid!, proname name!, pronamespace oid!, proowner oid!, prolang oid!, "
+     "procost float4!, prorows float4!, provariadic oid!, prosupport regproc!, "
+     "prokind char!, prosecdef bool!, proleakproof bool!, proisstrict bool!, "
+     "proretset bool!, provolatile char!, proparallel char!, pronargs int2!, "
+     "pronargdefaults int2!, prorettype oid!, proargtypes oidvector!, proallargtypes _oid, "
+     "proargmodes _char, proargnames _text, proargdefaults pg_node_tree, protrftypes _oid, "
+     "prosrc text!, probin text, prosqlbody pg_node_tree, proconfig _text, proacl _aclitem",
+     fill_proc},
+    {kPgCatalog, 2600, "pg_aggregate", 'r',
+     "aggfnoid regproc!, aggkind char!, aggnumdirectargs int2!, aggtransfn regproc!, "
+     "aggfinalfn regproc!, aggcombinefn regproc!, aggserialfn regproc!, "
+     "aggdeserialfn regproc!, aggmtransfn regproc!, aggminvtransfn regproc!, "
+     "aggmfinalfn regproc!, aggfinalextra bool!, aggmfinalextra bool!, "
+     "aggfinalmodify char!, aggmfinalmodify char!, aggsortop oid!, aggtranstype oid!, "
+     "aggtransspace int4!, aggmtranstype oid!, aggmtransspace int4!, agginitval text, "
+     "aggminitval text",
+     fill_aggregate},
+    {kPgCatalog, 2617, "pg_operator", 'r',
+     "oid oid!, oprname name!, oprnamespace oid!, oprowner oid!, oprkind char!, "
+     "oprcanmerge bool!, oprcanhash bool!, oprleft oid!, oprright oid!, oprresult oid!, "
+     "oprcom oid!, oprnegate oid!, oprcode regproc!, oprrest regproc!, oprjoin regproc!",
+     fill_operator},
+    {kPgCatalog, 2605, "pg_cast", 'r',
+     "oid oid!, castsource oid!, casttarget oid!, castfunc oid!, castcontext char!, "
+     "castmethod char!",
+     fill_cast},
+    {kPgCatalog, 2601, "pg_am", 'r', "oid oid!, amname name!, amhandler regproc!, amtype char!",
+     fill_am},
+    {kPgCatalog, 2616, "pg_opclass", 'r',
+     "oid oid!, opcmethod oid!, opcname name!, opcnamespace oid!, opcowner oid!, "
+     "opcfamily oid!, opcintype oid!, opcdefault bool!, opckeytype oid!",
+     fill_opclass},
+    {kPgCatalog, 2753, "pg_opfamily", 'r',
+     "oid oid!, opfmethod oid!, opfname name!, opfnamespace oid!, opfowner oid!", fill_opfamily},
+    {kPgCatalog, 3456, "pg_collation", 'r',
+     "oid oid!, collname name!, collnamespace oid!, collowner oid!, collprovider char!, "
+     "collisdeterministic bool!, collencoding int4!, collcollate text, collctype text, "
+     "colliculocale text, collversion text",
+     fill_collation},
+    {kPgCatalog, 2612, "pg_language", 'r',
+     "oid oid!, lanname name!, lanowner oid!, lanispl bool!, lanpltrusted bool!, "
+     "lanplcallfoid oid!, laninline oid!, lanvalidator oid!, lanacl _aclitem",
+     fill_language},
+    {kPgCatalog, 3501, "pg_enum", 'r',
+     "oid oid!, enumtypid oid!, enumsortorder float4!, enumlabel name!", fill_enum},
+    {kPgCatalog, 3541, "pg_range", 'r',
+     "rngtypid oid!, rngsubtype oid!, rngmultitypid oid!, rngcollation oid!, "
+     "rngsubopc oid!, rngcanonical regproc!, rngsubdiff regproc!",
+     fill_range},
 };
 
 }  // namespace
 
-std::span<const Filler> type_fillers() { return kTypesFillers; }
+std::span<const SystemRelation> type_tables() { return kTypeTables; }
 
 }  // namespace quorate::sql::system

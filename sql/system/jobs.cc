@@ -1,6 +1,6 @@
-#include "sql/system/jobs.h"
-
+// quorate.jobs and pg_stat_progress_create_index: the index builds of the cluster.
 #include "sql/system/access/access.h"
+#include "sql/system/cluster_tables.h"
 #include "sql/system/session_lists.h"
 #include "values/types/date_time.h"
 
@@ -16,9 +16,7 @@ struct ShownBuild {
 // Those that the role may see.
 runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableContext* context) {
   std::vector<ShownBuild> out;
-  const auto* session = context->eval != nullptr
-                            ? dynamic_cast<const SessionLists*>(context->eval->session)
-                            : nullptr;
+  const auto* session = context->session;
   if (session == nullptr) co_return std::move(out);
   CO_ASSIGN_OR_RETURN(const auto builds, co_await session->index_builds());
   const Rights rights = rights_of(context->eval);
@@ -43,9 +41,7 @@ runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableCon
   co_return std::move(out);
 }
 
-}  // namespace
-
-runtime::Task<Status> fill_jobs(ClusterInfo*, SystemTableContext context, Rows* out) {
+runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
   for (const ShownBuild& s : builds)
     out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
@@ -54,7 +50,7 @@ runtime::Task<Status> fill_jobs(ClusterInfo*, SystemTableContext context, Rows* 
   co_return Status();
 }
 
-runtime::Task<Status> fill_index_progress(ClusterInfo*, SystemTableContext context, Rows* out) {
+runtime::Task<Status> fill_index_progress(SystemTableContext context, Rows* out) {
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
   for (const ShownBuild& s : builds)
     out->add({s.build.resumed == 0 ? num(s.build.pid) : null(), num(s.database), s.database_name,
@@ -62,5 +58,23 @@ runtime::Task<Status> fill_index_progress(ClusterInfo*, SystemTableContext conte
               num(0), num(0), s.total, s.done, num(0), num(0)});
   co_return Status();
 }
+
+constexpr SystemRelation kJobTables[] = {
+    {kQuorateSchema, 13935, "jobs", 'v',
+     "job_id oid, command text, database_name text, table_name text, index_name text, "
+     "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
+     "started_at timestamptz",
+     nullptr, fill_jobs},
+    {kPgCatalog, 12047, "pg_stat_progress_create_index", 'v',
+     "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, "
+     "phase text, lockers_total int8, lockers_done int8, current_locker_pid int8, "
+     "blocks_total int8, blocks_done int8, tuples_total int8, tuples_done int8, "
+     "partitions_total int8, partitions_done int8",
+     nullptr, fill_index_progress},
+};
+
+}  // namespace
+
+std::span<const SystemRelation> job_tables() { return kJobTables; }
 
 }  // namespace quorate::sql::system

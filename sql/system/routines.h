@@ -18,8 +18,8 @@ std::vector<RoutinePtr> routines_in(const CatalogSnapshot& catalog, Oid database
                                     Oid listed_in = kProcClass);
 void add_user_procedures(const Source& s, Rows* pg_proc);
 void add_user_aggregates(const Source& s, Rows* pg_aggregate);
-std::span<const Filler> routine_fillers();
-std::span<const Filler> routine_information_fillers();
+std::span<const SystemRelation> routine_tables();
+std::span<const SystemRelation> routine_information_tables();
 
 // --- routine_text.cc ---
 // pg_get_functiondef() and its like. None where the call is about no routine or trigger.

@@ -50,6 +50,7 @@ struct Source {
   Oid database;
   const DatabaseDescriptor* database_row;  // null: not in the catalog
   EvalContext* eval;                       // may be null
+  const SessionLists* session;             // may be null
   std::vector<std::string> path() const {
     return eval != nullptr && eval->session != nullptr ? eval->session->current_schemas(true)
                                                        : std::vector<std::string>{};
@@ -60,16 +61,31 @@ struct Source {
 };
 using Fill = void (*)(const Source&, Rows*);
 
-struct Filler {
+// For rows that the node has to ask for. Only called where `cluster` is set.
+using Ask = runtime::Task<Status> (*)(SystemTableContext, Rows*);
+
+// A system relation. With neither `fill` nor `ask` it is empty.
+struct SystemRelation {
+  Oid schema = 0;
+  Oid oid = 0;  // PostgreSQL's for a table of pg_catalog, else ours
   std::string_view name;
-  Fill fill;
+  char kind = 'r';  // pg_class.relkind
+  // "name type, name type!, ..." with typname's names, "!" for NOT NULL, and "yesno" for
+  // information_schema's yes_or_no.
+  std::string_view columns;
+  Fill fill = nullptr;
+  Ask ask = nullptr;
 };
-// By file; what is in none of them is an empty relation.
-std::span<const Filler> relation_fillers();            // fill_relations.cc
-std::span<const Filler> constraint_fillers();          // fill_constraints.cc
-std::span<const Filler> type_fillers();                // fill_types.cc
-std::span<const Filler> server_fillers();              // fill_server.cc
-std::span<const Filler> information_schema_fillers();  // fill_information_schema.cc
+// Each file lists its relations below the functions that give their rows.
+std::span<const SystemRelation> activity_tables();            // activity_tables.cc
+std::span<const SystemRelation> cluster_tables();             // cluster_tables.cc
+std::span<const SystemRelation> empty_tables();               // empty_tables.cc
+std::span<const SystemRelation> job_tables();                 // jobs.cc
+std::span<const SystemRelation> relation_tables();            // fill_relations.cc
+std::span<const SystemRelation> constraint_tables();          // fill_constraints.cc
+std::span<const SystemRelation> type_tables();                // fill_types.cc
+std::span<const SystemRelation> server_tables();              // fill_server.cc
+std::span<const SystemRelation> information_schema_tables();  // fill_information_schema.cc
 
 // fill_extension.cc: the rows of pg_extension, and those of pg_depend for its members.
 void fill_extension(const Source& source, Rows* out);

@@ -1,5 +1,4 @@
-// What a session lists for pg_prepared_statements, pg_cursors and pg_locks. Sessions of tests have
-// none, so these rows are asked for by dynamic_cast of EvalContext::session.
+// What system tables ask of the session that reads them.
 #pragma once
 
 #include <memory>

@@ -1,12 +1,12 @@
 #include "sql/system/system_tables.h"
 
+#include <algorithm>
+#include <map>
+
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
-#include "sql/system/cluster_info.h"
-#include "sql/system/cluster_tables.h"
 #include "sql/system/routines.h"
 #include "sql/system/rows.h"
-#include "sql/system/shapes.h"
 
 namespace quorate::sql {
 namespace system {
@@ -16,20 +16,20 @@ using TableRows = Result<std::vector<Row>>;
 
 class DataTable final : public ShapedTable {
  public:
-  DataTable(std::string_view schema, const Shape& shape, Fill fill, ClusterFill cluster)
-      : fill_(fill), cluster_(cluster) {
+  DataTable(std::string_view schema, const SystemRelation& relation)
+      : fill_(relation.fill), ask_(relation.ask) {
     schema_ = schema;
-    name_ = shape.name;
-    oid_ = shape.oid;
-    kind_ = shape.kind;
-    read_columns(shape.columns);
+    name_ = relation.name;
+    oid_ = relation.oid;
+    kind_ = relation.kind;
+    read_columns(relation.columns);
   }
 
   runtime::Task<TableRows> rows(SystemTableContext context) const override {
     Rows out(columns_.size());
-    if (cluster_ != nullptr) {
-      if (context.node == nullptr) co_return TableRows(out.take());
-      Status s = co_await cluster_(static_cast<ClusterInfo*>(context.node), context, &out);
+    if (ask_ != nullptr) {
+      if (context.cluster == nullptr) co_return TableRows(out.take());
+      Status s = co_await ask_(context, &out);
       if (!s.ok()) co_return s;
     } else if (fill_ != nullptr) {
       fill(source(context), &out);
@@ -45,7 +45,7 @@ class DataTable final : public ShapedTable {
   }
 
   static Source source(const SystemTableContext& context) {
-    Source s{*context.catalog, context.database, nullptr, context.eval};
+    Source s{*context.catalog, context.database, nullptr, context.eval, context.session};
     for (const DatabaseDescriptor* d : context.catalog->databases())
       if (d->oid == context.database) s.database_row = d;
     return s;
@@ -72,7 +72,7 @@ class DataTable final : public ShapedTable {
   }
 
   Fill fill_;
-  ClusterFill cluster_;
+  Ask ask_;
 };
 
 struct SchemaOid {
@@ -86,23 +86,22 @@ constexpr SchemaOid kSchemas[] = {{"pg_catalog", kPgCatalog},
 class AllTables final : public SystemTables {
  public:
   AllTables() {
-    std::map<std::string_view, Fill> own, information;
-    for (auto list : {relation_fillers(), constraint_fillers(), type_fillers(), routine_fillers(),
-                      server_fillers(), access_fillers()})
-      for (const Filler& f : list) own.emplace(f.name, f.fill);
-    for (const Filler& f : information_schema_fillers()) information.emplace(f.name, f.fill);
-    for (const Filler& f : access_information_fillers()) information.emplace(f.name, f.fill);
-    for (const Filler& f : routine_information_fillers()) information.emplace(f.name, f.fill);
-    add("pg_catalog", pg_catalog_shapes(), &own);
-    add("information_schema", information_schema_shapes(), &information);
-    std::map<std::string_view, Fill> none;
-    add("quorate", quorate_shapes(), &none);
-    CHECK(own.empty() && information.empty());  // each filler has found its relation
+    std::vector<SystemRelation> relations;
+    for (auto list : {relation_tables(), constraint_tables(), type_tables(), routine_tables(),
+                      server_tables(), access_tables(), information_schema_tables(),
+                      access_information_tables(), routine_information_tables(), activity_tables(),
+                      cluster_tables(), job_tables(), empty_tables()})
+      relations.insert(relations.end(), list.begin(), list.end());
+    std::ranges::sort(relations, {},
+                      [](const SystemRelation& r) { return std::pair(r.schema, r.oid); });
+    for (const SystemRelation& r : relations)
+      tables_.push_back(std::make_unique<DataTable>(
+          std::ranges::find(kSchemas, r.schema, &SchemaOid::oid)->name, r));
     for (const auto& t : tables_) {
       all_.push_back(t.get());
       shaped_.push_back(t.get());
-      by_name_.emplace(std::pair(t->schema(), t->name()), t.get());
-      by_oid_.emplace(t->oid(), t.get());
+      CHECK_MSG(by_name_.emplace(std::pair(t->schema(), t->name()), t.get()).second, t->name());
+      CHECK_MSG(by_oid_.emplace(t->oid(), t.get()).second, t->name());
     }
   }
   const SystemTable* find(std::string_view schema, std::string_view name) const override {
@@ -117,19 +116,6 @@ class AllTables final : public SystemTables {
   }
 
  private:
-  void add(std::string_view schema, std::span<const Shape> shapes,
-           std::map<std::string_view, Fill>* fillers) {
-    for (const Shape& shape : shapes) {
-      Fill fill = nullptr;
-      if (auto it = fillers->find(shape.name); it != fillers->end()) {
-        fill = it->second;
-        fillers->erase(it);
-      }
-      tables_.push_back(
-          std::make_unique<DataTable>(schema, shape, fill, cluster_fill(schema, shape.name)));
-    }
-  }
-
   std::vector<std::unique_ptr<DataTable>> tables_;
   std::vector<const SystemTable*> all_;
   std::vector<const ShapedTable*> shaped_;

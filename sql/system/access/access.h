@@ -10,8 +10,8 @@ namespace quorate::sql::system {
 inline constexpr Oid kRoleClass = 1260;
 
 // --- fill_access.cc ---
-std::span<const Filler> access_fillers();
-std::span<const Filler> access_information_fillers();
+std::span<const SystemRelation> access_tables();
+std::span<const SystemRelation> access_information_tables();
 // An aclitem[]; null for the default.
 Datum acl_datum(const CatalogSnapshot& catalog, const std::optional<Acl>& acl);
 // Of a stored object; that of a built-in one for other oids.

@@ -128,10 +128,8 @@ void fill_shared_dependencies(const Source& s, Rows* out) {
 }
 
 void fill_hba_rules(const Source& s, Rows* out) {
-  const auto* session =
-      s.eval != nullptr ? dynamic_cast<const SessionLists*>(s.eval->session) : nullptr;
-  if (session == nullptr) return;
-  for (const HbaRow& r : session->hba_rules())
+  if (s.session == nullptr) return;
+  for (const HbaRow& r : s.session->hba_rules())
     out->add({num(r.line), text(r.type), text_list(r.databases), text_list(r.users),
               unless_empty(r.address), unless_empty(r.netmask), text(r.method),
               text_list(r.options), null()});
@@ -212,32 +210,74 @@ void fill_column_privileges(const Source& s, Rows* out) {
   }
 }
 
-constexpr Filler kAccessFillers[] = {
-    {"pg_authid", fill_authid},
-    {"pg_roles", fill_roles},
-    {"pg_user", fill_users<false>},
-    {"pg_shadow", fill_users<true>},
-    {"pg_group", fill_groups},
-    {"pg_auth_members", fill_members},
-    {"pg_db_role_setting", fill_stored_settings},
-    {"pg_shdepend", fill_shared_dependencies},
-    {"pg_default_acl", fill_default_acls},
-    {"pg_hba_file_rules", fill_hba_rules},
+constexpr SystemRelation kAccessTables[] = {
+    {kPgCatalog, 1260, "pg_authid", 'r',
+     "oid oid!, rolname name!, rolsuper bool!, rolinherit bool!, rolcreaterole bool!, "
+     "rolcreatedb bool!, rolcanlogin bool!, rolreplication bool!, rolbypassrls bool!, "
+     "rolconnlimit int4!, rolpassword text, rolvaliduntil timestamptz",
+     fill_authid},
+    {kPgCatalog, 12000, "pg_roles", 'v',
+     "rolname name, rolsuper bool, rolinherit bool, rolcreaterole bool, rolcreatedb bool, "
+     "rolcanlogin bool, rolreplication bool, rolconnlimit int4, rolpassword text, "
+     "rolvaliduntil timestamptz, rolbypassrls bool, rolconfig _text, oid oid",
+     fill_roles},
+    {kPgCatalog, 12003, "pg_user", 'v',
+     "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
+     "usebypassrls bool, passwd text, valuntil timestamptz, useconfig _text",
+     fill_users<false>},
+    {kPgCatalog, 12001, "pg_shadow", 'v',
+     "usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool, "
+     "usebypassrls bool, passwd text, valuntil timestamptz, useconfig _text",
+     fill_users<true>},
+    {kPgCatalog, 12002, "pg_group", 'v', "groname name, grosysid oid, grolist _oid", fill_groups},
+    {kPgCatalog, 1261, "pg_auth_members", 'r',
+     "roleid oid!, member oid!, grantor oid!, admin_option bool!", fill_members},
+    {kPgCatalog, 2964, "pg_db_role_setting", 'r', "setdatabase oid!, setrole oid!, setconfig _text",
+     fill_stored_settings},
+    {kPgCatalog, 1214, "pg_shdepend", 'r',
+     "dbid oid!, classid oid!, objid oid!, objsubid int4!, refclassid oid!, refobjid oid!, "
+     "deptype char!",
+     fill_shared_dependencies},
+    {kPgCatalog, 826, "pg_default_acl", 'r',
+     "oid oid!, defaclrole oid!, defaclnamespace oid!, defaclobjtype char!, "
+     "defaclacl _aclitem!",
+     fill_default_acls},
+    {kPgCatalog, 12023, "pg_hba_file_rules", 'v',
+     "line_number int4, type text, database _text, user_name _text, address text, "
+     "netmask text, auth_method text, options _text, error text",
+     fill_hba_rules},
 };
-constexpr Filler kAccessInformationFillers[] = {
-    {"enabled_roles", fill_enabled_roles},
-    {"applicable_roles", fill_applicable_roles},
-    {"table_privileges", fill_privileges<AclKind::kTable>},
-    {"role_table_grants", fill_privileges<AclKind::kTable>},
-    {"usage_privileges", fill_privileges<AclKind::kSequence>},
-    {"routine_privileges", fill_privileges<AclKind::kRoutine>},
-    {"column_privileges", fill_column_privileges},
+constexpr SystemRelation kAccessInformationTables[] = {
+    {kInformationSchema, 13212, "enabled_roles", 'v', "role_name name", fill_enabled_roles},
+    {kInformationSchema, 13201, "applicable_roles", 'v',
+     "grantee name, role_name name, is_grantable yesno", fill_applicable_roles},
+    {kInformationSchema, 13222, "table_privileges", 'v',
+     "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+     "privilege_type varchar, is_grantable yesno, with_hierarchy yesno",
+     fill_privileges<AclKind::kTable>},
+    {kInformationSchema, 13223, "role_table_grants", 'v',
+     "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+     "privilege_type varchar, is_grantable yesno, with_hierarchy yesno",
+     fill_privileges<AclKind::kTable>},
+    {kInformationSchema, 13227, "usage_privileges", 'v',
+     "grantor name, grantee name, object_catalog name, object_schema name, "
+     "object_name name, object_type varchar, privilege_type varchar, is_grantable yesno",
+     fill_privileges<AclKind::kSequence>},
+    {kInformationSchema, 13216, "routine_privileges", 'v',
+     "grantor name, grantee name, specific_catalog name, specific_schema name, "
+     "specific_name name, routine_catalog name, routine_schema name, routine_name name, "
+     "privilege_type varchar, is_grantable yesno",
+     fill_privileges<AclKind::kRoutine>},
+    {kInformationSchema, 13206, "column_privileges", 'v',
+     "grantor name, grantee name, table_catalog name, table_schema name, table_name name, "
+     "column_name name, privilege_type varchar, is_grantable yesno",
+     fill_column_privileges},
 };
 
 }  // namespace
 
-std::span<const Filler> access_fillers() { return kAccessFillers; }
-std::span<const Filler> access_information_fillers() { return kAccessInformationFillers; }
+std::span<const SystemRelation> access_tables() { return kAccessTables; }
+std::span<const SystemRelation> access_information_tables() { return kAccessInformationTables; }
 
 Datum acl_datum(const CatalogSnapshot& catalog, const std::optional<Acl>& acl) {
   if (!acl) return null();

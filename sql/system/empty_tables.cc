@@ -1,0 +1,232 @@
+// The relations of PostgreSQL 15 for which there is nothing here. Views' OIDs are ours.
+#include "sql/system/rows.h"
+
+namespace quorate::sql::system {
+
+namespace {
+
+constexpr SystemRelation kEmptyTables[] = {
+    {kPgCatalog, 1417, "pg_foreign_server", 'r',
+     "oid oid!, srvname name!, srvowner oid!, srvfdw oid!, srvtype text, srvversion text, "
+     "srvacl _aclitem, srvoptions _text"},
+    {kPgCatalog, 1418, "pg_user_mapping", 'r',
+     "oid oid!, umuser oid!, umserver oid!, umoptions _text"},
+    {kPgCatalog, 2328, "pg_foreign_data_wrapper", 'r',
+     "oid oid!, fdwname name!, fdwowner oid!, fdwhandler oid!, fdwvalidator oid!, "
+     "fdwacl _aclitem, fdwoptions _text"},
+    {kPgCatalog, 2602, "pg_amop", 'r',
+     "oid oid!, amopfamily oid!, amoplefttype oid!, amoprighttype oid!, "
+     "amopstrategy int2!, amoppurpose char!, amopopr oid!, amopmethod oid!, "
+     "amopsortfamily oid!"},
+    {kPgCatalog, 2603, "pg_amproc", 'r',
+     "oid oid!, amprocfamily oid!, amproclefttype oid!, amprocrighttype oid!, "
+     "amprocnum int2!, amproc regproc!"},
+    {kPgCatalog, 2607, "pg_conversion", 'r',
+     "oid oid!, conname name!, connamespace oid!, conowner oid!, conforencoding int4!, "
+     "contoencoding int4!, conproc regproc!, condefault bool!"},
+    {kPgCatalog, 2613, "pg_largeobject", 'r', "loid oid!, pageno int4!, data bytea!"},
+    {kPgCatalog, 2619, "pg_statistic", 'r',
+     "starelid oid!, staattnum int2!, stainherit bool!, stanullfrac float4!, "
+     "stawidth int4!, stadistinct float4!, stakind1 int2!, stakind2 int2!, stakind3 int2!, "
+     "stakind4 int2!, stakind5 int2!, staop1 oid!, staop2 oid!, staop3 oid!, staop4 oid!, "
+     "staop5 oid!, stacoll1 oid!, stacoll2 oid!, stacoll3 oid!, stacoll4 oid!, "
+     "stacoll5 oid!, stanumbers1 _float4, stanumbers2 _float4, stanumbers3 _float4, "
+     "stanumbers4 _float4, stanumbers5 _float4, stavalues1 text, stavalues2 text, "
+     "stavalues3 text, stavalues4 text, stavalues5 text"},
+    {kPgCatalog, 2995, "pg_largeobject_metadata", 'r', "oid oid!, lomowner oid!, lomacl _aclitem"},
+    {kPgCatalog, 3118, "pg_foreign_table", 'r', "ftrelid oid!, ftserver oid!, ftoptions _text"},
+    {kPgCatalog, 3256, "pg_policy", 'r',
+     "oid oid!, polname name!, polrelid oid!, polcmd char!, polpermissive bool!, "
+     "polroles _oid!, polqual pg_node_tree, polwithcheck pg_node_tree"},
+    {kPgCatalog, 3381, "pg_statistic_ext", 'r',
+     "oid oid!, stxrelid oid!, stxname name!, stxnamespace oid!, stxowner oid!, "
+     "stxstattarget int4!, stxkeys int2vector!, stxkind _char!, stxexprs pg_node_tree"},
+    {kPgCatalog, 3394, "pg_init_privs", 'r',
+     "objoid oid!, classoid oid!, objsubid int4!, privtype char!, initprivs _aclitem!"},
+    {kPgCatalog, 3429, "pg_statistic_ext_data", 'r',
+     "stxoid oid!, stxdinherit bool!, stxdndistinct text, stxddependencies text, "
+     "stxdmcv text, stxdexpr _text"},
+    {kPgCatalog, 3466, "pg_event_trigger", 'r',
+     "oid oid!, evtname name!, evtevent name!, evtowner oid!, evtfoid oid!, "
+     "evtenabled char!, evttags _text"},
+    {kPgCatalog, 3576, "pg_transform", 'r',
+     "oid oid!, trftype oid!, trflang oid!, trffromsql regproc!, trftosql regproc!"},
+    {kPgCatalog, 3592, "pg_shseclabel", 'r',
+     "objoid oid!, classoid oid!, provider text!, label text!"},
+    {kPgCatalog, 3596, "pg_seclabel", 'r',
+     "objoid oid!, classoid oid!, objsubid int4!, provider text!, label text!"},
+    {kPgCatalog, 3600, "pg_ts_dict", 'r',
+     "oid oid!, dictname name!, dictnamespace oid!, dictowner oid!, dicttemplate oid!, "
+     "dictinitoption text"},
+    {kPgCatalog, 3601, "pg_ts_parser", 'r',
+     "oid oid!, prsname name!, prsnamespace oid!, prsstart regproc!, prstoken regproc!, "
+     "prsend regproc!, prsheadline regproc!, prslextype regproc!"},
+    {kPgCatalog, 3602, "pg_ts_config", 'r',
+     "oid oid!, cfgname name!, cfgnamespace oid!, cfgowner oid!, cfgparser oid!"},
+    {kPgCatalog, 3603, "pg_ts_config_map", 'r',
+     "mapcfg oid!, maptokentype int4!, mapseqno int4!, mapdict oid!"},
+    {kPgCatalog, 3764, "pg_ts_template", 'r',
+     "oid oid!, tmplname name!, tmplnamespace oid!, tmplinit regproc!, tmpllexize regproc!"},
+    {kPgCatalog, 6000, "pg_replication_origin", 'r', "roident oid!, roname text!"},
+    {kPgCatalog, 6100, "pg_subscription", 'r',
+     "oid oid!, subdbid oid!, subskiplsn text!, subname name!, subowner oid!, "
+     "subenabled bool!, subbinary bool!, substream bool!, subtwophasestate char!, "
+     "subdisableonerr bool!, subconninfo text!, subslotname name, subsynccommit text!, "
+     "subpublications _text!"},
+    {kPgCatalog, 6102, "pg_subscription_rel", 'r',
+     "srsubid oid!, srrelid oid!, srsubstate char!, srsublsn text"},
+    {kPgCatalog, 6104, "pg_publication", 'r',
+     "oid oid!, pubname name!, pubowner oid!, puballtables bool!, pubinsert bool!, "
+     "pubupdate bool!, pubdelete bool!, pubtruncate bool!, pubviaroot bool!"},
+    {kPgCatalog, 6106, "pg_publication_rel", 'r',
+     "oid oid!, prpubid oid!, prrelid oid!, prqual pg_node_tree, prattrs int2vector"},
+    {kPgCatalog, 6237, "pg_publication_namespace", 'r', "oid oid!, pnpubid oid!, pnnspid oid!"},
+    {kPgCatalog, 6243, "pg_parameter_acl", 'r', "oid oid!, parname text!, paracl _aclitem"},
+    {kPgCatalog, 12004, "pg_policies", 'v',
+     "schemaname name, tablename name, policyname name, permissive text, roles _name, "
+     "cmd text, qual text, with_check text"},
+    {kPgCatalog, 12005, "pg_rules", 'v',
+     "schemaname name, tablename name, rulename name, definition text"},
+    {kPgCatalog, 12012, "pg_stats_ext", 'v',
+     "schemaname name, tablename name, statistics_schemaname name, statistics_name name, "
+     "statistics_owner name, attnames _name, exprs _text, kinds _char, inherited bool, "
+     "n_distinct text, dependencies text, most_common_vals _text, "
+     "most_common_val_nulls _bool, most_common_freqs _float8, "
+     "most_common_base_freqs _float8"},
+    {kPgCatalog, 12013, "pg_publication_tables", 'v',
+     "pubname name, schemaname name, tablename name, attnames _name, rowfilter text"},
+    {kPgCatalog, 12018, "pg_prepared_xacts", 'v',
+     "transaction xid, gid text, prepared timestamptz, owner name, database name"},
+    {kPgCatalog, 12020, "pg_seclabels", 'v',
+     "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, "
+     "objname text, provider text, label text"},
+    {kPgCatalog, 12022, "pg_file_settings", 'v',
+     "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, "
+     "error text"},
+    {kPgCatalog, 12134, "pg_shmem_allocations", 'v',
+     "name text, off int8, size int8, allocated_size int8"},
+    {kPgCatalog, 12138, "pg_backend_memory_contexts", 'v',
+     "name text, ident text, parent text, level int4, total_bytes int8, total_nblocks int8, "
+     "free_bytes int8, free_chunks int8, used_bytes int8"},
+    {kPgCatalog, 12026, "pg_config", 'v', "name text, setting text"},
+    {kPgCatalog, 12027, "pg_stat_all_tables", 'v',
+     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
+     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
+     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
+     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
+     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
+     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
+    {kPgCatalog, 12028, "pg_stat_sys_tables", 'v',
+     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
+     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
+     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
+     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
+     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
+     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
+    {kPgCatalog, 12029, "pg_stat_user_tables", 'v',
+     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
+     "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
+     "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
+     "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
+     "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
+     "autovacuum_count int8, analyze_count int8, autoanalyze_count int8"},
+    {kPgCatalog, 12030, "pg_statio_all_tables", 'v',
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8"},
+    {kPgCatalog, 12031, "pg_statio_user_tables", 'v',
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8"},
+    {kPgCatalog, 12032, "pg_stat_all_indexes", 'v',
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8"},
+    {kPgCatalog, 12033, "pg_stat_user_indexes", 'v',
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8"},
+    {kPgCatalog, 12034, "pg_statio_all_indexes", 'v',
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_blks_read int8, idx_blks_hit int8"},
+    {kPgCatalog, 12035, "pg_statio_user_indexes", 'v',
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_blks_read int8, idx_blks_hit int8"},
+    {kPgCatalog, 12036, "pg_statio_all_sequences", 'v',
+     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8"},
+    {kPgCatalog, 12037, "pg_statio_user_sequences", 'v',
+     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8"},
+    {kPgCatalog, 12039, "pg_stat_replication", 'v',
+     "pid int4, usesysid oid, usename name, application_name text, client_addr text, "
+     "client_hostname text, client_port int4, backend_start timestamptz, backend_xmin xid, "
+     "state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn text, "
+     "write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, "
+     "sync_state text, reply_time timestamptz"},
+    {kPgCatalog, 12041, "pg_stat_gssapi", 'v',
+     "pid int4, gss_authenticated bool, principal text, encrypted bool"},
+    {kPgCatalog, 12042, "pg_replication_slots", 'v',
+     "slot_name name, plugin name, slot_type text, datoid oid, database name, "
+     "temporary bool, active bool, active_pid int4, xmin xid, catalog_xmin xid, "
+     "restart_lsn text, confirmed_flush_lsn text, wal_status text, safe_wal_size int8, "
+     "two_phase bool"},
+    {kPgCatalog, 12043, "pg_stat_database", 'v',
+     "datid oid, datname name, numbackends int4, xact_commit int8, xact_rollback int8, "
+     "blks_read int8, blks_hit int8, tup_returned int8, tup_fetched int8, "
+     "tup_inserted int8, tup_updated int8, tup_deleted int8, conflicts int8, "
+     "temp_files int8, temp_bytes int8, deadlocks int8, checksum_failures int8, "
+     "checksum_last_failure timestamptz, blk_read_time float8, blk_write_time float8, "
+     "session_time float8, active_time float8, idle_in_transaction_time float8, "
+     "sessions int8, sessions_abandoned int8, sessions_fatal int8, sessions_killed int8, "
+     "stats_reset timestamptz"},
+    {kPgCatalog, 12044, "pg_stat_user_functions", 'v',
+     "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
+     "self_time float8"},
+    {kPgCatalog, 12045, "pg_stat_bgwriter", 'v',
+     "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
+     "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "
+     "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
+     "buffers_alloc int8, stats_reset timestamptz"},
+    {kPgCatalog, 12046, "pg_stat_progress_vacuum", 'v',
+     "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, "
+     "heap_blks_scanned int8, heap_blks_vacuumed int8, index_vacuum_count int8, "
+     "max_dead_tuples int8, num_dead_tuples int8"},
+    {kPgCatalog, 12048, "pg_user_mappings", 'v',
+     "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions _text"},
+    {kInformationSchema, 13202, "character_sets", 'v',
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "character_repertoire name, form_of_use name, default_collate_catalog name, "
+     "default_collate_schema name, default_collate_name name"},
+    {kInformationSchema, 13204, "collations", 'v',
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "pad_attribute varchar"},
+    {kInformationSchema, 13205, "column_domain_usage", 'v',
+     "domain_catalog name, domain_schema name, domain_name name, table_catalog name, "
+     "table_schema name, table_name name, column_name name"},
+    {kInformationSchema, 13220, "sql_features", 'r',
+     "feature_id varchar, feature_name varchar, sub_feature_id varchar, "
+     "sub_feature_name varchar, is_supported yesno, is_verified_by varchar, "
+     "comments varchar"},
+    {kInformationSchema, 13226, "udt_privileges", 'v',
+     "grantor name, grantee name, udt_catalog name, udt_schema name, udt_name name, "
+     "privilege_type varchar, is_grantable yesno"},
+    {kInformationSchema, 13229, "view_column_usage", 'v',
+     "view_catalog name, view_schema name, view_name name, table_catalog name, "
+     "table_schema name, table_name name, column_name name"},
+    {kInformationSchema, 13230, "view_table_usage", 'v',
+     "view_catalog name, view_schema name, view_name name, table_catalog name, "
+     "table_schema name, table_name name"},
+    {kInformationSchema, 13232, "element_types", 'v',
+     "object_catalog name, object_schema name, object_name name, object_type varchar, "
+     "collection_type_identifier name, data_type varchar, character_maximum_length int4, "
+     "character_octet_length int4, character_set_catalog name, character_set_schema name, "
+     "character_set_name name, collation_catalog name, collation_schema name, "
+     "collation_name name, numeric_precision int4, numeric_precision_radix int4, "
+     "numeric_scale int4, datetime_precision int4, interval_type varchar, "
+     "interval_precision int4, domain_default varchar, udt_catalog name, udt_schema name, "
+     "udt_name name, scope_catalog name, scope_schema name, scope_name name, "
+     "maximum_cardinality int4, dtd_identifier name"},
+};
+
+}  // namespace
+
+std::span<const SystemRelation> empty_tables() { return kEmptyTables; }
+
+}  // namespace quorate::sql::system
