@@ -233,6 +233,29 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
   }
 }
 
+// A new table is added here too.
+TEST_F(Contract, reserved_tables_keep_their_numbers_in_one_place) {
+  const Names frozen = {"kHead{1}",        "kDescriptors{2}",   "kLeases{3}",
+                        "kSequences{4}",   "kGarbage{5}",       "kTxnOutcomes{6}",
+                        "kTableLocks{7}",  "kAdvisoryLocks{8}", "kNotifications{9}",
+                        "kStatistics{12}", "kIndexBuilds{15}",  "kLoginSecret{19}"};
+  const std::filesystem::path list = kTop / "sql/catalog/reserved_tables.h";
+  EXPECT_EQ(all_of(read_file(list), R"(TableId (\w+\{\d+\}))"), frozen);
+  Names numbers = all_of(read_file(list), R"(\{(\d+)\})");
+  std::ranges::sort(numbers);
+  EXPECT_EQ(std::ranges::adjacent_find(numbers), numbers.end());
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(kTop / "sql")) {
+    if (!entry.is_regular_file() || entry.path() == list ||
+        entry.path().string().ends_with("_test.cc"))
+      continue;
+    std::istringstream text(read_file(entry.path()));
+    for (std::string line; std::getline(text, line);) {
+      if (line.find("TableId") == std::string::npos) continue;
+      EXPECT_EQ(all_of(line, R"(TableId( k\w+)?[{(][1-9]\d?[})])"), Names()) << entry.path();
+    }
+  }
+}
+
 TEST_F(Contract, released_fields_are_unchanged_or_reserved) {
   const std::string now = "\n" + server::list_contract();
   std::istringstream released(read_file(kTop / "tests/stored/contract.txt"));

@@ -2,12 +2,12 @@
 
 #include "range/keys.h"
 #include "runtime/env.h"
+#include "sql/catalog/reserved_tables.h"
 #include "values/types/password.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr TableId kLoginSecretTable{19};
 constexpr runtime::Duration kLoginSecretPatience = std::chrono::seconds(2);
 constexpr int kLoginSecretAttempts = 10;
 
@@ -15,7 +15,7 @@ runtime::Task<Result<Bytes>> read_or_make_secret(txn::Client* client, runtime::C
   const auto txn = client->begin({});
   txn->set_cancel(cancel);
   txn->begin_statement();
-  const Bytes key = range::keys::index_prefix(kLoginSecretTable, IndexId(1));
+  const Bytes key = range::keys::index_prefix(reserved_table::kLoginSecret, IndexId(1));
   std::vector<Bytes> keys(1, key);
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;

@@ -4,6 +4,7 @@
 #include "range/keys.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
@@ -11,8 +12,6 @@
 namespace quorate::sql::catalog_store {
 namespace {
 
-constexpr TableId kHeadTable{1}, kDescriptorTable{2}, kLeaseTable{3}, kSequenceTable{4},
-    kGarbageTable{5}, kStatusTable{6}, kLockTable{7};
 constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kHoldersIndex{2};
 
 // Frozen: on disk.
@@ -50,25 +49,28 @@ Status decode_into(BytesView bytes, CatalogData* into) {
 
 }  // namespace
 
-Bytes head_key() { return range::keys::index_prefix(kHeadTable, kOnlyIndex); }
-Bytes changes_key() { return range::keys::index_prefix(kHeadTable, kChangesIndex); }
-Bytes descriptor_key(Oid oid) { return oid_key(kDescriptorTable, oid); }
-Bytes lease_key(NodeId node) { return wide_key(kLeaseTable, node.value); }
-Bytes sequence_key(Oid oid) { return oid_key(kSequenceTable, oid); }
-Bytes sequence_holders_key(Oid oid) { return oid_key(kSequenceTable, oid, kHoldersIndex); }
-Bytes garbage_key(TableId table) { return wide_key(kGarbageTable, table.value); }
-Bytes status_key(uint64_t xid) { return wide_key(kStatusTable, xid); }
+Bytes head_key() { return range::keys::index_prefix(reserved_table::kHead, kOnlyIndex); }
+Bytes changes_key() { return range::keys::index_prefix(reserved_table::kHead, kChangesIndex); }
+Bytes descriptor_key(Oid oid) { return oid_key(reserved_table::kDescriptors, oid); }
+Bytes lease_key(NodeId node) { return wide_key(reserved_table::kLeases, node.value); }
+Bytes sequence_key(Oid oid) { return oid_key(reserved_table::kSequences, oid); }
+Bytes sequence_holders_key(Oid oid) {
+  return oid_key(reserved_table::kSequences, oid, kHoldersIndex);
+}
+Bytes garbage_key(TableId table) { return wide_key(reserved_table::kGarbage, table.value); }
+Bytes status_key(uint64_t xid) { return wide_key(reserved_table::kTxnOutcomes, xid); }
 KeySpan statuses_below(uint64_t xid) {
-  return KeySpan{range::keys::index_prefix(kStatusTable, kOnlyIndex), status_key(xid)};
+  return KeySpan{range::keys::index_prefix(reserved_table::kTxnOutcomes, kOnlyIndex),
+                 status_key(xid)};
 }
 KeySpan descriptors_span() {
-  return KeySpan::prefix(range::keys::index_prefix(kDescriptorTable, kOnlyIndex));
+  return KeySpan::prefix(range::keys::index_prefix(reserved_table::kDescriptors, kOnlyIndex));
 }
 KeySpan leases_span() {
-  return KeySpan::prefix(range::keys::index_prefix(kLeaseTable, kOnlyIndex));
+  return KeySpan::prefix(range::keys::index_prefix(reserved_table::kLeases, kOnlyIndex));
 }
 KeySpan garbage_span() {
-  return KeySpan::prefix(range::keys::index_prefix(kGarbageTable, kOnlyIndex));
+  return KeySpan::prefix(range::keys::index_prefix(reserved_table::kGarbage, kOnlyIndex));
 }
 
 runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock) {
@@ -100,7 +102,7 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
   options.lock = mode;
   options.wait = wait;
   std::vector<Bytes> keys;
-  keys.push_back(oid_key(kLockTable, table));
+  keys.push_back(oid_key(reserved_table::kTableLocks, table));
   auto rows = co_await txn->get(std::move(keys), options);
   co_return rows.status();
 }

@@ -1,4 +1,4 @@
-// The catalog's own rows, in reserved tables with ids below 100. Frozen: on disk.
+// The catalog's own rows, in reserved tables (reserved_tables.h). Frozen: on disk.
 //
 //   table 1   index 1, one row:           CatalogHead, which every schema change writes
 //             index 2, no row:            its key is locked by who changes schemas
@@ -9,11 +9,6 @@
 //   table 5   key: table id, 8 bytes      value: empty; the table's rows are to be removed
 //   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/services/txn_status.h
 //   table 7   key: table's oid, no row    its key is locked by LOCK TABLE
-//   table 8   advisory locks; see sql/services/advisory/lock_store.h
-//   table 9   notifications; see sql/services/notify/queue_store.h
-//   table 12  statistics; see sql/statistics/store.h
-//   table 15  index builds; see sql/catalog/index_build.h
-//   table 19  the secret for logins; see sql/auth/login_secret.h
 //
 // Schema changes are serialized by that lock, so a change knows the whole catalog as of its version
 // and checks names in memory. A lock may be lost with its leaseholder: then the head's version,

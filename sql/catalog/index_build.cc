@@ -2,13 +2,14 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr TableId kIndexBuildTable{15};
-
-Bytes index_builds_prefix() { return range::keys::index_prefix(kIndexBuildTable, IndexId(1)); }
+Bytes index_builds_prefix() {
+  return range::keys::index_prefix(reserved_table::kIndexBuilds, IndexId(1));
+}
 
 Bytes index_build_key(Oid index) {
   Bytes key = index_builds_prefix();

@@ -2,6 +2,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql::statistics_store {
 
@@ -9,7 +10,7 @@ using runtime::Task;
 
 namespace {
 
-Bytes key_prefix() { return range::keys::index_prefix(TableId{12}, IndexId{1}); }
+Bytes key_prefix() { return range::keys::index_prefix(reserved_table::kStatistics, IndexId{1}); }
 
 Bytes key_of(TableId table, Timestamp taken) {
   Bytes key = key_prefix();

@@ -3,6 +3,7 @@
 #include "base/archive.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql::advisory {
 
@@ -10,7 +11,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr TableId kAdvisoryTable{8};
 constexpr IndexId kQueueIndex{1}, kLeaseIndex{2};
 
 template <class T>
@@ -23,7 +23,9 @@ struct Versioned {
   }
 };
 
-Bytes prefix_of(IndexId index) { return range::keys::index_prefix(kAdvisoryTable, index); }
+Bytes prefix_of(IndexId index) {
+  return range::keys::index_prefix(reserved_table::kAdvisoryLocks, index);
+}
 
 Bytes key_of(const LockName& name) {
   Bytes key = prefix_of(kQueueIndex);

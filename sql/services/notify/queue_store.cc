@@ -3,6 +3,7 @@
 #include "base/archive.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql::notify {
 
@@ -23,7 +24,7 @@ struct Part {
 };
 
 Bytes key_at(Timestamp deadline) {
-  Bytes key = range::keys::index_prefix(TableId{9}, IndexId{1});
+  Bytes key = range::keys::index_prefix(reserved_table::kNotifications, IndexId{1});
   put_ordered_u64(deadline.packed, key);
   return key;
 }
