@@ -2,7 +2,7 @@
 # no change here. `testing/` folders become <room>_testing, which only tests link.
 
 # Folders whose code no transaction waits for. They are compiled with -O1.
-set(QUORATE_COLD "^(bench|server.*|check.*|sim.*|node/page|sql/analyze.*|sql/schema.*|sql/system.*|sql/auth|.*/testing)$")
+set(QUORATE_COLD "^(bench|server.*|check.*|sim.*|node/page|sql/analyze.*|sql/schema.*|sql/system.*|sql/auth|sql/jobs|.*/testing)$")
 # Files that are mostly a header-only library (Beast, CLI11): units of their own, not optimized.
 set(QUORATE_APART "^(node/http|check/check|.*[/_]cli)\\.cc$")
 

@@ -1,23 +1,16 @@
 #include "node/node.h"
 
+#include "node/background_work.h"
 #include "node/consensus/consensus_view.h"
 #include "node/health_report.h"
 #include "runtime/contain.h"
 #include "runtime/sync.h"
 #include "sql/catalog/released_format.h"
-#include "sql/schema/garbage.h"
-#include "sql/schema/schema_change.h"
-#include "sql/schema/temporary.h"
-#include "sql/services/txn_status.h"
-#include "sql/session/slices.h"
-#include "sql/statistics/background.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::node {
 
 namespace {
-constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
-constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
 constexpr runtime::Duration kDrainPoll = std::chrono::milliseconds(100);
 constexpr runtime::Duration kLeaseDrainLimit = std::chrono::seconds(4);
 constexpr runtime::Duration kGiveBackLimit = std::chrono::milliseconds(300);
@@ -28,27 +21,6 @@ runtime::Task<void> stop_catalog(runtime::Env* env, sql::CatalogManager* catalog
   const Status s = co_await runtime::contained(env, "giving back the catalog", catalog->stop());
   if (!s.ok()) env->log.debug("could not give back the catalog's leases: {}", s.message());
   done->set();
-}
-
-// Apart from other garbage, since it waits for open transactions as any schema change does.
-runtime::Task<void> drop_orphans(runtime::Env* env, sql::CatalogManager* catalog) {
-  for (;;) {
-    Status slept = co_await runtime::sleep_for(*env->executor, kOrphanInterval);
-    if (!slept.ok()) co_return;
-    Status dropped = co_await runtime::contained(env, "dropping temporary schemas",
-                                                 sql::drop_orphaned_schemas(catalog));
-    if (!dropped.ok()) env->log.debug("temporary schemas: {}", dropped.message());
-  }
-}
-
-runtime::Task<void> resume_builds(runtime::Env* env, sql::CatalogManager* catalog) {
-  for (;;) {
-    Status slept = co_await runtime::sleep_for(*env->executor, kOrphanInterval);
-    if (!slept.ok()) co_return;
-    runtime::Task<Status> builds = sql::in_slices(env, sql::resume_index_builds(catalog));
-    Status done = co_await runtime::contained(env, "resuming index builds", std::move(builds));
-    if (!done.ok()) env->log.debug("index builds: {}", done.message());
-  }
 }
 
 runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
@@ -151,12 +123,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
-  sql::StatisticsCache* statistics = services_->table_statistics.get();
-  scope_.spawn(sql::follow_statistics(&kv_.txn(), statistics));
-  scope_.spawn(sql::renew_statistics(catalog_.get(), statistics, services_->table_rows));
-  scope_.spawn(collect_garbage());
-  scope_.spawn(drop_orphans(&env_, catalog_.get()));
-  scope_.spawn(resume_builds(&env_, catalog_.get()));
+  start_background_work(&scope_, services_.get());
   co_return Status();
 }
 
@@ -165,34 +132,6 @@ runtime::Task<std::vector<sql::SessionRow>> Node::sessions() {
   std::vector<sql::SessionRow> rows;
   for (const sql::SessionHandle* s : services_->sessions) rows.push_back(s->activity());
   co_return std::move(rows);
-}
-
-// Tables that a lost schema change holds, rows of dropped and truncated ones, and old outcomes of
-// transactions. Every node does it, where
-// it finds something to do; one that fails, or is in another's way, tries again later.
-runtime::Task<void> Node::collect_garbage() {
-  Status warned = unavailable("not yet");
-  for (;;) {
-    if (!warned.ok())
-      warned = co_await runtime::contained(&env_, "looking for shared storage",
-                                           sql::warn_of_shared_storage(catalog_.get()));
-    const auto pause = kGarbageInterval + std::chrono::milliseconds(env_.random->below(1000));
-    Status slept = co_await runtime::sleep_for(*env_.executor, pause);
-    if (!slept.ok()) co_return;
-    Status freed = co_await runtime::contained(&env_, "freeing abandoned tables",
-                                               sql::free_abandoned(catalog_.get()));
-    if (!freed.ok()) env_.log.debug("could not release abandoned tables: {}", freed.message());
-    Status removed = co_await runtime::contained(&env_, "removing dropped tables",
-                                                 sql::remove_garbage(catalog_.get()));
-    if (!removed.ok()) env_.log.debug("could not remove dropped tables: {}", removed.message());
-    for (bool again = true; again;) {
-      auto more = co_await runtime::contained(&env_, "removing old outcomes",
-                                              sql::remove_old_statuses(&kv_.txn()));
-      again = more.ok() && *more;
-      if (!more.ok())
-        env_.log.debug("could not remove old transaction outcomes: {}", more.status().message());
-    }
-  }
 }
 
 runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {

@@ -5,6 +5,7 @@
 #include "runtime/contain.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/jobs/periodic.h"
 #include "sql/statistics/sample.h"
 #include "sql/statistics/store.h"
 #include "values/types/text_io.h"
@@ -78,6 +79,7 @@ struct Renewal {
 
   // Holds no catalog snapshot while it waits, so no schema change waits for it.
   Task<Status> round() {
+    if (!catalog->client().active(Version::kFullCatalog)) co_return Status();
     runtime::Env& env = catalog->client().env();
     const std::vector<TablePtr> tables = permanent_tables(*catalog->last_known());
     std::multimap<double, TablePtr> due;  // the smallest first
@@ -102,28 +104,21 @@ struct Renewal {
 }  // namespace
 
 Task<void> follow_statistics(txn::Client* client, StatisticsCache* cache) {
-  runtime::Env& env = client->env();
-  for (Status slept; slept.ok();) {
-    Task<Status> work =
-        runtime::contained(&env, "reading statistics", statistics_store::refresh(client, cache));
-    const Status done = co_await work;
-    if (!done.ok()) env.log.debug("could not read statistics: {}", done.message());
-    slept = co_await runtime::sleep_for(*env.executor, kFollowInterval);
-  }
+  return run_periodically(&client->env(), {.name = "reading statistics",
+                                           .interval = kFollowInterval,
+                                           .at_once = true,
+                                           .round = [client, cache] {
+                                             return statistics_store::refresh(client, cache);
+                                           }});
 }
 
 Task<void> renew_statistics(CatalogManager* catalog, StatisticsCache* cache,
                             std::function<double(const TableDescriptor&)> stored_rows) {
-  runtime::Env& env = catalog->client().env();
-  Renewal renewal{catalog, cache, std::move(stored_rows)};
-  for (;;) {
-    const Status slept = co_await runtime::sleep_for(*env.executor, kRenewInterval);
-    if (!slept.ok()) co_return;
-    if (!catalog->client().active(Version::kFullCatalog)) continue;
-    Task<Status> work = runtime::contained(&env, "renewing statistics", renewal.round());
-    const Status done = co_await work;
-    if (!done.ok()) env.log.debug("could not renew statistics: {}", done.message());
-  }
+  const auto renewal = std::make_shared<Renewal>(Renewal{catalog, cache, std::move(stored_rows)});
+  return run_periodically(&catalog->client().env(),
+                          {.name = "renewing statistics",
+                           .interval = kRenewInterval,
+                           .round = [renewal] { return renewal->round(); }});
 }
 
 }  // namespace quorate::sql

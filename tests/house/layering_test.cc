@@ -63,10 +63,11 @@ const std::vector<Room>& rooms() {
     // Of range/, sql/ knows the plain data only.
     stack({"base/", "runtime/", "values/", "txn/", "range/api", "range/keys", "range/interleaving",
            "range/descriptor", "range/row_view", "range/trace_"},
-          {"sql/catalog/",  "sql/statistics/", "sql/parse/",    "sql/analyze/", "sql/eval/",
-           "sql/plan/",     "sql/exec/",       "sql/schema/",   "sql/system/",  "sql/routine/",
-           "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",    "sql/context/",
-           "sql/services/", "sql/commands/",   "sql/session/",  "sql/testing/", "sql/"});
+          {"sql/catalog/", "sql/jobs/",     "sql/statistics/", "sql/parse/",    "sql/analyze/",
+           "sql/eval/",    "sql/plan/",     "sql/exec/",       "sql/schema/",   "sql/system/",
+           "sql/routine/", "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",
+           "sql/context/", "sql/services/", "sql/commands/",   "sql/session/",  "sql/testing/",
+           "sql/"});
     Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
                        "txn/",  "values/",  "sql/",     "pgwire/"};
     t.push_back({"node/", product});

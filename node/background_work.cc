@@ -1,0 +1,63 @@
+#include "node/background_work.h"
+
+#include "sql/jobs/periodic.h"
+#include "sql/schema/garbage.h"
+#include "sql/schema/schema_change.h"
+#include "sql/schema/temporary.h"
+#include "sql/services/txn_status.h"
+#include "sql/session/slices.h"
+#include "sql/statistics/background.h"
+
+namespace quorate::node {
+
+namespace {
+
+constexpr runtime::Duration kGarbageInterval = std::chrono::seconds(5);
+constexpr runtime::Duration kGarbageJitter = std::chrono::seconds(1);
+constexpr runtime::Duration kOrphanInterval = std::chrono::milliseconds(500);
+
+runtime::Task<Status> remove_all_old_statuses(txn::Client* client) {
+  for (bool more = true; more;) {
+    CO_ASSIGN_OR_RETURN(more, co_await sql::remove_old_statuses(client));
+  }
+  co_return Status();
+}
+
+}  // namespace
+
+void start_background_work(runtime::TaskScope* scope, sql::NodeServices* services) {
+  txn::Client* client = &services->client;
+  sql::CatalogManager* catalog = &services->catalog;
+  runtime::Env* env = &client->env();
+  const auto repeat = [scope, env](sql::PeriodicWork work) {
+    scope->spawn(sql::run_periodically(env, std::move(work)));
+  };
+  scope->spawn(sql::follow_statistics(client, services->table_statistics.get()));
+  scope->spawn(
+      sql::renew_statistics(catalog, services->table_statistics.get(), services->table_rows));
+  repeat({.name = "looking for shared storage",
+          .interval = kGarbageInterval,
+          .at_once = true,
+          .until_done = true,
+          .round = [catalog] { return sql::warn_of_shared_storage(catalog); }});
+  repeat({.name = "freeing abandoned tables",
+          .interval = kGarbageInterval,
+          .jitter = kGarbageJitter,
+          .round = [catalog] { return sql::free_abandoned(catalog); }});
+  repeat({.name = "removing dropped tables",
+          .interval = kGarbageInterval,
+          .jitter = kGarbageJitter,
+          .round = [catalog] { return sql::remove_garbage(catalog); }});
+  repeat({.name = "removing old outcomes",
+          .interval = kGarbageInterval,
+          .jitter = kGarbageJitter,
+          .round = [client] { return remove_all_old_statuses(client); }});
+  repeat({.name = "dropping temporary schemas", .interval = kOrphanInterval, .round = [catalog] {
+            return sql::drop_orphaned_schemas(catalog);
+          }});
+  repeat({.name = "resuming index builds", .interval = kOrphanInterval, .round = [env, catalog] {
+            return sql::in_slices(env, sql::resume_index_builds(catalog));
+          }});
+}
+
+}  // namespace quorate::node
