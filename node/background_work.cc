@@ -4,6 +4,7 @@
 #include "sql/schema/garbage.h"
 #include "sql/schema/schema_change.h"
 #include "sql/schema/temporary.h"
+#include "sql/services/job_kinds.h"
 #include "sql/services/txn_status.h"
 #include "sql/session/slices.h"
 #include "sql/statistics/background.h"
@@ -55,9 +56,11 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
   repeat({.name = "dropping temporary schemas", .interval = kOrphanInterval, .round = [catalog] {
             return sql::drop_orphaned_schemas(catalog);
           }});
-  repeat({.name = "resuming index builds", .interval = kOrphanInterval, .round = [env, catalog] {
-            return sql::in_slices(env, sql::resume_index_builds(catalog));
-          }});
+  for (const sql::JobKind* kind : sql::job_kinds()) {
+    repeat({.name = "taking over jobs", .interval = kOrphanInterval, .round = [env, catalog, kind] {
+              return sql::in_slices(env, sql::take_over_jobs(catalog, kind));
+            }});
+  }
 }
 
 }  // namespace quorate::node

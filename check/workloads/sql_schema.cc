@@ -48,6 +48,8 @@ std::string SqlSchema::draw_change(Random& random) const {
 Task<void> SqlSchema::step(SqlClient* client, Random* random) {
   if (random->chance(change_chance_))
     co_await change(client, random);
+  else if (random->chance(0.05))
+    co_await control_job(client, random);
   else if (random->chance(0.25))
     co_await look(client, random);
   else
@@ -66,6 +68,24 @@ Task<void> SqlSchema::change(SqlClient* client, Random* random) {
   Statements script(std::move(texts));
   std::string begin = "BEGIN";
   (void)co_await transact(client, random, &script, std::move(begin));
+}
+
+// A job that stays paused because its client failed is found by a later step.
+Task<void> SqlSchema::control_job(SqlClient* client, Random* random) {
+  const runtime::Duration timeout = std::chrono::seconds(20);
+  std::string text = "SELECT job_id, state FROM quorate.jobs";
+  const Result<SqlAnswer> jobs = co_await client->query(std::move(text), timeout);
+  if (!jobs.ok() || jobs->rows.empty()) co_return;
+  const auto& job = jobs->rows[random->below(jobs->rows.size())];
+  const int64_t id = sql_int(job.at(0));
+  if (job.at(1) == "running") {
+    text = fmt::format("PAUSE JOB {}", id);
+    (void)co_await client->query(std::move(text), timeout);
+    text = fmt::format("SELECT pg_sleep(0.{})", random->below(10));
+    (void)co_await client->query(std::move(text), timeout);
+  }
+  text = fmt::format("{} JOB {}", random->chance(0.7) ? "RESUME" : "CANCEL", id);
+  (void)co_await client->query(std::move(text), timeout);
 }
 
 Task<void> SqlSchema::write(SqlClient* client, Random* random) {

@@ -1,5 +1,6 @@
 // Schema changes beside writes: indexes, unique ones too, columns with defaults, constraints and
-// side tables come and go while rows are written, changed and removed.
+// side tables come and go while rows are written, changed and removed. Index builds are paused,
+// resumed and cancelled.
 //
 // Whatever the moment, a table and its indexes say the same, an added column has its default in
 // rows from before, a constraint that is there holds, and nothing acknowledged is lost.
@@ -28,6 +29,7 @@ class SqlSchema : public SqlWorkload {
   enum class Fate : uint8_t { kOpen, kThere, kGone };
   std::string draw_change(runtime::Random& random) const;
   runtime::Task<void> change(SqlClient* client, runtime::Random* random);
+  runtime::Task<void> control_job(SqlClient* client, runtime::Random* random);
   runtime::Task<void> write(SqlClient* client, runtime::Random* random);
   runtime::Task<void> look(SqlClient* client, runtime::Random* random);
   std::string judge_answers(const SqlAnswer& all, const std::vector<SqlAnswer>& by_color) const;

@@ -58,6 +58,12 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
   return StatementBody(std::move(out));
 }
 
+// A statement without names or expressions is its own analysis.
+template <class Syntax>
+Result<StatementBody> analyze_own(Syntax s, const Node&, Analyzer&) {
+  return StatementBody(std::move(s));
+}
+
 }  // namespace
 
 Result<StatementBody> analyze_own_statement(const ParsedStatement& parsed, Analyzer& a) {

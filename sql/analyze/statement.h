@@ -10,6 +10,7 @@
 
 #include "sql/analyze/ddl.h"
 #include "sql/analyze/query.h"
+#include "sql/parse/own_statements.h"
 #include "sql/parse/parse.h"
 #include "values/types/text_encoding.h"
 
@@ -161,7 +162,7 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement, SplitAtStatement>;
+                 CreateTableAsStatement, SplitAtStatement, JobStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

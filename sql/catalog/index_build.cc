@@ -34,6 +34,16 @@ Status remove_index_build(txn::Transaction* txn, Oid index) {
   return txn->remove(index_build_key(index), std::nullopt);
 }
 
+runtime::Task<Result<std::optional<IndexBuild>>> find_index_build(txn::Transaction* txn,
+                                                                  Oid index) {
+  std::vector<Bytes> keys(1, index_build_key(index));
+  const txn::ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
+  std::optional<IndexBuild> out;
+  if (found.present(0)) CO_RETURN_IF_ERROR(decode(found.value(0), out.emplace()));
+  co_return std::move(out);
+}
+
 runtime::Task<Status> update_index_build(txn::Client* client, const IndexBuild* build,
                                          uint32_t resumed) {
   const auto txn = client->begin({});

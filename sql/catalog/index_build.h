@@ -27,6 +27,7 @@ struct IndexBuild {
 
 Status put_index_build(txn::Transaction* txn, const IndexBuild& build);
 Status remove_index_build(txn::Transaction* txn, Oid index);
+runtime::Task<Result<std::optional<IndexBuild>>> find_index_build(txn::Transaction* txn, Oid index);
 // Replaces the record in a transaction of its own. kNotFound unless it is there and was taken over `resumed` times.
 runtime::Task<Status> update_index_build(txn::Client* client, const IndexBuild* build,
                                          uint32_t resumed);

@@ -20,5 +20,6 @@ inline constexpr TableId kNotifications{9};  // sql/services/notify/queue_store.
 inline constexpr TableId kStatistics{12};    // sql/statistics/store.h
 inline constexpr TableId kIndexBuilds{15};   // sql/catalog/index_build.h
 inline constexpr TableId kLoginSecret{19};   // sql/auth/login_secret.h
+inline constexpr TableId kJobRequests{30};   // sql/jobs/job_control.h
 
 }  // namespace quorate::sql::reserved_table

@@ -92,6 +92,8 @@ constexpr CommandRow kCommands[] = {
     row<VacuumStatement, vacuum>(),
     row<NothingStatement, checkpoint>(),
     row<SplitAtStatement, split_at>({.writes = true, .audited = true}),
+    row<JobStatement, control_job>(
+        {.writes = true, .in_block = InBlock::kRefused, .audited = true}),
 };
 
 constexpr bool every_statement_has_a_row() {

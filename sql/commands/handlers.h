@@ -33,6 +33,9 @@ runtime::Task<Status> explain(CommandContext call, const ExplainStatement* s);
 runtime::Task<Status> explain_consensus(CommandContext call, const ExplainStatement* s);
 runtime::Task<Result<Columns>> describe_explain(SessionContext* session, const ExplainStatement* s);
 
+// job.cc
+runtime::Task<Status> control_job(CommandContext call, const JobStatement* s);
+
 // listen.cc
 runtime::Task<Status> channel_statement(CommandContext call, const ChannelStatement* s);
 

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <span>
 
@@ -39,6 +40,13 @@ class TokenReader {
   bool take_identifier() {
     return advance_if(is(PG_QUERY__TOKEN__IDENT) || is(PG_QUERY__TOKEN__UIDENT) ||
                       (!at_end() && tokens_[at_].is_keyword));
+  }
+  // Digits alone.
+  bool take_number(uint64_t* out) {
+    if (at_end()) return false;
+    const std::string_view digits = text();
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *out);
+    return advance_if(error == std::errc() && end == digits.data() + digits.size());
   }
   void skip() { ++at_; }
 
@@ -132,6 +140,20 @@ Result<OwnReading> read_split_at(TokenReader& in) {
   return OwnReading{std::move(out), tag, values};
 }
 
+bool begins_job_statement(TokenReader in) {
+  return in.take_word("pause") || in.take_word("resume") || in.take_word("cancel");
+}
+
+Result<OwnReading> read_job_statement(TokenReader& in) {
+  using enum JobStatement::Verb;
+  constexpr std::string_view kTags[] = {"PAUSE JOB", "RESUME JOB", "CANCEL JOB"};
+  JobStatement out;
+  out.verb = in.take_word("pause") ? kPause : in.take_word("resume") ? kResume : kCancel;
+  if (out.verb == kCancel) in.skip();
+  if (!in.take_word("job") || !in.take_number(&out.id)) return in.unexpected();
+  return OwnReading{out, kTags[static_cast<size_t>(out.verb)], std::nullopt};
+}
+
 struct OwnRule {
   // True only of what can't be a statement of PostgreSQL.
   bool (*begins)(TokenReader);
@@ -140,6 +162,7 @@ struct OwnRule {
 
 constexpr OwnRule kOwnRules[] = {
     {begins_split_at, read_split_at},
+    {begins_job_statement, read_job_statement},
 };
 
 // Adds the statement if it is ours.

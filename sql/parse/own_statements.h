@@ -27,8 +27,14 @@ struct SplitAtSyntax {
   QualifiedName relation;
 };
 
+// {PAUSE | RESUME | CANCEL} JOB number
+struct JobStatement {
+  enum class Verb : uint8_t { kPause, kResume, kCancel } verb = Verb::kPause;
+  uint64_t id = 0;
+};
+
 struct OwnStatement {
-  using Syntax = std::variant<SplitAtSyntax>;
+  using Syntax = std::variant<SplitAtSyntax, JobStatement>;
   Syntax syntax;
   std::string_view tag;       // static
   size_t begin = 0, end = 0;  // of its tokens in the text

@@ -59,6 +59,15 @@ TEST(OwnStatements, the_first_error_is_told_with_its_position) {
   EXPECT_EQ(own_outline("ALTER VIEW v SPLIT AT VALUES (1)"), near("SPLIT", 14));
 }
 
+TEST(OwnStatements, a_job_is_named_by_its_number) {
+  EXPECT_EQ(own_outline("pause job 1; RESUME /**/ JOB 18446744073709551615;Cancel Job 3"),
+            "PAUSE JOB;RESUME JOB;CANCEL JOB;");
+  EXPECT_EQ(own_outline("PAUSE JOB 1.5"), "syntax error at or near \"1.5\" @11");
+  EXPECT_EQ(own_outline("CANCEL JOB 18446744073709551616"),
+            "syntax error at or near \"18446744073709551616\" @12");
+  EXPECT_EQ(own_outline("RESUME 1"), "syntax error at or near \"1\" @8");
+}
+
 TEST(OwnStatements, a_stand_in_is_never_part_of_another_statement) {
   EXPECT_FALSE(parse("CREATE PROCEDURE p() BEGIN ATOMIC SELECT 1; ALTER TABLE t SPLIT AT VALUES "
                      "(1); END")

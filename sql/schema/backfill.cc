@@ -125,7 +125,7 @@ class Backfiller {
   void go_back(const Position& to) { std::tie(rest_, done_) = to; }
   void resume(const PlantedBugs& planted) {
     const IndexBuild* build = job_->build;
-    if (build == nullptr || build->resumed == 0) return;
+    if (build == nullptr || (build->resumed == 0 && build->next.empty())) return;
     MARK("sql: an index build is resumed");
     // Not if the table has got other storage since.
     if (build->next >= rest_.start && build->next < rest_.end) {

@@ -91,6 +91,8 @@ Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid tabl
 
 // An online index build, from its published descriptor to the public index. Its steps may be repeated, also by two nodes at once.
 runtime::Task<Status> advance_index(DdlContext* c, IndexBuild* build);
+// The same for a statement, which waits while its job is paused. 57014 when that is cancelled.
+runtime::Task<Status> advance_index_as_job(DdlContext* c, IndexBuild* build);
 // Removes the index, unless it is public, and the record.
 runtime::Task<Status> undo_index(DdlContext* c, const IndexBuild* build);
 // The entry of CatalogManager::owed() for a build that failed and is still to be undone.

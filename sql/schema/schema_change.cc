@@ -4,6 +4,7 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/jobs/job_control.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -126,8 +127,13 @@ IndexDescriptor* index_of(TableDescriptor& t, Oid oid) {
   return nullptr;
 }
 
+Status end_index_job(const DdlContext& c, CatalogWriter& w, Oid index) {
+  RETURN_IF_ERROR(remove_index_build(w.txn(), index));
+  return remove_job_request(c.manager->client(), w.txn(), index);
+}
+
 Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaState state) {
-  CatalogStep step = [table, index, state](CatalogWriter& w) -> Status {
+  CatalogStep step = [c, table, index, state](CatalogWriter& w) -> Status {
     TablePtr old = w.data().table(table);
     if (!old)
       return ddl_error(sqlstate::kUndefinedTable, "the table was dropped during CREATE INDEX");
@@ -136,7 +142,7 @@ Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaStat
     if (i == nullptr)
       return ddl_error(sqlstate::kUndefinedObject, "the index was dropped during CREATE INDEX");
     if (i->state != SchemaState::kPublic) i->state = state;
-    if (state == SchemaState::kPublic) RETURN_IF_ERROR(remove_index_build(w.txn(), index));
+    if (state == SchemaState::kPublic) RETURN_IF_ERROR(end_index_job(*c, w, index));
     return w.put(std::move(t));
   };
   co_return co_await publish(c, step);
@@ -205,7 +211,7 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   Status done;
   std::exception_ptr defect;
   try {
-    done = co_await advance_index(c, &build);
+    done = co_await advance_index_as_job(c, &build);
   } catch (...) {
     defect = std::current_exception();
   }
@@ -391,8 +397,8 @@ Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
 }
 
 Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
-  CatalogStep step = [build](CatalogWriter& w) -> Status {
-    RETURN_IF_ERROR(remove_index_build(w.txn(), build->index));
+  CatalogStep step = [c, build](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(end_index_job(*c, w, build->index));
     if (build->unfinished_in(w.data()) == nullptr) return {};
     TableDescriptor t = *w.data().table(build->table);
     std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == build->index; });

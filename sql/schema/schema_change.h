@@ -25,6 +25,7 @@
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/catalog_writer.h"
+#include "sql/jobs/job.h"
 #include "sql/schema/taken_tables.h"
 
 namespace quorate::sql {
@@ -76,7 +77,7 @@ runtime::Task<Status> take_locked_tables(CatalogWriter* writer, DdlContext* cont
 // After a block with DDL: its version is known to this node before the session goes on.
 runtime::Task<Status> finish_block(DdlContext* context);
 
-// Finishes index builds whose node is gone or has restarted, and removes those that failed here and could not be undone then. Called in the background by every node, one call at a time.
-runtime::Task<Status> resume_index_builds(CatalogManager* manager);
+// Online index builds, as sql/jobs takes them over.
+const JobKind& index_build_jobs();
 
 }  // namespace quorate::sql

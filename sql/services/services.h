@@ -72,6 +72,9 @@ class SessionServices final : public SessionFunctions, public SessionLists {
   runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
     return list_index_builds(&node.client, session.cancel);
   }
+  runtime::Task<Result<JobRequest>> job_request(uint64_t id) const override {
+    return read_job_request(&node.client, id, session.cancel);
+  }
   double estimated_rows(const TableDescriptor& table) const override {
     return node.table_rows(table);
   }

@@ -43,10 +43,16 @@ runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableCon
 
 runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
-  for (const ShownBuild& s : builds)
+  static constexpr std::string_view kStates[] = {"running", "paused",
+                                                 "canceling"};  // by JobRequest
+  for (const ShownBuild& s : builds) {
+    CO_ASSIGN_OR_RETURN(const JobRequest request,
+                        co_await context.session->job_request(s.build.index));
     out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
               num(static_cast<int64_t>(s.build.node.value)), s.done, s.total, num(s.build.resumed),
-              num(static_cast<int64_t>(s.build.started.micros()) - kEpochMicros)});
+              num(static_cast<int64_t>(s.build.started.micros()) - kEpochMicros),
+              text(kStates[static_cast<size_t>(request)])});
+  }
   co_return Status();
 }
 
@@ -63,7 +69,7 @@ constexpr SystemRelation kJobTables[] = {
     {kQuorateSchema, 13935, "jobs", 'v',
      "job_id oid, command text, database_name text, table_name text, index_name text, "
      "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
-     "started_at timestamptz",
+     "started_at timestamptz, state text",
      nullptr, fill_jobs},
     {kPgCatalog, 12047, "pg_stat_progress_create_index", 'v',
      "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, "

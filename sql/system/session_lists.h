@@ -7,6 +7,7 @@
 
 #include "runtime/task.h"
 #include "sql/catalog/index_build.h"
+#include "sql/jobs/job_control.h"
 #include "sql/statistics/statistics.h"
 #include "sql/system/activity.h"
 #include "values/types/type.h"
@@ -53,6 +54,7 @@ class SessionLists {
   virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
+  virtual runtime::Task<Result<JobRequest>> job_request(uint64_t id) const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;
   virtual runtime::Task<ActivityPtr> activity(ActivityRequest request) = 0;

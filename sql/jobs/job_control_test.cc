@@ -1,0 +1,97 @@
+// An index build that an open transaction holds up is paused, resumed and cancelled from another
+// session. What could go wrong: it goes on while paused, never wakes, or leaves its index behind.
+#include "sql/jobs/job_control.h"
+
+#include <gtest/gtest.h>
+
+#include "base/ordered_encoding.h"
+#include "range/keys.h"
+#include "sql/testing/client_session.h"
+
+namespace quorate::sql {
+namespace {
+
+using runtime::Task;
+
+Task<void> answer_into(Task<Answer> running, std::optional<Answer>* out) {
+  *out = co_await running;
+}
+
+Task<Result<Bytes>> stored_request(txn::Client* client, uint64_t id) {
+  std::vector<Bytes> keys(1, range::keys::index_prefix(TableId(30), IndexId(1)));
+  put_ordered_u64(id, keys[0]);
+  const auto txn = client->begin({});
+  txn->begin_statement();
+  const txn::ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
+  co_return found.present(0) ? Bytes(found.value(0)) : Bytes();
+}
+
+class JobControlTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    admin.set_up("CREATE TABLE t (a int); INSERT INTO t SELECT generate_series(1, 100)");
+    holder.set_up("BEGIN; SELECT count(*) FROM t");
+    scope.spawn(answer_into(builder.run_async("CREATE INDEX i ON t (a)"), &built));
+    wait();
+    id = admin.run("SELECT 'i'::regclass::oid").rows.at(0);
+  }
+  // In no session, whose version of the catalog the build would wait for.
+  void wait() {
+    auto& executor = node.client.executor();
+    EXPECT_TRUE(run_task(executor, runtime::sleep_for(executor, std::chrono::seconds(2))).ok());
+  }
+  std::string indexes() {
+    return admin
+        .run("SELECT string_agg(indisvalid::text, ',') FROM pg_index WHERE indexrelid = " + id)
+        .rows.at(0);
+  }
+  Bytes request() {
+    return *run_task(node.client.executor(), stored_request(&node.client, std::stoull(id)));
+  }
+
+  SessionNode node;
+  ClientSession admin{node}, holder{node}, builder{node};
+  std::optional<Answer> built;
+  runtime::TaskScope scope{node.client.executor()};
+  std::string id;
+};
+
+TEST_F(JobControlTest, a_paused_build_waits_until_it_is_resumed) {
+  EXPECT_EQ(admin.query("PAUSE JOB " + id), "PAUSE JOB\n");
+  EXPECT_EQ(request(), Bytes("\1\1"));
+  wait();
+  holder.set_up("COMMIT; INSERT INTO t VALUES (101)");
+  wait();
+  EXPECT_FALSE(built.has_value());
+  EXPECT_EQ(indexes(), "false");
+  EXPECT_EQ(admin.query("RESUME JOB " + id), "RESUME JOB\n");
+  wait();
+  EXPECT_TRUE(built.has_value());
+  EXPECT_EQ(indexes(), "true");
+  EXPECT_TRUE(admin.run("SELECT * FROM quorate.verify()").rows.empty());
+  EXPECT_TRUE(admin.query("PAUSE JOB " + id).starts_with("ERROR 42704"));
+}
+
+TEST_F(JobControlTest, a_cancelled_build_leaves_nothing) {
+  admin.set_up("PAUSE JOB " + id);
+  wait();
+  admin.set_up("CANCEL JOB " + id);
+  EXPECT_EQ(request(), Bytes("\1\2"));
+  EXPECT_TRUE(admin.query("RESUME JOB " + id).starts_with("ERROR 55000"));
+  holder.set_up("COMMIT");
+  wait();
+  EXPECT_TRUE(built.has_value());
+  EXPECT_EQ(indexes(), "NULL");
+  EXPECT_EQ(request(), Bytes());
+}
+
+TEST_F(JobControlTest, only_its_role_controls_a_job_and_not_in_a_block) {
+  EXPECT_TRUE(holder.query("CANCEL JOB " + id).starts_with("ERROR 25001"));
+  admin.set_up("SET ROLE pg_monitor");
+  EXPECT_TRUE(admin.query("CANCEL JOB " + id).starts_with("ERROR 42501"));
+  EXPECT_EQ(request(), Bytes());
+}
+
+}  // namespace
+}  // namespace quorate::sql
