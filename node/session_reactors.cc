@@ -23,7 +23,7 @@ constexpr runtime::Duration kBackgroundPoll = std::chrono::milliseconds(10);
 
 std::vector<sql::SessionRow> activity_of(const sql::NodeServices& services) {
   std::vector<sql::SessionRow> rows;
-  for (const sql::Session* s : services.sessions) rows.push_back(s->activity());
+  for (const sql::SessionHandle* s : services.sessions) rows.push_back(s->activity());
   return rows;
 }
 
@@ -35,7 +35,7 @@ sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpac
 }  // namespace
 
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
-  for (sql::Session* s : services.sessions) {
+  for (sql::SessionHandle* s : services.sessions) {
     if (s->activity().pid != pid) continue;
     if (terminates)
       s->terminate();
@@ -61,12 +61,9 @@ struct SessionReactors::Parts {
         view(*env.executor, node.view_, node.store_),
         services(client, catalog, space_with(node.services_.space, files), &node.services_),
         host(env) {
-    services.system_node = static_cast<sql::ClusterInfo*>(&view);
+    services.cluster = &view;
     services.split_at = [this](std::vector<Bytes> keys) {
       return view.call(&ClusterView::split_at, std::move(keys));
-    };
-    services.transfer_lease = [this](uint64_t range, uint64_t to) {
-      return view.transfer_lease(range, to);
     };
     services.consensus = make_consensus_port(*env.executor, *node.services_.consensus, node.store_);
     services.table_rows = [&node](const sql::TableDescriptor& table) {

@@ -1,4 +1,4 @@
-// One analyzed statement, whatever its kind, as sql/session works on it: nobody above sees a parse
+// One analyzed statement, whatever its kind, as sql/commands works on it: nobody above sees a parse
 // tree. What the grammar accepts and nothing here stands for was refused with 0A000.
 #pragma once
 
@@ -10,6 +10,7 @@
 
 #include "sql/analyze/ddl.h"
 #include "sql/analyze/query.h"
+#include "sql/parse/own_statements.h"
 #include "sql/parse/parse.h"
 #include "values/types/text_encoding.h"
 
@@ -145,6 +146,14 @@ struct ChannelStatement {
   std::string payload;
 };
 
+// ALTER TABLE t SPLIT AT VALUES (...), ...: each row gives the first columns of the primary key, as
+// constants of the columns' types; ALTER INDEX i SPLIT AT VALUES ...: those of the index.
+struct SplitAtStatement {
+  TablePtr table;
+  size_t index = 0;
+  std::vector<std::vector<Datum>> rows;
+};
+
 // What is so already: CHECKPOINT (commits are on disk).
 struct NothingStatement {};
 
@@ -153,7 +162,7 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement>;
+                 CreateTableAsStatement, SplitAtStatement, JobStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

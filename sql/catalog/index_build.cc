@@ -2,13 +2,14 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql {
 namespace {
 
-constexpr TableId kIndexBuildTable{15};
-
-Bytes index_builds_prefix() { return range::keys::index_prefix(kIndexBuildTable, IndexId(1)); }
+Bytes index_builds_prefix() {
+  return range::keys::index_prefix(reserved_table::kIndexBuilds, IndexId(1));
+}
 
 Bytes index_build_key(Oid index) {
   Bytes key = index_builds_prefix();
@@ -31,6 +32,16 @@ Status put_index_build(txn::Transaction* txn, const IndexBuild& build) {
 
 Status remove_index_build(txn::Transaction* txn, Oid index) {
   return txn->remove(index_build_key(index), std::nullopt);
+}
+
+runtime::Task<Result<std::optional<IndexBuild>>> find_index_build(txn::Transaction* txn,
+                                                                  Oid index) {
+  std::vector<Bytes> keys(1, index_build_key(index));
+  const txn::ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(std::move(keys), options));
+  std::optional<IndexBuild> out;
+  if (found.present(0)) CO_RETURN_IF_ERROR(decode(found.value(0), out.emplace()));
+  co_return std::move(out);
 }
 
 runtime::Task<Status> update_index_build(txn::Client* client, const IndexBuild* build,

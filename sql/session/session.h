@@ -26,9 +26,9 @@
 #include "runtime/cancel.h"
 #include "runtime/keep_alive.h"
 #include "runtime/task.h"
-#include "sql/session/node_services.h"
-#include "sql/session/notify/notification.h"
-#include "sql/session/result_sink.h"
+#include "sql/context/result_sink.h"
+#include "sql/services/node_services.h"
+#include "sql/services/notify/notification.h"
 #include "sql/system/cluster_info.h"
 
 namespace quorate::sql {
@@ -41,17 +41,10 @@ struct ClientWatch {
   friend bool operator==(const ClientWatch&, const ClientWatch&) = default;
 };
 
-struct SessionOptions {
-  std::string user, database;
+struct SessionOptions : ClientLogin {
   // Settings of the start-up packet, in order; unknown ones are errors.
   std::vector<std::pair<std::string, std::string>> settings;
   int32_t backend_pid = 0;
-  // Where the client is; empty: not over TCP.
-  std::string client_addr;
-  int32_t client_port = 0;
-  ChannelSecurity channel;
-  // Whether the client knows the password. Needed where the node has rules for authentication.
-  std::function<runtime::Task<Result<bool>>(const scram::Verifier*, bool cleartext)> ask_password;
   // Ends the connection after what runs (57P01): pg_terminate_backend(). Empty: it cannot be ended.
   std::function<void()> terminate;
   // Told when the session is open, and when its settings change that. Empty: nobody watches.
@@ -69,9 +62,9 @@ struct BoundParameter {
 // What a session takes to another reactor: plain data, which any thread may hold and destroy.
 struct MovedSession;
 
-class Session {
+// Its destructor rolls back what is open.
+class Session : public SessionHandle {
  public:
-  virtual ~Session() = default;  // rolls back what is open
   // 3D000 where there is no such database; errors of settings. Waits until the node can serve.
   static runtime::Task<Result<std::unique_ptr<Session>>> open(NodeServices* node,
                                                               SessionOptions options);
@@ -133,16 +126,10 @@ class Session {
   static std::unique_ptr<Session> arrive(NodeServices* node, SessionOptions options,
                                          MovedSession& moved);
 
-  // --- from aside ---
-  // Cancels what runs now with this reason; nothing when nothing runs.
-  virtual void cancel(Status reason) = 0;
+  // --- from aside, as are those of SessionHandle ---
   virtual bool is_running() const = 0;
   // What cancel() cancels; a token that can't be when nothing runs.
   virtual runtime::CancelToken running_token() const = 0;
-  // pg_terminate_backend(): what runs is cancelled, then the connection ends. False: it can't.
-  virtual bool terminate() = 0;
-  // Its row in pg_stat_activity.
-  virtual SessionRow activity() const = 0;
   // How long the client may stay silent now; zero: for ever. And what to tell it then (FATAL).
   virtual runtime::Duration idle_limit() const = 0;
   virtual Status idle_error() const = 0;

@@ -73,6 +73,8 @@ struct FunctionInfo {
       0;  // how many trailing parameters may be left out: the function sees fewer arguments
   // Of a set-returning function; several where each row is a record. Empty: one without a name.
   std::span<const OutColumn> columns = {};
+  // It often waits for the cluster. A plan that calls it runs on a fiber, where it can do so anywhere.
+  bool waits = false;
 
   bool returns_set() const { return set_fn != nullptr; }
 };
@@ -135,6 +137,11 @@ struct AggregateInfo {
   bool wants_types = false;
   bool ordered_set = false;  // the last argument is given by WITHIN GROUP
   AggregateOps ops;
+};
+
+// Adds the functions of a layer above. A static object, since the tables are fixed at their first use.
+struct FunctionRegistration {
+  FunctionRegistration(std::initializer_list<std::span<const FunctionInfo>> families);
 };
 
 std::span<const FunctionInfo* const> all_functions();
