@@ -41,7 +41,8 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
   h.coordinator = node.options.node;
   h.coordinator_incarnation = node.options.incarnation;
   begin_attempt();
-  h.began = options_.as_of ? node.sender.clock().now() : h.read_ts;
+  // Ranges know a read of the past by this order.
+  h.began = options_.as_of ? std::max(node.sender.clock().now(), h.read_ts.next()) : h.read_ts;
   int64_t offset = node.sender.clock().max_offset_micros();
   h.uncertainty = options_.as_of ? h.read_ts : h.read_ts.add_micros(offset);
   node.counters.begun.add();

@@ -9,8 +9,10 @@
 namespace quorate::range {
 
 Timestamp base_of(const Evaluation& e, const std::optional<storage::Version>& version) {
-  if (!version || (version->deleted && version->ts <= e.txn.began)) return Timestamp();
-  return version->ts;
+  if (!version) return Timestamp();
+  // A read of the past writes nothing, and may ask when a row was deleted (sql/exec/moved_rows.h).
+  const bool in_past = e.read_ts < e.txn.began;
+  return version->deleted && version->ts <= e.txn.began && !in_past ? Timestamp() : version->ts;
 }
 
 bool base_holds(const Evaluation& e, Timestamp base,
