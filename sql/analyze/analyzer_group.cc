@@ -30,6 +30,28 @@ bool has_comparison(ComparisonKind kind, Oid type, std::set<Oid>* seen) {
          comparison_operator(kind, type) != nullptr;
 }
 
+void add_volatile_calls(Expr& e, std::vector<Expr*>* calls) {
+  visit_expr(e, [calls](Expr& x, uint32_t) {
+    if (x.function != nullptr && x.function->volatility == Volatility::kVolatile)
+      calls->push_back(&x);
+  });
+}
+
+// A key that repeats a target stands for its value, even with volatile calls. same_expr() tells those
+// apart by their places in the text.
+bool repeats_target(Expr& key, const std::vector<Expr*>& key_calls, Expr& target) {
+  if (key_calls.empty()) return same_expr(target, key);
+  std::vector<Expr*> calls;
+  add_volatile_calls(target, &calls);
+  if (calls.size() != key_calls.size()) return false;
+  std::vector<int32_t> places;
+  for (size_t i = 0; i < calls.size(); ++i)
+    places.push_back(std::exchange(key_calls[i]->location, calls[i]->location));
+  const bool same = same_expr(target, key);
+  for (size_t i = 0; i < calls.size(); ++i) key_calls[i]->location = places[i];
+  return same;
+}
+
 }  // namespace
 
 Status Analyzer::check_sortable(Type type, bool order, int32_t location) const {
@@ -48,8 +70,10 @@ Status Analyzer::check_sortable(Type type, bool order, int32_t location) const {
 Result<uint32_t> Analyzer::target_of_expr(ExprPtr e) {
   auto& targets = scope_->query->targets;
   ASSIGN_OR_RETURN(e, resolve_unknown(std::move(e)));
+  std::vector<Expr*> calls;
+  add_volatile_calls(*e, &calls);
   for (uint32_t i = 0; i < targets.size(); ++i)
-    if (same_expr(*targets[i].expr, *e)) return i;
+    if (repeats_target(*e, calls, *targets[i].expr)) return i;
   Target t;
   t.expr = std::move(e);
   t.hidden = true;
