@@ -248,9 +248,11 @@ class Aggregate : public Operator, PartialSink {
     if (full_) {
       auto it = index_.find(key_);
       if (it != index_.end()) return step_all(it->second, f);
-      if (late_groups_ == nullptr)
-        late_groups_ = std::make_unique<KeyedRows>(context_, node_.children[0]->width);
-      late_groups_->add(key_, number_, f.row);
+      // The keys' values go along, since a volatile one must not be computed again.
+      const size_t width = scratch_.size() + node_.children[0]->width;
+      if (late_groups_ == nullptr) late_groups_ = std::make_unique<KeyedRows>(context_, width);
+      scratch_.insert(scratch_.end(), f.row.begin(), f.row.end());
+      late_groups_->add(key_, number_, scratch_);
       late_is_full_ |= late_groups_->full();
       return Status();
     }
@@ -416,12 +418,13 @@ class Aggregate : public Operator, PartialSink {
       CO_RETURN_IF_ERROR(co_await breathe());
       for (size_t r = 0; r < batch.rows(); ++r) {
         const std::span<const Datum> row = batch.row(r);
-        Frame f = frame(row.subspan(KeyedRows::kRow));
+        const std::span<const Datum> keys = row.subspan(KeyedRows::kRow, node_.groups.size());
+        Frame f = frame(row.subspan(KeyedRows::kRow + keys.size()));
         if (groups_.empty() || row[KeyedRows::kKey].as_bytes() != key) {
           if (full_ || held_.exceeds(context_.hash_share))
             CO_RETURN_IF_ERROR(co_await store_groups());
           key = row[KeyedRows::kKey].as_bytes();
-          if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
+          scratch_.assign(keys.begin(), keys.end());
           add_group(scratch_, row[KeyedRows::kNumber].as_int());
         }
         if (Status s = step_all(groups_.size() - 1, f); !s.ok())

@@ -6,6 +6,8 @@ extern "C" {
 
 #include <algorithm>
 #include <optional>
+#include <set>
+#include <span>
 
 namespace quorate::sql {
 namespace {
@@ -62,12 +64,15 @@ class TreeLifter {
 
   void visit_fields(ProtobufCMessage* m, bool all_shape) {
     const ProtobufCMessageDescriptor& d = *m->descriptor;
-    if (&d == &pg_query__select_stmt__descriptor &&
-        has_grouping_sets(*reinterpret_cast<PgQuery__SelectStmt*>(m)))
-      return;
+    const auto* select = &d == &pg_query__select_stmt__descriptor
+                             ? reinterpret_cast<PgQuery__SelectStmt*>(m)
+                             : nullptr;
+    if (select != nullptr && has_grouping_sets(*select)) return;
+    const bool keys_stay = select != nullptr && key_may_repeat_call(*select);
     for (unsigned i = 0; i < d.n_fields; ++i) {
       const ProtobufCFieldDescriptor& f = d.fields[i];
       if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
+      if (keys_stay && holds_targets_or_keys(f.name)) continue;
       const bool shapes = all_shape || shapes_statement(d, f);
       if (f.label != PROTOBUF_C_LABEL_REPEATED) {
         visit_child(*at<ProtobufCMessage*>(m, f.offset), f, shapes);
@@ -93,6 +98,55 @@ class TreeLifter {
         s.group_clause, s.group_clause + s.n_group_clause,
         [](const PgQuery__Node* n) { return n->node_case == PG_QUERY__NODE__NODE_GROUPING_SET; });
   }
+
+  static bool holds_targets_or_keys(std::string_view field) {
+    return field == "target_list" || field == "sort_clause" || field == "group_clause" ||
+           field == "distinct_clause";
+  }
+
+  // A volatile key that repeats a target is computed once. With parameters they would differ.
+  static bool key_may_repeat_call(const PgQuery__SelectStmt& s) {
+    Calls keys, targets;
+    for (size_t i = 0; i < s.n_sort_clause; ++i) keys.add(&s.sort_clause[i]->base);
+    for (size_t i = 0; i < s.n_group_clause; ++i) keys.add(&s.group_clause[i]->base);
+    for (size_t i = 0; i < s.n_distinct_clause; ++i) keys.add(&s.distinct_clause[i]->base);
+    if (keys.names.empty() || !keys.has_constant) return false;
+    for (size_t i = 0; i < s.n_target_list; ++i) targets.add(&s.target_list[i]->base);
+    return std::ranges::any_of(
+        keys.names, [&targets](std::string_view name) { return targets.names.contains(name); });
+  }
+
+  // The functions that expressions call, outside their sub-queries.
+  struct Calls {
+    std::set<std::string_view> names;
+    bool has_constant = false;
+
+    void add(ProtobufCMessage* m) {
+      if (m == nullptr || m->descriptor == &pg_query__select_stmt__descriptor) return;
+      const ProtobufCMessageDescriptor& d = *m->descriptor;
+      if (&d == &pg_query__node__descriptor) return add_node(reinterpret_cast<PgQuery__Node*>(m));
+      for (const ProtobufCFieldDescriptor& f : std::span(d.fields, d.n_fields)) {
+        if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
+        const bool many = f.label == PROTOBUF_C_LABEL_REPEATED;
+        const size_t n = many ? *at<size_t>(m, f.quantifier_offset) : 1;
+        for (size_t k = 0; k < n; ++k)
+          add(many ? (*at<ProtobufCMessage**>(m, f.offset))[k]
+                   : *at<ProtobufCMessage*>(m, f.offset));
+      }
+    }
+    void add_node(PgQuery__Node* n) {
+      if (n->node_case == PG_QUERY__NODE__NODE_A_CONST) {
+        has_constant = true;
+        return;
+      }
+      if (n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL)
+        names.insert(n->func_call->funcname[n->func_call->n_funcname - 1]->string->sval);
+      const ProtobufCFieldDescriptor* field = protobuf_c_message_descriptor_get_field(
+          &pg_query__node__descriptor, static_cast<unsigned>(n->node_case));
+      if (field != nullptr && field->type == PROTOBUF_C_TYPE_MESSAGE)
+        add(*at<ProtobufCMessage*>(n, field->offset));
+    }
+  };
 
   static bool shapes_statement(const ProtobufCMessageDescriptor& in,
                                const ProtobufCFieldDescriptor& f) {
