@@ -31,6 +31,7 @@ Task<Status> prepare(CommandContext call, const PrepareStatement* s) {
   Result<StatementRef> made = co_await session.preparer.current(prepared.get());
   if (!made.ok()) co_return made.status();
   session.state.prepared[s->name] = std::move(prepared);
+  ++session.statement.irreversible_calls;
   co_return co_await call.finish();
 }
 
@@ -78,6 +79,7 @@ Task<Result<Columns>> describe_execute(SessionContext* session, const ExecuteSta
 
 Task<Status> deallocate(CommandContext call, const DeallocateStatement* s) {
   SessionContext& session = call.session;
+  ++session.statement.irreversible_calls;
   if (s->name.empty()) {
     session.state.prepared.clear();
     co_return co_await call.finish();

@@ -287,6 +287,19 @@ def same_key_waits_for_nobody() -> None:
     check("its children", first("COMMIT"), "COMMIT")
 
 
+def prepare_is_not_repeated() -> None:
+    """No rollback undoes PREPARE or DEALLOCATE, so a block that has run one does not start over."""
+    second("SET default_transaction_isolation = serializable")
+    for command in ("PREPARE once AS SELECT 1", "DEALLOCATE once"):
+        watcher(ROWS)
+        first("BEGIN; UPDATE owner SET note = 5 WHERE id = 1")
+        start_waiting(command, second, f"DO $$ BEGIN EXECUTE '{command}'; PERFORM sum(note) FROM owner; "
+                      "UPDATE owner SET note = 6 WHERE id = 1; END $$")
+        first("COMMIT")
+        check(command, second.result(60), "40001")
+    second("SET default_transaction_isolation = 'read committed'")
+
+
 def skip_locked() -> None:
     """The row changes, and is free again, between the scan and the lock."""
     for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"):
@@ -340,7 +353,8 @@ for session in (second, watcher):
 for name, case in CASES.items():
     if CHOSEN in name and (is_quorate or name not in AS_IF_LATER + CANNOT_START_OVER):
         run_case(name, case)
-for test in (own_row_waits, same_key_waits_for_nobody, skip_locked, ids_ascend, large_transactions):
+for test in (own_row_waits, same_key_waits_for_nobody, prepare_is_not_repeated, skip_locked, ids_ascend,
+             large_transactions):
     if CHOSEN in test.__name__:
         test()
 sys.exit(1 if failures else 0)
