@@ -45,7 +45,10 @@ LmdbCheckpointDisk::~LmdbCheckpointDisk() {
 
 Bytes LmdbCheckpointDisk::image() const {
   std::ifstream file(path_ + "/data.mdb", std::ios::binary);
-  return Bytes(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
+  if (!file) return {};
+  Bytes bytes(std::filesystem::file_size(path_ + "/data.mdb"), '\0');
+  CHECK(file.read(bytes.data(), static_cast<std::streamsize>(bytes.size())).good());
+  return bytes;
 }
 
 void LmdbCheckpointDisk::put_back(BytesView image) {
