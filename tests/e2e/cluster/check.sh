@@ -8,11 +8,14 @@ wait_replicated
 urls=127.0.0.1:$(sql_port 1),127.0.0.1:$(sql_port 2),127.0.0.1:$(sql_port 3)
 out=$cluster_dir/check.out
 
-# The whole of it in one process each; nodes fall and rise until it ends.
-"$quorate" check --url "$urls" --duration 5 --seed $$ >"$out" 2>&1 &
-check=$!
+# One fault in each workload. A schema change waits for a killed node's catalog lease, so faults without a pause would
+# hold up the set-up for minutes.
+workloads=$("$quorate" check --help | sed -n 's/.*--workload TEXT:{\(.*\),all}.*/\1/p' | tr , ' ')
 victim=1
-while kill -0 "$check" 2>/dev/null; do
+for workload in $workloads; do
+  "$quorate" check --url "$urls" --workload "$workload" --duration 5 --seed $$ >>"$out" 2>&1 &
+  check=$!
+  sleep 2
   if [ $((RANDOM % 2)) = 0 ]; then
     node_kill "$victim"
     sleep 1
@@ -22,10 +25,11 @@ while kill -0 "$check" 2>/dev/null; do
     sleep 2
     kill -CONT "${node_pid[$victim]}"
   fi
-  sleep 3
+  wait "$check" || { cat "$out"; fail "check found something wrong in $workload while a node failed"; }
+  wait_sql "$victim"
   victim=$((victim % 3 + 1))
+  sql "$victim" "DROP SCHEMA IF EXISTS quorate_check CASCADE" >/dev/null 2>&1 # else the next run tries again
 done
-wait "$check" || { cat "$out"; fail "check found something wrong while nodes were killed"; }
 for workload in sql-append sql-bank sql-copy sql-counter sql-guard sql-keys sql-queue sql-random sql-skew sql-tpcc; do
   committed=$(sed -n "s/^$workload: no violations; \([0-9]*\) transactions.*/\1/p" "$out")
   [ "${committed:-0}" -ge 10 ] || { cat "$out"; fail "$workload: ${committed:-no} transactions committed"; }
