@@ -376,7 +376,7 @@ struct CommitRows {
   std::vector<Bytes> locked_reads;
 };
 
-// Of a colocated commit (range/colocated_commit.h), in a range other than the anchor's.
+// Of a colocated commit (range/serve/colocated_commit.h), in a range other than the anchor's.
 struct CommitPart : CommitRows {
   RangeId range;
   template <class A>
