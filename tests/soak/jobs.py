@@ -54,6 +54,10 @@ def simulations() -> Iterator[Job]:
                   alone=True)
 
 
+def real_faults() -> Iterator[Job]:
+    yield Job("check", "tests/e2e/cluster/check.sh --continuous", STORE + SERVER + ("sql/", "check/"), RELEASE)
+
+
 def upgrades() -> Iterator[Job]:
     released = Job("build/released", "tests/soak/build_released.sh build/released", ("tests/stored/",), RELEASE,
                    alone=True, resumes=True)
@@ -103,5 +107,5 @@ def presets() -> Iterator[Job]:
 
 def all_jobs() -> list[Job]:
     """Needs RELEASE, which knows the workloads and the tests."""
-    families = comparisons, simulations, upgrades, sanitized_tests, planted_bugs, fuzzers, presets
+    families = comparisons, simulations, real_faults, upgrades, sanitized_tests, planted_bugs, fuzzers, presets
     return [job for family in families for job in family()]

@@ -8,14 +8,8 @@ wait_replicated
 urls=127.0.0.1:$(sql_port 1),127.0.0.1:$(sql_port 2),127.0.0.1:$(sql_port 3)
 out=$cluster_dir/check.out
 
-# One fault in each workload. A schema change waits for a killed node's catalog lease, so faults without a pause would
-# hold up the set-up for minutes.
-workloads=$("$quorate" check --help | sed -n 's/.*--workload TEXT:{\(.*\),all}.*/\1/p' | tr , ' ')
 victim=1
-for workload in $workloads; do
-  "$quorate" check --url "$urls" --workload "$workload" --duration 5 --seed $$ >>"$out" 2>&1 &
-  check=$!
-  sleep 2
+one_fault() {
   if [ $((RANDOM % 2)) = 0 ]; then
     node_kill "$victim"
     sleep 1
@@ -25,11 +19,31 @@ for workload in $workloads; do
     sleep 2
     kill -CONT "${node_pid[$victim]}"
   fi
-  wait "$check" || { cat "$out"; fail "check found something wrong in $workload while a node failed"; }
-  wait_sql "$victim"
-  victim=$((victim % 3 + 1))
-  sql "$victim" "DROP SCHEMA IF EXISTS quorate_check CASCADE" >/dev/null 2>&1 # else the next run tries again
-done
+}
+
+if [ "${1:-}" = --continuous ]; then
+  # For the soak: set-up and judging meet faults too, which takes about ten minutes.
+  "$quorate" check --url "$urls" --duration 5 --seed $$ >"$out" 2>&1 &
+  check=$!
+  while kill -0 "$check" 2>/dev/null; do
+    one_fault
+    sleep 3
+    victim=$((victim % 3 + 1))
+  done
+  wait "$check" || { cat "$out"; fail "check found something wrong while nodes were killed"; }
+else
+  for workload in $("$quorate" check --help | sed -n 's/.*--workload TEXT:{\(.*\),all}.*/\1/p' | tr , ' '); do
+    "$quorate" check --url "$urls" --workload "$workload" --duration 5 --seed $$ >>"$out" 2>&1 &
+    check=$!
+    sleep 2
+    one_fault
+    wait "$check" || { cat "$out"; fail "check found something wrong in $workload while a node failed"; }
+    wait_sql "$victim"
+    victim=$((victim % 3 + 1))
+    # A schema change waits for a killed node's catalog lease. If this fails, the next run tries again.
+    sql "$victim" "DROP SCHEMA IF EXISTS quorate_check CASCADE" >/dev/null 2>&1
+  done
+fi
 for workload in sql-append sql-bank sql-copy sql-counter sql-guard sql-keys sql-queue sql-random sql-skew sql-tpcc; do
   committed=$(sed -n "s/^$workload: no violations; \([0-9]*\) transactions.*/\1/p" "$out")
   [ "${committed:-0}" -ge 10 ] || { cat "$out"; fail "$workload: ${committed:-no} transactions committed"; }
