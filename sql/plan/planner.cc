@@ -237,14 +237,16 @@ Status QueryPlanner::aggregate(Planned* p) {
   if (query_.having) collect_aggregates(*query_.having, &calls);
   const std::vector<const Expr*> nested = aggregates_in_subqueries(query_);
   for (const Expr* call : nested)
-    calls.push_back(state_.moved_aggregates.emplace_back(moved_out(*call)).get());
+    calls.push_back(state_.made_exprs.emplace_back(moved_out(*call)).get());
   std::vector<const Expr*> inputs;
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
   for (const Expr* c : calls) {
     for (const ExprPtr& arg : c->args) inputs.push_back(arg.get());
     if (c->aggregate->filter) inputs.push_back(c->aggregate->filter.get());
+    for (const AggregateCall::Order& o : c->aggregate->order_by) inputs.push_back(o.expr.get());
   }
   RETURN_IF_ERROR(plan_subqueries(inputs, p));
+  RETURN_IF_ERROR(compute_before_sets(calls, p));
   auto node = make_node(NodeKind::kAggregate);
   Layout layout;
   for (const ExprPtr& g : query_.group_by) {

@@ -39,7 +39,7 @@ struct PlanState {
     std::shared_ptr<PlanNode> plan;
   };
   std::map<const SharedCte*, SharedPlan> ctes = {};
-  std::vector<ExprPtr> moved_aggregates = {};  // out of sub-queries; layouts point to them
+  std::vector<ExprPtr> made_exprs = {};  // by the planner; layouts point to them
   bool writes_in_with = false;
   std::set<uint32_t> decisive_params = {}, estimated_params = {};  // see Plan
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
@@ -181,6 +181,9 @@ class QueryPlanner {
                                     const std::vector<const Expr*>& conditions);
 
   // plan_grouping_sets.cc
+  Status compute_before_sets(const std::vector<const Expr*>& calls, Planned* input);
+  Result<uint32_t> compute_once(const Expr& e, Planned* input);
+  Status compute_argument_once(const Expr& arg, const Expr* filter, Planned* input);
   Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
 
