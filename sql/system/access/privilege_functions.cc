@@ -4,6 +4,7 @@
 #include "sql/system/access/access.h"
 #include "values/functions/quote.h"
 #include "values/types/date_time_fields.h"
+#include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
 #include "values/types/user_oid.h"
 
@@ -11,6 +12,8 @@ namespace quorate::sql::system {
 namespace {
 
 using Args = std::span<const Datum>;
+
+constexpr size_t kNameCharsKept = 256;  // more than the name of any privilege or object has
 
 Oid as_oid(const Datum& v) { return static_cast<Oid>(v.as_int()); }
 
@@ -28,9 +31,7 @@ Result<Asked> asked_for(std::string_view list, uint32_t valid) {
     count_work(kCallWork);
     for (; given.starts_with(' '); given.remove_prefix(1)) count_work(kByteWork);
     for (; given.ends_with(' '); given.remove_suffix(1)) count_work(kByteWork);
-    size_t kept = 256;  // more than any privilege's name has
-    while (kept < given.size() && (given[kept] & 0xc0) == 0x80) ++kept;
-    given = given.substr(0, kept);
+    given = given.substr(0, utf8_prefix(given, kNameCharsKept));
     std::string word = ascii_upper(given);
     const bool option = word.ends_with(" WITH GRANT OPTION") ||
                         ((valid & kMember) && word.ends_with(" WITH ADMIN OPTION"));
@@ -59,9 +60,7 @@ Result<Rights> subject(const CatalogReader& r, Args a, size_t others) {
 }
 
 Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string& name) {
-  size_t kept = 256;  // of a name that is not parsed: more than any object's has
-  while (kept < name.size() && (name[kept] & 0xc0) == 0x80) ++kept;
-  const std::string plain = name.substr(0, kept);
+  const std::string plain = name.substr(0, utf8_prefix(name, kNameCharsKept));
   switch (kind) {
     case AclKind::kSchema:
       return r.resolve(oid::kRegnamespace, quoted_identifier(plain));
