@@ -16,6 +16,7 @@
 //   analyzer_system_columns.cc  ctid, tableoid, TABLESAMPLE
 //   analyzer_window.cc    OVER, WINDOW
 //   analyzer_group.cc     ORDER BY, GROUP BY, DISTINCT and their rules
+//   analyzer_repeats.cc   expressions that repeat a key
 //   analyzer_grouping_sets.cc   GROUPING SETS, ROLLUP, CUBE
 //   collations.cc         which collation each expression has
 //   analyzer_dml.cc       INSERT, UPDATE, DELETE
@@ -165,6 +166,10 @@ const char* why_not_updatable(const Query& q, const ViewDefinition& view);
 // Columns of the same name can't be listed in place of a *.
 void forget_ambiguous_stars(ViewDefinition* names);
 
+// As same_expr(), but volatile calls are like any others, and `same_query` judges sub-queries.
+bool written_alike(const Expr& a, const Expr& b,
+                   const std::function<bool(const Expr&, const Expr&)>& same_query);
+
 struct RoutineMatch;  // analyzer_routines.cc
 
 struct Scope {
@@ -177,6 +182,7 @@ struct Scope {
   std::vector<Cte> ctes;
   const Cte* defining = nullptr;  // which of them is being analyzed
   std::map<std::string, WindowSource> windows;
+  std::map<int32_t, const PgQuery__SubLink*> sublinks;  // by location
   std::map<size_t, Type> inserted_parts;  // entries of an INSERT's list like a.b or a[1]
   bool lateral_active = false;
   Place place = Place::kSelect;
@@ -439,6 +445,14 @@ class Analyzer {
   Result<ExprPtr> grouping_call(const Node* n);
   Status distinct_clause(Node* const* nodes, size_t n);
   Status check_grouping();
+
+  // analyzer_repeats.cc
+  bool repeats(const Expr& a, const Expr& b) const;
+  // A copy that is computed together with `e`.
+  ExprPtr shared_copy(Expr& e);
+  // Replaces what repeats a key of GROUP BY or of a window in the targets and HAVING.
+  void share_keys();
+  void replace_repeats(const std::vector<ExprPtr>& all_keys);
   Status check_sortable(Type type, bool order, int32_t location) const;
   std::string column_name(uint32_t relation, uint32_t column, bool qualified) const;
 

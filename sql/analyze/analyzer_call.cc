@@ -196,9 +196,13 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   e->aggregate = std::make_unique<AggregateCall>();
   e->aggregate->info = r->aggregate;
   e->aggregate->distinct = f.agg_distinct != 0;
-  std::vector<ExprPtr> given;  // before they are cast: what ORDER BY may name beside DISTINCT
-  for (size_t i = 0; i < args.size() && f.agg_distinct && f.n_agg_order > 0; ++i)
-    given.push_back(clone(*args[i]));
+  std::vector<ExprPtr> given;  // before they are cast: what ORDER BY may repeat
+  for (size_t i = 0; i < args.size() && f.n_agg_order > 0 && !f.agg_within_group; ++i) {
+    // user_aggregate() puts the arguments into a row.
+    if (args[i]->kind == ExprKind::kRow && args[i]->location < 0)
+      for (ExprPtr& field : args[i]->args) given.push_back(shared_copy(*field));
+    given.push_back(shared_copy(*args[i]));
+  }
   for (size_t i = 0; i < args.size(); ++i) {
     ASSIGN_OR_RETURN(args[i], coerce_argument(std::move(args[i]), Type{r->args[i], -1}));
     if (f.agg_distinct) RETURN_IF_ERROR(check_sortable(args[i]->type, false, args[i]->location));
@@ -214,12 +218,11 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
                                                      : expr(s.node));
     ASSIGN_OR_RETURN(key, resolve_unknown(std::move(key)));
     RETURN_IF_ERROR(check_sortable(key->type, true, key->location));
-    if (f.agg_distinct && std::none_of(given.begin(), given.end(), [&](const ExprPtr& arg) {
-          const auto is_key = [&](const ExprPtr& x) { return same_expr(*x, *key); };
-          // user_aggregate() puts the arguments into a row.
-          return is_key(arg) || (arg->kind == ExprKind::kRow && arg->location < 0 &&
-                                 std::ranges::any_of(arg->args, is_key));
-        })) {
+    const auto repeated =
+        std::ranges::find_if(given, [&](const ExprPtr& arg) { return repeats(*arg, *key); });
+    if (repeated != given.end()) {
+      key = clone(**repeated);
+    } else if (f.agg_distinct) {
       return fail(
           sqlstate::kInvalidColumnReference,
           "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",

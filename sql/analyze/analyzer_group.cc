@@ -30,28 +30,6 @@ bool has_comparison(ComparisonKind kind, Oid type, std::set<Oid>* seen) {
          comparison_operator(kind, type) != nullptr;
 }
 
-void add_volatile_calls(Expr& e, std::vector<Expr*>* calls) {
-  visit_expr(e, [calls](Expr& x, uint32_t) {
-    if (x.function != nullptr && x.function->volatility == Volatility::kVolatile)
-      calls->push_back(&x);
-  });
-}
-
-// A key that repeats a target stands for its value, even with volatile calls. same_expr() tells those
-// apart by their places in the text.
-bool repeats_target(Expr& key, const std::vector<Expr*>& key_calls, Expr& target) {
-  if (key_calls.empty()) return same_expr(target, key);
-  std::vector<Expr*> calls;
-  add_volatile_calls(target, &calls);
-  if (calls.size() != key_calls.size()) return false;
-  std::vector<int32_t> places;
-  for (size_t i = 0; i < calls.size(); ++i)
-    places.push_back(std::exchange(key_calls[i]->location, calls[i]->location));
-  const bool same = same_expr(target, key);
-  for (size_t i = 0; i < calls.size(); ++i) key_calls[i]->location = places[i];
-  return same;
-}
-
 }  // namespace
 
 Status Analyzer::check_sortable(Type type, bool order, int32_t location) const {
@@ -70,10 +48,8 @@ Status Analyzer::check_sortable(Type type, bool order, int32_t location) const {
 Result<uint32_t> Analyzer::target_of_expr(ExprPtr e) {
   auto& targets = scope_->query->targets;
   ASSIGN_OR_RETURN(e, resolve_unknown(std::move(e)));
-  std::vector<Expr*> calls;
-  add_volatile_calls(*e, &calls);
   for (uint32_t i = 0; i < targets.size(); ++i)
-    if (repeats_target(*e, calls, *targets[i].expr)) return i;
+    if (repeats(*targets[i].expr, *e)) return i;
   Target t;
   t.expr = std::move(e);
   t.hidden = true;
@@ -99,7 +75,7 @@ Result<uint32_t> Analyzer::target_for(const Node* n, Place place, bool output_na
     std::optional<uint32_t> found;
     for (uint32_t i = 0; look && i < targets.size(); ++i) {
       if (targets[i].hidden || targets[i].name != name) continue;
-      if (found && !same_expr(*targets[*found].expr, *targets[i].expr))
+      if (found && !repeats(*targets[*found].expr, *targets[i].expr))
         return fail(sqlstate::kAmbiguousColumn,
                     std::string(clause) + " \"" + name + "\" is ambiguous",
                     n->column_ref->location);
@@ -172,18 +148,19 @@ Result<uint32_t> Analyzer::group_key(const Node* n) {
   bool aggregates = false;
   visit_expr(*t.expr, [&](Expr& x, uint32_t depth) {
     aggregates |= x.kind == ExprKind::kAggregate && x.levels_up == depth;
-    // A numbered sub-query equals its copy.
-    if (depth == 0 && x.subquery && x.index == 0) x.index = ++shared_calls_;
   });
   if (aggregates)
     return fail(sqlstate::kGroupingError, "aggregate functions are not allowed in GROUP BY",
                 t.expr->location);
   RETURN_IF_ERROR(check_sortable(t.expr->type, false, t.expr->location));
+  ExprPtr copy = shared_copy(*t.expr);
+  // A target made for GROUP BY alone need not be computed. Two targets are two keys, even if alike.
+  const bool own = q.targets.size() > before;
   uint32_t key = 0;
-  while (key < q.group_by.size() && !same_expr(*q.group_by[key], *t.expr)) ++key;
-  // A target made for GROUP BY alone need not be computed.
-  bool own = q.targets.size() > before;
-  if (key == q.group_by.size()) q.group_by.push_back(own ? std::move(t.expr) : clone(*t.expr));
+  while (key < q.group_by.size() &&
+         !(own ? repeats(*q.group_by[key], *copy) : same_expr(*q.group_by[key], *copy)))
+    ++key;
+  if (key == q.group_by.size()) q.group_by.push_back(std::move(copy));
   if (own) q.targets.pop_back();
   return key;
 }

@@ -163,6 +163,7 @@ Result<std::unique_ptr<Query>> Analyzer::plain_select(const PgQuery__SelectStmt&
       ASSIGN_OR_RETURN(t.expr, resolve_unknown(std::move(t.expr)));
     }
   }
+  share_keys();
   RETURN_IF_ERROR(check_grouping());
   RETURN_IF_ERROR(locking_clause(s));
   return q;

@@ -83,6 +83,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   if (scope_->place == Place::kExecute)
     return fail(sqlstate::kFeatureNotSupported, "cannot use subquery in EXECUTE parameter",
                 s.location);
+  scope_->sublinks[s.location] = &s;
   std::vector<ExprPtr> left;
   if (s.testexpr != nullptr) {
     if (s.testexpr->node_case == PG_QUERY__NODE__NODE_ROW_EXPR) {

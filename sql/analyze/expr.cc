@@ -188,41 +188,59 @@ bool same_value(const Datum& a, const Datum& b) {
   return false;
 }
 
-bool same_aggregate(const AggregateCall& a, const AggregateCall& b) {
+// `same_source` judges what else two nodes need: their index, volatile call or sub-query.
+template <class F>
+bool equal_trees(const Expr& a, const Expr& b, const F& same_source);
+
+template <class F>
+bool equal_aggregates(const AggregateCall& a, const AggregateCall& b, const F& same_source) {
   if (a.info != b.info || a.distinct != b.distinct || !a.filter != !b.filter ||
       a.order_by.size() != b.order_by.size())
     return false;
-  if (a.filter && !same_expr(*a.filter, *b.filter)) return false;
+  if (a.filter && !equal_trees(*a.filter, *b.filter, same_source)) return false;
   for (size_t i = 0; i < a.order_by.size(); ++i)
     if (a.order_by[i].descending != b.order_by[i].descending ||
         a.order_by[i].nulls_first != b.order_by[i].nulls_first ||
-        !same_expr(*a.order_by[i].expr, *b.order_by[i].expr))
+        !equal_trees(*a.order_by[i].expr, *b.order_by[i].expr, same_source))
       return false;
+  return true;
+}
+
+template <class F>
+bool equal_trees(const Expr& a, const Expr& b, const F& same_source) {
+  count_work(kItemWork);
+  if (a.kind != b.kind || a.type != b.type || a.relation != b.relation ||
+      a.levels_up != b.levels_up || a.function != b.function || a.op != b.op ||
+      a.negated != b.negated || a.args.size() != b.args.size() || !a.aggregate != !b.aggregate ||
+      a.coerce_length != b.coerce_length || a.cast.fn != b.cast.fn || a.collate != b.collate ||
+      a.whole_value != b.whole_value || !same_value(a.value, b.value) || !same_source(a, b))
+    return false;
+  if (a.window && *a.window != *b.window) return false;
+  if (a.aggregate && !equal_aggregates(*a.aggregate, *b.aggregate, same_source)) return false;
+  for (size_t i = 0; i < a.args.size(); ++i) {
+    if (!a.args[i] != !b.args[i]) return false;
+    if (a.args[i] && !equal_trees(*a.args[i], *b.args[i], same_source)) return false;
+  }
   return true;
 }
 
 }  // namespace
 
 bool same_expr(const Expr& a, const Expr& b) {
-  count_work(kItemWork);
-  if (a.kind != b.kind || a.type != b.type || a.index != b.index || a.relation != b.relation ||
-      a.levels_up != b.levels_up || a.function != b.function || a.op != b.op ||
-      a.negated != b.negated || a.args.size() != b.args.size() || (a.subquery && a.index == 0) ||
-      !a.aggregate != !b.aggregate || a.coerce_length != b.coerce_length ||
-      a.cast.fn != b.cast.fn || a.collate != b.collate || !same_value(a.value, b.value))
-    return false;
-  // A volatile call equals only its own copy, such as the key of GROUP BY 1.
-  if (a.function != nullptr && a.function->volatility == Volatility::kVolatile &&
-      (a.location < 0 || a.location != b.location))
-    return false;
-  if (a.whole_value != b.whole_value) return false;
-  if (a.window && *a.window != *b.window) return false;
-  if (a.aggregate && !same_aggregate(*a.aggregate, *b.aggregate)) return false;
-  for (size_t i = 0; i < a.args.size(); ++i) {
-    if (!a.args[i] != !b.args[i]) return false;
-    if (a.args[i] && !same_expr(*a.args[i], *b.args[i])) return false;
-  }
-  return true;
+  return equal_trees(a, b, [](const Expr& x, const Expr& y) {
+    if (x.index != y.index || (x.subquery && x.index == 0)) return false;
+    // A volatile call equals only its own copy, such as the key of GROUP BY 1.
+    return x.function == nullptr || x.function->volatility != Volatility::kVolatile ||
+           (x.location >= 0 && x.location == y.location);
+  });
+}
+
+bool written_alike(const Expr& a, const Expr& b,
+                   const std::function<bool(const Expr&, const Expr&)>& same_query) {
+  return equal_trees(a, b, [&same_query](const Expr& x, const Expr& y) {
+    if (x.subquery) return (x.index != 0 && x.index == y.index) || same_query(x, y);
+    return x.kind == ExprKind::kCall || x.index == y.index;
+  });
 }
 
 bool is_constant(const Expr& e) { return e.kind == ExprKind::kConst; }

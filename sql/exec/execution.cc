@@ -6,6 +6,7 @@
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/routines.h"
+#include "sql/exec/subquery_guard.h"
 #include "sql/exec/with_state.h"
 
 namespace quorate::sql {
@@ -139,6 +140,10 @@ class ExecutionImpl : public Execution {
   runtime::Task<Status> run_init_plans() {
     context_.init_values.assign(plan_->init_plans.size(), Datum());
     for (size_t i = 0; i < plan_->init_plans.size(); ++i) {
+      const Frame no_row{
+          .params = context_.params, .init_values = context_.init_values, .context = context_.eval};
+      CO_ASSIGN_OR_RETURN(const bool wanted, is_wanted(plan_->init_plans[i], no_row));
+      if (!wanted) continue;
       OperatorPtr root = make_operator(*plan_->init_plans[i].plan, context_, nullptr);
       auto value = co_await run_subplan(plan_->init_plans[i], context_, *root);
       if (!value.ok()) co_return value.status();

@@ -118,6 +118,7 @@ class Aggregate : public Operator, PartialSink {
       if (++batches % 16 == 0) CO_RETURN_IF_ERROR(co_await breathe());
       for (size_t r = 0; r < batch.rows(); ++r) {
         Frame f = frame(batch.row(r));
+        awaited_.clear();
         if (Status s = group_values(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
         if (Status s = take(f); !s.ok()) CO_RETURN_IF_ERROR(co_await resume(&f, s));
         if (is_crowded()) CO_RETURN_IF_ERROR(co_await relieve());
@@ -191,9 +192,13 @@ class Aggregate : public Operator, PartialSink {
       *out = value;
       return true;
     }
-    if (e.eval(f, out)) return true;
-    stop_.expr = &e;
-    return false;
+    if (!e.eval(f, out)) {
+      stop_.expr = &e;
+      return false;
+    }
+    // If a later one has to wait, this one must not run again.
+    if (e.may_wait()) awaited_.emplace_back(&e, out->own());
+    return true;
   }
 
   // Completes the group_values() or step_all() that failed with `s`, if an expression only has to
@@ -209,7 +214,6 @@ class Aggregate : public Operator, PartialSink {
       f->error = Status();
       s = stop.group ? step_all(*stop.group, *f, stop.aggregate) : group_values(*f);
     }
-    awaited_.clear();
     co_return s;
   }
 
@@ -420,6 +424,7 @@ class Aggregate : public Operator, PartialSink {
         const std::span<const Datum> row = batch.row(r);
         const std::span<const Datum> keys = row.subspan(KeyedRows::kRow, node_.groups.size());
         Frame f = frame(row.subspan(KeyedRows::kRow + keys.size()));
+        awaited_.clear();
         if (groups_.empty() || row[KeyedRows::kKey].as_bytes() != key) {
           if (full_ || held_.exceeds(context_.hash_share))
             CO_RETURN_IF_ERROR(co_await store_groups());
@@ -476,7 +481,7 @@ class Aggregate : public Operator, PartialSink {
   absl::flat_hash_map<Bytes, size_t> index_;
   std::vector<Datum> scratch_, args_, order_;
   Stop stop_;
-  std::vector<std::pair<const CompiledExpr*, Datum>> awaited_;  // by resume(), for its row
+  std::vector<std::pair<const CompiledExpr*, Datum>> awaited_;  // of the current row
   Bytes key_;
   int64_t number_ = 0;  // of the input's row
   size_t position_ = 0;

@@ -2,6 +2,7 @@
 
 #include "base/work_meter.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/subquery_guard.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -91,8 +92,8 @@ class Apply : public Operator {
       row_frame_ = frame(batch_.row(r));
       for (size_t i = 0; i < sides_.size(); ++i) {
         const SubPlan& sub = node_.subplans[i];
-        // An error of the guard is left to the CASE, which may never come to it.
-        if (sub.guard.valid() && !sub.guard.holds(frame(batch_.row(r)))) {
+        CO_ASSIGN_OR_RETURN(const bool wanted, is_wanted(sub, frame(batch_.row(r))));
+        if (!wanted) {
           values.emplace_back();
           continue;
         }

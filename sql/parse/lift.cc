@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -20,6 +21,9 @@ class TreeLifter {
 
   // The literals that became parameters, in their order.
   std::vector<uint32_t> run(PgQuery__Node* statement) {
+    Calls calls;
+    calls.add_node(statement, false);
+    keys_stay_ = calls.key_may_be_repeated();
     visit(statement, false);
     std::vector<uint32_t> out;
     for (const auto& [literal, param] : found_) out.push_back(literal);
@@ -68,7 +72,7 @@ class TreeLifter {
                              ? reinterpret_cast<PgQuery__SelectStmt*>(m)
                              : nullptr;
     if (select != nullptr && has_grouping_sets(*select)) return;
-    const bool keys_stay = select != nullptr && key_may_repeat_call(*select);
+    const bool keys_stay = select != nullptr && keys_stay_;
     for (unsigned i = 0; i < d.n_fields; ++i) {
       const ProtobufCFieldDescriptor& f = d.fields[i];
       if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
@@ -99,53 +103,68 @@ class TreeLifter {
         [](const PgQuery__Node* n) { return n->node_case == PG_QUERY__NODE__NODE_GROUPING_SET; });
   }
 
+  static bool holds_keys(std::string_view field) {
+    return field == "sort_clause" || field == "group_clause" || field == "distinct_clause" ||
+           field == "partition_clause" || field == "order_clause" || field == "agg_order";
+  }
   static bool holds_targets_or_keys(std::string_view field) {
-    return field == "target_list" || field == "sort_clause" || field == "group_clause" ||
-           field == "distinct_clause";
+    return field == "target_list" || field == "having_clause" || field == "window_clause" ||
+           holds_keys(field);
   }
 
-  // A volatile key that repeats a target is computed once. With parameters they would differ.
-  static bool key_may_repeat_call(const PgQuery__SelectStmt& s) {
-    Calls keys, targets;
-    for (size_t i = 0; i < s.n_sort_clause; ++i) keys.add(&s.sort_clause[i]->base);
-    for (size_t i = 0; i < s.n_group_clause; ++i) keys.add(&s.group_clause[i]->base);
-    for (size_t i = 0; i < s.n_distinct_clause; ++i) keys.add(&s.distinct_clause[i]->base);
-    if (keys.names.empty() || !keys.has_constant) return false;
-    for (size_t i = 0; i < s.n_target_list; ++i) targets.add(&s.target_list[i]->base);
-    return std::ranges::any_of(
-        keys.names, [&targets](std::string_view name) { return targets.names.contains(name); });
-  }
+  // The functions that a statement calls. What repeats a volatile key has the key's value, and with
+  // parameters for its literals it would not repeat it.
+  class Calls {
+   public:
+    bool key_may_be_repeated() const {
+      return key_has_constant_ && std::ranges::any_of(in_keys_, [this](std::string_view name) {
+               return counts_.at(name) > 1;
+             });
+    }
+    void add_node(PgQuery__Node* n, bool in_key) {
+      if (n->node_case == PG_QUERY__NODE__NODE_A_CONST) {
+        key_has_constant_ |= in_key;
+        return;
+      }
+      if (n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL) {
+        const std::string_view name =
+            n->func_call->funcname[n->func_call->n_funcname - 1]->string->sval;
+        ++counts_[name];
+        if (in_key) in_keys_.insert(name);
+      }
+      const ProtobufCFieldDescriptor* field = protobuf_c_message_descriptor_get_field(
+          &pg_query__node__descriptor, static_cast<unsigned>(n->node_case));
+      if (field != nullptr && field->type == PROTOBUF_C_TYPE_MESSAGE)
+        add(*at<ProtobufCMessage*>(n, field->offset), in_key);
+    }
 
-  // The functions that expressions call, outside their sub-queries.
-  struct Calls {
-    std::set<std::string_view> names;
-    bool has_constant = false;
-
-    void add(ProtobufCMessage* m) {
-      if (m == nullptr || m->descriptor == &pg_query__select_stmt__descriptor) return;
+   private:
+    void add(ProtobufCMessage* m, bool in_key) {
+      if (m == nullptr) return;
       const ProtobufCMessageDescriptor& d = *m->descriptor;
-      if (&d == &pg_query__node__descriptor) return add_node(reinterpret_cast<PgQuery__Node*>(m));
+      if (&d == &pg_query__node__descriptor)
+        return add_node(reinterpret_cast<PgQuery__Node*>(m), in_key);
+      // GROUP BY may name any target.
+      const bool grouped = &d == &pg_query__select_stmt__descriptor &&
+                           reinterpret_cast<PgQuery__SelectStmt*>(m)->n_group_clause > 0;
       for (const ProtobufCFieldDescriptor& f : std::span(d.fields, d.n_fields)) {
         if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
         const bool many = f.label == PROTOBUF_C_LABEL_REPEATED;
         const size_t n = many ? *at<size_t>(m, f.quantifier_offset) : 1;
+        const bool key =
+            in_key ||
+            (many && n > 0 &&
+             (holds_keys(f.name) || (grouped && f.name == std::string_view("target_list"))));
         for (size_t k = 0; k < n; ++k)
           add(many ? (*at<ProtobufCMessage**>(m, f.offset))[k]
-                   : *at<ProtobufCMessage*>(m, f.offset));
+                   : *at<ProtobufCMessage*>(m, f.offset),
+              key);
       }
     }
-    void add_node(PgQuery__Node* n) {
-      if (n->node_case == PG_QUERY__NODE__NODE_A_CONST) {
-        has_constant = true;
-        return;
-      }
-      if (n->node_case == PG_QUERY__NODE__NODE_FUNC_CALL)
-        names.insert(n->func_call->funcname[n->func_call->n_funcname - 1]->string->sval);
-      const ProtobufCFieldDescriptor* field = protobuf_c_message_descriptor_get_field(
-          &pg_query__node__descriptor, static_cast<unsigned>(n->node_case));
-      if (field != nullptr && field->type == PROTOBUF_C_TYPE_MESSAGE)
-        add(*at<ProtobufCMessage*>(n, field->offset));
-    }
+
+    std::map<std::string_view, size_t> counts_;
+    std::set<std::string_view> in_keys_;
+    bool key_has_constant_ = false;
   };
 
   static bool shapes_statement(const ProtobufCMessageDescriptor& in,
@@ -216,6 +235,7 @@ class TreeLifter {
   const std::vector<uint32_t>& kept_;
   std::pmr::polymorphic_allocator<> memory_;
   std::vector<std::pair<uint32_t, PgQuery__ParamRef*>> found_;
+  bool keys_stay_ = false;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sql/analyze/query_walk.h"
+#include "sql/plan/guards.h"
 #include "sql/plan/rewrite.h"
 #include "sql/plan/scope.h"
 
@@ -13,11 +14,7 @@ namespace {
 
 bool is_late_target(const Query& q, uint32_t target) {
   const Expr& e = *q.targets[target].expr;
-  bool calls = false;
-  walk(e, [&calls](const Expr& x) {
-    calls |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
-  });
-  return calls && !has_subquery(e) &&
+  return calls_volatile(e) && !has_subquery(e) &&
          std::ranges::none_of(q.order_by, [=](const SortItem& s) { return s.target == target; });
 }
 

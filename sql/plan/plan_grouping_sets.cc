@@ -4,58 +4,6 @@
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
-namespace {
-
-// Sub-queries don't count: they have run before the row is repeated.
-bool calls_volatile(const Expr& e) {
-  bool found = false;
-  walk(e, [&](const Expr& x) {
-    found |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
-  });
-  return found;
-}
-
-}  // namespace
-
-// All sets must see the same value of a volatile key, argument or FILTER.
-Status QueryPlanner::compute_before_sets(const std::vector<const Expr*>& calls, Planned* input) {
-  if (query_.omitted_keys.empty()) return Status();
-  for (const ExprPtr& key : query_.group_by)
-    if (calls_volatile(*key)) RETURN_IF_ERROR(compute_once(*key, input).status());
-  for (const Expr* call : calls) {
-    if (call->aggregate->info == grouping_function()) continue;
-    const Expr* filter = call->aggregate->filter.get();
-    if (filter != nullptr && calls_volatile(*filter))
-      RETURN_IF_ERROR(compute_once(*filter, input).status());
-    for (const ExprPtr& arg : call->args)
-      RETURN_IF_ERROR(compute_argument_once(*arg, filter, input));
-    for (const AggregateCall::Order& order : call->aggregate->order_by)
-      RETURN_IF_ERROR(compute_argument_once(*order.expr, filter, input));
-  }
-  return Status();
-}
-
-// Gives the slot that holds its value from here on.
-Result<uint32_t> QueryPlanner::compute_once(const Expr& e, Planned* input) {
-  ASSIGN_OR_RETURN(std::vector<uint32_t> slots, append_keys({&e}, input));
-  input->layout.add_computed(&e, slots[0]);
-  return slots[0];
-}
-
-// Only for the rows that pass the filter: it may guard against an error.
-Status QueryPlanner::compute_argument_once(const Expr& arg, const Expr* filter, Planned* input) {
-  if (!calls_volatile(arg)) return Status();
-  if (filter == nullptr) return compute_once(arg, input).status();
-  ASSIGN_OR_RETURN(uint32_t passes, compute_once(*filter, input));
-  Expr& guarded = *state_.made_exprs.emplace_back(
-      make_expr(ExprKind::kCase, arg.type.oid, make_const(filter->type, Datum::null()), clone(arg),
-                make_const(arg.type, Datum::null())));
-  input->layout.add_computed(guarded.args[0].get(), passes);
-  RETURN_IF_ERROR(plan_subqueries({&guarded}, input));
-  ASSIGN_OR_RETURN(uint32_t slot, compute_once(guarded, input));
-  input->layout.add_computed(&arg, slot);
-  return Status();
-}
 
 // After the keys are in `aggregate`; `layout` is that of its output.
 Status QueryPlanner::add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout) {

@@ -38,12 +38,12 @@ bool uses_any_of(const Expr& e, const std::vector<uint32_t>& relations) {
                              [&](uint32_t r) { return std::ranges::binary_search(relations, r); });
 }
 
-bool calls_volatile_function(const Expr& e) {
-  bool found = false;
-  walk(e, [&found](const Expr& x) {
-    found |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
+std::vector<uint32_t> slots_used(const Expr& e, const Layout& row) {
+  std::vector<uint32_t> slots;
+  for_each_column(e, 0, [&](uint32_t relation, uint32_t column) {
+    if (const auto slot = row.column(relation, column)) slots.push_back(*slot);
   });
-  return found;
+  return slots;
 }
 
 // The columns alone, but for those of some relations (sorted).
@@ -158,7 +158,7 @@ bool QueryPlanner::fixes_key(uint32_t relation, const std::vector<ConditionPart>
                              const std::vector<uint32_t>& locked) const {
   const TableDescriptor& table = *query_.relations[relation].table;
   const auto stays = [&locked](const Expr& value) {
-    return !uses_any_of(value, locked) && !calls_volatile_function(value);
+    return !uses_any_of(value, locked) && !calls_volatile(value);
   };
   std::set<ColumnId> fixed;
   for (const ConditionPart& part : parts) {
@@ -213,10 +213,8 @@ Result<Recheck> QueryPlanner::plan_recheck(const ConditionPart& part, const Layo
     for (const auto& [column, slot] : row.columns())
       if (std::ranges::binary_search(side, column.first)) out.nulls->push_back(slot);
   }
-  for_each_column(*part.condition, 0, [&](uint32_t relation, uint32_t column) {
-    if (const auto slot = row.column(relation, column)) out.uses.push_back(*slot);
-  });
-  out.is_volatile = calls_volatile_function(*part.condition);
+  out.uses = slots_used(*part.condition, row);
+  out.is_volatile = calls_volatile(*part.condition);
   if (part.subquery == nullptr && !runs_subquery(*part.condition)) {
     ASSIGN_OR_RETURN(out.condition, compile(*part.condition, row));
     return out;
@@ -260,13 +258,29 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
   const Layout row = columns_without(p->layout, {});
   std::vector<uint32_t> changing = locked;
   for (const ConditionPart& part : parts) {
-    const bool is_volatile = part.nullable == nullptr && calls_volatile_function(*part.condition);
+    const bool is_volatile = part.nullable == nullptr && calls_volatile(*part.condition);
     if (!is_volatile && !uses_any_of(*part.condition, changing)) continue;
     ASSIGN_OR_RETURN(node.rechecks.emplace_back(), plan_recheck(part, row));
     if (part.nullable != nullptr)
       changing = merged(std::move(changing), relations_in(*part.nullable));
   }
+  const Layout found = p->layout;
   p->layout.forget_computed(changing);
+  return keep_sort_keys(found, row, p);
+}
+
+// A sort key that may be volatile is computed again only if its columns have changed.
+Status QueryPlanner::keep_sort_keys(const Layout& found, const Layout& row, Planned* p) {
+  for (const SortItem& item : query_.order_by) {
+    const Expr& key = *query_.targets[item.target].expr;
+    const std::optional<uint32_t> slot = found.computed_itself(key);
+    if (!slot || p->layout.computed_itself(key)) continue;
+    Recheck& again = p->node->rechecks.emplace_back();
+    again.uses = slots_used(key, row);
+    ASSIGN_OR_RETURN(again.query, plan_value(key, row));
+    again.copies = {{0, *slot}};
+    p->layout.add_computed(&key, *slot);
+  }
   return Status();
 }
 

@@ -10,16 +10,7 @@ Result<RowExpr> QueryPlanner::row_expr(const Expr& e, const Layout& layout) {
     ASSIGN_OR_RETURN(out.plain, compile(e, layout));
     return out;
   }
-  const RowScope row{&query_, &layout, outer_};
-  QueryPlanner inner(state_, query_, &row, parents_);
-  Planned one;
-  one.node = make_node(NodeKind::kResult);
-  RETURN_IF_ERROR(inner.plan_subqueries({&e}, &one));
-  ASSIGN_OR_RETURN(CompiledExpr value, inner.compile(e, one.layout));
-  out.query.plan = node_above(NodeKind::kProject, std::move(one.node));
-  out.query.plan->exprs = {value};
-  out.query.plan->types = {e.type};
-  out.query.plan->width = 1;
+  ASSIGN_OR_RETURN(out.query.plan, plan_value(e, layout));
   return out;
 }
 

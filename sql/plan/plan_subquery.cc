@@ -4,34 +4,25 @@
 namespace quorate::sql {
 namespace {
 
-// Sub-queries of an expression, outermost ones only: what is inside them is theirs. What is
-// computed already (an aggregate, a group) needs nothing more.
-void collect(const Expr& e, const Layout& have, std::vector<const Expr*>* out) {
-  if (have.computed(e) || (e.kind == ExprKind::kAggregate && e.levels_up > 0)) return;
-  if (e.subquery != nullptr) {
-    out->push_back(&e);
-    return;
-  }
-  for (const ExprPtr& arg : e.args) {
-    if (arg) collect(*arg, have, out);
-  }
-}
+// Each Apply node makes the plan deeper.
+constexpr size_t kApplyStagesMax = 8;
 
-// For the sub-queries in a THEN, its WHEN, if evaluating that twice gives the same.
-std::map<const Expr*, const Expr*> case_guards(const std::vector<const Expr*>& exprs,
-                                               const Layout& have) {
-  std::map<const Expr*, const Expr*> guards;
-  for (const Expr* root : exprs) {
-    walk(*root, [&](const Expr& e) {
-      for (size_t i = 0; e.kind == ExprKind::kCase && i + 1 < e.args.size(); i += 2) {
-        std::vector<const Expr*> inside;
-        collect(*e.args[i + 1], have, &inside);
-        if (inside.empty() || !same_expr(*e.args[i], *e.args[i])) continue;
-        for (const Expr* sub : inside) guards.emplace(sub, e.args[i].get());
-      }
-    });
+// Sub-queries that run for each row, and go into one Apply node.
+struct ApplyStage {
+  std::vector<const Expr*> exprs;
+  std::vector<SubPlan> plans;
+};
+
+Status add_apply(ApplyStage stage, Planned* input) {
+  if (stage.exprs.empty()) return Status();
+  input->node = node_above(NodeKind::kApply, std::move(input->node));
+  PlanNode& apply = *input->node;
+  apply.subplans = std::move(stage.plans);
+  for (const Expr* e : stage.exprs) {
+    input->layout.add_computed(e, apply.width++);
+    apply.types.push_back(e->type);
   }
-  return guards;
+  return check_plan_depth(apply);
 }
 
 // Lets a sub-query that runs once use the value of an equal one.
@@ -101,62 +92,84 @@ bool QueryPlanner::runs_subquery(const Expr& e) const {
 }
 
 Status QueryPlanner::plan_closed_subqueries(const std::vector<const Expr*>& exprs) {
-  std::vector<const Expr*> found;
-  for (const Expr* e : exprs) collect(*e, Layout(), &found);
-  for (const Expr* e : found) {
+  const Layout none;
+  const SubqueryList found(exprs, none);
+  for (const SubqueryList::Entry& entry : found.entries()) {
+    const Expr* e = entry.expr;
     bool closed = e->kind != ExprKind::kInSubquery && !state_.init_numbers.contains(e);
     for (uint32_t up = 0; up <= parents_.size() && closed; ++up)
       for_each_column(*e, up, [&](uint32_t, uint32_t) { closed = false; });
     if (!closed || shares_init_plan(e, state_)) continue;
     bool correlated = false;
     ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, Planned(), &correlated));
-    state_.init_numbers[e] = static_cast<uint32_t>(state_.init_plans.size());
-    state_.init_plans.push_back(std::move(sub));
+    RETURN_IF_ERROR(add_init_plan(entry, std::move(sub)));
   }
   return Status();
 }
 
+bool QueryPlanner::needs_unplanned(const Expr& e, const Layout& layout) const {
+  const SubqueryList inside({&e}, layout);
+  return std::ranges::any_of(inside.entries(), [this](const SubqueryList::Entry& entry) {
+    return !state_.init_numbers.contains(entry.expr);
+  });
+}
+
+Status QueryPlanner::add_init_plan(const SubqueryList::Entry& entry, SubPlan sub) {
+  const Layout no_row;
+  ASSIGN_OR_RETURN(sub.guard, compile_guard(entry.guard, scope(&no_row, nullptr)));
+  state_.init_numbers[entry.expr] = static_cast<uint32_t>(state_.init_plans.size());
+  state_.init_plans.push_back(std::move(sub));
+  return Status();
+}
+
 Status QueryPlanner::plan_subqueries(const std::vector<const Expr*>& exprs, Planned* input) {
-  std::vector<const Expr*> found;
-  for (const Expr* e : exprs) collect(*e, input->layout, &found);
-  if (found.empty()) return Status();
+  const SubqueryList found(exprs, input->layout);
   // The left sides of IN come first.
-  for (const Expr* e : found)
-    for (const ExprPtr& arg : e->args) RETURN_IF_ERROR(plan_subqueries({arg.get()}, input));
-  auto apply = make_node(NodeKind::kApply);
-  const auto guards = case_guards(exprs, input->layout);
-  std::vector<const Expr*> appended;
-  for (const Expr* e : found) {
+  for (const SubqueryList::Entry& entry : found.entries())
+    for (const ExprPtr& arg : entry.expr->args)
+      RETURN_IF_ERROR(plan_subqueries({arg.get()}, input));
+  ApplyStage stage;
+  size_t stages = 1;
+  for (const SubqueryList::Entry& entry : found.entries()) {
+    const Expr* e = entry.expr;
     if (state_.init_numbers.contains(e) || input->layout.computed(*e)) continue;
     if (outer_ != nullptr && outer_->layout->computed_itself(*e)) continue;
     const auto equal = [e](const Expr* other) { return same_expr(*other, *e); };
-    if (std::ranges::any_of(appended, equal)) continue;
+    if (std::ranges::any_of(stage.exprs, equal)) continue;
+    // A guard sees the values of earlier nodes only.
+    const auto unplanned = [&](const Guard* g) {
+      return needs_unplanned(*g->operand, input->layout);
+    };
+    if (!stage.exprs.empty() && stages < kApplyStagesMax &&
+        std::ranges::any_of(nearest_conditions(entry.guard), unplanned)) {
+      RETURN_IF_ERROR(add_apply(std::exchange(stage, {}), input));
+      ++stages;
+    }
     bool correlated = false;
     ASSIGN_OR_RETURN(SubPlan sub, plan_subquery(*e, *input, &correlated));
     if (!correlated && sub.kind != SubqueryKind::kIn) {
-      state_.init_numbers[e] = static_cast<uint32_t>(state_.init_plans.size());
-      state_.init_plans.push_back(std::move(sub));
+      RETURN_IF_ERROR(add_init_plan(entry, std::move(sub)));
       continue;
     }
-    if (const auto guard = guards.find(e); guard != guards.end()) {
-      if (auto compiled = compile(*guard->second, input->layout); compiled.ok())
-        sub.guard = std::move(*compiled);
-    }
-    apply->subplans.push_back(std::move(sub));
-    appended.push_back(e);
+    ASSIGN_OR_RETURN(sub.guard, compile_guard(entry.guard, scope(&input->layout, outer_)));
+    stage.plans.push_back(std::move(sub));
+    stage.exprs.push_back(e);
   }
-  if (appended.empty()) return Status();
-  apply->types = input->node->types;
-  apply->rows = input->node->rows;
-  uint32_t slot = input->node->width;
-  for (const Expr* e : appended) {
-    input->layout.add_computed(e, slot++);
-    apply->types.push_back(e->type);
-  }
-  apply->width = slot;
-  apply->children.push_back(std::move(input->node));
-  input->node = std::move(apply);
-  return check_plan_depth(*input->node);
+  return add_apply(std::move(stage), input);
+}
+
+Result<PlanPtr> QueryPlanner::plan_value(const Expr& e, const Layout& layout) {
+  const RowScope row{&query_, &layout, outer_};
+  QueryPlanner inner(state_, query_, &row, parents_);
+  Planned one;
+  one.node = make_node(NodeKind::kResult);
+  RETURN_IF_ERROR(inner.plan_subqueries({&e}, &one));
+  ASSIGN_OR_RETURN(CompiledExpr value, inner.compile(e, one.layout));
+  PlanPtr plan = node_above(NodeKind::kProject, std::move(one.node));
+  plan->exprs = {value};
+  plan->types = {e.type};
+  plan->width = 1;
+  return plan;
 }
 
 }  // namespace quorate::sql

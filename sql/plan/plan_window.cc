@@ -22,14 +22,9 @@ struct WindowGroup {
   std::vector<const Expr*> calls;
 };
 
-// Copies of a named window's key are one key, also where it is volatile.
 size_t number_window_key(const Expr& e, std::vector<const Expr*>* keys) {
-  for (size_t i = 0; i < keys->size(); ++i) {
-    const Expr& k = *(*keys)[i];
-    const bool copy =
-        e.location >= 0 && k.location == e.location && k.type == e.type && !same_expr(e, e);
-    if (copy || same_expr(k, e)) return i;
-  }
+  for (size_t i = 0; i < keys->size(); ++i)
+    if (same_expr(*(*keys)[i], e)) return i;
   keys->push_back(&e);
   return keys->size() - 1;
 }

@@ -237,16 +237,12 @@ Status QueryPlanner::aggregate(Planned* p) {
   if (query_.having) collect_aggregates(*query_.having, &calls);
   const std::vector<const Expr*> nested = aggregates_in_subqueries(query_);
   for (const Expr* call : nested)
-    calls.push_back(state_.made_exprs.emplace_back(moved_out(*call)).get());
+    calls.push_back(state_.moved_aggregates.emplace_back(moved_out(*call)).get());
   std::vector<const Expr*> inputs;
   for (const ExprPtr& g : query_.group_by) inputs.push_back(g.get());
-  for (const Expr* c : calls) {
-    for (const ExprPtr& arg : c->args) inputs.push_back(arg.get());
-    if (c->aggregate->filter) inputs.push_back(c->aggregate->filter.get());
-    for (const AggregateCall::Order& o : c->aggregate->order_by) inputs.push_back(o.expr.get());
-  }
+  inputs.insert(inputs.end(), calls.begin(), calls.end());
   RETURN_IF_ERROR(plan_subqueries(inputs, p));
-  RETURN_IF_ERROR(compute_before_sets(calls, p));
+  RETURN_IF_ERROR(compute_volatile_inputs(calls, p));
   auto node = make_node(NodeKind::kAggregate);
   Layout layout;
   for (const ExprPtr& g : query_.group_by) {
@@ -457,6 +453,10 @@ Result<std::vector<uint32_t>> QueryPlanner::append_keys(const std::vector<const 
     row->exprs.push_back(std::move(c));
     row->types.push_back(e->type);
   }
+  // What may be volatile is not computed again.
+  for (size_t i = 0; i < keys.size(); ++i)
+    if (calls_volatile(*keys[i]) || has_subquery(*keys[i]))
+      p->layout.add_computed(keys[i], slots[i]);
   row->width = static_cast<uint32_t>(row->exprs.size());
   row->rows = p->node->rows;
   if (row->width > p->node->width) {

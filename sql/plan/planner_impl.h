@@ -6,6 +6,7 @@
 //   join_order.cc      the order and the methods of joins, by cost
 //   plan_join.cc       joins
 //   plan_subquery.cc   sub-queries in expressions: run once, or for each row
+//   plan_volatile.cc   volatile inputs of an aggregation
 //   plan_window.cc     window functions
 //   plan_with.cc       WITH queries that run once
 //   plan_write.cc      INSERT, UPDATE, DELETE
@@ -16,6 +17,7 @@
 
 #include "sql/plan/access_path.h"
 #include "sql/plan/estimate.h"
+#include "sql/plan/guards.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/planner.h"
 #include "sql/plan/scope.h"
@@ -39,7 +41,7 @@ struct PlanState {
     std::shared_ptr<PlanNode> plan;
   };
   std::map<const SharedCte*, SharedPlan> ctes = {};
-  std::vector<ExprPtr> made_exprs = {};  // by the planner; layouts point to them
+  std::vector<ExprPtr> moved_aggregates = {};  // out of sub-queries; layouts point to them
   bool writes_in_with = false;
   std::set<uint32_t> decisive_params = {}, estimated_params = {};  // see Plan
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
@@ -172,6 +174,10 @@ class QueryPlanner {
   // Whether a sub-query in it is still to be planned, for each row.
   bool runs_subquery(const Expr& e) const;
   Result<SubPlan> plan_subquery(const Expr& e, const Planned& input, bool* correlated);
+  bool needs_unplanned(const Expr& e, const Layout& layout) const;
+  // Gives one row with its value, and sees the row of `layout` one level out.
+  Result<PlanPtr> plan_value(const Expr& e, const Layout& layout);
+  Status add_init_plan(const SubqueryList::Entry& entry, SubPlan sub);
 
   // plan_system.cc
   Planned plan_system_scan(uint32_t relation);
@@ -180,10 +186,11 @@ class QueryPlanner {
   Status plan_system_key_subqueries(Planned* left, const FromNode& right,
                                     const std::vector<const Expr*>& conditions);
 
+  // plan_volatile.cc
+  Status compute_volatile_inputs(const std::vector<const Expr*>& calls, Planned* input);
+  Status compute_once(const Expr& e, const Expr* filter, Planned* input);
+
   // plan_grouping_sets.cc
-  Status compute_before_sets(const std::vector<const Expr*>& calls, Planned* input);
-  Result<uint32_t> compute_once(const Expr& e, Planned* input);
-  Status compute_argument_once(const Expr& arg, const Expr* filter, Planned* input);
   Status add_grouping_sets(Planned* input, PlanNode* aggregate, Layout* layout);
   std::vector<int32_t> grouping_values(const Expr& call) const;
 
@@ -199,6 +206,7 @@ class QueryPlanner {
   bool fixes_key(uint32_t relation, const std::vector<ConditionPart>& parts,
                  const std::vector<uint32_t>& locked) const;
   Result<Recheck> plan_recheck(const ConditionPart& part, const Layout& row);
+  Status keep_sort_keys(const Layout& found, const Layout& row, Planned* p);
   Result<Planned> plan_for_row(const ConditionPart& part, const Layout& row);
 
   // plan_merge.cc

@@ -96,6 +96,9 @@ CASES.update({
     "a count that changes and holds": (
         CLOSE, "SELECT code, (SELECT count(*) FROM hold h WHERE h.kind = item.kind) FROM item FOR SHARE",
         "a|1 b|0 c|1"),
+    "a volatile key of ORDER BY": (
+        SELL, "SELECT code, stock * note(code) FROM item WHERE kind = 1 ORDER BY 2, 1 FOR UPDATE", "a|1 b|10",
+        "SELECT code FROM log ORDER BY 1", "a a b"),
     "a sub-query in ORDER BY": (
         CLOSE, "SELECT code, (SELECT open FROM kind WHERE id = item.kind) FROM item ORDER BY 2 FOR UPDATE",
         "a|f b|t c|f"),
