@@ -135,7 +135,7 @@ struct SubPlan {
   std::vector<CompiledExpr> left;  // kIn: evaluated against the outer row
   std::vector<const FunctionInfo*> equal;
   std::vector<CompareFn> compare;
-  CompiledExpr guard;  // its WHEN in a CASE: where that does not hold, the value is not used
+  CompiledExpr guard;  // where it does not hold, the value is not used (guards.h)
 };
 
 // An expression whose sub-queries run only for the rows that it is evaluated for.
