@@ -29,6 +29,12 @@ void check_error(const Status& s) {
   CHECK_MSG(s.code() != StatusCode::kInternal && !s.message().empty(), s.to_string());
 }
 
+// As in PostgreSQL, a POSIX zone such as "p30" gives a timetz an offset that no other input may have.
+bool has_far_zone(Type type, const Datum& v, const IoContext& io) {
+  return (type.oid == oid::kTimetz || type.oid == oid::kTimetzArray) &&
+         input_text(type, to_text(type, v, io), io).status().sqlstate().view() == "22009";
+}
+
 void check_value(Type type, const Datum& v, const IoContext& io) {
   CHECK(!v.is_null());
   // Printed, it can be read, and is the same value.
@@ -49,13 +55,16 @@ void check_value(Type type, const Datum& v, const IoContext& io) {
     CHECK_MSG(equal(type.oid, v, v) && equal(type.oid, v, *read), text);
     CHECK_MSG(hash(type.oid, v) == hash(type.oid, *read), text);
   }
+}
+
+void check_key(Type type, const Datum& v, const IoContext& io) {
   if (!can_be_key(type.oid)) return;
   Bytes key;
   encode_key(type, v, false, false, key);
   BytesView rest = key;
   Datum back;
-  CHECK_MSG(decode_key(type, rest, false, false, &back).ok() && rest.empty(), text);
-  CHECK_MSG(equal(type.oid, v, back), text);
+  CHECK_MSG(decode_key(type, rest, false, false, &back).ok() && rest.empty(), to_text(type, v, io));
+  CHECK_MSG(equal(type.oid, v, back), to_text(type, v, io));
 }
 
 }  // namespace
@@ -85,6 +94,8 @@ FUZZ_TARGET(value_input) {
                : check_utf8(in.rest()).ok() ? input_text(type, in.rest(), io)
                                             : Result<Datum>(invalid_argument("not UTF-8"));
   if (!value.ok()) return check_error(value.status());
+  check_key(type, *value, io);
+  if ((settings & 0x80) == 0 && has_far_zone(type, *value, io)) return;
   check_value(type, *value, io);
 }
 

@@ -66,11 +66,11 @@ bool take_timetz(BytesView& in, bool descending, Datum* out) {
   int64_t utc = 0, zone = 0;
   if (!take_ordered_i64(in, utc, descending) || !take_ordered_i64(in, zone, descending))
     return false;
-  // Beyond these no time of day lies, and nothing overflows.
-  constexpr int64_t kDaySeconds = kMicrosPerDay / kMicrosPerSecond;
-  if (zone < -kDaySeconds || zone > kDaySeconds) return false;
-  if (utc < -2 * kMicrosPerDay || utc > 2 * kMicrosPerDay) return false;
-  int64_t micros = utc - zone * kMicrosPerSecond;
+  // A POSIX zone or AT TIME ZONE may give any offset. No time of day lies days away from it.
+  if (zone < INT32_MIN || zone > INT32_MAX) return false;
+  const int64_t offset = zone * kMicrosPerSecond;
+  if (utc < offset - 3 * kMicrosPerDay || utc > offset + 3 * kMicrosPerDay) return false;
+  int64_t micros = utc - offset;
   auto zone32 = static_cast<int32_t>(zone);
   char b[12];
   std::memcpy(b, &micros, 8);
