@@ -111,7 +111,7 @@ TEST_F(LmdbGuardTest, what_lmdb_finds_damaged_is_written_down_too) {
   EXPECT_NE(written_down(), "");
 }
 
-#ifndef __SANITIZE_ADDRESS__  // it has a handler of its own
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // they have their own handlers
 TEST_F(LmdbGuardTest, other_bus_errors_end_the_process_as_ever) {
   EXPECT_EXIT(::raise(SIGBUS), ::testing::KilledBySignal(SIGBUS), "");
   EXPECT_EQ(written_down(), "");
