@@ -23,7 +23,7 @@
 #include "sql/context/transaction_block.h"
 #include "sql/routine/runner.h"
 #include "sql/schema/schema_change.h"
-#include "sql/system/catalog_functions.h"
+#include "sql/system/catalog_reader.h"
 
 namespace quorate::sql {
 

@@ -71,6 +71,11 @@ Result<Datum> client_port(SessionServices& services, Args) {
   return port == 0 ? Datum::null() : Datum::of_int(port);
 }
 
+Result<Datum> server_port(SessionServices&, Args) { return unimplemented("inet_server_port()"); }
+Result<Datum> conf_load_time(SessionServices&, Args) {
+  return unimplemented("pg_conf_load_time()");
+}
+
 Result<Datum> trigger_depth(SessionServices& services, Args) {
   return Datum::of_int(services.routines->trigger_depth());
 }
@@ -85,6 +90,10 @@ constexpr FunctionInfo kServerFunctions[] = {
                                      {.volatility = Volatility::kStable, .strict = false}),
     session_function<client_port>(2197, "inet_client_port", oid::kInt4, {},
                                   {.volatility = Volatility::kStable, .strict = false}),
+    session_function<server_port>(2199, "inet_server_port", oid::kInt4, {},
+                                  {.volatility = Volatility::kStable, .strict = false}),
+    session_function<conf_load_time>(2034, "pg_conf_load_time", oid::kTimestamptz, {},
+                                     {.volatility = Volatility::kStable}),
     session_function<trigger_depth>(3163, "pg_trigger_depth", oid::kInt4, {},
                                     {.volatility = Volatility::kStable}),
 };

@@ -6,6 +6,7 @@
 #include "sql/services/functions.h"
 #include "sql/services/notify/session_part.h"
 #include "sql/services/other_sessions.h"
+#include "sql/system/catalog_functions.h"
 
 namespace quorate::sql {
 
@@ -16,6 +17,10 @@ namespace {
 const FunctionRegistration kServiceFunctions{
     sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
     other_session_functions(), consensus_functions(),   demo_functions(),      server_functions()};
+const FunctionRegistration kCatalogFunctions{
+    system::comment_functions(),   system::definition_functions(), system::lookup_functions(),
+    system::partition_functions(), system::privilege_functions(),  system::routine_functions(),
+    system::size_functions(),      system::visibility_functions()};
 
 }  // namespace
 
@@ -111,11 +116,10 @@ std::vector<HbaRow> SessionServices::hba_rules() const {
   return out;
 }
 
-Result<Datum> SessionServices::catalog_function(Oid oid, std::string_view name,
-                                                std::span<const Datum> args) {
+Result<CatalogReader> SessionServices::catalog_reader() const {
   if (session.transaction.visible == nullptr)
     return internal_error("catalog lookup outside a transaction");
-  return session.reader().call(oid, name, args);
+  return session.reader();
 }
 
 Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {

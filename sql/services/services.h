@@ -11,7 +11,7 @@
 
 namespace quorate::sql {
 
-class SessionServices final : public SessionFunctions, public SessionLists {
+class SessionServices final : public CatalogSession, public SessionLists {
  public:
   // What follows the session to another reactor, under the rules of SessionState.
   struct State {
@@ -39,7 +39,7 @@ class SessionServices final : public SessionFunctions, public SessionLists {
   advisory::SessionLocks locks{node.advisory_locks};
   notify::SessionChannels channels{node.notifications};
 
-  // --- SessionFunctions ---
+  // --- CatalogSession ---
   int64_t clock_micros() override { return session.clock_micros(); }
   uint64_t random_u64() override { return session.random_u64(); }
   void set_seed(double seed) override;
@@ -57,8 +57,7 @@ class SessionServices final : public SessionFunctions, public SessionLists {
   Result<std::string> set_setting(std::string_view name, std::string_view value,
                                   bool local) override;
   std::vector<SettingRow> all_settings() override;
-  Result<Datum> catalog_function(Oid oid, std::string_view name,
-                                 std::span<const Datum> args) override;
+  Result<CatalogReader> catalog_reader() const override;
 
   // --- SessionLists ---
   std::vector<PreparedRow> prepared_statements() const override {

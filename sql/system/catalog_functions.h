@@ -1,48 +1,47 @@
-// The functions that read the catalog, and the names of the reg* types.
+// How a function that reads the catalog is declared: by a row beside its code.
 //
-// A session makes one CatalogReader a statement, from the version of the catalog that the statement
-// uses; SessionFunctions::catalog_function() and IoContext::catalog lead here. Nothing waits.
+//     Result<Datum> owner_of(const CatalogReader& r, Args a);
+//     catalog_function<owner_of>(13999, "quorate.owner_of", oid::kName, {oid::kRegclass}),
+//
+// It is strict. Overloads may share their code: a value tells whether it is an OID or a name.
 #pragma once
 
-#include "sql/system/catalog_view.h"
-#include "values/functions/eval_context.h"
+#include "sql/catalog/types.h"
+#include "sql/system/catalog_reader.h"
+#include "sql/system/rows.h"
+#include "values/functions/registry.h"
 
-namespace quorate::sql {
+namespace quorate::sql::system {
 
-// What the functions know besides the catalog. Callbacks may be empty: then PostgreSQL's null.
-struct CatalogFacts {
-  Oid role = kPostgresRole;  // the current one
-  // An estimate of the bytes that a table's index takes; pg_relation_size() and its family.
-  std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
-  int64_t node_start = 0;  // a timestamp
-};
+// One a file; sql/services/services.cc registers them.
+std::span<const FunctionInfo> comment_functions();
+std::span<const FunctionInfo> definition_functions();
+std::span<const FunctionInfo> lookup_functions();
+std::span<const FunctionInfo> partition_functions();
+std::span<const FunctionInfo> privilege_functions();
+std::span<const FunctionInfo> routine_functions();
+std::span<const FunctionInfo> size_functions();
+std::span<const FunctionInfo> visibility_functions();
 
-class CatalogReader final : public CatalogNames {
- public:
-  // `path`: the search path's schemas in order; pg_catalog is put first where it isn't named.
-  CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::string> path,
-                CatalogFacts facts = {});
+using Args = std::span<const Datum>;
 
-  // SessionFunctions::catalog_function(): pg_proc's OID and the arguments, none of them null where
-  // the function is strict. 0A000 for those that are not there.
-  Result<Datum> call(Oid function, std::string_view name, std::span<const Datum> args) const;
+inline Oid oid_of(const Datum& v) { return static_cast<Oid>(v.as_int()); }
+// About a kind of object that does not exist here.
+inline Result<Datum> always_null(const CatalogReader&, Args) { return null(); }
 
-  Result<Oid> resolve(Oid type, std::string_view name) const override;
-  std::string name_of(Oid type, Oid object) const override;
+template <auto kFunction>
+auto call_with_catalog(EvalContext& context, Args args)
+    -> decltype(kFunction(std::declval<CatalogReader>(), args)) {
+  ASSIGN_OR_RETURN(const CatalogReader reader, CatalogSession::reader_of(context));
+  const CatalogTypeScope types(&reader.view().catalog(), reader.view().database(),
+                               reader.view().path());
+  return kFunction(reader, args);
+}
 
-  const system::CatalogView& view() const { return view_; }
-  const CatalogFacts& facts() const { return facts_; }
+template <auto kFunction>
+constexpr FunctionInfo catalog_function(Oid oid, std::string_view name, Oid result, TypeList args,
+                                        Volatility volatility = Volatility::kStable) {
+  return {oid, name, result, args, volatility, true, call_with_catalog<kFunction>};
+}
 
- private:
-  CatalogPtr catalog_;
-  system::CatalogView view_;
-  CatalogFacts facts_;
-};
-
-namespace system {
-
-// The columns that a table's expression names, in order of their numbers.
-std::vector<ColumnId> check_columns(const TableDescriptor& table, std::string_view sql);
-
-}  // namespace system
-}  // namespace quorate::sql
+}  // namespace quorate::sql::system

@@ -2,6 +2,7 @@
 
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
+#include "sql/system/catalog_functions.h"
 #include "sql/system/extensions.h"
 #include "sql/system/routines.h"
 #include "sql/system/system_tables.h"
@@ -84,19 +85,21 @@ void fill_shared_description(const Source& s, Rows* out) {
     if (!d->comment.empty()) out->add({num(d->oid), num(kDatabaseClass), text(d->comment)});
 }
 
-Result<Datum> object_description(const CatalogReader& r, std::span<const Datum> args) {
+namespace {
+
+Result<Datum> object_description(const CatalogReader& r, Args args) {
   const auto object = static_cast<Oid>(args[0].as_int());
   if (args.size() == 1) return find_comment(r.view(), object, 0, 0);
   const SystemTable* catalog = system_tables().find("pg_catalog", args[1].as_bytes());
   return catalog != nullptr ? find_comment(r.view(), object, catalog->oid(), 0) : null();
 }
 
-Result<Datum> column_description(const CatalogReader& r, std::span<const Datum> args) {
+Result<Datum> column_description(const CatalogReader& r, Args args) {
   return find_comment(r.view(), static_cast<Oid>(args[0].as_int()), kRelationClass,
                       args[1].as_int());
 }
 
-Result<Datum> shared_description(const CatalogReader& r, std::span<const Datum> args) {
+Result<Datum> shared_description(const CatalogReader& r, Args args) {
   const RolePtr role = find_role(r.view().catalog(), static_cast<Oid>(args[0].as_int()));
   if (role && args[1].as_bytes() == "pg_authid" && !role->comment.empty())
     return text(role->comment);
@@ -105,5 +108,18 @@ Result<Datum> shared_description(const CatalogReader& r, std::span<const Datum> 
       return text(d->comment);
   return null();
 }
+
+constexpr FunctionInfo kCommentFunctions[] = {
+    // clang-format off
+    catalog_function<column_description>(1216, "col_description", oid::kText, {oid::kOid, oid::kInt4}),
+    catalog_function<object_description>(1215, "obj_description", oid::kText, {oid::kOid, oid::kName}),
+    catalog_function<object_description>(1348, "obj_description", oid::kText, {oid::kOid}),
+    catalog_function<shared_description>(1993, "shobj_description", oid::kText, {oid::kOid, oid::kName}),
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> comment_functions() { return kCommentFunctions; }
 
 }  // namespace quorate::sql::system

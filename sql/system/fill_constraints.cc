@@ -3,7 +3,7 @@
 
 #include "sql/catalog/gin.h"
 #include "sql/catalog/partition.h"
-#include "sql/system/catalog_functions.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
 #include "sql/system/user_types.h"

@@ -2,7 +2,7 @@
 
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/types.h"
-#include "sql/system/catalog_functions.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/io_functions.h"
 #include "sql/system/rows.h"
 #include "values/functions/quote.h"

@@ -4,8 +4,9 @@
 
 #include "sql/analyze/expr.h"
 #include "sql/catalog/partition.h"
+#include "sql/system/catalog_functions.h"
+#include "values/functions/row_list.h"
 #include "values/types/btree_classes.h"
-#include "values/types/record.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql::system {
@@ -179,7 +180,9 @@ void fill_partitioned_table(const Source& s, Rows* out) {
   }
 }
 
-Result<Datum> partition_key_definition(const CatalogReader& r, std::span<const Datum> args) {
+namespace {
+
+Result<Datum> partition_key_definition(const CatalogReader& r, Args args) {
   const TablePtr t = r.view().catalog().table(static_cast<Oid>(args[0].as_int()));
   if (!t || !t->partition_key) return null();
   std::vector<std::string> columns;
@@ -199,7 +202,7 @@ Result<Datum> partition_key_definition(const CatalogReader& r, std::span<const D
                           fmt::join(columns, ", ")));
 }
 
-Result<Datum> partition_constraint_definition(const CatalogReader& r, std::span<const Datum> args) {
+Result<Datum> partition_constraint_definition(const CatalogReader& r, Args args) {
   const CatalogSnapshot& catalog = r.view().catalog();
   const std::vector<TablePtr> path =
       with_ancestors(catalog, catalog.table(static_cast<Oid>(args[0].as_int())));
@@ -212,28 +215,31 @@ Result<Datum> partition_constraint_definition(const CatalogReader& r, std::span<
                      : text(r.view().shown_expression(BoundConditions::joined(all, " AND ")));
 }
 
-Result<Datum> partition_root(const CatalogReader& r, std::span<const Datum> args) {
+Result<Datum> partition_root(const CatalogReader& r, Args args) {
   const std::vector<Oid> path = partition_path(r, args[0]);
   return path.empty() ? null() : num(path.back());
 }
 
-Result<Datum> partition_ancestors(const CatalogReader& r, std::span<const Datum> args) {
+constexpr OutColumn kAncestorColumns[] = {{"relid", oid::kRegclass}};
+Result<std::unique_ptr<RowGenerator>> partition_ancestors(const CatalogReader& r, Args args) {
   Row values;
   for (Oid oid : partition_path(r, args[0])) values.push_back(num(oid));
-  return make_record(std::vector<Oid>(values.size(), oid::kOid), values);
+  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(values)));
 }
 
-Result<Datum> partition_tree(const CatalogReader& r, std::span<const Datum> args) {
+constexpr OutColumn kTreeColumns[] = {{"relid", oid::kRegclass},
+                                      {"parentrelid", oid::kRegclass},
+                                      {"isleaf", oid::kBool},
+                                      {"level", oid::kInt4}};
+Result<std::unique_ptr<RowGenerator>> partition_tree(const CatalogReader& r, Args args) {
   const std::vector<Oid> path = partition_path(r, args[0]);
-  if (path.empty()) return make_record({}, {});
-  std::vector<Oid> types;
+  if (path.empty()) return std::unique_ptr<RowGenerator>(std::make_unique<NoRows>());
   Row values;
   std::map<Oid, int64_t> levels;
   const auto add = [&](Oid relation, Oid parent, const TableDescriptor& table) {
     if (relation != path[0] && !levels.contains(parent)) return;
     const int64_t level = relation == path[0] ? 0 : levels[parent] + 1;
     levels[relation] = level;
-    types.insert(types.end(), {oid::kOid, oid::kOid, oid::kBool, oid::kInt4});
     values.insert(values.end(), {num(relation), parent != 0 ? num(parent) : null(),
                                  flag(!table.partition_key), num(level)});
   };
@@ -241,7 +247,24 @@ Result<Datum> partition_tree(const CatalogReader& r, std::span<const Datum> args
     add(t->oid, t->partition_of, *t);
     for (const IndexDescriptor& index : t->indexes) add(index.oid, index.parent, *t);
   }
-  return make_record(types, values);
+  return std::unique_ptr<RowGenerator>(
+      std::make_unique<RowList>(std::move(values), std::size(kTreeColumns)));
 }
+
+constexpr FunctionInfo kPartitionFunctions[] = {
+    // clang-format off
+    catalog_function<partition_constraint_definition>(3408, "pg_get_partition_constraintdef", oid::kText, {oid::kOid}),
+    catalog_function<partition_key_definition>(3352, "pg_get_partkeydef", oid::kText, {oid::kOid}),
+    catalog_function<partition_root>(3424, "pg_partition_root", oid::kRegclass, {oid::kRegclass}),
+    {.oid = 3425, .name = "pg_partition_ancestors", .result = oid::kRegclass, .args = {oid::kRegclass},
+     .volatility = Volatility::kVolatile, .set_fn = call_with_catalog<partition_ancestors>, .columns = kAncestorColumns},
+    {.oid = 3423, .name = "pg_partition_tree", .result = oid::kRecord, .args = {oid::kRegclass},
+     .volatility = Volatility::kVolatile, .set_fn = call_with_catalog<partition_tree>, .columns = kTreeColumns},
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> partition_functions() { return kPartitionFunctions; }
 
 }  // namespace quorate::sql::system

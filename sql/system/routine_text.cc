@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 
 #include "sql/catalog/expression_text.h"
+#include "sql/system/catalog_functions.h"
 #include "sql/system/names.h"
 #include "sql/system/routines.h"
 #include "sql/system/views.h"
@@ -135,38 +136,71 @@ std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t) 
                      fmt::join(arguments, ", "));
 }
 
-std::optional<Result<Datum>> routine_function(const CatalogReader& reader, std::string_view name,
-                                              std::span<const Datum> args) {
-  if (args.empty() || !args[0].holds_int()) return std::nullopt;
-  const CatalogView& view = reader.view();
-  const auto oid = static_cast<Oid>(args[0].as_int());
-  if (name == "pg_get_triggerdef") {
-    if (const TablePtr table = view.table_of_part(oid))
-      for (const TriggerDescriptor& t : table->triggers)
-        if (t.oid == oid)
-          return text(trigger_definition(view, *table, t, args.size() > 1 && args[1].as_bool()));
-    return null();
-  }
-  const RoutinePtr r = find_routine(view.catalog(), oid);
-  if (name == "pg_get_function_sqlbody")
-    return r && r->form != RoutineDescriptor::Form::kQuoted ? text(body_text(view, *r)) : null();
-  if (name == "pg_get_function_arg_default") {
-    const int64_t at = args[1].as_int() - 1;
-    const bool has =
-        r && at >= 0 && at < std::ssize(r->parameters) && !r->parameters[at].default_sql.empty();
-    return has ? text(view.shown_expression(r->parameters[at].default_sql)) : null();
-  }
-  if (name == "pg_get_functiondef" && !find_procedure(oid))
-    return r ? routine_definition(view, *r) : null();
-  if (r == nullptr) return std::nullopt;
-  if (name == "pg_function_is_visible" || name == "pg_operator_is_visible")
-    return flag(view.routines().is_visible(*r));
-  if (name == "pg_get_function_arguments") return text(parameters_text(view, *r, false, true));
-  if (name == "pg_get_function_identity_arguments")
-    return text(parameters_text(view, *r, false, false));
-  if (name == "pg_get_function_result")
-    return r->is_procedure() ? null() : text(result_text(view, *r));
-  return std::nullopt;
+namespace {
+
+Result<Datum> get_trigger_definition(const CatalogReader& reader, Args a) {
+  if (const TablePtr table = reader.view().table_of_part(oid_of(a[0])))
+    for (const TriggerDescriptor& t : table->triggers)
+      if (t.oid == oid_of(a[0]))
+        return text(trigger_definition(reader.view(), *table, t, a.size() > 1 && a[1].as_bool()));
+  return null();
 }
+
+RoutinePtr routine_asked_for(const CatalogReader& reader, Args a) {
+  return find_routine(reader.view().catalog(), oid_of(a[0]));
+}
+
+Result<Datum> get_function_body(const CatalogReader& reader, Args a) {
+  const RoutinePtr r = routine_asked_for(reader, a);
+  if (!r || r->form == RoutineDescriptor::Form::kQuoted) return null();
+  return text(body_text(reader.view(), *r));
+}
+
+Result<Datum> get_argument_default(const CatalogReader& reader, Args a) {
+  const RoutinePtr r = routine_asked_for(reader, a);
+  const int64_t at = a[1].as_int() - 1;
+  if (!r || at < 0 || at >= std::ssize(r->parameters) || r->parameters[at].default_sql.empty())
+    return null();
+  return text(reader.view().shown_expression(r->parameters[at].default_sql));
+}
+
+Result<Datum> get_function_definition(const CatalogReader& reader, Args a) {
+  if (find_procedure(oid_of(a[0])))
+    return unimplemented("pg_get_functiondef() of a built-in function");
+  const RoutinePtr r = routine_asked_for(reader, a);
+  return r ? routine_definition(reader.view(), *r) : null();
+}
+
+template <bool kDefaults>
+Result<Datum> get_function_arguments(const CatalogReader& reader, Args a) {
+  if (const RoutinePtr r = routine_asked_for(reader, a))
+    return text(parameters_text(reader.view(), *r, false, kDefaults));
+  const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
+  return f ? text(argument_list(*f, ", ")) : null();
+}
+
+Result<Datum> get_function_result(const CatalogReader& reader, Args a) {
+  if (const RoutinePtr r = routine_asked_for(reader, a))
+    return r->is_procedure() ? null() : text(result_text(reader.view(), *r));
+  const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
+  return f ? text((f->returns_set ? "SETOF " : "") + format_type(f->result)) : null();
+}
+
+constexpr FunctionInfo kRoutineFunctions[] = {
+    // clang-format off
+    catalog_function<get_argument_default>(3808, "pg_get_function_arg_default", oid::kText, {oid::kOid, oid::kInt4}),
+    catalog_function<get_function_arguments<true>>(2162, "pg_get_function_arguments", oid::kText, {oid::kOid}),
+    catalog_function<get_function_arguments<false>>(2232, "pg_get_function_identity_arguments", oid::kText, {oid::kOid}),
+    catalog_function<get_function_result>(2165, "pg_get_function_result", oid::kText, {oid::kOid}),
+    catalog_function<get_function_body>(6197, "pg_get_function_sqlbody", oid::kText, {oid::kOid}),
+    catalog_function<get_function_definition>(2098, "pg_get_functiondef", oid::kText, {oid::kOid}),
+    catalog_function<get_trigger_definition>(1662, "pg_get_triggerdef", oid::kText, {oid::kOid}),
+    catalog_function<get_trigger_definition>(2730, "pg_get_triggerdef", oid::kText, {oid::kOid, oid::kBool}),
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> routine_functions() { return kRoutineFunctions; }
 
 }  // namespace quorate::sql::system

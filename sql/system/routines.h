@@ -3,7 +3,7 @@
 
 #include "sql/catalog/language.h"
 #include "sql/catalog/routine.h"
-#include "sql/system/catalog_functions.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/rows.h"
 
 namespace quorate::sql::system {
@@ -22,9 +22,6 @@ std::span<const SystemRelation> routine_tables();
 std::span<const SystemRelation> routine_information_tables();
 
 // --- routine_text.cc ---
-// pg_get_functiondef() and its like. None where the call is about no routine or trigger.
-std::optional<Result<Datum>> routine_function(const CatalogReader& r, std::string_view name,
-                                              std::span<const Datum> args);
 // "EXECUTE FUNCTION f('a')"
 std::string trigger_action(const CatalogView& view, const TriggerDescriptor& t);
 

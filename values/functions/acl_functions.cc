@@ -1,4 +1,4 @@
-// Functions on aclitem, and the entries of those that ask the session about privileges.
+// Functions on aclitem.
 #include "values/functions/families.h"
 #include "values/functions/quote.h"
 #include "values/functions/row_list.h"
@@ -10,12 +10,6 @@ namespace acl_calls {
 namespace {
 
 using Args = std::span<const Datum>;
-
-template <Oid kOid>
-Result<Datum> ask(EvalContext& ctx, Args a) {
-  if (ctx.session == nullptr) return unavailable("a session's function");
-  return ctx.session->catalog_function(kOid, find_function(kOid)->name, a);
-}
 
 Result<std::vector<AclItem>> items_of(const Datum& acl) {
   const Array array = Array::open(acl);
@@ -70,35 +64,8 @@ constexpr OutColumn kExploded[] = {
 constexpr FunctionInfo kFunctions[] = {
     // clang-format off
     {1037, "aclcontains", 16, {1034, 1033}, Volatility::kImmutable, true, contains},
-    {3943, "acldefault", 1034, {18, 26}, Volatility::kStable, true, ask<3943>},
     {1689, "aclexplode", 2249, {1034}, Volatility::kStable, true, nullptr, explode, 0, false, 0, kExploded},
     {1062, "aclitemeq", 16, {1033, 1033}, Volatility::kImmutable, true, equal},
-    {1365, "makeaclitem", 1033, {26, 26, 25, 16}, Volatility::kStable, true, ask<1365>},
-    {4093, "to_regrole", 4096, {25}, Volatility::kStable, true, ask<4093>},
-    {2256, "has_function_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2256>},
-    {2257, "has_function_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2257>},
-    {2258, "has_function_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2258>},
-    {2259, "has_function_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2259>},
-    {2260, "has_function_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2260>},
-    {2261, "has_function_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2261>},
-    {2262, "has_language_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2262>},
-    {2263, "has_language_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2263>},
-    {2264, "has_language_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2264>},
-    {2265, "has_language_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2265>},
-    {2266, "has_language_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2266>},
-    {2267, "has_language_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2267>},
-    {2390, "has_tablespace_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<2390>},
-    {2391, "has_tablespace_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<2391>},
-    {2392, "has_tablespace_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<2392>},
-    {2393, "has_tablespace_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<2393>},
-    {2394, "has_tablespace_privilege", 16, {25, 25}, Volatility::kStable, true, ask<2394>},
-    {2395, "has_tablespace_privilege", 16, {26, 25}, Volatility::kStable, true, ask<2395>},
-    {3138, "has_type_privilege", 16, {19, 25, 25}, Volatility::kStable, true, ask<3138>},
-    {3139, "has_type_privilege", 16, {19, 26, 25}, Volatility::kStable, true, ask<3139>},
-    {3140, "has_type_privilege", 16, {26, 25, 25}, Volatility::kStable, true, ask<3140>},
-    {3141, "has_type_privilege", 16, {26, 26, 25}, Volatility::kStable, true, ask<3141>},
-    {3142, "has_type_privilege", 16, {25, 25}, Volatility::kStable, true, ask<3142>},
-    {3143, "has_type_privilege", 16, {26, 25}, Volatility::kStable, true, ask<3143>},
     // clang-format on
 };
 

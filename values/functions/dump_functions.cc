@@ -5,7 +5,6 @@
 #include "values/functions/families.h"
 #include "values/functions/row_list.h"
 #include "values/types/array.h"
-#include "values/types/record.h"
 
 namespace quorate::sql {
 namespace {
@@ -125,25 +124,10 @@ Result<std::unique_ptr<RowGenerator>> keyword_rows(EvalContext&, std::span<const
   return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(values), 5));
 }
 
-// No table is partitioned, and an ordinary table has no tree.
-// The catalog gives the values of all rows as one record.
-template <Oid kFunction, size_t kWidth>
-Result<std::unique_ptr<RowGenerator>> partition_rows(EvalContext& ctx, std::span<const Datum> a) {
-  if (ctx.session == nullptr) return unavailable("a session's function");
-  ASSIGN_OR_RETURN(const Datum all,
-                   ctx.session->catalog_function(kFunction, find_function(kFunction)->name, a));
-  std::vector<Datum> values;
-  for (const RecordField& field : open_record(all)) values.push_back(field.value);
-  return std::unique_ptr<RowGenerator>(std::make_unique<RowList>(std::move(values), kWidth));
-}
-
 template <Oid kElement>
 constexpr OutColumn kNumberedColumns[2] = {{"x", kElement}, {"n", 23}};
 constexpr OutColumn kKeywordColumns[] = {
     {"word", 25}, {"catcode", 18}, {"barelabel", 16}, {"catdesc", 25}, {"baredesc", 25}};
-constexpr OutColumn kPartitionTreeColumns[] = {
-    {"relid", 2205}, {"parentrelid", 2205}, {"isleaf", 16}, {"level", 23}};
-constexpr OutColumn kAncestorColumns[] = {{"relid", 2205}};
 constexpr OutColumn kOptionColumns[] = {{"option_name", 25}, {"option_value", 25}};
 
 constexpr FunctionInfo kDumpFunctions[] = {
@@ -151,8 +135,6 @@ constexpr FunctionInfo kDumpFunctions[] = {
     {2289, "pg_options_to_table", 2249, {1009}, Volatility::kStable, true, nullptr, options_to_table, 0, false, 0, kOptionColumns},
     {13960, "quorate.name_byte", 18, {19, 23}, Volatility::kImmutable, true, name_byte},
     {1686, "pg_get_keywords", 2249, {}, Volatility::kStable, true, nullptr, keyword_rows, 0, false, 0, kKeywordColumns},
-    {3423, "pg_partition_tree", 2249, {2205}, Volatility::kVolatile, true, nullptr, partition_rows<3423, 4>, 0, false, 0, kPartitionTreeColumns},
-    {3425, "pg_partition_ancestors", 2205, {2205}, Volatility::kVolatile, true, nullptr, partition_rows<3425, 1>, 0, false, 0, kAncestorColumns},
     {13962, "information_schema._pg_expandarray", 2249, {22}, Volatility::kImmutable, true, nullptr, numbered_elements, 0, false, 0, kNumberedColumns<21>},
     {13963, "information_schema._pg_expandarray", 2249, {1005}, Volatility::kImmutable, true, nullptr, numbered_elements, 0, false, 0, kNumberedColumns<21>},
     {13964, "information_schema._pg_expandarray", 2249, {30}, Volatility::kImmutable, true, nullptr, numbered_elements, 0, false, 0, kNumberedColumns<26>},

@@ -69,15 +69,6 @@ class SessionFunctions {
 
   // Every setting that SHOW ALL would list, by name.
   virtual std::vector<SettingRow> all_settings() { return {}; }
-
-  // Functions that read the catalog (pg_get_constraintdef, pg_table_is_visible,
-  // has_table_privilege, obj_description, pg_relation_size ...): `oid` is pg_proc's. Gives null
-  // where PostgreSQL does; 0A000 by default.
-  virtual Result<Datum> catalog_function(Oid oid, std::string_view name,
-                                         std::span<const Datum> args) {
-    (void)oid, (void)args;
-    return unimplemented(std::string(name) + "()");
-  }
 };
 
 // An expression that had to wait is evaluated again from its start. Its volatile calls must not

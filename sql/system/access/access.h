@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sql/catalog/privileges.h"
-#include "sql/system/catalog_functions.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/rows.h"
 
 namespace quorate::sql::system {
@@ -21,10 +21,5 @@ Ownership type_ownership(const CatalogSnapshot& catalog, Oid type);
 Rights rights_of(const EvalContext* eval);
 // Whether information_schema lists the object: the role owns it or has a privilege on it.
 bool is_listed(const Source& s, Oid object, ColumnId column = 0);
-
-// --- privilege_functions.cc ---
-// has_*_privilege() and its like; nullopt for other functions.
-std::optional<Result<Datum>> call_access_function(const CatalogReader& r, std::string_view name,
-                                                  std::span<const Datum> args);
 
 }  // namespace quorate::sql::system

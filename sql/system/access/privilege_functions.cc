@@ -2,6 +2,7 @@
 #include "sql/catalog/language.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
+#include "sql/system/catalog_functions.h"
 #include "values/functions/quote.h"
 #include "values/types/date_time_fields.h"
 #include "values/types/scalar_io.h"
@@ -11,11 +12,7 @@
 namespace quorate::sql::system {
 namespace {
 
-using Args = std::span<const Datum>;
-
 constexpr size_t kNameCharsKept = 256;  // more than the name of any privilege or object has
-
-Oid as_oid(const Datum& v) { return static_cast<Oid>(v.as_int()); }
 
 struct Asked {
   uint32_t privileges = 0, options = 0;
@@ -46,7 +43,7 @@ Result<Asked> asked_for(std::string_view list, uint32_t valid) {
 }
 
 Result<Oid> role_argument(const CatalogReader& r, const Datum& v) {
-  if (v.holds_int()) return as_oid(v);
+  if (v.holds_int()) return oid_of(v);
   return role_named(r.view().catalog(), v.as_bytes());
 }
 
@@ -70,7 +67,7 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
       IoContext io;
       io.catalog = &r;
       ASSIGN_OR_RETURN(const Datum type, input_text(Type{oid::kRegtype, -1}, name, io));
-      return as_oid(type);
+      return oid_of(type);
     }
     case AclKind::kDatabase:
       if (const auto* d = r.view().catalog().database(plain)) return d->oid;
@@ -90,7 +87,7 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
 // nullopt for an oid that is no such object's.
 Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind kind,
                                                  const Datum& v) {
-  ASSIGN_OR_RETURN(Oid id, v.holds_int() ? Result<Oid>(as_oid(v))
+  ASSIGN_OR_RETURN(Oid id, v.holds_int() ? Result<Oid>(oid_of(v))
                                          : object_named(r, kind, copy_counted(v.as_bytes())));
   if (kind == AclKind::kLanguage) {
     const auto* language = std::ranges::find(kLanguages, id, &BuiltinLanguage::oid);
@@ -127,7 +124,7 @@ bool holds(const Rights& rights, const auto& on, const Asked& asked) {
 }
 
 // [role,] object, privileges. kColumn: on a table or any of its columns.
-Result<Datum> has_privilege(const CatalogReader& r, AclKind kind, Args a) {
+Result<Datum> has_privilege_on(const CatalogReader& r, AclKind kind, Args a) {
   ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
   ASSIGN_OR_RETURN(
       const auto object,
@@ -138,6 +135,11 @@ Result<Datum> has_privilege(const CatalogReader& r, AclKind kind, Args a) {
     for (const ColumnDescriptor& c : t->columns)
       if (!c.dropped && holds(rights, c.acl, asked)) return flag(true);
   return flag(holds(rights, *object, asked));
+}
+
+template <AclKind kKind>
+Result<Datum> has_privilege(const CatalogReader& r, Args a) {
+  return has_privilege_on(r, kKind, a);
 }
 
 Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
@@ -184,7 +186,7 @@ Result<Datum> acl_default(const CatalogReader& r, Args a) {
   const std::string_view kind = a[0].as_bytes();
   if (kind.size() != 1 || kind.find_first_of("crsdflLnptFST") != 0)
     return invalid_argument("unrecognized object type abbreviation");
-  Acl acl = default_acl(static_cast<AclKind>(kind[0]), as_oid(a[1]));
+  Acl acl = default_acl(static_cast<AclKind>(kind[0]), oid_of(a[1]));
   if (kind == "L") acl[0].privileges = privilege::kSelect | privilege::kUpdate;
   if (kind == "p") acl[0].privileges = privilege_named("SET") | privilege_named("ALTER SYSTEM");
   return acl_datum(r.view().catalog(), acl);
@@ -194,32 +196,91 @@ Result<Datum> make_acl_item(const CatalogReader& r, Args a) {
   ASSIGN_OR_RETURN(const Asked asked, asked_for(a[2].as_bytes(), privilege::kEnd - 1));
   const Datum list = acl_datum(
       r.view().catalog(),
-      Acl{{as_oid(a[0]), as_oid(a[1]), asked.privileges, a[3].as_bool() ? asked.privileges : 0}});
+      Acl{{oid_of(a[0]), oid_of(a[1]), asked.privileges, a[3].as_bool() ? asked.privileges : 0}});
   return text(Array::open(list).values[0].as_bytes());
 }
 
-constexpr std::pair<std::string_view, AclKind> kInquiries[] = {
-    {"has_table_privilege", AclKind::kTable},
-    {"has_any_column_privilege", AclKind::kColumn},
-    {"has_sequence_privilege", AclKind::kSequence},
-    {"has_schema_privilege", AclKind::kSchema},
-    {"has_database_privilege", AclKind::kDatabase},
-    {"has_function_privilege", AclKind::kRoutine},
-    {"has_type_privilege", AclKind::kType},
-    {"has_language_privilege", AclKind::kLanguage},
-    {"has_tablespace_privilege", AclKind::kTablespace}};
+constexpr FunctionInfo kPrivilegeFunctions[] = {
+    // clang-format off
+    catalog_function<acl_default>(3943, "acldefault", oid::kAclItemArray, {oid::kChar, oid::kOid}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3024, "has_any_column_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3025, "has_any_column_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3026, "has_any_column_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3027, "has_any_column_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3028, "has_any_column_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kColumn>>(3029, "has_any_column_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_column_privilege>(3012, "has_column_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3013, "has_column_privilege", oid::kBool, {oid::kName, oid::kText, oid::kInt2, oid::kText}),
+    catalog_function<has_column_privilege>(3014, "has_column_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3015, "has_column_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kInt2, oid::kText}),
+    catalog_function<has_column_privilege>(3016, "has_column_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3017, "has_column_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kInt2, oid::kText}),
+    catalog_function<has_column_privilege>(3018, "has_column_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3019, "has_column_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kInt2, oid::kText}),
+    catalog_function<has_column_privilege>(3020, "has_column_privilege", oid::kBool, {oid::kText, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3021, "has_column_privilege", oid::kBool, {oid::kText, oid::kInt2, oid::kText}),
+    catalog_function<has_column_privilege>(3022, "has_column_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_column_privilege>(3023, "has_column_privilege", oid::kBool, {oid::kOid, oid::kInt2, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2250, "has_database_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2251, "has_database_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2252, "has_database_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2253, "has_database_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2254, "has_database_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kDatabase>>(2255, "has_database_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2256, "has_function_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2257, "has_function_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2258, "has_function_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2259, "has_function_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2260, "has_function_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kRoutine>>(2261, "has_function_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2262, "has_language_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2263, "has_language_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2264, "has_language_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2265, "has_language_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2266, "has_language_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kLanguage>>(2267, "has_language_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2268, "has_schema_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2269, "has_schema_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2270, "has_schema_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2271, "has_schema_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2272, "has_schema_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSchema>>(2273, "has_schema_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2181, "has_sequence_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2182, "has_sequence_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2183, "has_sequence_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2184, "has_sequence_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2185, "has_sequence_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kSequence>>(2186, "has_sequence_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1922, "has_table_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1923, "has_table_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1924, "has_table_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1925, "has_table_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1926, "has_table_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTable>>(1927, "has_table_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2390, "has_tablespace_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2391, "has_tablespace_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2392, "has_tablespace_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2393, "has_tablespace_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2394, "has_tablespace_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kTablespace>>(2395, "has_tablespace_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3138, "has_type_privilege", oid::kBool, {oid::kName, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3139, "has_type_privilege", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3140, "has_type_privilege", oid::kBool, {oid::kOid, oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3141, "has_type_privilege", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3142, "has_type_privilege", oid::kBool, {oid::kText, oid::kText}),
+    catalog_function<has_privilege<AclKind::kType>>(3143, "has_type_privilege", oid::kBool, {oid::kOid, oid::kText}),
+    catalog_function<make_acl_item>(1365, "makeaclitem", oid::kAclItem, {oid::kOid, oid::kOid, oid::kText, oid::kBool}),
+    catalog_function<has_role>(2705, "pg_has_role", oid::kBool, {oid::kName, oid::kName, oid::kText}),
+    catalog_function<has_role>(2706, "pg_has_role", oid::kBool, {oid::kName, oid::kOid, oid::kText}),
+    catalog_function<has_role>(2707, "pg_has_role", oid::kBool, {oid::kOid, oid::kName, oid::kText}),
+    catalog_function<has_role>(2708, "pg_has_role", oid::kBool, {oid::kOid, oid::kOid, oid::kText}),
+    catalog_function<has_role>(2709, "pg_has_role", oid::kBool, {oid::kName, oid::kText}),
+    catalog_function<has_role>(2710, "pg_has_role", oid::kBool, {oid::kOid, oid::kText}),
+    // clang-format on
+};
 
 }  // namespace
 
-std::optional<Result<Datum>> call_access_function(const CatalogReader& r, std::string_view name,
-                                                  Args args) {
-  for (const auto& [function, kind] : kInquiries)
-    if (function == name) return has_privilege(r, kind, args);
-  if (name == "has_column_privilege") return has_column_privilege(r, args);
-  if (name == "pg_has_role") return has_role(r, args);
-  if (name == "acldefault") return acl_default(r, args);
-  if (name == "makeaclitem") return make_acl_item(r, args);
-  return std::nullopt;
-}
+std::span<const FunctionInfo> privilege_functions() { return kPrivilegeFunctions; }
 
 }  // namespace quorate::sql::system

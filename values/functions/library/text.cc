@@ -95,6 +95,31 @@ Result<Datum> parse_ident(EvalContext&, Args a) {
   }
 }
 
+// Units change at ten times their size, so that at least two digits are shown.
+Result<Datum> pg_size_pretty(EvalContext&, Args a) {
+  Datum size = a[0].holds_int() ? numeric_of_int(a[0].as_int()) : a[0];
+  const auto is_below = [&size](int64_t limit) {
+    const Datum magnitude = numeric_abs(size), bound = numeric_of_int(limit);
+    return numeric_compare(magnitude.as_bytes(), bound.as_bytes()) < 0;
+  };
+  std::string_view unit = "bytes";
+  if (!is_below(10 * 1024)) {
+    // Counted in halves of the unit, which then round away from zero.
+    int64_t divisor = 512;
+    for (const std::string_view larger : {"kB", "MB", "GB", "TB", "PB"}) {
+      unit = larger;
+      ASSIGN_OR_RETURN(size,
+                       numeric_integer_divide(size, numeric_of_int(std::exchange(divisor, 1024))));
+      if (is_below(20 * 1024 - 1)) break;
+    }
+    ASSIGN_OR_RETURN(size, numeric_add(size, numeric_of_int(Numeric::from_datum(size).sign())));
+    ASSIGN_OR_RETURN(size, numeric_integer_divide(size, numeric_of_int(2)));
+  }
+  Bytes out;
+  numeric_output(size, out);
+  return Datum::of_bytes(out.append(" ").append(unit));
+}
+
 Result<Datum> pg_size_bytes(EvalContext& ctx, Args a) {
   const auto invalid = [&] {
     return invalid_argument(fmt::format("invalid size: \"{}\"", a[0].as_bytes()));
@@ -169,6 +194,8 @@ constexpr FunctionInfo kTextFunctions[] = {
     {1349, "oidvectortypes", 25, {30}, Volatility::kStable, true, oidvectortypes},
     {1268, "parse_ident", 1009, {25, 16}, Volatility::kImmutable, true, parse_ident, nullptr, 0, false, 1},
     {810, "pg_client_encoding", 19, {}, Volatility::kStable, true, pg_client_encoding},
+    {2288, "pg_size_pretty", 25, {20}, Volatility::kImmutable, true, pg_size_pretty},
+    {3166, "pg_size_pretty", 25, {1700}, Volatility::kImmutable, true, pg_size_pretty},
     {3334, "pg_size_bytes", 20, {25}, Volatility::kImmutable, true, pg_size_bytes},
     {6160, "string_to_table", 25, {25, 25}, Volatility::kImmutable, false, nullptr, string_to_table},
     {6161, "string_to_table", 25, {25, 25, 25}, Volatility::kImmutable, false, nullptr, string_to_table},

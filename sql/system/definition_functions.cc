@@ -1,0 +1,85 @@
+// pg_get_viewdef() and its like: the definitions of views, constraints and indexes as SQL.
+#include "sql/catalog/types.h"
+#include "sql/system/catalog_functions.h"
+#include "sql/system/names.h"
+#include "sql/system/views.h"
+
+namespace quorate::sql::system {
+namespace {
+
+bool pretty(Args a, size_t at) { return a.size() > at && a[at].as_bool(); }
+
+Result<Datum> view_definition_of(const CatalogReader& r, Args a) {
+  ASSIGN_OR_RETURN(const Oid view, a[0].holds_int() ? Result<Oid>(oid_of(a[0]))
+                                                    : r.resolve(oid::kRegclass, a[0].as_bytes()));
+  const std::optional<Relation> relation = r.view().relation(view);
+  return relation ? view_definition(r.view(), *relation) : null();
+}
+
+Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
+  const Oid oid = oid_of(a[0]);
+  const Style style = pretty(a, 1) ? Style::kPretty : Style::kPlain;
+  if (const TablePtr t = r.view().table_of_part(oid)) {
+    for (const CheckDescriptor& c : t->checks)
+      if (c.oid == oid) return text(check_definition(c, style));
+    for (const TriggerDescriptor& g : t->triggers)
+      if (g.constraint && g.oid == oid)
+        return text(fmt::format("TRIGGER{}{}", g.deferrable ? " DEFERRABLE" : "",
+                                g.initially_deferred ? " INITIALLY DEFERRED" : ""));
+    for (const ForeignKeyDescriptor& k : t->foreign_keys)
+      if (k.oid == oid) return text(foreign_key_definition(r.view(), *t, k));
+    for (const IndexDescriptor& i : t->indexes)
+      if (i.constraint && i.oid == oid) return text(key_definition(*t, i));
+  }
+  for (const TypePtr& t : enums_and_domains(r.view().catalog(), r.view().database()))
+    for (const CheckDescriptor& c : t->checks)
+      if (c.oid == oid) return text(check_definition(c, style));
+  return null();
+}
+
+Result<Datum> index_definition_of(const CatalogReader& r, Args a) {
+  std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
+  if (!relation || relation->index == nullptr) return null();
+  const int64_t column = a.size() > 1 ? a[1].as_int() : 0;
+  const Style style = pretty(a, 2) ? Style::kPretty : Style::kPlain;
+  const size_t columns = relation->index->columns.size() + relation->index->included.size();
+  if (column < 0 || column > static_cast<int64_t>(columns)) return text("");
+  if (column > 0)
+    return text(index_column_definition(*relation->table, *relation->index,
+                                        static_cast<size_t>(column), style));
+  std::optional<Relation> table = r.view().relation(relation->table->oid);
+  return text(index_definition(
+      *relation->table, *relation->index,
+      pretty(a, 2) ? r.view().display_name(*table) : r.view().qualified_name(*table), style));
+}
+
+Result<Datum> expression(const CatalogReader& r, Args a) {
+  if (a[0].as_bytes().starts_with("FOR VALUES ")) return a[0];  // relpartbound
+  const std::string shown = r.view().shown_expression(a[0].as_bytes());
+  return text(pretty(a, 2) ? pretty_expression(shown) : shown);
+}
+
+constexpr FunctionInfo kDefinitionFunctions[] = {
+    // clang-format off
+    catalog_function<constraint_definition>(1387, "pg_get_constraintdef", oid::kText, {oid::kOid}),
+    catalog_function<constraint_definition>(2508, "pg_get_constraintdef", oid::kText, {oid::kOid, oid::kBool}),
+    catalog_function<expression>(1716, "pg_get_expr", oid::kText, {oid::kPgNodeTree, oid::kOid}),
+    catalog_function<expression>(2509, "pg_get_expr", oid::kText, {oid::kPgNodeTree, oid::kOid, oid::kBool}),
+    catalog_function<index_definition_of>(1643, "pg_get_indexdef", oid::kText, {oid::kOid}),
+    catalog_function<index_definition_of>(2507, "pg_get_indexdef", oid::kText, {oid::kOid, oid::kInt4, oid::kBool}),
+    catalog_function<always_null>(1573, "pg_get_ruledef", oid::kText, {oid::kOid}),
+    catalog_function<always_null>(2504, "pg_get_ruledef", oid::kText, {oid::kOid, oid::kBool}),
+    catalog_function<always_null>(6174, "pg_get_statisticsobjdef_columns", oid::kText, {oid::kOid}),
+    catalog_function<view_definition_of>(1640, "pg_get_viewdef", oid::kText, {oid::kText}),
+    catalog_function<view_definition_of>(1641, "pg_get_viewdef", oid::kText, {oid::kOid}),
+    catalog_function<view_definition_of>(2505, "pg_get_viewdef", oid::kText, {oid::kText, oid::kBool}),
+    catalog_function<view_definition_of>(2506, "pg_get_viewdef", oid::kText, {oid::kOid, oid::kBool}),
+    catalog_function<view_definition_of>(3159, "pg_get_viewdef", oid::kText, {oid::kOid, oid::kInt4}),
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> definition_functions() { return kDefinitionFunctions; }
+
+}  // namespace quorate::sql::system

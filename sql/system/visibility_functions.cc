@@ -1,0 +1,89 @@
+// pg_table_is_visible() and its like: what the search path finds.
+#include "sql/catalog/gin.h"
+#include "sql/catalog/routine.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/types.h"
+#include "sql/system/catalog_functions.h"
+#include "sql/system/names.h"
+#include "values/functions/quote.h"
+#include "values/types/btree_classes.h"
+#include "values/types/collation.h"
+
+namespace quorate::sql::system {
+namespace {
+
+Result<Datum> table_is_visible(const CatalogReader& r, Args a) {
+  std::optional<Relation> relation = r.view().relation(oid_of(a[0]));
+  return relation ? flag(r.view().visible(*relation)) : null();
+}
+// Built-in types, functions and operators all stand in pg_catalog, which every search path holds.
+Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
+  if (const Oid type = oid_of(a[0]) & ~Oid{1}; is_user_type(type)) {
+    const TypeName name = name_of_type(r.view().catalog(), type);
+    return name.schema == 0 ? null() : flag(format_type(type) == quoted_identifier(name.name));
+  }
+  return find_type(oid_of(a[0])) != nullptr ? flag(true) : null();
+}
+Result<Datum> function_is_visible(const CatalogReader& r, Args a) {
+  if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
+    return flag(r.view().routines().is_visible(*routine));
+  const std::optional<ProcedureRef> f = find_procedure(oid_of(a[0]));
+  return f ? flag(!f->name.starts_with("quorate.") && !f->name.starts_with("information_schema."))
+           : null();
+}
+Result<Datum> operator_is_visible(const CatalogReader& r, Args a) {
+  if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))
+    return flag(r.view().routines().is_visible(*routine));
+  return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
+}
+Result<Datum> opclass_is_visible(const CatalogReader&, Args a) {
+  if (find_gin_class(oid_of(a[0])) != nullptr) return flag(true);
+  for (const BtreeClass& c : btree_classes())
+    if (c.oid == oid_of(a[0])) return flag(true);
+  return null();
+}
+Result<Datum> opfamily_is_visible(const CatalogReader&, Args a) {
+  for (const GinClass& c : gin_classes())
+    if (c.family == oid_of(a[0])) return flag(true);
+  for (const BtreeClass& c : btree_classes())
+    if (c.family == oid_of(a[0])) return flag(true);
+  return null();
+}
+Result<Datum> collation_is_visible(const CatalogReader&, Args a) {
+  return find_collation(oid_of(a[0])) != nullptr ? flag(true) : null();
+}
+
+Result<Datum> my_temporary_schema(const CatalogReader& r, Args) {
+  const std::optional<SchemaName> schema = r.view().schema(kTemporaryAlias);
+  return num(schema ? schema->oid : 0);
+}
+
+Result<Datum> other_temporary_schema(const CatalogReader& r, Args a) {
+  return flag(r.view().is_other_temporary(oid_of(a[0])));
+}
+
+constexpr FunctionInfo kVisibilityFunctions[] = {
+    // clang-format off
+    catalog_function<collation_is_visible>(3815, "pg_collation_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(2093, "pg_conversion_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<function_is_visible>(2081, "pg_function_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<other_temporary_schema>(2855, "pg_is_other_temp_schema", oid::kBool, {oid::kOid}),
+    catalog_function<my_temporary_schema>(2854, "pg_my_temp_schema", oid::kOid, {}),
+    catalog_function<opclass_is_visible>(2083, "pg_opclass_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<operator_is_visible>(2082, "pg_operator_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<opfamily_is_visible>(3829, "pg_opfamily_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(3403, "pg_statistics_obj_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<table_is_visible>(2079, "pg_table_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(3768, "pg_ts_config_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(3757, "pg_ts_dict_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(3756, "pg_ts_parser_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<always_null>(3769, "pg_ts_template_is_visible", oid::kBool, {oid::kOid}),
+    catalog_function<type_is_visible>(2080, "pg_type_is_visible", oid::kBool, {oid::kOid}),
+    // clang-format on
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> visibility_functions() { return kVisibilityFunctions; }
+
+}  // namespace quorate::sql::system
