@@ -54,7 +54,6 @@ ActivityService::ActivityService(KvNode& node, sql::NodeServices& services)
       executor_(*node.env().executor),
       inbox_(executor_),
       scope_(executor_) {
-  services.cluster_activity = this;
   node.rpc().handle(range::Method::kActivity,
                     [this](runtime::PeerId, Bytes r) { return on_gather(std::move(r)); });
   node.rpc().handle(range::Method::kSignal,
@@ -161,13 +160,17 @@ Task<void> ActivityService::send_signal(NodeId id, sql::SessionSignal signal) {
   signals_due_.lock()->erase(signal);
 }
 
+void ActivityService::stop_elsewhere(int32_t pid, bool terminates) {
+  if (reactors_ != nullptr) reactors_->stop_soon(pid, terminates);
+}
+
 Task<Result<Bytes>> ActivityService::on_signal(Bytes request) {
   sql::SessionSignal wanted;
   CO_RETURN_IF_ERROR(proto::decode(request, wanted));
   const auto listed = services_.directory.find(wanted.pid);
   if (!listed || listed->role != wanted.role) co_return Bytes();
-  if (!stop_among(services_, wanted.pid, wanted.terminates) && services_.stop_elsewhere)
-    services_.stop_elsewhere(wanted.pid, wanted.terminates);
+  if (!stop_among(services_, wanted.pid, wanted.terminates))
+    stop_elsewhere(wanted.pid, wanted.terminates);
   co_return Bytes();
 }
 

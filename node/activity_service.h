@@ -19,6 +19,8 @@ class ActivityService final : public sql::ClusterActivity {
   runtime::Task<sql::Activity> gather(runtime::Executor& from,
                                       sql::ActivityRequest request) override;
   void signal(NodeId node, sql::SessionSignal signal) override;
+  // For any reactor: see SessionReactors::stop_soon().
+  void stop_elsewhere(int32_t pid, bool terminates);
   runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
 
  private:

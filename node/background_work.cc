@@ -34,8 +34,10 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
     scope->spawn(sql::run_periodically(env, std::move(work)));
   };
   scope->spawn(sql::follow_statistics(client, services->table_statistics.get()));
-  scope->spawn(
-      sql::renew_statistics(catalog, services->table_statistics.get(), services->table_rows));
+  const auto table_rows = [server = services->server](const sql::TableDescriptor& table) {
+    return server->table_rows(table);
+  };
+  scope->spawn(sql::renew_statistics(catalog, services->table_statistics.get(), table_rows));
   repeat({.name = "looking for shared storage",
           .interval = kGarbageInterval,
           .at_once = true,

@@ -1,7 +1,6 @@
 #include "node/node.h"
 
 #include "node/background_work.h"
-#include "node/consensus/consensus_view.h"
 #include "node/health_report.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
@@ -59,6 +58,7 @@ Node::~Node() {
   activity_.reset();
   reactors_.reset();
   services_.reset();
+  server_.reset();
   view_.reset();
   catalog_.reset();
 }
@@ -98,19 +98,10 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   space.disk_kept_free += engine.disk_reserve_bytes + 2 * engine.segment_bytes;
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
   services_->auth = options_.auth;
-  services_->demo = options_.demo;
-  services_->write_span = options_.write_span;
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
-  services_->system_tables = &sql::system_tables();
-  services_->cluster = view_.get();
-  services_->consensus = make_consensus_view(kv_, *activity_);
-  services_->split_at = [this](std::vector<Bytes> keys) {
-    return view_->split_at(std::move(keys));
-  };
-  services_->table_rows = [this](const sql::TableDescriptor& t) { return view_->table_rows(t); };
-  services_->index_bytes = [this](const auto& t, const auto& i) {
-    return view_->index_bytes(t, i);
-  };
+  server_ = std::make_unique<SqlInterface>(
+      kv_, SqlInterface::Parts{*view_, *activity_, options_.demo, options_.write_span});
+  services_->server = server_.get();
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
   });
@@ -122,7 +113,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   page_.attach(*services_, *activity_, *listener_);
   if (options_.cores != nullptr)
     reactors_ =
-        std::make_unique<SessionReactors>(*options_.cores, kv_, *view_, *services_, *listener_);
+        std::make_unique<SessionReactors>(*options_.cores, kv_, *server_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
   start_background_work(&scope_, services_.get());
   co_return Status();

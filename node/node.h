@@ -32,7 +32,7 @@ struct NodeOptions {
   bool insecure = false;    // the live page warns of --insecure
   sql::StatementSpace space;
   sql::CatalogOptions catalog;
-  std::function<void(std::string)> write_span;  // see sql::NodeServices
+  std::function<void(std::string)> write_span;  // takes a line of JSON, on any reactor
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node
   sql::AuthConfig auth;
@@ -81,6 +81,7 @@ class Node {
   bool stopping_ = false;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
+  std::unique_ptr<SqlInterface> server_;
   std::unique_ptr<pgwire::PgListener> listener_;
   std::unique_ptr<CancelForwarder> cancel_forwarder_;
   std::unique_ptr<SessionReactors> reactors_;

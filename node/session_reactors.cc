@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "node/cluster_view_port.h"
-#include "node/consensus/consensus_view.h"
 #include "range/route/store_port.h"
 
 namespace quorate::node {
@@ -52,32 +50,19 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 //   the node's, by its constructor: memory own_memory directory sequences system_tables
 //     table_statistics
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
+//     no_server
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
              node.kv_.options().planted),
         client(port, env, node.kv_.txn()),
         catalog(client, node.services_.catalog, node.store_),
-        view(*env.executor, node.view_, node.store_),
+        server(node.server_, *env.executor, node.store_, node.cores_.store_lock()),
         services(client, catalog, space_with(node.services_.space, files), &node.services_),
         host(env) {
-    services.cluster = &view;
-    services.split_at = [this](std::vector<Bytes> keys) {
-      return view.call(&ClusterView::split_at, std::move(keys));
-    };
-    services.consensus = make_consensus_port(*env.executor, *node.services_.consensus, node.store_);
-    services.table_rows = [&node](const sql::TableDescriptor& table) {
-      return node.view_.table_rows(table, &node.cores_.store_lock());
-    };
-    services.index_bytes = [&node](const auto& table, const auto& index) {
-      return node.view_.index_bytes(table, index, &node.cores_.store_lock());
-    };
+    services.server = &server;
     services.started_micros = node.services_.started_micros;
     services.auth = node.services_.auth;
-    services.demo = node.services_.demo;
-    services.cluster_activity = node.services_.cluster_activity;
-    services.write_span = node.services_.write_span;
-    services.stop_elsewhere = node.services_.stop_elsewhere;
     host.options = node.listener_.host().options;
     host.options.finished = finished_counter(env);
     host.start();
@@ -85,7 +70,7 @@ struct SessionReactors::Parts {
   range::StorePort port;
   txn::NodeClient client;
   sql::CatalogManager catalog;
-  ClusterViewPort view;
+  SqlInterface server;
   sql::NodeServices services;
   pgwire::ConnectionHost host;
 };
@@ -97,11 +82,11 @@ struct SessionReactors::Reactor {
   std::unique_ptr<Parts> parts;
 };
 
-SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, ClusterView& view,
+SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface& server,
                                  sql::NodeServices& services, pgwire::PgListener& listener)
     : cores_(cores),
       kv_(kv),
-      view_(view),
+      server_(server),
       services_(services),
       listener_(listener),
       executor_(*kv.env().executor),
@@ -117,10 +102,6 @@ SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, ClusterView&
   listener.run_moved = [this](pgwire::Departure moved) { return run_moved(std::move(moved)); };
   listener.end_moved = [this](auto how) { tell_all([how](Parts& p) { p.host.end_all(how); }); };
   listener.cancels().cancel_moved = [this](int32_t pid) { return stop_session(pid, false); };
-  services.stop_elsewhere = [this](int32_t pid, bool terminates) {
-    if (!stops_due_.lock()->emplace(pid, terminates).second) return;
-    executor_.post([this, pid, terminates] { scope_.spawn(stop_as_asked(pid, terminates)); });
-  };
   services.catalog.on_new_version = [this] { tell_all([](Parts& p) { p.catalog.last_known(); }); };
   kv.ended_elsewhere = [this](std::vector<TxnId> txns) { return ended_among(std::move(txns)); };
   scope_.spawn(follow_spread());
@@ -237,6 +218,11 @@ Task<void> SessionReactors::stop_session(int32_t pid, bool terminates) {
   auto asking =
       ask_all([pid, terminates](Parts& p) { return stop_among(p.services, pid, terminates); });
   co_await asking;
+}
+
+void SessionReactors::stop_soon(int32_t pid, bool terminates) {
+  if (!stops_due_.lock()->emplace(pid, terminates).second) return;
+  executor_.post([this, pid, terminates] { scope_.spawn(stop_as_asked(pid, terminates)); });
 }
 
 Task<void> SessionReactors::stop_as_asked(int32_t pid, bool terminates) {

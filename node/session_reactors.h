@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "node/cluster_view.h"
+#include "node/sql_interface.h"
 #include "pgwire/listener.h"
 #include "runtime/cores.h"
 #include "runtime/inbox.h"
@@ -21,8 +21,8 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 class SessionReactors {
  public:
   // The arguments are the store reactor's; it hooks itself into them.
-  SessionReactors(runtime::Cores& cores, KvNode& kv, ClusterView& view, sql::NodeServices& services,
-                  pgwire::PgListener& listener);
+  SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface& server,
+                  sql::NodeServices& services, pgwire::PgListener& listener);
   ~SessionReactors();
   SessionReactors(const SessionReactors&) = delete;
 
@@ -30,6 +30,8 @@ class SessionReactors {
   runtime::Task<std::vector<sql::SessionRow>> sessions();
   // StatementStats::answer() of each session reactor.
   runtime::Task<std::vector<sql::Activity>> statements(const sql::ActivityRequest& request);
+  // Cancels or terminates a session, wherever it is. For any reactor.
+  void stop_soon(int32_t pid, bool terminates);
   // As PgListener::drain(), for all reactors; also waits for what runs behind their answers.
   runtime::Task<void> drain(runtime::Instant deadline);
   // Ends the reactors and all that runs on them, once the store's executor runs nothing any more.
@@ -56,7 +58,7 @@ class SessionReactors {
 
   runtime::Cores& cores_;
   KvNode& kv_;
-  ClusterView& view_;
+  SqlInterface& server_;
   sql::NodeServices& services_;
   pgwire::PgListener& listener_;
   runtime::Executor& executor_;

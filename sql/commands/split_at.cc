@@ -9,8 +9,6 @@ using runtime::Task;
 
 Task<Status> split_at(CommandContext call, const SplitAtStatement* s) {
   SessionContext& session = call.session;
-
-  if (!call.services.node.split_at) co_return unimplemented("SPLIT AT on this server");
   CO_RETURN_IF_ERROR(session.rights().require_owner(*session.present(), s->table->oid));
   const auto codec = RowCodec::create(s->table);
   std::vector<Bytes> keys;
@@ -19,7 +17,7 @@ Task<Status> split_at(CommandContext call, const SplitAtStatement* s) {
     CO_RETURN_IF_ERROR(codec->encode_prefix(s->index, row, &key));
     keys.push_back(range::keys::stored_bound(key));
   }
-  CO_RETURN_IF_ERROR(co_await call.services.node.split_at(std::move(keys)));
+  CO_RETURN_IF_ERROR(co_await session.node.server->split_at(std::move(keys)));
   co_return co_await call.finish();
 }
 

@@ -83,10 +83,10 @@ Status with_reachability(Status error, RangeId range, NodeId self, const Reachab
 
 runtime::Task<Status> explain_error(SessionContext* session, Status error) {
   const txn::Obstacle obstacle = session->block.take_obstacle();
-  if (session->node.consensus == nullptr) co_return error;
+  if (session->node.server->consensus() == nullptr) co_return error;
   if (error.code() == StatusCode::kAmbiguous || (error.code() == StatusCode::kUnavailable &&
                                                  error.sqlstate() == sqlstate::kCannotConnectNow)) {
-    auto asking = session->node.consensus->reachability(obstacle.range, session->cancel);
+    auto asking = session->node.server->consensus()->reachability(obstacle.range, session->cancel);
     const Reachability found = co_await asking;
     co_return with_reachability(std::move(error), obstacle.range, session->node.catalog.node(),
                                 found);
@@ -95,7 +95,8 @@ runtime::Task<Status> explain_error(SessionContext* session, Status error) {
   if (words == nullptr || obstacle.key.empty()) co_return error;
   std::vector<WriterRow> statements;
   if (obstacle.txn && obstacle.node) {
-    auto asking = session->node.consensus->statements(obstacle.node, obstacle.txn, session->cancel);
+    auto asking =
+        session->node.server->consensus()->statements(obstacle.node, obstacle.txn, session->cancel);
     statements = co_await asking;
   }
   // The rollback may have undone a SET ROLE.

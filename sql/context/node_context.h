@@ -5,7 +5,6 @@
 // the constructor, and must be safe for several threads (base/shared.h).
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "sql/auth/session_directory.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/system_table.h"
+#include "sql/context/node_interface.h"
 #include "sql/context/plan_cache.h"
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
@@ -23,9 +23,6 @@
 #include "txn/transaction.h"
 
 namespace quorate::sql {
-
-class DemoControl;
-class ConsensusInfo;
 
 // A session as others of its reactor see it.
 class SessionHandle {
@@ -75,15 +72,8 @@ struct NodeContext {
   MemoryBudget& memory;
   std::unique_ptr<TemporaryFiles> files;
   const SystemTables* system_tables = &sql::system_tables();
-  ClusterInfo* cluster = nullptr;            // null where there is no server
-  DemoControl* demo = nullptr;               // null outside `quorate demo`
-  std::shared_ptr<ConsensusInfo> consensus;  // null: there is no cluster
-  // An estimate of a table's rows, for the planner.
-  std::function<double(const TableDescriptor&)> table_rows = [](const TableDescriptor&) {
-    return 1000.0;
-  };
-  // An estimate of the bytes that this node stores of an index. Empty: this server can't tell.
-  std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
+  NodeInterface no_server;
+  NodeInterface* server = &no_server;
   uint64_t started_micros = client.env().clock->wall_micros();
   SessionDirectory directory;  // of the whole node
   const std::shared_ptr<StatisticsCache> table_statistics;
@@ -92,8 +82,6 @@ struct NodeContext {
   AuthConfig auth;
   PlanCache plans;
   StatementStats statements{client.env()};
-  // Takes a span as a line of JSON, on any reactor. Empty: spans are not written.
-  std::function<void(std::string)> write_span;
   // Codecs of table versions, shared by plans.
   CodecCache codecs;
 };

@@ -39,7 +39,7 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->system.database = s_.state.database;
   exec->system.eval = &s_.eval;
   exec->system.session = s_.lists;
-  exec->system.cluster = s_.node.cluster;
+  exec->system.cluster = s_.node.server->cluster();
   exec->client = &s_.node.client;
   const Settings::Typed& settings = s_.settings.typed();
   exec->memory.use(&s_.node.memory);

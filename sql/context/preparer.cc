@@ -86,7 +86,7 @@ PlanContext Preparer::plan_context() {
   c.catalog = s_.transaction.catalog;
   NodeContext* node = &s_.node;
   c.codec = [node](const TablePtr& t) { return node->codecs.codec(t); };
-  c.rows = s_.node.table_rows;
+  c.rows = [node](const TableDescriptor& t) { return node->server->table_rows(t); };
   c.foreign_keys = s_.settings.typed().foreign_keys;
   c.hash_joins = s_.settings.find("enable_hashjoin") != "off";
   c.merge_joins = s_.settings.find("enable_mergejoin") != "off";

@@ -113,7 +113,7 @@ void StatementMeter::record_statement(const CachedStatement* statement, const St
   const int64_t limit = s_.settings.typed().slow_statement_ms;
   const bool slow =
       row != nullptr && limit >= 0 && cost.micros >= static_cast<uint64_t>(limit) * 1000;
-  const bool traced = trace_ && s_.node.write_span && trace_->sampled();
+  const bool traced = trace_ && s_.node.server->writes_spans() && trace_->sampled();
   if (!slow && !traced) return;
 
   SlowStatementRow s{
@@ -132,7 +132,7 @@ void StatementMeter::record_statement(const CachedStatement* statement, const St
       .trace_id = std::string(trace_ ? trace_->trace_id() : "")};
   if (traced) {
     const std::string_view name = statement != nullptr ? statement->tag : "statement";
-    s_.node.write_span(otlp_span(*trace_, s_.random_u64() | 1, name, s, s_.state.about));
+    s_.node.server->write_span(otlp_span(*trace_, s_.random_u64() | 1, name, s, s_.state.about));
   }
   if (!slow) return;
   const TypeScope types(s_.eval.io);

@@ -31,7 +31,8 @@ bool has_written(const txn::Trace& trace) {
 }  // namespace
 
 Status check_traceable(const NodeContext& node) {
-  if (node.consensus == nullptr) return unimplemented("EXPLAIN (CONSENSUS) on this server");
+  if (node.server->consensus() == nullptr)
+    return unimplemented("EXPLAIN (CONSENSUS) on this server");
   if (node.client.active(Version::kFullCatalog)) return Status();
   return failed_precondition("EXPLAIN (CONSENSUS) needs cluster version 3",
                              sqlstate::kFeatureNotSupported)
@@ -70,13 +71,14 @@ Task<std::string> Tracer::tell_trace(std::optional<bool> committed, bool json, b
   if (committed == false)
     story.outcome =
         s_.statement.commit_untold ? Story::Outcome::kUnknown : Story::Outcome::kRolledBack;
-  if (const RangeId range = main_range(trace); range && !s_.node.consensus->http_address.empty()) {
+  if (const RangeId range = main_range(trace);
+      range && !s_.node.server->consensus()->http_address.empty()) {
     const int64_t last_step = (trace.steps.back().start - trace.began).count() / 1000;
     story.page = fmt::format(
-        "http://{}/#at={}&range={}", s_.node.consensus->http_address,
+        "http://{}/#at={}&range={}", s_.node.server->consensus()->http_address,
         s_.transaction.tracing->began_micros + static_cast<uint64_t>(last_step), range.value);
   }
-  auto asking = s_.node.consensus->replication(proposals_of(trace), s_.cancel);
+  auto asking = s_.node.server->consensus()->replication(proposals_of(trace), s_.cancel);
   const range::ReplicationReport report = co_await asking;
   write_story(report, RowNames(s_.present(), s_.rights(), s_.eval.io), &story);
   co_return json ? story_json(story, timing) : story_text(story, timing);

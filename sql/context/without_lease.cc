@@ -37,7 +37,7 @@ void Preparer::choose_catalog(std::string_view text, const std::vector<Type>& pa
   s_.transaction.catalog = s_.node.catalog.snapshot();
   if (s_.transaction.catalog != nullptr ||
       (s_.transaction.txn != nullptr && !s_.transaction.is_read_only()) ||
-      !names_monitoring(text, s_.node.demo != nullptr))
+      !names_monitoring(text, s_.node.server->demo() != nullptr))
     return;
   const Result<std::vector<ParsedStatement>> list = sql::parse(text);
   if (!list.ok() || list->size() != 1) return;

@@ -284,12 +284,8 @@ TEST(RandomJoins, answer_as_nested_loops_do) {
     ClientSession session(node), plain(node);
     plain.set_up("SET enable_hashjoin = off");
     // The planner is told all sorts of sizes, so that it takes all sorts of ways.
-    std::map<std::string, double> sizes;
     for (const char* table : {"r0", "r1", "r2", "r3"})
-      sizes[table] = random.chance(0.5) ? 1000 : 1'000'000;
-    node.services.table_rows = [sizes](const TableDescriptor& t) {
-      return sizes.contains(t.name) ? sizes.at(t.name) : 1000.0;
-    };
+      node.server.rows[table] = random.chance(0.5) ? 1000 : 1'000'000;
     for (int t = 0; t < 4 && done > 0; ++t) {
       for (const char* prefix : {"r", "p"})
         keep("DROP TABLE " + (prefix + std::to_string(t)), "DROP TABLE\n");

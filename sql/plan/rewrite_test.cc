@@ -17,7 +17,7 @@ class Rewrite : public testing::Test {
           "CREATE TABLE b (id int PRIMARY KEY, k int, v int NOT NULL)",
           "CREATE TABLE c (id int PRIMARY KEY, a_id int)", "CREATE INDEX c_a ON c (a_id)"})
       session_.set_up(sql);
-    node_.services.table_rows = [](const TableDescriptor& t) { return t.name == "c" ? 1e6 : 1e3; };
+    node_.server.rows["c"] = 1e6;
   }
   void expect(std::string_view sql, std::vector<std::string> parts, std::string_view absent = "?") {
     const std::string text = session_.explain(sql);

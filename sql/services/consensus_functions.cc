@@ -121,7 +121,7 @@ Result<Bytes> primary_key_from(const TablePtr& table, std::span<const Datum> tex
 runtime::Task<Result<Datum>> read_raft_log(SessionContext* session, int64_t id) {
   const RangeId range(static_cast<uint64_t>(id));
   std::vector<range::ReplicaLog> logs =
-      co_await session->node.consensus->logs(range, session->cancel);
+      co_await session->node.server->consensus()->logs(range, session->cancel);
   CO_RETURN_IF_ERROR(session->cancel.status());
   if (logs.empty())
     co_return invalid_argument(fmt::format("range {} does not exist on any node that answers", id));
@@ -130,7 +130,8 @@ runtime::Task<Result<Datum>> read_raft_log(SessionContext* session, int64_t id) 
 
 RowsResult raft_log(SessionServices& services, Args args) {
   SessionContext& session = services.session;
-  if (session.node.consensus == nullptr) return unimplemented("quorate.raft_log() on this server");
+  if (session.node.server->consensus() == nullptr)
+    return unimplemented("quorate.raft_log() on this server");
   if (!session.rights().superuser()) return denied("permission denied for function raft_log");
   if (!session.node.client.active(Version::kFullCatalog))
     return failed_precondition("quorate.raft_log() needs cluster version 3",
@@ -145,7 +146,7 @@ RowsResult raft_log(SessionServices& services, Args args) {
 
 runtime::Task<Result<Datum>> find_range(SessionContext* session, Bytes key) {
   CO_ASSIGN_OR_RETURN(const RangeId found,
-                      co_await session->node.consensus->range_of(key, session->cancel));
+                      co_await session->node.server->consensus()->range_of(key, session->cancel));
   CO_RETURN_IF_ERROR(session->cancel.status());
   co_return Datum::of_int(static_cast<int64_t>(found.value));
 }
@@ -153,7 +154,8 @@ runtime::Task<Result<Datum>> find_range(SessionContext* session, Bytes key) {
 // The key's values are given as text.
 Result<Datum> range_of_texts(SessionServices& services, Args args) {
   SessionContext& session = services.session;
-  if (session.node.consensus == nullptr) return unimplemented("quorate.range_of() on this server");
+  if (session.node.server->consensus() == nullptr)
+    return unimplemented("quorate.range_of() on this server");
   const auto relation = static_cast<Oid>(args[0].as_int());
   const TablePtr table =
       DatabaseCatalog(*session.present(), session.state.database).table(relation);

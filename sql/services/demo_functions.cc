@@ -28,7 +28,8 @@ Task<Result<Datum>> run_demo_command(SessionContext* session, std::vector<std::s
   runtime::Executor* executor = session->node.client.env().executor;
   runtime::OneShot<Result<std::string>> answer(*executor);
   runtime::TaskScope scope(*executor);
-  scope.spawn(deliver_demo_answer(session->node.demo->run(executor, std::move(words)), &answer));
+  scope.spawn(
+      deliver_demo_answer(session->node.server->demo()->run(executor, std::move(words)), &answer));
   Task<Status> waiting = answer.wait(session->cancel);
   CO_RETURN_IF_ERROR(co_await waiting);
   CO_ASSIGN_OR_RETURN(const std::string text, answer.take());
@@ -38,7 +39,7 @@ Task<Result<Datum>> run_demo_command(SessionContext* session, std::vector<std::s
 // The function's name and arguments are the words of a command.
 Result<Datum> call_demo(SessionContext& session, const FunctionInfo& function, Args args) {
   const std::string name(function.name);
-  if (session.node.demo == nullptr) {
+  if (session.node.server->demo() == nullptr) {
     return Status(StatusCode::kUnimplemented, sqlstate::kFeatureNotSupported,
                   name + "() is only available in a demo")
         .with_hint("Start one with \"quorate demo\".");

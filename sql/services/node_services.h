@@ -16,11 +16,6 @@ struct NodeServices : NodeContext {
         sequences(client, catalog.node(), first != nullptr ? &first->sequences : nullptr),
         advisory_locks(client, catalog.node()) {}
 
-  // ALTER TABLE ... SPLIT AT: ranges are to begin at these keys. Empty: this server can't.
-  std::function<runtime::Task<Status>(std::vector<Bytes> keys)> split_at;
-  // Cancels or terminates a session of another reactor, soon. Empty: there is no other.
-  std::function<void(int32_t pid, bool terminates)> stop_elsewhere;
-  ClusterActivity* cluster_activity = nullptr;  // null where there is no server
   SequenceCache sequences;
   advisory::NodeLocks advisory_locks;
   notify::NodeQueue notifications{client};

@@ -54,8 +54,8 @@ Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest req
   SessionContext& session = services->session;
   const NodeServices& node = services->node;
   const auto found = std::make_shared<Activity>();
-  if (node.cluster_activity != nullptr)
-    *found = co_await node.cluster_activity->gather(*node.client.env().executor, request);
+  if (node.server->activity() != nullptr)
+    *found = co_await node.server->activity()->gather(*node.client.env().executor, request);
   if (!request.sessions) co_return found;
   add_row_blockers(found.get());
   if (std::ranges::count(found->sessions, wait_event::kAdvisoryLock.name,
@@ -139,8 +139,8 @@ Result<Datum> stop_remote_backend(SessionServices& services, int64_t pid, bool t
   if (other == nullptr || other->node_id == services.node.catalog.node().value)
     return Datum::of_bool(false);
   RETURN_IF_ERROR(may_signal(services.session, other->role, terminates));
-  services.node.cluster_activity->signal(NodeId(other->node_id),
-                                         {other->pid, other->role, terminates});
+  services.node.server->activity()->signal(NodeId(other->node_id),
+                                           {other->pid, other->role, terminates});
   return Datum::of_bool(true);
 }
 
@@ -156,7 +156,7 @@ Result<Datum> stop_backend(SessionServices& services, Args args) {
     s->cancel(cancelled());
     return Datum::of_bool(true);
   }
-  services.node.stop_elsewhere(listed->pid, kTerminates);
+  services.node.server->stop_session(listed->pid, kTerminates);
   return Datum::of_bool(true);
 }
 

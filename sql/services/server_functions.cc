@@ -44,12 +44,12 @@ Result<Datum> transfer_lease(SessionServices& services, Args args) {
   const int64_t range = args[0].as_int(), to = args[1].as_int();
   if (!services.session.rights().superuser())
     return denied("permission denied for function transfer_lease");
-  if (services.node.cluster == nullptr)
+  if (services.node.server->cluster() == nullptr)
     return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || to <= 0) return invalid_argument("range and node IDs must be positive");
   return services.session.await(
-      {"transfer_lease"},
-      move_lease(services.node.cluster, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
+      {"transfer_lease"}, move_lease(services.node.server->cluster(), static_cast<uint64_t>(range),
+                                     static_cast<uint64_t>(to)));
 }
 
 Result<Datum> reload_conf(SessionServices& services, Args) {

@@ -75,7 +75,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
     return read_job_request(&node.client, id, session.cancel);
   }
   double estimated_rows(const TableDescriptor& table) const override {
-    return node.table_rows(table);
+    return node.server->table_rows(table);
   }
   runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() override;
   runtime::Task<ActivityPtr> activity(ActivityRequest request) override;

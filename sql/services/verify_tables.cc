@@ -45,7 +45,7 @@ class Verifier final : public verify::Host {
     s_.statement.verifying = progress;
   }
   uint64_t estimated_rows(const TableDescriptor& table) override {
-    return static_cast<uint64_t>(s_.node.table_rows(table));
+    return static_cast<uint64_t>(s_.node.server->table_rows(table));
   }
 
   Status as_owner(Oid role, const std::function<Status()>& work) override {

@@ -146,18 +146,13 @@ TEST_F(SessionTest, lock_table_waits_for_other_lockers_alone) {
 }
 
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
-  size_t keys = 0;
-  node.services.split_at = [&keys](std::vector<Bytes> at) {
-    keys += at.size();
-    return []() -> runtime::Task<Status> { co_return Status(); }();
-  };
   EXPECT_EQ(
       s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
       "CREATE TABLE\nALTER TABLE\n");
   EXPECT_EQ(s.prepared("ALTER INDEX t_pkey SPLIT AT VALUES (3)"), "ALTER INDEX\n");
   EXPECT_EQ(s.query("BEGIN READ ONLY; ALTER TABLE t SPLIT AT VALUES (4)"),
             "BEGIN\nERROR 25006: cannot execute ALTER TABLE in a read-only transaction\n");
-  EXPECT_EQ(keys, 3u);
+  EXPECT_EQ(node.server.splits.size(), 3u);
 }
 
 TEST_F(SessionTest, every_way_to_start_a_plan_refuses_a_write_in_a_read_only_transaction) {

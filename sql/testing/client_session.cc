@@ -104,6 +104,7 @@ SessionNode::SessionNode(size_t share)
     : catalog(client, NodeId(1)),
       disk(client.executor()),
       services(client, catalog, {.share_max = share, .files = &disk}) {
+  services.server = &server;
   Status s = run_task(client.executor(), catalog.start());
   CHECK_MSG(s.ok(), s.to_string());
 }

@@ -14,12 +14,27 @@
 
 namespace quorate::sql {
 
+// Tells the planner the sizes that a test wants, and remembers where it was asked to split.
+struct TestServer final : NodeInterface {
+  double table_rows(const TableDescriptor& table) override {
+    return rows.contains(table.name) ? rows.at(table.name) : NodeInterface::table_rows(table);
+  }
+  runtime::Task<Status> split_at(std::vector<Bytes> keys) override {
+    splits.insert(splits.end(), keys.begin(), keys.end());
+    co_return Status();
+  }
+
+  std::map<std::string, double> rows;  // by table
+  std::vector<Bytes> splits;
+};
+
 struct SessionNode {
   // `share`: the bytes that a sort or hash table may hold before it spills to `disk`.
   explicit SessionNode(size_t share = SIZE_MAX);
   txn::MapClient client;
   CatalogManager catalog;
   TemporaryDisk disk;
+  TestServer server;
   NodeServices services;
 };
 

@@ -24,7 +24,7 @@ class StageContexts {
     analyze.io = &eval.io;
     analyze.infer_params = true;
     plan.codec = [&node](const TablePtr& table) { return node.codecs.codec(table); };
-    plan.rows = node.table_rows;
+    plan.rows = [&node](const TableDescriptor& table) { return node.server->table_rows(table); };
   }
   StageContexts(const StageContexts&) = delete;
 

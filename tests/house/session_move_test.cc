@@ -40,10 +40,11 @@ void expect_named_in(const std::string& file, const std::vector<std::string>& me
 }
 
 TEST(SessionMove, every_service_of_a_reactor_is_accounted_for) {
-  expect_named_in("node/session_reactors.cc",
-                  data_members("context/node_context.h", "struct NodeContext"));
-  expect_named_in("node/session_reactors.cc",
-                  data_members("services/node_services.h", "struct NodeServices"));
+  std::vector<std::string> members = data_members("context/node_context.h", "struct NodeContext");
+  const auto services = data_members("services/node_services.h", "struct NodeServices");
+  EXPECT_FALSE(services.empty());
+  members.insert(members.end(), services.begin(), services.end());
+  expect_named_in("node/session_reactors.cc", members);
 }
 
 }  // namespace

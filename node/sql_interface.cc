@@ -1,0 +1,43 @@
+#include "node/sql_interface.h"
+
+#include "node/activity_service.h"
+#include "node/consensus/consensus_view.h"
+
+namespace quorate::node {
+
+SqlInterface::SqlInterface(KvNode& node, Parts parts)
+    : parts_(std::move(parts)), consensus_(make_consensus_view(node, parts_.activity)) {}
+
+SqlInterface::SqlInterface(const SqlInterface& first, runtime::Executor& executor,
+                           runtime::Inbox& store, runtime::StoreLock& lock)
+    : parts_(first.parts_),
+      consensus_(make_consensus_port(executor, *first.consensus_, store)),
+      port_(std::in_place, executor, parts_.view, store),
+      lock_(&lock) {}
+
+sql::ClusterInfo* SqlInterface::cluster() {
+  if (port_) return &*port_;
+  return &parts_.view;
+}
+
+sql::ClusterActivity* SqlInterface::activity() { return &parts_.activity; }
+
+double SqlInterface::table_rows(const sql::TableDescriptor& table) {
+  return parts_.view.table_rows(table, lock_);
+}
+
+std::optional<int64_t> SqlInterface::index_bytes(const sql::TableDescriptor& table,
+                                                 const sql::IndexDescriptor& index) {
+  return parts_.view.index_bytes(table, index, lock_);
+}
+
+runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys) {
+  if (port_) return port_->call(&ClusterView::split_at, std::move(keys));
+  return parts_.view.split_at(std::move(keys));
+}
+
+void SqlInterface::stop_session(int32_t pid, bool terminates) {
+  parts_.activity.stop_elsewhere(pid, terminates);
+}
+
+}  // namespace quorate::node

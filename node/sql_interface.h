@@ -1,0 +1,54 @@
+// What the SQL of one reactor asks of this node (sql/context/node_interface.h).
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "node/cluster_view_port.h"
+#include "sql/context/node_interface.h"
+#include "sql/monitor/consensus_info.h"
+
+namespace quorate::node {
+
+class ActivityService;
+
+class SqlInterface final : public sql::NodeInterface {
+ public:
+  // What all reactors share.
+  struct Parts {
+    ClusterView& view;
+    ActivityService& activity;
+    sql::DemoControl* demo = nullptr;             // null outside `quorate demo`
+    std::function<void(std::string)> write_span;  // empty: spans are not written
+  };
+
+  // The store reactor's.
+  SqlInterface(KvNode& node, Parts parts);
+  // That of a session reactor, which reaches the store's by `store` and `lock`.
+  SqlInterface(const SqlInterface& first, runtime::Executor& executor, runtime::Inbox& store,
+               runtime::StoreLock& lock);
+
+  sql::ClusterInfo* cluster() override;
+  sql::ClusterActivity* activity() override;
+  sql::ConsensusInfo* consensus() override { return consensus_.get(); }
+  sql::DemoControl* demo() override { return parts_.demo; }
+
+  double table_rows(const sql::TableDescriptor& table) override;
+  std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
+                                     const sql::IndexDescriptor& index) override;
+  runtime::Task<Status> split_at(std::vector<Bytes> keys) override;
+
+  void stop_session(int32_t pid, bool terminates) override;
+  bool writes_spans() const override { return parts_.write_span != nullptr; }
+  void write_span(std::string json) override { parts_.write_span(std::move(json)); }
+
+ private:
+  const Parts parts_;
+  const std::unique_ptr<sql::ConsensusInfo> consensus_;
+  // Only on a session reactor.
+  std::optional<ClusterViewPort> port_;
+  runtime::StoreLock* const lock_ = nullptr;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,50 @@
+// All that SQL asks of the node around it, apart from transactions.
+//
+// This class answers as where there is no node, in tests of a session alone. node/sql_interface.h
+// has the real answers. Each reactor has its own, and calls only that.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "runtime/task.h"
+#include "sql/catalog/descriptor.h"
+
+namespace quorate::sql {
+
+class ClusterActivity;  // sql/system/activity.h
+class ClusterInfo;      // sql/system/cluster_info.h
+class ConsensusInfo;    // sql/monitor/consensus_info.h
+class DemoControl;      // sql/system/demo_control.h
+
+class NodeInterface {
+ public:
+  virtual ~NodeInterface() = default;
+
+  // --- by subject; null where there is none ---
+  virtual ClusterInfo* cluster() { return nullptr; }
+  virtual ClusterActivity* activity() { return nullptr; }
+  virtual ConsensusInfo* consensus() { return nullptr; }
+  virtual DemoControl* demo() { return nullptr; }
+
+  // --- storage ---
+  // An estimate, for the planner.
+  virtual double table_rows(const TableDescriptor&) { return 1000; }
+  // An estimate of what this node stores. None: it can't tell.
+  virtual std::optional<int64_t> index_bytes(const TableDescriptor&, const IndexDescriptor&) {
+    return std::nullopt;
+  }
+  // Ranges begin at these keys when it returns.
+  virtual runtime::Task<Status> split_at(std::vector<Bytes> /*keys*/) {
+    co_return unimplemented("SPLIT AT on this server");
+  }
+
+  // --- sessions ---
+  // Cancels or terminates one that is on another reactor of this node, soon.
+  virtual void stop_session(int32_t /*pid*/, bool /*terminates*/) {}
+  virtual bool writes_spans() const { return false; }
+  virtual void write_span(std::string /*json*/) {}
+};
+
+}  // namespace quorate::sql
