@@ -545,6 +545,7 @@ struct Compiler {
   Status error;
   bool effects = false;
   bool volatile_routine = false;
+  uint32_t seldom_waiting_calls = 0;
   size_t depth = 0;
 
   std::unique_ptr<Node> compile(const Expr& e);
@@ -629,7 +630,10 @@ bool Compiler::choose(const Expr& e, Node& n) {
   n.negated = e.negated;
   compiled_so_far().routine_calls +=
       e.kind == ExprKind::kConst && e.index != 0;  // see called_routine()
-  if (e.function != nullptr) compiled_so_far().add(*e.function);
+  if (e.function != nullptr) {
+    compiled_so_far().add(*e.function);
+    seldom_waiting_calls += e.function->waits_seldom;
+  }
   compiled_so_far().user_type_values += is_user_type(e.type.oid);
   n.fields = e.fields;
   n.whole_value = e.whole_value;
@@ -806,6 +810,7 @@ Result<CompiledExpr> CompiledExpr::compile(
     resumable->args.push_back(std::move(root));
     root = std::move(resumable);
     out.may_wait_ = true;
+    out.seldom_waiting_calls_ = compiler.seldom_waiting_calls;
     out.needs_single_rows_ = compiler.volatile_routine;
   }
   out.root_ = std::shared_ptr<const Node>(std::move(root));
@@ -839,6 +844,7 @@ const Datum* CompiledExpr::constant() const { return is_constant() ? &root_->val
 
 void CompiledCounts::add(const FunctionInfo& function) {
   waiting_calls += function.waits;
+  seldom_waiting_calls += function.waits_seldom;
   if (function.volatility != Volatility::kVolatile) return;
   const bool verifies = function.name == kVerifyName;
   ++(verifies ? verify_calls : volatile_calls);

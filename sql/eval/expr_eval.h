@@ -42,6 +42,8 @@ class CompiledExpr {
   bool holds(const Frame& frame) const;
   // Whether eval() may fail with kUnavailable, to be repeated after a wait: nextval() and its like.
   bool may_wait() const { return may_wait_; }
+  // How many of its calls are FunctionInfo::waits_seldom.
+  uint32_t seldom_waiting_calls() const { return seldom_waiting_calls_; }
   // Whether it calls a volatile routine, which must see what the statement did for earlier rows.
   bool needs_single_rows() const { return needs_single_rows_; }
   // The slot where the expression is nothing but a column of the frame's own row.
@@ -55,6 +57,7 @@ class CompiledExpr {
 
  private:
   std::shared_ptr<const Node> root_;
+  uint32_t seldom_waiting_calls_ = 0;
   bool may_wait_ = false;
   bool needs_single_rows_ = false;
 };
@@ -65,7 +68,7 @@ struct CompiledCounts {
   uint64_t routine_calls = 0, user_type_values = 0;
   // quorate.verify() also counts as a routine, but not as volatile.
   uint64_t verify_calls = 0, volatile_calls = 0;
-  uint64_t waiting_calls = 0;  // FunctionInfo::waits
+  uint64_t waiting_calls = 0, seldom_waiting_calls = 0;  // FunctionInfo::waits, waits_seldom
   void add(const FunctionInfo& function);
 };
 CompiledCounts& compiled_so_far();

@@ -401,7 +401,7 @@ struct Plan {
   size_t partitions = 0;  // of the tables that it uses: its size grows with them
   bool writes_in_with = false;
   bool calls_routines = false;  // which may write, even if it is read_only
-  bool waits = false;           // it calls a function that does (FunctionInfo::waits)
+  bool waits = false;           // a function may do so, and needs a fiber for it
   bool at_most_one_row = false;
   InPlace in_place = InPlace::kNo;
   // Parameters that, as constants, might let another index be used.

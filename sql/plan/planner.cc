@@ -640,6 +640,31 @@ static bool a_domain_calls_routines(const CatalogSnapshot& catalog) {
   return false;
 }
 
+// Counts the calls of nextval() in the usual places, whose operators repeat a call that had to wait.
+// With any other call the plan runs on a fiber.
+static uint64_t repeatable_calls(const PlanNode& node) {
+  uint64_t calls = 0;
+  const auto add = [&calls](const std::vector<CompiledExpr>& exprs) {
+    for (const CompiledExpr& e : exprs) calls += e.seldom_waiting_calls();
+  };
+  switch (node.kind) {
+    case NodeKind::kResult:
+    case NodeKind::kProject:
+      add(node.exprs);
+      break;
+    case NodeKind::kValues:
+      std::ranges::for_each(node.value_rows, add);
+      break;
+    case NodeKind::kInsert:
+      add(node.column_defaults);
+      break;
+    default:
+      return 0;
+  }
+  for (const PlanPtr& child : node.children) calls += repeatable_calls(*child);
+  return calls;
+}
+
 static Result<PlanRef> make_plan(const Query& written, const PlanContext& context) {
   const std::unique_ptr<Query> rewritten = context.hash_joins ? rewrite(written, context) : nullptr;
   const Query& query = rewritten ? *rewritten : written;
@@ -665,7 +690,9 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
                         (compiled_so_far().user_type_values != before.user_type_values &&
                          a_domain_calls_routines(*context.catalog));
-  out->waits = compiled_so_far().waiting_calls != before.waiting_calls;
+  const uint64_t seldom = compiled_so_far().seldom_waiting_calls - before.seldom_waiting_calls;
+  out->waits = compiled_so_far().waiting_calls != before.waiting_calls ||
+               (seldom != 0 && seldom != repeatable_calls(*out->root));
   if (!out->calls_routines && !out->waits) out->in_place = in_place(*out);
   out->decisive_params = std::move(state.decisive_params);
   out->estimated_params = std::move(state.estimated_params);

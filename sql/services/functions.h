@@ -39,6 +39,7 @@ struct FunctionTraits {
   bool strict = true;
   uint8_t defaults = 0;
   std::span<const OutColumn> columns = {};
+  bool waits_seldom = false;
 };
 
 // `kFunction` gives a Result<Datum>, or a RowsResult.
@@ -52,7 +53,8 @@ constexpr FunctionInfo session_function(Oid oid, std::string_view name, Oid resu
                  .volatility = traits.volatility,
                  .strict = traits.strict,
                  .defaults = traits.defaults,
-                 .columns = traits.columns};
+                 .columns = traits.columns,
+                 .waits_seldom = traits.waits_seldom};
   if constexpr (std::is_invocable_r_v<RowsResult, decltype(kFunction), SessionServices&, Args>)
     f.set_fn = call_in_session<kFunction>;
   else

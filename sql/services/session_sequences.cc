@@ -206,8 +206,8 @@ RowsResult sequence_row(SessionServices& services, Args args) {
 }
 
 constexpr FunctionInfo kSequenceFunctions[] = {
-    // It seldom waits, and most inserts call it: a fiber for each would cost too much.
-    session_function<nextval>(1574, "nextval", oid::kInt8, {oid::kRegclass}),
+    session_function<nextval>(1574, "nextval", oid::kInt8, {oid::kRegclass},
+                              {.waits_seldom = true}),
     session_function<currval>(1575, "currval", oid::kInt8, {oid::kRegclass}),
     session_function<lastval>(2559, "lastval", oid::kInt8, {}),
     waiting_function<setval>(1576, "setval", oid::kInt8, {oid::kRegclass, oid::kInt8}),

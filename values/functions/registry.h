@@ -75,6 +75,8 @@ struct FunctionInfo {
   std::span<const OutColumn> columns = {};
   // It often waits for the cluster. A plan that calls it runs on a fiber, where it can do so anywhere.
   bool waits = false;
+  // It does so seldom, and most inserts call it. It needs no fiber where its call can be repeated.
+  bool waits_seldom = false;
 
   bool returns_set() const { return set_fn != nullptr; }
 };

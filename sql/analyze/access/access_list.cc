@@ -34,8 +34,13 @@ Result<Datum> identity_value(EvalContext& ctx, std::span<const Datum> args) {
   return Datum::of_int(value);
 }
 // Not in the registry, so no statement can name it.
-constexpr FunctionInfo kIdentityValue{
-    kNextval, "nextval", oid::kInt8, {oid::kRegclass}, Volatility::kVolatile, true, identity_value};
+constexpr FunctionInfo kIdentityValue{.oid = kNextval,
+                                      .name = "nextval",
+                                      .result = oid::kInt8,
+                                      .args = {oid::kRegclass},
+                                      .volatility = Volatility::kVolatile,
+                                      .fn = identity_value,
+                                      .waits_seldom = true};
 
 }  // namespace
 
