@@ -510,9 +510,7 @@ Result<ExprPtr> Analyzer::column_of_subquery(const PgQuery__MultiAssignRef& m) {
                 link.location);
 
   bool varies = false;
-  visit_query(**q, [&](Expr& x, uint32_t) {
-    varies |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
-  });
+  visit_query(**q, [&](Expr& x, uint32_t) { varies |= is_volatile_call(x); });
   if (varies && columns.size() > 1)
     return field_of_query(std::move(*q), static_cast<uint32_t>(m.colno - 1), link.location);
   for (size_t i = 0; i < columns.size(); ++i) {

@@ -656,9 +656,7 @@ Result<ExprPtr> Analyzer::repeat(Expr& operand) {
   size_t nodes = 0;
   visit_expr(operand, [&](Expr& x, uint32_t) {
     ++nodes;
-    if (x.kind == ExprKind::kCall && x.index == 0 && x.function != nullptr &&
-        x.function->volatility == Volatility::kVolatile)
-      x.index = ++shared_calls_;
+    if (x.kind == ExprKind::kCall && x.index == 0 && is_volatile_call(x)) x.index = ++shared_calls_;
   });
   RETURN_IF_ERROR(count_nodes(nodes));
   return clone(operand);

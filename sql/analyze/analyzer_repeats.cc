@@ -16,10 +16,7 @@ namespace {
 
 bool equals_only_copies(const Expr& e) {
   bool found = false;
-  walk(e, [&found](const Expr& x) {
-    found |= x.subquery != nullptr ||
-             (x.function != nullptr && x.function->volatility == Volatility::kVolatile);
-  });
+  walk(e, [&found](const Expr& x) { found |= x.subquery != nullptr || is_volatile_call(x); });
   return found;
 }
 

@@ -170,7 +170,7 @@ Status Analyzer::define_cte(Cte* cte) {
 
   bool has_effects = writes || locking_clauses_ != locks, correlated = false;
   visit_query(q, [&](Expr& e, uint32_t depth) {
-    has_effects |= e.function != nullptr && e.function->volatility == Volatility::kVolatile;
+    has_effects |= is_volatile_call(e);
     correlated |= e.kind == ExprKind::kColumn && e.levels_up > depth;
   });
   const bool worth_keeping =

@@ -230,8 +230,7 @@ bool same_expr(const Expr& a, const Expr& b) {
   return equal_trees(a, b, [](const Expr& x, const Expr& y) {
     if (x.index != y.index || (x.subquery && x.index == 0)) return false;
     // A volatile call equals only its own copy, such as the key of GROUP BY 1.
-    return x.function == nullptr || x.function->volatility != Volatility::kVolatile ||
-           (x.location >= 0 && x.location == y.location);
+    return !is_volatile_call(x) || (x.location >= 0 && x.location == y.location);
   });
 }
 
@@ -273,8 +272,7 @@ bool is_stable(const Expr& e) {
         stable = false;
         break;
       default:
-        if (x.function != nullptr && x.function->volatility == Volatility::kVolatile)
-          stable = false;
+        if (is_volatile_call(x)) stable = false;
     }
   });
   return stable;
@@ -285,6 +283,12 @@ const Expr* find_kind(const Expr& e, ExprKind kind) {
   walk(e, [&](const Expr& x) {
     if (found == nullptr && x.kind == kind) found = &x;
   });
+  return found;
+}
+
+bool calls_volatile(const Expr& e) {
+  bool found = false;
+  walk(e, [&](const Expr& x) { found |= is_volatile_call(x); });
   return found;
 }
 

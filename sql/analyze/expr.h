@@ -133,6 +133,12 @@ bool is_constant(const Expr& e);  // kConst
 // True when the expression's value can't change within one execution (no volatile calls, columns or
 // sub-queries).
 bool is_stable(const Expr& e);
+// Of this node alone.
+inline bool is_volatile_call(const Expr& e) {
+  return e.function != nullptr && e.function->volatility == Volatility::kVolatile;
+}
+// Calls inside sub-queries don't count.
+bool calls_volatile(const Expr& e);
 bool contains_aggregate(const Expr& e);
 // The first node of that kind outside sub-queries, or null.
 const Expr* find_kind(const Expr& e, ExprKind kind);

@@ -9,8 +9,16 @@ namespace quorate::sql {
 // comes to it. Any other might not come again.
 inline Result<bool> is_wanted(const SubPlan& sub, const Frame& frame) {
   if (!sub.guard.valid() || sub.guard.holds(frame)) return true;
-  if (frame.error.code() <= StatusCode::kFailedPrecondition) return false;
-  return frame.error;
+  switch (frame.error.code()) {
+    case StatusCode::kOk:
+    case StatusCode::kInvalidArgument:
+    case StatusCode::kNotFound:
+    case StatusCode::kAlreadyExists:
+    case StatusCode::kFailedPrecondition:
+      return false;
+    default:
+      return frame.error;
+  }
 }
 
 }  // namespace quorate::sql

@@ -116,12 +116,4 @@ void BorrowingExpr::borrow_into(Expr* parent, const Expr& e) {
   parent->args.back().reset(const_cast<Expr*>(&e));
 }
 
-bool calls_volatile(const Expr& e) {
-  bool found = false;
-  walk(e, [&](const Expr& x) {
-    found |= x.function != nullptr && x.function->volatility == Volatility::kVolatile;
-  });
-  return found;
-}
-
 }  // namespace quorate::sql

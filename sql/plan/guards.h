@@ -67,7 +67,4 @@ class BorrowingExpr {
   std::vector<std::pair<Expr*, size_t>> borrowed_;  // the parent, and which of its arguments
 };
 
-// Calls inside sub-queries don't count.
-bool calls_volatile(const Expr& e);
-
 }  // namespace quorate::sql

@@ -9,8 +9,7 @@ bool QueryPlanner::depends_only_on(const Expr& e, const std::vector<uint32_t>& r
   walk(e, [&](const Expr& x) {
     if (x.kind == ExprKind::kColumn && x.levels_up == 0)
       ok = ok && std::ranges::binary_search(relations, x.relation);
-    if (x.kind == ExprKind::kCall && x.function != nullptr)
-      ok = ok && x.function->volatility != Volatility::kVolatile;
+    if (x.kind == ExprKind::kCall) ok = ok && !is_volatile_call(x);
   });
   return ok;
 }
@@ -32,9 +31,7 @@ bool QueryPlanner::computable(const Expr& e, const Layout* available, const RowS
   const ExprScope s = scope(available, outer);
   std::function<void(const Expr&)> visit = [&](const Expr& x) {
     if (x.kind == ExprKind::kColumn && !s.find(x)) ok = false;
-    if (x.kind == ExprKind::kCall && x.function != nullptr &&
-        x.function->volatility == Volatility::kVolatile)
-      ok = false;
+    if (x.kind == ExprKind::kCall && is_volatile_call(x)) ok = false;
   };
   walk(e, visit);
   return ok;

@@ -47,7 +47,7 @@ namespace {
 
 PlaceVisitor note_volatile(bool* found) {
   return [found](ExprPtr& e, uint32_t) {
-    *found = *found || (e->function != nullptr && e->function->volatility == Volatility::kVolatile);
+    *found = *found || is_volatile_call(*e);
     return !*found;
   };
 }
