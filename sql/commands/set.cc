@@ -49,9 +49,7 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
   SessionContext& session = call.session;
   using Kind = SetStatement::Kind;
   const bool alone = session.transaction.block == Block::kNone;
-  // A new default is for later transactions.
-  if (session.transaction.in_block() && !session.transaction.modes.read_only)
-    session.transaction.modes.read_only = session.settings.typed().default_read_only;
+  if (session.transaction.in_block()) session.block.fix_modes();
   switch (s->kind) {
     case Kind::kValue:
       if (s->is_local && alone) {

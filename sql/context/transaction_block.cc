@@ -100,29 +100,52 @@ TakenTables& TransactionBlock::taken() {
   return *t_.taken;
 }
 
+Status TransactionBlock::check_modes(const TransactionModes& modes) const {
+  const auto refused = [](const char* message) {
+    return failed_precondition(message, sqlstate::kActiveSqlTransaction);
+  };
+  const bool queried = t_.txn != nullptr && t_.statements > 0;
+  const bool nested = !t_.savepoints.empty();
+  if (modes.isolation && t_.txn != nullptr && t_.txn->isolation() != *modes.isolation) {
+    if (queried) return refused("SET TRANSACTION ISOLATION LEVEL must be called before any query");
+    if (nested)
+      return refused("SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
+  }
+  if (modes.read_only.value_or(true)) return Status();
+  if (t_.modes.as_of) return refused("an AS OF SYSTEM TIME transaction cannot be set read-write");
+  if (!t_.modes.read_only.value_or(s_.settings.typed().default_read_only)) return Status();
+  if (nested)
+    return refused("cannot set transaction read-write mode inside a read-only transaction");
+  if (queried) return refused("transaction read-write mode must be set before any query");
+  return Status();
+}
+
 Status TransactionBlock::set_modes(const TransactionModes& modes) {
-  if (modes.isolation) {
-    if (t_.txn != nullptr && t_.statements > 0 && t_.txn->isolation() != *modes.isolation) {
-      return failed_precondition("SET TRANSACTION ISOLATION LEVEL must be called before any query",
+  RETURN_IF_ERROR(check_modes(modes));
+  // A savepoint may have begun it in the modes of that time. It has done nothing since.
+  if (t_.txn != nullptr && t_.statements == 0 && t_.savepoints.empty() &&
+      (modes.isolation.value_or(t_.txn->isolation()) != t_.txn->isolation() ||
+       (modes.read_only == false && t_.txn->read_only()))) {
+    if (t_.has_writes() || t_.changes_schema() || !s_.portals.open.empty())
+      return failed_precondition("SET TRANSACTION must be called before any query",
                                  sqlstate::kActiveSqlTransaction);
-    }
+    t_.txn.reset();
+  }
+  if (modes.isolation) {
     t_.modes.isolation = modes.isolation;
     t_.modes.uncommitted = modes.uncommitted;
   }
-  if (t_.modes.as_of && modes.read_only && !*modes.read_only) {
-    return failed_precondition("an AS OF SYSTEM TIME transaction cannot be set read-write",
-                               sqlstate::kActiveSqlTransaction);
-  }
-  if (modes.read_only) {
-    bool was = t_.modes.read_only.value_or(s_.settings.typed().default_read_only);
-    if (t_.txn != nullptr && t_.statements > 0 && was && !*modes.read_only) {
-      return failed_precondition("transaction read-write mode must be set before any query",
-                                 sqlstate::kActiveSqlTransaction);
-    }
-    t_.modes.read_only = modes.read_only;
-  }
+  if (modes.read_only) t_.modes.read_only = modes.read_only;
   if (modes.deferrable) t_.modes.deferrable = modes.deferrable;
   return Status();
+}
+
+void TransactionBlock::fix_modes() {
+  const Settings::Typed& t = s_.settings.typed();
+  if (!t_.modes.read_only) t_.modes.read_only = t.default_read_only;
+  if (t_.modes.isolation) return;
+  t_.modes.isolation = t_.txn != nullptr ? t_.txn->isolation() : t.default_isolation;
+  t_.modes.uncommitted = t.default_uncommitted;
 }
 
 void TransactionBlock::show_modes() {

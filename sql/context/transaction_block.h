@@ -40,6 +40,8 @@ class TransactionBlock {
   // BEGIN. What an implicit transaction has done becomes part of the block.
   void begin_explicit();
   Status set_modes(const TransactionModes& modes);
+  // Before a setting changes: a new default is for later transactions.
+  void fix_modes();
   // Brings the settings that tell of the transaction up to date.
   void show_modes();
   TakenTables& taken();
@@ -68,6 +70,7 @@ class TransactionBlock {
   txn::Obstacle take_obstacle() { return std::exchange(obstacle_, {}); }
 
  private:
+  Status check_modes(const TransactionModes& modes) const;
   // What is left to do when the state is gone.
   struct Ended {
     Participants participants;

@@ -145,6 +145,50 @@ TEST_F(SessionTest, lock_table_waits_for_other_lockers_alone) {
   (void)s.query("ROLLBACK");
 }
 
+TEST_F(SessionTest, a_savepoint_does_not_fix_the_modes_that_are_set_after_its_release) {
+  s.set_up("CREATE TABLE t (a int PRIMARY KEY)");
+  s.set_up("BEGIN READ ONLY; SAVEPOINT a; RELEASE a; SET TRANSACTION READ WRITE");
+  EXPECT_EQ(s.query("INSERT INTO t VALUES (1); COMMIT"), "INSERT 0 1\nCOMMIT\n");
+
+  s.set_up("BEGIN ISOLATION LEVEL READ COMMITTED; SAVEPOINT a; RELEASE a");
+  s.set_up("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; TABLE t");
+  ClientSession other(node);
+  other.set_up("INSERT INTO t VALUES (2)");
+  EXPECT_EQ(s.run("SELECT count(*) FROM t").rows.at(0), "1");
+  s.set_up("COMMIT");
+}
+
+TEST_F(SessionTest, a_block_keeps_the_isolation_level_that_it_shows) {
+  s.set_up("CREATE TABLE t (a int PRIMARY KEY)");
+  ClientSession other(node);
+  for (const char* change :
+       {"SET default_transaction_isolation = 'read committed'",
+        "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ COMMITTED"}) {
+    s.set_up("BEGIN");
+    s.set_up(change);
+    const auto before = s.run("SELECT count(*) FROM t").rows;
+    other.set_up("INSERT INTO t SELECT count(*) FROM t");
+    EXPECT_EQ(s.run("SELECT count(*) FROM t").rows, before) << change;
+    s.set_up("ROLLBACK");
+  }
+  s.set_up("BEGIN ISOLATION LEVEL READ COMMITTED");
+  EXPECT_NE(s.query("SELECT set_config('transaction_isolation', 'serializable', true)")
+                .find("ERROR 25001"),
+            std::string::npos);
+  s.set_up("ROLLBACK");
+}
+
+TEST_F(SessionTest, modes_are_not_changed_inside_a_savepoint) {
+  s.set_up("BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY; SAVEPOINT a");
+  EXPECT_EQ(
+      s.query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"),
+      "ERROR 25001: SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction\n");
+  s.set_up("ROLLBACK TO a; SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+  EXPECT_EQ(s.query("SET TRANSACTION READ WRITE"),
+            "ERROR 25001: cannot set transaction read-write mode inside a read-only transaction\n");
+  s.set_up("ROLLBACK");
+}
+
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
   EXPECT_EQ(
       s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
