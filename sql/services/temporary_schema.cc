@@ -17,14 +17,17 @@ class TemporaryTables final : public Participant {
   static constexpr Turn kTurn = Turn::kTemporaryTables;
   TemporaryTables(SessionContext& session, TemporarySchema& schema)
       : s_(session), schema_(schema) {}
+  void note_claimed() { claimed_ = true; }
 
   bool has_work() const override {
     return schema_.exists() &&
            (s_.transaction.has_writes() || !s_.state.temporary_schema_published);
   }
   Task<Status> before_commit() override;
-  Task<void> end(TransactionEnd) override {
+  Task<void> end(TransactionEnd how) override {
     schema_.note_published();
+    if (std::exchange(claimed_, false) && !how.committed && !s_.state.temporary_schema_published)
+      schema_.release();
     co_return;
   }
   bool stays() const override { return schema_.exists(); }
@@ -34,6 +37,7 @@ class TemporaryTables final : public Participant {
 
   SessionContext& s_;
   TemporarySchema& schema_;
+  bool claimed_ = false;  // by this transaction
 };
 
 Result<PlanRef> TemporaryTables::plan_emptying(const TableDescriptor& table) {
@@ -83,7 +87,7 @@ void TemporarySchema::claim(const Ddl& ddl) {
   s_.state.temporary_schema = std::string(kTemporaryPrefix) + std::to_string(s_.random_u64());
   s_.node.catalog.temporary_schemas()->insert(s_.state.temporary_schema);
   s_.preparer.forget_prefix();
-  s_.transaction.participants.join<TemporaryTables>(s_, *this);
+  s_.transaction.participants.join<TemporaryTables>(s_, *this).note_claimed();
 }
 
 void TemporarySchema::release() {

@@ -189,6 +189,15 @@ TEST_F(SessionTest, modes_are_not_changed_inside_a_savepoint) {
   s.set_up("ROLLBACK");
 }
 
+TEST_F(SessionTest, a_first_temporary_table_that_is_rolled_back_leaves_no_schema_to_keep) {
+  s.set_up("BEGIN; CREATE TEMP TABLE gone (a int); ROLLBACK");
+  EXPECT_TRUE(node.catalog.temporary_schemas()->empty());
+  s.set_up("CREATE TEMP TABLE kept AS SELECT 1");
+  s.set_up("BEGIN; CREATE TEMP TABLE gone (a int); ROLLBACK");
+  EXPECT_EQ(node.catalog.temporary_schemas()->size(), 1u);
+  EXPECT_EQ(s.run("TABLE kept").rows.size(), 1u);
+}
+
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
   EXPECT_EQ(
       s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
