@@ -147,6 +147,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT
   QUORATE_PLANTED(attach_unchecked);      // ATTACH PARTITION does not check the rows
   QUORATE_PLANTED(resume_skips_rows);     // a resumed backfill starts past its last row
+  QUORATE_PLANTED(undo_keeps_index);      // jobs-end: a cancelled build leaves its index unfinished
   QUORATE_PLANTED(deferred_unique_unchecked);  // COMMIT does not check a deferred UNIQUE
   QUORATE_PLANTED(gin_entry_missing);          // an update leaves out a new GIN entry
   QUORATE_PLANTED(anti_join_ignores_null);     // NOT IN is planned as NOT EXISTS

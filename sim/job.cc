@@ -139,6 +139,7 @@ constexpr PlantedName kPlanted[] = {
     {"failed_block_commits", &PlantedBugs::failed_block_commits},
     {"attach_unchecked", &PlantedBugs::attach_unchecked},
     {"resume_skips_rows", &PlantedBugs::resume_skips_rows},
+    {"undo_keeps_index", &PlantedBugs::undo_keeps_index},
     {"deferred_unique_unchecked", &PlantedBugs::deferred_unique_unchecked},
     {"gin_entry_missing", &PlantedBugs::gin_entry_missing},
     {"program_past_own_writes", &PlantedBugs::program_past_own_writes},

@@ -155,7 +155,28 @@ Task<void> SqlSchema::look(SqlClient* client, Random* random) {
   if (!wrong.empty()) find("a snapshot: " + wrong, script.trail);
 }
 
+// Once they are resumed, all builds end, whoever began them (safety: jobs-end).
+Task<Result<std::string>> SqlSchema::await_jobs(SqlClient* client) {
+  constexpr int kSecondsMax = 90;
+  for (int waited = 0;; ++waited) {
+    std::string text = "SELECT job_id FROM quorate.jobs WHERE state = 'paused'";
+    CO_ASSIGN_OR_RETURN(const SqlAnswer paused, co_await insist(client, std::move(text)));
+    for (const auto& job : paused.rows) {
+      text = fmt::format("RESUME JOB {}", sql_int(job.at(0)));
+      (void)co_await client->query(std::move(text), std::chrono::seconds(20));
+    }
+    text = "SELECT indexrelid::regclass FROM pg_index WHERE NOT indisvalid";
+    CO_ASSIGN_OR_RETURN(const SqlAnswer unfinished, co_await insist(client, std::move(text)));
+    if (unfinished.rows.empty()) co_return std::string();
+    if (waited == kSecondsMax)
+      co_return fmt::format("index {} stays unfinished", unfinished.rows[0].at(0).value_or(""));
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env().executor, std::chrono::seconds(1)));
+  }
+}
+
 Task<Result<std::string>> SqlSchema::judge(SqlClient* client) {
+  Result<std::string> jobs = co_await await_jobs(client);
+  if (!jobs.ok() || !jobs->empty()) co_return std::move(jobs);
   std::vector<std::string> texts = questions();
   Result<std::vector<SqlAnswer>> read = co_await insist_all(client, std::move(texts));
   if (!read.ok()) co_return read.status();

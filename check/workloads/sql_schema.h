@@ -30,6 +30,7 @@ class SqlSchema : public SqlWorkload {
   std::string draw_change(runtime::Random& random) const;
   runtime::Task<void> change(SqlClient* client, runtime::Random* random);
   runtime::Task<void> control_job(SqlClient* client, runtime::Random* random);
+  runtime::Task<Result<std::string>> await_jobs(SqlClient* client);
   runtime::Task<void> write(SqlClient* client, runtime::Random* random);
   runtime::Task<void> look(SqlClient* client, runtime::Random* random);
   std::string judge_answers(const SqlAnswer& all, const std::vector<SqlAnswer>& by_color) const;

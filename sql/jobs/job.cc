@@ -24,7 +24,7 @@ Task<Status> take_over_job(CatalogManager* manager, const JobKind* kind, Job* jo
   const runtime::CancelToken never;
   CO_ASSIGN_OR_RETURN(const JobRequest request,
                       co_await read_job_request(&manager->client(), job->id, never));
-  if (request == JobRequest::kPause && !job->abandoned) co_return Status();
+  if (request == JobRequest::kPause && !job->abandoned && !job->obsolete) co_return Status();
   CO_RETURN_IF_ERROR(co_await kind->claim(manager, job));
   Status failure =
       job->abandoned ? failed_precondition("its statement has failed") : job_cancelled();

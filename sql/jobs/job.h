@@ -19,6 +19,7 @@ struct Job {
   uint32_t claims = 0;  // how often it was taken over
   Timestamp started;
   bool abandoned = false;  // it failed on this node, and could not be undone then
+  bool obsolete = false;   // what it works on has been dropped
   Bytes record;            // as its kind stores it, with its progress
 };
 
@@ -41,7 +42,7 @@ class JobKind {
 };
 
 // Finishes or undoes the jobs whose node is gone or has restarted, and those that this node has
-// abandoned. Paused ones are left. Called in the background by every node, one call at a time.
+// abandoned. Paused ones are left, unless they are obsolete. Called in the background by every node, one call at a time.
 runtime::Task<Status> take_over_jobs(CatalogManager* manager, const JobKind* kind);
 
 }  // namespace quorate::sql

@@ -6,6 +6,7 @@
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/schema/schema_change.h"
 #include "sql/testing/client_session.h"
 
 namespace quorate::sql {
@@ -84,6 +85,26 @@ TEST_F(JobControlTest, a_cancelled_build_leaves_nothing) {
   EXPECT_TRUE(built.has_value());
   EXPECT_EQ(indexes(), "NULL");
   EXPECT_EQ(request(), Bytes());
+}
+
+TEST_F(JobControlTest, a_paused_orphan_whose_index_is_dropped_leaves_no_rows) {
+  // The record of a build that this node began before its restart.
+  IndexBuild orphan;
+  orphan.index = 99'999;
+  orphan.node = node.catalog.node();
+  auto& executor = node.client.executor();
+  const auto txn = node.client.begin({});
+  txn->begin_statement();
+  ASSERT_TRUE(put_index_build(txn.get(), orphan).ok());
+  ASSERT_TRUE(run_task(executor, txn->commit()).ok());
+  admin.set_up("PAUSE JOB 99999");
+  admin.set_up("PAUSE JOB " + id);
+  wait();
+  holder.set_up("COMMIT");
+  ASSERT_TRUE(run_task(executor, take_over_jobs(&node.catalog, &index_build_jobs())).ok());
+  EXPECT_EQ(run_task(executor, list_index_builds(&node.client, {}))->size(), 1u);
+  EXPECT_EQ(*run_task(executor, stored_request(&node.client, orphan.index)), Bytes());
+  EXPECT_EQ(request(), Bytes("\1\1"));
 }
 
 TEST_F(JobControlTest, only_its_role_controls_a_job_and_not_in_a_block) {

@@ -66,8 +66,16 @@ class IndexBuildJobs final : public JobKind {
       co_return std::move(jobs);
     const runtime::CancelToken never;
     CO_ASSIGN_OR_RETURN(const auto builds, co_await list_index_builds(&manager->client(), never));
-    for (const IndexBuild& build : builds)
-      jobs.emplace_back(as_job(build)).abandoned = manager->owed().contains(owed_build(build));
+    const auto is_gone = [manager](const IndexBuild& build) {
+      return build.unfinished_in(*manager->last_known()) == nullptr;
+    };
+    // A record may be newer than this node's catalog.
+    if (std::ranges::any_of(builds, is_gone)) CO_RETURN_IF_ERROR(co_await manager->refresh());
+    for (const IndexBuild& build : builds) {
+      Job& job = jobs.emplace_back(as_job(build));
+      job.abandoned = manager->owed().contains(owed_build(build));
+      job.obsolete = is_gone(build);
+    }
     co_return std::move(jobs);
   }
 
