@@ -66,6 +66,22 @@ class ClusterTest : public ClusterFixture {
   }
 };
 
+// Releases 0.1 and 0.2 write these names and values (docs/dev/formats.md).
+TEST_F(ClusterTest, system_rows_and_births_keep_their_names) {
+  form(1);
+  KvNode* node = cluster->node(0);
+  const auto stored = [&](BytesView name) {
+    return cluster->run(0, node->system().get(range::keys::system_key(name))).value().value;
+  };
+  EXPECT_EQ(to_hex(stored("next_node")), "04");
+  EXPECT_TRUE(to_hex(stored("node/2")).starts_with("080212"));  // its id, then its address
+  ASSERT_TRUE(cluster->run(0, split_at(node, 7)).ok());
+  EXPECT_EQ(to_hex(stored("next_range")), "65");
+  EXPECT_FALSE(node->store().engine().log().local("birth/3").empty());
+  ASSERT_TRUE(cluster->run(0, node->cluster_version().remove(NodeId(9))).ok());
+  EXPECT_EQ(to_hex(stored("version")), "080410041809");
+}
+
 // The caller was the background task of another range's lease, which ended. The write's latches
 // stayed, and every later read of its rows timed out.
 TEST_F(ClusterTest, a_write_whose_caller_is_destroyed_releases_its_rows) {

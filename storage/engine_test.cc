@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "storage/format_file.h"
 #include "storage/run_body.h"
 #include "storage/testing/store_world.h"
 
@@ -191,6 +192,15 @@ TEST_P(Differential, reads_agree_with_a_map_over_checkpoints_restarts_and_crashe
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Differential, ::testing::Range(1, 61));
+
+TEST(Engine, the_format_file_has_the_text_of_the_releases) {
+  StoreWorld s(1);
+  ASSERT_TRUE(s.open().ok());
+  runtime::Env& env = s.env->env();
+  EXPECT_EQ(s.env->run(env.disk->read_file("store/FORMAT")).value(), "quorate store, format 1\n");
+  ASSERT_TRUE(s.env->run(raise_format_file(&env, "store")).ok());
+  EXPECT_EQ(s.env->run(env.disk->read_file("store/FORMAT")).value(), "quorate store, format 2\n");
+}
 
 TEST(Engine, a_newer_format_is_refused_with_a_clear_message) {
   StoreWorld s(1);

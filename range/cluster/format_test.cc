@@ -59,5 +59,24 @@ TEST(NodeFormats, liveness) {
   EXPECT_EQ(to_hex(w.log().local("supported")), "020203");
 }
 
+TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
+  storage::testing::StoreWorld w(1);
+  ASSERT_TRUE(w.open().ok());
+  runtime::Hlc clock(*w.env->env().clock, 250'000);
+  const auto start = [&] {
+    Liveness liveness(w.env->env(), w.log(), clock, {.store = StoreId(1)}, [](StoreId, Bytes) {});
+    liveness.on_change = [] {};
+    return w.env->run(liveness.start());
+  };
+  const Timestamp bound = clock.now().add_micros(100'000);
+  Bytes stored;
+  for (int byte = 0; byte < 8; ++byte) stored += static_cast<char>(bound.packed >> 8 * byte);
+  w.log().put_local("clock", stored);
+  ASSERT_TRUE(start().ok());
+  EXPECT_GT(clock.now(), bound);
+  w.log().put_local("outdated", "1");
+  EXPECT_FALSE(start().ok());
+}
+
 }  // namespace
 }  // namespace quorate::range

@@ -6,6 +6,7 @@
 #include "values/types/record.h"
 #include "values/types/text_io.h"
 #include "values/types/user_oid.h"
+#include "values/types/user_type.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -137,6 +138,8 @@ TEST(ValueFormats, nulls_and_descending_keys) {
 TEST(ValueFormats, user_types) {
   EXPECT_EQ(row_type_of(0x4001), 0x4001'0004u);
   EXPECT_EQ(enum_type_of(0x4001), 0x4001'0006u);
+  EXPECT_EQ(domain_type_of(0x4001, oid::kInt4), 0x7000'402eu);
+  EXPECT_EQ(domain_type_of(0x8002, enum_type_of(0x4001)), 0x6000'9b58u);
   expect_stored_as(enum_type_of(0x4001), Datum::of_bytes("\x81"), "81", "01810001");
   const Oid types[] = {oid::kInt4, oid::kBool, oid::kText};
   const Datum fields[] = {Datum::of_int(7), Datum::null(), Datum::of_bytes("ab")};
