@@ -113,8 +113,10 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
     }
     if (s_.transaction.modes.as_of) co_return past_error(s_, std::move(s));
     if (s_.statement.irreversible_calls != irreversible_calls) co_return s;
+    // A block's first statement also waits for a table that one of its routines found offline.
     if (!may_retry(s, attempt) ||
-        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s)))
+        (s_.transaction.in_block() && !s_.transaction.txn->can_restart(s) &&
+         s_.transaction.offline_tables.empty()))
       co_return s;
     if (!s_.node.client.planted.rows_sent_twice && !r.sink->rewind(mark)) co_return s;
     ++s_.meter.cost.retries;
@@ -202,7 +204,7 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
       Status s = co_await s_.transaction.txn->restart();
       if (s.ok()) co_return s;
     }
-    if (s_.transaction.in_block()) co_return failure;
+    if (s_.transaction.in_block() && offline.empty()) co_return failure;
     co_await s_.transaction.txn->rollback();
     s_.transaction.txn.reset();
   }

@@ -1,6 +1,7 @@
 // What a session tells its client, statement after statement.
 #include <gtest/gtest.h>
 
+#include "runtime/sync.h"
 #include "sql/testing/client_session.h"
 
 namespace quorate::sql {
@@ -196,6 +197,24 @@ TEST_F(SessionTest, a_first_temporary_table_that_is_rolled_back_leaves_no_schema
   s.set_up("BEGIN; CREATE TEMP TABLE gone (a int); ROLLBACK");
   EXPECT_EQ(node.catalog.temporary_schemas()->size(), 1u);
   EXPECT_EQ(s.run("TABLE kept").rows.size(), 1u);
+}
+
+TEST_F(SessionTest, the_first_statement_of_a_block_waits_for_a_table_that_its_trigger_needs) {
+  s.set_up(
+      "CREATE TABLE t (a int); CREATE TABLE audit (a int); CREATE FUNCTION note() RETURNS trigger "
+      "LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (NEW.a); RETURN NEW; END'; "
+      "CREATE TRIGGER note BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION note()");
+  ClientSession changer(node);
+  changer.set_up("BEGIN; ALTER TABLE audit ALTER a TYPE bigint");
+  s.set_up("BEGIN");
+  auto& executor = node.client.executor();
+  std::vector<runtime::Task<Answer>> both;
+  both.push_back(s.run_async("INSERT INTO t VALUES (7)"));
+  both.push_back(changer.run_async("SELECT pg_sleep(1); COMMIT"));
+  (void)run_task(executor, runtime::when_all(executor, std::move(both)));
+  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
+  EXPECT_EQ(s.run("SELECT a FROM t UNION ALL TABLE audit").rows,
+            (std::vector<std::string>{"7", "7"}));
 }
 
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
