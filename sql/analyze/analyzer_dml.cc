@@ -420,7 +420,7 @@ Status Analyzer::on_conflict(const PgQuery__OnConflictClause& c) {
                 c.location)
         .with_hint("For example, ON CONFLICT (column_name).");
   }
-  RETURN_IF_ERROR(check_arbiters_immediate(*context_.catalog, target_table(), out.arbiters));
+  out.refusal = check_arbiters_immediate(*context_.catalog, target_table(), out.arbiters);
   if (out.do_nothing) return {};
   TablePtr table = q.relations[q.target].table;
   Relation r;

@@ -135,6 +135,7 @@ std::unique_ptr<Query> clone_query(const Query& q) {
   if (q.on_conflict) {
     out->on_conflict = std::make_unique<OnConflict>();
     out->on_conflict->do_nothing = q.on_conflict->do_nothing;
+    out->on_conflict->refusal = q.on_conflict->refusal;
     out->on_conflict->arbiters = q.on_conflict->arbiters;
     out->on_conflict->assignments = clone_assignments(q.on_conflict->assignments);
     out->on_conflict->where = clone_or_null(q.on_conflict->where);

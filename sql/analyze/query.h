@@ -118,6 +118,7 @@ struct OnConflict {
   std::vector<Assignment> assignments;  // may refer to relation `excluded`
   ExprPtr where;
   uint32_t excluded = 0;  // relation that stands for the proposed row
+  Status refusal;         // of an arbiter, once a row comes to it
 };
 
 // The identity of a WITH query that runs once, however often it is named.

@@ -160,6 +160,8 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
       } else {
         CO_RETURN_IF_ERROR(writer_.prepare(&rows[r]));
+        if (node_.conflict != nullptr && !writer_.skipped())
+          CO_RETURN_IF_ERROR(node_.conflict->refusal);
       }
     }
     if (writer_.skipped() || node_.write->table->view) co_return Status();

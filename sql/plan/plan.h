@@ -359,6 +359,7 @@ struct PlanNode {
     std::vector<uint32_t> arbiters;                         // empty: any unique index
     std::vector<std::pair<uint32_t, RowExpr>> assignments;  // over existing row + excluded row
     RowExpr where;
+    Status refusal;  // see OnConflict
   };
   std::unique_ptr<Conflict> conflict;
   // kMerge: a row is matched where its version is not null.

@@ -357,6 +357,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     const OnConflict& oc = *query_.on_conflict;
     node->conflict = std::make_unique<PlanNode::Conflict>();
     node->conflict->do_nothing = oc.do_nothing;
+    node->conflict->refusal = oc.refusal;
     node->conflict->arbiters = oc.arbiters;
     Layout both;
     for (uint32_t i = 0; i < columns; ++i) {
