@@ -304,14 +304,28 @@ Result<Datum> interval_zone_timetz(EvalContext& ctx, Args a) {
   return ZonedTime::from_datum(a[1]).in_zone(east);
 }
 
-Result<Datum> make_date(EvalContext&, Args a) {
+Status made_out_of_range(std::string_view type, Args a, std::string_view time = "") {
+  return invalid_argument(fmt::format("{} out of range: {}-{:02}-{:02}{}", type, a[0].as_int(),
+                                      a[1].as_int(), a[2].as_int(), time),
+                          sqlstate::kDatetimeFieldOverflow);
+}
+// Of a year, a month and a day. It may be a little outside the range of a date.
+Result<int64_t> days_of(Args a) {
   int64_t y = a[0].as_int(), m = a[1].as_int(), d = a[2].as_int();
   int64_t year = y < 0 ? y + 1 : y;
   if (y == 0 || m < 1 || m > 12 || d < 1 || d > days_in_month(year, static_cast<int>(m))) {
     return invalid_argument(fmt::format("date field value out of range: {}-{:02}-{:02}", y, m, d),
                             sqlstate::kDatetimeFieldOverflow);
   }
-  return days_result(days_from_civil(year, static_cast<int>(m), static_cast<int>(d)));
+  const int64_t days = days_from_civil(year, static_cast<int>(m), static_cast<int>(d));
+  if (days < days_from_civil(-4713, 11, 1) || days >= days_from_civil(5874898, 6, 1))
+    return made_out_of_range("date", a);
+  return days;
+}
+Result<Datum> make_date(EvalContext&, Args a) {
+  ASSIGN_OR_RETURN(const int64_t days, days_of(a));
+  if (!date_in_range(days)) return made_out_of_range("date", a);
+  return Datum::of_int(days);
 }
 Result<int64_t> clock_of(const Datum& hour, const Datum& minute, const Datum& second) {
   int64_t h = hour.as_int(), m = minute.as_int();
@@ -330,11 +344,15 @@ Result<int64_t> clock_of(const Datum& hour, const Datum& minute, const Datum& se
   return clock;
 }
 Result<Datum> make_time(EvalContext&, Args a) { return int_result(clock_of(a[0], a[1], a[2])); }
-Result<Datum> make_timestamp(EvalContext& ctx, Args a) {
-  ASSIGN_OR_RETURN(Datum date, make_date(ctx, a));
-  ASSIGN_OR_RETURN(int64_t clock, clock_of(a[3], a[4], a[5]));
-  ASSIGN_OR_RETURN(int64_t micros, timestamp_of_date(date.as_int()));
-  return Datum::of_int(micros + clock);
+Result<Datum> make_timestamp(EvalContext&, Args a) {
+  ASSIGN_OR_RETURN(const int64_t days, days_of(a));
+  ASSIGN_OR_RETURN(const int64_t clock, clock_of(a[3], a[4], a[5]));
+  const Result<int64_t> midnight = timestamp_of_date(days);
+  if (midnight.ok() && timestamp_in_range(*midnight + clock))
+    return Datum::of_int(*midnight + clock);
+  return made_out_of_range(
+      "timestamp", a,
+      fmt::format(" {}:{:02}:{:02g}", a[3].as_int(), a[4].as_int(), a[5].as_double()));
 }
 Result<Datum> make_timestamptz(EvalContext& ctx, Args a) {
   ASSIGN_OR_RETURN(Datum local, make_timestamp(ctx, a));
