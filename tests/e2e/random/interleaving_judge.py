@@ -77,8 +77,11 @@ def check_aborts(schedule: Schedule, trace: Trace) -> None:
             beside = [e for t in transactions if t is not own and t[-1].end >= own[0].start
                       for e in t if e.start <= event.end]
             if event.answer == "40001":
-                fine = any(e.step.is_ddl for e in beside + own) or any(e.step.writes for e in beside) and (
-                    schedule.level != LEVELS[0] or moves_rows(schedule))
+                # Another node learns a moment later that a table is back.
+                stale = "schema change" in event.message and any(
+                    e.step.is_ddl and e.start < event.start for e in trace.events.values())
+                fine = stale or any(e.step.is_ddl for e in beside + own) or any(
+                    e.step.writes for e in beside) and (schedule.level != LEVELS[0] or moves_rows(schedule))
             elif event.answer in ("40P01", "57014"):
                 fine = any(e.start <= event.end <= e.end for e in beside)
             else:
@@ -87,15 +90,28 @@ def check_aborts(schedule: Schedule, trace: Trace) -> None:
                 raise Fault(f"{event.answer} without a cause", f"{event.step.sql}: {event.message}")
 
 
-def is_forced(event: Event) -> bool:
-    """An error that PostgreSQL need not find by itself."""
-    return event.failed and (event.answer in ABORTS or event.answer == "0A000" and event.step.is_ddl)
+def is_miss_by_key(event: Event) -> bool:
+    return event.answer == [] and bool(re.search(r"WHERE (a\.id|id|tag) = \d", event.step.sql))
 
 
-def stand_in(event: Event) -> Step:
+def is_forced(event: Event, trace: Trace) -> bool:
+    """An error that PostgreSQL need not find by itself. Two are those of KNOWN locks."""
+    if not event.failed:
+        return False
+    held = [e for t in trace.transactions() if t[-1].end >= event.start for e in t
+            if e.step.session != event.step.session and e.start < event.end]
+    if event.answer == "55P03":
+        return any(map(is_miss_by_key, held))
+    if event.answer == "23503":
+        return "on table \"entry\"" in event.message and event.message.startswith("update or delete") and any(
+            e.answer and e.step.sql.startswith("DELETE FROM entry") for e in held)
+    return event.answer in ABORTS or event.answer == "0A000" and event.step.is_ddl
+
+
+def stand_in(event: Event, trace: Trace) -> Step:
     """Schema changes alter no row, and their locks are not Quorate's."""
     step = event.step
-    if event.failed and (is_forced(event) or step.is_ddl):
+    if event.failed and (is_forced(event, trace) or step.is_ddl):
         return Step(step.session, "ROLLBACK" if step.sql == "COMMIT" else "SELECT 1 / 0")
     return Step(step.session, "SET application_name = ''" if step.sql.startswith("LOCK") else "SELECT") \
         if step.is_ddl else step
@@ -106,8 +122,8 @@ def orders(trace: Trace) -> Iterator[list[Event]]:
     events = list(trace.events.values())
     waiting = [e for e in events if e.waited]
     ends = {e.end for e in events if not e.in_block or e.failed or e.answer == "ROLLBACK"}
-    times = [[e.end] if is_forced(e) else [e.start, *sorted({t for t in ends if e.start < t < e.end} | {e.end})]
-             for e in waiting]
+    times = [[e.end] if is_forced(e, trace) else
+             [e.start, *sorted({t for t in ends if e.start < t < e.end} | {e.end})] for e in waiting]
     for starts in sorted(itertools.islice(itertools.product(*times), 5000),
                          key=lambda starts: sum(e.start < t < e.end for e, t in zip(waiting, starts))):
         late = {e.step: t for e, t in zip(waiting, starts) if t != e.start}
@@ -120,7 +136,7 @@ def has_order(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
     # Above READ COMMITTED a conflict may be noticed at any statement of a transaction that it ends.
     doomed = {e.step for t in trace.transactions() for e in t if schedule.level != LEVELS[0] and not committed(t)}
     for order in itertools.islice(orders(trace), ATTEMPTS):
-        steps = [stand_in(e) for e in order]
+        steps = [stand_in(e, trace) for e in order]
         other = postgres.play(Schedule(schedule.variant, schedule.level, steps))
         if other.tables == trace.tables and all(
                 step is not e.step or other.events[step].answer == e.answer
@@ -195,10 +211,22 @@ class Difference:
     def misses_by_key(self) -> bool:
         """A statement that names its row by key has found none, on either side."""
         events = self.open_events() + [p for p, _ in self.pairs]
-        return any(e.answer == [] and re.search(r"WHERE (a\.id|id|tag) = \d", e.step.sql) for e in events)
+        return any(map(is_miss_by_key, events))
 
     def waiting(self) -> list[Event]:
         return [e for e in self.open_events() if e.start < self.now <= e.end]
+
+    def reads_later_commit(self) -> bool:
+        """Both sides give rows, and a writer has committed since the reader's first query."""
+        transactions = self.trace.transactions()
+        ends = [t[-1].end for t in transactions if committed(t) and any(e.step.writes or e.step.is_ddl for e in t)]
+        starts = [e.start for t in transactions if any(e is q for e in t for _, q in self.pairs) for e in t
+                  if e.step.sql != "BEGIN"]
+        return all(p.end == q.end and not p.failed and not q.failed for p, q in self.pairs) and any(
+            min(starts, default=end + 1) <= end <= self.now for end in ends)
+
+    def only_postgres_waits(self) -> bool:
+        return all(q.end == self.now < p.end for p, q in self.pairs)
 
     def after_wait_for(self, *changes: str) -> bool:
         """A statement has waited while a transaction with one of these changes committed."""
@@ -224,6 +252,12 @@ ALLOWED: dict[str, Rule] = {
     "40001 for a row that left its partition": lambda d: moves_rows(d.schedule) and d.answers("40001"),
     "a statement that ran again after a key changed": lambda d: d.after_wait_for("SET id", "DELETE FROM account"),
     "a sub-query that PostgreSQL turns into a join": lambda d: d.after_wait_for("SET team") and d.sent("FROM team"),
+    "a snapshot that includes a later commit": lambda d: d.schedule.level != LEVELS[0] and d.reads_later_commit(),
+    "a foreign key locks no parent at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
+    d.only_postgres_waits() and (d.sent("INSERT INTO entry") or d.sent("SET account")),
+    "a shared lock queues behind a waiting writer": lambda d: d.of_waits() and bool(d.waiting()) and all(
+        re.search("FOR (KEY )?SHARE|INSERT INTO entry|SET account", q.step.sql) and p.end == d.now < q.end
+        for p, q in d.pairs),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
@@ -231,8 +265,8 @@ ALLOWED: dict[str, Rule] = {
 }
 
 
-def example(*steps: str) -> Schedule:
-    return Schedule("plain", LEVELS[0], []).with_steps([Step(int(s[0]), s[2:]) for s in steps])
+def example(*steps: str, variant: str = "plain") -> Schedule:
+    return Schedule(variant, LEVELS[0], []).with_steps([Step(int(s[0]), s[2:]) for s in steps])
 
 
 TOUCH = "UPDATE account SET version = version + 1 WHERE id = 1 RETURNING tag"
@@ -244,7 +278,8 @@ KNOWN: dict[str, tuple[Rule, Schedule]] = {
         lambda d: d.sent("LOCK TABLE"),
         example("0 BEGIN", "0 LOCK TABLE account IN EXCLUSIVE MODE", f"1 {TOUCH}")),
     "schema changes wait for transactions, not for tables": (
-        lambda d: any(e.step.is_ddl for e in d.open_events()),
+        lambda d: any(e.step.is_ddl for e in d.open_events()) or any(
+            q.failed and "schema change" in q.message for _, q in d.pairs),
         example("0 BEGIN", "0 SELECT id FROM team", "1 ALTER TABLE entry ALTER version TYPE bigint")),
     "a cycle of advisory and row locks is not found": (
         lambda d: d.answers("57014") and d.sent("advisory"),
@@ -258,6 +293,10 @@ KNOWN: dict[str, tuple[Rule, Schedule]] = {
         lambda d: d.of_waits() and d.misses_by_key(),
         example("0 BEGIN", "0 DELETE FROM account WHERE id = 9 RETURNING tag",
                 "1 DELETE FROM account WHERE id = 9 RETURNING tag")),
+    "a parent's change does not wait for the deletion of its child": (
+        lambda d: d.only_postgres_waits() and d.answers("23503") and d.sent("DELETE FROM entry"),
+        example("0 BEGIN", "0 DELETE FROM entry WHERE tag = 11 RETURNING tag",
+                "1 DELETE FROM account WHERE id = 1 RETURNING tag", variant="restricted")),
     "ROLLBACK TO keeps row locks": (
         lambda d: d.of_waits() and d.sent("SAVEPOINT"),
         example("0 BEGIN", "0 SAVEPOINT p", f"0 {TOUCH}", "0 ROLLBACK TO p", f"1 {TOUCH}")),

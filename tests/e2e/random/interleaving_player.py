@@ -81,10 +81,9 @@ class Server:
     def create(self, variants: list[str]) -> None:
         must(self.observer, "; ".join(f"DROP SCHEMA IF EXISTS {v} CASCADE; CREATE SCHEMA {v}; SET search_path = {v}; "
                                       + "; ".join(tables(v)) for v in variants))
-        if not self.is_postgres:
-            # It ends when all nodes know the new tables.
-            must(self.observer, "ALTER TABLE audit ALTER tag SET NOT NULL")
-            must(self.observer, "ALTER TABLE audit ALTER tag DROP NOT NULL")
+        for session in [] if self.is_postgres else self.sessions:
+            # A name that its node does not know makes it read the newest catalog.
+            session("SELECT FROM no_such_table", HANG_SECONDS)
 
     def connect(self) -> None:
         for session in self.sessions:

@@ -22,11 +22,14 @@ GROWING = re.compile(r'"(repeat|[lr]pad|factorial|array_fill|polygon|generate_se
 LEFT_OUT = re.compile("|".join([
     r'"generate_series"\(timestamp',  # endless
     r'"acldefault"',  # XX000 in PostgreSQL
-    r"""make_date"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
+    r"""make_(date|timestamp)"(.*VALUES )?\('-""",  # PostgreSQL's errors show a year BC off by one
     r'"age".*infinity',  # PostgreSQL takes infinity for a date
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
+    r'"int[24]_sum".*[0-9]{19}',  # likewise
+    r'"width_bucket".*e308',  # likewise
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
     r''':(.*[:.])?\.[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
+    r''':[^']*[^:]:(/[^']*)?'::"(inet|cidr)"$''',  # and passes over a colon at its end
 ]))
 # Distances to an edge are computed in another way, so the last digits differ.
 ROUNDED = re.compile(r"(?=.*(<->|dist)).*(polygon|box)")
