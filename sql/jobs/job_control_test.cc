@@ -87,6 +87,18 @@ TEST_F(JobControlTest, a_cancelled_build_leaves_nothing) {
   EXPECT_EQ(request(), Bytes());
 }
 
+TEST_F(JobControlTest, a_paused_build_ends_when_a_rewrite_has_filled_its_index) {
+  admin.set_up("PAUSE JOB " + id);
+  wait();
+  holder.set_up("COMMIT; REINDEX TABLE t");
+  // Each of the build's steps takes longer than it needs to see its request again.
+  for (int i = 0; i < 20; ++i) holder.set_up("BEGIN; TABLE t; SELECT pg_sleep(0.3); COMMIT");
+  EXPECT_TRUE(built.has_value());
+  EXPECT_EQ(indexes(), "true");
+  EXPECT_EQ(request(), Bytes());
+  EXPECT_TRUE(admin.run("SELECT * FROM quorate.verify()").rows.empty());
+}
+
 TEST_F(JobControlTest, a_paused_orphan_whose_index_is_dropped_leaves_no_rows) {
   // The record of a build that this node began before its restart.
   IndexBuild orphan;

@@ -129,7 +129,7 @@ class IndexBuildJobs final : public JobKind {
   }
 };
 
-// Also ends when the index is dropped: the build then finds that out by itself.
+// Also ends when the index is dropped, or is finished by a rewrite of its table.
 Task<Status> wait_while_paused(const DdlContext* c, const IndexBuild* build) {
   txn::Client& client = c->manager->client();
   for (;;) {
@@ -164,6 +164,9 @@ Task<Status> advance_index_as_job(DdlContext* c, IndexBuild* build) {
     if (done.ok() || control.seen() != JobRequest::kPause) co_return done;
     MARK("sql: an index build is paused");
     CO_RETURN_IF_ERROR(co_await wait_while_paused(c, build));
+    // Nothing is left to pause, and quorate.jobs no longer shows it.
+    if (build->unfinished_in(*c->manager->last_known()) == nullptr)
+      co_return co_await advance_index(c, build);
   }
 }
 
