@@ -75,12 +75,19 @@ bool CatalogVersions::catalog_fits() {
   if (t_.txn->isolation() != txn::Isolation::kReadCommitted) return true;
   // A new snapshot may be past a rewrite once the lease has expired. Zero: see await_missing().
   const Timestamp expiry = load_shared(t_.catalog->lease_expiry());
-  return !expiry || s_.node.client.now() < expiry;
+  return expiry ? s_.node.client.now() < expiry : s_.in_routine();
 }
 
 Task<Status> CatalogVersions::fit_catalog() {
   // An older snapshot would find a table empty that was rewritten since.
   if (t_.statements == 0) co_return co_await t_.txn->advance(t_.catalog->published_at());
+  if (t_.txn->isolation() == txn::Isolation::kReadCommitted && !s_.in_routine() &&
+      !load_shared(t_.catalog->lease_expiry())) {
+    // Its version was replaced while it waited for an advisory lock.
+    give_back_catalog();
+    CO_RETURN_IF_ERROR(co_await need_catalog());
+    co_return t_.used.resume(*t_.catalog);
+  }
   if (t_.used.gave_back()) co_return t_.used.resume(*t_.catalog);
   MARK("sql: a statement finds its version of the catalog expired");
   CO_RETURN_IF_ERROR(co_await s_.node.catalog.refresh());

@@ -217,6 +217,27 @@ TEST_F(SessionTest, the_first_statement_of_a_block_waits_for_a_table_that_its_tr
             (std::vector<std::string>{"7", "7"}));
 }
 
+TEST_F(SessionTest, read_committed_shows_no_old_rows_of_a_table_that_was_emptied_during_its_wait) {
+  s.set_up("CREATE TABLE t (a int); INSERT INTO t VALUES (1)");
+  ClientSession holder(node);
+  const auto wait_during = [&](const std::string& change) {
+    holder.set_up("SELECT pg_advisory_lock(1)");
+    s.set_up("BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (2)");
+    auto& executor = node.client.executor();
+    std::vector<runtime::Task<Answer>> both;
+    both.push_back(s.run_async("SELECT pg_advisory_xact_lock(1)"));
+    both.push_back(holder.run_async(change + "; COMMIT; SELECT pg_advisory_unlock(1)"));
+    (void)run_task(executor, runtime::when_all(executor, std::move(both)));
+  };
+  wait_during("TRUNCATE t");
+  EXPECT_NE(s.query("TABLE t").find("ERROR 40001"), std::string::npos);
+  s.set_up("ROLLBACK");
+
+  wait_during("CREATE TABLE other (a int)");
+  EXPECT_EQ(s.run("TABLE t").rows, std::vector<std::string>{"2"});
+  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
+}
+
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
   EXPECT_EQ(
       s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
