@@ -1,11 +1,10 @@
 // An index build that an open transaction holds up is paused, resumed and cancelled from another
 // session. What could go wrong: it goes on while paused, never wakes, or leaves its index behind.
-#include "sql/jobs/job_control.h"
-
 #include <gtest/gtest.h>
 
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/jobs/job_control.h"
 #include "sql/schema/schema_change.h"
 #include "sql/testing/client_session.h"
 
