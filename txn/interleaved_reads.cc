@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "runtime/sync.h"
 
 namespace quorate::txn {
 
@@ -48,13 +49,16 @@ Task<Result<Bytes>> probe(Transaction* txn, KeySpan span, const ScanOptions* lik
 }
 
 Task<Result<RowSet>> scan_interleaved(Transaction* txn, ScanOptions options, KeySpan* rest,
+                                      runtime::Executor* executor, uint32_t* sections,
                                       PlantedBugs planted) {
+  constexpr uint32_t kSectionsPerStep = 64;
   KeySpan span = options.span;
   ScanOptions probing = options;
   if (planted.probe_unnoted) probing.wait = WaitPolicy::kSkipLocked;
   // Consecutive integers need no probe. After an empty section one is due.
   std::optional<keys::Section> section = keys::first_section(span, options.reverse);
   for (; !span.empty(); section.reset()) {
+    if (++*sections % kSectionsPerStep == 0) co_await runtime::yield(*executor);
     if (!section) {
       MARK("txn: a scan looks for the next prefix");
       CO_ASSIGN_OR_RETURN(const Bytes next, co_await probe(txn, keys::stored_hull(span), &probing));

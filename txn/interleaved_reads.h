@@ -17,8 +17,11 @@ void to_index_form(range::RowSet* rows);
 
 runtime::Task<Result<range::RowSet>> get_interleaved(Transaction* txn, std::vector<Bytes> keys,
                                                      ReadOptions options);
+// `*sections` counts those that the transaction has read. Local reads never wait, so it yields to
+// `executor` now and then.
 runtime::Task<Result<range::RowSet>> scan_interleaved(Transaction* txn, ScanOptions options,
-                                                      KeySpan* rest, PlantedBugs planted);
+                                                      KeySpan* rest, runtime::Executor* executor,
+                                                      uint32_t* sections, PlantedBugs planted);
 // The first stored key of `span`, or the last; empty: none.
 runtime::Task<Result<Bytes>> probe(Transaction* txn, KeySpan span, const ScanOptions* like);
 

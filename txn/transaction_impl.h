@@ -177,6 +177,7 @@ class TransactionImpl : public Transaction {
   bool seen_ = false;            // results of the transaction
   bool statement_seen_ = false;  // results of the present statement
   uint64_t restarts_ = 0;
+  uint32_t sections_read_ = 0;  // see scan_interleaved()
   uint64_t statement_retries_ = 0;
   Timestamp snapshot_taken_;  // READ COMMITTED: the read timestamp before any refresh
   uint64_t clock_era_ = 0;    // of the clock that read_ts was taken from

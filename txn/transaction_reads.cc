@@ -407,7 +407,8 @@ Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> 
 // One range after the other until there are rows to give.
 Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
   if (range::keys::in_index_form(options.span.start))
-    return scan_interleaved(this, std::move(options), rest, channel_.node().options.bugs);
+    return scan_interleaved(this, std::move(options), rest, &channel_.node().sender.executor(),
+                            &sections_read_, channel_.node().options.bugs);
   return scan_stored(std::move(options), rest);
 }
 
