@@ -36,7 +36,12 @@ out=$(sql 1 "SET work_mem = '64kB'; INSERT INTO kept SELECT g, repeat('z', 50) F
 expect "$out" "5000 12502500" "RETURNING"
 grown=$(($(peak) - before))
 [ "$grown" -lt 200 ] || [ "$slower" -gt 1 ] || fail "the node grew by $grown MB"
-[ "$(ls -l "/proc/$pid/fd" | grep -c deleted)" = 0 ] || fail "temporary files are left"
+# A statement's files may be closed after its answer.
+for try in $(seq 101); do
+  [ "$(ls -l "/proc/$pid/fd" | grep -c deleted)" != 0 ] || break
+  [ "$try" -le 100 ] || fail "temporary files are left"
+  sleep 0.1
+done
 # Short texts whose expressions would double at each of forty levels.
 stacked="SELECT count(*) AS a FROM kept" between=true cases=1
 for i in $(seq 40); do
