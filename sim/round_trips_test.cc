@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "check/sql_client.h"
+#include "runtime/sync.h"
 #include "sim/sql_node.h"
 #include "sim/testing/cluster_fixture.h"
 
@@ -92,6 +93,36 @@ TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
   expect_cost("SELECT v FROM t WHERE id = 1", 1, kFarMs);
   expect_cost("UPDATE t SET v = v + 1 WHERE id = 1", 3, 2 * kFarMs + kNearMs);
   expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
+}
+
+runtime::Task<void> read_row_2(runtime::Env* env, std::string address, const bool* stop,
+                               int* reads) {
+  check::SqlClient reader(*env);
+  const Status connected = co_await reader.connect(address, std::chrono::seconds(30));
+  while (connected.ok() && !*stop) {
+    const auto row =
+        co_await reader.query("SELECT v FROM t WHERE id = 2", std::chrono::seconds(30));
+    EXPECT_TRUE(row.ok()) << row.status().to_string();
+    ++*reads;
+    (void)co_await runtime::sleep_for(*env->executor, std::chrono::milliseconds(20));
+  }
+}
+
+TEST_F(RoundTrips, a_commit_gets_past_a_reader_that_is_nearer_to_its_row) {
+  bool stop = false;
+  int reads = 0;
+  cluster->spawn(1, read_row_2(&cluster->node(1)->env(),
+                               cluster->host(1) + ":" + std::string(kSqlPort), &stop, &reads));
+  run("SELECT quorate.transfer_lease(max(range_id) - 1, " + cluster->node(1)->id().to_string() +
+      ") FROM quorate.ranges");
+  world->run_for(std::chrono::seconds(1));
+  // Staged in two ranges; then in one range, bound by what it has read in the other.
+  run("BEGIN; UPDATE t SET v = 1 WHERE id < 3; COMMIT");
+  run("BEGIN; UPDATE t SET v = v + (SELECT v FROM t WHERE id = 1) WHERE id = 2; COMMIT");
+  EXPECT_EQ(run("SELECT v FROM t ORDER BY id"), "1\n2\n0\n");
+  EXPECT_GT(reads, 10);
+  stop = true;
+  world->run_for(std::chrono::seconds(1));
 }
 
 }  // namespace

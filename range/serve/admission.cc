@@ -63,6 +63,31 @@ bool Admission::needs_room() const {
          first_.lease.context.engine().write_stalled();
 }
 
+// Never past half of the batch's time: a read must not fail for it.
+std::optional<runtime::Instant> Admission::reserved_until() const {
+  Lease& lease = first_.lease;
+  if (writes_ || lease.reservations.empty()) return std::nullopt;
+  const std::optional<runtime::Instant> until = lease.reservations.delay(batch_, read_ts_);
+  const runtime::Duration half = std::chrono::milliseconds(batch_.patience_ms / 2);
+  return until && *until + half < deadline_ ? until : std::nullopt;
+}
+
+std::vector<Latch> Admission::latches_in(const Claim& claim) const {
+  if (claim.part == nullptr)
+    return latches_of(batch_, read_ts_, claim.lease.context.descriptor().span);
+  return latches_of_part(*claim.part, batch_.txn,
+                         std::get<CommitRequest>(batch_.requests[0]).commit_ts);
+}
+
+void Admission::commit_evaluated(Timestamp need) {
+  for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
+    if (need)
+      claim->lease.reservations.refused(batch_.txn.id, latches_in(*claim), need);
+    else
+      claim->lease.reservations.end(batch_.txn.id);
+  }
+}
+
 // All are queued in one step, so two batches wait for each other in one direction only.
 void Admission::enqueue() {
   queued_ = true;
@@ -72,12 +97,7 @@ void Admission::enqueue() {
     if (!writes_ &&
         (lease.planted.read_past_latches || free_to_evaluate(lease.latches, batch_, read_ts_)))
       continue;
-    std::vector<Latch> latches =
-        claim->part == nullptr
-            ? latches_of(batch_, read_ts_, lease.context.descriptor().span)
-            : latches_of_part(*claim->part, txn,
-                              std::get<CommitRequest>(batch_.requests[0]).commit_ts);
-    claim->guard = lease.latches.enqueue(std::move(latches), txn.id, txn.coordinator);
+    claim->guard = lease.latches.enqueue(latches_in(*claim), txn.id, txn.coordinator);
   }
 }
 
@@ -91,7 +111,7 @@ bool Admission::latched(const Claim& claim) const {
 Admitted Admission::try_enter() {
   const bool checked = std::exchange(just_arrived_, false);
   queued_ = false;
-  if (needs_room()) return Admitted::kMustWait;
+  if (needs_room() || reserved_until()) return Admitted::kMustWait;
   enqueue();
   for (const Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (!latched(*claim)) return Admitted::kMustWait;
@@ -100,7 +120,16 @@ Admitted Admission::try_enter() {
 }
 
 runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace* trace) {
-  if (!queued_) {
+  if (!queued_ && !writes_) {
+    while (const std::optional<runtime::Instant> until = reserved_until()) {
+      MARK("range: a read waits for a commit that has reserved its rows");
+      (void)co_await first_.lease.reservations.wait(token, *until);
+      error_ = token.status();
+      if (!error_.ok()) co_return Admitted::kFailed;
+      if (const Admitted now = check(); now != Admitted::kYes) co_return now;
+    }
+    enqueue();
+  } else if (!queued_) {
     MARK("range: a write waits for a checkpoint");
     if (trace != nullptr) trace->stalled();
     error_ = co_await first_.lease.context.engine().wait_for_room(token, deadline_);

@@ -2,7 +2,7 @@
 // one store.
 //
 //     arrive:  clock ──► check
-//     enter:   room for writes ──► queue for the latches of all ranges ──► granted
+//     enter:   room for writes, no reservation against reads ──► queue for the latches of all ranges ──► granted
 //
 // The check asks each range for its lease, and whether the batch's keys still lie in it. It is
 // repeated after every wait, so kYes holds until the caller's next one. Nothing has happened to any
@@ -47,6 +47,8 @@ class Admission {
   Admitted try_enter();
   runtime::Task<Admitted> enter(runtime::CancelToken token, BatchTrace* trace);
   Admitted check();
+  // `need`: the timestamp with which the commit must come back; zero: it may be written.
+  void commit_evaluated(Timestamp need);
 
   bool writes() const { return writes_; }
   // The transaction's, or else the clock at arrival.
@@ -58,6 +60,8 @@ class Admission {
  private:
   bool inside(const Claim& claim) const;
   bool needs_room() const;
+  std::optional<runtime::Instant> reserved_until() const;
+  std::vector<Latch> latches_in(const Claim& claim) const;
   void enqueue();
   bool latched(const Claim& claim) const;
 

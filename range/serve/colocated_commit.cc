@@ -137,6 +137,7 @@ std::optional<BatchResponse> ColocatedCommit::evaluate() {
   }
   if (Verdict v = check_bounds(parts_[0].eval, request_, ts_); v != Verdict::kDone)
     return refuse(parts_[0], v);
+  admission_.commit_evaluated(parts_[0].eval.need);
   if (parts_[0].eval.need) {
     BatchResponse out = answer(Outcome::kNeedTimestamp);
     out.need = parts_[0].eval.need;

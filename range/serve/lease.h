@@ -3,6 +3,7 @@
 
 #include "range/eval/evaluation.h"
 #include "range/serve/proposer.h"
+#include "range/serve/reservations.h"
 
 namespace quorate::range {
 
@@ -13,6 +14,7 @@ struct Lease {
         executor(*replica.env().executor),
         planted(bugs),
         latches(executor),
+        reservations(executor),
         state(
             executor,
             [&replica](const TxnHeader& t) {
@@ -29,6 +31,7 @@ struct Lease {
   bool closed = false;  // the lease has ended, or is being handed over
   NodeId successor;     // who may hold it then; zero: unknown
   Latches latches;
+  Reservations reservations;
   RangeState state;
   Proposer proposer;
 };

@@ -157,6 +157,8 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     if (!may_serve(batch, admitted)) break;
     const Verdict verdict = evaluate(batch);
     if (verdict == Verdict::kDone) {
+      if (std::holds_alternative<CommitRequest>(batch.request.requests[0]))
+        batch.admission.commit_evaluated(batch.eval.need);
       if (!batch.eval.need) co_await propose(batch);
       break;
     }
@@ -246,6 +248,7 @@ bool is_load_sample(Timestamp read_ts) {
 bool LeaseholderImpl::open_in_place(Evaluation& e, NodeId gateway) {
   e.read_ts = e.txn.read_ts;
   if (lease_.closed || runs_uncertain_ || !e.read_ts || !parts_.health().ok()) return false;
+  if (!lease_.reservations.empty()) return false;
   if (!lease_.context.clock().update(e.read_ts).ok()) return false;
   if (e.reads_mutex == nullptr) {
     count_request(gateway);
@@ -571,6 +574,7 @@ void LeaseholderImpl::close(NodeId successor_hint) {
   parts_.close();
   lease_.successor = successor_hint;
   lease_.latches.close(unavailable("lease was lost"));
+  lease_.reservations.close();
   lease_.state.locks.wake_all();
   intents_.close();
 }

@@ -1,0 +1,53 @@
+// Keeps a stream of readers from starving a commit.
+//
+// A commit that is bound to a timestamp is refused if others have read its rows above it. It
+// refreshes its reads and comes back, but by then a busy row has been read again. So from its second
+// refusal on its rows are reserved: reads that would refuse it once more wait until it is back.
+//
+// A reservation only delays reads, so no safety rule rests on it. It ends by itself after a few of
+// the commit's round trips, in case the commit has failed elsewhere.
+#pragma once
+
+#include <list>
+#include <map>
+
+#include "range/api.h"
+#include "range/concurrency/latches.h"
+
+namespace quorate::range {
+
+class Reservations {
+ public:
+  explicit Reservations(runtime::Executor& executor) : executor_(executor), ended_(executor) {}
+
+  // The commit of `txn`, which had these latches, was told to come back at `need`.
+  void refused(TxnId txn, std::vector<Latch> latches, Timestamp need);
+  // It is back, and holds its latches.
+  void end(TxnId txn);
+  void close() { ended_.wake_all(); }  // the lease has ended
+
+  bool empty() const { return reserved_.empty(); }
+  // For a batch that can't write: until when it has to wait, or nullopt.
+  std::optional<runtime::Instant> delay(const BatchRequest& batch, Timestamp read_ts);
+  // Returns early when a reservation ends.
+  runtime::Waiter wait(const runtime::CancelToken& token, runtime::Instant until) {
+    return ended_.wait(token, until);
+  }
+
+ private:
+  struct Reservation {
+    explicit Reservation(runtime::Executor& executor) : rows(executor) {}
+    TxnId txn;
+    runtime::Instant until;
+    Latches rows;
+    Latches::Guard guard;
+  };
+
+  runtime::Executor& executor_;
+  std::map<TxnId, runtime::Instant> refused_at_;
+  runtime::Instant forget_at_;
+  std::list<Reservation> reserved_;
+  runtime::WaitList ended_;
+};
+
+}  // namespace quorate::range
