@@ -73,7 +73,7 @@ Verdict stage_write(Evaluation& e, const CommitRequest& request, const RowWrite&
     MARK("range: a staging comes behind its own commit");
     return Verdict::kDone;
   }
-  if (Verdict v = check_write(e, w, lowest); v != Verdict::kDone) return v;
+  if (Verdict v = check_write(e, w, lowest, own.present); v != Verdict::kDone) return v;
   Intent intent = make_intent(e, request);
   intent.deleted = w.deleted;
   intent.changed = w.deleted ? kAllColumns : w.changed;

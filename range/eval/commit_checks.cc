@@ -33,7 +33,7 @@ Status check_space(Evaluation& e, bool grows) {
           "Check free disk space and the maximum store size, which each node logs at startup.");
 }
 
-Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
+Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged) {
   auto intent = e.foreign_intent(write.key);
   if (!intent.ok()) return e.fail(intent.status());
   if (*intent) {
@@ -48,8 +48,10 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest) {
       return block_on_run(e, write.key, **run);
     }
   }
+  // An intent counts as an exclusive lock, but those whose locks it has passed still hold them, and
+  // their commits wait for it.
   const LockMode mode = e.state.locks.write_mode(write.key, e.txn.id);
-  if (e.state.locks.blocked(write.key, e.txn.id, mode)) {
+  if (!staged && e.state.locks.blocked(write.key, e.txn.id, mode)) {
     MARK("range: a write meets another's lock");
     return e.block_on_lock(write.key, mode);
   }

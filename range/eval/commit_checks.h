@@ -6,8 +6,8 @@
 namespace quorate::range {
 
 // The write may be made from what it was made from, nobody stands in its way, and *lowest is raised
-// to the least timestamp at which it may land.
-Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest);
+// to the least timestamp at which it may land. `staged`: an earlier attempt's intent is there.
+Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged = false);
 // Below SERIALIZABLE: the lock that the commit relies on is held, without a gap; *lowest is raised
 // above the version that it was taken on.
 Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest);
