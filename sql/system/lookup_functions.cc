@@ -90,9 +90,10 @@ Result<Datum> to_reg(const CatalogReader& r, Args a) {
   Result<Oid> oid = r.resolve(kType, a[0].as_bytes());
   if (oid.ok()) return num(*oid);
   // What isn't there is null; a malformed or forbidden name stays an error.
-  if (oid.status().sqlstate() == sqlstate::kInvalidName ||
-      oid.status().sqlstate() == sqlstate::kInsufficientPrivilege)
-    return oid.status();
+  for (const SqlState stays :
+       {sqlstate::kInvalidName, sqlstate::kSyntaxError, sqlstate::kInvalidTextRepresentation,
+        sqlstate::kFeatureNotSupported, sqlstate::kInsufficientPrivilege})
+    if (oid.status().sqlstate() == stays) return oid.status();
   return null();
 }
 Result<Datum> to_regtype(const CatalogReader&, Args a) {

@@ -97,6 +97,22 @@ std::string joined(const std::vector<std::string>& parts) {
   return out;
 }
 
+// A first part of three must be the database's own name.
+Status check_qualifiers(const CatalogView& view, const std::vector<std::string>& parts,
+                        bool relation) {
+  if (parts.size() > 3)
+    return invalid_argument(std::string("improper ") + (relation ? "relation" : "qualified") +
+                                " name (too many dotted names): " + joined(parts),
+                            sqlstate::kSyntaxError);
+  if (parts.size() < 3) return {};
+  const DatabaseDescriptor* named = view.catalog().database(parts[0]);
+  if (named != nullptr && named->oid == view.database()) return {};
+  const std::string quote = relation ? "\"" : "";
+  return invalid_argument(
+      "cross-database references are not implemented: " + quote + joined(parts) + quote,
+      sqlstate::kFeatureNotSupported);
+}
+
 Result<Oid> resolve_relation(const CatalogView& view, const std::vector<std::string>& parts) {
   const Status missing = Status(StatusCode::kNotFound, sqlstate::kUndefinedTable,
                                 "relation \"" + joined(parts) + "\" does not exist");
@@ -104,7 +120,6 @@ Result<Oid> resolve_relation(const CatalogView& view, const std::vector<std::str
   if (parts.size() == 1) {
     r = view.relation(parts[0]);
   } else {
-    // A first part of three is the database's own name; another's can't be seen.
     const std::string& schema_name = parts[parts.size() - 2];
     std::optional<SchemaName> schema = view.schema(schema_name);
     if (!schema) return missing;
@@ -180,6 +195,8 @@ Result<Oid> CatalogReader::resolve(Oid type, std::string_view name) const {
   const bool signature = type == oid::kRegprocedure;
   ASSIGN_OR_RETURN(std::vector<std::string> parts,
                    system::split_name(signature ? name.substr(0, name.find('(')) : name));
+  if (type != oid::kRegnamespace && type != oid::kRegrole)
+    RETURN_IF_ERROR(system::check_qualifiers(view_, parts, type == oid::kRegclass));
   if (const auto in = parts.size() > 1 ? view_.schema(parts[parts.size() - 2]) : std::nullopt)
     RETURN_IF_ERROR(Rights(*catalog_, view_.database(), facts_.role)
                         .require(*catalog_, in->oid, privilege::kUsage));
