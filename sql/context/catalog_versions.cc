@@ -67,26 +67,48 @@ void CatalogVersions::give_back_catalog() {
   drop_catalog();
 }
 
+// See PlanRunner::await_missing(). Above READ COMMITTED the snapshot is as old as the copy.
+bool CatalogVersions::replaced_during_wait() const {
+  return t_.catalog != nullptr && !load_shared(t_.catalog->lease_expiry()) &&
+         t_.writer == nullptr && !t_.modes.as_of && !t_.catalog_unleased && t_.txn != nullptr &&
+         t_.txn->isolation() == txn::Isolation::kReadCommitted;
+}
+
+Task<Status> CatalogVersions::follow_replacement() {
+  t_.used.keep(t_.catalog);
+  // The statements around a routine may still write by their old plans.
+  t_.used.give_back(s_.state.database, s_.in_routine() || t_.txn->has_writes());
+  s_.runner.release_catalogs();
+  const CatalogPtr copy = t_.catalog;
+  Status s = co_await s_.node.catalog.catch_up();
+  if (!s.ok()) co_return s;
+  drop_catalog();
+  s = co_await need_catalog();
+  if (s.ok())
+    (void)t_.used.resume(*t_.catalog);  // else it is tried again before the next write counts
+  else
+    t_.visible = t_.catalog = copy;
+  co_return s;
+}
+
 bool CatalogVersions::catalog_fits() {
   if (t_.catalog == nullptr || t_.writer != nullptr || t_.modes.as_of || t_.catalog_unleased)
     return true;
   if (t_.statements == 0) return t_.catalog->published_at() <= t_.txn->read_timestamp();
-  if (t_.used.gave_back()) return false;
-  if (t_.txn->isolation() != txn::Isolation::kReadCommitted) return true;
-  // A new snapshot may be past a rewrite once the lease has expired. Zero: see await_missing().
-  const Timestamp expiry = load_shared(t_.catalog->lease_expiry());
-  return expiry ? s_.node.client.now() < expiry : s_.in_routine();
+  const bool new_snapshots = t_.txn->isolation() == txn::Isolation::kReadCommitted;
+  // Until such a routine writes, nothing that it reads rests on what was given back.
+  if (t_.used.gave_back() && !(new_snapshots && s_.in_routine() && !t_.txn->has_writes()))
+    return false;
+  // A new snapshot may be past a rewrite once the lease has expired.
+  return !new_snapshots || s_.node.client.now() < load_shared(t_.catalog->lease_expiry());
 }
 
 Task<Status> CatalogVersions::fit_catalog() {
   // An older snapshot would find a table empty that was rewritten since.
   if (t_.statements == 0) co_return co_await t_.txn->advance(t_.catalog->published_at());
-  if (t_.txn->isolation() == txn::Isolation::kReadCommitted && !s_.in_routine() &&
-      !load_shared(t_.catalog->lease_expiry())) {
-    // Its version was replaced while it waited for an advisory lock.
-    give_back_catalog();
-    CO_RETURN_IF_ERROR(co_await need_catalog());
-    co_return t_.used.resume(*t_.catalog);
+  if (replaced_during_wait()) {
+    CO_RETURN_IF_ERROR(co_await follow_replacement());
+    if (catalog_fits()) co_return Status();
   }
   if (t_.used.gave_back()) co_return t_.used.resume(*t_.catalog);
   MARK("sql: a statement finds its version of the catalog expired");

@@ -25,6 +25,10 @@ class CatalogVersions {
   // Whether the open transaction may read with its catalog as they are; else fit_catalog().
   bool catalog_fits();
   runtime::Task<Status> fit_catalog();
+  // Whether a new snapshot would be read by a version that was replaced while the session waited for
+  // an advisory lock. Then follow_replacement() takes the present one.
+  bool replaced_during_wait() const;
+  runtime::Task<Status> follow_replacement();
   bool may_be_stale(const Status& failure) const;
   runtime::Task<Result<bool>> catch_up();
   runtime::Task<Result<bool>> wait_for_tables(std::vector<Oid> used);

@@ -198,12 +198,14 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, s_.cancel));
   }
   std::vector<Oid> offline = std::exchange(s_.transaction.offline_tables, {});
-  if (s_.transaction.txn != nullptr) {
-    if (s_.transaction.txn->can_restart(failure) && offline.empty()) {
-      MARK("sql: a session runs its transaction again");
-      Status s = co_await s_.transaction.txn->restart();
-      if (s.ok()) co_return s;
-    }
+  bool restarted = false;
+  if (s_.transaction.txn != nullptr && s_.transaction.txn->can_restart(failure) &&
+      offline.empty()) {
+    MARK("sql: a session runs its transaction again");
+    const Status s = co_await s_.transaction.txn->restart();
+    restarted = s.ok();
+  }
+  if (s_.transaction.txn != nullptr && !restarted) {
     if (s_.transaction.in_block() && offline.empty()) co_return failure;
     co_await s_.transaction.txn->rollback();
     s_.transaction.txn.reset();
@@ -212,16 +214,17 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
     s_.versions.drop_catalog();
     CO_RETURN_IF_ERROR(co_await s_.node.catalog.wait_online(std::move(offline), s_.cancel));
   }
-  if (s_.transaction.catalog == nullptr || r->statement->plan->calls_routines) {
-    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-    if (s_.transaction.catalog->version() != r->statement->catalog_version) {
-      MARK("sql: a statement that runs again meets another catalog");
-      std::vector<Type> params = r->statement->params;
-      Result<StatementRef> made =
-          co_await s_.preparer.make_statement(r->statement->parsed, std::move(params), false);
-      if (!made.ok()) co_return made.status();
-      r->statement = *made;
-    }
+  // Its routines, or a wait for an advisory lock, may have left it with another catalog.
+  if (s_.transaction.catalog != nullptr && !load_shared(s_.transaction.catalog->lease_expiry()))
+    s_.versions.drop_catalog();
+  CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+  if (s_.transaction.catalog->version() != r->statement->catalog_version) {
+    MARK("sql: a statement that runs again meets another catalog");
+    std::vector<Type> params = r->statement->params;
+    Result<StatementRef> made =
+        co_await s_.preparer.make_statement(r->statement->parsed, std::move(params), false);
+    if (!made.ok()) co_return made.status();
+    r->statement = *made;
   }
   co_return Status();
 }
@@ -240,6 +243,10 @@ PlanRunner::Mark PlanRunner::mark_effects() const {
 
 bool PlanRunner::can_undo_effects(const Mark& mark) const {
   const Mark now = mark_effects();
+  // A new snapshot must not be read by a plan whose tables may have been replaced.
+  if (s_.versions.replaced_during_wait() ||
+      (s_.transaction.writer == nullptr && s_.transaction.used.gave_back()))
+    return false;
   return s_.transaction.txn != nullptr && now.irreversible_calls == mark.irreversible_calls &&
          now.schema_changes == mark.schema_changes && now.cursors == mark.cursors;
 }
@@ -271,7 +278,8 @@ Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datu
 
 // The holder of a lock often changes schemas, which waits until no session uses an old version of
 // the catalog. So a session that waits for the lock keeps only a copy without a lease. If the
-// version has changed after the wait the copy stays, and no write can commit by it (40001).
+// version has changed after the wait the copy stays, and no write can commit by it (40001). At READ
+// COMMITTED later statements, also those of routines, take the present version.
 Task<Status> PlanRunner::await_missing(ExecContext* exec) {
   const Interruptible below(false);  // no exception may pass through txn/
   bool copied = false;
@@ -294,6 +302,9 @@ Task<Status> PlanRunner::await_missing(ExecContext* exec) {
     s_.transaction.visible = s_.transaction.catalog = leased;
     if (exec != nullptr) exec->system.catalog = leased;
   }
+  // Also after a timeout, which a handler may catch.
+  if (copied && s_.in_routine() && s_.versions.replaced_during_wait())
+    CO_RETURN_IF_ERROR(co_await s_.versions.follow_replacement());
   co_return s;
 }
 

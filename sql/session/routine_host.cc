@@ -106,6 +106,8 @@ Status RoutineHost::nested(const std::function<Status()>& work) {
     RETURN_IF_ERROR(Fiber::wait(s_.block.need_txn()));
     s_.block.begin_statement();
   }
+  if (s_.versions.replaced_during_wait())
+    RETURN_IF_ERROR(Fiber::wait(s_.versions.follow_replacement()));
   // The statement around counts as done, so that nothing inside starts the transaction again.
   ++s_.transaction.statements;
   ++levels_;
@@ -238,6 +240,7 @@ Status RoutineHost::begin_statement(const Plan& plan) {
   if (!runner.may_wait) return {};
   if (!plan.read_only && s_.statement.in_schema_change)
     return unimplemented("a function that writes during a schema change");
+  if (!s_.versions.catalog_fits()) RETURN_IF_ERROR(Fiber::wait(s_.versions.fit_catalog()));
   s_.block.begin_statement();
   s_.transaction.txn->set_lock_timeout_ms(
       static_cast<uint64_t>(s_.settings.typed().lock_timeout_ms));

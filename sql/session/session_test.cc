@@ -238,6 +238,51 @@ TEST_F(SessionTest, read_committed_shows_no_old_rows_of_a_table_that_was_emptied
   EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
 }
 
+TEST_F(SessionTest, a_routine_reads_the_present_tables_after_its_wait_for_an_advisory_lock) {
+  s.set_up(R"(CREATE TABLE t (a int); CREATE TABLE kept (a int); INSERT INTO t VALUES (1);
+    CREATE FUNCTION total() RETURNS bigint LANGUAGE plpgsql AS
+      'BEGIN RETURN (SELECT sum(a) FROM t); END';
+    CREATE FUNCTION locked_total() RETURNS bigint LANGUAGE plpgsql AS
+      'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN total(); END';
+    SET default_transaction_isolation = 'read committed')");
+  ClientSession holder(node);
+  const auto during = [&](const std::string& change, const std::string& statement) {
+    holder.set_up("SELECT pg_advisory_lock(1)");
+    auto& executor = node.client.executor();
+    std::vector<runtime::Task<Answer>> both;
+    both.push_back(s.run_async(statement));
+    both.push_back(holder.run_async(change + "; COMMIT; SELECT pg_advisory_unlock(1)"));
+    const Answer got = run_task(executor, runtime::when_all(executor, std::move(both)))[0];
+    return got.status.ok() ? got.rows.at(0) : got.status.to_string();
+  };
+  const auto only = [](const char* a) {
+    return std::string("TRUNCATE t; INSERT INTO t VALUES (") + a + ")";
+  };
+  EXPECT_EQ(during(only("2"), "SELECT locked_total()"), "2");
+  EXPECT_EQ(during(only("3"), "SELECT total() WHERE pg_advisory_xact_lock(1) IS NOT NULL"), "3");
+  // The statement around was planned for the storage that is gone.
+  EXPECT_EQ(during(only("4"), "INSERT INTO t SELECT locked_total() RETURNING a"), "4");
+  EXPECT_EQ(s.run("SELECT total()").rows.at(0), "8");
+
+  s.set_up("BEGIN; INSERT INTO kept VALUES (1)");
+  EXPECT_EQ(during("CREATE TABLE other (a int)", "SELECT locked_total()"), "8");
+  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
+  s.set_up("BEGIN; INSERT INTO t VALUES (1)");
+  EXPECT_NE(during(only("5"), "SELECT locked_total()").find("schema change"), std::string::npos);
+  s.set_up("ROLLBACK");
+}
+
+TEST_F(SessionTest, a_name_of_another_database_is_not_taken_for_a_local_one) {
+  s.set_up("CREATE TABLE t (a int)");
+  EXPECT_EQ(s.run("SELECT (current_database() || '.public.t')::regclass").rows.at(0), "t");
+  for (const auto& [expression, error] : {std::pair{"'o.public.t'::regclass", "0A000"},
+                                          {"to_regclass('o.public.t')", "0A000"},
+                                          {"to_regproc('o.pg_catalog.now')", "0A000"},
+                                          {"to_regclass('a.b.public.t')", "42601"},
+                                          {"to_regprocedure('now')", "22P02"}})
+    EXPECT_EQ(s.run(std::string("SELECT ") + expression).status.sqlstate().view(), error);
+}
+
 TEST_F(SessionTest, split_at_runs_beside_other_statements_and_counts_as_a_write) {
   EXPECT_EQ(
       s.query("CREATE TABLE t (a int PRIMARY KEY); /**/ ALTER  TABLE t SPLIT AT VALUES (1), (2)"),
