@@ -117,7 +117,8 @@ TEST(Plants, that_are_missing_are_found) {
   EXPECT_EQ(differences({"a", "b"}, {"a"}), Names{"b"});
   EXPECT_EQ(differences({"a"}, {"a", "b"}), Names{"b"});
   EXPECT_FALSE(differences({"a", "a"}, {"a", "a"}).empty());
-  const std::vector<Row> good = rows_of("# a comment\na rule: of two | plant | sql-bank | 30 | 2\n");
+  const std::vector<Row> good =
+      rows_of("# a comment\na rule: of two | plant | sql-bank | 30 | 2\n");
   ASSERT_EQ(good.size(), 1u);
   EXPECT_EQ(good[0].plant + good[0].workload + std::to_string(good[0].seeds), "plantsql-bank30");
   const std::vector<Row> often = rows_of("a rule | plant | bank --favor-fault rot | 30 | 2\n");
