@@ -42,6 +42,11 @@ void Reservations::end(TxnId txn) {
 
 std::optional<runtime::Instant> Reservations::delay(const BatchRequest& batch, Timestamp read_ts) {
   reserved_.remove_if([now = executor_.now()](const Reservation& r) { return r.until <= now; });
+  // Refreshes and recoveries are steps of other commits, which may have reserved the same rows.
+  const auto is_read = [](const Request& r) {
+    return std::holds_alternative<GetRequest>(r) || std::holds_alternative<ScanRequest>(r);
+  };
+  if (!std::ranges::all_of(batch.requests, is_read)) return std::nullopt;
   for (const Reservation& r : reserved_) {
     if (r.txn != batch.txn.id && !free_to_evaluate(r.rows, batch, read_ts)) return r.until;
   }

@@ -2,7 +2,7 @@
 //
 // A commit that is bound to a timestamp is refused if others have read its rows above it. It
 // refreshes its reads and comes back, but by then a busy row has been read again. So from its second
-// refusal on its rows are reserved: reads that would refuse it once more wait until it is back.
+// refusal on its rows are reserved: gets and scans that would refuse it again wait until it is back.
 //
 // A reservation only delays reads, so no safety rule rests on it. It ends by itself after a few of
 // the commit's round trips, in case the commit has failed elsewhere.
