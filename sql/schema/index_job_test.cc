@@ -98,6 +98,18 @@ TEST_F(JobControlTest, a_paused_build_ends_when_a_rewrite_has_filled_its_index) 
   EXPECT_TRUE(admin.run("SELECT * FROM quorate.verify()").rows.empty());
 }
 
+TEST_F(JobControlTest, a_cancel_comes_too_late_when_a_rewrite_has_filled_the_index) {
+  admin.set_up("PAUSE JOB " + id);
+  wait();
+  holder.set_up("COMMIT; REINDEX TABLE t");
+  admin.set_up("CANCEL JOB " + id);
+  wait();
+  ASSERT_TRUE(built.has_value());
+  EXPECT_TRUE(built->status.ok()) << built->status.to_string();
+  EXPECT_EQ(indexes(), "true");
+  EXPECT_EQ(request(), Bytes());
+}
+
 TEST_F(JobControlTest, a_paused_orphan_whose_index_is_dropped_leaves_no_rows) {
   // The record of a build that this node began before its restart.
   IndexBuild orphan;
