@@ -315,6 +315,10 @@ Result<bool> relation_is_there(CatalogWriter& w, DdlContext& c, const SchemaDesc
 
 Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
                        const ForeignKeyDefinition& key) {
+  // The checks stand in the order of PostgreSQL's.
+  if (!key.name.empty() && constraint_exists(*t, key.name))
+    return ddl_error(sqlstate::kDuplicateObject, "constraint \"" + key.name + "\" for relation \"" +
+                                                     t->name + "\" already exists");
   bool self =
       key.referenced.name == t->name &&
       (key.referenced.schema.empty() || lookup_table(w.data(), c, key.referenced) == nullptr ||
@@ -324,6 +328,11 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
     ASSIGN_OR_RETURN(other, require_table(w.data(), c, key.referenced));
   }
   const TableDescriptor& parent = self ? *t : *other;
+  if (key.not_valid && t->partition_key && w.data().table(t->oid))
+    return ddl_error(sqlstate::kWrongObjectType,
+                     "cannot add NOT VALID foreign key on partitioned table \"" + t->name +
+                         "\" referencing relation \"" + parent.name + "\"")
+        .with_detail("This feature is not yet supported on partitioned tables.");
   RETURN_IF_ERROR(check_temporary_reference(w.data(), *t, parent));
   ForeignKeyDescriptor d;
   d.referenced_table = parent.oid;
@@ -349,21 +358,18 @@ Status add_foreign_key(CatalogWriter& w, DdlContext& c, TableDescriptor* t,
     if (!parent.primary_key()->unique) return deferrable_parent("primary key", parent);
     for (const auto& k : parent.indexes[0].columns) d.referenced_columns.push_back(k.column);
   }
-  if (d.columns.size() != d.referenced_columns.size())
-    return ddl_error(sqlstate::kInvalidForeignKey,
-                     "number of referencing and referenced columns for foreign key disagree");
   const IndexDescriptor* index = key_over(parent, d.referenced_columns);
   if (index == nullptr)
     return ddl_error(sqlstate::kInvalidForeignKey,
                      "there is no unique constraint matching given keys for referenced table \"" +
                          parent.name + "\"");
   if (!index->unique) return deferrable_parent("unique constraint", parent);
+  if (d.columns.size() != d.referenced_columns.size())
+    return ddl_error(sqlstate::kInvalidForeignKey,
+                     "number of referencing and referenced columns for foreign key disagree");
   d.referenced_index = index->id;
   d.name = key.name.empty() ? choose_constraint_name(*t, w.data(), joined(key.columns), "fkey")
                             : key.name;
-  if (!key.name.empty() && constraint_exists(*t, key.name))
-    return ddl_error(sqlstate::kDuplicateObject, "constraint \"" + key.name + "\" for relation \"" +
-                                                     t->name + "\" already exists");
   RETURN_IF_ERROR(check_foreign_key_types(*t, d, parent));
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   t->foreign_keys.push_back(std::move(d));

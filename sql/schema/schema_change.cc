@@ -228,7 +228,8 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   const auto stays = [&](const IndexDescriptor& i) {
     return i.oid == build.index && i.state == SchemaState::kPublic;
   };
-  co_return table != nullptr&& std::ranges::any_of(table->indexes, stays) ? Status() : done;
+  if (table != nullptr && std::ranges::any_of(table->indexes, stays)) co_return Status();
+  co_return done;
 }
 
 Task<Status> create_index_in(const CreateIndex* s, CatalogWriter* w, DdlContext* c) {

@@ -173,15 +173,8 @@ Status settle_partitioned(const CatalogData& data, TableDescriptor* t) {
                                      kind, t->name, t->column(key.column)->name));
     }
   }
-  for (ForeignKeyDescriptor& key : t->foreign_keys) {
+  for (ForeignKeyDescriptor& key : t->foreign_keys)
     key.validated |= !data.table(t->oid);  // a new table has no rows
-    if (!key.validated)
-      return ddl_error(sqlstate::kWrongObjectType,
-                       fmt::format("cannot add NOT VALID foreign key on partitioned table \"{}\" "
-                                   "referencing relation \"{}\"",
-                                   t->name, data.table(key.referenced_table)->name))
-          .with_detail("This feature is not yet supported on partitioned tables.");
-  }
   return {};
 }
 
