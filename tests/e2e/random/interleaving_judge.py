@@ -101,7 +101,8 @@ def is_forced(event: Event, trace: Trace) -> bool:
     held = [e for t in trace.transactions() if t[-1].end >= event.start for e in t
             if e.step.session != event.step.session and e.start < event.end]
     if event.answer == "55P03":
-        return any(map(is_miss_by_key, held))
+        # A statement that waits for one row may hold others. PostgreSQL meets rows in the order of its pages.
+        return any(is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
     if event.answer == "23503":
         return "on table \"entry\"" in event.message and event.message.startswith("update or delete") and any(
             e.answer and e.step.sql.startswith("DELETE FROM entry") for e in held)
@@ -132,17 +133,34 @@ def orders(trace: Trace) -> Iterator[list[Event]]:
             yield [e for sent, turn in zip(events, turns) for e in [sent] * (sent.step not in late) + list(turn)]
 
 
+def after_wait(event: Event, trace: Trace) -> Step:
+    """Makes PostgreSQL test a changed row against a sub-query again, as Quorate does, by hiding it from joins.
+
+    A statement may also have locked all its rows late, and yet not see those that were inserted during its wait,
+    unless one has taken the key of a deleted row."""
+    sql = re.sub(r"(NOT EXISTS|a\.team IN) \(SELECT[^()]*\)", r"coalesce(\g<0>)", event.step.sql)
+    returned = [row[0] for row in event.answer] if isinstance(event.answer, list) else []
+    tags = [row[0] for t in trace.transactions() if committed(t) and event.start < t[-1].end <= event.end
+            for e in lasting(t) if e.step.sql.startswith("INSERT INTO account") for row in e.answer
+            if row[1] == "0" and not (row[0] in returned and re.search(r"VALUES \([1-4],", e.step.sql))]
+    if tags and event.step.many_rows:
+        sql = sql.replace("WHERE", f"WHERE a.tag NOT IN ({', '.join(tags)}) AND", 1)
+    return event.step if sql == event.step.sql else Step(event.step.session, sql)
+
+
 def has_order(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
     # Above READ COMMITTED a conflict may be noticed at any statement of a transaction that it ends.
     doomed = {e.step for t in trace.transactions() for e in t if schedule.level != LEVELS[0] and not committed(t)}
+    stand_ins = {e.step: stand_in(e, trace) for e in trace.events.values()}
+    compared = [e for e in trace.events.values() if stand_ins[e.step] is e.step]
+    variant = stand_ins | {e.step: after_wait(e, trace) for e in compared if e.waited}
     for order in itertools.islice(orders(trace), ATTEMPTS):
-        steps = [stand_in(e, trace) for e in order]
-        other = postgres.play(Schedule(schedule.variant, schedule.level, steps))
-        if other.tables == trace.tables and all(
-                step is not e.step or other.events[step].answer == e.answer
-                or step in doomed and other.events[step].answer in ("40001", "25P02")
-                for e, step in zip(order, steps)):
-            return True
+        for steps in [stand_ins] + [variant] * (variant != stand_ins):
+            other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
+            if other.tables == trace.tables and all(
+                    answer == e.answer or e.step in doomed and answer in ("40001", "25P02")
+                    for e in compared for answer in [other.events[steps[e.step]].answer]):
+                return True
     return False
 
 
@@ -251,6 +269,9 @@ ALLOWED: dict[str, Rule] = {
     "who gets 40001 above READ COMMITTED": lambda d: d.schedule.level != LEVELS[0] and d.answers("40001"),
     "40001 for a row that left its partition": lambda d: moves_rows(d.schedule) and d.answers("40001"),
     "a statement that ran again after a key changed": lambda d: d.after_wait_for("SET id", "DELETE FROM account"),
+    "a statement that ran again for a partition that it read after its wait": lambda d:
+    d.schedule.variant == "partitioned" and d.after_wait_for("INSERT INTO account") and any(
+        q.step.many_rows for _, q in d.pairs),
     "a sub-query that PostgreSQL turns into a join": lambda d: d.after_wait_for("SET team") and d.sent("FROM team"),
     "a snapshot that includes a later commit": lambda d: d.schedule.level != LEVELS[0] and d.reads_later_commit(),
     "a foreign key locks no parent at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
