@@ -228,19 +228,18 @@ namespace {
 Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s, const TablePtr& found) {
   TableDescriptor t = *found;
   if (s.kind == Rename::Kind::kColumn) {
+    if (t.column(std::string_view(s.old_part)) == nullptr)
+      return ddl_error(sqlstate::kUndefinedColumn, "column \"" + s.old_part + "\" does not exist");
     if (t.column(std::string_view(s.new_name)) != nullptr)
       return ddl_error(sqlstate::kDuplicateColumn, "column \"" + s.new_name + "\" of relation \"" +
                                                        t.name + "\" already exists");
     for (auto& column : t.columns)
-      if (!column.dropped && column.name == s.old_part) {
-        column.name = s.new_name;
-        RETURN_IF_ERROR(check_row_type_change(w.data(), c.database, t));
-        RETURN_IF_ERROR(restate_expressions(w, found, &t));
-        return w.put(std::move(t));
-      }
-    return ddl_error(sqlstate::kUndefinedColumn, "column \"" + s.old_part + "\" does not exist");
+      if (!column.dropped && column.name == s.old_part) column.name = s.new_name;
+    RETURN_IF_ERROR(check_row_type_change(w.data(), c.database, t));
+    RETURN_IF_ERROR(restate_expressions(w, found, &t));
+    return w.put(std::move(t));
   }
-  if (constraint_exists(t, s.new_name))
+  if (constraint_exists(t, s.old_part) && constraint_exists(t, s.new_name))
     return ddl_error(
         sqlstate::kDuplicateObject,
         "constraint \"" + s.new_name + "\" for relation \"" + t.name + "\" already exists");

@@ -83,6 +83,8 @@ SHOW search_path;
 RESET search_path;
 ALTER TABLE customer RENAME TO buyer;
 ALTER TABLE buyer RENAME COLUMN city TO town;
+ALTER TABLE buyer RENAME COLUMN city TO town;
+ALTER TABLE buyer RENAME CONSTRAINT nothing TO customer_name_city;
 ALTER TABLE buyer RENAME CONSTRAINT customer_name_city TO buyer_name_town;
 ALTER INDEX orders_by_customer RENAME TO orders_by_buyer;
 \d buyer
