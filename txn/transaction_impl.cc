@@ -214,8 +214,16 @@ void TransactionImpl::retry_statement() {
   ++channel_.stats.retries;
   channel_.node().counters.restarts.add();
   const uint64_t retries = statement_retries_ + 1;
+  const Timestamp uncertainty = channel_.header.uncertainty;
+  const uint64_t era = clock_era_;
+  TxnChannel::Observed observed = channel_.exchange_observed({});
   begin_statement();
   statement_retries_ = retries;
+  // The client's real time is still that of the first attempt. With a new uncertainty each time, a
+  // statement that reads several busy nodes would never end.
+  if (era != clock_era_) return;
+  channel_.header.uncertainty = std::max(uncertainty, channel_.header.read_ts);
+  channel_.exchange_observed(std::move(observed));
 }
 
 // A record of the old id may say ABORTED for good, so the next attempt has a new one; locks of the

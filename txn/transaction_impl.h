@@ -132,6 +132,10 @@ class TransactionImpl : public Transaction {
                                   ReadOptions options, int n);
   runtime::Task<range::BatchResponse> send_get(Target target, std::vector<Bytes> keys,
                                                ReadOptions options);
+  // The keys whose leaseholders should be observed before this scan, if any. `first`: the range
+  // of its first key, where known.
+  std::optional<KeySpan> span_to_observe(const ScanOptions& options,
+                                         const range::RangeDescriptor* first) const;
   runtime::Task<Result<range::RowSet>> scan_range(ScanOptions options, KeySpan* rest);
   Status take_scan(const ScanOptions& options, KeySpan covered, Timestamp at,
                    range::ScanResponse* got, KeySpan* rest);

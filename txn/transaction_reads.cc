@@ -3,6 +3,7 @@
 
 #include "base/mark.h"
 #include "txn/interleaved_reads.h"
+#include "txn/observe_clocks.h"
 #include "txn/retry.h"
 #include "txn/transaction_impl.h"
 
@@ -22,6 +23,11 @@ namespace {
 
 bool takes_lock(const ReadOptions& options) {
   return options.lock != LockMode::kNone && options.wait != WaitPolicy::kPass;
+}
+
+// Clients avoid deadlocks by locking rows in key order, so ranges are asked one after another.
+bool locks_in_order(const ReadOptions& options) {
+  return options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock && !options.check;
 }
 
 // What a SKIP LOCKED query looks at before it locks: only what it then locks is relied on.
@@ -323,10 +329,12 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
     int order = keys[a.key].compare(keys[b.key]);
     return order != 0 ? order < 0 : a.key < b.key;
   });
-  for (int n = 0; std::any_of(slots.begin(), slots.end(), [](const Slot& s) { return !s.done; });
-       ++n) {
+  auto open = std::ranges::count(slots, false, &Slot::done);
+  for (int n = 0; open > 0;) {
     Status s = co_await get_round(&slots, &keys, options, n);
     if (!s.ok()) co_return s;
+    const auto before = std::exchange(open, std::ranges::count(slots, false, &Slot::done));
+    if (open == before || !locks_in_order(options)) ++n;
   }
   std::sort(slots.begin(), slots.end(), [](const Slot& a, const Slot& b) { return a.key < b.key; });
   for (const Slot& s : slots) bytes += s.rows->key(s.row).size() + s.rows->value(s.row).size();
@@ -343,7 +351,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   co_return std::move(out);
 }
 
-// Asks for all slots that are not done, one request a range, beside each other.
+// Asks for the slots that are not done, one request a range, beside each other or for the next range.
 Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
                                         ReadOptions options, int n) {
   std::vector<Slot*> open;
@@ -356,6 +364,11 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
   RangeSender& sender = channel_.node().sender;
   Result<std::vector<KeyGroup>> groups = co_await sender.group_keys(&views, channel_.token);
   if (!groups.ok()) co_return groups.status();
+  if (groups->size() > 1 && locks_in_order(options)) {
+    const bool descending = std::ranges::is_sorted(*keys, std::greater());
+    if (descending) groups->front() = std::move(groups->back());
+    groups->resize(1);
+  }
   Timestamp at = channel_.header.read_ts;
   std::vector<Task<BatchResponse>> sends;
   for (const KeyGroup& g : *groups) {
@@ -412,9 +425,31 @@ Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
   return scan_stored(std::move(options), rest);
 }
 
+// Only while nothing has been read, when the read timestamp moves without a refresh. A read-only
+// block that has answered can't be run again, and may go on to any table: pg_dump is one.
+std::optional<KeySpan> TransactionImpl::span_to_observe(const ScanOptions& options,
+                                                        const range::RangeDescriptor* first) const {
+  if (!reads_.empty() || channel_.header.read_ts >= channel_.header.uncertainty ||
+      (options.rows_max != 0 && options.rows_max < limits::kScanYieldRows) ||
+      options.lock != LockMode::kNone || only_looks(options) || options.span.empty())
+    return std::nullopt;
+  if (options_.read_only && seen_ && options_.isolation != Isolation::kReadCommitted)
+    return KeySpan{Bytes(1, range::keys::kTablePrefix), Bytes()};
+  if (first != nullptr && first->span.contains(options.span)) return std::nullopt;
+  return options.span;
+}
+
 Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* rest) {
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  RangeSender& sender = channel_.node().sender;
+  if (std::optional<KeySpan> span = span_to_observe(options, sender.cached(options.span.start))) {
+    co_await observe_clocks(&channel_, std::move(*span));
+    // Another read of the statement may have been answered meanwhile.
+    const Timestamp now = sender.clock().now();
+    if (reads_.empty())
+      CO_RETURN_IF_ERROR(co_await raise(std::min(now, channel_.header.uncertainty)));
+  }
   while (true) {
     if (options.span.empty()) {
       *rest = KeySpan::nothing();
@@ -511,7 +546,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
   if (runs_.active() || options.span.empty() || !usable(options.lock != LockMode::kNone).ok())
     return false;
   const range::Router::Local local = channel_.node().sender.local(options.span.start);
-  if (local.leaseholder == nullptr) return false;
+  if (local.leaseholder == nullptr || span_to_observe(options, local.descriptor)) return false;
   scan_.span = options.span;
   if (!local.descriptor->span.contains(options.span)) {
     if (options.reverse) return false;  // it begins in a later range

@@ -149,6 +149,84 @@ TEST_F(TransactionTest, read_committed_runs_the_statement_again_alone) {
   EXPECT_EQ(ranges_.settled_value("a"), "3");
 }
 
+// Rows "a" and "z" lie in two stores, and both are written again during each attempt.
+TEST_F(TransactionTest, read_committed_keeps_its_uncertainty_when_a_statement_runs_again) {
+  auto t = client_->begin({.isolation = Isolation::kReadCommitted});
+  t->begin_statement();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    ASSERT_TRUE(run(t->get({"a"}, {})).ok());
+    ASSERT_TRUE(set("a", "1").ok());
+    ASSERT_TRUE(set("z", "1").ok());
+    const Status read = run(t->get({"z"}, {})).status();
+    ASSERT_EQ(read.ok(), attempt == 1);
+    if (!read.ok()) t->retry_statement();
+  }
+}
+
+// The fake's stores take turns, so the first and the third range share one.
+TEST_F(TransactionTest, a_store_s_observed_clock_counts_for_a_range_that_is_met_later) {
+  ranges_.split("t");
+  auto t = client_->begin({});
+  ASSERT_TRUE(get(*t, "a").ok());
+  ASSERT_TRUE(set("a", "1").ok());
+  ASSERT_TRUE(set("z", "1").ok());
+  const Result<range::RowSet> row = get(*t, "z");
+  ASSERT_TRUE(row.ok()) << row.status().message();
+  EXPECT_FALSE(row->present(0));
+}
+
+TEST_F(TransactionTest, a_scan_of_several_ranges_is_not_refused_for_rows_written_during_it) {
+  ASSERT_TRUE(set("a", "1").ok());
+  auto t = client_->begin({});
+  ASSERT_TRUE(set("z", "1").ok());  // perhaps before it, by a faster clock
+  ScanOptions scan;
+  scan.span = {"a", "zz"};
+  for (const char* key : {"a", "z"}) {
+    const Result<range::RowSet> rows = run(t->scan(scan, &scan.span));
+    ASSERT_TRUE(rows.ok()) << rows.status().message();
+    ASSERT_EQ(rows->size(), 1u);
+    EXPECT_EQ(rows->key(0), key);
+    EXPECT_EQ(rows->value(0), "1");
+    ASSERT_TRUE(set("a", "2").ok());
+    ASSERT_TRUE(set("z", "2").ok());
+  }
+}
+
+TEST_F(TransactionTest, a_read_only_block_observes_the_stores_of_other_tables_too) {
+  auto t = client_->begin({.isolation = Isolation::kRepeatableRead, .read_only = true});
+  t->note_results_seen();
+  ScanOptions scan;
+  scan.span = {"a", "b"};
+  ASSERT_TRUE(run(t->scan(scan, &scan.span)).ok());
+  ASSERT_TRUE(set("a", "1").ok());
+  ASSERT_TRUE(set("z", "1").ok());
+  const Result<range::RowSet> row = get(*t, "z");
+  ASSERT_TRUE(row.ok()) << row.status().message();
+  EXPECT_FALSE(row->present(0));
+}
+
+runtime::Task<void> lock_rows(Transaction* t, std::vector<Bytes> keys) {
+  const ReadOptions locking{.lock = LockMode::kExclusive};
+  const Result<range::RowSet> rows = co_await t->get(std::move(keys), locking);
+  EXPECT_TRUE(rows.ok());
+}
+
+TEST_F(TransactionTest, ranges_are_locked_in_the_order_of_the_keys) {
+  for (const std::vector<Bytes>& keys : {std::vector<Bytes>{"a", "z"}, {"z", "a"}}) {
+    auto t = client_->begin({}), holder = client_->begin({});
+    ASSERT_TRUE(get(*holder, keys[0], LockMode::kExclusive).ok());
+    runtime::TaskScope scope(executor_);
+    scope.spawn(lock_rows(t.get(), keys));
+    ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
+    EXPECT_EQ(ranges_.locks(), 1u) << "the second key is free while the first is waited for";
+    run(holder->rollback());
+    ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
+    EXPECT_EQ(ranges_.locks(), 2u);
+    run(t->rollback());
+    settle();
+  }
+}
+
 // safety: locks-save-work. A client computes from what FOR UPDATE has shown it.
 TEST_F(TransactionTest, read_committed_does_not_write_over_what_came_while_its_lock_was_lost) {
   for (const bool locks_again : {true, false}) {

@@ -1,5 +1,9 @@
 #include "txn/txn_channel.h"
 
+#include <algorithm>
+
+#include "base/mark.h"
+
 namespace quorate::txn {
 
 using range::BatchRequest;
@@ -10,6 +14,13 @@ using runtime::Task;
 namespace {
 // A transaction over more ranges than this does without observed timestamps for the rest.
 constexpr size_t kRangesRemembered = 256;
+
+bool is_plain_read(const range::Request& request) {
+  if (const auto* get = std::get_if<range::GetRequest>(&request))
+    return get->lock == LockMode::kNone;
+  const auto* scan = std::get_if<range::ScanRequest>(&request);
+  return scan != nullptr && scan->lock == LockMode::kNone;
+}
 }  // namespace
 
 Timestamp TxnChannel::observed_at(RangeId range) const {
@@ -36,10 +47,12 @@ void TxnChannel::note_obstacle(RangeId range, const BatchResponse& response) {
     if (e.kind == range::TraceKind::kConflict) *obstacle = {obstacle->range, e.key, e.txn, e.node};
 }
 
+bool TxnChannel::has_observed(StoreId store) const {
+  return std::ranges::any_of(observed_, [store](const auto& seen) { return seen.first == store; });
+}
+
 void TxnChannel::note_store(RangeId range, StoreId store, Timestamp now) {
-  bool met = false;
-  for (auto& [s, ts] : observed_) met = met || s == store;
-  if (!met) observed_.emplace_back(store, now);
+  if (!has_observed(store)) observed_.emplace_back(store, now);
   for (auto& [r, served_by] : served_by_) {
     if (r == range) {
       served_by = store;
@@ -76,6 +89,7 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
   batch.lock_timeout_ms = lock_timeout_ms;
   batch.patience_ms = patience_ms + lock_timeout_ms;  // so that the timeout is what ends a wait
   batch.requests = std::move(requests);
+  const bool unbounded = !batch.txn.observed && is_plain_read(batch.requests.front());
   const auto traced = trace ? trace->sends(batch) : nullptr;
   ++stats.requests;
   node_.counters.requests.add();
@@ -83,7 +97,39 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
   note(range, response);
   if (obstacle != nullptr) note_obstacle(range, response);
   if (traced && trace) trace->answered(*traced, response);
+  if (unbounded && response.outcome == range::Outcome::kNeedTimestamp) {
+    // Only the answer has told which store serves the range. If that store was met before the
+    // row was written, the same read is certain now.
+    if (const Timestamp observed = observed_at(range); observed && observed < response.need) {
+      MARK("txn: an uncertain row is newer than its store's observed clock");
+      response.need = header.read_ts;
+    }
+  }
   co_return response;
+}
+
+void TxnChannel::observe_own_clock() {
+  const StoreId own(node_.sender.node().value);
+  if (!has_observed(own)) observed_.emplace_back(own, node_.sender.clock().peek());
+}
+
+// A refresh of no reads waits for nothing, and every release answers it.
+Task<Status> TxnChannel::observe_clock(Target target, uint64_t patience_ms) {
+  range::RefreshRequest nothing;
+  nothing.to = header.read_ts;
+  BatchRequest batch;
+  batch.range = target.id;
+  batch.generation = target.generation;
+  batch.txn = header;
+  batch.patience_ms = patience_ms;
+  batch.requests.emplace_back(std::move(nothing));
+  const auto traced = trace ? trace->sends(batch) : nullptr;
+  ++stats.requests;
+  node_.counters.requests.add();
+  const BatchResponse response = co_await node_.sender.send(std::move(batch), token);
+  if (response.outcome == range::Outcome::kOk) note(target.id, response);
+  if (traced && trace) trace->answered(*traced, response);
+  co_return response.error;
 }
 
 }  // namespace quorate::txn

@@ -38,14 +38,18 @@ class TxnChannel {
   // would note of the answer.
   range::Leaseholder::Reader reader(const range::Router::Local& local);
   void note_in_place(const range::Router::Local& local);
+  // Requests that only note a store's clock: this node's, and that of the range's leaseholder.
+  void observe_own_clock();
+  runtime::Task<Status> observe_clock(Target target, uint64_t patience_ms);
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
   using Observed = std::vector<std::pair<StoreId, Timestamp>>;
-  // For a statement that is suspended and resumed.
+  // For a statement that is suspended and resumed, or run again.
   Observed exchange_observed(Observed other) { return std::exchange(observed_, std::move(other)); }
   NodeParts& node() { return node_; }
 
  private:
+  bool has_observed(StoreId store) const;
   Timestamp observed_at(RangeId range) const;
   void note(RangeId range, const range::BatchResponse& response);
   void note_obstacle(RangeId range, const range::BatchResponse& response);

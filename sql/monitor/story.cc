@@ -56,6 +56,7 @@ class StoryWriter {
                           fmt::format("{} {} of {}", s.locks ? "Lock and scan" : "Scan",
                                       counted_text(s.count, "row"), names_.relation(s.key)));
       case StepKind::kRefresh:
+        if (s.count == 0) return story_line("Clock", "Read the leaseholder's clock");
         return story_line("Refresh", "Recheck " + counted_text(s.count, "earlier read") +
                                          " at the transaction's later timestamp");
       case StepKind::kCommit:
