@@ -95,6 +95,16 @@ TEST_F(RoundTrips, elsewhere_each_visit_to_the_leaseholders_adds_one) {
   expect_cost("UPDATE t SET v = v + 1 WHERE id IN (1, 2, 3)", 3, 2 * kFarMs + kNearMs);
 }
 
+TEST_F(RoundTrips, only_order_by_locks_one_range_after_another) {
+  connect(2);
+  const std::string query = "SELECT v FROM t WHERE id IN (1, 2, 3)";
+  run(query);  // fills the router's cache
+  const std::string explain = "EXPLAIN (ANALYZE, CONSENSUS) " + query;
+  EXPECT_EQ(number_after(run(explain + " FOR UPDATE"), "Round Trips: "), 1);
+  // One to find the rows, and one for each lock.
+  EXPECT_EQ(number_after(run(explain + " ORDER BY id FOR UPDATE"), "Round Trips: "), 4);
+}
+
 runtime::Task<void> read_row_2(runtime::Env* env, std::string address, const bool* stop,
                                int* reads) {
   check::SqlClient reader(*env);

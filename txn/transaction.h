@@ -57,6 +57,9 @@ struct ReadOptions {
   // A constraint's check (unique, foreign key): what it read must still hold at commit, at every
   // isolation level (safety: locks-save-work).
   bool check = false;
+  // A locking get asks one range after another, not all at once: more round trips, but clients that
+  // all lock in key order can't deadlock. Descending keys are locked backwards.
+  bool in_order = false;
 };
 
 struct ScanOptions : ReadOptions {

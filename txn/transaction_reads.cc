@@ -25,9 +25,9 @@ bool takes_lock(const ReadOptions& options) {
   return options.lock != LockMode::kNone && options.wait != WaitPolicy::kPass;
 }
 
-// Clients avoid deadlocks by locking rows in key order, so ranges are asked one after another.
+// Order matters only to a read that can wait.
 bool locks_in_order(const ReadOptions& options) {
-  return options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock && !options.check;
+  return options.in_order && options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock;
 }
 
 // What a SKIP LOCKED query looks at before it locks: only what it then locks is relied on.
@@ -351,7 +351,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   co_return std::move(out);
 }
 
-// Asks for the slots that are not done, one request a range, beside each other or for the next range.
+// Asks for the slots that are not done, one request a range: all ranges at once, or the next one.
 Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
                                         ReadOptions options, int n) {
   std::vector<Slot*> open;

@@ -206,7 +206,7 @@ TEST_F(TransactionTest, a_read_only_block_observes_the_stores_of_other_tables_to
 }
 
 runtime::Task<void> lock_rows(Transaction* t, std::vector<Bytes> keys) {
-  const ReadOptions locking{.lock = LockMode::kExclusive};
+  const ReadOptions locking{.lock = LockMode::kExclusive, .in_order = true};
   const Result<range::RowSet> rows = co_await t->get(std::move(keys), locking);
   EXPECT_TRUE(rows.ok());
 }

@@ -103,6 +103,7 @@ class LockRows : public Operator {
     txn::ReadOptions options;
     options.lock = target.mode;
     options.wait = target.wait;
+    options.in_order = node_.locks_in_order;
     auto rows = std::make_shared<range::RowSet>();
     if (!context_.txn->try_get(keys, options, rows.get())) {
       auto locked = co_await context_.txn->get(std::move(keys), options);

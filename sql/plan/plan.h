@@ -286,6 +286,7 @@ struct PlanNode {
   range::ColumnSet used = range::kAllColumns;
   range::LockMode lock = range::LockMode::kNone;
   range::WaitPolicy wait = range::WaitPolicy::kBlock;
+  bool locks_in_order = false;  // kLockRows: see txn::ReadOptions::in_order
   bool with_version =
       false;  // two further slots: the row's version (int) and whether it was found (bool)
 

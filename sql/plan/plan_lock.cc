@@ -233,6 +233,7 @@ Result<Recheck> QueryPlanner::plan_recheck(const ConditionPart& part, const Layo
 Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p) {
   p->node = node_above(NodeKind::kLockRows, std::move(p->node));
   PlanNode& node = *p->node;
+  node.locks_in_order = !query_.order_by.empty();
   std::vector<uint32_t> locked;
   for (const RowLock& lock : locks) {
     for (uint32_t relation : lock.relations) {
