@@ -58,7 +58,7 @@ struct ReadOptions {
   // isolation level (safety: locks-save-work).
   bool check = false;
   // A locking get asks one range after another, not all at once: more round trips, but clients that
-  // all lock in key order can't deadlock. Descending keys are locked backwards.
+  // all lock in key order can't deadlock.
   bool in_order = false;
 };
 
@@ -101,7 +101,7 @@ class Transaction {
   // what it read before. With `own_writes`, reads in between see all that was written so far.
   virtual void suspend_statement(bool own_writes) = 0;
   virtual void resume_statement() = 0;  // does nothing where none is suspended
-  // READ COMMITTED: moves the read timestamp to now. Own writes are seen as before.
+  // Moves the read timestamp to now. Above READ COMMITTED only before the first read or write.
   virtual void renew_snapshot() = 0;
   virtual void set_cancel(runtime::CancelToken token) = 0;  // for what follows
   virtual void set_lock_timeout_ms(uint64_t ms) = 0;

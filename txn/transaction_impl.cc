@@ -139,11 +139,11 @@ void TransactionImpl::begin_statement() {
   loading_ = false;
   statement_seen_ = false;
   statement_retries_ = 0;
-  renew_snapshot();
+  if (options_.isolation == Isolation::kReadCommitted) renew_snapshot();
 }
 
 void TransactionImpl::renew_snapshot() {
-  if (options_.isolation != Isolation::kReadCommitted || options_.as_of) return;
+  if (options_.as_of) return;
   if (!suspended_.empty() && !suspended_.back())
     suspended_.back() =
         Snapshot{snapshot_taken_, channel_.header.read_ts, channel_.header.uncertainty,

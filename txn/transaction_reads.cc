@@ -364,11 +364,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
   RangeSender& sender = channel_.node().sender;
   Result<std::vector<KeyGroup>> groups = co_await sender.group_keys(&views, channel_.token);
   if (!groups.ok()) co_return groups.status();
-  if (groups->size() > 1 && locks_in_order(options)) {
-    const bool descending = std::ranges::is_sorted(*keys, std::greater());
-    if (descending) groups->front() = std::move(groups->back());
-    groups->resize(1);
-  }
+  if (groups->size() > 1 && locks_in_order(options)) groups->resize(1);
   Timestamp at = channel_.header.read_ts;
   std::vector<Task<BatchResponse>> sends;
   for (const KeyGroup& g : *groups) {

@@ -212,19 +212,17 @@ runtime::Task<void> lock_rows(Transaction* t, std::vector<Bytes> keys) {
 }
 
 TEST_F(TransactionTest, ranges_are_locked_in_the_order_of_the_keys) {
-  for (const std::vector<Bytes>& keys : {std::vector<Bytes>{"a", "z"}, {"z", "a"}}) {
-    auto t = client_->begin({}), holder = client_->begin({});
-    ASSERT_TRUE(get(*holder, keys[0], LockMode::kExclusive).ok());
-    runtime::TaskScope scope(executor_);
-    scope.spawn(lock_rows(t.get(), keys));
-    ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
-    EXPECT_EQ(ranges_.locks(), 1u) << "the second key is free while the first is waited for";
-    run(holder->rollback());
-    ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
-    EXPECT_EQ(ranges_.locks(), 2u);
-    run(t->rollback());
-    settle();
-  }
+  auto t = client_->begin({}), holder = client_->begin({});
+  ASSERT_TRUE(get(*holder, "a", LockMode::kExclusive).ok());
+  runtime::TaskScope scope(executor_);
+  scope.spawn(lock_rows(t.get(), {"z", "a"}));
+  ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
+  EXPECT_EQ(ranges_.locks(), 1u) << "the second key is free while the first is waited for";
+  run(holder->rollback());
+  ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::milliseconds(10), {})).ok());
+  EXPECT_EQ(ranges_.locks(), 2u);
+  run(t->rollback());
+  settle();
 }
 
 // safety: locks-save-work. A client computes from what FOR UPDATE has shown it.

@@ -161,22 +161,20 @@ void TransactionBlock::show_modes() {
                     t_.modes.deferrable.value_or(t.default_deferrable) ? "on" : "off");
 }
 
-// After a statement that took a lock: the next ones should see what its last holder committed. A
-// transaction that has read nothing begins anew; at READ COMMITTED only the catalog can be old.
+// After a statement that took a lock: the next ones should see what its last holder committed. Above
+// READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
   if (t_.changes_schema() || t_.modes.as_of || t_.txn->has_writes()) co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
-  if (t_.txn->isolation() == txn::Isolation::kReadCommitted) {
-    s_.versions.drop_catalog();
-    t_.used.clear();
-    co_return co_await s_.versions.need_catalog();
-  }
-  if (t_.txn->stats().requests > 0 || !t_.savepoints.empty()) co_return Status();
-  co_await t_.txn->rollback();
-  t_.txn.reset();
+  const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;
+  if (one_snapshot && t_.txn->stats().requests > 0) co_return Status();
   s_.versions.drop_catalog();
-  co_return co_await need_txn();
+  t_.used.clear();
+  const Status s = co_await s_.versions.need_catalog();
+  // Last, since a snapshot must not be older than its catalog.
+  if (one_snapshot) t_.txn->renew_snapshot();
+  co_return s;
 }
 
 // --- savepoints ---

@@ -28,12 +28,10 @@ class MapTransaction : public Transaction {
     statement_seen_ = false;
     buffer_.begin_statement();
     taken_.reset();
-    renew_snapshot();
+    if (options_.isolation == Isolation::kReadCommitted) renew_snapshot();
   }
   void renew_snapshot() override {
-    if (options_.isolation == Isolation::kReadCommitted && !options_.as_of) {
-      read_ts_ = client_.now();
-    }
+    if (!options_.as_of) read_ts_ = client_.now();
   }
   void set_cancel(runtime::CancelToken token) override { token_ = std::move(token); }
   void set_lock_timeout_ms(uint64_t) override {}

@@ -91,6 +91,27 @@ def migration(a, b, c):
     check(c("SELECT * FROM versions"), [["3"]])
 
 
+def snapshot_is_renewed(a, b, c):
+    """Unless the waiter has read something."""
+    a("CREATE TABLE guarded (n int)")
+    rows = 0
+    for level in ("REPEATABLE READ", "SERIALIZABLE"):
+        for first in ("SELECT 1", "SAVEPOINT s", "SAVEPOINT s; SELECT count(*) FROM guarded"):
+            a("SELECT pg_advisory_lock(10)")
+            b(f"BEGIN ISOLATION LEVEL {level}; {first}")
+            wait_in(b, "SELECT pg_advisory_xact_lock(10)", c)
+            time.sleep(0.7)  # past the snapshot's uncertainty
+            a("INSERT INTO guarded VALUES (1)")
+            rows += 1
+            a("SELECT pg_advisory_unlock(10)")
+            check(b.result(), DONE)
+            check(b("SELECT count(*) FROM guarded"), [[str(rows - ("guarded" in first))]])
+            if first == "SAVEPOINT s":
+                check(b("INSERT INTO guarded VALUES (2); ROLLBACK TO s; SELECT count(*) FROM guarded"), [[str(rows)]])
+                check(c("SELECT pg_try_advisory_xact_lock(10)"), YES)
+            check(b("COMMIT"), "COMMIT")
+
+
 def leases_move(a, b, c):
     c("SELECT pg_advisory_lock(7)")
     for node in (2, 3, 1):
@@ -120,7 +141,7 @@ def node_is_cut_off(a, b, c):
 
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
-for test in tests + ([leases_move, node_is_cut_off] if len(sys.argv) > 2 else []):
+for test in tests + ([snapshot_is_renewed, leases_move, node_is_cut_off] if len(sys.argv) > 2 else []):
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)
     for session in opened:
