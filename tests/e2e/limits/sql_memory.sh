@@ -37,9 +37,9 @@ expect "$out" "5000 12502500" "RETURNING"
 grown=$(($(peak) - before))
 [ "$grown" -lt 200 ] || [ "$slower" -gt 1 ] || fail "the node grew by $grown MB"
 # Large files are closed later, by a thread of low priority that also syncs the store.
-for try in $(seq 601); do
+for try in $(seq 101); do
   left=$(ls -l "/proc/$pid/fd" | grep deleted) || break
-  [ "$try" -le 600 ] || fail "temporary files are left: $left"
+  [ "$try" -le 100 ] || fail "temporary files are left: $left"
   sleep 0.1
 done
 # Short texts whose expressions would double at each of forty levels.
