@@ -315,20 +315,21 @@ struct StringAgg {
 
 struct ArrayAgg {
   Oid element = 0;
-  std::vector<Datum> values;
-  size_t heap = 0;
+  int32_t count = 0;
+  Bytes elements;
   Status step(EvalContext& ctx, Args a) {
     element = ctx.arg_types[0].oid;
-    if (static_cast<int64_t>(values.size()) >= kArrayElementsMax)
+    if (count >= kArrayElementsMax)
       return resource_exhausted("array size exceeds the maximum allowed");
-    values.push_back(a[0].own());
-    heap += values.back().heap_bytes();
+    ++count;
+    EncodedArray::append(element, a[0], &elements);
     return {};
   }
   Result<Datum> finish(EvalContext&) {
-    return values.empty() ? Datum::null() : Array::of(element, values).to_datum();
+    if (count == 0) return Datum::null();
+    return EncodedArray{element, {{.length = count}}, elements}.to_datum();
   }
-  size_t memory() const { return heap + values.capacity() * sizeof(Datum); }
+  size_t memory() const { return elements.capacity(); }
 };
 
 template <bool kJsonb>

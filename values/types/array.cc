@@ -38,6 +38,24 @@ Header take_header(BytesView& in) {
   return h;
 }
 
+void put_header(Oid element, const std::vector<ArrayDimension>& dimensions, Bytes& out) {
+  put_varint(dimensions.size(), out);
+  put_varint(element, out);
+  for (const ArrayDimension& d : dimensions) {
+    put_varint(static_cast<uint64_t>(d.length), out);
+    put_varint(zigzag(d.lower), out);
+  }
+}
+
+void put_element(Oid element, const Datum& v, Bytes& scratch, Bytes& out) {
+  scratch.clear();
+  if (!v.is_null()) encode_value(element, v, scratch);
+  Bytes size;  // counted too: `out` may grow for it
+  put_varint(v.is_null() ? 0 : scratch.size() + 1, size);
+  append_counted(size, &out);
+  append_counted(scratch, &out);
+}
+
 bool is_vector(Oid type) { return type == oid::kInt2Vector || type == oid::kOidVector; }
 
 bool needs_quotes(std::string_view s, char delimiter) {
@@ -319,24 +337,27 @@ Array Array::of(Oid element, std::vector<Datum> values, int32_t lower) {
 }
 
 Datum Array::to_datum() const {
-  Bytes out;
-  put_varint(dimensions.size(), out);
-  put_varint(element, out);
-  for (const ArrayDimension& d : dimensions) {
-    put_varint(static_cast<uint64_t>(d.length), out);
-    put_varint(zigzag(d.lower), out);
-  }
+  Bytes out, scratch;
+  put_header(element, dimensions, out);
+  for (const Datum& v : values) put_element(element, v, scratch, out);
+  return Datum::of_bytes(out);
+}
+
+EncodedArray EncodedArray::open(const Datum& d) {
+  BytesView in = d.as_bytes();
+  Header h = take_header(in);
+  return {h.element, std::move(h.dimensions), in};
+}
+
+void EncodedArray::append(Oid element, const Datum& value, Bytes* elements) {
   Bytes scratch;
-  for (const Datum& v : values) {
-    if (v.is_null()) {
-      out.push_back('\0');
-      continue;
-    }
-    scratch.clear();
-    encode_value(element, v, scratch);
-    put_varint(scratch.size() + 1, out);
-    append_counted(scratch, &out);
-  }
+  put_element(element, value, scratch, *elements);
+}
+
+Datum EncodedArray::to_datum() const {
+  Bytes out;
+  put_header(element, dimensions, out);
+  append_counted(elements, &out);
   return Datum::of_bytes(out);
 }
 

@@ -38,6 +38,18 @@ struct Array {
   Datum to_datum() const;
 };
 
+// An array whose elements stay encoded, so that many of them are copied as bytes.
+struct EncodedArray {
+  Oid element = 0;
+  std::vector<ArrayDimension> dimensions;
+  BytesView elements;  // a view
+
+  static EncodedArray open(const Datum& d);
+  // Adds a value or a null to the elements of an array of that type.
+  static void append(Oid element, const Datum& value, Bytes* elements);
+  Datum to_datum() const;
+};
+
 // The number of elements without opening the rest.
 int64_t array_cardinality(const Datum& d);
 

@@ -54,7 +54,7 @@ AWKWARD = {
 # These run on the reactor's thread however large the argument is. Each gets every large value of its type.
 HARD = [
     ("aggregate json_agg({})", "jsonb"), ("aggregate jsonb_agg({})", "jsonb"),
-    ("aggregate json_object_agg('a', {})", "jsonb"),
+    ("aggregate json_object_agg('a', {})", "jsonb"), ("aggregate array_agg({})", "_int4"),
     ("has_table_privilege({}, 'SELECT')", "text"), ("has_table_privilege('pg_class', {})", "text"),
     ("has_column_privilege({}, 'a', 'SELECT')", "text"), ("has_type_privilege({}, 'USAGE')", "text"),
     ("pg_get_serial_sequence({}, 'a')", "text"), ("{}::regoperator", "text"), ("{}::regtype", "text"),

@@ -4,21 +4,22 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/work_meter.h"
 #include "values/functions/eval_context.h"
 #include "values/functions/library/array_shapes.h"
 
 namespace quorate::sql {
 
 struct ArrayOfArraysState {
-  Array out;
-  size_t heap = 0;
+  EncodedArray out;
+  Bytes elements;
 
   Status step(EvalContext&, std::span<const Datum> a) {
     if (a[0].is_null())
       return invalid_argument("cannot accumulate null arrays", sqlstate::kNullValueNotAllowed);
-    const Array v = Array::open(a[0]);
+    const EncodedArray v = EncodedArray::open(a[0]);
     if (out.dimensions.empty()) {
-      if (v.values.empty())
+      if (v.elements.empty())
         return invalid_argument("cannot accumulate empty arrays", sqlstate::kArraySubscriptError);
       out.element = v.element;
       out.dimensions.emplace_back();
@@ -29,11 +30,14 @@ struct ArrayOfArraysState {
                               sqlstate::kArraySubscriptError);
     ++out.dimensions[0].length;
     RETURN_IF_ERROR(checked_array_size(out.dimensions));
-    for (const Datum& e : v.values) heap += out.values.emplace_back(e.own()).heap_bytes();
+    append_counted(v.elements, &elements);
     return {};
   }
-  Result<Datum> finish(EvalContext&) { return out.values.empty() ? Datum::null() : out.to_datum(); }
-  size_t memory() const { return heap + out.values.capacity() * sizeof(Datum); }
+  Result<Datum> finish(EvalContext&) {
+    out.elements = elements;
+    return elements.empty() ? Datum::null() : out.to_datum();
+  }
+  size_t memory() const { return elements.capacity(); }
 };
 
 enum class Statistic : uint8_t {
