@@ -144,6 +144,8 @@ void TransactionImpl::begin_statement() {
 
 void TransactionImpl::renew_snapshot() {
   if (options_.as_of) return;
+  CHECK(options_.isolation == Isolation::kReadCommitted ||
+        (stats().requests == 0 && !has_writes()));
   if (!suspended_.empty() && !suspended_.back())
     suspended_.back() =
         Snapshot{snapshot_taken_, channel_.header.read_ts, channel_.header.uncertainty,

@@ -286,7 +286,6 @@ struct PlanNode {
   range::ColumnSet used = range::kAllColumns;
   range::LockMode lock = range::LockMode::kNone;
   range::WaitPolicy wait = range::WaitPolicy::kBlock;
-  bool locks_in_order = false;  // kLockRows: see txn::ReadOptions::in_order
   bool with_version =
       false;  // two further slots: the row's version (int) and whether it was found (bool)
 
@@ -345,6 +344,7 @@ struct PlanNode {
   std::vector<LockTarget> locks;
   std::vector<Recheck> rechecks;  // the whole condition, in order
   bool keeps_unmatched = false;   // a row that fails stays, with a null version
+  bool locks_in_order = false;    // see txn::ReadOptions::in_order
 
   // kInsert, kUpdate, kDelete
   std::unique_ptr<TableWrite> write;

@@ -129,7 +129,7 @@ class IndexBuildJobs final : public JobKind {
   }
 };
 
-// Also ends when the index is dropped, or is finished by a rewrite of its table.
+// Also ends when the index is dropped, or is finished by REINDEX.
 Task<Status> wait_while_paused(const DdlContext* c, const IndexBuild* build) {
   txn::Client& client = c->manager->client();
   for (;;) {

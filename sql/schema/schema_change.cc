@@ -223,7 +223,7 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   Status undone = co_await undo_index(c, &build);
   if (!undone.ok()) c->manager->owe(debt.first, debt.second);
   if (defect != nullptr) std::rethrow_exception(defect);
-  // A rewrite of the table may have finished it. Then it stays, and the statement has succeeded.
+  // REINDEX may have finished it. Then it stays, and the statement has succeeded.
   const TablePtr table = undone.ok() ? c->manager->last_known()->table(build.table) : nullptr;
   const auto stays = [&](const IndexDescriptor& i) {
     return i.oid == build.index && i.state == SchemaState::kPublic;

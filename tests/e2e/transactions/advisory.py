@@ -112,6 +112,23 @@ def snapshot_is_renewed(a, b, c):
             check(b("COMMIT"), "COMMIT")
 
 
+def migration_in_savepoint(a, b, c):
+    """The waiter sees the new schema and its rows, also after it has rolled back to before its wait."""
+    for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"):
+        a("DROP TABLE IF EXISTS migrated; CREATE TABLE migrated (n int); INSERT INTO migrated VALUES (1)")
+        a("SELECT pg_advisory_lock(11)")
+        b(f"BEGIN ISOLATION LEVEL {level}; SAVEPOINT s")
+        wait_in(b, "SELECT pg_advisory_xact_lock(11)", c)
+        for text in ("ALTER TABLE migrated ALTER n TYPE text, ADD m int DEFAULT 2", "CREATE UNIQUE INDEX ON migrated (n)",
+                     "INSERT INTO migrated VALUES ('b', 3)", "SELECT pg_advisory_unlock(11)"):
+            assert not isinstance(a(text), Error), text
+        check(b.result(), DONE)
+        check(b("SELECT * FROM migrated ORDER BY n"), [["1", "2"], ["b", "3"]])
+        check(b("INSERT INTO migrated VALUES ('b')"), "23505")
+        check(b("ROLLBACK TO s; INSERT INTO migrated VALUES ('c'); COMMIT"), "COMMIT")
+        check(c("SELECT m FROM migrated WHERE n = 'c'"), [["2"]])
+
+
 def leases_move(a, b, c):
     c("SELECT pg_advisory_lock(7)")
     for node in (2, 3, 1):
@@ -141,7 +158,9 @@ def node_is_cut_off(a, b, c):
 
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
-for test in tests + ([snapshot_is_renewed, leases_move, node_is_cut_off] if len(sys.argv) > 2 else []):
+if len(sys.argv) > 2:
+    tests += [snapshot_is_renewed, migration_in_savepoint, leases_move, node_is_cut_off]
+for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)
     for session in opened:
