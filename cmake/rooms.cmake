@@ -2,7 +2,11 @@
 # no change here. `testing/` folders become <room>_testing, which only tests link.
 
 # Folders whose code no transaction waits for. They are compiled with -O1.
-set(QUORATE_COLD "^(bench|server.*|check.*|sim.*|node/page|sql/analyze.*|sql/schema.*|sql/system.*|sql/auth|sql/jobs|.*/testing)$")
+set(QUORATE_COLD bench server check sim.* node.* range/cluster range/tracing range/upkeep sql/analyze sql/auth sql/jobs
+                 sql/schema sql/statistics sql/system sql/verify .*/testing)
+list(JOIN QUORATE_COLD "|" QUORATE_COLD)
+# Folders that read the same headers as their parent, and are part of its unit.
+set(QUORATE_WITH_PARENT "(check|server|sql/(analyze|schema|services|system))/.*|node/(consensus|page)")
 # Files that are mostly a header-only library (Beast, CLI11): units of their own, not optimized.
 set(QUORATE_APART "^(node/http|check/check|.*[/_]cli)\\.cc$")
 
@@ -30,6 +34,9 @@ function(quorate_sources target)
       set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -O0 SKIP_PRECOMPILE_HEADERS ON)
       continue()
     endif()
+    if(folder MATCHES "^(${QUORATE_WITH_PARENT})$" AND NOT folder MATCHES "/testing$")
+      get_filename_component(folder ${folder} DIRECTORY)
+    endif()
     list(APPEND folders ${folder})
     list(APPEND files_${folder} ${file})
     string(APPEND text_${folder} "#include \"${path}\"\n")
@@ -43,7 +50,7 @@ function(quorate_sources target)
       file(CONFIGURE OUTPUT ${units} CONTENT "${text_${folder}}")
     endif()
     target_sources(${target} PRIVATE ${units})
-    if(type STREQUAL "STATIC_LIBRARY" AND folder MATCHES "${QUORATE_COLD}")
+    if(type STREQUAL "STATIC_LIBRARY" AND folder MATCHES "^(${QUORATE_COLD})$")
       set_source_files_properties(${units} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:-O1>)
     endif()
   endforeach()

@@ -17,8 +17,9 @@ pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Without this sloppiness ccache refuses every file that uses a precompiled header.
+  # The tunable gives the compiler's heap huge pages, which makes it faster.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
-                                  CCACHE_PCH_EXTSUM=1 ${CCACHE})
+                                  CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-fpch-preprocess)
   endif()
