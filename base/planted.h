@@ -158,6 +158,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(locked_table_not_taken);     // ddl-in-blocks: DROP and LOCK leave writers in
   QUORATE_PLANTED(reached_table_unlisted);     // ddl-in-blocks: a cascade writes a taken table
   QUORATE_PLANTED(used_version_given_back);    // version-kept: an error gives back a used version
+  QUORATE_PLANTED(row_locks_forgotten);        // version-kept: only writes rest on a used version
+  QUORATE_PLANTED(snapshot_past_lease);        // read-within-lease: a snapshot moves past a rewrite
   QUORATE_PLANTED(expired_version_renewed);    // lease-fence: an old version outlives its expiry
   QUORATE_PLANTED(doubt_gives_version_back);   // version-kept: so does a commit of unknown outcome
   QUORATE_PLANTED(commit_below_catalog);       // commit-above-catalog: rows older than their table

@@ -150,6 +150,8 @@ constexpr PlantedName kPlanted[] = {
     {"locked_table_not_taken", &PlantedBugs::locked_table_not_taken},
     {"reached_table_unlisted", &PlantedBugs::reached_table_unlisted},
     {"used_version_given_back", &PlantedBugs::used_version_given_back},
+    {"row_locks_forgotten", &PlantedBugs::row_locks_forgotten},
+    {"snapshot_past_lease", &PlantedBugs::snapshot_past_lease},
     {"expired_version_renewed", &PlantedBugs::expired_version_renewed},
     {"doubt_gives_version_back", &PlantedBugs::doubt_gives_version_back},
     {"commit_below_catalog", &PlantedBugs::commit_below_catalog},

@@ -41,12 +41,22 @@ struct Obstacle {
   NodeId node;
 };
 
+// Asked before a read moves the read timestamp (safety: read-within-lease). An error fails the read.
+class ReadFence {
+ public:
+  virtual Status may_advance(Timestamp from, Timestamp to) const = 0;
+
+ protected:
+  ~ReadFence() = default;
+};
+
 struct TxnOptions {
   Isolation isolation = Isolation::kSerializable;
   bool read_only = false;
   std::optional<Timestamp> as_of;  // reads in the past; implies read_only
   uint64_t lock_timeout_ms = 0;
-  Obstacle* obstacle = nullptr;  // kept up to date if given; outlives the transaction
+  Obstacle* obstacle = nullptr;      // kept up to date if given; outlives the transaction
+  const ReadFence* fence = nullptr;  // likewise outlives it
 };
 
 struct ReadOptions {
@@ -122,7 +132,7 @@ class Transaction {
   virtual void retry_statement() = 0;
 
   // Later reads see all that was committed up to that time. Above READ COMMITTED this refreshes the
-  // earlier reads: 40001 if one has changed.
+  // earlier reads: 40001 if one has changed. The fence is not asked.
   virtual runtime::Task<Status> advance(Timestamp to) = 0;
 
   // --- reads ---
@@ -176,6 +186,7 @@ class Transaction {
 
   virtual bool read_only() const = 0;
   virtual bool has_writes() const = 0;
+  virtual bool has_locks() const = 0;
   virtual Isolation isolation() const = 0;
   virtual Timestamp read_timestamp() const = 0;
   // Makes a read-only transaction go on as if its present read timestamp were its `as_of`.

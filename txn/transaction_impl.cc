@@ -269,6 +269,14 @@ Task<Status> TransactionImpl::advance(Timestamp to) {
   co_return co_await raise(to);
 }
 
+Task<Status> TransactionImpl::raise_for_read(Timestamp need) {
+  if (options_.fence != nullptr && need > channel_.header.read_ts) {
+    Status s = options_.fence->may_advance(channel_.header.read_ts, need);
+    if (!s.ok()) co_return fail(std::move(s));
+  }
+  co_return co_await raise(need);
+}
+
 Task<Status> TransactionImpl::raise(Timestamp need) {
   for (int n = 0; n < kRaisesMax; ++n) {
     if (need <= channel_.header.read_ts) co_return Status();

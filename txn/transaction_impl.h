@@ -92,6 +92,7 @@ class TransactionImpl : public Transaction {
   }
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
+  bool has_locks() const override { return !locked_ranges_.empty(); }
   TxnStats stats() const override { return channel_.stats; }
 
  private:
@@ -109,6 +110,7 @@ class TransactionImpl : public Transaction {
   Status usable(bool writes);
   Status fail(Status status);
   runtime::Task<Status> raise(Timestamp need);
+  runtime::Task<Status> raise_for_read(Timestamp need);
   CommitWork commit_work();
   TxnEnd end_of(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) const;
   runtime::Task<void> end_behind(runtime::Task<void> task);

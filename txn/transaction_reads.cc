@@ -154,7 +154,7 @@ Task<Status> TransactionImpl::handle(BatchResponse response, int n) {
     case Outcome::kOk:  // the read timestamp moved while it was on its way
       co_return Status();
     case Outcome::kNeedTimestamp:
-      co_return co_await raise(response.need);
+      co_return co_await raise_for_read(response.need);
     case Outcome::kRangeMismatch:
       MARK("txn: a read's range has changed");
       break;
@@ -444,7 +444,7 @@ Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* 
     // Another read of the statement may have been answered meanwhile.
     const Timestamp now = sender.clock().now();
     if (reads_.empty())
-      CO_RETURN_IF_ERROR(co_await raise(std::min(now, channel_.header.uncertainty)));
+      CO_RETURN_IF_ERROR(co_await raise_for_read(std::min(now, channel_.header.uncertainty)));
   }
   while (true) {
     if (options.span.empty()) {

@@ -9,13 +9,20 @@ namespace quorate::check {
 using runtime::Random;
 using runtime::Task;
 
-SqlAdvisory::SqlAdvisory(Random random) : SqlWorkload(random), counters_(1 + random.below(4)) {}
+SqlAdvisory::SqlAdvisory(Random random)
+    : SqlWorkload(random),
+      counters_(1 + random.below(4)),
+      pair_chance_(random.chance(0.5) ? 0.4 : 0) {}
 
 // A counter's value is its highest turn. There is no key: a turn taken twice must be seen.
 std::vector<std::string> SqlAdvisory::tables() const {
   return {"CREATE TABLE turns (counter int NOT NULL, turn int NOT NULL)",
           "CREATE INDEX turns_order ON turns (counter, turn)",
-          "CREATE TABLE shared_reads (counter int, first int, second int)"};
+          "CREATE TABLE shared_reads (counter int, first int, second int)",
+          "CREATE TABLE pair_first (id int PRIMARY KEY, n int NOT NULL)",
+          "CREATE TABLE pair_second (id int PRIMARY KEY, n int NOT NULL)",
+          "INSERT INTO pair_first VALUES (1, 0)",
+          "INSERT INTO pair_second VALUES (1, 0)"};
 }
 
 std::vector<std::string> SqlAdvisory::splits() const {
@@ -24,8 +31,44 @@ std::vector<std::string> SqlAdvisory::splits() const {
 
 // After an error the client doesn't know what it holds; its locks end with its connection.
 Task<void> SqlAdvisory::step(SqlClient* client, Random* random) {
-  const Status done = co_await take_turn(client, random);
+  Task<Status> work;
+  if (!random->chance(pair_chance_))
+    work = take_turn(client, random);
+  else if (random->chance(0.5))
+    work = raise_pair(client, random);
+  else
+    work = compare_pair(client, random);
+  const Status done = co_await work;
   if (!done.ok()) client->close();
+}
+
+Task<Status> SqlAdvisory::raise_pair(SqlClient* client, Random* random) {
+  std::vector<std::string> texts{"SELECT pg_advisory_lock(7002)"};
+  if (random->chance(0.5)) texts.emplace_back("REINDEX TABLE pair_first");
+  texts.emplace_back("UPDATE pair_first SET n = n + 1; UPDATE pair_second SET n = n + 1");
+  texts.emplace_back("SELECT pg_advisory_unlock(7002)");
+  for (const std::string& text : texts) CO_RETURN_IF_ERROR(co_await once(client, text));
+  co_return Status();
+}
+
+Task<Status> SqlAdvisory::compare_pair(SqlClient* client, Random* random) {
+  // Then a row lock stands for the snapshot, and only a commit that writes shows that it was held.
+  const bool locks = random->chance(0.5);
+  // The holder may wait for that row: a cycle that only the timeout ends.
+  std::string text = fmt::format(
+      "BEGIN ISOLATION LEVEL {}; SET LOCAL lock_timeout = 1000; "
+      "SELECT n FROM pair_first WHERE id = 1{}",
+      locks ? "READ COMMITTED" : "SERIALIZABLE", locks ? " FOR UPDATE" : "");
+  CO_ASSIGN_OR_RETURN(const SqlAnswer first, co_await once(client, text));
+  text = "SELECT pg_advisory_xact_lock(7002)";
+  CO_RETURN_IF_ERROR(co_await once(client, text));
+  text = "SELECT n FROM pair_second WHERE id = 1 FOR SHARE";
+  CO_ASSIGN_OR_RETURN(const SqlAnswer second, co_await once(client, text));
+  text = locks ? "INSERT INTO shared_reads VALUES (-1, 0, 0); COMMIT" : "COMMIT";
+  CO_RETURN_IF_ERROR(co_await once(client, text));
+  if (first.rows != second.rows && violation().empty())
+    violated("a waiter sees one table of the pair before a change and the other after it");
+  co_return Status();
 }
 
 Task<Status> SqlAdvisory::take_turn(SqlClient* client, Random* random) {

@@ -2,7 +2,10 @@
 // and writes the next value in a later statement at READ COMMITTED. Some hold the lock for longer
 // than its lease, and some hold it shared and read twice.
 //
-// No value is written twice, and a counter does not change under a shared lock.
+// In half of the runs, holders of another lock raise a value in two tables at once, and may rewrite
+// the first table before. Waiters read one table before their wait and the other after it.
+//
+// No value is written twice, a counter does not change under a shared lock, and the two tables agree.
 #pragma once
 
 #include "check/sql_workload.h"
@@ -23,8 +26,11 @@ class SqlAdvisory : public SqlWorkload {
 
  private:
   runtime::Task<Status> take_turn(SqlClient* client, runtime::Random* random);
+  runtime::Task<Status> raise_pair(SqlClient* client, runtime::Random* random);
+  runtime::Task<Status> compare_pair(SqlClient* client, runtime::Random* random);
 
   uint64_t counters_;
+  double pair_chance_;
 };
 
 }  // namespace quorate::check

@@ -9,6 +9,14 @@ namespace quorate::sql {
 
 using runtime::Task;
 
+namespace {
+
+Status outlived_lease() {
+  return concurrent_schema_change().with_detail("The transaction outlived its schema lease.");
+}
+
+}  // namespace
+
 Task<Status> CatalogVersions::need_catalog() {
   if (t_.writer != nullptr && t_.writer->begun()) {
     t_.catalog = t_.writer->snapshot();
@@ -69,8 +77,7 @@ void CatalogVersions::give_back_catalog() {
 
 // See PlanRunner::await_missing(). Above READ COMMITTED the snapshot is as old as the copy.
 bool CatalogVersions::replaced_during_wait() const {
-  return t_.catalog != nullptr && !load_shared(t_.catalog->lease_expiry()) &&
-         t_.writer == nullptr && !t_.modes.as_of && !t_.catalog_unleased && t_.txn != nullptr &&
+  return !needs_no_lease() && !load_shared(t_.catalog->lease_expiry()) && t_.txn != nullptr &&
          t_.txn->isolation() == txn::Isolation::kReadCommitted;
 }
 
@@ -91,30 +98,58 @@ Task<Status> CatalogVersions::follow_replacement() {
   co_return s;
 }
 
-bool CatalogVersions::catalog_fits() {
-  if (t_.catalog == nullptr || t_.writer != nullptr || t_.modes.as_of || t_.catalog_unleased)
-    return true;
-  if (t_.statements == 0) return t_.catalog->published_at() <= t_.txn->read_timestamp();
+bool CatalogVersions::needs_no_lease() const {
+  return t_.catalog == nullptr || t_.writer != nullptr || t_.modes.as_of || t_.catalog_unleased;
+}
+
+bool CatalogVersions::catalog_fits() const {
+  if (needs_no_lease()) return true;
+  if (t_.statements == 0 && t_.catalog->published_at() > t_.txn->read_timestamp()) return false;
   const bool new_snapshots = t_.txn->isolation() == txn::Isolation::kReadCommitted;
-  // Until such a routine writes, nothing that it reads rests on what was given back.
-  if (t_.used.gave_back() && !(new_snapshots && s_.in_routine() && !t_.txn->has_writes()))
-    return false;
-  // A new snapshot may be past a rewrite once the lease has expired.
-  return !new_snapshots || s_.node.client.now() < load_shared(t_.catalog->lease_expiry());
+  // Until such a routine writes or locks, nothing that it reads rests on what was given back.
+  if (t_.used.gave_back() && !(new_snapshots && s_.in_routine() && !t_.holds_rows())) return false;
+  // A new snapshot may be past a rewrite once the lease has expired (safety: read-within-lease).
+  const Timestamp expiry = load_shared(t_.catalog->lease_expiry());
+  if (new_snapshots) return s_.node.client.now() < expiry;
+  // A copy that a wait has left has no expiry, and is as old as the snapshot.
+  return t_.statements > 0 || !expiry || t_.txn->read_timestamp() < expiry;
 }
 
 Task<Status> CatalogVersions::fit_catalog() {
   // An older snapshot would find a table empty that was rewritten since.
-  if (t_.statements == 0) co_return co_await t_.txn->advance(t_.catalog->published_at());
+  if (t_.statements == 0) {
+    CO_RETURN_IF_ERROR(co_await t_.txn->advance(t_.catalog->published_at()));
+    if (catalog_fits()) co_return Status();
+  }
   if (replaced_during_wait()) {
     CO_RETURN_IF_ERROR(co_await follow_replacement());
     if (catalog_fits()) co_return Status();
   }
-  if (t_.used.gave_back()) co_return t_.used.resume(*t_.catalog);
+  if (t_.used.gave_back()) {
+    CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
+    if (catalog_fits()) co_return Status();
+  }
   MARK("sql: a statement finds its version of the catalog expired");
   CO_RETURN_IF_ERROR(co_await s_.node.catalog.refresh());
   if (catalog_fits()) co_return Status();
-  co_return concurrent_schema_change().with_detail("The transaction outlived its schema lease.");
+  co_return outlived_lease();
+}
+
+// A replaced table's old storage never changes again, so a refresh would not notice.
+Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
+  if (needs_no_lease() || s_.node.client.planted.snapshot_past_lease) return {};
+  // Such a statement was planned after the versions were given back.
+  const bool of_present = t_.txn != nullptr &&
+                          t_.txn->isolation() == txn::Isolation::kReadCommitted &&
+                          from >= t_.catalog->published_at();
+  if (to < t_.used.deadline(t_.catalog).now() && (of_present || !t_.used.gave_back())) return {};
+  MARK("sql: a snapshot moves past the lease of its catalog");
+  const CatalogPtr present = s_.node.catalog.snapshot();
+  if (present == nullptr || to >= load_shared(present->lease_expiry())) return outlived_lease();
+  UsedVersions all = t_.used;
+  all.keep(t_.catalog);
+  all.give_back(s_.state.database, false);
+  return all.check(*present);
 }
 
 // What is missing here may have been made through another node a moment ago.
@@ -135,6 +170,10 @@ Task<Result<bool>> CatalogVersions::catch_up() {
   Status s = co_await s_.node.catalog.catch_up();
   if (s.ok()) s = co_await need_catalog();
   if (!s.ok()) co_return s;
+  // Past an expired lease a table may have been rewritten, which an older snapshot finds empty.
+  if (t_.txn != nullptr && t_.txn->isolation() != txn::Isolation::kReadCommitted &&
+      s_.node.client.now() >= t_.used.deadline(t_.catalog).fixed)
+    t_.used.give_back(s_.state.database, s_.in_routine() || t_.txn->has_writes());
   co_return t_.catalog->version() > before;
 }
 

@@ -10,7 +10,7 @@ namespace quorate::sql {
 
 class SessionContext;
 
-class CatalogVersions {
+class CatalogVersions final : public txn::ReadFence {
  public:
   CatalogVersions(SessionContext& session, TransactionState& state) : s_(session), t_(state) {}
   CatalogVersions(const CatalogVersions&) = delete;
@@ -23,8 +23,10 @@ class CatalogVersions {
   // Before a wait for somebody who may wait for the transaction's versions.
   void give_back_catalog();
   // Whether the open transaction may read with its catalog as they are; else fit_catalog().
-  bool catalog_fits();
+  bool catalog_fits() const;
   runtime::Task<Status> fit_catalog();
+  // 40001 where a table may have been replaced by then.
+  Status may_advance(Timestamp from, Timestamp to) const override;
   // Whether a new snapshot would be read by a version that was replaced while the session waited for
   // an advisory lock. Then follow_replacement() takes the present one.
   bool replaced_during_wait() const;
@@ -36,6 +38,7 @@ class CatalogVersions {
  private:
   runtime::Task<Result<CatalogPtr>> past_catalog();
   Status check_temporary_schema();
+  bool needs_no_lease() const;
 
   SessionContext& s_;
   TransactionState& t_;

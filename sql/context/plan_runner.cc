@@ -214,8 +214,9 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
     s_.versions.drop_catalog();
     CO_RETURN_IF_ERROR(co_await s_.node.catalog.wait_online(std::move(offline), s_.cancel));
   }
-  // Its routines, or a wait for an advisory lock, may have left it with another catalog.
-  if (s_.transaction.catalog != nullptr && !load_shared(s_.transaction.catalog->lease_expiry()))
+  // A pause, or a wait for an advisory lock, may have left it with a catalog without a lease.
+  if (s_.transaction.catalog != nullptr &&
+      s_.node.client.now() >= load_shared(s_.transaction.catalog->lease_expiry()))
     s_.versions.drop_catalog();
   CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
   if (s_.transaction.catalog->version() != r->statement->catalog_version) {
@@ -244,10 +245,10 @@ PlanRunner::Mark PlanRunner::mark_effects() const {
 bool PlanRunner::can_undo_effects(const Mark& mark) const {
   const Mark now = mark_effects();
   // A new snapshot must not be read by a plan whose tables may have been replaced.
-  if (s_.versions.replaced_during_wait() ||
+  if (s_.transaction.txn == nullptr || !s_.versions.catalog_fits() ||
       (s_.transaction.writer == nullptr && s_.transaction.used.gave_back()))
     return false;
-  return s_.transaction.txn != nullptr && now.irreversible_calls == mark.irreversible_calls &&
+  return now.irreversible_calls == mark.irreversible_calls &&
          now.schema_changes == mark.schema_changes && now.cursors == mark.cursors;
 }
 

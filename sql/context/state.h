@@ -91,6 +91,8 @@ struct TransactionState {
   bool changes_schema() const { return writer != nullptr || (taken && !taken->empty()); }
   // Descriptors are written only at COMMIT.
   bool has_writes() const { return writer != nullptr || (txn != nullptr && txn->has_writes()); }
+  // Its writes and row locks name the storage that the tables had.
+  bool holds_rows() const { return txn->has_writes() || txn->has_locks(); }
 
   Block block = Block::kNone;
   TransactionModes modes;

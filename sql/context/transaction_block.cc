@@ -54,6 +54,7 @@ Task<Status> TransactionBlock::need_txn() {
   options.as_of = t_.modes.as_of;
   options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
   options.obstacle = &obstacle_;
+  options.fence = &s_.versions;
   t_.txn = s_.node.client.begin(options);
   t_.charged_round_trips = 0;
   if (s_.is_traced()) s_.tracer.attach_trace();
@@ -165,6 +166,7 @@ void TransactionBlock::show_modes() {
 // READ COMMITTED only a transaction that has read nothing can move its snapshot.
 Task<Status> TransactionBlock::renew_snapshot() {
   if (t_.changes_schema() || t_.modes.as_of || t_.txn->has_writes()) co_return Status();
+  if (t_.txn->has_locks() && !s_.node.client.planted.row_locks_forgotten) co_return Status();
   for (const auto& entry : s_.portals.open)
     if (entry.second->execution != nullptr) co_return Status();
   const bool one_snapshot = t_.txn->isolation() != txn::Isolation::kReadCommitted;

@@ -168,6 +168,7 @@ class MapTransaction : public Transaction {
 
   bool read_only() const override { return options_.read_only; }
   bool has_writes() const override { return !buffer_.empty(); }
+  bool has_locks() const override { return false; }  // it takes none
   Isolation isolation() const override { return options_.isolation; }
   Timestamp read_timestamp() const override { return read_ts_; }
   Timestamp commit_timestamp() const override { return commit_ts_; }

@@ -119,14 +119,74 @@ def migration_in_savepoint(a, b, c):
         a("SELECT pg_advisory_lock(11)")
         b(f"BEGIN ISOLATION LEVEL {level}; SAVEPOINT s")
         wait_in(b, "SELECT pg_advisory_xact_lock(11)", c)
-        for text in ("ALTER TABLE migrated ALTER n TYPE text, ADD m int DEFAULT 2", "CREATE UNIQUE INDEX ON migrated (n)",
-                     "INSERT INTO migrated VALUES ('b', 3)", "SELECT pg_advisory_unlock(11)"):
+        for text in ("ALTER TABLE migrated ALTER n TYPE text, ADD m int DEFAULT 2",
+                     "CREATE UNIQUE INDEX ON migrated (n)", "INSERT INTO migrated VALUES ('b', 3)",
+                     "SELECT pg_advisory_unlock(11)"):
             assert not isinstance(a(text), Error), text
         check(b.result(), DONE)
         check(b("SELECT * FROM migrated ORDER BY n"), [["1", "2"], ["b", "3"]])
         check(b("INSERT INTO migrated VALUES ('b')"), "23505")
         check(b("ROLLBACK TO s; INSERT INTO migrated VALUES ('c'); COMMIT"), "COMMIT")
         check(c("SELECT m FROM migrated WHERE n = 'c'"), [["2"]])
+
+
+def make_pair(session):
+    check(session("DROP TABLE IF EXISTS paid, got; CREATE TABLE paid (id int PRIMARY KEY, n int);"
+                  "CREATE TABLE got (id int PRIMARY KEY, n int); INSERT INTO paid VALUES (1, 100), (2, 100);"
+                  "INSERT INTO got TABLE paid"), "INSERT 0 2")
+
+
+def rewrite_and_pay(session):
+    check(session("REINDEX TABLE paid", 60), "REINDEX")
+    check(session("UPDATE paid SET n = n - 30; UPDATE got SET n = n + 30", 60), "UPDATE 2")
+
+
+OLD, READ_PAID, LOCK_GOT = [["100"]], "SELECT n FROM paid WHERE id = 1", "SELECT n FROM got WHERE id = 1 FOR SHARE"
+
+
+def rewrite_during_wait(a, b, c):
+    """The waiter does not go on by a row lock that is gone, nor see half of a transaction."""
+    wait = "SELECT pg_advisory_xact_lock(12)"
+    lock_paid = "PERFORM FROM paid WHERE id = 1 FOR UPDATE"
+    for begin, waits, steps in [
+        (f"READ COMMITTED; {READ_PAID} FOR UPDATE", wait, [("UPDATE paid SET n = 101 WHERE id = 1", "40001")]),
+        ("READ COMMITTED", f"DO $$BEGIN {lock_paid}; PERFORM pg_advisory_xact_lock(12); PERFORM FROM got; END$$", None),
+        (f"READ COMMITTED; {READ_PAID}", wait, [(READ_PAID, [["70"]]), (LOCK_GOT, [["130"]])]),
+        (f"SERIALIZABLE; {READ_PAID}", wait, [(READ_PAID, OLD), (LOCK_GOT, "40001")]),
+        ("SERIALIZABLE", f"DO $$BEGIN PERFORM pg_advisory_xact_lock(12); PERFORM FROM ({LOCK_GOT}) g; END$$",
+         [(READ_PAID, [["70"]])]),
+        # A name that only the newer catalog has brings that catalog to the old snapshot.
+        (f"REPEATABLE READ; {READ_PAID}", wait, [("SELECT count(*) FROM paid LEFT JOIN newer ON true", "40001")]),
+    ]:
+        a("DROP TABLE IF EXISTS newer")
+        make_pair(a)
+        a("SELECT pg_advisory_lock(12)")
+        b(f"BEGIN ISOLATION LEVEL {begin}")
+        wait_in(b, waits, c)
+        rewrite_and_pay(a)
+        a("CREATE TABLE newer ()")
+        a("SELECT pg_advisory_unlock(12)")
+        result = b.result()
+        assert result == "40001" if steps is None else not isinstance(result, Error), (waits, result)
+        for text, wanted in steps or []:
+            check((begin, b(text)), (begin, wanted))
+        b("ROLLBACK")
+
+
+def rewrite_during_pause(a, b, c):
+    """The same without an advisory lock: the blocks' node stands still until its leases have expired."""
+    make_pair(a)
+    other = Session(int(sys.argv[1].split(",")[2]))
+    check(c(f"BEGIN ISOLATION LEVEL SERIALIZABLE; {READ_PAID}"), OLD)
+    check(other("BEGIN ISOLATION LEVEL READ COMMITTED; SAVEPOINT s"), "SAVEPOINT")
+    freeze(int(sys.argv[2]))
+    try:
+        rewrite_and_pay(a)
+    finally:
+        os.kill(int(sys.argv[2]), signal.SIGCONT)
+    check(c(LOCK_GOT, 60), "40001")
+    check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60), "40001")
+    other.close()
 
 
 def leases_move(a, b, c):
@@ -159,7 +219,8 @@ def node_is_cut_off(a, b, c):
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if len(sys.argv) > 2:
-    tests += [snapshot_is_renewed, migration_in_savepoint, leases_move, node_is_cut_off]
+    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait, rewrite_during_pause, leases_move,
+              node_is_cut_off]
 for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)
