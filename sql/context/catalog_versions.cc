@@ -15,6 +15,12 @@ Status outlived_lease() {
   return concurrent_schema_change().with_detail("The transaction outlived its schema lease.");
 }
 
+bool may_connect(const CatalogSnapshot& catalog, const DatabaseDescriptor& database, Oid role) {
+  return database.allow_connections && Rights(catalog, database.oid, role)
+                                           .require(catalog, database.oid, privilege::kConnect)
+                                           .ok();
+}
+
 }  // namespace
 
 Task<Status> CatalogVersions::need_catalog() {
@@ -40,6 +46,12 @@ Task<Status> CatalogVersions::need_catalog() {
     co_return not_found("database \"" + s_.state.about.database + "\" does not exist",
                         sqlstate::kInvalidCatalogName);
   }
+  // It was dropped and made again. The right to connect was checked for the old one.
+  const bool replaced = s_.state.database != 0 && d->oid != s_.state.database && !t_.in_past;
+  if (replaced && !may_connect(*t_.catalog, *d, s_.state.about.role)) {
+    drop_catalog();
+    co_return denied("permission denied for database \"" + s_.state.about.database + "\"");
+  }
   s_.state.database = d->oid;
   co_return check_temporary_schema();
 }
@@ -51,12 +63,11 @@ bool CatalogVersions::catalog_now() {
   t_.catalog = s_.node.catalog.snapshot();
   const DatabaseDescriptor* d =
       t_.catalog == nullptr ? nullptr : t_.catalog->database(s_.state.about.database);
-  if (d == nullptr) {
+  if (d == nullptr || d->oid != s_.state.database) {
     drop_catalog();
     return false;
   }
   t_.visible = t_.catalog;
-  s_.state.database = d->oid;
   return true;
 }
 
