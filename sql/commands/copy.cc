@@ -258,8 +258,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
 
 Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
   SessionContext& session = call.session;
-  PlanContext context = session.preparer.plan_context();
-  Result<PlanRef> made = plan(*s->query, context);
+  Result<PlanRef> made = plan(*s->query, session.preparer.plan_context());
   if (!made.ok()) co_return made.status();
   PlanRef plan = *made;
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());

@@ -46,6 +46,7 @@ Task<Result<StatementRef>> execute_target(SessionContext* session, const Execute
   AnalyzeContext context = session->preparer.analyze_context();
   auto args = analyze_execute_args(*s, (*target)->params, context);
   if (!args.ok()) co_return args.status();
+  context.catalog = nullptr;  // an argument may wait for somebody who changes schemas
   const std::span<const Datum> no_row;
   for (const ExprPtr& e : *args) {
     Result<CompiledExpr> compiled =

@@ -146,6 +146,16 @@ Task<Status> CatalogVersions::fit_catalog() {
   co_return outlived_lease();
 }
 
+Status CatalogVersions::check_snapshot() const {
+  if (needs_no_lease() || t_.txn == nullptr) return {};
+  const Timestamp snapshot = t_.txn->read_timestamp();
+  // A stable function reads at the snapshot of its caller, which may have waited since.
+  if (snapshot < t_.catalog->published_at()) return t_.used.check(*t_.catalog);
+  // The node may have stood still since catalog_fits().
+  const Timestamp expiry = load_shared(t_.catalog->lease_expiry());
+  return expiry && snapshot >= expiry ? may_advance(snapshot, snapshot) : Status();
+}
+
 // A replaced table's old storage never changes again, so a refresh would not notice.
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
   if (needs_no_lease() || s_.node.client.planted.snapshot_past_lease) return {};
@@ -182,7 +192,8 @@ Task<Result<bool>> CatalogVersions::catch_up() {
   if (s.ok()) s = co_await need_catalog();
   if (!s.ok()) co_return s;
   // Past an expired lease a table may have been rewritten, which an older snapshot finds empty.
-  if (t_.txn != nullptr && t_.txn->isolation() != txn::Isolation::kReadCommitted &&
+  if (t_.txn != nullptr &&
+      (t_.txn->isolation() != txn::Isolation::kReadCommitted || s_.in_routine()) &&
       s_.node.client.now() >= t_.used.deadline(t_.catalog).fixed)
     t_.used.give_back(s_.state.database, s_.in_routine() || t_.txn->has_writes());
   co_return t_.catalog->version() > before;

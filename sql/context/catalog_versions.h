@@ -25,6 +25,9 @@ class CatalogVersions final : public txn::ReadFence {
   // Whether the open transaction may read with its catalog as they are; else fit_catalog().
   bool catalog_fits() const;
   runtime::Task<Status> fit_catalog();
+  // For a plan that starts: 40001 where a table may have been replaced between its snapshot and its
+  // catalog, whichever is older.
+  Status check_snapshot() const;
   // 40001 where a table may have been replaced by then.
   Status may_advance(Timestamp from, Timestamp to) const override;
   // Whether a new snapshot would be read by a version that was replaced while the session waited for

@@ -63,6 +63,7 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   fill_exec(exec, params);
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
+  RETURN_IF_ERROR(s_.versions.check_snapshot());
   return Execution::create(plan, *exec);
 }
 

@@ -148,7 +148,10 @@ def rewrite_during_wait(a, b, c):
     """The waiter does not go on by a row lock that is gone, nor see half of a transaction."""
     wait = "SELECT pg_advisory_xact_lock(12)"
     lock_paid = "PERFORM FROM paid WHERE id = 1 FOR UPDATE"
+    a("CREATE FUNCTION payments() RETURNS bigint STABLE LANGUAGE plpgsql "
+      "AS 'BEGIN RETURN (SELECT count(*) FROM paid); END'")
     for begin, waits, steps in [
+        ("READ COMMITTED", f"{wait}, payments()", None),
         (f"READ COMMITTED; {READ_PAID} FOR UPDATE", wait, [("UPDATE paid SET n = 101 WHERE id = 1", "40001")]),
         ("READ COMMITTED", f"DO $$BEGIN {lock_paid}; PERFORM pg_advisory_xact_lock(12); PERFORM FROM got; END$$", None),
         (f"READ COMMITTED; {READ_PAID}", wait, [(READ_PAID, [["70"]]), (LOCK_GOT, [["130"]])]),
@@ -171,6 +174,20 @@ def rewrite_during_wait(a, b, c):
         for text, wanted in steps or []:
             check((begin, b(text)), (begin, wanted))
         b("ROLLBACK")
+
+
+def other_waiters(a, b, c):
+    """Statements that plan or compute by themselves do not hold up the holder's schema change either."""
+    b("PREPARE p (bool) AS SELECT $1")
+    locks = "pg_advisory_xact_lock(13)"
+    for text in (f"COPY (SELECT {locks}) TO STDOUT", f"EXECUTE p ({locks} IS NULL)",
+                 f"EXPLAIN EXECUTE p ({locks} IS NULL)", f"EXPLAIN ANALYZE SELECT {locks}"):
+        make_pair(a)
+        a("SELECT pg_advisory_lock(13)")
+        wait_in(b, text, c)
+        check(a("REINDEX TABLE paid"), "REINDEX")
+        a("SELECT pg_advisory_unlock(13)")
+        assert not isinstance(b.result(), Error), text
 
 
 def rewrite_during_pause(a, b, c):
@@ -219,8 +236,8 @@ def node_is_cut_off(a, b, c):
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if len(sys.argv) > 2:
-    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait, rewrite_during_pause, leases_move,
-              node_is_cut_off]
+    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait, other_waiters, rewrite_during_pause,
+              leases_move, node_is_cut_off]
 for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)
