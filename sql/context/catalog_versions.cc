@@ -156,6 +156,13 @@ Status CatalogVersions::check_snapshot() const {
   return expiry && snapshot >= expiry ? may_advance(snapshot, snapshot) : Status();
 }
 
+Status CatalogVersions::check_locks() const {
+  if (needs_no_lease() || (load_shared(t_.catalog->lease_expiry()) && !t_.used.gave_back()) ||
+      t_.txn == nullptr || !t_.txn->has_locks())
+    return {};
+  return check_unchanged_until(s_.node.client.now());
+}
+
 // A replaced table's old storage never changes again, so a refresh would not notice.
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
   if (needs_no_lease() || s_.node.client.planted.snapshot_past_lease) return {};
@@ -165,8 +172,13 @@ Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
                           from >= t_.catalog->published_at();
   if (to < t_.used.deadline(t_.catalog).now() && (of_present || !t_.used.gave_back())) return {};
   MARK("sql: a snapshot moves past the lease of its catalog");
+  return check_unchanged_until(to);
+}
+
+// Of the tables in all versions that the transaction has used.
+Status CatalogVersions::check_unchanged_until(Timestamp time) const {
   const CatalogPtr present = s_.node.catalog.snapshot();
-  if (present == nullptr || to >= load_shared(present->lease_expiry())) return outlived_lease();
+  if (present == nullptr || time >= load_shared(present->lease_expiry())) return outlived_lease();
   UsedVersions all = t_.used;
   all.keep(t_.catalog);
   all.give_back(s_.state.database, false);

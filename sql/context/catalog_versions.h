@@ -28,6 +28,8 @@ class CatalogVersions final : public txn::ReadFence {
   // For a plan that starts: 40001 where a table may have been replaced between its snapshot and its
   // catalog, whichever is older.
   Status check_snapshot() const;
+  // 40001 where its row locks may be on storage that was replaced during a wait.
+  Status check_locks() const;
   // 40001 where a table may have been replaced by then.
   Status may_advance(Timestamp from, Timestamp to) const override;
   // Whether a new snapshot would be read by a version that was replaced while the session waited for
@@ -42,6 +44,7 @@ class CatalogVersions final : public txn::ReadFence {
   runtime::Task<Result<CatalogPtr>> past_catalog();
   Status check_temporary_schema();
   bool needs_no_lease() const;
+  Status check_unchanged_until(Timestamp time) const;
 
   SessionContext& s_;
   TransactionState& t_;

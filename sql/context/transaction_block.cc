@@ -239,6 +239,7 @@ Task<Status> TransactionBlock::commit_txn() {
   const PlantedBugs& planted = s_.node.client.planted;
   // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
   const bool leased = t_.writer == nullptr && t_.txn->has_writes();
+  if (!leased) CO_RETURN_IF_ERROR(s_.versions.check_locks());
   if (leased && t_.used.gave_back()) {
     CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
     CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
