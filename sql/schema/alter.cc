@@ -33,10 +33,17 @@ class Alteration {
   }
 
   Status apply(const AlterAction& a) {
+    const auto* added = std::get_if<AddConstraint>(&a);
+    const bool adds_key =
+        added != nullptr && std::holds_alternative<KeyDefinition>(added->constraint);
+    if (!adds_key && !std::holds_alternative<AddColumn>(a) &&
+        !std::holds_alternative<SetNotNull>(a))
+      RETURN_IF_ERROR(add_column_references());
     return std::visit([this](const auto& x) { return run(x); }, a);
   }
 
   Status apply(const TableEdit& edit) {
+    RETURN_IF_ERROR(add_column_references());
     const TableDescriptor before = t_;
     RETURN_IF_ERROR(edit(&t_));
     if (t_.indexes[0].oid != before.indexes[0].oid) rewrite();
@@ -48,6 +55,7 @@ class Alteration {
   }
 
   Result<Change> finish() {
+    RETURN_IF_ERROR(add_column_references());
     settle_triggers(w_.data(), &t_);
     for (const size_t at : retyped_)
       RETURN_IF_ERROR(check_column_may_be_retyped(w_.data(), c_, t_, t_.columns[at]));
@@ -200,7 +208,13 @@ class Alteration {
     if (a.column.not_null) not_null_.push_back(t_.columns.size() - 1);
     for (const auto& k : a.keys) RETURN_IF_ERROR(add_key(k));
     for (const auto& k : a.checks) RETURN_IF_ERROR(add_check(w_, &t_, k));
-    for (const auto& k : a.foreign_keys) RETURN_IF_ERROR(add_reference(k));
+    for (const auto& k : a.foreign_keys) column_references_.push_back(k);
+    return {};
+  }
+
+  // The foreign keys of new columns come after the statement's keys, to which they may refer.
+  Status add_column_references() {
+    for (const auto& k : std::exchange(column_references_, {})) RETURN_IF_ERROR(add_reference(k));
     return {};
   }
 
@@ -571,6 +585,7 @@ class Alteration {
   std::vector<std::pair<uint32_t, CompiledExpr>> computed_, converted_;
   std::set<size_t> retyped_;
   std::vector<Oid> new_keys_;
+  std::vector<ForeignKeyDefinition> column_references_;  // not added yet
   bool rewrites_ = false;
 };
 

@@ -75,3 +75,13 @@ ALTER TABLE passes ALTER id SET NOT NULL, ALTER id DROP NOT NULL;
 INSERT INTO passes (id, a) VALUES (5, 6);
 TABLE passes;
 SELECT attname, attnotnull FROM pg_attribute WHERE attrelid = 'passes'::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum;
+-- A new column's foreign key comes after the keys of its statement.
+CREATE TABLE late_key (id int);
+INSERT INTO late_key VALUES (1);
+ALTER TABLE late_key ADD UNIQUE (id), ADD a int REFERENCES late_key (id);
+ALTER TABLE late_key ADD b int DEFAULT 2 REFERENCES late_key (c), ADD c int DEFAULT 1 UNIQUE;
+ALTER TABLE late_key ADD b int DEFAULT 1 REFERENCES late_key (c), ADD c int DEFAULT 1, ALTER c SET NOT NULL, ADD PRIMARY KEY (c);
+ALTER TABLE late_key ADD IF NOT EXISTS a int REFERENCES late_key (b), ADD CHECK (a > 0);
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'late_key'::regclass ORDER BY 1;
+INSERT INTO late_key VALUES (2, 3, 1, 2);
+DROP TABLE late_key;
