@@ -6,6 +6,7 @@
 #include "range/keys.h"
 #include "range/testing/local_ranges.h"
 #include "txn/node_client.h"
+#include "txn/testing/hooked_router.h"
 
 namespace quorate::txn {
 namespace {
@@ -18,15 +19,15 @@ class BulkTest : public testing::Test {
  protected:
   BulkTest() : ranges_(1, {"", "k0200"}) { client_ = make_client(1); }
 
-  std::unique_ptr<NodeClient> make_client(uint64_t node) {
+  std::unique_ptr<NodeClient> make_client(uint64_t node, range::Router* by = nullptr) {
     NodeOptions options;
     options.node = NodeId(node);
     options.spill_bytes = 2'000;
     options.commit_rows_max = 5;
     options.run_bytes = 300;
     options.load_bytes_max = 3'000;
-    return std::make_unique<NodeClient>(ranges_, ranges_.clock(), ranges_.replica(0).env(),
-                                        options);
+    return std::make_unique<NodeClient>(by != nullptr ? *by : ranges_, ranges_.clock(),
+                                        ranges_.replica(0).env(), options);
   }
   template <class T>
   T run(Task<T> task) {
@@ -86,6 +87,7 @@ class BulkTest : public testing::Test {
   size_t runs() { return ranges_.engine().plains(storage::Keyspace::kRun).size(); }
 
   range::LocalRanges ranges_;
+  HookedRouter hooked_{ranges_};
   std::unique_ptr<NodeClient> client_;
 };
 
@@ -319,6 +321,33 @@ TEST_F(BulkTest, a_reader_after_the_load_pushes_its_timestamp) {
   EXPECT_EQ(scan(*u), "");
   run(u->rollback());
   EXPECT_EQ(others_see(), "ax300 ");
+}
+
+// Runs that were sent side by side to a range with room for one used up each other's attempts.
+TEST_F(BulkTest, a_refused_run_is_sent_again_while_others_are_accepted) {
+  std::map<Bytes, size_t> refusals;  // left, by a run's first key
+  bool refuses_all = false;
+  hooked_.hook = [&](const range::BatchRequest& sent, range::BatchResponse* answer) -> Task<void> {
+    const auto* lay = std::get_if<range::LayRunRequest>(&sent.requests.front());
+    if (lay == nullptr) co_return;
+    const size_t place = refusals.size();
+    size_t& left = refusals.try_emplace(lay->first, place < 2 ? 2 + 2 * place : 0).first->second;
+    if (left == 0 && !refuses_all) co_return;
+    left -= left > 0;
+    answer->outcome = range::Outcome::kError;
+    answer->error = unavailable("too much uncommitted");
+  };
+  client_ = make_client(1, &hooked_);
+  auto t = client_->begin({});
+  ASSERT_TRUE(write(*t, 0, 100, "a").ok());
+  ASSERT_TRUE(run(t->commit()).ok());
+  EXPECT_EQ(others_see(), "ax100 ");
+
+  refuses_all = true;
+  t = client_->begin({});
+  EXPECT_EQ(write(*t, 100, 200, "b").code(), StatusCode::kUnavailable);
+  run(t->rollback());
+  settle();
 }
 
 }  // namespace

@@ -241,6 +241,7 @@ Task<Status> RunWriter::lay(Cut cut) {
   NodeParts& node = channel_.node();
   RangeSender& sender = node.sender;
   int lost = 0, moved = 0;
+  uint64_t accepted = accepted_;
   // Known before it is sent: it may lie there and its answer be lost.
   laid_.push_back({cut.sequence, cut.first, cut.last});
   for (int n = 0;; ++n) {
@@ -260,6 +261,7 @@ Task<Status> RunWriter::lay(Cut cut) {
     BatchResponse response =
         co_await channel_.send(target->id, target->generation, std::move(requests), channel_.token);
     if (response.outcome == Outcome::kOk) {
+      ++accepted_;
       auto& answer = std::get<LayRunResponse>(response.responses[0]);
       if (answer.taken) {
         MARK("txn: a row of a load is there already");
@@ -284,6 +286,8 @@ Task<Status> RunWriter::lay(Cut cut) {
                           response.error.sqlstate() != sqlstate::kLockNotAvailable;
       const bool unknown = code == StatusCode::kAmbiguous || code == StatusCode::kUnavailable;
       MARK_IF(unknown, "txn: the answer to a run is lost");
+      // A busy range may have refused it for the others that are sent beside it.
+      if (std::exchange(accepted, accepted_) != accepted_) lost = 0;
       // Laid twice it is there once.
       if (!waited && (!unknown || ++lost >= kCommitSendsMax)) {
         if (code == StatusCode::kAmbiguous) co_return unavailable(response.error.message());

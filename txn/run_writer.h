@@ -91,6 +91,7 @@ class RunWriter {
   bool begun_ = false;
   std::pair<Bytes, Bytes> taken_;
   std::vector<range::RunRef> laid_;
+  uint64_t accepted_ = 0;  // runs that their ranges have acknowledged
 };
 
 // Ends the runs of a transaction whose record says how it ended, in all ranges of `spans`; true
