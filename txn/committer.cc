@@ -237,6 +237,9 @@ Task<Committer::Step> Committer::one_phase(std::vector<Part> parts, NodeId holde
   anchor.request.only_copy = !std::exchange(one_phase_sent_, true);
   BatchResponse response = co_await send(std::move(anchor));
   declined_ = declined_ || (parts.size() > 1 && response.outcome == Outcome::kRangeMismatch);
+  // The router may have sent a copy before, whose answer was lost. This answer comes before any
+  // look at the record, so it does not tell that the copy failed.
+  unknown_ = unknown_ || response.outcome == Outcome::kRangeMismatch;
   step = judge(response);
   if (step.kind == Step::kCommitted) {
     commit_ts_ = std::get<CommitResponse>(response.responses[0]).commit_ts;

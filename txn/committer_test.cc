@@ -1,4 +1,4 @@
-// A commit over several ranges that is asked for a later timestamp when others have ended it.
+// Commits that have happened although their answers say otherwise.
 #include "txn/committer.h"
 
 #include <gtest/gtest.h>
@@ -63,6 +63,21 @@ TEST_F(CommitterTest, a_commit_that_others_have_made_is_not_staged_again_at_a_la
   EXPECT_EQ(stagings_, 1);
   EXPECT_EQ(ranges_.settled_value("a"), "ours");
   EXPECT_EQ(ranges_.settled_value("z"), "later");
+}
+
+// The first copy committed and its answer was lost; the router's next one met another range. The
+// commit was then refused without a look at its record, and its client ran it a second time.
+TEST_F(CommitterTest, a_commit_that_is_answered_with_a_mismatch_may_have_happened) {
+  start();
+  router_.hook = [](const BatchRequest& batch, BatchResponse* answer) -> Task<void> {
+    if (!stages(batch, CommitKind::kOnePhase)) co_return;
+    answer->outcome = Outcome::kRangeMismatch;
+    answer->responses.clear();
+  };
+  EXPECT_TRUE(run(write_rows({"a"}, "ours", LockMode::kNone)).ok());
+  router_.hook = nullptr;
+  settle();
+  EXPECT_EQ(ranges_.settled_value("a"), "ours");
 }
 
 TEST_F(CommitterTest, without_an_answer_of_the_record_nothing_is_staged_again) {
