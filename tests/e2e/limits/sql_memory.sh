@@ -38,7 +38,8 @@ grown=$(($(peak) - before))
 [ "$grown" -lt 200 ] || [ "$slower" -gt 1 ] || fail "the node grew by $grown MB"
 # Large files are closed later, by a thread of low priority that also syncs the store.
 for try in $(seq 101); do
-  left=$(ls -l "/proc/$pid/fd" | grep deleted) || break
+  # One that it has inherited from ctest is deleted when another ctest runs.
+  left=$(ls -l "/proc/$pid/fd" | grep deleted | grep -v /Testing/Temporary/) || break
   [ "$try" -le 100 ] || fail "temporary files are left: $left"
   sleep 0.1
 done
