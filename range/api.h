@@ -645,6 +645,9 @@ struct BatchResponse {
                                     // read: the lock is kept.
   uint32_t proposals = 0;           // for EXPLAIN ANALYZE
   std::vector<TraceEvent> trace;
+  // Not on the wire. The router sent a copy before and got no answer. That copy may have been
+  // served, or may still be.
+  bool resent = false;
   template <class A>
   void serialize(A& a) {
     a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals,

@@ -237,9 +237,9 @@ Task<Committer::Step> Committer::one_phase(std::vector<Part> parts, NodeId holde
   anchor.request.only_copy = !std::exchange(one_phase_sent_, true);
   BatchResponse response = co_await send(std::move(anchor));
   declined_ = declined_ || (parts.size() > 1 && response.outcome == Outcome::kRangeMismatch);
-  // The router may have sent a copy before, whose answer was lost. This answer comes before any
-  // look at the record, so it does not tell that the copy failed.
-  unknown_ = unknown_ || response.outcome == Outcome::kRangeMismatch;
+  // No refusal speaks for another copy (safety: commit-once). A mismatch comes before any look at
+  // the record, and a row that failed a refresh may have its old value again when that copy arrives.
+  unknown_ = unknown_ || response.resent || response.outcome == Outcome::kRangeMismatch;
   step = judge(response);
   if (step.kind == Step::kCommitted) {
     commit_ts_ = std::get<CommitResponse>(response.responses[0]).commit_ts;
@@ -351,12 +351,11 @@ Committer::Step Committer::judge(BatchResponse& response) {
   }
   StatusCode code = response.error.code();
   bool lost = code == StatusCode::kAmbiguous;
-  // A copy of the request may still be under way. What an evaluation refused with 40001 it refuses
-  // for ever; after anything else (no lease just then, a deadlock, no space) the copy might find
-  // the way free, so the attempt is barred before the refusal is told.
-  const bool for_ever =
+  // A 40001 ends the request that it answers. After anything else (no lease just then, a deadlock,
+  // no space) a copy might find the way free, so the attempt is barred before the refusal is told.
+  const bool refused =
       code == StatusCode::kAborted && response.error.sqlstate() == sqlstate::kSerializationFailure;
-  unknown_ = unknown_ || !for_ever;
+  unknown_ = unknown_ || !refused;
   // Its range waited in vain, for a lock mostly, and tells so. Not without end: two commits may
   // wait for each other, one for a lock and one for what the other has staged, which nobody else
   // sees.

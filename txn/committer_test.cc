@@ -80,6 +80,26 @@ TEST_F(CommitterTest, a_commit_that_is_answered_with_a_mismatch_may_have_happene
   EXPECT_EQ(ranges_.settled_value("a"), "ours");
 }
 
+// A refresh compares values, so a copy that arrives late may pass where the resend was refused.
+TEST_F(CommitterTest, a_late_copy_of_a_refused_commit_writes_nothing) {
+  start();
+  std::optional<BatchRequest> late;
+  ranges_.faults.lose_request = 1;
+  router_.hook = [&](const BatchRequest& batch, BatchResponse* answer) -> Task<void> {
+    if (!stages(batch, CommitKind::kOnePhase)) co_return;
+    ranges_.faults.lose_request = 0;
+    late = batch;
+    answer->resent = true;
+    answer->outcome = Outcome::kError;
+    answer->error = aborted("a row changed after it was read");
+  };
+  EXPECT_EQ(run(write_rows({"a"}, "ours", LockMode::kNone)).sqlstate(),
+            sqlstate::kSerializationFailure);
+  ASSERT_TRUE(late.has_value());
+  EXPECT_EQ(run(ranges_.send(*late, {})).outcome, Outcome::kError);
+  EXPECT_EQ(ranges_.settled_value("a"), std::nullopt);
+}
+
 TEST_F(CommitterTest, without_an_answer_of_the_record_nothing_is_staged_again) {
   start();
   router_.hook = [this](const BatchRequest& b, BatchResponse* r) { return hide_the_record(&b, r); };

@@ -255,6 +255,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
   NodeId hint = with_cache_faults(range, likely_leaseholder(range));
   for (size_t attempt = 0;; ++attempt) {
     BatchResponse response;
+    response.resent = sent_away;
     // What was cached when the cluster was smaller may name only nodes that are gone: a replica of
     // our own knows better.
     const RangeDescriptor* descriptor = by_id(range);
@@ -291,6 +292,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     }
     trace.sends();
     response = co_await deliver_with_faults(to, request, deadline, token);
+    response.resent = sent_away;
     trace.answered(to, response);
     if (response.now) (void)clock_.update(response.now);
     for (const RangeDescriptor& d : response.descriptors) learn(d);
