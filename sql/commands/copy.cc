@@ -297,6 +297,7 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
   uint64_t rows = 0;
   for (RowBatch batch;;) {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch));
+    CO_RETURN_IF_ERROR(session.versions.check_locks(*plan));
     if (batch.rows() == 0) break;
     for (size_t i = 0; i < batch.rows(); ++i) {
       std::span<const Datum> from = batch.row(i);

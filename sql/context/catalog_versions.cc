@@ -15,13 +15,17 @@ Status outlived_lease() {
   return concurrent_schema_change().with_detail("The transaction outlived its schema lease.");
 }
 
-bool may_connect(const CatalogSnapshot& catalog, const DatabaseDescriptor& database, Oid role) {
-  return database.allow_connections && Rights(catalog, database.oid, role)
-                                           .require(catalog, database.oid, privilege::kConnect)
-                                           .ok();
-}
-
 }  // namespace
+
+Status CatalogVersions::check_connect(const DatabaseDescriptor& database) const {
+  if (!database.allow_connections)
+    return failed_precondition("database \"" + database.name +
+                               "\" is not currently accepting connections");
+  const Rights rights(*t_.catalog, database.oid, s_.state.about.role);
+  if (rights.require(*t_.catalog, database.oid, privilege::kConnect).ok()) return {};
+  return denied("permission denied for database \"" + database.name + "\"")
+      .with_detail("User does not have CONNECT privilege.");
+}
 
 Task<Status> CatalogVersions::need_catalog() {
   if (t_.writer != nullptr && t_.writer->begun()) {
@@ -48,9 +52,9 @@ Task<Status> CatalogVersions::need_catalog() {
   }
   // It was dropped and made again. The right to connect was checked for the old one.
   const bool replaced = s_.state.database != 0 && d->oid != s_.state.database && !t_.in_past;
-  if (replaced && !may_connect(*t_.catalog, *d, s_.state.about.role)) {
+  if (Status s = replaced ? check_connect(*d) : Status(); !s.ok()) {
     drop_catalog();
-    co_return denied("permission denied for database \"" + s_.state.about.database + "\"");
+    co_return s;
   }
   s_.state.database = d->oid;
   co_return check_temporary_schema();

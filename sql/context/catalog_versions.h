@@ -20,6 +20,8 @@ class CatalogVersions final : public txn::ReadFence {
   // The same without a wait. False: call the other.
   bool catalog_now();
   void drop_catalog();
+  // Whether the session's role may connect to this database of the transaction's catalog.
+  Status check_connect(const DatabaseDescriptor& database) const;
   // Before a wait for somebody who may wait for the transaction's versions.
   void give_back_catalog();
   // Whether the open transaction may read with its catalog as they are; else fit_catalog().
@@ -30,6 +32,10 @@ class CatalogVersions final : public txn::ReadFence {
   Status check_snapshot() const;
   // 40001 where its row locks may be on storage that was replaced during a wait.
   Status check_locks() const;
+  // The same for a plan that has run, unless it can have locked nothing.
+  Status check_locks(const Plan& plan) const {
+    return plan.read_only && !plan.calls_routines ? Status() : check_locks();
+  }
   // 40001 where a table may have been replaced by then.
   Status may_advance(Timestamp from, Timestamp to) const override;
   // Whether a new snapshot would be read by a version that was replaced while the session waited for

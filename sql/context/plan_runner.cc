@@ -94,7 +94,7 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
     uint64_t rows = 0;
     bool from_commit = false;
     Status s = co_await run_plan_once(&r, &rows);
-    if (s.ok() && !r.statement->plan->read_only) s = s_.versions.check_locks();
+    if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
     if (s.ok() && r.commits) {

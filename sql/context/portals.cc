@@ -63,6 +63,7 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
       CO_RETURN_IF_ERROR(co_await keep_rest(&portal->execution, &portal->exec,
                                             statement.plan->root->width, &portal->batch, 0));
       portal->kept = true;
+      CO_RETURN_IF_ERROR(s_.versions.check_locks(*statement.plan));
     }
     s_.block.end_statement();
   }
@@ -196,6 +197,7 @@ Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
     portal->exec.cancel = s_.cancel;
     s_.transaction.txn->set_cancel(s_.cancel);
     CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
+    CO_RETURN_IF_ERROR(s_.versions.check_locks(*portal->keyed));
     if (portal->batch.rows() == 0) {
       portal->all_fetched = portal->done = true;
       break;

@@ -116,14 +116,7 @@ Status SessionImpl::admit() {
     return invalid_argument("role \"" + s_.state.about.user + "\" does not exist",
                             sqlstate::kInvalidAuthorizationSpecification);
   const DatabaseDescriptor& database = *s_.transaction.catalog->database(s_.state.about.database);
-  if (!database.allow_connections)
-    return failed_precondition("database \"" + database.name +
-                               "\" is not currently accepting connections");
-  if (!Rights(*s_.transaction.catalog, database.oid, role->oid)
-           .require(*s_.transaction.catalog, database.oid, privilege::kConnect)
-           .ok())
-    return denied("permission denied for database \"" + database.name + "\"")
-        .with_detail("User does not have CONNECT privilege.");
+  RETURN_IF_ERROR(s_.versions.check_connect(database));
   if (!role->superuser && (role->connection_limit >= 0 || database.connection_limit >= 0)) {
     const int32_t of_role =
         s_.node.directory.count([&](const auto& s) { return s.role == role->oid; });

@@ -150,11 +150,15 @@ def rewrite_during_wait(a, b, c):
     lock_paid = "PERFORM FROM paid WHERE id = 1 FOR UPDATE"
     a("CREATE FUNCTION payments() RETURNS bigint STABLE LANGUAGE plpgsql "
       "AS 'BEGIN RETURN (SELECT count(*) FROM paid); END'")
+    a(f"CREATE FUNCTION lock_paid() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN ({READ_PAID} FOR UPDATE); END'")
     for begin, waits, steps in [
         ("READ COMMITTED", f"{wait}, payments()", None),
         ("READ COMMITTED", "SELECT n FROM paid WHERE id = (SELECT 1 FROM pg_advisory_xact_lock(12)) FOR UPDATE", None),
         (f"SERIALIZABLE; {READ_PAID}", wait, [(f"{READ_PAID} FOR UPDATE", "40001")]),
         (f"SERIALIZABLE; {READ_PAID} FOR UPDATE", wait, [("COMMIT", "40001")]),
+        (f"SERIALIZABLE; DECLARE late CURSOR FOR {READ_PAID} FOR UPDATE", wait, [("FETCH late", "40001")]),
+        (f"SERIALIZABLE; {READ_PAID}", wait, [(f"COPY ({READ_PAID} FOR UPDATE) TO STDOUT", "40001")]),
+        (f"SERIALIZABLE; {READ_PAID}", wait, [("SELECT lock_paid()", "40001")]),
         (f"READ COMMITTED; {READ_PAID} FOR UPDATE", wait, [("UPDATE paid SET n = 101 WHERE id = 1", "40001")]),
         ("READ COMMITTED", f"DO $$BEGIN {lock_paid}; PERFORM pg_advisory_xact_lock(12); PERFORM FROM got; END$$", None),
         (f"READ COMMITTED; {READ_PAID}", wait, [(READ_PAID, [["70"]]), (LOCK_GOT, [["130"]])]),
