@@ -58,6 +58,8 @@ Task<Result<uint64_t>> take_txn_number(txn::Client* client, txn::Transaction* tx
   for (;;) {
     const uint64_t xid = client->now().packed;
     Result<range::RowSet> row = co_await locked_row(txn, xid);
+    // Another node has drawn the same number.
+    if (row.status().sqlstate() == sqlstate::kLockNotAvailable) continue;
     if (!row.ok()) co_return row.status();
     if (!row->present(0)) co_return xid;
   }
