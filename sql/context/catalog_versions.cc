@@ -169,7 +169,7 @@ Status CatalogVersions::check_locks() const {
 
 // A replaced table's old storage never changes again, so a refresh would not notice.
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
-  if (needs_no_lease() || s_.node.client.planted.snapshot_past_lease) return {};
+  if (needs_no_lease()) return {};
   // Such a statement was planned after the versions were given back.
   const bool of_present = t_.txn != nullptr &&
                           t_.txn->isolation() == txn::Isolation::kReadCommitted &&
@@ -181,6 +181,7 @@ Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
 
 // Of the tables in all versions that the transaction has used.
 Status CatalogVersions::check_unchanged_until(Timestamp time) const {
+  if (s_.node.client.planted.snapshot_past_lease) return {};
   const CatalogPtr present = s_.node.catalog.snapshot();
   if (present == nullptr || time >= load_shared(present->lease_expiry())) return outlived_lease();
   UsedVersions all = t_.used;
