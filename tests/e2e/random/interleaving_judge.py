@@ -148,12 +148,24 @@ def after_wait(event: Event, trace: Trace) -> Step:
     return event.step if sql == event.step.sql else Step(event.step.session, sql)
 
 
-def has_order(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
+def skipped_victim(event: Event, reference: Trace, trace: Trace) -> bool:
+    """SKIP LOCKED passed over the rows of a transaction's first statement, which then lost a deadlock and ran again.
+
+    No order has both attempts. But PostgreSQL's own run, which met the same deadlock, must have answered the same."""
+    deadlocks = [p.end for p in reference.events.values() if p.answer == "40P01"]
+    firsts = [e for t in trace.transactions() for e in [e for e in t if e.step.sql != "BEGIN"][:1]]
+    return "SKIP LOCKED" in event.step.sql and not event.failed and \
+        event.answer == reference.events[event.step].answer and any(
+            not e.failed and e.start < event.start <= now <= e.end for e in firsts for now in deadlocks)
+
+
+def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Trace) -> bool:
     # Above READ COMMITTED a conflict may be noticed at any statement of a transaction that it ends.
     doomed = {e.step for t in trace.transactions() for e in t if schedule.level != LEVELS[0] and not committed(t)}
     stand_ins = {e.step: stand_in(e, trace) for e in trace.events.values()}
     compared = [e for e in trace.events.values() if stand_ins[e.step] is e.step]
     variant = stand_ins | {e.step: after_wait(e, trace) for e in compared if e.waited}
+    variant |= {e.step: Step(e.step.session, alone(e)) for e in compared if skipped_victim(e, reference, trace)}
     for order in itertools.islice(orders(trace), ATTEMPTS):
         for steps in [stand_ins] + [variant] * (variant != stand_ins):
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
@@ -196,10 +208,10 @@ def is_serial(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
     return found
 
 
-def is_explained(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
+def is_explained(postgres: Server, schedule: Schedule, reference: Trace, trace: Trace) -> bool:
     # LOCK TABLE makes its transaction serializable.
     strict = schedule.level != LEVELS[0] or schedule.has("LOCK TABLE")
-    return strict and is_serial(postgres, schedule, trace) or has_order(postgres, schedule, trace)
+    return strict and is_serial(postgres, schedule, trace) or has_order(postgres, schedule, reference, trace)
 
 
 @dataclass

@@ -51,7 +51,7 @@ class Pair:
         check_aborts(schedule, trace)
         difference = first_difference(schedule, reference, trace)
         name = name_of(difference) if difference else None
-        if not is_explained(self.postgres, schedule, trace):
+        if not is_explained(self.postgres, schedule, reference, trace):
             verdict.name, verdict.failed = "answers that PostgreSQL gives in no order", True
         elif name:
             verdict.name = name
