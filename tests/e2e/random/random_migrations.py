@@ -160,13 +160,16 @@ class Run:
                 self.outcome.refused[re.sub(r'"[^"]*"', '"..."', got.message)] += 1
             postgres.run("SELECT 1 / 0")
             return
+        # PostgreSQL computes an upsert's constants before it looks for the key, so it is asked about the key alone.
+        lacks_key = brief(got) == "42P10" and postgres.would_fail(
+            re.sub(r" VALUES .* (?=ON CONFLICT)", " (id) SELECT 1 ", statement)) == "42P10"
         expected = postgres.run(statement)
         if isinstance(expected, Error) and isinstance(got, Error):
             self.outcome.counts["statements that fail on both"] += 1
             # Of several bad rows, or several faults of one ALTER TABLE, either may be met first.
             of_rows = {expected.state[:2], got.state[:2]} <= {"22", "23"}
             of_actions = re.search(r", (ADD|ALTER|DROP|SET|RESET|VALIDATE) ", statement) and got.state[:2] != "XX"
-            if expected.state == got.state or of_rows or of_actions:
+            if expected.state == got.state or of_rows or of_actions or lacks_key and expected.state[:2] == "22":
                 return
         elif brief(expected) == brief(got) and expected == got:
             return
