@@ -43,7 +43,9 @@ def driver(node):
 
 
 def json_lines(name):
-    return [json.loads(line) for line in (DIRECTORY / name).read_text().splitlines()]
+    # AddressSanitizer writes this warning itself, when a node first switches stacks.
+    notice = re.compile(r"==\d+==WARNING: ASan doesn't fully support makecontext")
+    return [json.loads(line) for line in (DIRECTORY / name).read_text().splitlines() if not notice.match(line)]
 
 
 def statements():
