@@ -27,6 +27,7 @@ Admitted Admission::arrive() {
     return Admitted::kNoLease;
   }
   read_ts_ = batch_.txn.read_ts ? batch_.txn.read_ts : clock.now();
+  if (writes_ && !first_.lease.reservations.empty()) first_.lease.reservations.end_decided(batch_);
   just_arrived_ = true;
   return check();
 }
@@ -80,11 +81,12 @@ std::vector<Latch> Admission::latches_in(const Claim& claim) const {
 }
 
 void Admission::commit_evaluated(Timestamp need) {
+  const CommitKind kind = std::get<CommitRequest>(batch_.requests[0]).kind;
   for (Claim* claim = &first_; claim != nullptr; claim = claim->next) {
     if (need)
-      claim->lease.reservations.refused(batch_.txn.id, latches_in(*claim), need);
+      claim->lease.reservations.refused(batch_.txn, latches_in(*claim), need);
     else
-      claim->lease.reservations.end(batch_.txn.id);
+      claim->lease.reservations.accepted(batch_.txn.id, kind);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "range/serve/reservations.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/mark.h"
 #include "range/eval/latch_plan.h"
@@ -11,28 +12,69 @@ namespace {
 constexpr runtime::Duration kReservationMin = std::chrono::milliseconds(20);
 constexpr runtime::Duration kReservationMax = std::chrono::seconds(1);
 constexpr int kRoundTripsReserved = 3;
+constexpr int kRefusalsToReserveRows = 2;
+constexpr int kRefusalsToReserveRange = 4;
+constexpr runtime::Duration kRefusalsKept = std::chrono::seconds(5);
+
+template <class... Kinds>
+bool has_only(const BatchRequest& batch) {
+  return std::ranges::all_of(
+      batch.requests, [](const Request& r) { return (std::holds_alternative<Kinds>(r) || ...); });
+}
 }  // namespace
 
-void Reservations::refused(TxnId txn, std::vector<Latch> latches, Timestamp need) {
+runtime::Instant Reservations::note_attempt(Refusals& refusals) {
+  const runtime::Instant now = executor_.now();
+  const runtime::Duration round_trip = now - std::exchange(refusals.last_attempt, now);
+  return now + std::clamp(kRoundTripsReserved * round_trip, kReservationMin, kReservationMax);
+}
+
+void Reservations::refused(const TxnHeader& txn, std::vector<Latch> latches, Timestamp need) {
   const runtime::Instant now = executor_.now();
   if (now >= forget_at_) {
-    std::erase_if(refused_at_, [&](const auto& at) { return at.second + kReservationMax < now; });
-    forget_at_ = now + kReservationMax;
+    std::erase_if(refusals_,
+                  [&](const auto& of) { return of.second.last_attempt + kRefusalsKept < now; });
+    forget_at_ = now + kRefusalsKept;
   }
-  const auto [before, first] = refused_at_.try_emplace(txn, now);
-  if (first) return;
-  const runtime::Duration round_trip = now - std::exchange(before->second, now);
+  Refusals& refusals = refusals_.try_emplace(txn.id, Refusals{0, now}).first->second;
+  const runtime::Instant until = note_attempt(refusals);
+  if (++refusals.count < kRefusalsToReserveRows) return;
   std::erase_if(latches, [](const Latch& l) {
     return l.space != LatchSpace::kRows || l.mode != LatchMode::kWrite;
   });
   if (latches.empty()) return;
   MARK("range: a commit that is refused again reserves its rows");
+  const bool whole_range = refusals.count >= kRefusalsToReserveRange;
+  if (whole_range) {
+    MARK("range: a commit that is refused often reserves the range");
+    latches = {Latch::span(LatchSpace::kRows, LatchMode::kWrite, KeySpan::all(), need)};
+  }
   for (Latch& latch : latches) latch.ts = need;
-  reserved_.remove_if([&](const Reservation& r) { return r.txn == txn || r.until <= now; });
+  reserved_.remove_if([&](const Reservation& r) { return r.txn == txn.id || r.until <= now; });
   Reservation& made = reserved_.emplace_back(executor_);
-  made.txn = txn;
-  made.until = now + std::clamp(kRoundTripsReserved * round_trip, kReservationMin, kReservationMax);
+  made.txn = txn.id;
+  made.began = txn.began;
+  made.whole_range = whole_range;
+  made.until = until;
   made.guard = made.rows.enqueue(std::move(latches));
+}
+
+void Reservations::accepted(TxnId txn, CommitKind kind) {
+  const auto held = std::ranges::find(reserved_, txn, &Reservation::txn);
+  if (held == reserved_.end()) return;
+  const auto refusals = refusals_.find(txn);
+  if (held->whole_range && kind != CommitKind::kOnePhase && refusals != refusals_.end())
+    held->until = note_attempt(refusals->second);
+  else
+    end(txn);
+}
+
+void Reservations::end_decided(const BatchRequest& batch) {
+  for (const Request& request : batch.requests) {
+    if (std::holds_alternative<EndTxnRequest>(request)) end(batch.txn.id);
+    if (const auto* resolve = std::get_if<ResolveRequest>(&request)) end(resolve->txn);
+    if (const auto* resolve = std::get_if<ResolveRunsRequest>(&request)) end(resolve->txn);
+  }
 }
 
 void Reservations::end(TxnId txn) {
@@ -42,13 +84,13 @@ void Reservations::end(TxnId txn) {
 
 std::optional<runtime::Instant> Reservations::delay(const BatchRequest& batch, Timestamp read_ts) {
   reserved_.remove_if([now = executor_.now()](const Reservation& r) { return r.until <= now; });
-  // Refreshes and recoveries are steps of other commits, which may have reserved the same rows.
-  const auto is_read = [](const Request& r) {
-    return std::holds_alternative<GetRequest>(r) || std::holds_alternative<ScanRequest>(r);
-  };
-  if (!std::ranges::all_of(batch.requests, is_read)) return std::nullopt;
+  const bool refreshes = has_only<RefreshRequest>(batch);
+  if (!refreshes && !has_only<GetRequest, ScanRequest>(batch)) return std::nullopt;
   for (const Reservation& r : reserved_) {
-    if (r.txn != batch.txn.id && !free_to_evaluate(r.rows, batch, read_ts)) return r.until;
+    // A refresh is a step of another commit, which may hold a reservation too: the older one goes.
+    const bool older = std::tie(r.began, r.txn) < std::tie(batch.txn.began, batch.txn.id);
+    if (r.txn == batch.txn.id || (refreshes && !(r.whole_range && older))) continue;
+    if (!free_to_evaluate(r.rows, batch, read_ts)) return r.until;
   }
   return std::nullopt;
 }

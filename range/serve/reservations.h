@@ -4,6 +4,10 @@
 // refreshes its reads and comes back, but by then a busy row has been read again. So from its second
 // refusal on its rows are reserved: gets and scans that would refuse it again wait until it is back.
 //
+// The timestamp cache is coarse, so reads of other rows refuse a large commit too. From its fourth
+// refusal on the whole range is reserved, also against the refreshes of younger transactions. That
+// reservation stays when the range accepts a staging, since another range may refuse it.
+//
 // A reservation only delays reads, so no safety rule rests on it. It ends by itself after a few of
 // the commit's round trips, in case the commit has failed elsewhere.
 #pragma once
@@ -21,9 +25,11 @@ class Reservations {
   explicit Reservations(runtime::Executor& executor) : executor_(executor), ended_(executor) {}
 
   // The commit of `txn`, which had these latches, was told to come back at `need`.
-  void refused(TxnId txn, std::vector<Latch> latches, Timestamp need);
+  void refused(const TxnHeader& txn, std::vector<Latch> latches, Timestamp need);
   // It is back, and holds its latches.
-  void end(TxnId txn);
+  void accepted(TxnId txn, CommitKind kind);
+  // Ends the reservations of the transactions whose outcome the batch brings.
+  void end_decided(const BatchRequest& batch);
   void close() { ended_.wake_all(); }  // the lease has ended
 
   bool empty() const { return reserved_.empty(); }
@@ -38,13 +44,22 @@ class Reservations {
   struct Reservation {
     explicit Reservation(runtime::Executor& executor) : rows(executor) {}
     TxnId txn;
+    Timestamp began;
+    bool whole_range = false;
     runtime::Instant until;
     Latches rows;
     Latches::Guard guard;
   };
+  struct Refusals {
+    int count = 0;
+    runtime::Instant last_attempt;
+  };
+  // Notes an attempt. Returns the end of a reservation that is made for the next one.
+  runtime::Instant note_attempt(Refusals& refusals);
+  void end(TxnId txn);
 
   runtime::Executor& executor_;
-  std::map<TxnId, runtime::Instant> refused_at_;
+  std::map<TxnId, Refusals> refusals_;
   runtime::Instant forget_at_;
   std::list<Reservation> reserved_;
   runtime::WaitList ended_;
