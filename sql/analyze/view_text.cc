@@ -52,7 +52,7 @@ class ViewPrinter {
         view_(names),
         catalog_(catalog),
         name_of_(name_of),
-        tokens_(tokens_without_comments(sql_)),
+        tokens_(scan_tokens(sql_)),
         stars_(view_.stars) {
     for (size_t i = 0; i < tokens_.size(); ++i) words_.push_back(written(i));
     Result<std::vector<ParsedStatement>> parsed = parse(sql_);
@@ -412,7 +412,7 @@ class ViewPrinter {
 std::string view_query_text(const ParsedStatement& create_view) {
   const bool materialized = create_view.node()->node_case != PG_QUERY__NODE__NODE_VIEW_STMT;
   const std::string_view sql = create_view.text();
-  const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
+  const std::vector<ScannedToken> tokens = scan_tokens(sql);
   size_t first = 1, last = tokens.size() - 1;
   while (tokens.at(first).kind != PG_QUERY__TOKEN__VIEW) ++first;
   const bool recursive = tokens[first - 1].kind == PG_QUERY__TOKEN__RECURSIVE;

@@ -188,7 +188,7 @@ Status read_own_statement(TokenReader in, OwnStatements* out) {
 OwnStatements parse_own_statements(std::string_view sql) {
   OwnStatements out;
   out.stand_ins = sql;
-  const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
+  const std::vector<ScannedToken> tokens = scan_tokens(sql);
   for (std::span<const ScannedToken> rest = tokens; !rest.empty() && out.error.ok();) {
     const auto semicolon =
         std::ranges::find(rest, static_cast<int>(PG_QUERY__TOKEN__ASCII_59), &ScannedToken::kind);

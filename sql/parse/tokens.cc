@@ -49,7 +49,17 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
     out.reserve(result->n_tokens);
     for (size_t i = 0; i < result->n_tokens; ++i) {
       const PgQuery__ScanToken& t = *result->tokens[i];
-      out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end),
+      if (t.token == PG_QUERY__TOKEN__SQL_COMMENT || t.token == PG_QUERY__TOKEN__C_COMMENT)
+        continue;
+      auto end = static_cast<size_t>(t.end);
+      // The scanner gives no end for U&'...' and U&"...".
+      if (t.token == PG_QUERY__TOKEN__USCONST || t.token == PG_QUERY__TOKEN__UIDENT) {
+        const size_t next = i + 1 < result->n_tokens
+                                ? static_cast<size_t>(result->tokens[i + 1]->start)
+                                : sql.size();
+        end = sql.rfind(t.token == PG_QUERY__TOKEN__UIDENT ? '"' : '\'', next - 1) + 1;
+      }
+      out.push_back({t.token, static_cast<size_t>(t.start), end,
                      t.keyword_kind != PG_QUERY__KEYWORD_KIND__NO_KEYWORD});
     }
   }
@@ -69,18 +79,6 @@ std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error) {
   });
   if (error != nullptr && !scanned.second.ok()) *error = std::move(scanned.second);
   return std::move(scanned.first);
-}
-
-std::vector<ScannedToken> tokens_without_comments(std::string_view sql) {
-  std::vector<ScannedToken> tokens = scan_tokens(sql);
-  // The scanner gives no end for U&'...' and U&"...".
-  for (size_t i = 0; i < tokens.size(); ++i)
-    if (tokens[i].kind == PG_QUERY__TOKEN__USCONST || tokens[i].kind == PG_QUERY__TOKEN__UIDENT)
-      tokens[i].end = i + 1 < tokens.size() ? tokens[i + 1].start : sql.size();
-  std::erase_if(tokens, [](const ScannedToken& t) {
-    return t.kind == PG_QUERY__TOKEN__SQL_COMMENT || t.kind == PG_QUERY__TOKEN__C_COMMENT;
-  });
-  return tokens;
 }
 
 }  // namespace quorate::sql

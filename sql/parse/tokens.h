@@ -14,8 +14,7 @@ struct ScannedToken {
   bool is_keyword = false;
 };
 
-// None where the text is empty or can't be cut.
+// Without comments. None where the text is empty or can't be cut.
 std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error = nullptr);
-std::vector<ScannedToken> tokens_without_comments(std::string_view sql);
 
 }  // namespace quorate::sql

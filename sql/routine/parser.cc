@@ -41,16 +41,10 @@ Status Parser::scan() {
   Status error;
   size_t counted = 0;
   int line = 1;
-  std::vector<ScannedToken> scanned = scan_tokens(source_, &error);
-  for (size_t i = 0; i < scanned.size(); ++i) {
+  for (const ScannedToken& t : scan_tokens(source_, &error)) {
     count_work(kCallWork);
-    ScannedToken& t = scanned[i];
-    // The scanner gives no end for U&'...'.
-    if (source_.compare(t.start + 1, 2, "&'") == 0 && (source_[t.start] | 0x20) == 'u')
-      t.end =
-          source_.rfind('\'', i + 1 < scanned.size() ? scanned[i + 1].start - 1 : source_.npos) + 1;
     const std::string_view text = std::string_view(source_).substr(t.start, t.end - t.start);
-    if (text.empty() || text.starts_with("--") || text.starts_with("/*")) continue;
+    if (text.empty()) continue;
     for (; counted < t.start; ++counted) line += source_[counted] == '\n';
     const auto first = static_cast<unsigned char>(text[0]);
     using enum Token::Kind;

@@ -12,7 +12,7 @@ namespace {
 
 // Where each element begins, then where the last one ends. The parse tree does not tell.
 std::vector<size_t> element_bounds(std::string_view sql) {
-  const std::vector<ScannedToken> tokens = tokens_without_comments(sql);
+  const std::vector<ScannedToken> tokens = scan_tokens(sql);
   std::vector<size_t> out;
   for (size_t i = 1; i < tokens.size(); ++i) {
     if (tokens[i].kind != PG_QUERY__TOKEN__CREATE && tokens[i].kind != PG_QUERY__TOKEN__GRANT)

@@ -29,10 +29,7 @@ ParameterMode mode_of(PgQuery__FunctionParameterMode mode) {
 
 // What follows RETURN, or stands between BEGIN ATOMIC and END.
 std::string standard_body(std::string_view sql, bool atomic) {
-  std::vector<ScannedToken> tokens = scan_tokens(sql);
-  std::erase_if(tokens, [](const ScannedToken& t) {
-    return t.kind == PG_QUERY__TOKEN__SQL_COMMENT || t.kind == PG_QUERY__TOKEN__C_COMMENT;
-  });
+  const std::vector<ScannedToken> tokens = scan_tokens(sql);
   size_t at = 0;
   for (int depth = 0, lists = 0; at + 1 < tokens.size(); ++at) {
     depth += (tokens[at].kind == '(') - (tokens[at].kind == ')');
