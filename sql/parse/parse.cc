@@ -145,9 +145,9 @@ Result<std::vector<ParsedStatement>> parse_with_own_syntax(std::string_view sql,
   if (!present && own.list.empty() && own.error.ok()) return refusal;
   OwnSyntax syntax{.moments = {}, .statements = own.list};
   if (present) syntax.moments = present->moments;
-  const auto tree = parse_tree(own.stand_ins, std::move(syntax), nullptr, source);
-  if (!tree.ok()) return placed_in_source(tree.status(), own.stand_ins, source);
-  RETURN_IF_ERROR(own.error);
+  const auto tree = parse_tree(own.stand_ins, std::move(syntax), nullptr, sql);
+  if (!tree.ok()) return placed_in_source(tree.status(), own.stand_ins, sql);
+  if (!own.error.ok()) return placed_in_source(own.error, source, sql);
   std::vector<ParsedStatement> list = statements(*tree);
   size_t moments = 0, ours = 0;
   for (const ParsedStatement& s : list) {

@@ -55,6 +55,16 @@ TEST(Parse, as_of_belongs_to_its_statement_and_moves_nothing) {
     EXPECT_FALSE(parse(refused).ok()) << refused;
 }
 
+TEST(Parse, positions_count_the_characters_of_an_as_of_clause) {
+  const std::string before = "SELECT 1 AS OF /* é */ SYSTEM TIME 'éé';";  // 40 characters
+  EXPECT_EQ(parse(before + "SELECT = 1").status().fields().position, 48);
+  EXPECT_EQ(parse(before + "PAUSE JOB x").status().fields().position, 51);
+  auto list = parse(before + "SELECT a");
+  ASSERT_TRUE(list.ok()) << list.status().to_string();
+  const ParsedStatement& last = list->back();
+  EXPECT_EQ(error_position(last.source(), static_cast<int32_t>(last.begin())), 41);
+}
+
 TEST(Normalize, literals_are_lifted_and_their_class_kept) {
   NormalizedText n;
   ASSERT_TRUE(normalize("  SELECT c1 FROM t WHERE a=5 AND b='it''s' AND c > 1.5e3 ; ", &n));
