@@ -35,6 +35,16 @@ bool has_far_zone(Type type, const Datum& v, const IoContext& io) {
          input_text(type, to_text(type, v, io), io).status().sqlstate().view() == "22009";
 }
 
+// As in PostgreSQL, some styles print an interval's lowest days or time as a number that is too large
+// without its sign.
+bool has_lowest_field(Type type, const Datum& v, const IoContext& io) {
+  if (type.oid != oid::kInterval && type.oid != oid::kIntervalArray) return false;
+  const Bytes text = to_text(type, v, io);
+  const auto has = [&](std::string_view part) { return text.find(part) != text.npos; };
+  return (has(" 2147483648 days") || (has("2562047788") && has("54.775808"))) &&
+         !input_text(type, text, io).ok();
+}
+
 void check_value(Type type, const Datum& v, const IoContext& io) {
   CHECK(!v.is_null());
   // Printed, it can be read, and is the same value.
@@ -96,6 +106,7 @@ FUZZ_TARGET(value_input) {
   if (!value.ok()) return check_error(value.status());
   check_key(type, *value, io);
   if ((settings & 0x80) == 0 && has_far_zone(type, *value, io)) return;
+  if (has_lowest_field(type, *value, io)) return;
   check_value(type, *value, io);
 }
 
