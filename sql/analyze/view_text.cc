@@ -185,7 +185,7 @@ class ViewPrinter {
     }
     if (constant.type == oid::kOid) return edit_constraint(at + 2, constant.text);
     if (constant.type == kExtensionCall && kind(at + 1) != '.') words_[at] = constant.text;
-    if (kind(at) != PG_QUERY__TOKEN__SCONST) return;
+    if (kind(at) != PG_QUERY__TOKEN__SCONST && kind(at) != PG_QUERY__TOKEN__USCONST) return;
     std::string text;
     if (constant.type == oid::kRegclass)
       text = name_of_(static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10)), false);
@@ -225,12 +225,17 @@ class ViewPrinter {
     }
   }
 
+  // The grammar knows the quotes, the escapes and how long a name may be.
+  bool is_name(size_t token, const std::string& name) const {
+    const auto parsed = parse("SELECT 1 AS " + written(token));
+    return parsed.ok() &&
+           text_of(parsed->front().node()->select_stmt->target_list[0]->res_target->name) == name;
+  }
+
   void edit_conflict_list(size_t open, const std::string& before, const std::string& now) {
     for (size_t i = open + 1, depth = 1; depth > 0; ++i) {
-      const bool same = written(i) == quoted_identifier(before) ||
-                        written(i) == '"' + before + '"' ||
-                        upper_keyword(written(i)) == upper_keyword(quoted_identifier(before));
-      if (depth == 1 && same && (kind(i - 1) == '(' || kind(i - 1) == ',') && kind(i + 1) != '(')
+      if (depth == 1 && (kind(i - 1) == '(' || kind(i - 1) == ',') && kind(i + 1) != '(' &&
+          is_name(i, before))
         words_[i] = now;
       if (kind(i) == '(') ++depth;
       if (kind(i) == ')') --depth;

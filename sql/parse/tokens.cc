@@ -11,6 +11,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <span>
 #include <string>
 
 namespace quorate::sql {
@@ -19,6 +20,29 @@ namespace {
 
 // The library can't pause.
 constexpr size_t kScannedInPlaceMax = 128 * 1024;
+
+// The scanner reports comments, gives no end for U&'...' and U&"...", and cuts their UESCAPE off.
+std::vector<ScannedToken> whole_tokens(std::span<PgQuery__ScanToken* const> raw,
+                                       std::string_view sql) {
+  std::vector<ScannedToken> out;
+  out.reserve(raw.size());
+  for (size_t i = 0; i < raw.size(); ++i) {
+    const PgQuery__ScanToken& t = *raw[i];
+    if (t.token == PG_QUERY__TOKEN__SQL_COMMENT || t.token == PG_QUERY__TOKEN__C_COMMENT) continue;
+    out.push_back({t.token, static_cast<size_t>(t.start), static_cast<size_t>(t.end),
+                   t.keyword_kind != PG_QUERY__KEYWORD_KIND__NO_KEYWORD});
+    if (t.token != PG_QUERY__TOKEN__USCONST && t.token != PG_QUERY__TOKEN__UIDENT) continue;
+    if (i + 2 < raw.size() && raw[i + 1]->token == PG_QUERY__TOKEN__UESCAPE &&
+        raw[i + 2]->token == PG_QUERY__TOKEN__SCONST) {
+      i += 2;
+      out.back().end = static_cast<size_t>(raw[i]->end);
+    } else {
+      const size_t next = i + 1 < raw.size() ? static_cast<size_t>(raw[i + 1]->start) : sql.size();
+      out.back().end = sql.rfind(t.token == PG_QUERY__TOKEN__UIDENT ? '"' : '\'', next - 1) + 1;
+    }
+  }
+  return out;
+}
 
 std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
   if (Status length = check_length(sql); !length.ok()) {
@@ -46,22 +70,7 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
     const absl::Cleanup free_result = [result] {
       pg_query__scan_result__free_unpacked(result, nullptr);
     };
-    out.reserve(result->n_tokens);
-    for (size_t i = 0; i < result->n_tokens; ++i) {
-      const PgQuery__ScanToken& t = *result->tokens[i];
-      if (t.token == PG_QUERY__TOKEN__SQL_COMMENT || t.token == PG_QUERY__TOKEN__C_COMMENT)
-        continue;
-      auto end = static_cast<size_t>(t.end);
-      // The scanner gives no end for U&'...' and U&"...".
-      if (t.token == PG_QUERY__TOKEN__USCONST || t.token == PG_QUERY__TOKEN__UIDENT) {
-        const size_t next = i + 1 < result->n_tokens
-                                ? static_cast<size_t>(result->tokens[i + 1]->start)
-                                : sql.size();
-        end = sql.rfind(t.token == PG_QUERY__TOKEN__UIDENT ? '"' : '\'', next - 1) + 1;
-      }
-      out.push_back({t.token, static_cast<size_t>(t.start), end,
-                     t.keyword_kind != PG_QUERY__KEYWORD_KIND__NO_KEYWORD});
-    }
+    out = whole_tokens({result->tokens, result->n_tokens}, sql);
   }
   if (raw.error != nullptr && error != nullptr)
     *error = parse_error(raw.error->message, raw.error->cursorpos);

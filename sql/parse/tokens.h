@@ -14,7 +14,8 @@ struct ScannedToken {
   bool is_keyword = false;
 };
 
-// Without comments. None where the text is empty or can't be cut.
+// Without comments. A UESCAPE clause is part of its name or string. None where the text is empty or
+// can't be cut.
 std::vector<ScannedToken> scan_tokens(std::string_view sql, Status* error = nullptr);
 
 }  // namespace quorate::sql

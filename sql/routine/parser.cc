@@ -1,5 +1,9 @@
 #include "sql/routine/parser.h"
 
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
 #include <algorithm>
 
 #include "base/work_meter.h"
@@ -48,7 +52,8 @@ Status Parser::scan() {
     for (; counted < t.start; ++counted) line += source_[counted] == '\n';
     const auto first = static_cast<unsigned char>(text[0]);
     using enum Token::Kind;
-    const Token::Kind kind = first == '"' ? kQuotedWord
+    const Token::Kind kind = t.kind == PG_QUERY__TOKEN__UIDENT ? kOther
+                             : first == '"'                    ? kQuotedWord
                              : text.back() == '\'' || (first == '$' && text.back() == '$') ? kString
                              : std::isalpha(first) || first == '_' || first == '$' || first >= 0x80
                                  ? kWord
