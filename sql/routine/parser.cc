@@ -1,9 +1,5 @@
 #include "sql/routine/parser.h"
 
-extern "C" {
-#include <pg_query/pg_query.pb-c.h>
-}
-
 #include <algorithm>
 
 #include "base/work_meter.h"
@@ -51,9 +47,10 @@ Status Parser::scan() {
     if (text.empty()) continue;
     for (; counted < t.start; ++counted) line += source_[counted] == '\n';
     const auto first = static_cast<unsigned char>(text[0]);
+    const bool unicode_name = (first | 0x20) == 'u' && text.substr(1).starts_with("&\"");
     using enum Token::Kind;
-    const Token::Kind kind = t.kind == PG_QUERY__TOKEN__UIDENT ? kOther
-                             : first == '"'                    ? kQuotedWord
+    const Token::Kind kind = unicode_name   ? kOther
+                             : first == '"' ? kQuotedWord
                              : text.back() == '\'' || (first == '$' && text.back() == '$') ? kString
                              : std::isalpha(first) || first == '_' || first == '$' || first >= 0x80
                                  ? kWord
