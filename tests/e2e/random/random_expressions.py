@@ -27,7 +27,7 @@ LEFT_OUT = re.compile("|".join([
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
     r'"int[24]_sum".*[0-9]{19}',  # likewise
     r'"width_bucket".*e308',  # likewise
-    r"-92233720368547758\.08.*money.*'-1'",  # dividing these is a processor fault in PostgreSQL (22P01)
+    r"""^(?=.*( / |"cash_div)).*-92233720368547758\.08.*money.*'-1'::"int""",  # 22P01 in older PostgreSQL 15
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
     r''':(.*[:.])?\.[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
     r''':[^']*[^:]:(/[^']*)?'::"(inet|cidr)"$''',  # and passes over a colon at its end
