@@ -13,6 +13,8 @@ SQL = ("sql/", "values/")
 SERVER = ("pgwire/", "node/", "server/")
 BUILD = ("CMake", "cmake/", "tests/CMakeLists.txt")
 SIMULATOR = ("sim/", "check/")
+# Three run no C++. The last needs jemalloc, which a sanitizer replaces.
+NOT_SANITIZED = ("lint", "soak_scheduler", "skipped_summary", "e2e_out_of_memory")
 
 
 def build(preset: str, *targets: str) -> Job:
@@ -69,7 +71,7 @@ def upgrades() -> Iterator[Job]:
 def sanitized_tests() -> Iterator[Job]:
     tests = json.loads(output("ctest", "--test-dir", "build", "--show-only=json-v1"))["tests"]
     for preset in "asan", "tsan":
-        for test in (t for t in tests if t["name"] not in ("lint", "soak_scheduler", "skipped_summary")):
+        for test in (t for t in tests if t["name"] not in NOT_SANITIZED):
             name = test["name"]
             touched_by = ((*glob.glob(f"tests/e2e/*/{name[4:]}*"), "runtime/real/", *SERVER) if name.startswith("e2e_")
                           else (f"{name.removesuffix('_test')}/", f"tests/{name}"))
