@@ -204,7 +204,7 @@ def systems_note(cgroup):
 
 def default_systems():
     names = ["pg", "pg+2"]
-    if os.path.exists(os.path.join(systems.TOP, "build", "quorate")):
+    if os.path.exists(os.path.join(systems.BUILD, "quorate")):
         names += ["q1", "q3"]
     return names + ["floor"]
 

@@ -16,6 +16,7 @@ import tempfile
 import time
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+BUILD = os.path.abspath(os.environ.get("QUORATE_BUILD_DIR") or os.path.join(TOP, "build"))
 CGROUP = None  # path of the cgroup that servers and clients share, set by enter_cgroup()
 
 
@@ -248,7 +249,7 @@ class Quorate(System):
         self.name = f"q{nodes}" + (f"={os.path.basename(binary)}" if binary else "")
         self.title = f"Quorate, {nodes} node{'s' if nodes > 1 else ''}, SERIALIZABLE"
         super().__init__(directory)
-        self.binary = binary or os.path.join(TOP, "build", "quorate")
+        self.binary = binary or os.path.join(BUILD, "quorate")
 
     def start(self):
         os.makedirs(self.directory, exist_ok=True)
@@ -293,7 +294,7 @@ class Floor(System):
         os.makedirs(self.directory, exist_ok=True)
         self.ports = [free_port()]
         log = ["--log", self.directory, "--replicas"] if self.replicas else []
-        process = self.launch([os.path.join(TOP, "build", "floor"), "--port", str(self.ports[0])] + log + self.flags, "floor.log")
+        process = self.launch([os.path.join(BUILD, "floor"), "--port", str(self.ports[0])] + log + self.flags, "floor.log")
         wait_for_port(self.ports[0], process=process)
 
 

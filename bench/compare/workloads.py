@@ -6,9 +6,9 @@ import re
 import subprocess
 import time
 
-from systems import TOP
+from systems import BUILD
 
-TPCC = os.path.join(TOP, "build", "tpcc")
+TPCC = os.path.join(BUILD, "tpcc")
 SYSBENCH_TABLES = 1
 
 
