@@ -376,7 +376,8 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   }
   CO_RETURN_IF_ERROR(check_row(updated->values));
   if (triggers_) CO_RETURN_IF_ERROR(after_row(TriggerEvent::kUpdate, old, updated->values));
-  if (changed == 0) co_return Status();
+  // Equal values make a new version too: other writers of the row must see that it was updated.
+  if (changed == 0) changed = range::column_bit(updated->values.size());
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));

@@ -110,6 +110,9 @@ CASES.update({
         SELL, "DELETE FROM item WHERE stock >= (SELECT note('x'))", "DELETE 3", "SELECT count(*) FROM log", "1"),
     "only changed rows call again": (
         SELL, "UPDATE item SET kind = 3 WHERE note(code) = 1", "UPDATE 3", "SELECT * FROM log", "a a b c"),
+    "an update to the same values": (
+        "UPDATE item SET stock = stock WHERE code = 'a'", "DELETE FROM item WHERE note(code) = 1", "DELETE 3",
+        "SELECT * FROM log", "a a b c"),
     "JOIN ON": (CLOSE, "SELECT code FROM item i JOIN kind k ON k.id = i.kind AND open FOR UPDATE OF i", "b"),
     "UPDATE FROM": (CLOSE, "UPDATE item SET stock = 0 FROM kind k WHERE k.id = kind AND open RETURNING code", "b"),
     "UPDATE FROM a sub-query": (
@@ -290,6 +293,20 @@ def same_key_waits_for_nobody() -> None:
     check("its children", first("COMMIT"), "COMMIT")
 
 
+def same_values_conflict() -> None:
+    """An update that changes nothing is how applications prevent write skew at REPEATABLE READ."""
+    touches = ("UPDATE owner SET note = note WHERE id = 1",
+               "INSERT INTO owner VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 1",
+               "MERGE INTO owner USING (SELECT 1 k) s ON id = k WHEN MATCHED THEN UPDATE SET note = 0")
+    for touch in touches:
+        for later in (*touches, "SELECT FROM owner WHERE id = 1 FOR UPDATE"):
+            watcher(ROWS)
+            check(touch, second("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM log"), "0")
+            check(touch, first(f"BEGIN; {touch}; INSERT INTO log VALUES ('a'); COMMIT"), "COMMIT")
+            check(f"{later} after {touch}", second(f"{later}; INSERT INTO log VALUES ('b'); COMMIT"), "40001")
+            second("ROLLBACK")
+
+
 def prepare_is_not_repeated() -> None:
     """No rollback undoes PREPARE or DEALLOCATE, so a block that has run one does not start over."""
     second("SET default_transaction_isolation = serializable")
@@ -357,7 +374,7 @@ for name, case in CASES.items():
     if CHOSEN in name and (is_quorate or name not in AS_IF_LATER + CANNOT_START_OVER):
         run_case(name, case)
 for test in (own_row_waits, same_key_waits_for_nobody, prepare_is_not_repeated, skip_locked, ids_ascend,
-             large_transactions):
+             same_values_conflict, large_transactions):
     if CHOSEN in test.__name__:
         test()
 sys.exit(1 if failures else 0)
