@@ -577,6 +577,11 @@ std::shared_ptr<const RowFields> fields_of(const Expr& e);
 // A value of a domain as one of its base type; others as they are.
 ExprPtr as_base_type(ExprPtr e);
 
+// Whether the text of such a value is read by the session's settings, the clock or the catalog.
+bool depends_on_session(Oid type);
+
+// Where ViewDefinition::constants has the column names of a ROWS FROM with several functions.
+int32_t rows_from_key(const PgQuery__RangeFunction& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.
 std::string figure_column_name(const Node* n);
 bool is_window_function_name(std::string_view name);

@@ -7,6 +7,7 @@ extern "C" {
 #include "sql/analyze/depth.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/temporary_schema.h"
+#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {
@@ -367,7 +368,14 @@ Result<std::unique_ptr<FromNode>> Analyzer::range_function(const PgQuery__RangeF
   } else {
     r.function = std::move(calls[0]);
   }
-  return add_relation(std::move(r), f.alias, names[0], "", items);
+  ASSIGN_OR_RETURN(auto leaf, add_relation(std::move(r), f.alias, names[0], "", items));
+  if (new_view_ != nullptr && f.n_functions > 1) {
+    std::string list;
+    for (const ScopeColumn& c : items->back().columns)
+      list += (list.empty() ? "" : ", ") + quoted_identifier(c.name);
+    new_view_->constants[rows_from_key(f)] = {oid::kName, std::move(list)};
+  }
+  return leaf;
 }
 
 Status Analyzer::check_names(const std::vector<ScopeItem>& a, const std::vector<ScopeItem>& b) {

@@ -12,10 +12,7 @@ extern "C" {
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
-namespace {
 
-// Values of these depend on the session's settings or on the time: their text is read when the
-// statement runs the same way for everybody only in the other types.
 bool depends_on_session(Oid type) {
   switch (type) {
     case oid::kDate:
@@ -39,6 +36,8 @@ bool depends_on_session(Oid type) {
              (element_type(type) != 0 && depends_on_session(element_type(type)));
   }
 }
+
+namespace {
 
 // 'now', 'today' and their like are read from the clock: no plan may keep them.
 bool reads_clock(Oid type, std::string_view text) {

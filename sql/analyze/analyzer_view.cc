@@ -22,13 +22,6 @@ namespace {
 // The text of all views of one statement, counted at each reference, with a charge for each.
 constexpr size_t kViewBytesMax = 4 << 20, kViewReferenceBytes = 1024;
 
-bool literal_needs_session(Oid type) {
-  if (type == oid::kRegclass) return true;
-  if (element_type(type) != 0) type = element_type(type);
-  return type == oid::kDate || type == oid::kTime || type == oid::kTimetz ||
-         type == oid::kTimestamp || type == oid::kTimestamptz;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Query>> Analyzer::view_text_query(const std::string& sql) {
@@ -142,7 +135,7 @@ Result<std::unique_ptr<FromNode>> Analyzer::stored_relation(const PgQuery__Range
 }
 
 void Analyzer::note_dependency(Oid relation, ColumnId column) {
-  if (new_view_ == nullptr || relation < kFirstUserOid) return;
+  if (new_view_ == nullptr || (relation < kFirstUserOid && relation != kPublicSchema)) return;
   auto& list = new_view_->dependencies;
   const std::pair<Oid, ColumnId> entry(relation, column);
   const auto at = std::lower_bound(list.begin(), list.end(), entry);
@@ -176,15 +169,14 @@ Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t
                   : input_text(type, bound->second.text, io());
   }
   ASSIGN_OR_RETURN(Datum value, input_text(type, text, io()));
-  if (new_view_ != nullptr && location >= 0 && user) {
-    new_view_->constants[location] = {type.oid, stored_constant(type.oid, value)};
-  }
-  if (new_view_ != nullptr && location >= 0 && literal_needs_session(type.oid)) {
-    new_view_->constants[location] = {type.oid, to_text(type, value, IoContext())};
-    const Oid named = type.oid == oid::kRegclass ? static_cast<Oid>(value.as_int()) : 0;
-    if (context_.catalog->table(named) || context_.catalog->sequence(named))
-      note_dependency(named, 0);
-  }
+  // A role stays a name, since nothing can depend on one.
+  if (new_view_ == nullptr || location < 0 || !depends_on_session(type.oid) ||
+      type.oid == oid::kRegrole)
+    return value;
+  const std::string stored = user ? stored_constant(type.oid, value) : stored_literal(type, value);
+  new_view_->constants[location] = {type.oid, stored};
+  const Oid named = user ? 0 : object_named_by(type.oid, stored);
+  if (has_object(*context_.catalog, named)) note_dependency(named, 0);
   return value;
 }
 

@@ -90,7 +90,7 @@ std::string Deparser::constant(const Expr& e) const {
   if (e.value.is_null()) return "NULL::" + type_text(e.type);
   if (is_user_type(e.type.oid))
     return quoted_literal(stored_constant(e.type.oid, e.value)) + "::" + type_text(e.type);
-  std::string v = to_text(e.type, e.value, io_);
+  std::string v = stored_literal(e.type, e.value, io_);
   switch (e.type.oid) {
     case oid::kBool:
       return v == "t" ? "true" : "false";

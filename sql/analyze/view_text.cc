@@ -10,9 +10,8 @@ extern "C" {
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
-#include "sql/parse/tokens.h"
+#include "sql/parse/spans.h"
 #include "values/functions/quote.h"
-#include "values/types/text_io.h"
 
 namespace quorate::sql {
 namespace {
@@ -23,35 +22,16 @@ std::string identifier_list(const std::vector<std::string>& names) {
   return out;
 }
 
-// Calls `visit` for a message of a parse tree and all below it.
-void visit_messages(const ProtobufCMessage* m,
-                    const std::function<void(const ProtobufCMessage*)>& visit) {
-  if (m == nullptr) return;
-  visit(m);
-  const char* base = reinterpret_cast<const char*>(m);
-  for (unsigned i = 0; i < m->descriptor->n_fields; ++i) {
-    const ProtobufCFieldDescriptor& f = m->descriptor->fields[i];
-    if (f.type != PROTOBUF_C_TYPE_MESSAGE) continue;
-    const void *field = base + f.offset, *quantifier = base + f.quantifier_offset;
-    if (f.label == PROTOBUF_C_LABEL_REPEATED) {
-      for (size_t k = 0; k < *static_cast<const size_t*>(quantifier); ++k)
-        visit_messages((*static_cast<ProtobufCMessage** const*>(field))[k], visit);
-    } else if ((f.flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0 ||
-               *static_cast<const uint32_t*>(quantifier) == f.id) {
-      visit_messages(*static_cast<ProtobufCMessage* const*>(field), visit);
-    }
-  }
-}
-
 // Edits the stored text token by token.
 class ViewPrinter {
  public:
   ViewPrinter(std::string sql, const ViewDefinition& names, const CatalogSnapshot& catalog,
-              const RelationNamer& name_of)
+              const RelationNamer& name_of, const CatalogNames& objects)
       : sql_(std::move(sql)),
         view_(names),
         catalog_(catalog),
         name_of_(name_of),
+        objects_(objects),
         tokens_(scan_tokens(sql_)),
         stars_(view_.stars) {
     for (size_t i = 0; i < tokens_.size(); ++i) words_.push_back(written(i));
@@ -62,9 +42,11 @@ class ViewPrinter {
       visit_messages(&s.node()->base, [this](const ProtobufCMessage* m) { collect(m); });
     for (const PgQuery__RangeVar* v : relations_) edit_relation(*v);
     for (const auto& [location, constant] : view_.constants) edit_constant(location, constant);
+    for (const PgQuery__RangeFunction* f : functions_) keep_names(*f);
   }
 
   std::string print(const TableDescriptor& table) {
+    keep_output_names();
     std::vector<std::string> names;
     for (const ColumnDescriptor& c : table.columns) names.push_back(c.name);
     if (names == view_.output_names || name_outputs(*parsed_[0].node()->select_stmt, table))
@@ -77,6 +59,9 @@ class ViewPrinter {
     edit_target_columns(routine.bound->target_columns);
     for (int32_t location : routine.bound->parameters) edit_parameter(location, routine);
     const bool returns = routine.form == RoutineDescriptor::Form::kReturn;
+    if (returns)
+      std::erase(unnamed_outputs_, parsed_[0].node()->select_stmt->target_list[0]->res_target);
+    keep_output_names();
     return joined().substr(returns ? std::string_view("SELECT ").size() : 0);
   }
 
@@ -89,9 +74,13 @@ class ViewPrinter {
     }
     std::string out;
     for (size_t i = 0; i < tokens_.size(); ++i) {
-      if (words_[i].empty()) continue;
-      if (i > 0) out += sql_.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
+      if (i > 0 && !words_[i].empty())
+        out += sql_.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
       out += words_[i];
+      if (!aliases_.contains(i)) continue;
+      out += aliases_[i];
+      if (kind(i + 1) >= PG_QUERY__TOKEN__IDENT && tokens_[i].end == tokens_[i + 1].start)
+        out += ' ';
     }
     return out;
   }
@@ -137,6 +126,8 @@ class ViewPrinter {
       relations_.push_back(reinterpret_cast<const PgQuery__RangeVar*>(m));
     else if (m->descriptor == &pg_query__column_ref__descriptor)
       references_.push_back(reinterpret_cast<const PgQuery__ColumnRef*>(m));
+    else if (m->descriptor == &pg_query__range_function__descriptor)
+      functions_.push_back(reinterpret_cast<const PgQuery__RangeFunction*>(m));
     else if (m->descriptor == &pg_query__string__descriptor)
       identifiers_.insert(reinterpret_cast<const PgQuery__String*>(m)->sval);
     else if (m->descriptor == &pg_query__common_table_expr__descriptor)
@@ -156,16 +147,19 @@ class ViewPrinter {
   }
 
   void collect_output(const PgQuery__ResTarget& r) {
-    if (text_of(r.name).empty() && r.val != nullptr &&
-        r.val->node_case == PG_QUERY__NODE__NODE_COLUMN_REF)
-      named_by_column_.insert(r.val->column_ref->location);
+    if (text_of(r.name).empty() && r.val != nullptr && r.location >= 0 && !is_star(*r.val))
+      unnamed_outputs_.push_back(&r);
+    else if (r.val != nullptr && is_star(*r.val))
+      output_stars_.insert(r.location);
   }
 
   void edit_constant(int32_t location, const ViewConstant& constant) {
-    if (location < 0) return;  // a number of fields
+    if (location < 0) return;  // it stands for no token
     const size_t at = token_at(location);
     if (constant.type == oid::kRegproc && stored_routine(constant.text) != 0) {
       if (kind(at) == PG_QUERY__TOKEN__OPERATOR) return;
+      if (const RoutinePtr r = find_routine(catalog_, stored_routine(constant.text)))
+        note_name(at, r->name);
       words_[at] = with_type_names(constant.text + "(");
       if (reference_at(location) != nullptr)  // t.f
         words_[at] += written(at) + ")";
@@ -175,21 +169,21 @@ class ViewPrinter {
       return;
     }
     if (is_user_type(constant.type)) {
-      words_[at] = constant.text.empty()
-                       ? format_type(constant.type)
-                       : quoted_literal(to_text(Type{constant.type},
-                                                *read_stored_constant(constant.type, constant.text),
-                                                IoContext()));
+      if (constant.text.empty()) note_name(at, name_of_type(catalog_, constant.type).name);
+      words_[at] = constant.text.empty() ? format_type(constant.type)
+                                         : shown_literal(constant.type, constant.text, &objects_);
       for (size_t i = at + 1; i < name_end(at); ++i) words_[i].clear();
       return;
     }
     if (constant.type == oid::kOid) return edit_constraint(at + 2, constant.text);
     if (constant.type == kExtensionCall && kind(at + 1) != '.') words_[at] = constant.text;
     if (kind(at) != PG_QUERY__TOKEN__SCONST && kind(at) != PG_QUERY__TOKEN__USCONST) return;
-    std::string text;
-    if (constant.type == oid::kRegclass)
-      text = name_of_(static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10)), false);
-    words_[at] = quoted_literal(text.empty() ? constant.text : text);
+    words_[at] = shown_literal(constant.type, constant.text, &objects_);
+  }
+
+  void note_name(size_t token, const std::string& now) {
+    const size_t last = name_end(token) - 1;
+    if (written(last) != now && !is_name(last, now)) renamed_.insert(token);
   }
 
   // ON CONFLICT ON CONSTRAINT
@@ -207,9 +201,10 @@ class ViewPrinter {
                         table = quoted_identifier(c.qualifier) + ".";
       if (now == before) continue;
       const size_t at = token_at(c.location);
+      renamed_.insert(at);
       const PgQuery__ColumnRef* r = reference_at(c.location);
       const std::string reference =
-          table + now + (named_by_column_.contains(c.location) ? " AS " + before : "");
+          table + now + (output_stars_.contains(c.location) ? " AS " + before : "");
       if (view_.stars.contains(c.location)) {
         const std::vector<std::string>& list = view_.stars.at(c.location);
         for (size_t i = 0; i < list.size(); ++i)
@@ -263,7 +258,9 @@ class ViewPrinter {
       lost |= r.n_fields == 1 && std::ranges::count(source.columns, name) == 0 &&
               catalog_.table(source.oid)->column(std::string_view(name)) != nullptr;
     }
-    if (lost) replace(at, at + 2 * part + 1, fmt::format("${}", number(part)));
+    if (!lost) return;
+    renamed_.insert(at);
+    replace(at, at + 2 * part + 1, fmt::format("${}", number(part)));
   }
 
   // The names that the query needs for the table's present columns; none if it has them already.
@@ -300,6 +297,10 @@ class ViewPrinter {
     const TablePtr t = catalog_.table(source.oid);
     size_t begin = token_at(v.location), end = name_end(begin);
     std::string text = name_of_(source.oid, ctes_.contains(t ? t->name : v.relname));
+    const SequencePtr sequence = catalog_.sequence(source.oid);
+    if (sequence && sequence->name != v.relname && v.alias == nullptr &&
+        kind(begin - 1) != PG_QUERY__TOKEN__TABLE)
+      text += " " + quoted_identifier(v.relname);
     if (!t) return replace(begin, end, text);
     if (targets_.contains(v.location)) {
       const bool renamed = v.alias == nullptr && t->name != v.relname;
@@ -308,6 +309,7 @@ class ViewPrinter {
     }
     if (kind(begin - 1) == '(' && kind(begin - 2) == PG_QUERY__TOKEN__ONLY) --begin, ++end;
     if (kind(begin - 1) == PG_QUERY__TOKEN__ONLY) --begin;
+    if (!v.inh && t->partition_key) text = "ONLY " + text;
     if (kind(end) == '*') ++end;
     if (v.alias != nullptr) {
       end += kind(end) == PG_QUERY__TOKEN__AS ? 2 : 1;
@@ -344,16 +346,45 @@ class ViewPrinter {
     }
   }
 
-  // The token after an entry of a select list that FROM follows.
-  size_t target_end(size_t token) const {
-    for (int depth = 0; token < tokens_.size(); ++token) {
-      const int k = kind(token), before = kind(token - 1);
-      depth += (k == '(' || k == '[') - (k == ')' || k == ']');
-      const bool from = k == PG_QUERY__TOKEN__FROM && before != PG_QUERY__TOKEN__DISTINCT &&
-                        before != PG_QUERY__TOKEN__AS && before != '.';
-      if (depth == 0 && (k == ',' || from)) break;
+  bool has_renamed(size_t begin, size_t end) const {
+    return renamed_.lower_bound(begin) != renamed_.lower_bound(end);
+  }
+
+  // An output without an alias may have its name from something that has been renamed.
+  void keep_output_names() {
+    if (renamed_.empty()) return;
+    for (const PgQuery__ResTarget* r : unnamed_outputs_) {
+      const size_t begin = token_at(r->location), end = output_end(tokens_, begin);
+      const std::string name = figure_column_name(r->val);
+      if (name != "?column?" && has_renamed(begin, end))
+        aliases_[end - 1] = " AS " + quoted_identifier(name);
     }
-    return token;
+  }
+
+  // So may a function in FROM, and its columns.
+  void keep_names(const PgQuery__RangeFunction& f) {
+    const Node* first = f.functions[0]->list->items[0];
+    if (renamed_.empty() || (f.n_functions == 1 && f.alias != nullptr)) return;
+    size_t begin = token_at(first_location(first)), open = begin;
+    if (f.is_rowsfrom)
+      --open;
+    else
+      open = name_end(begin);
+    if (kind(open) != '(') return;
+    size_t last = closing_parenthesis(tokens_, open);
+    if (!has_renamed(begin, last)) return;
+    if (f.ordinality) last += 2;
+    if (kind(last + 1) == PG_QUERY__TOKEN__AS) ++last;
+    if (f.alias != nullptr)
+      ++last;
+    else
+      aliases_[last] = " " + quoted_identifier(figure_column_name(first));
+    const auto columns = view_.constants.find(rows_from_key(f));
+    if (f.n_functions == 1 || columns == view_.constants.end()) return;
+    if (f.alias != nullptr && f.alias->n_colnames > 0)
+      replace(last + 2, closing_parenthesis(tokens_, last + 1), columns->second.text);
+    else
+      aliases_[last] += "(" + columns->second.text + ")";
   }
 
   static bool is_star(const Node& n) {
@@ -380,12 +411,12 @@ class ViewPrinter {
       if (is_star(*r.val)) return false;
       const std::string alias = output_alias(table, column++);
       if (alias.empty()) continue;
-      size_t last = target_end(token_at(r.location)) - 1;
+      size_t last = output_end(tokens_, token_at(r.location)) - 1;
       if (r.name[0] != '\0') {
         words_[last--].clear();
         if (kind(last) == PG_QUERY__TOKEN__AS) words_[last--].clear();
       }
-      words_[last] += alias;
+      aliases_[last] = alias;
     }
     return true;
   }
@@ -399,13 +430,18 @@ class ViewPrinter {
   const ViewDefinition& view_;
   const CatalogSnapshot& catalog_;
   const RelationNamer& name_of_;
+  const CatalogNames& objects_;
   const std::vector<ScannedToken> tokens_;
   std::map<int32_t, std::vector<std::string>> stars_;
-  std::vector<std::string> words_;  // what is printed for each token
+  std::vector<std::string> words_;         // what is printed for each token
+  std::map<size_t, std::string> aliases_;  // and after it
+  std::set<size_t> renamed_;               // the tokens that are printed with another name
   std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;
-  std::set<int32_t> named_by_column_;  // outputs that have their column's name, by location
-  std::set<int32_t> targets_;          // the locations of those that are written
+  std::vector<const PgQuery__RangeFunction*> functions_;
+  std::vector<const PgQuery__ResTarget*> unnamed_outputs_;
+  std::set<int32_t> output_stars_;  // by location
+  std::set<int32_t> targets_;       // the locations of the relations that are written
   std::vector<const PgQuery__ColumnRef*> references_;
   std::set<std::string> identifiers_, ctes_;
   bool natural_ = false;
@@ -413,6 +449,11 @@ class ViewPrinter {
 };
 
 }  // namespace
+
+int32_t rows_from_key(const PgQuery__RangeFunction& f) {
+  // The byte before the first function begins no expression, so fields_in_view() does not use it.
+  return -1 - first_location(f.functions[0]);
+}
 
 std::string view_query_text(const ParsedStatement& create_view) {
   const bool materialized = create_view.node()->node_case != PG_QUERY__NODE__NODE_VIEW_STMT;
@@ -445,14 +486,15 @@ std::string view_query_text(const ParsedStatement& create_view) {
 }
 
 std::string shown_view_query(const TableDescriptor& view, const CatalogSnapshot& catalog,
-                             const RelationNamer& name_of) {
-  return ViewPrinter(view.query()->sql, *view.query(), catalog, name_of).print(view);
+                             const RelationNamer& name_of, const CatalogNames& objects) {
+  return ViewPrinter(view.query()->sql, *view.query(), catalog, name_of, objects).print(view);
 }
 
 std::string shown_routine_body(const RoutineDescriptor& routine, const CatalogSnapshot& catalog,
-                               const RelationNamer& name_of) {
+                               const RelationNamer& name_of, const CatalogNames& objects) {
   if (!routine.bound) return routine.body;
-  return ViewPrinter(routine.statements(), routine.bound->names, catalog, name_of).print(routine);
+  return ViewPrinter(routine.statements(), routine.bound->names, catalog, name_of, objects)
+      .print(routine);
 }
 
 }  // namespace quorate::sql

@@ -7,6 +7,7 @@
 
 #include "sql/catalog/routine.h"
 #include "sql/parse/parse.h"
+#include "values/types/io_context.h"
 
 namespace quorate::sql {
 
@@ -18,9 +19,9 @@ using RelationNamer = std::function<std::string(Oid relation, bool qualified)>;
 // A query that makes the same view in the present catalog. It is the text as written, with each *
 // spelled out, and with aliases for what has been renamed.
 std::string shown_view_query(const TableDescriptor& view, const CatalogSnapshot& catalog,
-                             const RelationNamer& name_of);
+                             const RelationNamer& name_of, const CatalogNames& objects);
 // The same for RoutineDescriptor::body, if it is bound.
 std::string shown_routine_body(const RoutineDescriptor& routine, const CatalogSnapshot& catalog,
-                               const RelationNamer& name_of);
+                               const RelationNamer& name_of, const CatalogNames& objects);
 
 }  // namespace quorate::sql

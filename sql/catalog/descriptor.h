@@ -160,7 +160,7 @@ struct ViewSource {
 // Also a literal of a user type (stored_names.h), and the name of one, with an empty text.
 struct ViewConstant {
   Oid type = 0;
-  std::string text;  // means the same in every session; a regclass is its number
+  std::string text;  // means the same in every session; an object is its number
   template <class A>
   void serialize(A& a) {
     a(type, text);

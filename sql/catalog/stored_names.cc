@@ -4,9 +4,11 @@
 #include <charconv>
 
 #include "fmt/format.h"
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/types.h"
 #include "values/functions/quote.h"
+#include "values/types/array.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
 
@@ -15,11 +17,19 @@ namespace {
 
 constexpr std::string_view kStoredCast = "::pg_type.t";
 
+// A cast to a user type, or a constant of a reg* type.
 struct StoredName {
-  Oid oid = 0;
-  size_t begin = 0, end = 0;                // of a cast to a user type
+  Oid type = 0;
+  size_t begin = 0, end = 0;                // of the cast
   size_t literal = std::string_view::npos;  // where the constant before the cast begins
+  std::string_view constant(std::string_view sql) const {
+    return sql.substr(literal + 1, begin - literal - 2);
+  }
 };
+
+bool holds_object_ids(Oid type) {
+  return type_info(element_type(type) != 0 ? element_type(type) : type).name.starts_with("reg");
+}
 
 std::vector<StoredName> scan_stored_names(std::string_view sql) {
   std::vector<StoredName> out;
@@ -29,17 +39,24 @@ std::vector<StoredName> scan_stored_names(std::string_view sql) {
     if (sql[i] == '\'' || sql[i] == '"') {
       quote = i;
       i = std::min(sql.find(sql[i], i + 1), sql.size());
-      if (sql.substr(i).starts_with("'::regclass"))
-        std::from_chars(sql.data() + quote + 1, sql.data() + i, name.oid);
+      if (!sql.substr(i).starts_with("'::reg")) continue;
+      name.literal = quote;
+      name.begin = i + 1;
+      name.end = std::min(sql.find_first_not_of("abcdefghijklmnopqrstuvwxyz", i + 3), sql.size());
+      const TypeInfo* type = find_type_by_name(sql.substr(i + 3, name.end - i - 3));
+      if (type == nullptr) continue;
+      const bool array = sql.substr(name.end).starts_with("[]");
+      name.type = array ? type->array : type->oid;
+      name.end += array ? 2 : 0;
     } else if (i > 0 && sql.substr(i).starts_with(kStoredCast)) {
       const char* end =
-          std::from_chars(sql.data() + i + kStoredCast.size(), sql.data() + sql.size(), name.oid)
+          std::from_chars(sql.data() + i + kStoredCast.size(), sql.data() + sql.size(), name.type)
               .ptr;
       name.begin = i;
       name.end = static_cast<size_t>(end - sql.data());
       if (sql[i - 1] == '\'') name.literal = quote;
     }
-    if (name.oid != 0) out.push_back(name);
+    if (name.type != 0) out.push_back(name);
   }
   return out;
 }
@@ -67,31 +84,63 @@ Result<Datum> read_stored_constant(Oid type, std::string_view hex) {
   return v.own();
 }
 
+std::string stored_literal(Type type, const Datum& v, const IoContext& io) {
+  // The text of a regtype is a name even without a catalog.
+  const auto is_user = [](const Datum& d) {
+    return !d.is_null() && is_user_type(static_cast<Oid>(d.as_int()));
+  };
+  if (type.oid == oid::kRegtype && is_user(v)) return std::to_string(v.as_int());
+  if (type.oid != oid::kRegtypeArray) return to_text(type, v, io);
+  Array types = Array::open(v);
+  if (std::ranges::any_of(types.values, is_user)) types.element = oid::kOid;
+  return to_text(Type{array_type(types.element)}, types.to_datum(), io);
+}
+
+std::string shown_literal(Oid type, std::string_view stored, const CatalogNames* names) {
+  if (!is_user_type(type) && !holds_object_ids(type)) return quoted_literal(stored);
+  IoContext io;
+  const Result<Datum> v =
+      is_user_type(type) ? read_stored_constant(type, stored) : input_text(Type{type}, stored, io);
+  if (!v.ok()) return fmt::format("'{}'", stored);  // it holds names already
+  io.catalog = names;
+  return quoted_literal(to_text(Type{type}, *v, io));
+}
+
+Oid object_named_by(Oid type, std::string_view stored) {
+  if (!holds_object_ids(type) || type == oid::kRegrole) return 0;
+  Oid object = 0;
+  std::from_chars(stored.data(), stored.data() + stored.size(), object);
+  if (object < kFirstUserOid && object != kPublicSchema) return 0;
+  return is_user_type(object) ? defining_object(object) : object;
+}
+
+bool has_object(const CatalogSnapshot& catalog, Oid object) {
+  const Oid o = defining_object(object);
+  return catalog.table(o) || catalog.sequence(o) || catalog.schema(o) || catalog.object(o);
+}
+
 std::vector<Oid> stored_references(std::string_view sql) {
   std::vector<Oid> out = routines_called(sql);
-  for (const StoredName& name : scan_stored_names(sql)) out.push_back(name.oid);
+  for (const StoredName& name : scan_stored_names(sql))
+    if (const Oid object =
+            is_user_type(name.type) ? name.type : object_named_by(name.type, name.constant(sql)))
+      out.push_back(object);
   return out;
 }
 
-std::string with_type_names(std::string_view sql) {
+std::string with_type_names(std::string_view sql, const CatalogNames* names) {
   std::string out;
   size_t done = 0;
   for (const StoredName& name : scan_stored_names(sql)) {
-    if (name.end == 0) continue;
     out += sql.substr(done, std::min(name.begin, name.literal) - done);
-    if (name.literal != sql.npos) {
-      const Result<Datum> v = read_stored_constant(
-          name.oid, sql.substr(name.literal + 1, name.begin - name.literal - 2));
-      CHECK(v.ok());
-      out += quoted_literal(to_text(Type{name.oid}, *v, IoContext()));
-    }
-    out.append("::").append(format_type(name.oid));
+    if (name.literal != sql.npos) out += shown_literal(name.type, name.constant(sql), names);
+    out.append("::").append(format_type(name.type));
     done = name.end;
   }
   out.append(sql.substr(done));
-  const auto* names = dynamic_cast<const CatalogTypes*>(TypeScope::current());
-  return names != nullptr && out.find(kStoredRoutinePrefix) != out.npos
-             ? names->with_routine_names(out)
+  const auto* types = dynamic_cast<const CatalogTypes*>(TypeScope::current());
+  return types != nullptr && out.find(kStoredRoutinePrefix) != out.npos
+             ? types->with_routine_names(out)
              : out;
 }
 

@@ -1,6 +1,6 @@
 // How the expressions in descriptors refer to other objects, so that renames change no text:
 //
-//   '16385'::regclass          a relation
+//   '16385'::regclass          a relation; likewise the other reg* types and their arrays
 //   pg_routine_16390(x)        a call of a routine
 //   (x)::pg_type.t1073807366   a user type
 //   '01'::pg_type.t1073807366  a constant of one, as its stored bytes in hex
@@ -8,9 +8,12 @@
 
 #include <vector>
 
+#include "values/types/io_context.h"
 #include "values/types/type.h"
 
 namespace quorate::sql {
+
+class CatalogSnapshot;
 
 inline constexpr std::string_view kStoredTypeSchema = "pg_type";
 
@@ -20,9 +23,19 @@ Oid stored_type_oid(std::string_view name);
 std::string stored_constant(Oid type, const Datum& v);
 Result<Datum> read_stored_constant(Oid type, std::string_view hex);
 
+// The text of a constant of a built-in type. With the default `io` it means the same everywhere.
+std::string stored_literal(Type type, const Datum& v, const IoContext& io = {});
+// What stored_constant() or stored_literal() gave, as SQL writes it. Needs a TypeScope.
+std::string shown_literal(Oid type, std::string_view stored, const CatalogNames* names);
+// The object that a constant depends on, or 0. As in PostgreSQL, an array depends on none.
+Oid object_named_by(Oid type, std::string_view stored);
+// Whether it is a relation, schema, type or routine of this catalog.
+bool has_object(const CatalogSnapshot& catalog, Oid object);
+
 // The OIDs of all objects that the expression names.
 std::vector<Oid> stored_references(std::string_view sql);
 // With routines, user types and their constants as SQL writes them. Needs a TypeScope.
-std::string with_type_names(std::string_view sql);
+// Without `names`, other objects keep their numbers.
+std::string with_type_names(std::string_view sql, const CatalogNames* names = nullptr);
 
 }  // namespace quorate::sql

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/analyze/routine/statement.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/schema/access/access.h"
@@ -96,8 +97,7 @@ Status apply_routine_change(CatalogWriter& w, DdlContext& c, const CreateRoutine
     RETURN_IF_ERROR(rights_in(data, c).require(data, r.parent, privilege::kCreate));
   }
   for (Oid used : r.depends_on)
-    if (const Oid o = defining_object(used); !data.object(o) && !data.table(o) && !data.sequence(o))
-      return changed_since_analysis();
+    if (!has_object(data, used)) return changed_since_analysis();
   if (!has_bound_columns(data, r)) return changed_since_analysis();
   const RoutinePtr old = same_signature(data, r);
   if (old == nullptr) {

@@ -20,6 +20,9 @@ class CatalogReader final : public CatalogNames {
   // `path`: the search path's schemas in order; pg_catalog is put first where it isn't named.
   CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::string> path,
                 CatalogFacts facts = {});
+  // `view` must outlive it.
+  explicit CatalogReader(const system::CatalogView& view)
+      : CatalogReader(CatalogPtr(CatalogPtr(), &view.catalog()), view.database(), view.path()) {}
 
   Result<Oid> resolve(Oid type, std::string_view name) const override;
   std::string name_of(Oid type, Oid object) const override;

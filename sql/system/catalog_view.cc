@@ -3,6 +3,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/extensions.h"
 #include "sql/system/hints.h"
 #include "sql/system/rows.h"
@@ -174,43 +175,27 @@ std::string CatalogView::display_name(const Relation& r) const {
 }
 
 std::string CatalogView::shown_expression(std::string_view sql) const {
-  constexpr std::string_view kCast = "'::regclass";
-  std::string out;
-  for (size_t at; (at = sql.find(kCast)) != std::string_view::npos;) {
-    size_t digits = at;
-    while (digits > 0 && sql[digits - 1] >= '0' && sql[digits - 1] <= '9') --digits;
-    const std::string_view number = sql.substr(digits, at - digits);
-    std::optional<Relation> r;
-    if (digits > 0 && sql[digits - 1] == '\'' && !number.empty() && number.size() < 11)
-      r = relation(static_cast<Oid>(std::stoull(std::string(number))));
-    out.append(sql.substr(0, r ? digits : at));
-    if (r) {
-      for (char c : display_name(*r)) out.append(c == '\'' ? 2 : 1, c);
-    }
-    out.append(kCast);
-    sql.remove_prefix(at + kCast.size());
-  }
-  out = with_type_names(out.append(sql));
-  return with_extension_schemas(out, catalog_, database_, path_);
+  const CatalogReader names(*this);
+  return with_extension_schemas(with_type_names(sql, &names), catalog_, database_, path_);
 }
 
-std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                                    size_t column, Style style) {
+std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,
+                                    const IndexDescriptor& index, size_t column, Style style) {
   if (column <= index.columns.size())
-    return with_type_names(
+    return view.shown_expression(
         index_key_text(table, index.columns[column - 1], style == Style::kPretty));
   return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
 }
 
-std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                             std::string_view relation, Style style) {
+std::string index_definition(const CatalogView& view, const TableDescriptor& table,
+                             const IndexDescriptor& index, std::string_view relation, Style style) {
   std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
   out.append(relation).append(is_gin(index) ? " USING gin (" : " USING btree (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
-    out += index_column_definition(table, index, i + 1, style);
+    out += index_column_definition(view, table, index, i + 1, style);
     if (const BtreeClass* named = find_btree_class(c.operator_class))
       out.append(" ").append(named->name);
     if (const GinClass* named = find_gin_class(c.operator_class))
@@ -223,8 +208,8 @@ std::string index_definition(const TableDescriptor& table, const IndexDescriptor
   out += parameter_clause(index.hints.parameters);
   if (!index.partial()) return out;
   return out + " WHERE " +
-         with_type_names(style == Style::kPretty ? pretty_expression(index.predicate_sql)
-                                                 : index.predicate_sql);
+         view.shown_expression(style == Style::kPretty ? pretty_expression(index.predicate_sql)
+                                                       : index.predicate_sql);
 }
 
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index) {
@@ -235,10 +220,10 @@ std::string key_definition(const TableDescriptor& table, const IndexDescriptor& 
          include_clause(table, index) + deferrable_clause(index.deferrable);
 }
 
-std::string check_definition(const CheckDescriptor& check, Style style) {
+std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style) {
   std::string text = style == Style::kPretty ? pretty_expression(check.expression_sql)
                                              : std::string(check.expression_sql);
-  return "CHECK (" + with_type_names(text) + ")" + (check.validated ? "" : " NOT VALID");
+  return "CHECK (" + view.shown_expression(text) + ")" + (check.validated ? "" : " NOT VALID");
 }
 
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

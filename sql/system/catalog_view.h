@@ -54,7 +54,7 @@ class CatalogView {
   // As regclass shows it: quoted, and qualified where it isn't visible.
   std::string display_name(const Relation& r) const;
   std::string qualified_name(const Relation& r) const;
-  // A descriptor's expression with the relations that it holds by OID ('16385'::regclass) by name.
+  // A descriptor's expression as SQL writes it (sql/catalog/stored_names.h).
   std::string shown_expression(std::string_view sql) const;
 
  private:
@@ -66,13 +66,14 @@ class CatalogView {
 enum class Style : uint8_t { kPlain, kPretty };
 
 // What CREATE INDEX would make it; `relation` is the table's name as it is to appear.
-std::string index_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                             std::string_view relation, Style style = Style::kPlain);
+std::string index_definition(const CatalogView& view, const TableDescriptor& table,
+                             const IndexDescriptor& index, std::string_view relation,
+                             Style style = Style::kPlain);
 // One column of it without its options, 1-based.
-std::string index_column_definition(const TableDescriptor& table, const IndexDescriptor& index,
-                                    size_t column, Style style);
+std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,
+                                    const IndexDescriptor& index, size_t column, Style style);
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index);
-std::string check_definition(const CheckDescriptor& check, Style style);
+std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,
                                    const ForeignKeyDescriptor& key);
 

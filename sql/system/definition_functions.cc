@@ -21,7 +21,7 @@ Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
   const Style style = pretty(a, 1) ? Style::kPretty : Style::kPlain;
   if (const TablePtr t = r.view().table_of_part(oid)) {
     for (const CheckDescriptor& c : t->checks)
-      if (c.oid == oid) return text(check_definition(c, style));
+      if (c.oid == oid) return text(check_definition(r.view(), c, style));
     for (const TriggerDescriptor& g : t->triggers)
       if (g.constraint && g.oid == oid)
         return text(fmt::format("TRIGGER{}{}", g.deferrable ? " DEFERRABLE" : "",
@@ -33,7 +33,7 @@ Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
   }
   for (const TypePtr& t : enums_and_domains(r.view().catalog(), r.view().database()))
     for (const CheckDescriptor& c : t->checks)
-      if (c.oid == oid) return text(check_definition(c, style));
+      if (c.oid == oid) return text(check_definition(r.view(), c, style));
   return null();
 }
 
@@ -45,11 +45,11 @@ Result<Datum> index_definition_of(const CatalogReader& r, Args a) {
   const size_t columns = relation->index->columns.size() + relation->index->included.size();
   if (column < 0 || column > static_cast<int64_t>(columns)) return text("");
   if (column > 0)
-    return text(index_column_definition(*relation->table, *relation->index,
+    return text(index_column_definition(r.view(), *relation->table, *relation->index,
                                         static_cast<size_t>(column), style));
   std::optional<Relation> table = r.view().relation(relation->table->oid);
   return text(index_definition(
-      *relation->table, *relation->index,
+      r.view(), *relation->table, *relation->index,
       pretty(a, 2) ? r.view().display_name(*table) : r.view().qualified_name(*table), style));
 }
 

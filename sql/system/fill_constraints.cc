@@ -1,8 +1,8 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
-#include <charconv>
 
 #include "sql/catalog/gin.h"
 #include "sql/catalog/partition.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/system/catalog_reader.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/rows.h"
@@ -234,12 +234,14 @@ void add_dependency(Object dependent, Object on, char type, Rows* out) {
 }
 
 // On the relations that a descriptor's expression holds by OID: nextval('16385'::regclass).
-void expression_dependencies(Object self, std::string_view sql, Rows* out) {
-  for (size_t end; (end = sql.find("'::regclass")) != sql.npos; sql.remove_prefix(end + 1)) {
-    const size_t begin = sql.substr(0, end).rfind('\'') + 1;
-    Oid relation = 0;
-    std::from_chars(sql.data() + begin, sql.data() + end, relation);
-    if (relation != 0) add_dependency(self, {kRelationClass, relation}, 'n', out);
+void expression_dependencies(const Source& s, const TableDescriptor& t, Object self,
+                             std::string_view sql, Rows* out) {
+  for (Oid on : stored_references(sql)) {
+    // CREATE TABLE can't name its own table. With this row, pg_dump adds the part afterwards.
+    if (on == t.oid && self.cls != kRelationClass)
+      add_dependency(self, {kTypeClass, row_type_of(t.oid)}, 'n', out);
+    if (s.catalog.table(on) || s.catalog.sequence(on) || s.catalog.table_of_part(on))
+      add_dependency(self, {kRelationClass, on}, 'n', out);
   }
 }
 
@@ -274,13 +276,16 @@ void fill_depend(const Source& s, Rows* out) {
     const Object table{kRelationClass, t->oid};
     add_dependency(table, {kNamespaceClass, t->schema}, 'n', out);
     if (t->partition_of != 0) partition_dependencies(*t, out);
-    if (t->query()) add_view_dependencies(*t, out);
+    if (t->query()) add_view_dependencies(s, *t, out);
     for (const ColumnDescriptor& c : t->columns) {
       if (!has_default(c)) continue;
       const Object self{kAttrdefClass, default_oid(t->oid, c.id)};
       add_dependency(self, {kRelationClass, t->oid, c.id}, 'a', out);
-      expression_dependencies(self, c.default_sql, out);
+      expression_dependencies(s, *t, self, c.default_sql, out);
+      expression_dependencies(s, *t, {kRelationClass, t->oid, c.id}, c.generated_sql, out);
     }
+    for (const CheckDescriptor& c : t->checks)
+      expression_dependencies(s, *t, {kConstraintClass, c.oid}, c.expression_sql, out);
     for (const Constraint& c : constraints(s, *t)) constraint_dependencies(c, out);
     for (const IndexDescriptor& i : t->indexes)
       if (i.oid != 0 && !i.constraint)

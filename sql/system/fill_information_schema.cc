@@ -1,5 +1,4 @@
 // information_schema, from the same descriptors as pg_catalog.
-#include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
@@ -294,7 +293,7 @@ void add_column(const Names& names, const Column& c, Rows* out, bool writable = 
             numbered ? of_sequence(c.sequence->min) : null(),
             yes_no(numbered && c.sequence->cycle),
             text(c.generated_sql.empty() ? "NEVER" : "ALWAYS"),
-            c.generated_sql.empty() ? null() : text(with_type_names(c.generated_sql)),
+            c.generated_sql.empty() ? null() : text(names.view.shown_expression(c.generated_sql)),
             yes_no(writable)});
 }
 
@@ -359,11 +358,11 @@ void fill_check_constraints(const Source& s, Rows* out) {
   for (const TypePtr& t : enums_and_domains(s.catalog, s.database))
     for (const CheckDescriptor& c : t->checks)
       out->add({names.database, names.schema(t->parent), text(c.name),
-                text(with_type_names(c.expression_sql))});
+                text(names.view.shown_expression(c.expression_sql))});
   for (const TablePtr& t : s.catalog.tables(s.database)) {
     for (const CheckDescriptor& c : t->checks)
       out->add({names.database, names.schema(t->schema), text(c.name),
-                text(with_type_names(c.expression_sql))});
+                text(names.view.shown_expression(c.expression_sql))});
     for (const ColumnDescriptor& c : t->columns)
       if (c.not_null && !c.dropped)
         out->add({names.database, names.schema(t->schema),

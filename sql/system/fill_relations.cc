@@ -261,13 +261,13 @@ void fill_pg_matviews(const Source& s, Rows* out) {
 }
 
 void fill_indexes(const Source& s, Rows* out) {
-  const CatalogView view = view_of(s);
+  const CatalogView view(s.catalog, s.database, s.path());
   for (const Relation& r : view.own_relations()) {
     if (r.index == nullptr) continue;
     const std::string_view schema = view.schema_name(r.schema);
     const std::string table = quoted_identifier(schema) + "." + quoted_identifier(r.table->name);
     out->add({text(schema), text(r.table->name), text(r.name), null(),
-              text(index_definition(*r.table, *r.index, table))});
+              text(index_definition(view, *r.table, *r.index, table))});
   }
 }
 

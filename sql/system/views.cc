@@ -4,6 +4,7 @@
 
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/view_text.h"
+#include "sql/system/catalog_reader.h"
 #include "sql/system/system_tables.h"
 
 namespace quorate::sql::system {
@@ -24,12 +25,13 @@ RelationNamer relation_namer(const CatalogView& catalog) {
 }  // namespace
 
 std::string routine_body(const CatalogView& catalog, const RoutineDescriptor& r) {
-  return shown_routine_body(r, catalog.catalog(), relation_namer(catalog));
+  return shown_routine_body(r, catalog.catalog(), relation_namer(catalog), CatalogReader(catalog));
 }
 
 Datum view_definition(const CatalogView& catalog, const Relation& r) {
   if (!r.table || !r.table->query() || r.index != nullptr) return null();
-  const std::string query = shown_view_query(*r.table, catalog.catalog(), relation_namer(catalog));
+  const std::string query = shown_view_query(*r.table, catalog.catalog(), relation_namer(catalog),
+                                             CatalogReader(catalog));
   return text(" " + query + ";");
 }
 
@@ -65,10 +67,11 @@ void fill_rewrite(const Source& s, Rows* out) {
                 flag(true), text("<>"), text(t->query()->sql)});
 }
 
-void add_view_dependencies(const TableDescriptor& t, Rows* out) {
+void add_view_dependencies(const Source& s, const TableDescriptor& t, Rows* out) {
   const auto add = [&](Oid relation, ColumnId column, char type) {
-    out->add({num(kRewriteClass), num(t.query()->rule), num(0), num(kRelationClass), num(relation),
-              num(column), letter(type)});
+    const Oid on = s.catalog.schema(relation) ? kNamespaceClass : kRelationClass;
+    out->add({num(kRewriteClass), num(t.query()->rule), num(0), num(on), num(relation), num(column),
+              letter(type)});
   };
   add(t.oid, 0, 'i');
   for (Oid key : t.query()->grouped_keys)

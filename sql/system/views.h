@@ -20,6 +20,6 @@ bool is_writable(const Source& s, const Relation& r);
 
 void fill_rewrite(const Source& s, Rows* out);
 // The rows of pg_depend for a view's rule.
-void add_view_dependencies(const TableDescriptor& t, Rows* out);
+void add_view_dependencies(const Source& s, const TableDescriptor& t, Rows* out);
 
 }  // namespace quorate::sql::system

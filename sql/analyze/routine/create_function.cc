@@ -193,7 +193,8 @@ void RoutineAnalyzer::add_dependencies(RoutineDescriptor* r) {
                      a.transition, a.final_function,  a.combine};
   for (const RoutineParameter& p : r->parameters) {
     used.insert(p.type);
-    for (Oid oid : stored_references(p.default_sql)) used.insert(oid);
+    for (Oid oid : stored_references(p.default_sql))
+      if (has_object(*a_.context().catalog, oid)) used.insert(oid);
   }
   r->depends_on.assign(used.lower_bound(kFirstUserOid), used.end());
 }

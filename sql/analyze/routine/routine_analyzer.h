@@ -47,7 +47,7 @@ class RoutineAnalyzer {
   Status result(const PgQuery__TypeName* t, RoutineDescriptor* r);
   Status check_types(const RoutineDescriptor& r) const;
   static std::string undetermined(const RoutineDescriptor& r, Oid type);
-  static void add_dependencies(RoutineDescriptor* r);
+  void add_dependencies(RoutineDescriptor* r);
   Status attributes(Nodes list, RoutineDescriptor* r);
   Status set_clause(const Node* n, RoutineDescriptor* r);
   Status body(const PgQuery__CreateFunctionStmt& s, RoutineDescriptor* r);

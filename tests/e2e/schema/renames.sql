@@ -1,0 +1,101 @@
+-- For renames.sh, which adds a row to each table a_*, reads these and the views v_*, and calls body_*(1).
+CREATE SCHEMA place;
+CREATE SCHEMA tools;
+CREATE EXTENSION pgcrypto SCHEMA tools;
+CREATE TABLE t (a int, b int);
+INSERT INTO t VALUES (1, 2);
+CREATE TABLE written (a int, b int);
+CREATE TABLE parted (a int) PARTITION BY LIST (a);
+CREATE TABLE part PARTITION OF parted DEFAULT;
+INSERT INTO parted VALUES (1);
+CREATE SEQUENCE s;
+CREATE SEQUENCE unused;
+CREATE TYPE m AS ENUM ('a', 'b');
+CREATE TYPE link AS (r regclass, y regtype);
+CREATE DOMAIN d AS int;
+CREATE DOMAIN relation AS regclass DEFAULT 't' CHECK (VALUE = 't'::regclass);
+CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN -$1;
+CREATE FUNCTION of_row(t) RETURNS int RETURN 7;
+CREATE FUNCTION pair(OUT x int, OUT y int) LANGUAGE sql AS 'SELECT 1, 2';
+CREATE FUNCTION rec() RETURNS record LANGUAGE sql AS 'SELECT 1, 2';
+CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int);
+
+-- Constants that name objects.
+CREATE TABLE a_class (r regclass DEFAULT 't' CHECK (r = 't'::regclass), g bool GENERATED ALWAYS AS (r = 't'::regclass) STORED);
+CREATE INDEX ON a_class (r) WHERE r = 't'::regclass;
+CREATE INDEX ON a_class ((r = 's'::regclass));
+CREATE TABLE a_list (r regclass DEFAULT 't' CHECK (r IN ('t'::regclass, 's'::regclass)) CHECK (r = ANY ('{t,s}'::regclass[])));
+CREATE TABLE a_sequence (n int CHECK (n IS NULL OR n < nextval('s')));
+CREATE TABLE a_kinds (p regproc DEFAULT 'f', q regprocedure DEFAULT 'of_row(t)', n regnamespace DEFAULT 'place',
+  y regtype DEFAULT 'm' CHECK (y = 'm'::regtype), z regtype DEFAULT 't[]', i regtype DEFAULT 'int');
+CREATE TABLE a_arrays (r regclass[] DEFAULT '{t,NULL,pg_class}', y regtype[] DEFAULT '{m,int,m[]}', p regproc[] DEFAULT '{f}');
+CREATE TABLE a_nested (r relation, rs relation[] DEFAULT '{t}', l link DEFAULT '(t,m)');
+CREATE TABLE a_text (x text DEFAULT '''1259''::regclass' CHECK (tools.digest(x, 'md5') <> ''));
+CREATE INDEX ON a_text (tools.digest(x, 'md5'));
+CREATE TABLE a_itself (r regclass);
+ALTER TABLE a_itself ADD CHECK (r = 'a_itself'::regclass), ALTER r SET DEFAULT 'a_itself';
+INSERT INTO a_class DEFAULT VALUES;
+INSERT INTO a_sequence DEFAULT VALUES;
+INSERT INTO a_kinds DEFAULT VALUES;
+INSERT INTO a_itself DEFAULT VALUES;
+CREATE VIEW v_constants AS SELECT 't'::regclass, 'f'::regproc, 'of_row(t)'::regprocedure, 'm'::regtype, 'place'::regnamespace,
+  't'::regtype r, '{t}'::regclass[]::text, '{m,int}'::regtype[] y, '(t,m)'::link, 'public'::regnamespace n;
+CREATE FUNCTION body_constants(int, y regtype DEFAULT 'm') RETURNS text
+  RETURN concat('{t}'::regclass[], 'f'::regproc, 'm'::regtype, 'place'::regnamespace, 'public'::regnamespace, y);
+SELECT format('CREATE SCHEMA %I; CREATE TYPE %1$I AS ENUM (); CREATE FUNCTION %1$I() RETURNS int RETURN 1', 'needed_by_' || holder)
+  FROM unnest('{view,default,body}'::text[]) holder \gexec
+CREATE VIEW v_needs AS SELECT 'needed_by_view'::regproc, 'needed_by_view'::regtype, 'needed_by_view'::regnamespace;
+CREATE TABLE a_needs (p regproc DEFAULT 'needed_by_default', y regtype DEFAULT 'needed_by_default', n regnamespace DEFAULT 'needed_by_default');
+CREATE FUNCTION body_needs(int) RETURNS text
+  RETURN concat('needed_by_body'::regproc, 'needed_by_body'::regtype, 'needed_by_body'::regnamespace);
+
+-- Constants that are read by settings.
+SET timezone = 'Asia/Tokyo';
+SET datestyle = dmy;
+SET intervalstyle = sql_standard;
+CREATE VIEW v_settings AS SELECT '[2020-01-01,)'::tstzrange, '{[01/02/2020,)}'::datemultirange, '-1 2:03:04'::interval,
+  interval '2' hour h, interval '1:30' minute TO second s, '{"[01/02/2020,)"}'::daterange[];
+RESET ALL;
+
+-- Outputs that have their names from a function or a type.
+CREATE VIEW v_call AS SELECT f(1), 'a'::m, d '1', NULL::t, total(a) FILTER (WHERE true) OVER ()FROM t;
+CREATE VIEW v_above AS SELECT f, m, d, t, total FROM v_call;
+CREATE VIEW v_listed (x) AS SELECT f(1), 'a'::public.m FROM t;
+CREATE VIEW v_wrapped (x) AS SELECT f(1), CAST('a' AS m) ORDER BY f, m;
+CREATE VIEW v_inner AS WITH w AS (SELECT (f(1))::text COLLATE "C" UNION SELECT 'x')
+  SELECT w.f, m FROM w, (SELECT '{a}'::m[] LIMIT 1) x ORDER BY 1;
+CREATE VIEW v_case AS SELECT CASE WHEN a IS DISTINCT FROM 1 THEN 0 ELSE f(a) END, (SELECT 'a'::m) FROM t GROUP BY f;
+CREATE FUNCTION body_field(int) RETURNS int RETURN (SELECT x.of_row FROM (SELECT t.of_row FROM t) x);
+CREATE MATERIALIZED VIEW v_stored AS SELECT f(1);
+CREATE FUNCTION body_return(int) RETURNS int RETURN f((SELECT f FROM (SELECT f(1)) x));
+CREATE FUNCTION parameter(n int) RETURNS int RETURN (SELECT x.n FROM (SELECT parameter.n) x);
+CREATE FUNCTION body_write(int) RETURNS text BEGIN ATOMIC
+  INSERT INTO written SELECT f(1) ON CONFLICT DO NOTHING;
+  WITH w AS (INSERT INTO written SELECT 1, f(2) RETURNING a::text, f(b)) SELECT a || f FROM w;
+END;
+
+-- Items of FROM.
+CREATE VIEW v_from AS SELECT *, f.f z FROM f(1), public.pair() WITH ORDINALITY, rec() AS (p int, q int), CAST('a' AS m)WHERE rec.p = pair.x;
+CREATE VIEW v_rows AS SELECT * FROM ROWS FROM (pair(), f(1), rec() AS (p int, q int)) WITH ORDINALITY;
+CREATE VIEW v_rows_alias AS SELECT r.*, q.f g FROM ROWS FROM (unnest('{1}'::int[]), f(1)) AS r (u), ROWS FROM (abs(1), f(2)) q;
+CREATE FUNCTION body_sequence(int) RETURNS bigint RETURN (SELECT unused.last_value FROM unused);
+CREATE VIEW v_only AS SELECT count(*) FROM ONLY parted;
+CREATE VIEW v_whole_row AS SELECT to_json(t) FROM t;
+
+ALTER FUNCTION f RENAME TO g;
+ALTER FUNCTION of_row RENAME TO of_row2;
+ALTER FUNCTION pair RENAME TO pair2;
+ALTER FUNCTION rec RENAME TO rec2;
+ALTER FUNCTION parameter RENAME TO body_parameter;
+ALTER AGGREGATE total(int) RENAME TO total2;
+ALTER TYPE m RENAME TO "m's";
+ALTER DOMAIN d RENAME TO d2;
+ALTER TABLE t RENAME b TO c;
+ALTER TABLE t RENAME TO "t's";
+ALTER TABLE written RENAME a TO z;
+ALTER SEQUENCE s RENAME TO s2;
+ALTER SEQUENCE unused RENAME TO unused2;
+ALTER SCHEMA place RENAME TO place2;
+-- The old names now mean something else.
+CREATE TABLE t ();
+CREATE TYPE m AS ENUM ();
