@@ -106,12 +106,9 @@ std::string shown_literal(Oid type, std::string_view stored, const CatalogNames*
   return quoted_literal(to_text(Type{type}, *v, io));
 }
 
-Oid object_named_by(Oid type, std::string_view stored) {
+Oid object_named_by(Oid type, Oid value) {
   if (!holds_object_ids(type) || type == oid::kRegrole) return 0;
-  Oid object = 0;
-  std::from_chars(stored.data(), stored.data() + stored.size(), object);
-  if (object < kFirstUserOid && object != kPublicSchema) return 0;
-  return is_user_type(object) ? defining_object(object) : object;
+  return value >= kFirstUserOid || value == kPublicSchema ? defining_object(value) : 0;
 }
 
 bool has_object(const CatalogSnapshot& catalog, Oid object) {
@@ -121,10 +118,16 @@ bool has_object(const CatalogSnapshot& catalog, Oid object) {
 
 std::vector<Oid> stored_references(std::string_view sql) {
   std::vector<Oid> out = routines_called(sql);
-  for (const StoredName& name : scan_stored_names(sql))
-    if (const Oid object =
-            is_user_type(name.type) ? name.type : object_named_by(name.type, name.constant(sql)))
-      out.push_back(object);
+  for (const StoredName& name : scan_stored_names(sql)) {
+    if (is_user_type(name.type)) {
+      out.push_back(name.type);
+      continue;
+    }
+    Oid value = 0;  // stays for an array: as in PostgreSQL, that depends on nothing
+    const std::string_view text = name.constant(sql);
+    std::from_chars(text.data(), text.data() + text.size(), value);
+    if (const Oid object = object_named_by(name.type, value)) out.push_back(object);
+  }
   return out;
 }
 

@@ -27,8 +27,8 @@ Result<Datum> read_stored_constant(Oid type, std::string_view hex);
 std::string stored_literal(Type type, const Datum& v, const IoContext& io = {});
 // What stored_constant() or stored_literal() gave, as SQL writes it. Needs a TypeScope.
 std::string shown_literal(Oid type, std::string_view stored, const CatalogNames* names);
-// The object that a constant depends on, or 0. As in PostgreSQL, an array depends on none.
-Oid object_named_by(Oid type, std::string_view stored);
+// The object that a constant of this type depends on, or 0.
+Oid object_named_by(Oid type, Oid value);
 // Whether it is a relation, schema, type or routine of this catalog.
 bool has_object(const CatalogSnapshot& catalog, Oid object);
 

@@ -123,6 +123,7 @@ Task<Status> ddl(CommandContext call, const Ddl* d) {
   SessionContext& session = call.session;
   call.services.temporary.claim(*d);
   DdlContext c = session.ddl_context();
+  c.named_objects = call.named_objects;
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
   const std::vector<TablePtr> triggered = truncated_with_triggers(session, *d, c);

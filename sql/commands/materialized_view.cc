@@ -124,6 +124,7 @@ Task<Status> materialize(CommandContext call, const Ddl* d) {
     session.transaction.modes.isolation = range::Isolation::kReadCommitted;
   session.block.begin_implicit();
   DdlContext c = session.ddl_context();
+  c.named_objects = call.named_objects;
   Task<Status> empty = refresh != nullptr && refresh->concurrently ? empty_concurrently(&session, d)
                                                                    : ddl_in_block(call, d, &c);
   CO_RETURN_IF_ERROR(co_await empty);

@@ -9,6 +9,11 @@ Status ddl_error(SqlState state, std::string message, int32_t position) {
   return position > 0 ? std::move(s).with_position(position) : s;
 }
 
+Status changed_since_analysis() {
+  return ddl_error(sqlstate::kSerializationFailure,
+                   "could not serialize access due to a concurrent schema change");
+}
+
 void notice(DdlContext* context, std::string message, SqlState state) {
   context->notices.emplace_back(StatusCode::kFailedPrecondition, state, std::move(message));
 }

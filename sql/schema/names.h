@@ -37,6 +37,8 @@ std::string display_name(const ObjectName& name);
 Status no_relation(DdlContext* context, const ObjectName& name, bool if_exists);
 
 Status ddl_error(SqlState state, std::string message, int32_t position = 0);
+// What the analysis saw is no longer so. Not kAborted: running the same step again would not help.
+Status changed_since_analysis();
 void notice(DdlContext* context, std::string message, SqlState state = sqlstate::kSuccess);
 
 }  // namespace quorate::sql

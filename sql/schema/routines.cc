@@ -14,12 +14,6 @@
 namespace quorate::sql {
 namespace {
 
-// What the analysis saw is no longer so. Not kAborted: running the same step again would not help.
-Status changed_since_analysis() {
-  return ddl_error(sqlstate::kSerializationFailure,
-                   "could not serialize access due to a concurrent schema change");
-}
-
 RoutinePtr same_signature(const CatalogData& data, const RoutineDescriptor& r) {
   for (const ObjectPtr& o : data.objects(ObjectKind::kRoutine, r.parent, r.name))
     if (RoutinePtr other = object_as<RoutineDescriptor>(o); other->input_types() == r.input_types())

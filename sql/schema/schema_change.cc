@@ -4,6 +4,7 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "sql/catalog/stored_names.h"
 #include "sql/jobs/job_control.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
@@ -28,10 +29,17 @@ bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
                              [&](Oid t) { return c.taken->contains(t); });
 }
 
+// Against the catalog that the change now has for itself.
+Status check_may_apply(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
+  for (Oid object : c.named_objects)
+    if (!has_object(w.data(), object)) return changed_since_analysis();
+  return authorize_ddl(w, c, ddl);
+}
+
 // What needs no rows.
 Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
-  RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
+  RETURN_IF_ERROR(check_may_apply(w, c, ddl));
   if (const auto* s = std::get_if<AccessChange>(&ddl)) return change_access(w, c, *s->statement);
   if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
   if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
@@ -103,7 +111,7 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
     co_return Status();
   }
   if (status.ok()) status = co_await txn->advance(c->taken->free_since());
-  if (status.ok()) status = authorize_ddl(writer, *c, *ddl);
+  if (status.ok()) status = check_may_apply(writer, *c, *ddl);
   if (status.ok()) status = co_await apply_alter(ddl, &writer, c);
   if (status.ok()) status = c->taken->clear_marks(writer);
   if (status.ok()) status = writer.seal();
@@ -173,12 +181,10 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
 Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
                    Oid* table, Oid* index) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
-  RETURN_IF_ERROR(authorize_ddl(w, c, s));
+  RETURN_IF_ERROR(check_may_apply(w, c, s));
   const TablePtr old = lookup_table(w.data(), c, s.table);
   if (!old || !old->materialized) RETURN_IF_ERROR(require_table(w.data(), c, s.table));
-  if (old->partition_key)
-    return ddl_error(sqlstate::kSerializationFailure,
-                     "could not serialize access due to a concurrent schema change");
+  if (old->partition_key) return changed_since_analysis();
   RETURN_IF_ERROR(check_own_storage(w.data(), *old));
   *table = old->oid;
   *index = 0;
@@ -363,7 +369,7 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     CO_RETURN_IF_ERROR(co_await w->begin());
     c->taken->forget_freed(w->data());
   }
-  CO_RETURN_IF_ERROR(authorize_ddl(*w, *c, *ddl));
+  CO_RETURN_IF_ERROR(check_may_apply(*w, *c, *ddl));
   std::vector<Oid> tables = tables_in_block(w->data(), *c, *ddl);
   c->taken->changes_schema |=
       !creates_temporary_relation(*ddl) && !std::holds_alternative<DropTemporary>(*ddl);

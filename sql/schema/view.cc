@@ -43,9 +43,7 @@ Status check_replacement(const TableDescriptor& old, const std::vector<ColumnDef
 
 Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   for (const TablePtr& source : s.sources)
-    if (!source_is_unchanged(w.data(), *source))
-      return ddl_error(sqlstate::kSerializationFailure,
-                       "could not serialize access due to a concurrent schema change");
+    if (!source_is_unchanged(w.data(), *source)) return changed_since_analysis();
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
   if (s.if_not_exists && w.data().relation_exists(schema->oid, s.name.name)) {
     notice(&c, "relation \"" + s.name.name + "\" already exists, skipping",

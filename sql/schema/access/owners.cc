@@ -225,8 +225,7 @@ Status change_table_owner(CatalogWriter& w, const DdlContext& c, Oid owner, Tabl
 Status change_access(CatalogWriter& w, DdlContext& c, const AccessStatement& s) {
   for (Oid oid : s.named)
     if (!find_role(w.data(), oid) && !find_securable(w.data(), oid))
-      return ddl_error(sqlstate::kSerializationFailure,
-                       "could not serialize access due to a concurrent schema change");
+      return changed_since_analysis();
   return std::visit([&](const auto& body) { return access_steps::run(w, c, body); }, s.body);
 }
 

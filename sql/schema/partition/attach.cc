@@ -11,11 +11,6 @@ namespace {
 
 constexpr size_t kPartitionLevelsMax = 32;
 
-Status parent_changed() {
-  return ddl_error(sqlstate::kSerializationFailure,
-                   "could not serialize access due to a concurrent schema change");
-}
-
 Status mismatch(std::string message) {
   return ddl_error(sqlstate::kDatatypeMismatch, std::move(message));
 }
@@ -139,7 +134,7 @@ Status link_partition(CatalogWriter& w, DdlContext& c, const BoundDefinition& bo
 
 Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent, const TablePtr& t,
                         const BoundDefinition& bound, Change* all) {
-  if (parent->oid != bound.parent) return parent_changed();
+  if (parent->oid != bound.parent) return changed_since_analysis();
   RETURN_IF_ERROR(check_attachable(w.data(), parent, *t));
   std::map<Oid, TablePtr> before;
   const std::vector<TablePtr> members = with_partitions(w.data(), t);
@@ -199,7 +194,7 @@ Status detach_partition(CatalogWriter& w, DdlContext& c, TableDescriptor parent,
 }  // namespace
 
 Status create_partition(CatalogWriter& w, DdlContext& c, const CreateTable& s, Change* all) {
-  if (!w.data().table(s.partition_of->parent)) return parent_changed();
+  if (!w.data().table(s.partition_of->parent)) return changed_since_analysis();
   ASSIGN_OR_RETURN(const SchemaDescriptor* schema, creation_schema(w.data(), c, s.name));
   const bool there = w.data().relation_exists(schema->oid, s.name.name);
   RETURN_IF_ERROR(create_table(w, c, s));

@@ -327,6 +327,23 @@ def a_paused_node_commits_nothing_to_old_storage(a: Session, b: Session, c: Sess
     expect(ids(c, "t"), [1])
 
 
+@case
+def no_definition_names_what_was_dropped_during_its_wait(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    do(a, "CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END'")
+    for text in ["CREATE VIEW x AS SELECT f(1)", "CREATE MATERIALIZED VIEW x AS SELECT 'a'::m::text WITH NO DATA",
+                 "CREATE TABLE x (n int DEFAULT nextval('s'))", "BEGIN; CREATE TABLE x (n int CHECK (f(n) > 0))",
+                 "CREATE DOMAIN x int CHECK (f(VALUE) > 0)", "ALTER TABLE t ALTER n SET DEFAULT f(1)",
+                 "CREATE TRIGGER x AFTER INSERT ON t WHEN (f(1) > 0) EXECUTE FUNCTION fire()"]:
+        do(a, "CREATE FUNCTION f(int) RETURNS int RETURN 1; CREATE TYPE m AS ENUM ('a'); CREATE SEQUENCE s",
+           "BEGIN; DROP FUNCTION f; DROP TYPE m; DROP SEQUENCE s")
+        start_waiting(b, text)
+        do(a, "COMMIT")
+        # A statement that arrived late does not find the name.
+        assert getattr(done(b), "state", None) in ("40001", "42883", "42704", "42P01"), text
+        do(b, "ROLLBACK")
+
+
 def main() -> int:
     failures = 0
     for function in cases:
