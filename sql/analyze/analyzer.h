@@ -313,7 +313,7 @@ class Analyzer {
   Result<ExprPtr> row_compare(const std::string& name, std::vector<ExprPtr> left,
                               std::vector<ExprPtr> right, int32_t location);
   Result<ExprPtr> case_expr(const PgQuery__CaseExpr& c);
-  Result<ExprPtr> array_expr(const Node* n, Oid element);
+  Result<ExprPtr> array_expr(const Node* n, Oid element, int32_t typmod = -1);
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
   // In analyzer_special_calls.cc.
   Result<ExprPtr> jsonb_subscript(const Node* step, int32_t location);

@@ -487,7 +487,7 @@ Result<ExprPtr> Analyzer::list_expr(ExprKind kind, std::string_view what, Node* 
 }
 
 // `element`: what a cast around it asks for, or 0.
-Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element) {
+Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element, int32_t typmod) {
   check_stack();
   const PgQuery__AArrayExpr& a = *n->a_array_expr;
   ExprPtr out = node(ExprKind::kArray, {}, a.location);
@@ -495,13 +495,15 @@ Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element) {
   for (size_t i = 0; i < a.n_elements; ++i) {
     bool inner = a.elements[i]->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR;
     nested |= inner;
-    Result<ExprPtr> e = inner ? array_expr(a.elements[i], element) : expr(a.elements[i]);
+    Result<ExprPtr> e = inner ? array_expr(a.elements[i], element, typmod) : expr(a.elements[i]);
     if (!e.ok()) return e.status();
     out->args.push_back(std::move(e).value());
   }
   if (element != 0 && !nested) {
     for (auto& e : out->args) {
-      ASSIGN_OR_RETURN(e, explicit_cast(std::move(e), Type{element, -1}, a.location));
+      // The fields of an interval tell how its text is read.
+      const Type type{element, element == oid::kInterval ? typmod : -1};
+      ASSIGN_OR_RETURN(e, explicit_cast(std::move(e), type, a.location));
     }
     out->type = Type{array_type(element), -1};
     return out;
@@ -702,7 +704,8 @@ Result<ExprPtr> Analyzer::expr(const Node* n) {
       ASSIGN_OR_RETURN(Type type, type_name(*c.type_name));
       if (c.arg->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR &&
           element_type(base_type(type.oid)) != 0) {
-        ASSIGN_OR_RETURN(ExprPtr array, array_expr(c.arg, element_type(base_type(type.oid))));
+        ASSIGN_OR_RETURN(ExprPtr array, array_expr(c.arg, element_type(base_type(type.oid)),
+                                                   base_type(type).typmod));
         return explicit_cast(std::move(array), type, c.location);
       }
       ASSIGN_OR_RETURN(ExprPtr e, expr(c.arg));

@@ -49,6 +49,15 @@ bool reads_clock(Oid type, std::string_view text) {
   return false;
 }
 
+// Whether the cast goes by extra_float_digits or bytea_output.
+bool writes_by_settings(Oid from, Oid to) {
+  const auto scalar = [](Oid t) { return type_info(t).is_array() ? element_type(t) : t; };
+  from = scalar(from);
+  return type_info(scalar(to)).category == 'S' &&
+         (from == oid::kFloat4 || from == oid::kFloat8 || from == oid::kBytea ||
+          type_info(from).category == 'G');
+}
+
 bool is_unknown(const Expr& e) { return e.type.oid == oid::kUnknown; }
 
 }  // namespace
@@ -165,7 +174,7 @@ Result<ExprPtr> Analyzer::coerce(ExprPtr e, Type target, CastContext how) {
   }
   bool is_explicit = how == CastContext::kExplicit;
   if (e->kind == ExprKind::kConst && !depends_on_session(e->type.oid) &&
-      !depends_on_session(target.oid)) {
+      !depends_on_session(target.oid) && !writes_by_settings(e->type.oid, target.oid)) {
     // What can't be cast is an error only where it is executed.
     auto v = cast_value(io(), e->type, target, is_explicit, e->value);
     if (v.ok()) {

@@ -43,6 +43,7 @@ class ViewPrinter {
     for (const PgQuery__RangeVar* v : relations_) edit_relation(*v);
     for (const auto& [location, constant] : view_.constants) edit_constant(location, constant);
     for (const PgQuery__RangeFunction* f : functions_) keep_names(*f);
+    for (const PgQuery__AExpr* e : operations_) keep_precedence(*e);
   }
 
   std::string print(const TableDescriptor& table) {
@@ -76,7 +77,7 @@ class ViewPrinter {
     for (size_t i = 0; i < tokens_.size(); ++i) {
       if (i > 0 && !words_[i].empty())
         out += sql_.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
-      out += words_[i];
+      out.append(opened_.count(i), '(').append(words_[i]).append(closed_.count(i), ')');
       if (!aliases_.contains(i)) continue;
       out += aliases_[i];
       if (kind(i + 1) >= PG_QUERY__TOKEN__IDENT && tokens_[i].end == tokens_[i + 1].start)
@@ -96,13 +97,7 @@ class ViewPrinter {
 
   int kind(size_t token) const { return token < tokens_.size() ? tokens_[token].kind : 0; }
 
-  size_t token_at(int32_t location) const {
-    const auto at = std::partition_point(
-        tokens_.begin(), tokens_.end(),
-        [&](const ScannedToken& t) { return t.start < static_cast<size_t>(location); });
-    CHECK(at != tokens_.end());
-    return static_cast<size_t>(at - tokens_.begin());
-  }
+  size_t token_at(int32_t location) const { return token_at_location(tokens_, location); }
 
   // The token after a dotted name.
   size_t name_end(size_t token) const {
@@ -128,6 +123,8 @@ class ViewPrinter {
       references_.push_back(reinterpret_cast<const PgQuery__ColumnRef*>(m));
     else if (m->descriptor == &pg_query__range_function__descriptor)
       functions_.push_back(reinterpret_cast<const PgQuery__RangeFunction*>(m));
+    else if (m->descriptor == &pg_query__a__expr__descriptor)
+      operations_.push_back(reinterpret_cast<const PgQuery__AExpr*>(m));
     else if (m->descriptor == &pg_query__string__descriptor)
       identifiers_.insert(reinterpret_cast<const PgQuery__String*>(m)->sval);
     else if (m->descriptor == &pg_query__common_table_expr__descriptor)
@@ -157,9 +154,13 @@ class ViewPrinter {
     if (location < 0) return;  // it stands for no token
     const size_t at = token_at(location);
     if (constant.type == oid::kRegproc && stored_routine(constant.text) != 0) {
-      if (kind(at) == PG_QUERY__TOKEN__OPERATOR) return;
-      if (const RoutinePtr r = find_routine(catalog_, stored_routine(constant.text)))
-        note_name(at, r->name);
+      const RoutinePtr r = find_routine(catalog_, stored_routine(constant.text));
+      if (r == nullptr) return;
+      // This form stays, since it has a precedence of its own.
+      if (r->is_operator() && kind(at) == PG_QUERY__TOKEN__OPERATOR)
+        return replace(at + 2, closing_parenthesis(tokens_, at + 1),
+                       quoted_identifier(catalog_.schema(r->parent)->name) + "." + r->name);
+      if (!r->is_operator()) note_name(at, r->name);
       words_[at] = with_type_names(constant.text + "(");
       if (reference_at(location) != nullptr)  // t.f
         words_[at] += written(at) + ")";
@@ -346,6 +347,19 @@ class ViewPrinter {
     }
   }
 
+  // OPERATOR(s.*) binds like any other operator, not like *.
+  void keep_precedence(const PgQuery__AExpr& e) {
+    if (e.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || e.location < 0) return;
+    const size_t op = token_at(e.location);
+    if (!words_[op].starts_with("OPERATOR(")) return;
+    const auto [begin, end] = operands_span(sql_, tokens_, op, e.lexpr, e.rexpr);
+    opened_.insert({begin, op + 1});
+    closed_.insert({end - 1, end - 1});
+    if (begin == op) return;
+    opened_.insert(begin);
+    closed_.insert(op - 1);
+  }
+
   bool has_renamed(size_t begin, size_t end) const {
     return renamed_.lower_bound(begin) != renamed_.lower_bound(end);
   }
@@ -435,9 +449,11 @@ class ViewPrinter {
   std::map<int32_t, std::vector<std::string>> stars_;
   std::vector<std::string> words_;         // what is printed for each token
   std::map<size_t, std::string> aliases_;  // and after it
+  std::multiset<size_t> opened_, closed_;  // parentheses before and after tokens
   std::set<size_t> renamed_;               // the tokens that are printed with another name
   std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;
+  std::vector<const PgQuery__AExpr*> operations_;
   std::vector<const PgQuery__RangeFunction*> functions_;
   std::vector<const PgQuery__ResTarget*> unnamed_outputs_;
   std::set<int32_t> output_stars_;  // by location

@@ -4,6 +4,10 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include <algorithm>
+
+#include "base/work_meter.h"
+
 namespace quorate::sql {
 namespace {
 
@@ -44,6 +48,48 @@ int depth_change(const ScannedToken& t) {
   return (t.kind == '(' || t.kind == '[') - (t.kind == ')' || t.kind == ']');
 }
 
+struct TreeExtent {
+  int32_t first = INT32_MAX, last = 0;  // locations
+  size_t messages = 0;
+};
+
+TreeExtent extent_of(const PgQuery__Node* n) {
+  TreeExtent out;
+  visit_messages(&n->base, [&](const ProtobufCMessage* m) {
+    count_work(kCallWork);
+    ++out.messages;
+    for (const auto& f : std::span(m->descriptor->fields, m->descriptor->n_fields)) {
+      if (f.type != PROTOBUF_C_TYPE_INT32 || f.name != std::string_view("location")) continue;
+      const auto at =
+          *reinterpret_cast<const int32_t*>(reinterpret_cast<const char*>(m) + f.offset);
+      if (at > 0) out.first = std::min(out.first, at);
+      out.last = std::max(out.last, at);
+    }
+  });
+  return out;
+}
+
+// A tree has no end locations, so the grammar is asked: this is the longest run of tokens that gives a tree of the same size.
+size_t expression_end(std::string_view sql, std::span<const ScannedToken> tokens, size_t begin,
+                      const PgQuery__Node* n) {
+  constexpr size_t kWordsWithoutNode = 4;  // WITHOUT TIME ZONE
+  const TreeExtent wanted = extent_of(n);
+  size_t end = 0;
+  int depth = 0;
+  for (size_t at = begin; at < tokens.size() && (end == 0 || at < end + kWordsWithoutNode); ++at) {
+    if ((depth += depth_change(tokens[at])) < 0) break;
+    if (depth > 0 || tokens[at].start < static_cast<size_t>(wanted.last)) continue;
+    const std::string text(sql.substr(tokens[begin].start, tokens[at].end - tokens[begin].start));
+    const auto parsed = parse("SELECT (" + text + ")::int");
+    if (!parsed.ok()) continue;
+    const PgQuery__Node* cast =
+        parsed->front().node()->select_stmt->target_list[0]->res_target->val;
+    if (extent_of(cast->type_cast->arg).messages == wanted.messages) end = at + 1;
+  }
+  CHECK(end != 0);
+  return end;
+}
+
 }  // namespace
 
 void visit_messages(const ProtobufCMessage* m,
@@ -65,17 +111,13 @@ void visit_messages(const ProtobufCMessage* m,
   }
 }
 
-int32_t first_location(const PgQuery__Node* n) {
-  int32_t first = INT32_MAX;
-  visit_messages(&n->base, [&](const ProtobufCMessage* m) {
-    for (const auto& f : std::span(m->descriptor->fields, m->descriptor->n_fields)) {
-      if (f.type != PROTOBUF_C_TYPE_INT32 || f.name != std::string_view("location")) continue;
-      const auto at =
-          *reinterpret_cast<const int32_t*>(reinterpret_cast<const char*>(m) + f.offset);
-      if (at > 0) first = std::min(first, at);
-    }
-  });
-  return first;
+int32_t first_location(const PgQuery__Node* n) { return extent_of(n).first; }
+
+size_t token_at_location(std::span<const ScannedToken> tokens, int32_t location) {
+  const auto at =
+      std::ranges::lower_bound(tokens, static_cast<size_t>(location), {}, &ScannedToken::start);
+  CHECK(at != tokens.end());
+  return static_cast<size_t>(at - tokens.begin());
 }
 
 size_t closing_parenthesis(std::span<const ScannedToken> tokens, size_t open) {
@@ -89,6 +131,17 @@ size_t output_end(std::span<const ScannedToken> tokens, size_t begin) {
   for (int depth = 0; at < tokens.size() && (depth > 0 || !ends_output(tokens, at)); ++at)
     depth += depth_change(tokens[at]);
   return at;
+}
+
+std::pair<size_t, size_t> operands_span(std::string_view sql, std::span<const ScannedToken> tokens,
+                                        size_t op, const PgQuery__Node* left,
+                                        const PgQuery__Node* right) {
+  size_t begin = op;
+  if (left != nullptr) {
+    const size_t first = token_at_location(tokens, first_location(left));
+    for (int depth = 0; begin > first || depth < 0;) depth += depth_change(tokens[--begin]);
+  }
+  return {begin, expression_end(sql, tokens, op + 1, right)};
 }
 
 }  // namespace quorate::sql

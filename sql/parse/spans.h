@@ -18,8 +18,13 @@ void visit_messages(const ProtobufCMessage* m,
 int32_t first_location(const PgQuery__Node* n);
 
 // These take and give positions in the tokens of a text that the grammar accepts.
+size_t token_at_location(std::span<const ScannedToken> tokens, int32_t location);
 size_t closing_parenthesis(std::span<const ScannedToken> tokens, size_t open);
 // The token after an entry of a SELECT or RETURNING list.
 size_t output_end(std::span<const ScannedToken> tokens, size_t begin);
+// The first token of an operator's left operand, and the token after its right one.
+std::pair<size_t, size_t> operands_span(std::string_view sql, std::span<const ScannedToken> tokens,
+                                        size_t op, const PgQuery__Node* left,
+                                        const PgQuery__Node* right);
 
 }  // namespace quorate::sql

@@ -52,6 +52,7 @@ void add_type_dependencies(const Source& s, Rows* depend) {
   }
   for (const RoutinePtr& r : routines_in(s.catalog, s.database)) {
     if (!r->bound) continue;
+    add_index_dependencies(s, kProcClass, r->oid, r->bound->names, depend);
     std::vector<Oid> keys = r->bound->names.grouped_keys;
     for (const auto& [location, constant] : r->bound->names.constants)
       if (constant.type == oid::kOid) keys.push_back(static_cast<Oid>(std::stoul(constant.text)));

@@ -67,6 +67,17 @@ void fill_rewrite(const Source& s, Rows* out) {
                 flag(true), text("<>"), text(t->query()->sql)});
 }
 
+void add_index_dependencies(const Source& s, Oid cls, Oid object, const ViewDefinition& names,
+                            Rows* out) {
+  for (const auto& [location, constant] : names.constants) {
+    if (constant.type != oid::kRegclass) continue;
+    const auto index = static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10));
+    if (index != 0 && s.catalog.table_of_part(index))
+      out->add(
+          {num(cls), num(object), num(0), num(kRelationClass), num(index), num(0), letter('n')});
+  }
+}
+
 void add_view_dependencies(const Source& s, const TableDescriptor& t, Rows* out) {
   const auto add = [&](Oid relation, ColumnId column, char type) {
     const Oid on = s.catalog.schema(relation) ? kNamespaceClass : kRelationClass;
@@ -74,6 +85,7 @@ void add_view_dependencies(const Source& s, const TableDescriptor& t, Rows* out)
               letter(type)});
   };
   add(t.oid, 0, 'i');
+  add_index_dependencies(s, kRewriteClass, t.query()->rule, *t.query(), out);
   for (Oid key : t.query()->grouped_keys)
     out->add({num(kRewriteClass), num(t.query()->rule), num(0), num(kConstraintClass), num(key),
               num(0), letter('n')});

@@ -21,5 +21,8 @@ bool is_writable(const Source& s, const Relation& r);
 void fill_rewrite(const Source& s, Rows* out);
 // The rows of pg_depend for a view's rule.
 void add_view_dependencies(const Source& s, const TableDescriptor& t, Rows* out);
+// On the indexes that the constants of a view or a body name.
+void add_index_dependencies(const Source& s, Oid cls, Oid object, const ViewDefinition& names,
+                            Rows* out);
 
 }  // namespace quorate::sql::system

@@ -55,6 +55,11 @@ SET datestyle = dmy;
 SET intervalstyle = sql_standard;
 CREATE VIEW v_settings AS SELECT '[2020-01-01,)'::tstzrange, '{[01/02/2020,)}'::datemultirange, '-1 2:03:04'::interval,
   interval '2' hour h, interval '1:30' minute TO second s, '{"[01/02/2020,)"}'::daterange[];
+CREATE VIEW v_fields AS SELECT ARRAY['5']::interval minute[] a, ARRAY[['1:30']]::interval minute TO second[] b;
+SET extra_float_digits = -5;
+SET bytea_output = escape;
+CREATE TABLE a_settings (f text DEFAULT '1.23456789012345'::float8::text, p text DEFAULT '(1.23456789012345,0)'::point::text,
+  b text[] DEFAULT '{a}'::bytea[]::text[], i interval[] DEFAULT ARRAY['5']::interval minute[]);
 RESET ALL;
 
 -- Outputs that have their names from a function or a type.
@@ -73,6 +78,24 @@ CREATE FUNCTION body_write(int) RETURNS text BEGIN ATOMIC
   INSERT INTO written SELECT f(1) ON CONFLICT DO NOTHING;
   WITH w AS (INSERT INTO written SELECT 1, f(2) RETURNING a::text, f(b)) SELECT a || f FROM w;
 END;
+
+-- Operators and indexes.
+CREATE FUNCTION place.glue(text, text) RETURNS text RETURN '(' || $1 || $2 || ')';
+CREATE OPERATOR place.## (function = place.glue, leftarg = text, rightarg = text);
+CREATE VIEW v_operator AS SELECT 'a'::text OPERATOR(place.##) 'b' x;
+CREATE OPERATOR + (function = place.glue, leftarg = text, rightarg = text);
+CREATE OPERATOR * (function = place.glue, leftarg = text, rightarg = text);
+CREATE VIEW v_precedence AS SELECT 'a'::text + 'b'::text * 'c' x, 'a' || ('b'::text + 'c') * 'd' y;
+CREATE FUNCTION place.at(text, time) RETURNS text RETURN $1 || $2;
+CREATE OPERATOR / (function = place.at, leftarg = text, rightarg = time);
+CREATE FUNCTION place.negate(text) RETURNS text RETURN '-(' || $1 || ')';
+CREATE OPERATOR - (function = place.negate, rightarg = text);
+CREATE VIEW v_operands AS SELECT x+x*x a, -x*x b, ((x))::text+(SELECT x)*CASE WHEN true THEN x END c,
+  x+text 'y'/'1:00'::time without time zone d, x+x*x::character varying e, x+max(x) OVER (ROWS CURRENT ROW)*(ARRAY[x])[1] f,
+  x+x IS NULL g FROM (SELECT 'x'::text x) s WHERE x+x<>'' ORDER BY x+x DESC;
+CREATE TABLE keyed (id int PRIMARY KEY);
+CREATE VIEW v_index AS SELECT 'keyed_pkey'::regclass;
+CREATE FUNCTION body_index(int) RETURNS text RETURN 'a_class_r_idx'::regclass;
 
 -- Items of FROM.
 CREATE VIEW v_from AS SELECT *, f.f z FROM f(1), public.pair() WITH ORDINALITY, rec() AS (p int, q int), CAST('a' AS m)WHERE rec.p = pair.x;
