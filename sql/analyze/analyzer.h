@@ -580,6 +580,8 @@ ExprPtr as_base_type(ExprPtr e);
 // Whether the text of such a value is read by the session's settings, the clock or the catalog.
 bool depends_on_session(Oid type);
 
+// A type as a cast in a stored expression names it.
+std::string type_text(Type type);
 // Where ViewDefinition::constants has the column names of a ROWS FROM with several functions.
 int32_t rows_from_key(const PgQuery__RangeFunction& f);
 // The name that PostgreSQL gives a column without alias; "?column?" where there is none.

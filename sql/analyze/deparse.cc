@@ -2,6 +2,7 @@
 // in parentheses, constants with their type where reading them again would not give it.
 #include "base/stack.h"
 #include "base/work_meter.h"
+#include "sql/analyze/analyzer.h"
 #include "sql/analyze/expr.h"
 #include "sql/analyze/query.h"
 #include "sql/analyze/routines.h"
@@ -12,7 +13,6 @@
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
-namespace {
 
 // "character" alone is character(1): what has no length is called bpchar.
 std::string type_text(Type type) {
@@ -23,6 +23,8 @@ std::string type_text(Type type) {
   if (type == Type{oid::kBitArray}) return "\"bit\"[]";
   return format_type(type);
 }
+
+namespace {
 
 // CURRENT_DATE and its like are now() or a cast of it, with the keyword in `value`.
 bool is_clock_keyword(const Expr& e) {

@@ -6,6 +6,7 @@ extern "C" {
 #include <set>
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/view_calls.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
@@ -43,7 +44,8 @@ class ViewPrinter {
     for (const PgQuery__RangeVar* v : relations_) edit_relation(*v);
     for (const auto& [location, constant] : view_.constants) edit_constant(location, constant);
     for (const PgQuery__RangeFunction* f : functions_) keep_names(*f);
-    for (const PgQuery__AExpr* e : operations_) keep_precedence(*e);
+    for (const ParsedStatement& s : parsed_)
+      visit_messages(&s.node()->base, [this](const ProtobufCMessage* m) { keep_call(m); });
   }
 
   std::string print(const TableDescriptor& table) {
@@ -77,7 +79,7 @@ class ViewPrinter {
     for (size_t i = 0; i < tokens_.size(); ++i) {
       if (i > 0 && !words_[i].empty())
         out += sql_.substr(tokens_[i - 1].end, tokens_[i].start - tokens_[i - 1].end);
-      out.append(opened_.count(i), '(').append(words_[i]).append(closed_.count(i), ')');
+      out += calls_.around(i, words_[i]);
       if (!aliases_.contains(i)) continue;
       out += aliases_[i];
       if (kind(i + 1) >= PG_QUERY__TOKEN__IDENT && tokens_[i].end == tokens_[i + 1].start)
@@ -123,8 +125,6 @@ class ViewPrinter {
       references_.push_back(reinterpret_cast<const PgQuery__ColumnRef*>(m));
     else if (m->descriptor == &pg_query__range_function__descriptor)
       functions_.push_back(reinterpret_cast<const PgQuery__RangeFunction*>(m));
-    else if (m->descriptor == &pg_query__a__expr__descriptor)
-      operations_.push_back(reinterpret_cast<const PgQuery__AExpr*>(m));
     else if (m->descriptor == &pg_query__string__descriptor)
       identifiers_.insert(reinterpret_cast<const PgQuery__String*>(m)->sval);
     else if (m->descriptor == &pg_query__common_table_expr__descriptor)
@@ -153,9 +153,7 @@ class ViewPrinter {
   void edit_constant(int32_t location, const ViewConstant& constant) {
     if (location < 0) return;  // it stands for no token
     const size_t at = token_at(location);
-    if (constant.type == oid::kRegproc && stored_routine(constant.text) != 0) {
-      const RoutinePtr r = find_routine(catalog_, stored_routine(constant.text));
-      if (r == nullptr) return;
+    if (const RoutinePtr r = routine_at(location)) {
       // This form stays, since it has a precedence of its own.
       if (r->is_operator() && kind(at) == PG_QUERY__TOKEN__OPERATOR)
         return replace(at + 2, closing_parenthesis(tokens_, at + 1),
@@ -347,17 +345,21 @@ class ViewPrinter {
     }
   }
 
-  // OPERATOR(s.*) binds like any other operator, not like *.
-  void keep_precedence(const PgQuery__AExpr& e) {
-    if (e.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || e.location < 0) return;
-    const size_t op = token_at(e.location);
-    if (!words_[op].starts_with("OPERATOR(")) return;
-    const auto [begin, end] = operands_span(sql_, tokens_, op, e.lexpr, e.rexpr);
-    opened_.insert({begin, op + 1});
-    closed_.insert({end - 1, end - 1});
-    if (begin == op) return;
-    opened_.insert(begin);
-    closed_.insert(op - 1);
+  RoutinePtr routine_at(int32_t location) const {
+    const auto bound = view_.constants.find(location);
+    if (bound == view_.constants.end() || bound->second.type != oid::kRegproc) return nullptr;
+    return find_routine(catalog_, stored_routine(bound->second.text));
+  }
+
+  void keep_call(const ProtobufCMessage* m) {
+    if (m->descriptor == &pg_query__func_call__descriptor) {
+      const auto& f = *reinterpret_cast<const PgQuery__FuncCall*>(m);
+      if (const RoutinePtr r = routine_at(f.location)) calls_.add(f, *r);
+    } else if (m->descriptor == &pg_query__a__expr__descriptor) {
+      const auto& e = *reinterpret_cast<const PgQuery__AExpr*>(m);
+      if (const RoutinePtr r = routine_at(e.location))
+        calls_.add(e, *r, words_[token_at(e.location)].starts_with("OPERATOR("));
+    }
   }
 
   bool has_renamed(size_t begin, size_t end) const {
@@ -449,11 +451,10 @@ class ViewPrinter {
   std::map<int32_t, std::vector<std::string>> stars_;
   std::vector<std::string> words_;         // what is printed for each token
   std::map<size_t, std::string> aliases_;  // and after it
-  std::multiset<size_t> opened_, closed_;  // parentheses before and after tokens
-  std::set<size_t> renamed_;               // the tokens that are printed with another name
+  CallBrackets calls_{sql_, tokens_, catalog_};
+  std::set<size_t> renamed_;  // the tokens that are printed with another name
   std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;
-  std::vector<const PgQuery__AExpr*> operations_;
   std::vector<const PgQuery__RangeFunction*> functions_;
   std::vector<const PgQuery__ResTarget*> unnamed_outputs_;
   std::set<int32_t> output_stars_;  // by location

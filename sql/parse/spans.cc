@@ -69,27 +69,6 @@ TreeExtent extent_of(const PgQuery__Node* n) {
   return out;
 }
 
-// A tree has no end locations, so the grammar is asked: this is the longest run of tokens that gives a tree of the same size.
-size_t expression_end(std::string_view sql, std::span<const ScannedToken> tokens, size_t begin,
-                      const PgQuery__Node* n) {
-  constexpr size_t kWordsWithoutNode = 4;  // WITHOUT TIME ZONE
-  const TreeExtent wanted = extent_of(n);
-  size_t end = 0;
-  int depth = 0;
-  for (size_t at = begin; at < tokens.size() && (end == 0 || at < end + kWordsWithoutNode); ++at) {
-    if ((depth += depth_change(tokens[at])) < 0) break;
-    if (depth > 0 || tokens[at].start < static_cast<size_t>(wanted.last)) continue;
-    const std::string text(sql.substr(tokens[begin].start, tokens[at].end - tokens[begin].start));
-    const auto parsed = parse("SELECT (" + text + ")::int");
-    if (!parsed.ok()) continue;
-    const PgQuery__Node* cast =
-        parsed->front().node()->select_stmt->target_list[0]->res_target->val;
-    if (extent_of(cast->type_cast->arg).messages == wanted.messages) end = at + 1;
-  }
-  CHECK(end != 0);
-  return end;
-}
-
 }  // namespace
 
 void visit_messages(const ProtobufCMessage* m,
@@ -133,15 +112,32 @@ size_t output_end(std::span<const ScannedToken> tokens, size_t begin) {
   return at;
 }
 
-std::pair<size_t, size_t> operands_span(std::string_view sql, std::span<const ScannedToken> tokens,
-                                        size_t op, const PgQuery__Node* left,
-                                        const PgQuery__Node* right) {
-  size_t begin = op;
-  if (left != nullptr) {
-    const size_t first = token_at_location(tokens, first_location(left));
-    for (int depth = 0; begin > first || depth < 0;) depth += depth_change(tokens[--begin]);
+size_t expression_begin(std::span<const ScannedToken> tokens, size_t end, const PgQuery__Node* n) {
+  const size_t first = token_at_location(tokens, first_location(n));
+  size_t at = end;
+  for (int depth = 0; at > first || depth < 0;) depth += depth_change(tokens[--at]);
+  return at;
+}
+
+// A tree has no end locations, so the grammar is asked: this is the longest run of tokens that gives a tree of the same size.
+size_t expression_end(std::string_view sql, std::span<const ScannedToken> tokens, size_t begin,
+                      const PgQuery__Node* n) {
+  constexpr size_t kWordsWithoutNode = 4;  // WITHOUT TIME ZONE
+  const TreeExtent wanted = extent_of(n);
+  size_t end = 0;
+  int depth = 0;
+  for (size_t at = begin; at < tokens.size() && (end == 0 || at < end + kWordsWithoutNode); ++at) {
+    if ((depth += depth_change(tokens[at])) < 0) break;
+    if (depth > 0 || tokens[at].start < static_cast<size_t>(wanted.last)) continue;
+    const std::string text(sql.substr(tokens[begin].start, tokens[at].end - tokens[begin].start));
+    const auto parsed = parse("SELECT (" + text + ")::int");
+    if (!parsed.ok()) continue;
+    const PgQuery__Node* cast =
+        parsed->front().node()->select_stmt->target_list[0]->res_target->val;
+    if (extent_of(cast->type_cast->arg).messages == wanted.messages) end = at + 1;
   }
-  return {begin, expression_end(sql, tokens, op + 1, right)};
+  CHECK(end != 0);
+  return end;
 }
 
 }  // namespace quorate::sql

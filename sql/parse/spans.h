@@ -22,9 +22,9 @@ size_t token_at_location(std::span<const ScannedToken> tokens, int32_t location)
 size_t closing_parenthesis(std::span<const ScannedToken> tokens, size_t open);
 // The token after an entry of a SELECT or RETURNING list.
 size_t output_end(std::span<const ScannedToken> tokens, size_t begin);
-// The first token of an operator's left operand, and the token after its right one.
-std::pair<size_t, size_t> operands_span(std::string_view sql, std::span<const ScannedToken> tokens,
-                                        size_t op, const PgQuery__Node* left,
-                                        const PgQuery__Node* right);
+// One end of an expression from the other. `end` is the token after it.
+size_t expression_begin(std::span<const ScannedToken> tokens, size_t end, const PgQuery__Node* n);
+size_t expression_end(std::string_view sql, std::span<const ScannedToken> tokens, size_t begin,
+                      const PgQuery__Node* n);
 
 }  // namespace quorate::sql

@@ -97,6 +97,23 @@ CREATE TABLE keyed (id int PRIMARY KEY);
 CREATE VIEW v_index AS SELECT 'keyed_pkey'::regclass;
 CREATE FUNCTION body_index(int) RETURNS text RETURN 'a_class_r_idx'::regclass;
 
+-- Later overloads that fit better.
+CREATE FUNCTION wide(n bigint, c bpchar DEFAULT '') RETURNS text RETURN n || c;
+CREATE FUNCTION many(VARIADIC bigint[]) RETURNS int RETURN 1;
+CREATE FUNCTION any_of(anyelement, bigint) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION plus(bigint, bigint) RETURNS bigint STRICT RETURN $1 + $2;
+CREATE AGGREGATE fold(bigint) (sfunc = plus, stype = bigint);
+CREATE OPERATOR ### (function = plus, leftarg = bigint, rightarg = bigint);
+CREATE VIEW v_overloads AS SELECT wide(a), public.wide(c => 'abc', n := a ### 1) w, many(1, (a)), many(VARIADIC'{1}') m,
+  any_of(t.*, 1), 1 OPERATOR(public.###) 2 ### 3 o, x FROM t, wide((SELECT 1)) x;
+CREATE VIEW v_overloaded_aggregate AS SELECT fold(DISTINCT(a)), fold(a ORDER BY a DESC) o FROM t;
+CREATE FUNCTION body_overloads(int) RETURNS text RETURN wide($1);
+CREATE FUNCTION wide(n int, c text DEFAULT '') RETURNS text RETURN 'other';
+CREATE FUNCTION many(int, int) RETURNS int RETURN 99;
+CREATE FUNCTION any_of(anyelement, int) RETURNS int LANGUAGE sql AS 'SELECT 99';
+CREATE AGGREGATE fold(int) (sfunc = many, stype = int);
+CREATE OPERATOR ### (function = many, leftarg = int, rightarg = int);
+
 -- Items of FROM.
 CREATE VIEW v_from AS SELECT *, f.f z FROM f(1), public.pair() WITH ORDINALITY, rec() AS (p int, q int), CAST('a' AS m)WHERE rec.p = pair.x;
 CREATE VIEW v_rows AS SELECT * FROM ROWS FROM (pair(), f(1), rec() AS (p int, q int)) WITH ORDINALITY;

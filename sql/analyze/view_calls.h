@@ -1,0 +1,37 @@
+// The parentheses and casts with which the shown text of a view calls the same routines as the
+// stored one, and in the same order.
+#pragma once
+
+#include <map>
+
+#include "sql/catalog/routine.h"
+#include "sql/parse/spans.h"
+
+struct PgQuery__AExpr;
+struct PgQuery__FuncCall;
+
+namespace quorate::sql {
+
+class CallBrackets {
+ public:
+  CallBrackets(std::string_view sql, std::span<const ScannedToken> tokens,
+               const CatalogSnapshot& catalog)
+      : sql_(sql), tokens_(tokens), catalog_(catalog) {}
+
+  // Outer calls first. `qualified`: it is shown as OPERATOR(schema.name), and was not written so.
+  void add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified);
+  void add(const PgQuery__FuncCall& f, const RoutineDescriptor& r);
+  // A token's text with what stands around it.
+  std::string around(size_t token, const std::string& text) const;
+
+ private:
+  bool is_overloaded(const RoutineDescriptor& r) const;
+  void wrap(size_t begin, size_t end, Oid cast);  // 0: none
+
+  const std::string_view sql_;
+  const std::span<const ScannedToken> tokens_;
+  const CatalogSnapshot& catalog_;
+  std::map<size_t, std::pair<std::string, std::string>> around_;
+};
+
+}  // namespace quorate::sql
