@@ -53,7 +53,6 @@ struct AnalyzeContext {
   bool infer_params = false;
   // Out: tables that the statement uses, sorted, each once; for plan invalidation.
   std::vector<Oid> used_tables;
-  std::vector<Oid> named_objects;  // out: see Statement
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;

@@ -273,7 +273,6 @@ Result<ExprPtr> Analyzer::routine_call(const PgQuery__FuncCall& f, std::vector<E
 }
 
 void Analyzer::use_routine(Oid oid, int32_t location) {
-  context_.named_objects.push_back(oid);
   note_dependency(oid, 0);
   if (new_view_ != nullptr && location >= 0)
     new_view_->constants[location] = {oid::kRegproc,

@@ -44,7 +44,6 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
                 t.location);
   RETURN_IF_ERROR(at(require_schema_usage(context_, schema), t.location));
   const Oid type = types_.find(schema, name);
-  if (type != 0 && scope_ != nullptr) context_.named_objects.push_back(type);
   if (type != 0 && new_view_ != nullptr) {
     new_view_->constants[t.location] = {type, ""};
     note_dependency(type, 0);

@@ -170,16 +170,14 @@ Result<Datum> Analyzer::read_literal(Type type, const std::string& text, int32_t
   }
   ASSIGN_OR_RETURN(Datum value, input_text(type, text, io()));
   // A role stays a name, since nothing can depend on one.
-  if (!depends_on_session(type.oid) || type.oid == oid::kRegrole) return value;
-  if (new_view_ != nullptr && location >= 0)
-    new_view_->constants[location] = {
-        type.oid, user ? stored_constant(type.oid, value) : stored_literal(type, value)};
-  const Oid named =
-      user || !value.holds_int() ? 0 : object_named_by(type.oid, static_cast<Oid>(value.as_int()));
-  if (named != 0 && context_.catalog != nullptr && has_object(*context_.catalog, named)) {
-    context_.named_objects.push_back(named);
-    note_dependency(named, 0);
-  }
+  if (new_view_ == nullptr || location < 0 || !depends_on_session(type.oid) ||
+      type.oid == oid::kRegrole)
+    return value;
+  new_view_->constants[location] = {
+      type.oid, user ? stored_constant(type.oid, value) : stored_literal(type, value)};
+  if (user || !value.holds_int()) return value;
+  const Oid named = object_named_by(type.oid, static_cast<Oid>(value.as_int()));
+  if (has_object(*context_.catalog, named)) note_dependency(named, 0);
   return value;
 }
 

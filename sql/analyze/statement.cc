@@ -675,7 +675,6 @@ Result<Statement> analyze_statement(const ParsedStatement& statement, AnalyzeCon
   }
   ASSIGN_OR_RETURN(
       out.body, within_limits(AllocationLimit::kAnySize, [&] { return body(statement, context); }));
-  out.named_objects = context.named_objects;
   return out;
 }
 

@@ -167,8 +167,6 @@ using StatementBody =
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static
   StatementBody body;
-  // The routines, types and other objects that its expressions hold by OID.
-  std::vector<Oid> named_objects = {};
 };
 
 }  // namespace quorate::sql

@@ -9,7 +9,6 @@ namespace quorate::sql::commands {
 struct CommandContext : Invocation {
   SessionContext& session;
   SessionServices& services;
-  std::span<const Oid> named_objects = {};  // see Statement
 
   // Whether the statement is the last of an implicit transaction.
   bool ends_transaction() const { return commits && !session.transaction.in_block(); }

@@ -25,6 +25,18 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   Ddl table = s.table;
   call.services.temporary.claim(table);
   DdlContext c = session.ddl_context();
+  follow_catalog(call, &c, [&](StatementBody body) -> Status {
+    if (s.execute) {
+      s.table = analyzed->table;
+      AnalyzeContext context = session.preparer.analyze_context();
+      context.params = types;
+      RETURN_IF_ERROR(analyze_create_table_as_prepared(&s, context));
+    } else {
+      s = std::get<CreateTableAsStatement>(std::move(body));
+    }
+    table = s.table;
+    return Status();
+  });
   const Status created = co_await ddl_in_block(call, &table, &c);
   const bool existed = c.skipped_existing();
   tell_notices(call, &c);

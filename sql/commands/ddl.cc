@@ -119,11 +119,13 @@ Task<Status> create_schema_elements(CommandContext call, const CreateSchema* s) 
 
 }  // namespace
 
-Task<Status> ddl(CommandContext call, const Ddl* d) {
+Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
+  Ddl newest = *analyzed;
+  Ddl* const d = &newest;
   SessionContext& session = call.session;
   call.services.temporary.claim(*d);
   DdlContext c = session.ddl_context();
-  c.named_objects = call.named_objects;
+  follow_catalog(call, &c, d);
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
   const std::vector<TablePtr> triggered = truncated_with_triggers(session, *d, c);

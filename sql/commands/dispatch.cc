@@ -93,7 +93,6 @@ Task<Status> analyze_and_run(CommandContext call) {
   CO_RETURN_IF_ERROR(check_routine_body(session, &bound, statement.parsed));
   Status outcome = check_rules(session, rules, statement.tag);
   if (outcome.ok()) {
-    call.named_objects = bound.named_objects;
     Task<Status> work = row->run(call, &bound.body);
     if (rules.evaluates && has_routines(*session.transaction.catalog))
       work = on_fiber(std::move(work));

@@ -22,7 +22,7 @@ runtime::Task<Result<Columns>> describe_fetch(SessionContext* session, const Fet
 runtime::Task<Status> close_cursor(CommandContext call, const CloseStatement* s);
 
 // ddl.cc
-runtime::Task<Status> ddl(CommandContext call, const Ddl* d);
+runtime::Task<Status> ddl(CommandContext call, const Ddl* analyzed);
 
 // discard.cc
 runtime::Task<Status> discard(CommandContext call, const DiscardStatement* s);
@@ -44,7 +44,7 @@ bool hinders_others(const LockTableStatement& s);
 runtime::Task<Status> lock_tables(CommandContext call, const LockTableStatement* s);
 
 // materialized_view.cc
-runtime::Task<Status> materialize(CommandContext call, const Ddl* d);
+runtime::Task<Status> materialize(CommandContext call, const Ddl* analyzed);
 
 // prepare.cc
 runtime::Task<Status> prepare(CommandContext call, const PrepareStatement* s);

@@ -113,7 +113,9 @@ Task<Result<uint64_t>> fill_materialized_view(SessionContext* session, const Obj
 
 }  // namespace
 
-Task<Status> materialize(CommandContext call, const Ddl* d) {
+Task<Status> materialize(CommandContext call, const Ddl* analyzed) {
+  Ddl newest = *analyzed;
+  Ddl* const d = &newest;
   SessionContext& session = call.session;
   const auto* refresh = std::get_if<RefreshView>(d);
   const auto* create = std::get_if<CreateView>(d);
@@ -124,7 +126,7 @@ Task<Status> materialize(CommandContext call, const Ddl* d) {
     session.transaction.modes.isolation = range::Isolation::kReadCommitted;
   session.block.begin_implicit();
   DdlContext c = session.ddl_context();
-  c.named_objects = call.named_objects;
+  follow_catalog(call, &c, d);
   Task<Status> empty = refresh != nullptr && refresh->concurrently ? empty_concurrently(&session, d)
                                                                    : ddl_in_block(call, d, &c);
   CO_RETURN_IF_ERROR(co_await empty);

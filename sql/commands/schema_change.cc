@@ -1,8 +1,10 @@
 #include "sql/commands/schema_change.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 #include "base/mark.h"
+#include "base/work_meter.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "sql/services/other_sessions.h"
@@ -12,6 +14,11 @@ namespace quorate::sql::commands {
 using runtime::Task;
 
 namespace {
+
+template <class... Kinds>
+bool is_one_of(const Ddl& ddl) {
+  return (std::holds_alternative<Kinds>(ddl) || ...);
+}
 
 // 55006 if a statement around it uses one of its tables.
 Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const DdlContext& c) {
@@ -40,6 +47,38 @@ Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const
 }
 
 }  // namespace
+
+void follow_catalog(const CommandContext& call, DdlContext* c,
+                    std::function<Status(StatementBody)> take) {
+  c->analyze_again = [&session = call.session, statement = call.statement, take = std::move(take),
+                      seen = call.session.transaction.catalog->version()](CatalogWriter& w) {
+    if (w.new_version() == seen + 1) return Status();
+    TransactionState& t = session.transaction;
+    const absl::Cleanup restore = [&t, catalog = t.catalog, visible = t.visible] {
+      t.catalog = catalog;
+      t.visible = visible;
+    };
+    t.visible = t.catalog = w.snapshot();
+    return interruptibly([&]() -> Status {
+      AnalyzeContext context = session.preparer.analyze_context();
+      ASSIGN_OR_RETURN(Statement bound, analyze_statement(statement->parsed, context));
+      RETURN_IF_ERROR(check_routine_body(session, &bound, statement->parsed));
+      return take(std::move(bound.body));
+    });
+  };
+}
+
+void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d) {
+  if (!is_one_of<CreateTable, CreateView, CreateIndex, AlterTable, CreateType, AlterType,
+                 RoutineChange>(*d))
+    return;
+  follow_catalog(call, c, [d](StatementBody body) {
+    Ddl* now = std::get_if<Ddl>(&body);
+    if (now == nullptr || now->index() != d->index()) return changed_since_analysis();
+    *d = std::move(*now);
+    return Status();
+  });
+}
 
 void join_block(const CommandContext& call, DdlContext* c) {
   c->taken = &call.session.block.taken();

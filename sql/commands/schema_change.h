@@ -7,6 +7,12 @@ namespace quorate::sql::commands {
 
 // As part of the session's transaction.
 runtime::Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c);
+// A statement is analyzed before it waits for other schema changes. If there were any, `c` will
+// analyze it again and give the result to `take`.
+void follow_catalog(const CommandContext& call, DdlContext* c,
+                    std::function<Status(StatementBody)> take);
+// Likewise for *d, if it holds more than names.
+void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d);
 // Lets `c` take tables for the session's transaction.
 void join_block(const CommandContext& call, DdlContext* c);
 void tell_notices(const CommandContext& call, DdlContext* c);

@@ -4,7 +4,6 @@
 #include "range/interleaving.h"
 #include "range/keys.h"
 #include "runtime/sync.h"
-#include "sql/catalog/stored_names.h"
 #include "sql/jobs/job_control.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
@@ -29,17 +28,10 @@ bool holds_all(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
                              [&](Oid t) { return c.taken->contains(t); });
 }
 
-// Against the catalog that the change now has for itself.
-Status check_may_apply(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
-  for (Oid object : c.named_objects)
-    if (!has_object(w.data(), object)) return changed_since_analysis();
-  return authorize_ddl(w, c, ddl);
-}
-
 // What needs no rows.
 Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
-  RETURN_IF_ERROR(check_may_apply(w, c, ddl));
+  RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
   if (const auto* s = std::get_if<AccessChange>(&ddl)) return change_access(w, c, *s->statement);
   if (creates_temporary_relation(ddl)) RETURN_IF_ERROR(ensure_temporary_schema(w, c));
   if (std::holds_alternative<DropTemporary>(ddl)) return drop_temporary_relations(w, c);
@@ -105,13 +97,14 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
   txn->begin_statement();
   CatalogWriter writer(txn.get(), c->manager->client());
   Status status = co_await writer.begin();
+  if (status.ok()) status = c->analyze_again(writer);
   *missing = status.ok() && !holds_all(writer.data(), *c, *ddl);
   if (*missing) {
     co_await txn->rollback();
     co_return Status();
   }
   if (status.ok()) status = co_await txn->advance(c->taken->free_since());
-  if (status.ok()) status = check_may_apply(writer, *c, *ddl);
+  if (status.ok()) status = authorize_ddl(writer, *c, *ddl);
   if (status.ok()) status = co_await apply_alter(ddl, &writer, c);
   if (status.ok()) status = c->taken->clear_marks(writer);
   if (status.ok()) status = writer.seal();
@@ -181,7 +174,7 @@ Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
 Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
                    Oid* table, Oid* index) {
   const CatalogTypeScope types(&w.data(), c.database, c.search_path);
-  RETURN_IF_ERROR(check_may_apply(w, c, s));
+  RETURN_IF_ERROR(authorize_ddl(w, c, s));
   const TablePtr old = lookup_table(w.data(), c, s.table);
   if (!old || !old->materialized) RETURN_IF_ERROR(require_table(w.data(), c, s.table));
   if (old->partition_key) return changed_since_analysis();
@@ -207,6 +200,7 @@ Task<Status> create_index_alone(const CreateIndex* s, DdlContext* c) {
   build.node = c->manager->node();
   build.pid = c->pid;
   CatalogStep step = [&build, s, c](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(c->analyze_again(w));
     RETURN_IF_ERROR(begin_index(w, *c, *s, SchemaState::kDeleteOnly, &build.table, &build.index));
     return build.index != 0 ? put_index_build(w.txn(), build) : Status();
   };
@@ -312,6 +306,7 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
       done = co_await alter_alone(ddl, c, &missing);
     } else {
       CatalogStep step = [ddl, c, &missing](CatalogWriter& w) -> Status {
+        RETURN_IF_ERROR(c->analyze_again(w));
         missing = !holds_all(w.data(), *c, *ddl);
         if (missing) return {};
         RETURN_IF_ERROR(apply_simple(w, *c, *ddl));
@@ -368,8 +363,9 @@ Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* w, DdlContext* c) {
     if (!version.ok()) co_return version.status();
     CO_RETURN_IF_ERROR(co_await w->begin());
     c->taken->forget_freed(w->data());
+    CO_RETURN_IF_ERROR(c->analyze_again(*w));
   }
-  CO_RETURN_IF_ERROR(check_may_apply(*w, *c, *ddl));
+  CO_RETURN_IF_ERROR(authorize_ddl(*w, *c, *ddl));
   std::vector<Oid> tables = tables_in_block(w->data(), *c, *ddl);
   c->taken->changes_schema |=
       !creates_temporary_relation(*ddl) && !std::holds_alternative<DropTemporary>(*ddl);

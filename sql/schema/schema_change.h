@@ -44,8 +44,8 @@ struct DdlContext {
   std::function<Result<std::pair<std::string, std::string>>(const std::string& name,
                                                             const std::vector<std::string>& values)>
       check_setting;
-  // What its expressions hold by OID. They were analyzed before it waited for other changes.
-  std::span<const Oid> named_objects;
+  // Called when the change has the catalog for itself. It may assign a newer analysis of the same kind to the Ddl.
+  std::function<Status(CatalogWriter&)> analyze_again = [](CatalogWriter&) { return Status(); };
   const IoContext* io = nullptr;
   // For defaults that are evaluated for each row: the session's functions, and its way to await
   // what one of them found missing (sql/exec/execution.h).

@@ -339,9 +339,28 @@ def no_definition_names_what_was_dropped_during_its_wait(a: Session, b: Session,
            "BEGIN; DROP FUNCTION f; DROP TYPE m; DROP SEQUENCE s")
         start_waiting(b, text)
         do(a, "COMMIT")
-        # A statement that arrived late does not find the name.
-        assert getattr(done(b), "state", None) in ("40001", "42883", "42704", "42P01"), text
+        assert getattr(done(b), "state", None) in ("42883", "42704", "42P01"), text
         do(b, "ROLLBACK")
+
+
+@case
+def a_definition_goes_by_the_columns_after_its_wait(a: Session, b: Session, c: Session) -> None:
+    do(a, "CREATE TABLE x (); CREATE TABLE src (id int)")
+    do(b, "PREPARE rows AS SELECT id, src::text AS whole FROM src", "SET client_min_messages = warning")
+    for text, wanted in [("CREATE TABLE x AS TABLE src", [["1", "2.75"]]),
+                         ("BEGIN; SELECT * INTO x FROM src; COMMIT", [["1", "2.75"]]),
+                         ("DO 'DECLARE k int = 1; BEGIN CREATE TEMP TABLE x AS SELECT k, n FROM src; END'",
+                          [["1", "2.75"]]),
+                         ("CREATE TABLE x AS EXECUTE rows", [["1", "(1,2.75)"]]),
+                         ("CREATE TABLE x (LIKE src); INSERT INTO x TABLE src", [["1", "2.75"]]),
+                         ("CREATE VIEW x AS TABLE src", [["1", "2.75"]])]:
+        do(b, "DROP TABLE x, src; CREATE TABLE src (id int, gone int, n int); INSERT INTO src VALUES (1, 100, 3)")
+        do(a, "BEGIN; ALTER TABLE src DROP gone, ALTER n TYPE numeric USING 2.75")
+        start_waiting(b, text)
+        do(a, "COMMIT")
+        answer = done(b)
+        assert not isinstance(answer, Error), f"{text}: {answer!r}"
+        expect((text, b("TABLE x", patience)), (text, wanted))
 
 
 def main() -> int:
