@@ -6,6 +6,7 @@
 #include "sql/analyze/routines.h"
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/unbound_body.h"
+#include "sql/analyze/view_calls.h"
 
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -306,6 +307,7 @@ Result<ExprPtr> Analyzer::bind_routine(const RoutineMatch& m, std::vector<ExprPt
   }
   for (const ExprPtr& a : args) given.push_back(a->type.oid);
   ASSIGN_OR_RETURN(const Oid result, settle_signature(declared, given, r.result, &settled));
+  note_polymorphic_casts(new_view_, location, m.types, given, settled);
 
   std::vector<ExprPtr> inputs(r.parameters.size());
   for (size_t i = 0; i < args.size(); ++i) {
@@ -434,6 +436,7 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   ASSIGN_OR_RETURN(ExprPtr out, call_implementation(m.routine->implementation, std::move(left),
                                                     std::move(right), e.location));
   use_routine(m.routine->oid, e.location);
+  note_polymorphic_casts(new_view_, e.location, m.types, given, settled);
   return out;
 }
 

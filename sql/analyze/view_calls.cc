@@ -7,6 +7,31 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 
 namespace quorate::sql {
+namespace {
+
+// In ViewDefinition::constants, below all its other keys.
+int32_t casts_key(int32_t location) { return INT32_MIN + location; }
+
+}  // namespace
+
+void note_polymorphic_casts(ViewDefinition* view, int32_t location, std::span<const Oid> declared,
+                            std::span<const Oid> given, std::span<const Oid> settled) {
+  if (view == nullptr || location < 0) return;
+  std::string casts;
+  for (size_t i = 0; i < declared.size(); ++i)
+    if (is_polymorphic(declared[i]) && settled[i] != given[i])
+      casts += fmt::format(" {}={}", i, settled[i]);
+  if (!casts.empty()) view->constants[casts_key(location)] = {oid::kText, std::move(casts)};
+}
+
+Oid CallBrackets::argument_type(int32_t location, size_t argument, Oid declared) const {
+  const auto found = view_.constants.find(casts_key(location));
+  if (found == view_.constants.end()) return declared;
+  const std::string &casts = found->second.text, label = fmt::format(" {}=", argument);
+  const size_t at = casts.find(label);
+  return at == casts.npos ? declared
+                          : static_cast<Oid>(std::stoul(casts.substr(at + label.size())));
+}
 
 // OPERATOR(s.*) binds like any other operator, not like *.
 void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified) {
@@ -19,8 +44,10 @@ void CallBrackets::add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool
   const size_t begin = e.lexpr != nullptr ? expression_begin(tokens_, op, e.lexpr) : op,
                end = expression_end(sql_, tokens_, right, e.rexpr);
   wrap(begin, end, 0);
-  if (begin != op) wrap(begin, op, casts ? r.parameters.front().type : 0);
-  wrap(right, end, casts ? r.parameters.back().type : 0);
+  if (begin != op)
+    wrap(begin, op, casts ? argument_type(e.location, 0, r.parameters.front().type) : 0);
+  wrap(right, end,
+       casts ? argument_type(e.location, r.parameters.size() - 1, r.parameters.back().type) : 0);
 }
 
 void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {
@@ -41,8 +68,8 @@ void CallBrackets::add(const PgQuery__FuncCall& f, const RoutineDescriptor& r) {
       at += 2;
     }
     const size_t end = expression_end(sql_, tokens_, at, value);
-    wrap(at, end,
-         p->mode == ParameterMode::kVariadic && !f.func_variadic ? element_type(p->type) : p->type);
+    const bool element = p->mode == ParameterMode::kVariadic && !f.func_variadic;
+    wrap(at, end, argument_type(f.location, i, element ? element_type(p->type) : p->type));
     at = end;
   }
 }

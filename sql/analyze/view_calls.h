@@ -12,11 +12,15 @@ struct PgQuery__FuncCall;
 
 namespace quorate::sql {
 
+// Records the casts that a call's polymorphic parameters gave to its arguments. `view` may be null.
+void note_polymorphic_casts(ViewDefinition* view, int32_t location, std::span<const Oid> declared,
+                            std::span<const Oid> given, std::span<const Oid> settled);
+
 class CallBrackets {
  public:
   CallBrackets(std::string_view sql, std::span<const ScannedToken> tokens,
-               const CatalogSnapshot& catalog)
-      : sql_(sql), tokens_(tokens), catalog_(catalog) {}
+               const ViewDefinition& view, const CatalogSnapshot& catalog)
+      : sql_(sql), tokens_(tokens), view_(view), catalog_(catalog) {}
 
   // Outer calls first. `qualified`: it is shown as OPERATOR(schema.name), and was not written so.
   void add(const PgQuery__AExpr& e, const RoutineDescriptor& r, bool qualified);
@@ -26,10 +30,12 @@ class CallBrackets {
 
  private:
   bool is_overloaded(const RoutineDescriptor& r) const;
+  Oid argument_type(int32_t location, size_t argument, Oid declared) const;
   void wrap(size_t begin, size_t end, Oid cast);  // 0: none
 
   const std::string_view sql_;
   const std::span<const ScannedToken> tokens_;
+  const ViewDefinition& view_;
   const CatalogSnapshot& catalog_;
   std::map<size_t, std::pair<std::string, std::string>> around_;
 };

@@ -451,7 +451,7 @@ class ViewPrinter {
   std::map<int32_t, std::vector<std::string>> stars_;
   std::vector<std::string> words_;         // what is printed for each token
   std::map<size_t, std::string> aliases_;  // and after it
-  CallBrackets calls_{sql_, tokens_, catalog_};
+  CallBrackets calls_{sql_, tokens_, view_, catalog_};
   std::set<size_t> renamed_;  // the tokens that are printed with another name
   std::vector<ParsedStatement> parsed_;
   std::vector<const PgQuery__RangeVar*> relations_;

@@ -113,6 +113,14 @@ CREATE FUNCTION many(int, int) RETURNS int RETURN 99;
 CREATE FUNCTION any_of(anyelement, int) RETURNS int LANGUAGE sql AS 'SELECT 99';
 CREATE AGGREGATE fold(int) (sfunc = many, stype = int);
 CREATE OPERATOR ### (function = many, leftarg = int, rightarg = int);
+CREATE FUNCTION mixed(anycompatible, anycompatible) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION listed(VARIADIC anycompatiblearray) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE OPERATOR #@ (function = mixed, leftarg = anycompatible, rightarg = anycompatible);
+CREATE VIEW v_polymorphic AS SELECT mixed(a, 1.5), listed(a, 1.5), a #@ 1.5 o FROM t;
+CREATE FUNCTION body_polymorphic(int) RETURNS int RETURN mixed($1, 1.5);
+CREATE FUNCTION mixed(int, numeric) RETURNS int RETURN 99;
+CREATE FUNCTION listed(int, numeric) RETURNS int RETURN 99;
+CREATE OPERATOR #@ (function = mixed, leftarg = int, rightarg = numeric);
 
 -- Items of FROM.
 CREATE VIEW v_from AS SELECT *, f.f z FROM f(1), public.pair() WITH ORDINALITY, rec() AS (p int, q int), CAST('a' AS m)WHERE rec.p = pair.x;
