@@ -27,11 +27,14 @@ LEFT_OUT = re.compile("|".join([
     r'"make_interval".*[0-9]{9}',  # PostgreSQL wraps around
     r'"int[24]_sum".*[0-9]{19}',  # likewise
     r'"width_bucket".*e308',  # likewise
+    r""""width_bucket"\([^,]*, '-?[0-9]{20}""",  # see INSIDE_BOUNDS
     r"""^(?=.*( / |"cash_div)).*-92233720368547758\.08.*money.*'-1'::"int""",  # 22P01 in older PostgreSQL 15
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
     r''':(.*[:.])?\.[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
     r''':[^']*[^:]:(/[^']*)?'::"(inet|cidr)"$''',  # and passes over a colon at its end
 ]))
+# The value lies between the bounds. PostgreSQL rounds, and gives the bucket for values outside them.
+INSIDE_BOUNDS = "SELECT width_bucket(1.00, 12345678901234567890.123456789, -1.50, 2)"
 # Distances to an edge are computed in another way, so the last digits differ.
 ROUNDED = re.compile(r"(?=.*(<->|dist)).*(polygon|box)")
 # PostgreSQL reads tid and macaddr with C functions that also accept signs and missing digits.
@@ -161,6 +164,7 @@ def main():
             print(f"{what}\n  PostgreSQL: {str(expected)[:300]}\n  Quorate:    {str(got)[:300]}")
         return outcome != "different"
 
+    same(INSIDE_BOUNDS, ([("2",)], 23), quorate.answer(INSIDE_BOUNDS))
     for name in VALUES:
         if args.pattern.search(name) and not name.startswith("_"):
             for expected, got in zip(postgres.stored(name), quorate.stored(name)):
