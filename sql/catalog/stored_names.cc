@@ -101,6 +101,7 @@ std::string shown_literal(Oid type, std::string_view stored, const CatalogNames*
   IoContext io;
   const Result<Datum> v =
       is_user_type(type) ? read_stored_constant(type, stored) : input_text(Type{type}, stored, io);
+  CHECK(v.ok() || !is_user_type(type));
   if (!v.ok()) return fmt::format("'{}'", stored);  // it holds names already
   io.catalog = names;
   return quoted_literal(to_text(Type{type}, *v, io));
