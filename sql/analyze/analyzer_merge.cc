@@ -60,6 +60,8 @@ Result<MergeAction> Analyzer::merge_action(const PgQuery__MergeWhenClause& when)
   } else if (when.command_type == PG_QUERY__CMD_TYPE__CMD_DELETE) {
     action.command = Command::kDelete;
     access.need(scope_->target_access, privilege::kDelete);
+  } else {
+    access.need(scope_->target_access, privilege::kSelect);
   }
   return action;
 }

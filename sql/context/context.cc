@@ -118,8 +118,9 @@ std::vector<std::string> SessionContext::current_schemas(bool implicit) const {
 }
 
 CatalogReader SessionContext::reader() const {
-  return CatalogReader(transaction.visible, state.database, search_path(),
-                       catalog_facts(node, roles.current()));
+  CatalogFacts facts = catalog_facts(node, roles.current());
+  if (transaction.in_past) facts.present = present();
+  return CatalogReader(transaction.visible, state.database, search_path(), std::move(facts));
 }
 
 Result<Oid> SessionContext::resolve(Oid type, std::string_view name) const {

@@ -42,9 +42,24 @@ Result<Asked> asked_for(std::string_view list, uint32_t valid) {
   return out;
 }
 
+// A view may guard its rows by these functions, so a read of the past must not revive a right.
+const CatalogSnapshot& rights_catalog(const CatalogReader& r) {
+  return r.facts().present ? *r.facts().present : r.view().catalog();
+}
+
+// What was dropped since is left to its owner.
+Securable with_present_rights(const CatalogReader& r, Securable object) {
+  if (!r.facts().present) return object;
+  if (std::optional<Securable> now = find_securable(*r.facts().present, object.oid)) return *now;
+  Acl acl = object.acl();
+  std::erase_if(acl, [&](const Grant& g) { return g.grantee != object.ownership.owner; });
+  object.ownership.acl = std::move(acl);
+  return object;
+}
+
 Result<Oid> role_argument(const CatalogReader& r, const Datum& v) {
   if (v.holds_int()) return oid_of(v);
-  return role_named(r.view().catalog(), v.as_bytes());
+  return role_named(rights_catalog(r), v.as_bytes());
 }
 
 // Of the role in front of `others` arguments, or of the current one.
@@ -53,7 +68,7 @@ Result<Rights> subject(const CatalogReader& r, Args a, size_t others) {
   if (a.size() > others && (a[0].holds_int() || a[0].as_bytes() != "public")) {
     ASSIGN_OR_RETURN(role, role_argument(r, a[0]));
   }
-  return Rights(r.view().catalog(), r.view().database(), role);
+  return Rights(rights_catalog(r), r.view().database(), role);
 }
 
 Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string& name) {
@@ -95,7 +110,7 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
     id = stored_language(r.view().catalog(), r.view().database(), language->name);
   }
   std::optional<Securable> out = find_securable(r.view().catalog(), defining_object(id));
-  if (out && out->kind == kind) return out;
+  if (out && out->kind == kind) return std::optional(with_present_rights(r, *out));
   out = Securable{id, kind, "", "", 0, {}};
   if (kind == AclKind::kTable || kind == AclKind::kSequence) {
     const std::optional<Relation> relation = r.view().relation(id);
@@ -108,6 +123,8 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
     if (relation->system != nullptr)
       out = system_securable(relation->system->schema(), relation->name);
     out->oid = id;
+    if (find_securable(r.view().catalog(), id))
+      out->ownership = with_present_rights(r, *out).ownership;
   }
   if (kind == AclKind::kSchema) out->ownership.acl = Acl{{0, kPostgresRole, privilege::kUsage, 0}};
   const bool is_type = is_user_type(id) ? name_of_type(r.view().catalog(), id).schema != 0
@@ -131,7 +148,7 @@ Result<Datum> has_privilege_on(const CatalogReader& r, AclKind kind, Args a) {
       object_argument(r, kind == AclKind::kColumn ? AclKind::kTable : kind, a[a.size() - 2]));
   ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), all_privileges(kind)));
   if (!object) return null();
-  if (const TablePtr t = r.view().catalog().table(object->oid); t && kind == AclKind::kColumn)
+  if (const TablePtr t = rights_catalog(r).table(object->oid); t && kind == AclKind::kColumn)
     for (const ColumnDescriptor& c : t->columns)
       if (!c.dropped && holds(rights, c.acl, asked)) return flag(true);
   return flag(holds(rights, *object, asked));
@@ -155,7 +172,7 @@ Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
   int64_t number = 0;
   for (std::string_view name : {"ctid", "xmin", "cmin", "xmax", "cmax", "tableoid"})
     if (is(name, --number)) return flag(whole);
-  if (const TablePtr t = r.view().catalog().table(object->oid)) {
+  if (const TablePtr t = rights_catalog(r).table(object->oid)) {
     for (const ColumnDescriptor& c : t->columns)
       if (!c.dropped && is(c.name, c.id)) return flag(whole || holds(rights, c.acl, asked));
   } else if (const ShapedTable* system = find_system_table(object->oid)) {
@@ -172,7 +189,7 @@ Result<Datum> has_column_privilege(const CatalogReader& r, Args a) {
 }
 
 Result<Datum> has_role(const CatalogReader& r, Args a) {
-  const CatalogSnapshot& catalog = r.view().catalog();
+  const CatalogSnapshot& catalog = rights_catalog(r);
   ASSIGN_OR_RETURN(const Rights rights, subject(r, a, 2));
   ASSIGN_OR_RETURN(const Oid role, role_argument(r, a[a.size() - 2]));
   ASSIGN_OR_RETURN(const Asked asked, asked_for(a.back().as_bytes(), privilege::kUsage | kMember));

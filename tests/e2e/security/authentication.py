@@ -180,10 +180,16 @@ def limits(admin):
     run(admin, "ALTER ROLE ann SET quorate.max_statement_memory = '1MB'")
     ann = connect(OURS, "ann", "secret")
     same(run(ann, "SELECT length(string_agg(repeat('x', 10000), '')) FROM generate_series(1, 3000)"), "53200")
-    run(admin, "CREATE TABLE t (a int PRIMARY KEY); GRANT SELECT ON t TO ann")
-    past = f"SELECT a FROM t AS OF SYSTEM TIME '{run(admin, 'SELECT now()')[0][0]}'"
+    run(admin, "CREATE TABLE t (a int PRIMARY KEY); GRANT SELECT, UPDATE (a) ON t TO ann; CREATE ROLE crew ROLE ann")
+    moment = f"AS OF SYSTEM TIME '{run(admin, 'SELECT now()')[0][0]}'"
+    past = f"SELECT a FROM t {moment}"
+    guards = f"""SELECT has_table_privilege('t', 'SELECT'), has_column_privilege('t', 'a', 'UPDATE'),
+                 pg_has_role('crew', 'MEMBER') FROM (SELECT) s {moment}"""
     same(run(ann, past), [])
-    run(admin, "REVOKE SELECT ON t FROM ann")
+    same(run(ann, guards), [(True, True, True)])
+    run(admin, "REVOKE ALL ON t FROM ann; REVOKE crew FROM ann")
+    same(run(ann, guards), [(False, False, False)])
+    same(run(ann, "MERGE INTO t USING (SELECT) s ON true WHEN MATCHED THEN DO NOTHING"), "42501")
     for text in (past, "SET quorate.max_statement_memory = 0", "ALTER ROLE ann RESET quorate.max_statement_memory",
                  "TABLE quorate.ranges", "TABLE quorate.locks", "SELECT quorate.transfer_lease(1, 1)",
                  "ALTER TABLE t SPLIT AT VALUES (1)", "SELECT pg_reload_conf()", "TABLE pg_hba_file_rules",
