@@ -129,6 +129,15 @@ Result<CatalogReader> SessionServices::catalog_reader() const {
   return session.reader();
 }
 
+Task<Result<Datum>> SessionServices::last_value(SequencePtr sequence) {
+  if (!session.require(sequence->oid, privilege::kSelect | privilege::kUsage).ok())
+    co_return Datum::null();
+  const Result<SequenceState> state = co_await sequences.sequence_state(sequence);
+  // It may have been dropped since the statement's version of the catalog.
+  if (!state.ok() && state.status().code() != StatusCode::kNotFound) co_return state.status();
+  co_return state.ok() && state->is_called ? Datum::of_int(state->last_value) : Datum::null();
+}
+
 Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {
   return advisory::list_locks(this);
 }

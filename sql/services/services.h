@@ -78,6 +78,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
     return node.server->table_rows(table);
   }
   runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() override;
+  runtime::Task<Result<Datum>> last_value(SequencePtr sequence) override;
   runtime::Task<ActivityPtr> activity(ActivityRequest request) override;
 };
 

@@ -8,6 +8,7 @@
 #include "sql/system/hints.h"
 #include "sql/system/partitions.h"
 #include "sql/system/rows.h"
+#include "sql/system/session_lists.h"
 #include "sql/system/views.h"
 #include "values/functions/quote.h"
 
@@ -277,12 +278,19 @@ void fill_sequence(const Source& s, Rows* out) {
               num(q->cache), flag(q->cycle)});
 }
 
-void fill_pg_sequences(const Source& s, Rows* out) {
-  const CatalogView view = view_of(s);
-  for (const SequencePtr& q : s.catalog.sequences(s.database))
-    out->add({text(view.schema_name(q->schema)), text(q->name),
-              text(role_name(s.catalog, q->ownership.owner)), num(q->type), num(q->start),
-              num(q->min), num(q->max), num(q->increment), flag(q->cycle), num(q->cache), null()});
+runtime::Task<Status> fill_pg_sequences(SystemTableContext context, Rows* out) {
+  const CatalogSnapshot& catalog = *context.catalog;
+  const std::vector<SequencePtr> sequences = catalog.sequences(context.database);
+  for (const SequencePtr& q : sequences) {
+    Datum last;
+    if (context.session != nullptr) {
+      CO_ASSIGN_OR_RETURN(last, co_await context.session->last_value(q));
+    }
+    out->add({text(catalog.schema(q->schema)->name), text(q->name),
+              text(role_name(catalog, q->ownership.owner)), num(q->type), num(q->start),
+              num(q->min), num(q->max), num(q->increment), flag(q->cycle), num(q->cache), last});
+  }
+  co_return Status();
 }
 
 constexpr SystemRelation kRelationTables[] = {
@@ -354,7 +362,7 @@ constexpr SystemRelation kRelationTables[] = {
      "schemaname name, sequencename name, sequenceowner name, data_type regtype, "
      "start_value int8, min_value int8, max_value int8, increment_by int8, cycle bool, "
      "cache_size int8, last_value int8",
-     fill_pg_sequences},
+     nullptr, fill_pg_sequences},
 };
 
 }  // namespace

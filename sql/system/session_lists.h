@@ -57,6 +57,8 @@ class SessionLists {
   virtual runtime::Task<Result<JobRequest>> job_request(uint64_t id) const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;
+  // Null if it is unused, or the role may not read it.
+  virtual runtime::Task<Result<Datum>> last_value(SequencePtr sequence) = 0;
   virtual runtime::Task<ActivityPtr> activity(ActivityRequest request) = 0;
 };
 
