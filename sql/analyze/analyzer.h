@@ -450,6 +450,8 @@ class Analyzer {
   bool repeats(const Expr& a, const Expr& b) const;
   // A copy that is computed together with `e`.
   ExprPtr shared_copy(Expr& e);
+  // Before copies are made of a sub-query's node: all will have one value.
+  void share_subquery(Expr& e);
   // Replaces what repeats a key of GROUP BY or of a window in the targets and HAVING.
   void share_keys();
   void replace_repeats(const std::vector<ExprPtr>& all_keys);

@@ -656,8 +656,9 @@ Status Analyzer::count_nodes(size_t nodes) {
 // A copy that has the operand's value: volatile calls in it are not made again.
 Result<ExprPtr> Analyzer::repeat(Expr& operand) {
   size_t nodes = 0;
-  visit_expr(operand, [&](Expr& x, uint32_t) {
+  visit_expr(operand, [&](Expr& x, uint32_t depth) {
     ++nodes;
+    if (depth == 0 && x.subquery && x.index == 0) share_subquery(x);
     if (x.kind == ExprKind::kCall && x.index == 0 && is_volatile_call(x)) x.index = ++shared_calls_;
   });
   RETURN_IF_ERROR(count_nodes(nodes));

@@ -46,7 +46,40 @@ bool mixes_row_types(const std::vector<ExprPtr>& left, const std::vector<const T
   return false;
 }
 
+struct SubqueryUses {
+  bool volatile_calls = false;
+  bool row = false;  // of the query around it
+  bool any_outer_row = false;
+};
+
+SubqueryUses uses_of(Query& q) {
+  SubqueryUses uses;
+  visit_query(q, [&](Expr& e, uint32_t depth) {
+    uses.volatile_calls |= is_volatile_call(e);
+    if (e.kind != ExprKind::kColumn && e.kind != ExprKind::kAggregate) return;
+    uses.row |= e.levels_up == depth + 1;
+    uses.any_outer_row |= e.levels_up > depth;
+  });
+  return uses;
+}
+
+// Makes it a WITH query of the query around it, unless it uses that one's row. Then it runs once for
+// all those rows, and for all its copies.
+std::unique_ptr<Query> run_once(std::unique_ptr<Query> q, const SubqueryUses& uses, Query* around) {
+  if (uses.row) return q;
+  q->shared = std::make_shared<SharedCte>(SharedCte{"subquery", uses.any_outer_row});
+  if (uses.any_outer_row) around->correlated_ctes.push_back(q->shared);
+  return wrap_query(std::move(q));
+}
+
 }  // namespace
+
+void Analyzer::share_subquery(Expr& e) {
+  const SubqueryUses uses = uses_of(*e.subquery);
+  if (!uses.volatile_calls && e.subquery->locks.empty()) return;
+  e.index = ++shared_calls_;
+  e.subquery = run_once(std::move(e.subquery), uses, scope_->query);
+}
 
 Result<std::unique_ptr<Query>> Analyzer::subquery(const Node* n, bool resolve_unknowns) {
   if (n->node_case != PG_QUERY__NODE__NODE_SELECT_STMT) return unsupported("this sub-query");
@@ -93,24 +126,32 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
       left.push_back(std::move(e));
     }
   }
+  const size_t locks_before = locking_clauses_;
   ASSIGN_OR_RETURN(auto q, subquery(s.subselect));
+  const SubqueryUses uses = uses_of(*q);
+  const bool has_effects = uses.volatile_calls || locking_clauses_ != locks_before;
+  // The planner runs it for each row if it uses any outer row, also one from further out.
+  const auto once = [&](bool would_repeat = false) {
+    const bool needed = uses.any_outer_row ? has_effects : would_repeat;
+    return needed ? run_once(std::move(q), uses, scope_->query) : std::move(q);
+  };
   auto columns = shown_targets(*q);
   switch (s.sub_link_type) {
     case PG_QUERY__SUB_LINK_TYPE__EXISTS_SUBLINK:
-      return with_query(ExprKind::kExists, Type{oid::kBool, -1}, std::move(q), s.location);
+      return with_query(ExprKind::kExists, Type{oid::kBool, -1}, once(), s.location);
     case PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK:
     case PG_QUERY__SUB_LINK_TYPE__ARRAY_SUBLINK: {
       if (columns.size() != 1)
         return fail(sqlstate::kSyntaxError, "subquery must return only one column", s.location);
       Type type = columns[0]->expr->type;
       if (s.sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK)
-        return with_query(ExprKind::kScalarSubquery, type, std::move(q), s.location);
+        return with_query(ExprKind::kScalarSubquery, type, once(), s.location);
       Oid array = element_type(type.oid) != 0 && array_type(type.oid) == 0 ? type.oid
                                                                            : array_type(type.oid);
       if (array == 0)
         return fail(sqlstate::kUndefinedObject,
                     "could not find array type for data type " + format_type(type.oid), s.location);
-      return with_query(ExprKind::kArraySubquery, Type{array, -1}, std::move(q), s.location);
+      return with_query(ExprKind::kArraySubquery, Type{array, -1}, once(), s.location);
     }
     case PG_QUERY__SUB_LINK_TYPE__ANY_SUBLINK:
     case PG_QUERY__SUB_LINK_TYPE__ALL_SUBLINK:
@@ -129,13 +170,16 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   if (((name == "=" && !all && !one_row) || (name == "<>" && all)) &&
       !mixes_row_types(left, columns)) {
     compare_keys_for_ctid(&left, q.get());
+    // The rows for IN are read again at each start of the query around it.
+    q = once(has_effects && scope_->parent != nullptr &&
+             scope_->query->command == Command::kSelect);
     ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
     in->negated = all;
     return in;
   }
   if (one_row || left.size() != 1) {
     // The comparison moves into the sub-query.
-    q = wrap_query(std::move(q));
+    q = wrap_query(once(true));
     std::vector<ExprPtr> right;
     for (Target& t : q->targets) right.push_back(std::move(t.expr));
     for (ExprPtr& e : left) RETURN_IF_ERROR(at(move_into_subquery(*e), s.location));
@@ -152,7 +196,7 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   // x < ANY (SELECT ...) is x < ANY (ARRAY(SELECT ...)).
   Oid array = array_type(columns[0]->expr->type.oid);
   if (array == 0) return unsupported("ANY or ALL over values of this type", s.location);
-  ExprPtr list = with_query(ExprKind::kArraySubquery, Type{array, -1}, std::move(q), s.location);
+  ExprPtr list = with_query(ExprKind::kArraySubquery, Type{array, -1}, once(), s.location);
   return any_all(name, std::move(left[0]), std::move(list), all, s.location);
 }
 
