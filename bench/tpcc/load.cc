@@ -279,6 +279,18 @@ void run_all(Client& client, const char* what, const std::vector<std::string>& s
   if (!quiet) std::fprintf(stderr, "%s: done in %.1f s\n", what, s);
 }
 
+// A range does not split while a new replica catches up with the load. The server waits for that a while.
+void split_ranges(Client& client, const LoadOptions& options) {
+  for (int attempt = 1;; ++attempt) {
+    try {
+      return run_all(client, "splitting ranges", split_statements(options.warehouses),
+                     options.quiet);
+    } catch (const SqlError& e) {
+      if (e.state() != "57P03" || attempt == kTriesMax) throw;
+    }
+  }
+}
+
 }  // namespace
 
 void load(const LoadOptions& options) {
@@ -293,8 +305,7 @@ void load(const LoadOptions& options) {
   run_all(client, "creating indexes", create_index_statements(), options.quiet);
   if (options.foreign_keys)
     run_all(client, "adding foreign keys", foreign_key_statements(), options.quiet);
-  if (options.split)
-    run_all(client, "splitting ranges", split_statements(options.warehouses), options.quiet);
+  if (options.split) split_ranges(client, options);
   try {
     run_all(client, "gathering statistics", {"ANALYZE"}, options.quiet);
   } catch (const SqlError& e) {
