@@ -43,6 +43,8 @@ inline constexpr size_t kTxnReadSpansMax = 4096;
 inline constexpr size_t kTxnReadBytesMax = 1u << 20;
 // Keys that a transaction below SERIALIZABLE locked, until it ends; beyond it 53200.
 inline constexpr size_t kTxnLockedBytesMax = 64u << 20;
+// Locks, and as many checks, that a rollback to a savepoint can undo.
+inline constexpr size_t kTxnSavepointLogMax = 16'384;
 // Ends of transactions (resolving, unlocking) that run behind the answers of one node; beyond it
 // commits and rollbacks wait for their own.
 inline constexpr size_t kTxnBackgroundMax = 4096;

@@ -165,6 +165,9 @@ struct PlantedBugs {
   QUORATE_PLANTED(commit_below_catalog);       // commit-above-catalog: rows older than their table
   QUORATE_PLANTED(changed_row_untested);       // changed-row: a sub-query is not tested again
   QUORATE_PLANTED(moved_row_skipped);          // changed-row: a row whose key changed is skipped
+  QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
+  QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
+  QUORATE_PLANTED(row_waits_unseen);      // an advisory waiter misses cycles through row locks
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

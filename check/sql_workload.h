@@ -45,6 +45,7 @@ class SqlWorkload : public Workload {
  protected:
   runtime::Env& env() { return *env_; }
   const std::vector<std::string>& addresses() const { return addresses_; }
+  const SqlLogin& login() const { return login_; }
   // Each transaction asks for a level of its own, in the simulator.
   void ask_for_any() { asks_for_any_ = true; }
   bool asks_for_any() const { return asks_for_any_; }

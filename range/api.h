@@ -75,6 +75,9 @@ enum class WaitPolicy : uint8_t {
   // that are locked so afterwards; what they were before that is nothing to prove.
   kSkipLocked = 2,
   kPass = 3,  // waits until the lock could be had, and does not take it
+  // Of a get, from version 4. Waits once for the holders in its way, then reads as under the lock,
+  // but does not take it.
+  kPeek = 4,
 };
 
 // Which of its own sorted runs a transaction's read sees: those that were sent up to a number of
@@ -545,10 +548,23 @@ struct HeartbeatRequest {
   }
 };
 
-// Ends all locks of the transaction in this range that no commit ended.
-struct UnlockRequest {
+// The locks in `spans` that statements from `savepoint` to `last` have taken (range/held_modes.h).
+struct UndoneLocks {
+  uint64_t savepoint = 0, last = 0;
+  std::vector<KeySpan> spans;
   template <class A>
-  void serialize(A&) {}
+  void serialize(A& a) {
+    a(savepoint, last, spans);
+  }
+};
+
+// Ends all locks of the transaction in this range that no commit ended, or `only` some.
+struct UnlockRequest {
+  std::optional<UndoneLocks> only;
+  template <class A>
+  void serialize(A& a) {
+    a(proto::since(Version::kThirdRelease, only));
+  }
 };
 
 // --- upkeep ---

@@ -259,7 +259,9 @@ Task<void> finish_abort(NodeParts* node, TxnEnd end) {
   co_await unlock(node, end.header, std::move(end.locked));
 }
 
-Task<void> unlock(NodeParts* node, TxnHeader header, std::vector<KeySpan> spans) {
+// If `request` is for some locks only, each range gets its part of `spans` in it.
+static Task<void> send_unlocks(NodeParts* node, TxnHeader header, std::vector<KeySpan> spans,
+                               range::UnlockRequest request) {
   std::vector<range::ReadSpan> pending;
   for (KeySpan& s : spans) pending.push_back({std::move(s), Timestamp(), range::kAllColumns});
   for (int n = 0; n < kTriesMax && !pending.empty(); ++n) {
@@ -270,7 +272,10 @@ Task<void> unlock(NodeParts* node, TxnHeader header, std::vector<KeySpan> spans)
     if (!groups.ok()) continue;
     std::vector<Task<BatchResponse>> sends;
     for (const SpanGroup& g : *groups) {
-      sends.push_back(send_once(node, batch_for(g.target, header, range::UnlockRequest())));
+      range::UnlockRequest part = request;
+      if (part.only)
+        for (const range::ReadSpan& r : g.reads) part.only->spans.push_back(r.span);
+      sends.push_back(send_once(node, batch_for(g.target, header, std::move(part))));
     }
     std::vector<BatchResponse> answers =
         co_await runtime::when_all(node->sender.executor(), std::move(sends));
@@ -281,6 +286,15 @@ Task<void> unlock(NodeParts* node, TxnHeader header, std::vector<KeySpan> spans)
       for (auto& r : (*groups)[i].reads) pending.push_back(std::move(r));
     }
   }
+}
+
+Task<void> unlock(NodeParts* node, TxnHeader header, std::vector<KeySpan> spans) {
+  return send_unlocks(node, std::move(header), std::move(spans), {});
+}
+
+Task<void> unlock_undone(NodeParts* node, TxnHeader header, range::UndoneLocks undone) {
+  std::vector<KeySpan> spans = std::exchange(undone.spans, {});
+  return send_unlocks(node, std::move(header), std::move(spans), {std::move(undone)});
 }
 
 }  // namespace quorate::txn

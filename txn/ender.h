@@ -40,5 +40,8 @@ runtime::Task<void> abandon_runs(NodeParts* node, TxnEnd end);
 runtime::Task<void> finish_abort(NodeParts* node, TxnEnd end);
 // Lets the transaction's locks go in every range of `spans`.
 runtime::Task<void> unlock(NodeParts* node, range::TxnHeader header, std::vector<KeySpan> spans);
+// After a rollback to a savepoint: only these.
+runtime::Task<void> unlock_undone(NodeParts* node, range::TxnHeader header,
+                                  range::UndoneLocks undone);
 
 }  // namespace quorate::txn

@@ -65,7 +65,8 @@ struct ReadOptions {
   LockMode lock = LockMode::kNone;
   WaitPolicy wait = WaitPolicy::kBlock;
   // A constraint's check (unique, foreign key): what it read must still hold at commit, at every
-  // isolation level (safety: locks-save-work).
+  // isolation level (safety: locks-save-work). Of a peek: the rows that it finds count as read, as far
+  // as the level cares; without it nothing does (safety: taken-key).
   bool check = false;
   // A locking get asks one range after another, not all at once: more round trips, but clients that
   // all lock in key order can't deadlock.
@@ -175,6 +176,10 @@ class Transaction {
   virtual Status rollback_to(
       uint64_t mark) = 0;  // undoes writes after the mark; the mark stays. Locks stay
   virtual void release(uint64_t mark) = 0;
+  // Releases the locks that statements have taken since the mark, and forgets their checks. Those on
+  // system tables stay, and all do below version 4. The caller has rolled back to the mark, or does so
+  // before it goes on. Waits for the ranges, for a second at most.
+  virtual runtime::Task<void> unlock_since(uint64_t /*mark*/) { co_return; }
 
   // --- end ---
   // Of the descriptors used (safety: schema-steps).

@@ -62,7 +62,7 @@ Task<Status> TransactionImpl::spill() {
   const auto pile = [this](const Bytes& key, const WriteBuffer::Version& v,
                            std::optional<Timestamp> base) {
     auto locked = locked_keys_.find(key);
-    if (locked != locked_keys_.end() && locked->second.mode != LockMode::kKeyShared)
+    if (locked != locked_keys_.end() && locked->second.mode() != LockMode::kKeyShared)
       base = locked->second.version;
     runs_.add({key, v.value, v.deleted, false, base});
     if (locked == locked_keys_.end()) return;

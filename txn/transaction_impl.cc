@@ -17,6 +17,7 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kUnlockPatience = std::chrono::milliseconds(100);
+constexpr runtime::Duration kSavepointUnlockTimeout = std::chrono::seconds(1);
 
 Task<void> then_set(Task<void> task, std::shared_ptr<runtime::Event> done) {
   co_await task;
@@ -210,7 +211,10 @@ void TransactionImpl::retry_statement() {
   CHECK(can_retry_statement(failure_));
   undo_runs_above(buffer_.statement());
   buffer_.undo_statement();
-  if (snapshot_taken_) checks_.forget_from(snapshot_taken_);
+  if (snapshot_taken_) {
+    checks_.forget_from(snapshot_taken_);
+    savepoint_log_.forget_checks_from(snapshot_taken_);
+  }
   state_ = State::kOpen;
   failure_ = Status();
   ++channel_.stats.retries;
@@ -330,6 +334,31 @@ Status TransactionImpl::rollback_to(uint64_t mark) {
   return Status();
 }
 
+void TransactionImpl::release(uint64_t mark) {
+  buffer_.release(mark);
+  if (!buffer_.has_savepoints()) savepoint_log_.flush();
+}
+
+Task<void> TransactionImpl::unlock_since(uint64_t mark) {
+  NodeParts& node = channel_.node();
+  range::UndoneLocks undone;
+  undone.spans = savepoint_log_.rollback_to(mark);
+  if (undone.spans.empty()) co_return;
+  undone.savepoint = node.options.bugs.older_locks_released ? 0 : mark;
+  undone.last = buffer_.next_sequence() - 1;  // later statements have higher numbers
+  for (const KeySpan& span : undone.spans) {
+    auto at = locked_keys_.lower_bound(span.start);
+    while (at != locked_keys_.end() && span.contains(at->first)) {
+      at->second.modes.rollback_to(undone.savepoint);
+      const bool released = at->second.mode() == LockMode::kNone;
+      if (released) locked_bytes_ -= at->first.size() + 64;
+      at = released ? locked_keys_.erase(at) : std::next(at);
+    }
+  }
+  Task<void> unlocking = unlock_undone(&node, channel_.header, std::move(undone));
+  co_await wait_at_most(kSavepointUnlockTimeout, std::move(unlocking));
+}
+
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
   work.writes = buffer_.writes();
@@ -351,7 +380,7 @@ CommitWork TransactionImpl::commit_work() {
     RowWrite* write = write_of(key);
     if (write == nullptr)
       work.locked_reads.push_back(key);
-    else if (locked.mode != LockMode::kKeyShared && !channel_.node().options.bugs.half_row)
+    else if (locked.mode() != LockMode::kKeyShared && !channel_.node().options.bugs.half_row)
       write->base = locked.version;
   }
   work.floor = floor_;
@@ -391,6 +420,7 @@ Task<Status> TransactionImpl::commit() {
   if (channel_.trace) channel_.trace->begins_commit();
   // The commit must come after all that any statement has read.
   if (inner_read_ts_ > channel_.header.read_ts) begin_statement();
+  savepoint_log_.flush();
   NodeParts& node = channel_.node();
   bool bulk = runs_.active() || !runs_.empty() || buffer_.bytes() > node.options.spill_bytes;
   if (!bulk && buffer_.rows() > node.options.commit_rows_max) bulk = co_await commits_as_runs();
@@ -471,11 +501,16 @@ Task<void> TransactionImpl::rollback() {
   }
   // From a session reactor the answer could overtake the release, and a client's next NOWAIT or SKIP
   // LOCKED would still meet the locks.
+  co_await wait_at_most(kUnlockPatience, std::move(let_go));
+}
+
+// After the timeout the task goes on in the background.
+Task<void> TransactionImpl::wait_at_most(runtime::Duration timeout, Task<void> task) {
   runtime::Executor& executor = channel_.node().sender.executor();
-  const auto released = std::make_shared<runtime::Event>(executor);
-  Task<void> releasing = then_set(std::move(let_go), released);
-  co_await end_behind(std::move(releasing));
-  Task<Status> waiting = released->wait({}, executor.now() + kUnlockPatience);
+  const auto done = std::make_shared<runtime::Event>(executor);
+  Task<void> running = then_set(std::move(task), done);
+  co_await end_behind(std::move(running));
+  Task<Status> waiting = done->wait({}, executor.now() + timeout);
   (void)co_await waiting;
 }
 

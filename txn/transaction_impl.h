@@ -26,11 +26,13 @@
 
 #include <map>
 
+#include "range/held_modes.h"
 #include "txn/commit_work.h"
 #include "txn/ender.h"
 #include "txn/read_set.h"
 #include "txn/refresher.h"
 #include "txn/run_writer.h"
+#include "txn/savepoint_log.h"
 #include "txn/transaction.h"
 #include "txn/txn_channel.h"
 #include "txn/write_buffer.h"
@@ -75,7 +77,8 @@ class TransactionImpl : public Transaction {
 
   uint64_t savepoint() override;
   Status rollback_to(uint64_t mark) override;
-  void release(uint64_t mark) override { buffer_.release(mark); }
+  void release(uint64_t mark) override;
+  runtime::Task<void> unlock_since(uint64_t mark) override;
 
   void set_deadline(CommitDeadline deadline) override { deadline_ = std::move(deadline); }
   runtime::Task<Status> commit() override;
@@ -99,9 +102,10 @@ class TransactionImpl : public Transaction {
   enum class State : uint8_t { kOpen, kFailed, kCommitting, kEnded };
   struct Locked {
     Timestamp version;  // the row's when it was first locked so
-    LockMode mode;
+    range::HeldModes modes;
     uint64_t sequence;  // of the write buffer then
     bool present;       // false: `version` is that of a tombstone, or zero
+    LockMode mode() const { return modes.strongest(); }
   };
   struct Slot;  // of a get over several ranges
 
@@ -114,6 +118,7 @@ class TransactionImpl : public Transaction {
   CommitWork commit_work();
   TxnEnd end_of(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) const;
   runtime::Task<void> end_behind(runtime::Task<void> task);
+  runtime::Task<void> wait_at_most(runtime::Duration timeout, runtime::Task<void> task);
 
   // transaction_bulk.cc
   runtime::Task<Status> spill();
@@ -149,6 +154,11 @@ class TransactionImpl : public Transaction {
   void note_span(KeySpan span, const ReadOptions& options, Timestamp at);
   // Before a locking read is sent: it may take its locks and its answer be lost.
   void note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key, LockMode lock);
+  // Whether a rollback to a savepoint can undo a lock or check of the key.
+  bool is_undoable(BytesView key);
+  void log_lock(BytesView key);
+  void log_lock(const KeySpan& span);
+  void note_check(KeySpan span, const ReadOptions& options, Timestamp at);
   // Below SERIALIZABLE: the lock on the row read as `row` of `rows` is relied on. 40001 where it
   // was held before at another version: it was lost in between, and others wrote.
   Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options);
@@ -167,6 +177,7 @@ class TransactionImpl : public Transaction {
   bool loading_ = false;     // the present statement loads
   ReadSet reads_;   // what must hold when the read timestamp moves; SERIALIZABLE: at commit too
   ReadSet checks_;  // below SERIALIZABLE: constraints' reads, which must hold at commit
+  SavepointLog savepoint_log_{checks_};
   // Ranges where locks were taken, with their spans then, so that their parts are found after a
   // split.
   std::vector<std::pair<RangeId, KeySpan>> locked_ranges_;

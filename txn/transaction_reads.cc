@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/keys.h"
 #include "txn/interleaved_reads.h"
 #include "txn/observe_clocks.h"
 #include "txn/retry.h"
@@ -22,7 +23,8 @@ using runtime::Task;
 namespace {
 
 bool takes_lock(const ReadOptions& options) {
-  return options.lock != LockMode::kNone && options.wait != WaitPolicy::kPass;
+  return options.lock != LockMode::kNone && options.wait != WaitPolicy::kPass &&
+         options.wait != WaitPolicy::kPeek;
 }
 
 // Order matters only to a read that can wait.
@@ -70,7 +72,7 @@ bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& opti
   if (options.lock != LockMode::kExclusive || !takes_lock(options)) return false;
   if (!buffer_.only_updated(key, buffer_.statement())) return false;
   const auto locked = locked_keys_.find(key);
-  return locked == locked_keys_.end() || locked->second.mode != LockMode::kExclusive;
+  return locked == locked_keys_.end() || locked->second.mode() != LockMode::kExclusive;
 }
 
 bool TransactionImpl::remembers() const {
@@ -90,16 +92,44 @@ void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptio
                                  Timestamp at) {
   if (only_looks(options)) return;
   const BytesView key = rows.key(row);
+  if (options.wait == WaitPolicy::kPeek) {
+    if (options.check && rows.present(row) && options_.isolation != Isolation::kReadCommitted)
+      reads_.add_point(key, options.columns, options.stored, at);
+    return;
+  }
   // At READ COMMITTED a lock shows the newest version: what was seen holds from there on.
   if (takes_lock(options)) at.forward(rows.ts(row));
   if (remembers()) reads_.add_point(key, options.columns, options.stored, at);
-  if (refreshes_check(options)) checks_.add_point(key, options.columns, options.stored, at);
+  if (refreshes_check(options)) note_check(KeySpan::point(key), options, at);
 }
 
 void TransactionImpl::note_span(KeySpan span, const ReadOptions& options, Timestamp at) {
   if (only_looks(options)) return;
-  if (refreshes_check(options)) checks_.add_span(span, options.columns, options.stored, at);
+  if (refreshes_check(options)) note_check(span, options, at);
   if (remembers()) reads_.add_span(std::move(span), options.columns, options.stored, at);
+}
+
+// A block keeps its lock on the catalog, and on its transaction number, to its end.
+bool TransactionImpl::is_undoable(BytesView key) {
+  if (!buffer_.has_savepoints() || range::keys::is_vital(key)) return false;
+  const VersionGate* gate = channel_.node().options.gate;
+  return gate == nullptr || gate->active(Version::kThirdRelease);
+}
+
+void TransactionImpl::note_check(KeySpan span, const ReadOptions& options, Timestamp at) {
+  if (is_undoable(span.start))
+    savepoint_log_.add_check(buffer_.sequence(),
+                             {std::move(span), at, options.columns, options.stored});
+  else
+    checks_.add_span(std::move(span), options.columns, options.stored, at);
+}
+
+void TransactionImpl::log_lock(BytesView key) {
+  if (is_undoable(key)) savepoint_log_.add_lock(buffer_.sequence(), KeySpan::point(key));
+}
+
+void TransactionImpl::log_lock(const KeySpan& span) {
+  if (is_undoable(span.start)) savepoint_log_.add_lock(buffer_.sequence(), span);
 }
 
 void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key,
@@ -124,12 +154,12 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
   if (at != locked_keys_.end() && at->first == key) {
     Locked& locked = at->second;
     // Others may change what is not the key of a row that is locked FOR KEY SHARE.
-    if (locked.mode == LockMode::kKeyShared && mode != LockMode::kKeyShared &&
+    if (locked.mode() == LockMode::kKeyShared && mode != LockMode::kKeyShared &&
         locked.present == rows.present(row)) {
       locked.version = version;
     }
-    locked.mode = std::max(locked.mode, mode);
-    if (locked.mode == LockMode::kKeyShared) return Status();
+    locked.modes.add(mode, buffer_.statement());
+    if (locked.mode() == LockMode::kKeyShared) return Status();
     // A tombstone may have been collected meanwhile.
     if (locked.version == version || (!locked.present && version == Timestamp())) return Status();
     if (channel_.node().options.bugs.write_past_lost_lock) {
@@ -145,7 +175,8 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
-  locked_keys_.emplace_hint(at, key, Locked{version, mode, buffer_.sequence(), rows.present(row)});
+  locked_keys_.emplace_hint(
+      at, key, Locked{version, {mode, buffer_.statement()}, buffer_.sequence(), rows.present(row)});
   return Status();
 }
 
@@ -241,6 +272,7 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
   if (local.leaseholder == nullptr) return false;
   if (takes_lock(options)) {
     note_lock_sent(local.descriptor->id, local.descriptor->span, keys[0], options.lock);
+    for (const Bytes& key : keys) log_lock(key);
   }
   std::swap(got_.rows, *out);
   const bool answered = local.leaseholder->try_get(
@@ -280,7 +312,10 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
     }
     RangeId range = cached->id;
     uint64_t generation = cached->generation;
-    if (takes_lock(options)) note_lock_sent(range, cached->span, key, options.lock);
+    if (takes_lock(options)) {
+      note_lock_sent(range, cached->span, key, options.lock);
+      log_lock(key);
+    }
     Timestamp at = channel_.header.read_ts;
     GetRequest request;
     request.keys.push_back(key);
@@ -370,6 +405,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
   for (const KeyGroup& g : *groups) {
     if (takes_lock(options)) {
       note_lock_sent(g.target.id, g.target.span, views[g.begin], options.lock);
+      for (size_t k = g.begin; k < g.end; ++k) log_lock(views[k]);
     }
     std::vector<Bytes> asked(views.begin() + g.begin, views.begin() + g.end);
     sends.push_back(send_get(g.target, std::move(asked), options));
@@ -476,6 +512,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     KeySpan here = clip(options.span, target->span);
     if (options.lock != LockMode::kNone) {
       note_lock_sent(target->id, target->span, here.start, options.lock);
+      log_lock(here);
     }
     Timestamp at = channel_.header.read_ts;
     ScanRequest request;
@@ -550,6 +587,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
   }
   if (takes_lock(options)) {
     note_lock_sent(local.descriptor->id, local.descriptor->span, scan_.span.start, options.lock);
+    log_lock(scan_.span);
   }
   scan_.reverse = options.reverse;
   scan_.rows_max = options.rows_max;

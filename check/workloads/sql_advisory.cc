@@ -54,7 +54,7 @@ Task<Status> SqlAdvisory::raise_pair(SqlClient* client, Random* random) {
 Task<Status> SqlAdvisory::compare_pair(SqlClient* client, Random* random) {
   // Then a row lock stands for the snapshot, and only a commit that writes shows that it was held.
   const bool locks = random->chance(0.5);
-  // The holder may wait for that row: a cycle that only the timeout ends.
+  // The holder may wait for that row: the timeout ends most such cycles before they are found.
   std::string text = fmt::format(
       "BEGIN ISOLATION LEVEL {}; SET LOCAL lock_timeout = 1000; "
       "SELECT n FROM pair_first WHERE id = 1{}",

@@ -7,6 +7,7 @@
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_guard.h"
 #include "check/workloads/sql_keys.h"
+#include "check/workloads/sql_locks.h"
 #include "check/workloads/sql_migrate.h"
 #include "check/workloads/sql_notify.h"
 #include "check/workloads/sql_partition.h"
@@ -29,6 +30,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
       {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
       {"sql-migrate", make_workload<SqlMigrate>},     {"sql-guard", make_workload<SqlGuard>},
+      {"sql-locks", make_workload<SqlLocks>},
   };
   return kKinds;
 }

@@ -38,6 +38,7 @@ class LockTable::Waiter {
   bool queued = false;
   bool granted = false;
   bool upgrade = false;
+  bool passes = false;
   Status reason;
   LockUse use(TxnId blocker, NodeId blocker_node) const {
     return {key_,    mode,         txn.id, txn.coordinator,
@@ -78,7 +79,7 @@ const LockTable::Holder* LockTable::Lock::find(const TxnId& txn) const {
 }
 bool LockTable::Lock::compatible(const TxnId& txn, LockMode mode) const {
   return std::all_of(holders.begin(), holders.end(), [&](const Holder& h) {
-    return h.txn.id == txn || !in_conflict(mode, h.mode);
+    return h.txn.id == txn || !in_conflict(mode, h.mode());
   });
 }
 
@@ -104,12 +105,12 @@ LockTable::Lock& LockTable::make(BytesView key) {
 
 void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged) {
   if (Holder* own = lock.find(txn.id)) {
-    own->mode = std::max(own->mode, mode);
+    own->modes.add(mode, txn.own.upto);
     own->staged |= staged;
     own->txn = txn;
     return;
   }
-  lock.holders.push_back({txn, mode, staged});
+  lock.holders.push_back({txn, HeldModes(mode, txn.own.upto), staged});
   held_[txn.id].push_back(&lock);
 }
 
@@ -119,14 +120,18 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
     hold(make(key), txn, mode, false);
     return true;
   }
-  const Holder* own = lock->find(txn.id);
+  Holder* own = lock->find(txn.id);
   // Nor does who holds it pass by another's intent or run, which are the row's next version: part
   // of the runs may be published already.
   if (!lock->compatible(txn.id, mode)) {
-    MARK_IF(own != nullptr && own->mode >= mode, "range: an intent stands on a row that is locked");
+    MARK_IF(own != nullptr && own->mode() >= mode,
+            "range: an intent stands on a row that is locked");
     return false;
   }
-  if (own != nullptr && own->mode >= mode) return true;
+  if (own != nullptr && own->mode() >= mode) {
+    own->modes.add(mode, txn.own.upto);
+    return true;
+  }
   // Nobody overtakes the queue, except a holder that wants more: those behind wait for it anyway.
   if (own == nullptr && !lock->queue.empty()) return false;
   hold(*lock, txn, mode, false);
@@ -136,7 +141,7 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
 bool LockTable::holds(BytesView key, const TxnId& txn, LockMode mode) const {
   const Lock* lock = find(key);
   const Holder* own = lock == nullptr ? nullptr : lock->find(txn);
-  return own != nullptr && own->mode >= mode;
+  return own != nullptr && own->mode() >= mode;
 }
 
 bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {
@@ -148,14 +153,14 @@ bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {
 LockMode LockTable::write_mode(BytesView key, const TxnId& txn) const {
   const Lock* lock = find(key);
   const Holder* own = lock == nullptr ? nullptr : lock->find(txn);
-  return own != nullptr && is_exclusive(own->mode) ? own->mode : LockMode::kExclusive;
+  return own != nullptr && is_exclusive(own->mode()) ? own->mode() : LockMode::kExclusive;
 }
 
 const TxnHeader* LockTable::blocker(BytesView key, const TxnId& txn, LockMode mode) const {
   const TxnHeader* found = nullptr;
   if (const Lock* lock = find(key)) {
     for (const Holder& h : lock->holders)
-      if (h.txn.id != txn && (found == nullptr || in_conflict(h.mode, mode))) found = &h.txn;
+      if (h.txn.id != txn && (found == nullptr || in_conflict(h.mode(), mode))) found = &h.txn;
   }
   return found;
 }
@@ -180,7 +185,7 @@ void LockTable::enqueue(Lock& lock, Waiter& waiter) {
   waiter.since = executor_.now();
   const TxnHeader* blocker = lock.queue.empty() ? nullptr : &lock.queue.front()->txn;
   for (const Holder& h : lock.holders)
-    if (h.txn.id != waiter.txn.id && in_conflict(waiter.mode, h.mode)) blocker = &h.txn;
+    if (h.txn.id != waiter.txn.id && in_conflict(waiter.mode, h.mode())) blocker = &h.txn;
   if (blocker != nullptr) {
     waiter.first_blocker = blocker->id;
     waiter.first_blocker_node = blocker->coordinator;
@@ -207,6 +212,7 @@ runtime::Task<Status> LockTable::wait(Bytes key, TxnHeader txn, LockMode mode,
   const runtime::Instant timeout =
       lock_timeout.count() > 0 ? executor_.now() + lock_timeout : runtime::Instant::never();
   Waiter waiter(*this, key, txn, mode);
+  waiter.passes = passes;
   enqueue(*lock, waiter);
   if (!drop_orphans(*lock)) grant(*lock);
   while (waiter.queued) {
@@ -252,7 +258,7 @@ void LockTable::grant(Lock& lock) {
     // A grant that its waiter does not live to see is handed on whole; one that adds to what is
     // held is not undone: the rest ends with the transaction.
     first.granted = lock.find(first.txn.id) == nullptr;
-    hold(lock, first.txn, first.mode, false);
+    if (first.granted || !first.passes) hold(lock, first.txn, first.mode, false);
     first.wake.wake_all();
   }
   if (lock.holders.empty() && lock.queue.empty()) locks_.erase(locks_.find(lock.key));
@@ -336,8 +342,7 @@ void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
 
 void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
                               const std::function<bool(BytesView)>& gone) {
-  auto held = held_.find(txn);
-  if (held == held_.end()) return;
+  if (!held_.contains(txn)) return;
   std::vector<Lock*> dropped;
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
     Lock& lock = it->second;
@@ -350,12 +355,48 @@ void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
       own->staged = true;
     }
   }
-  if (dropped.empty()) return;
+  release_these(dropped, txn);
+}
+
+void LockTable::release_these(const std::vector<Lock*>& locks, const TxnId& txn) {
+  if (locks.empty()) return;
   // By address: a large transaction's other locks are not in the processor's cache.
-  const absl::flat_hash_set<const Lock*> addresses(dropped.begin(), dropped.end());
-  std::erase_if(held->second, [&](const Lock* lock) { return addresses.contains(lock); });
-  if (held->second.empty()) held_.erase(held);
-  let_go(dropped, txn);
+  const absl::flat_hash_set<const Lock*> addresses(locks.begin(), locks.end());
+  const auto is_released = [&](const Lock* lock) { return addresses.contains(lock); };
+  std::vector<Lock*>& held = held_.at(txn);
+  // Those of a savepoint are the last ones.
+  size_t left = locks.size();
+  for (; left > 0 && is_released(held.back()); --left) held.pop_back();
+  if (left > 0) std::erase_if(held, is_released);
+  if (held.empty()) held_.erase(txn);
+  let_go(locks, txn);
+}
+
+void LockTable::rollback(const TxnId& txn, const UndoneLocks& undone) {
+  const auto is_undone = [&](const Waiter* w) {
+    return w->txn.id == txn && w->txn.own.upto >= undone.savepoint &&
+           w->txn.own.upto <= undone.last;
+  };
+  std::vector<Lock*> released;
+  for (const KeySpan& span : undone.spans) {
+    for (auto it = locks_.lower_bound(span.start);
+         it != locks_.end() && span.contains(it->first);) {
+      Lock& lock = (it++)->second;
+      // The request of a cancelled statement may still be queued.
+      if (const auto w = std::ranges::find_if(lock.queue, is_undone); w != lock.queue.end())
+        end_wait(lock, **w, aborted("the statement was rolled back while it waited for a lock"));
+      Holder* own = lock.find(txn);
+      if (own != nullptr && own->mode() == LockMode::kNone) continue;  // spans may overlap
+      if (own != nullptr && !own->staged && own->modes.last_asked() <= undone.last)
+        own->modes.rollback_to(undone.savepoint);
+      if (own != nullptr && own->mode() == LockMode::kNone)
+        released.push_back(&lock);
+      else
+        grant(lock);
+    }
+  }
+  MARK_IF(!released.empty(), "range: a rollback to a savepoint releases locks");
+  release_these(released, txn);
 }
 
 std::optional<Bytes> LockTable::held_by_others(BytesView first, BytesView last, const TxnId& txn,
@@ -406,7 +447,9 @@ void LockTable::split_off(BytesView at, LockTable& right) {
     Lock& lock = it->second;
     for (const Holder& h : lock.holders) {
       MARK("range: locks move to a split's child");
-      right.hold(right.make(lock.key), h.txn, h.mode, h.staged);
+      Lock& there = right.make(lock.key);
+      right.hold(there, h.txn, h.mode(), h.staged);
+      there.find(h.txn.id)->modes = h.modes;
       forget(h.txn.id, lock.key);
     }
     it = locks_.erase(it);
@@ -419,7 +462,7 @@ std::vector<LockInfo> LockTable::list(bool only_contended) const {
   for (const auto& [key, lock] : locks_) {
     if (only_contended && lock.queue.empty()) continue;
     for (const Holder& h : lock.holders) {
-      LockInfo info{key, h.mode, h.txn, {}, {}};
+      LockInfo info{key, h.mode(), h.txn, {}, {}};
       for (const Waiter* w : lock.queue) {
         info.waiters.push_back(w->txn);
         info.waiter_modes.push_back(w->mode);
@@ -445,14 +488,14 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
   for (const auto& [key, lock] : locks_) {
     if (held >= query.held_max && waits_.empty()) break;
     for (const Holder& h : lock.holders)
-      if (held++ < query.held_max) out.push_back({key, h.mode, h.txn.id, h.txn.coordinator});
+      if (held++ < query.held_max) out.push_back({key, h.mode(), h.txn.id, h.txn.coordinator});
     for (const Waiter* w : lock.queue) {
       const auto add = [&](const TxnHeader& blocker) {
         if (blocker.id != w->txn.id && waits++ < query.waits_max)
           out.push_back(w->use(blocker.id, blocker.coordinator));
       };
       for (const Holder& h : lock.holders)
-        if (in_conflict(w->mode, h.mode)) add(h.txn);
+        if (in_conflict(w->mode, h.mode())) add(h.txn);
       if (lock.compatible(w->txn.id, w->mode)) add(lock.queue.front()->txn);
     }
   }
@@ -463,7 +506,7 @@ std::vector<LockTable::Exported> LockTable::export_held() const {
   std::vector<Exported> out;
   for (const auto& [key, lock] : locks_) {
     for (const Holder& h : lock.holders) {
-      if (!h.staged) out.push_back({key, h.mode, h.txn});
+      if (!h.staged) out.push_back({key, h.mode(), h.txn});
     }
   }
   return out;
@@ -474,7 +517,9 @@ void LockTable::import_held(const std::vector<Exported>& locks) {
     Lock& lock = make(e.key);
     MARK_IF(!lock.compatible(e.txn.id, e.mode),
             "range: a lock that comes with a lease meets another");
-    if (lock.compatible(e.txn.id, e.mode)) hold(lock, e.txn, e.mode, false);
+    if (!lock.compatible(e.txn.id, e.mode)) continue;
+    hold(lock, e.txn, e.mode, false);
+    lock.find(e.txn.id)->modes.add(e.mode, 0);  // it may be older than any savepoint
   }
 }
 
@@ -486,7 +531,7 @@ std::string LockTable::to_string() const {
   for (const auto& [key, lock] : locks_) {
     out += escape_bytes(key) + ":";
     for (const Holder& h : lock.holders)
-      out += " [" + one(h.txn, h.mode) + (h.staged ? " staged]" : "]");
+      out += " [" + one(h.txn, h.mode()) + (h.staged ? " staged]" : "]");
     for (const Waiter* w : lock.queue) out += " <- " + one(w->txn, w->mode);
     out += "\n";
   }

@@ -25,6 +25,7 @@
 
 #include "base/limits.h"
 #include "range/api.h"
+#include "range/held_modes.h"
 #include "range/lock_use.h"
 #include "runtime/sync.h"
 
@@ -78,6 +79,10 @@ class LockTable {
   // intent. True if it has released that many.
   bool release_some(const TxnId& txn, size_t count);
 
+  // Weakens or releases locks, and ends those statements' waits. The request may come late: a lock
+  // that a later statement has asked for stays as it is (safety: savepoint-locks).
+  void rollback(const TxnId& txn, const UndoneLocks& undone);
+
   // What the transaction holds in [first, last] and `gone` names, since a run of its stands for it
   // now; not what stands for intents. Where others wait it stays, as the run's: they would be
   // granted it, and who holds a lock looks no further.
@@ -117,8 +122,9 @@ class LockTable {
  private:
   struct Holder {
     TxnHeader txn;
-    LockMode mode;
+    HeldModes modes;
     bool staged = false;
+    LockMode mode() const { return modes.strongest(); }
   };
   struct Lock {
     Bytes key;
@@ -136,6 +142,7 @@ class LockTable {
   void hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged);
   void drop_holder(Lock& lock, const TxnId& txn);
   void let_go(const std::vector<Lock*>& locks, const TxnId& txn);
+  void release_these(const std::vector<Lock*>& locks, const TxnId& txn);
   bool drop_orphans(Lock& lock);
   void grant(Lock& lock);  // may erase it
   void enqueue(Lock& lock, Waiter& waiter);

@@ -101,6 +101,7 @@ struct LatchScript : ScriptWorld {
 // lock 1 key=a mode=x      wait 2 key=a mode=s [timeout=MS]    staged 1 key=a
 // release 1 key=a          release_all 1 [staged]              wake    victim 2    dead 1
 // split at=m               hand_over (to the right table)      cancel 2    advance ms=300
+// lock and wait also take statement=N      rollback 1 savepoint=2 last=3
 struct LockScript : ScriptWorld {
   std::set<uint64_t> dead;
   LockTable left{env.executor(), [this](const TxnHeader& t) { return alive(t); }};
@@ -110,17 +111,17 @@ struct LockScript : ScriptWorld {
 
   bool alive(const TxnHeader& t) const { return !dead.contains(t.coordinator.value); }
 
-  static Task<void> wait(LockScript* self, std::string name, Bytes key, LockMode mode,
+  static Task<void> wait(LockScript* self, TxnHeader header, Bytes key, LockMode mode,
                          runtime::CancelToken token, runtime::Duration timeout) {
-    TxnHeader header = script_txn(number(name));
     Status s =
         co_await self->left.wait(key, header, mode, token, runtime::Instant::never(), timeout);
-    self->tell("T" + name, s);
+    self->tell("T" + std::to_string(header.id.high), s);
   }
 
   std::string handle(const Command& c) {
     const std::string name = c.args.empty() ? "" : c.args[0].first;
-    const TxnHeader who = script_txn(number(name));
+    TxnHeader who = script_txn(number(name));
+    who.own.upto = c.get_u64("statement", 0);
     const std::string letter = c.get("mode", "x");
     const LockMode mode = letter == "k"   ? LockMode::kKeyShared
                           : letter == "s" ? LockMode::kShared
@@ -132,7 +133,7 @@ struct LockScript : ScriptWorld {
       said = left.try_lock(key, who, mode) ? "taken\n" : "in the way\n";
     } else if (c.name == "wait") {
       sources[name] = runtime::CancelSource();
-      scope.spawn_now(wait(this, name, key, mode, sources[name].token(),
+      scope.spawn_now(wait(this, who, key, mode, sources[name].token(),
                            std::chrono::milliseconds(c.get_u64("timeout", 0))));
     } else if (c.name == "staged") {
       left.add_staged(key, who);
@@ -140,6 +141,9 @@ struct LockScript : ScriptWorld {
       left.release(key, who.id);
     } else if (c.name == "release_all") {
       left.release_all(who.id, c.has("staged"));
+    } else if (c.name == "rollback") {
+      left.rollback(who.id,
+                    {c.get_u64("savepoint"), c.get_u64("last"), {KeySpan::all(), KeySpan::all()}});
     } else if (c.name == "wake") {
       left.wake_all();
     } else if (c.name == "victim") {

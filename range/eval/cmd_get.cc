@@ -64,19 +64,43 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
   return Verdict::kDone;
 }
 
-Verdict locking_get(Evaluation& e, BytesView key, const GetView& request, GetResponse& out) {
+// Instead of the lock. One wait is enough: on a busy row there is always a next holder. A commit that
+// is under way is waited for each time, since it may have been acknowledged.
+Verdict wait_for_holders(Evaluation& e, const GetView& request, size_t at,
+                         const std::optional<Intent>& intent) {
+  const BytesView key = request.keys[at];
+  if (at >= e.keys_peeked && e.state.locks.blocked(key, e.txn.id, request.lock)) {
+    MARK("range: a peek waits for a row's holder");
+    e.keys_peeked = at + 1;
+    return e.block_on_lock(key, request.lock, true);
+  }
+  if (intent && !intent->lock_only) return e.block_on_intent(key, *intent);
+  const RunRecord* run = e.state.runs.empty() ? nullptr : staged_run(e, key, Timestamp::max());
+  return run != nullptr ? block_on_run(e, key, *run) : Verdict::kDone;
+}
+
+Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetResponse& out) {
+  const BytesView key = request.keys[at];
   auto intent = e.foreign_intent(key);
   if (!intent.ok()) return e.fail(intent.status());
+  // NOWAIT and SKIP LOCKED are about open transactions. This commit may have been acknowledged.
+  const bool avoids_holders =
+      request.wait == WaitPolicy::kNoWait || request.wait == WaitPolicy::kSkipLocked;
+  if (*intent && avoids_holders) return e.block_on_intent(key, **intent);
   if (*intent) e.state.locks.add_staged(key, (*intent)->header());
   if (!e.state.runs.empty()) {
     bool found = false;
     if (Verdict v = own_get(e, key, out.rows, &found); v != Verdict::kDone || found) return v;
     auto run = foreign_run_row(e, key);
     if (!run.ok()) return e.fail(run.status());
+    if (*run != nullptr && (*run)->staged && avoids_holders) return block_on_run(e, key, **run);
     if (*run != nullptr) e.state.locks.add_staged(key, (*run)->header());
   }
   bool skipped = false;
-  if (Verdict v = e.lock(key, request.lock, request.wait, &skipped); v != Verdict::kDone) return v;
+  const Verdict locked = request.wait == WaitPolicy::kPeek
+                             ? wait_for_holders(e, request, at, *intent)
+                             : e.lock(key, request.lock, request.wait, &skipped);
+  if (locked != Verdict::kDone) return locked;
   if (skipped) {
     out.rows.add_absent(key, Timestamp());
     return Verdict::kDone;
@@ -129,10 +153,11 @@ Verdict passing_get(Evaluation& e, BytesView key, const GetView& request, RowSet
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
-  for (const Bytes& key : request.keys) {
+  for (size_t at = 0; at < request.keys.size(); ++at) {
+    const Bytes& key = request.keys[at];
     Verdict v = request.lock == LockMode::kNone     ? plain_get(e, key, request, out.rows)
                 : request.wait == WaitPolicy::kPass ? passing_get(e, key, request, out.rows)
-                                                    : locking_get(e, key, request, out);
+                                                    : locking_get(e, request, at, out);
     if (v != Verdict::kDone) return v;
   }
   return Verdict::kDone;

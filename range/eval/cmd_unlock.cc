@@ -4,8 +4,12 @@
 
 namespace quorate::range {
 
-Verdict eval_unlock(Evaluation& e) {
+Verdict eval_unlock(Evaluation& e, const UnlockRequest& request) {
   if (!e.txn.id) return e.fail(internal_error("unlocking needs a transaction"));
+  if (request.only) {
+    e.state.locks.rollback(e.txn.id, *request.only);
+    return Verdict::kDone;
+  }
   if (e.may_yield && e.state.locks.release_some(e.txn.id, e.context.limits().unlock_yield_rows)) {
     MARK("range: a long unlock lets others run");
     return Verdict::kYield;

@@ -26,6 +26,7 @@ Verdict Evaluation::lock(BytesView key, LockMode mode, WaitPolicy policy, bool* 
   switch (policy) {
     case WaitPolicy::kBlock:
     case WaitPolicy::kPass:
+    case WaitPolicy::kPeek:
       return block_on_lock(key, mode);
     case WaitPolicy::kSkipLocked:
       *skipped = true;

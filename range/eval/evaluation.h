@@ -110,7 +110,8 @@ struct Evaluation {
   Timestamp need;
   Blocked blocked;
   Status error;
-  Bytes conflict = {};  // the row because of which it failed, or a refresh did
+  Bytes conflict = {};     // the row because of which it failed, or a refresh did
+  size_t keys_peeked = 0;  // WaitPolicy::kPeek: so many keys have had their wait
 
   void reset() {
     writes.clear();
@@ -183,7 +184,7 @@ Verdict eval_lay_run(Evaluation& e, const LayRunRequest& request, LayRunResponse
 Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
                           ResolveRunsResponse& out);
 Verdict eval_keep_pending(Evaluation& e, const KeepPendingRequest& request);
-Verdict eval_unlock(Evaluation& e);
+Verdict eval_unlock(Evaluation& e, const UnlockRequest& request);
 Verdict eval_gc(Evaluation& e, const GcRequest& request);
 Verdict eval_clear(Evaluation& e, const ClearRequest& request, ClearResponse& out);
 

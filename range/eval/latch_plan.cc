@@ -169,7 +169,10 @@ struct LiesIn {
   }
   bool operator()(const PushRequest& r) const { return span.contains(r.anchor); }
   bool operator()(const QueryIntentRequest& r) const { return span.contains(r.key); }
-  bool operator()(const UnlockRequest&) const { return true; }
+  bool operator()(const UnlockRequest& r) const {
+    return !r.only ||
+           std::ranges::all_of(r.only->spans, [&](const KeySpan& s) { return span.contains(s); });
+  }
   bool operator()(const HeartbeatRequest& r) const { return span.contains(r.anchor); }
   bool operator()(const SplitRequest& r) const { return r.at.empty() || span.contains(r.at); }
   bool operator()(const TransferLeaseRequest&) const { return true; }

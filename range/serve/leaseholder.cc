@@ -394,7 +394,7 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
   if (auto* r = std::get_if<ResolveRunsRequest>(&request))
     return eval_resolve_runs(e, *r, into(std::in_place_type<ResolveRunsResponse>));
   if (auto* r = std::get_if<KeepPendingRequest>(&request)) return eval_keep_pending(e, *r);
-  if (std::holds_alternative<UnlockRequest>(request)) return eval_unlock(e);
+  if (auto* r = std::get_if<UnlockRequest>(&request)) return eval_unlock(e, *r);
   if (auto* r = std::get_if<HeartbeatRequest>(&request)) return eval_heartbeat(e, *r);
   if (auto* r = std::get_if<GcRequest>(&request)) return eval_gc(e, *r);
   if (auto* r = std::get_if<ClearRequest>(&request))

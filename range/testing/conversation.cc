@@ -33,6 +33,7 @@ WaitPolicy policy_of(const Script& c) {
   const std::string wait = c.get("wait", "");
   if (wait == "nowait") return WaitPolicy::kNoWait;
   if (wait == "pass") return WaitPolicy::kPass;
+  if (wait == "peek") return WaitPolicy::kPeek;
   return wait == "skip" ? WaitPolicy::kSkipLocked : WaitPolicy::kBlock;
 }
 

@@ -90,7 +90,7 @@ constexpr SupportKind last_value(SupportKind) { return SupportKind::kOutdated; }
 constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kVoterOutgoing; }
 constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
 constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
-constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPass; }
+constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPeek; }
 constexpr ValueForm last_value(ValueForm) { return ValueForm::kDecimal; }
 constexpr PartialFunction last_value(PartialFunction) { return PartialFunction::kMax; }
 constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }

@@ -147,6 +147,14 @@ Task<Status> Portals::settle_portals(const Plan* next) {
   co_return Status();
 }
 
+bool Portals::hold_locked_rows() const {
+  return std::ranges::any_of(open, [](const auto& entry) {
+    const Portal& p = *entry.second;
+    if (p.execution == nullptr || !(p.is_cursor || (p.kept && !p.done))) return false;
+    return !p.statement->plan->read_only || p.statement->plan->calls_routines;
+  });
+}
+
 // --- cursors ---
 
 Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {

@@ -65,6 +65,8 @@ class Portals {
   runtime::Task<Status> execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink);
   // `next`: the plan that is about to run. Null: a statement without one, which may write.
   runtime::Task<Status> settle_portals(const Plan* next);
+  // Whether one may have locked rows ahead of giving them. Those locks must outlast a savepoint.
+  bool hold_locked_rows() const;
 
   // --- cursors ---
   Result<PlanRef> plan_with_keys(const CachedStatement& statement);

@@ -213,6 +213,7 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
   t_.txn->set_cancel(s_.cancel);
   t_.block = Block::kExplicit;
   s_.portals.drop_newer_than(s.mark);
+  if (!s_.portals.hold_locked_rows()) co_await t_.txn->unlock_since(s.mark);
   if (!t_.participants.empty()) co_await t_.participants.rollback_to(s.participant_marks);
   // An exception handler that undoes no DDL leaves its statement the catalog that it has.
   if (t_.writer != nullptr && (!s_.in_routine() || t_.writer->mark() != s.catalog_mark)) {
@@ -367,6 +368,8 @@ Task<void> TransactionBlock::failed() {
     co_await t_.txn->rollback();
     t_.txn.reset();
     s_.versions.drop_catalog();
+  } else if (t_.txn != nullptr && !s_.portals.hold_locked_rows()) {
+    co_await t_.txn->unlock_since(last->mark);
   }
   if (!t_.participants.empty()) co_await t_.participants.rollback_to(marks);
 }

@@ -175,6 +175,8 @@ class Insert : public WriteOperator {
       co_return Status();
     }
     written_ += rows.size();
+    if (node_.conflict != nullptr && node_.conflict->do_nothing)
+      CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
     CO_RETURN_IF_ERROR(co_await writer_.probe(&rows));
     for (NewRow& row : rows) {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());

@@ -62,6 +62,9 @@ class RowWriter {
   // Locks and reads the unique keys of all rows at once; marks what is there, rows of this
   // statement included.
   runtime::Task<Status> probe(std::vector<NewRow>* rows);
+  // ON CONFLICT DO NOTHING, before probe(): removes the rows whose key in one of these indexes (none:
+  // in any) is taken. Waits for the writers of those keys' rows, and locks nothing (taken_keys.cc).
+  runtime::Task<Status> skip_taken(std::vector<NewRow>* rows, std::span<const uint32_t> arbiters);
   // After probe(); 23505 where a key is taken.
   Status insert(const NewRow& row);
   // The same for a row of a statement that writes many, and reads none of them: neither probed nor

@@ -6,6 +6,7 @@
 #include "sql/services/advisory/session_part.h"
 #include "sql/services/functions.h"
 #include "sql/system/rows.h"
+#include "values/types/array.h"
 #include "values/types/date_time.h"
 
 namespace quorate::sql {
@@ -119,6 +120,20 @@ Result<Datum> blocking_pids(SessionServices& services, Args args) {
                               other != nullptr ? other->blocked_by : std::vector<int32_t>());
 }
 
+// (pid, pids): whether it waits for one of them. A wait for a schema change names no session, and counts.
+Result<Datum> is_blocked_by(SessionServices& services, Args args) {
+  const Array pids = Array::open(args[1]);
+  if (std::ranges::any_of(pids.values, &Datum::is_null))
+    return invalid_argument("array must not contain nulls", sqlstate::kNullValueNotAllowed);
+  ASSIGN_OR_RETURN(const SessionRow* other, find_session(services, args[0].as_int()));
+  if (other == nullptr) return Datum::of_bool(false);
+  const auto blocks = [other](const Datum& pid) {
+    return std::ranges::count(other->blocked_by, pid.as_int()) > 0;
+  };
+  return Datum::of_bool(other->wait_event == wait_event::kSchemaChange.name ||
+                        std::ranges::any_of(pids.values, blocks));
+}
+
 Status may_signal(const SessionContext& session, Oid role, bool terminates) {
   const Rights own = session.rights();
   if (!own.superuser() && Rights(*session.present(), session.state.database, role).superuser())
@@ -175,6 +190,8 @@ Result<Datum> reset_statements(SessionServices& services, Args args) {
 
 constexpr FunctionInfo kOtherSessionFunctions[] = {
     waiting_function<blocking_pids>(2561, "pg_blocking_pids", oid::kInt4Array, {oid::kInt4}),
+    waiting_function<is_blocked_by>(3378, "pg_isolation_test_session_is_blocked", oid::kBool,
+                                    {oid::kInt4, oid::kInt4Array}),
     waiting_function<stop_backend<false>>(2171, "pg_cancel_backend", oid::kBool, {oid::kInt4}),
     waiting_function<stop_backend<true>>(2096, "pg_terminate_backend", oid::kBool,
                                          {oid::kInt4, oid::kInt8}, {.defaults = 1}),

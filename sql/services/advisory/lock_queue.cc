@@ -7,8 +7,6 @@
 namespace quorate::sql::advisory {
 namespace {
 
-using Owner = std::pair<LeaseId, uint64_t>;
-
 bool conflict(const Claim& a, const Claim& b) {
   return !(a.shared && b.shared) && a.owner() != b.owner();
 }
@@ -18,7 +16,7 @@ bool is_newer(const Claim& a, const Claim& b) {
 }
 
 // Follows the waits from `start`: for holders, and with `by_order` also for earlier waiters.
-bool waits_for_itself(const Queues& queues, const Claim& start, bool by_order) {
+bool waits_for_itself(const Queues& queues, const Claim& start, RowWaits rows, bool by_order) {
   std::map<Owner, std::pair<const Queue*, size_t>> waits;
   for (const auto& [name, queue] : queues)
     for (size_t i = 0; i < queue.size(); ++i)
@@ -28,14 +26,20 @@ bool waits_for_itself(const Queues& queues, const Claim& start, bool by_order) {
   std::vector<Owner> open{start.owner()};
   while (!open.empty()) {
     const auto wait = waits.extract(open.back());
+    const auto blockers = rows.extract(open.back());
     open.pop_back();
+    if (!blockers.empty()) {
+      if (std::ranges::count(blockers.mapped(), start.owner()) > 0) return true;
+      open.insert(open.end(), blockers.mapped().begin(), blockers.mapped().end());
+    }
     if (wait.empty()) continue;
     const auto [queue, at] = wait.mapped();
     for (size_t i = 0; i < queue->size(); ++i) {
       const Claim& other = (*queue)[i];
       if (!(other.granted || (by_order && i < at)) || !conflict(other, (*queue)[at])) continue;
       if (other.owner() == start.owner()) return true;
-      if (waits.contains(other.owner())) open.push_back(other.owner());
+      if (waits.contains(other.owner()) || rows.contains(other.owner()))
+        open.push_back(other.owner());
     }
   }
   return false;
@@ -65,9 +69,9 @@ void grant_waiters(Queue& queue) {
   }
 }
 
-Cycle find_cycle(const Queues& queues, const Claim& waiter) {
-  if (waits_for_itself(queues, waiter, false)) return Cycle::kDeadlock;
-  return waits_for_itself(queues, waiter, true) ? Cycle::kQueueOrder : Cycle::kNone;
+Cycle find_cycle(const Queues& queues, const Claim& waiter, const RowWaits& rows) {
+  if (waits_for_itself(queues, waiter, rows, false)) return Cycle::kDeadlock;
+  return waits_for_itself(queues, waiter, rows, true) ? Cycle::kQueueOrder : Cycle::kNone;
 }
 
 }  // namespace quorate::sql::advisory

@@ -21,6 +21,8 @@ struct LeaseId {
   friend auto operator<=>(const LeaseId&, const LeaseId&) = default;
 };
 
+using Owner = std::pair<LeaseId, uint64_t>;  // a session
+
 // One session's request for a lock in one mode. Frozen: on disk.
 struct Claim {
   LeaseId lease;
@@ -30,7 +32,7 @@ struct Claim {
   uint64_t since = 0;  // Unix time in microseconds
 
   bool is(const Claim& other) const { return lease == other.lease && number == other.number; }
-  std::pair<LeaseId, uint64_t> owner() const { return {lease, session}; }
+  Owner owner() const { return {lease, session}; }
   friend bool operator==(const Claim&, const Claim&) = default;
   template <class A>
   void serialize(A& a) {
@@ -53,6 +55,8 @@ enum class Cycle : uint8_t {
   kQueueOrder,  // it ends when waiters overtake other waiters
   kDeadlock,    // told to the newest waiter of the cycle only, so that there is one victim
 };
-Cycle find_cycle(const Queues& queues, const Claim& waiter);
+// For whose row locks each one waits.
+using RowWaits = std::map<Owner, std::vector<Owner>>;
+Cycle find_cycle(const Queues& queues, const Claim& waiter, const RowWaits& rows = {});
 
 }  // namespace quorate::sql::advisory

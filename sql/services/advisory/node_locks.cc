@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "runtime/contain.h"
 #include "sql/services/advisory/lock_store.h"
+#include "sql/services/advisory/row_waits.h"
 #include "txn/retry.h"
 
 namespace quorate::sql::advisory {
@@ -101,12 +102,42 @@ Task<Result<bool>> NodeLocks::retry_step(TicketPtr ticket, Step step, CancelToke
   co_return no_lease();
 }
 
+Task<Result<Cycle>> NodeLocks::look_for_cycle(Claim claim, const WaitOptions* options) {
+  Result<Queues> queues = co_await read_queues(&client_, options->cancel);
+  if (!queues.ok()) co_return Cycle::kNone;
+  const Cycle among_claims = find_cycle(*queues, claim);
+  if (among_claims == Cycle::kDeadlock || !options->gather_waits ||
+      client_.planted.row_waits_unseen)
+    co_return among_claims;
+  const Activity before = co_await options->gather_waits();
+  if (find_cycle(*queues, claim, row_waits(*queues, before, before)) == among_claims)
+    co_return among_claims;
+  // A wait that is seen before and after the queues are read was there at their time.
+  queues = co_await read_queues(&client_, options->cancel);
+  if (!queues.ok()) co_return among_claims;
+  const Activity after = co_await options->gather_waits();
+  MARK("sql: a cycle may pass through row and advisory locks");
+  co_return find_cycle(*queues, claim, row_waits(*queues, before, after));
+}
+
+Task<void> NodeLocks::watch_for_cycles(TicketPtr ticket, const WaitOptions* options, Cycle* found) {
+  const std::string work = "looking for deadlocks";
+  for (;;) {
+    (void)co_await runtime::sleep_for(executor_, kDeadlockInterval);
+    Task<Result<Cycle>> job = look_for_cycle(ticket->claim, options);
+    const Result<Cycle> cycle = co_await runtime::contained(&client_.env(), work, std::move(job));
+    *found = cycle.ok() ? *cycle : Cycle::kNone;
+    if (*found != Cycle::kNone) ticket->granted.set();
+  }
+}
+
 Task<Result<bool>> NodeLocks::acquire(TicketPtr ticket, WaitOptions options) {
   const Instant began = executor_.now();
   const Instant give_up = options.timeout_ms > 0
                               ? began + std::chrono::milliseconds(options.timeout_ms)
                               : Instant::never();
-  Instant check_at = began + kDeadlockInterval;
+  Cycle cycle = Cycle::kNone;
+  runtime::TaskScope watcher(executor_);
   for (Step step = options.waits ? Step::kEnqueue : Step::kTry;;) {
     CO_ASSIGN_OR_RETURN(const bool granted, co_await retry_step(ticket, step, options.cancel));
     if (ticket->lease->ended) co_return no_lease();
@@ -117,17 +148,16 @@ Task<Result<bool>> NodeLocks::acquire(TicketPtr ticket, WaitOptions options) {
       co_return deadline_exceeded("canceling statement due to lock timeout",
                                   sqlstate::kLockNotAvailable);
     }
-    if (options.holds_others && executor_.now() >= check_at) {
-      const Result<Queues> queues = co_await read_queues(&client_, options.cancel);
-      const Cycle cycle = queues.ok() ? find_cycle(*queues, ticket->claim) : Cycle::kNone;
-      // Not kAborted: running the statement again would release nothing.
-      if (cycle == Cycle::kDeadlock) {
-        co_return failed_precondition("deadlock detected", sqlstate::kDeadlockDetected)
-            .with_detail("Sessions wait for each other's advisory locks.");
-      }
-      if (cycle == Cycle::kQueueOrder) step = Step::kOvertake;
-      check_at = executor_.now() + kDeadlockInterval;
+    if (options.holds_others && watcher.size() == 0)
+      watcher.spawn(watch_for_cycles(ticket, &options, &cycle));
+    // Not kAborted: running the statement again would release nothing.
+    if (cycle == Cycle::kDeadlock) {
+      co_return failed_precondition("deadlock detected", sqlstate::kDeadlockDetected)
+          .with_detail(
+              "The holder of the advisory lock waits for a lock of this session, directly or "
+              "through others.");
     }
+    if (std::exchange(cycle, Cycle::kNone) == Cycle::kQueueOrder) step = Step::kOvertake;
     const Duration pause = std::clamp<Duration>((executor_.now() - began) / 8, kPollMin, kPollMax);
     const Instant until = std::min(give_up, executor_.now() + pause);
     (void)co_await ticket->granted.wait(options.cancel, until);

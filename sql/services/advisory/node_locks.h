@@ -12,6 +12,7 @@
 
 #include "runtime/sync.h"
 #include "sql/services/advisory/lock_queue.h"
+#include "sql/system/activity.h"
 #include "txn/transaction.h"
 
 namespace quorate::sql::advisory {
@@ -36,8 +37,9 @@ using TicketPtr = std::shared_ptr<Ticket>;
 
 struct WaitOptions {
   bool waits = true;
-  bool holds_others = false;  // only then can the wait close a cycle
-  int64_t timeout_ms = 0;     // 0: none
+  bool holds_others = false;  // advisory or row locks: only then can the wait close a cycle
+  std::function<runtime::Task<Activity>()> gather_waits;  // of the cluster; may be empty
+  int64_t timeout_ms = 0;                                 // 0: none
   runtime::CancelToken cancel;
   std::function<void()> before_wait;  // called once, if the lock is not free
 };
@@ -66,6 +68,9 @@ class NodeLocks {
   runtime::Task<Result<bool>> run_step(TicketPtr ticket, Step step, runtime::CancelToken cancel);
   // The same, repeated after conflicts and lost answers while the lease lasts.
   runtime::Task<Result<bool>> retry_step(TicketPtr ticket, Step step, runtime::CancelToken cancel);
+  runtime::Task<Result<Cycle>> look_for_cycle(Claim claim, const WaitOptions* options);
+  // Beside a wait, until it is destroyed: sets `*found` and wakes the waiter.
+  runtime::Task<void> watch_for_cycles(TicketPtr ticket, const WaitOptions* options, Cycle* found);
   runtime::Task<void> remove_claims(std::vector<TicketPtr> tickets, Timestamp not_before);
   runtime::Task<void> renew(std::shared_ptr<Lease> lease);
   runtime::Task<void> watch(std::shared_ptr<Lease> lease);

@@ -28,7 +28,7 @@ Task<Result<bool>> SessionLocks::lock(Request request, bool for_transaction, int
     if (number_ == 0) number_ = node_.new_session();
     CO_ASSIGN_OR_RETURN(const TicketPtr ticket,
                         node_.new_ticket(request.name, request.shared, number_, pid));
-    options.holds_others = !held_.empty();
+    options.holds_others |= !held_.empty();
     // Listed before the wait, in which the session may be destroyed.
     held_[request].ticket = ticket;
     Result<bool> granted = co_await node_.acquire(ticket, options);

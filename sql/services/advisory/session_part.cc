@@ -67,6 +67,11 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
   options.timeout_ms = session.settings.typed().lock_timeout_ms;
   options.cancel = session.cancel;
   options.before_wait = session.statement.before_lock_wait;
+  options.holds_others = session.transaction.txn != nullptr && session.transaction.holds_rows();
+  if (services->node.server->activity() != nullptr)
+    options.gather_waits = [node = &services->node] {
+      return node->server->activity()->gather(*node->client.env().executor, {.sessions = true});
+    };
   const WaitScope wait(session.statement.waiting, wait_event::kAdvisoryLock);
   CO_ASSIGN_OR_RETURN(
       const bool granted,

@@ -314,14 +314,10 @@ KNOWN: dict[str, tuple[Rule, Schedule]] = {
         lambda d: any(e.step.is_ddl for e in d.open_events()) or any(
             q.failed and "schema change" in q.message for _, q in d.pairs),
         example("0 BEGIN", "0 SELECT id FROM team", "1 ALTER TABLE entry ALTER version TYPE bigint")),
-    "a cycle of advisory and row locks is not found": (
-        lambda d: d.answers("57014") and d.sent("advisory"),
-        example("0 BEGIN", "1 BEGIN", f"0 {TOUCH}", "1 SELECT pg_advisory_xact_lock(1)",
-                "0 SELECT pg_advisory_xact_lock(1)", f"1 {TOUCH}")),
     "ON CONFLICT and the check of a unique key take other locks": (
         lambda d: d.of_waits() and d.sent("INSERT INTO account"),
-        example("0 BEGIN", "0 INSERT INTO account VALUES (1, 21, 0, 1, 0) ON CONFLICT DO NOTHING RETURNING tag",
-                f"1 {TOUCH}")),
+        example("0 BEGIN", "0 SELECT id FROM account WHERE id = 1 FOR UPDATE",
+                "1 INSERT INTO account VALUES (1, 21, 0, 1, 0) ON CONFLICT DO NOTHING RETURNING tag")),
     "a lookup by primary key locks the key even if no row matches": (
         lambda d: d.of_waits() and d.misses_by_key(),
         example("0 BEGIN", "0 DELETE FROM account WHERE id = 9 RETURNING tag",
@@ -330,9 +326,6 @@ KNOWN: dict[str, tuple[Rule, Schedule]] = {
         lambda d: d.only_postgres_waits() and d.answers("23503") and d.sent("DELETE FROM entry"),
         example("0 BEGIN", "0 DELETE FROM entry WHERE tag = 11 RETURNING tag",
                 "1 DELETE FROM account WHERE id = 1 RETURNING tag", variant="restricted")),
-    "ROLLBACK TO keeps row locks": (
-        lambda d: d.of_waits() and d.sent("SAVEPOINT"),
-        example("0 BEGIN", "0 SAVEPOINT p", f"0 {TOUCH}", "0 ROLLBACK TO p", f"1 {TOUCH}")),
 }
 
 

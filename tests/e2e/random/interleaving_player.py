@@ -137,9 +137,8 @@ class Play:
         self.trace = Trace()
         self.busy: dict[int, Event] = {}
         self.now = -1
-        # Quorate neither shows the waits of schema changes, nor finds cycles through them or through advisory locks.
+        # Quorate neither shows the waits of schema changes, nor finds cycles through them.
         self.hidden_waits = schedule.has_ddl and not server.is_postgres
-        self.hidden_cycles = self.hidden_waits or schedule.has("advisory") and not server.is_postgres
 
     def run(self) -> None:
         todo = list(self.schedule.steps)
@@ -191,7 +190,7 @@ class Play:
                 return
             if quiet > HANG_SECONDS:
                 raise Fault("no answer", "; ".join(event.step.sql for event in self.busy.values()))
-            if self.hidden_cycles and time.monotonic() - max(since, cancelled) > 3 + 4 * self.patience:
+            if self.hidden_waits and time.monotonic() - max(since, cancelled) > 3 + 4 * self.patience:
                 cancelled = time.monotonic()
                 self.cancel_one()
             pause = min(pause * 1.6, 0.1)
