@@ -168,6 +168,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
   QUORATE_PLANTED(row_waits_unseen);      // an advisory waiter misses cycles through row locks
+  QUORATE_PLANTED(answer_before_known);   // known-before-answer: DDL waits for no other node
+  QUORATE_PLANTED(drop_unlisted);         // whole-change-list: a dropped object is not listed
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

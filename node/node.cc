@@ -1,6 +1,7 @@
 #include "node/node.h"
 
 #include "node/background_work.h"
+#include "node/catalog_service.h"
 #include "node/health_report.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/contain.h"
@@ -84,8 +85,11 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   }
   CO_RETURN_IF_ERROR(co_await kv_.start(token));
   scope_.spawn(report_health(&kv_));
-  catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), options_.catalog);
+  sql::CatalogOptions catalog = options_.catalog;
+  catalog.max_clock_offset_micros = kv_.clock().max_offset_micros();
+  catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), catalog);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
+  if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
   view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
   admin_ = std::make_unique<Admin>(kv_, *view_);
   admin_->leave = [this] { return leave(); };

@@ -160,6 +160,8 @@ constexpr PlantedName kPlanted[] = {
     {"older_locks_released", &PlantedBugs::older_locks_released},
     {"taken_key_unchecked", &PlantedBugs::taken_key_unchecked},
     {"row_waits_unseen", &PlantedBugs::row_waits_unseen},
+    {"answer_before_known", &PlantedBugs::answer_before_known},
+    {"drop_unlisted", &PlantedBugs::drop_unlisted},
     {"copy_fail_ends", &PlantedBugs::copy_fail_ends},
     {"finalize_without_promise", &PlantedBugs::finalize_without_promise},
     {"join_unfenced", &PlantedBugs::join_unfenced},

@@ -60,6 +60,8 @@ std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions op
     o.catalog.lease = std::chrono::milliseconds(1'500 + lease.below(3'000));
     o.catalog.renew = o.catalog.lease / 3;
   }
+  // Some nodes lag behind the others, as if all their notices were lost.
+  o.catalog.notices = lease.chance(0.7);
   o.kv = std::move(options);
   return std::make_unique<SqlNode>(env, std::move(o));
 }

@@ -9,6 +9,7 @@
 
 #include "node/admin.h"
 #include "node/cancel_request.h"
+#include "node/catalog_notice.h"
 #include "node/page/feed_request.h"
 #include "range/trace_reports.h"
 #include "range/wire/messages.h"
@@ -62,6 +63,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"ActivityRequest", through<sql::ActivityRequest>},
     {"SessionSignal", through<sql::SessionSignal>},
     {"CancelRequest", through<node::CancelRequest>},
+    {"CatalogNotice", through<node::CatalogNotice>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
     {"FeedRequest", through<node::FeedRequest>},
@@ -283,7 +285,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kAdmin = 41",       "kEvents = 50",      "kFeed = 51",
                         "kPing = 55",        "kReplication = 56", "kLog = 57",
                         "kStatements = 58",  "kActivity = 60",    "kSignal = 61",
-                        "kCancel = 65"};
+                        "kCancel = 65",      "kCatalog = 66"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

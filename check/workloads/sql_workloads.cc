@@ -3,6 +3,7 @@
 #include "check/workloads/sql_advisory.h"
 #include "check/workloads/sql_append.h"
 #include "check/workloads/sql_bank.h"
+#include "check/workloads/sql_catalog.h"
 #include "check/workloads/sql_copy.h"
 #include "check/workloads/sql_counter.h"
 #include "check/workloads/sql_guard.h"
@@ -30,7 +31,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
       {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
       {"sql-migrate", make_workload<SqlMigrate>},     {"sql-guard", make_workload<SqlGuard>},
-      {"sql-locks", make_workload<SqlLocks>},
+      {"sql-locks", make_workload<SqlLocks>},         {"sql-catalog", make_workload<SqlCatalog>},
   };
   return kKinds;
 }

@@ -3,6 +3,7 @@
 #include "base/proto_codec.h"
 #include "node/admin.h"
 #include "node/cancel_request.h"
+#include "node/catalog_notice.h"
 #include "node/page/feed_request.h"
 #include "sql/system/activity.h"
 
@@ -13,6 +14,7 @@ QUORATE_MESSAGE(sql::SessionSignal);
 QUORATE_MESSAGE(node::AdminRequest);
 QUORATE_MESSAGE(node::AdminReply);
 QUORATE_MESSAGE(node::CancelRequest);
+QUORATE_MESSAGE(node::CatalogNotice);
 QUORATE_MESSAGE(node::FeedRequest);
 QUORATE_MESSAGE(std::vector<sql::EventRow>);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);

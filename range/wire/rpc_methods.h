@@ -36,6 +36,7 @@ struct Method {
     kActivity = 60,         // sessions, statement statistics and row locks
     kSignal = 61,           // a signal to a session
     kCancel = 65,           // a forwarded cancel request
+    kCatalog = 66,          // a new version of the catalog
   };
 };
 

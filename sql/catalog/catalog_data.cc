@@ -124,14 +124,32 @@ bool CatalogData::relation_exists(Oid schema, std::string_view name) const {
 
 bool CatalogData::shares_storage(const TableDescriptor& table) const {
   return shared_storage_.contains(table.storage) && has_storage(table) &&
-         tables_by_storage(*this).count(table.storage) > 1;
+         storage_users(table.storage).size() > 1;
+}
+
+std::span<const CatalogData::StorageUser> CatalogData::storage_users(TableId storage) const {
+  const auto found = std::ranges::equal_range(storage_users_, storage, {}, &StorageUser::first);
+  return {found.begin(), found.end()};
+}
+
+Timestamp CatalogData::stored_at(Oid oid) const {
+  const auto it = std::ranges::lower_bound(stored_at_, std::pair(oid, Timestamp()));
+  return it != stored_at_.end() && it->first == oid ? it->second : Timestamp();
+}
+
+void CatalogData::set_stored_at(Oid oid, Timestamp at) {
+  auto it = std::ranges::lower_bound(stored_at_, std::pair(oid, Timestamp()));
+  if (it != stored_at_.end() && it->first == oid) it = stored_at_.erase(it);
+  if (at) stored_at_.emplace(it, oid, at);
 }
 
 void CatalogData::set_published(uint64_t version, Timestamp at) {
   version_ = version;
   published_at_ = at;
-  for (const SharedStorage& shared : shared_storage(*this, {}))
-    shared_storage_.insert(shared.storage);
+  shared_storage_.clear();
+  for (size_t i = 1; i < storage_users_.size(); ++i)
+    if (storage_users_[i].first == storage_users_[i - 1].first)
+      shared_storage_.insert(storage_users_[i].first);
 }
 
 void CatalogData::put(DatabaseDescriptor d) {
@@ -161,6 +179,8 @@ void CatalogData::put(TableDescriptor d) {
   add_parts(d.checks);
   add_parts(d.foreign_keys);
   add_parts(d.triggers);
+  if (const StorageUser user(d.storage, d.oid); has_storage(d))
+    storage_users_.insert(std::ranges::lower_bound(storage_users_, user), user);
   tables_[d.oid] = std::make_shared<const TableDescriptor>(std::move(d));
 }
 
@@ -183,6 +203,7 @@ void CatalogData::remove(Oid oid) {
     table_names_.erase({it->second->schema, it->second->name});
     for (const auto& i : it->second->indexes) index_names_.erase({it->second->schema, i.name});
     std::erase_if(parts_, [oid](const auto& part) { return part.second == oid; });
+    std::erase(storage_users_, StorageUser(it->second->storage, oid));
     tables_.erase(it);
   } else if (auto s = sequences_.find(oid); s != sequences_.end()) {
     sequence_names_.erase({s->second->schema, s->second->name});

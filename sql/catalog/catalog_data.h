@@ -7,6 +7,7 @@
 #include <atomic>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 
 #include "sql/catalog/catalog.h"
@@ -52,7 +53,15 @@ class CatalogData final : public CatalogSnapshot {
   // Tables, indexes and sequences share their names within a schema.
   bool relation_exists(Oid schema, std::string_view name) const;
 
+  // The tables that have storage, sorted by its id: all, or those of one id.
+  using StorageUser = std::pair<TableId, Oid>;
+  std::span<const StorageUser> storage_users() const { return storage_users_; }
+  std::span<const StorageUser> storage_users(TableId storage) const;
+  // The timestamp of a descriptor's row in the stored version, for txn::Transaction::put. Zero: it has none.
+  Timestamp stored_at(Oid oid) const;
+
   // --- building ---
+  void set_stored_at(Oid oid, Timestamp at);
   // After all descriptors of a stored version have been put.
   void set_published(uint64_t version, Timestamp at);
   void set_lease(std::shared_ptr<const LeaseTerm> lease) { lease_ = std::move(lease); }
@@ -79,13 +88,15 @@ class CatalogData final : public CatalogSnapshot {
 
   uint64_t version_ = 0;
   Timestamp published_at_;
-  std::set<TableId> shared_storage_;  // as published
+  std::vector<std::pair<Oid, Timestamp>> stored_at_;  // sorted
+  std::set<TableId> shared_storage_;                  // as published
   std::shared_ptr<const LeaseTerm> lease_;
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
   std::map<Oid, TablePtr> tables_;
   // A part and its table, sorted. Each schema change copies it, so it is not a map.
   std::vector<std::pair<Oid, Oid>> parts_;
+  std::vector<StorageUser> storage_users_;
   std::map<Oid, SequencePtr> sequences_;
   std::set<std::pair<Oid, Oid>> owned_sequences_;  // table, sequence
   std::map<Oid, ObjectPtr> objects_;

@@ -58,6 +58,11 @@ int64_t micros(runtime::Duration d) {
   return std::chrono::duration_cast<std::chrono::microseconds>(d).count();
 }
 
+struct LeaseTurn {
+  runtime::Semaphore* turns;
+  ~LeaseTurn() { turns->release(1); }
+};
+
 Task<Status> bootstrap_once(txn::Client* client) {
   auto txn = client->begin({});
   txn->begin_statement();
@@ -87,8 +92,8 @@ Task<Status> CatalogManager::start(runtime::CancelToken token, bool alone) {
 
 Task<Status> CatalogManager::stop() {
   stopped_ = true;
-  while (leasing_)
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(1)));
+  CO_RETURN_IF_ERROR(co_await leasing_.acquire(1));
+  const LeaseTurn turn{&leasing_};
   if (!former_) co_return Status();
   for (Held& h : held_) {
     if (is_in_doubt(&h)) former_->versions.emplace_back(h.version, h.term->expiry);
@@ -164,21 +169,23 @@ Task<Result<Timestamp>> CatalogManager::read_own_row(txn::Transaction* txn) {
   co_return row.ts(0);
 }
 
+Task<Result<CatalogData>> CatalogManager::load(txn::Transaction* txn, catalog_store::HeadRow head) {
+  if (!newest()) co_return co_await catalog_store::load(txn, head);
+  CatalogData earlier = *current_;
+  co_return co_await catalog_store::load(txn, head, &earlier);
+}
+
 // Takes or renews: one transaction that reads the head and writes this node's row.
-Task<Status> CatalogManager::lease_once() {
+Task<Status> CatalogManager::lease_once(uint64_t wanted) {
   if (inbox_ != nullptr) {
-    auto call =
-        call_first({}, [](CatalogManager& m, runtime::CancelToken) { return m.lease_once(); });
+    auto call = call_first(
+        {}, [wanted](CatalogManager& m, runtime::CancelToken) { return m.lease_once(wanted); });
     co_return co_await call;
   }
-  while (leasing_)
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, std::chrono::milliseconds(1)));
+  CO_RETURN_IF_ERROR(co_await leasing_.acquire(1));
+  const LeaseTurn turn{&leasing_};
   if (stopped_) co_return unavailable("the node is stopping");
-  leasing_ = true;
-  struct Done {
-    bool* flag;
-    ~Done() { *flag = false; }
-  } done{&leasing_};
+  if (has(wanted) && !old_ones_given_back()) co_return Status();
   auto txn = client_.begin({});
   txn->begin_statement();
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
@@ -187,7 +194,7 @@ Task<Status> CatalogManager::lease_once() {
   std::shared_ptr<CatalogData> fresh;
   std::shared_ptr<LeaseTerm> term;
   if (!current_ || current_->version() != row->head.version) {
-    auto loaded = co_await catalog_store::load(txn.get(), *row);
+    auto loaded = co_await load(txn.get(), *row);
     if (!loaded.ok()) co_return loaded.status();
     fresh = std::make_shared<CatalogData>(std::move(loaded).value());
     term = std::make_shared<LeaseTerm>();
@@ -265,9 +272,9 @@ Task<void> CatalogManager::run() {
   }
 }
 
-Task<Status> CatalogManager::refresh() {
+Task<Status> CatalogManager::lease_with_retries(uint64_t wanted) {
   for (int attempt = 0; attempt < 50; ++attempt) {
-    Status s = co_await lease_once();
+    Status s = co_await lease_once(wanted);
     if (s.ok()) co_return s;
     if (s.code() != StatusCode::kAborted && s.code() != StatusCode::kUnavailable &&
         s.code() != StatusCode::kAmbiguous)
@@ -284,35 +291,61 @@ Task<Status> CatalogManager::catch_up() {
   co_return co_await refresh();
 }
 
-namespace {
-
-// A time at which no live lease on a version before `version` is left, or zero.
-Task<Result<Timestamp>> without_old_leases(txn::Client* client, uint64_t version) {
-  txn::TxnOptions read_only;
-  read_only.read_only = true;
-  auto txn = client->begin(read_only);
-  txn->begin_statement();
-  Timestamp now = txn->read_timestamp();
-  txn::ScanOptions options;
-  options.span = catalog_store::leases_span();
-  bool lives = false;
-  while (!options.span.empty()) {
-    KeySpan rest;
-    auto rows = co_await txn->scan(options, &rest);
-    if (!rows.ok()) co_return rows.status();
-    for (size_t i = 0; i < rows->size(); ++i) {
-      NodeLease lease;
-      CO_RETURN_IF_ERROR(decode(rows->value(i), lease));
-      for (const auto& [held, expiry] : lease.versions) lives |= held < version && expiry > now;
-    }
-    options.span = rest;
+Task<Status> CatalogManager::announce(uint64_t version) {
+  if (inbox_ != nullptr) {
+    auto call = call_first(
+        {}, [version](CatalogManager& m, runtime::CancelToken) { return m.announce(version); });
+    co_return co_await call;
   }
-  now = txn->read_timestamp();
-  co_await txn->rollback();
-  co_return lives ? Timestamp() : now;
+  holders_.notify_all(version);
+  co_return co_await lease_with_retries(version);
 }
 
-}  // namespace
+Task<Status> CatalogManager::follow(uint64_t version) {
+  CO_RETURN_IF_ERROR(
+      co_await runtime::contained(&client_.env(), "the lease on the catalog", lease_once(version)));
+  co_return has(version) ? Status() : unavailable("the version of the catalog is not visible yet");
+}
+
+// A node needs two notices: it leases the new version, and only then stops using the old one.
+Task<Status> CatalogManager::urge(std::vector<NodeId> nodes, uint64_t version, int round,
+                                  runtime::CancelToken token) {
+  if (round >= 2) {
+    const runtime::Duration pause = std::chrono::microseconds(250 << std::min(round, 10));
+    CO_RETURN_IF_ERROR(
+        co_await runtime::sleep_for(executor_, std::min(pause, options_.poll), token));
+  }
+  holders_.notify(nodes, version);
+  if (!has(version) || (std::ranges::count(nodes, node_) > 0 && old_ones_given_back()))
+    (void)co_await lease_once(version);  // else in the next round
+  const runtime::Instant until = executor_.now() + options_.poll;
+  co_await holders_.wait_for_answers(std::move(nodes), token, until);
+  co_return token.status();
+}
+
+Task<Status> CatalogManager::wait_until_known(uint64_t version, runtime::CancelToken token) {
+  if (!client_.active(Version::kThirdRelease) || client_.planted.answer_before_known)
+    co_return Status();
+  if (inbox_ != nullptr) {
+    auto call = call_first(token, [version](CatalogManager& m, runtime::CancelToken t) {
+      return m.wait_until_known(version, t);
+    });
+    co_return co_await call;
+  }
+  const auto knows = [this, version](NodeId node) {
+    return node == node_ ? has(version) : holders_.has_confirmed(node, version);
+  };
+  for (int round = 0;; ++round) {
+    // A node with a slow clock uses its lease for longer.
+    auto found = co_await holders_.older_than(version, options_.max_clock_offset_micros);
+    std::vector<NodeId> behind;
+    if (found.ok()) std::ranges::remove_copy_if(found->nodes, std::back_inserter(behind), knows);
+    if (found.ok() && behind.empty()) co_return Status();
+    CO_RETURN_IF_ERROR(co_await urge(behind, version, round, token));
+    if (found.ok() && std::ranges::all_of(behind, knows)) co_return Status();
+    MARK("sql: a schema change waits until a node knows it");
+  }
+}
 
 Task<Result<Timestamp>> CatalogManager::wait_for_leases(uint64_t version,
                                                         runtime::CancelToken token,
@@ -323,19 +356,15 @@ Task<Result<Timestamp>> CatalogManager::wait_for_leases(uint64_t version,
     });
     co_return co_await call;
   }
-  runtime::Duration pause = std::chrono::milliseconds(2);
   if (client_.planted.change_waits_for_nobody) co_return client_.now();
-  for (;;) {
-    if (!current_ || current_->version() < version || old_ones_given_back()) {
-      Status s = co_await lease_once();
-      (void)s;  // tried again below
-    }
-    const Result<Timestamp> free = co_await without_old_leases(&client_, version);
-    if (free.ok() && *free) co_return free;
+  for (int round = 0;; ++round) {
+    Result<LeaseHolders::Found> found = co_await holders_.older_than(version);
+    if (found.ok() && found->nodes.empty()) co_return found->at;
     if (executor_.now() >= until) co_return Timestamp();
     MARK("sql: a schema change waits for old leases");
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor_, pause, token));
-    pause = std::min<runtime::Duration>(pause * 2, options_.poll);
+    std::vector<NodeId> nodes;
+    if (found.ok()) nodes = std::move(found->nodes);
+    CO_RETURN_IF_ERROR(co_await urge(std::move(nodes), version, round, token));
   }
 }
 

@@ -1,7 +1,7 @@
 // A node's view of the catalog, under leases (safety: schema-steps).
 //
 //   statement --snapshot()--> newest version that this node holds a lease on
-//   background: reads the head every poll; a newer version is loaded and leased at once; leases are
+//   background: reads the head every poll and on a notice; a newer version is leased at once; leases are
 //               renewed well before they end, those of older versions while a transaction holds one
 //   schema change: changes definitions in version v only when no live lease is left on v - 2
 //
@@ -27,6 +27,7 @@
 #include "base/shared.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/lease_holders.h"
 
 namespace quorate::runtime {
 class Inbox;
@@ -38,6 +39,8 @@ struct CatalogOptions {
   runtime::Duration lease = std::chrono::seconds(12);
   runtime::Duration renew = std::chrono::seconds(4);
   runtime::Duration poll = std::chrono::milliseconds(100);
+  int64_t max_clock_offset_micros = 0;
+  bool notices = true;  // see lease_holders.h
 };
 
 class CatalogManager {
@@ -65,8 +68,20 @@ class CatalogManager {
   // Fails with 57P03 where no lease can be had within nine seconds.
   runtime::Task<Result<CatalogPtr>> acquire(runtime::CancelToken token = {});
 
-  // Reads the head now: after this node's own schema change has committed.
-  runtime::Task<Status> refresh();
+  // As catalog_store::load(), from the last known version.
+  runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, catalog_store::HeadRow head);
+
+  // Reads the head now, and renews the leases.
+  runtime::Task<Status> refresh() { return lease_with_retries(kAnyVersion); }
+  // After this node's own schema change has committed: notifies the others, and leases that version
+  // or a newer one.
+  runtime::Task<Status> announce(uint64_t version);
+  // What a notice asks for. Not of a follower.
+  runtime::Task<Status> follow(uint64_t version);
+  void notify_by(LeaseHolders::Send send) { holders_.send = std::move(send); }
+  // Waits until no node begins a transaction on an older version (safety: known-before-answer). Below
+  // cluster version 4 it does not wait.
+  runtime::Task<Status> wait_until_known(uint64_t version, runtime::CancelToken token);
   // Makes sure that snapshot() is the newest version there is; reads the head alone where it is
   // already.
   runtime::Task<Status> catch_up();
@@ -106,7 +121,14 @@ class CatalogManager {
   template <class Work>
   auto call_first(runtime::CancelToken token, Work work);
   runtime::Task<void> run();
-  runtime::Task<Status> lease_once();
+  static constexpr uint64_t kAnyVersion = UINT64_MAX;
+  // Does nothing if the node has that version or a newer one, and has none to give back.
+  runtime::Task<Status> lease_once(uint64_t wanted = kAnyVersion);
+  runtime::Task<Status> lease_with_retries(uint64_t wanted);
+  bool has(uint64_t version) const { return current_ && current_->version() >= version; }
+  // One round of a wait for these nodes. Later rounds pause first.
+  runtime::Task<Status> urge(std::vector<NodeId> nodes, uint64_t version, int round,
+                             runtime::CancelToken token);
   runtime::Task<Result<bool>> head_changed();
   runtime::Task<Result<Timestamp>> read_own_row(txn::Transaction* txn);
   bool is_in_doubt(Held* held);
@@ -124,13 +146,14 @@ class CatalogManager {
   // current_ for followers.
   Guarded<std::shared_ptr<const CatalogData>> published_;
   std::atomic<uint64_t> published_version_{0};
-  std::vector<Held> held_;  // ascending; the last is current_'s
-  bool leasing_ = false;    // one lease transaction at a time
+  std::vector<Held> held_;                    // ascending; the last is current_'s
+  runtime::Semaphore leasing_{executor_, 1};  // one lease transaction at a time
   bool stopped_ = false;
   std::optional<NodeLease> former_;  // what is left of the former life's; empty: not read yet
   std::set<std::pair<Oid, Timestamp>> owed_;
   Guarded<std::set<std::string>> temporary_schemas_;
   Status failure_;  // why the last renewal failed; ok: it did not
+  LeaseHolders holders_{client_, node_};
   runtime::TaskScope scope_;
 };
 

@@ -13,7 +13,8 @@ using runtime::Task;
 Task<Status> add_schema(txn::Client* client, std::string name, uint64_t* version) {
   auto txn = client->begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), *client);
+  CatalogManager unstarted(*client, NodeId(9));
+  CatalogWriter writer(txn.get(), unstarted);
   CO_RETURN_IF_ERROR(co_await writer.begin());
   SchemaDescriptor d;
   CO_ASSIGN_OR_RETURN(d.oid, writer.allocate_oid());
@@ -141,6 +142,40 @@ TEST(CatalogManager, restart_keeps_the_leases_under_which_a_commit_may_still_arr
   EXPECT_TRUE(waits_for_former_life(/*stops=*/true, /*in_doubt=*/true, /*alone=*/false));
   EXPECT_FALSE(waits_for_former_life(/*stops=*/true, /*in_doubt=*/false, /*alone=*/false));
   EXPECT_FALSE(waits_for_former_life(/*stops=*/false, /*in_doubt=*/false, /*alone=*/true));
+}
+
+TEST(CatalogManager, reads_only_what_has_changed_while_the_lists_are_kept) {
+  for (const uint64_t changes : {kChangeListsKept, kChangeListsKept + 1}) {
+    txn::MapClient client;
+    CatalogManager a(client, NodeId(1), {.poll = std::chrono::hours(1)});
+    ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
+    const CatalogPtr before = a.snapshot();
+    uint64_t version = 0;
+    for (uint64_t n = 0; n < changes; ++n)
+      ASSERT_TRUE(
+          run_task(client.executor(), add_schema(&client, std::to_string(n), &version)).ok());
+    ASSERT_TRUE(run_task(client.executor(), a.follow(version)).ok());
+    EXPECT_EQ(a.snapshot()->schemas(kPostgresDatabase).size(), changes + 1);
+    EXPECT_EQ(a.snapshot()->schema(kPublicSchema) == before->schema(kPublicSchema),
+              changes == kChangeListsKept);
+  }
+}
+
+TEST(CatalogManager, change_is_known_once_each_node_has_confirmed_it_or_lost_its_lease) {
+  for (const bool reachable : {true, false}) {
+    txn::MapClient client;
+    CatalogManager b(client, NodeId(2), {.poll = std::chrono::hours(1)});
+    CatalogManager a(client, NodeId(1), {.max_clock_offset_micros = 500'000});
+    ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
+    ASSERT_TRUE(run_task(client.executor(), b.start()).ok());
+    if (reachable) a.notify_by([&b](NodeId, uint64_t version) { return b.follow(version); });
+    const CatalogPtr held = b.snapshot();
+    uint64_t version = 0;
+    ASSERT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
+    ASSERT_TRUE(run_task(client.executor(), a.wait_until_known(version, {})).ok());
+    EXPECT_EQ(b.last_known()->version() == version, reachable);
+    EXPECT_EQ(client.now() < held->lease_expiry().add_micros(500'000), reachable);
+  }
 }
 
 TEST(CatalogManager, rolled_back_change_leaves_nothing) {

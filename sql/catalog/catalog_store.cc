@@ -1,5 +1,6 @@
 #include "sql/catalog/catalog_store.h"
 
+#include "base/mark.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
 #include "sql/catalog/extension.h"
@@ -12,7 +13,9 @@
 namespace quorate::sql::catalog_store {
 namespace {
 
-constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kHoldersIndex{2};
+constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kChangeListIndex{3}, kHoldersIndex{2};
+// Beyond this many changed descriptors a node scans them all.
+constexpr size_t kChangesReadMax = 256;
 
 // Frozen: on disk.
 enum class DescriptorKind : char { kDatabase = 'd', kSchema = 'n', kTable = 'r', kSequence = 'S' };
@@ -51,6 +54,10 @@ Status decode_into(BytesView bytes, CatalogData* into) {
 
 Bytes head_key() { return range::keys::index_prefix(reserved_table::kHead, kOnlyIndex); }
 Bytes changes_key() { return range::keys::index_prefix(reserved_table::kHead, kChangesIndex); }
+Bytes change_list_key(uint64_t version) {
+  return oid_key(reserved_table::kHead, static_cast<Oid>(version % kChangeListsKept),
+                 kChangeListIndex);
+}
 Bytes descriptor_key(Oid oid) { return oid_key(reserved_table::kDescriptors, oid); }
 Bytes lease_key(NodeId node) { return wide_key(reserved_table::kLeases, node.value); }
 Bytes sequence_key(Oid oid) { return oid_key(reserved_table::kSequences, oid); }
@@ -107,27 +114,66 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
   co_return rows.status();
 }
 
-runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Bases* bases) {
+namespace {
+
+Status add_descriptors(const range::RowSet& rows, CatalogData* data) {
+  for (size_t i = 0; i < rows.size(); ++i) {
+    BytesView id = rows.key(i).substr(rows.key(i).size() - sizeof(Oid));
+    Oid oid = 0;
+    if (!take_ordered_u32(id, oid)) return corruption("a descriptor's key without its oid");
+    data->set_stored_at(oid, rows.present(i) ? rows.ts(i) : Timestamp());
+    if (rows.present(i)) RETURN_IF_ERROR(decode_descriptor(rows.value(i), data));
+  }
+  return {};
+}
+
+// Brings the descriptors up to that version. False, with nothing changed, if the lists don't tell how.
+runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t version,
+                                          CatalogData* data) {
+  if (version < data->version() || version - data->version() > kChangeListsKept) co_return false;
+  const txn::ReadOptions plain;
+  std::vector<Bytes> list_keys, keys;
+  for (uint64_t v = data->version() + 1; v <= version; ++v) list_keys.push_back(change_list_key(v));
+  CO_ASSIGN_OR_RETURN(const range::RowSet lists, co_await txn->get(std::move(list_keys), plain));
+  std::set<Oid> changed;
+  for (size_t i = 0; i < lists.size(); ++i) {
+    ChangeList list;
+    if (lists.present(i)) CO_RETURN_IF_ERROR(decode(lists.value(i), list));
+    changed.insert(list.objects.begin(), list.objects.end());
+    if (list.version != data->version() + 1 + i || changed.size() > kChangesReadMax)
+      co_return false;
+  }
+  MARK_IF(lists.size() > 1, "sql: a node reads the changes of several versions");
+  for (const Oid oid : changed) keys.push_back(descriptor_key(oid));
+  CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
+  // All go first, since one may have taken the name of another.
+  for (const Oid oid : changed) data->remove(oid);
+  CO_RETURN_IF_ERROR(add_descriptors(rows, data));
+  co_return true;
+}
+
+}  // namespace
+
+runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, CatalogData* earlier) {
+  bool complete = false;
+  if (earlier != nullptr) {
+    earlier->set_lease(nullptr);
+    if (earlier->version() == head.head.version) co_return std::move(*earlier);
+    CO_ASSIGN_OR_RETURN(complete, co_await apply_changes(txn, head.head.version, earlier));
+  }
   CatalogData data;
+  if (complete) data = std::move(*earlier);
   txn::ScanOptions options;
   options.span = descriptors_span();
-  while (!options.span.empty()) {
+  while (!complete) {
     KeySpan rest;
-    auto rows = co_await txn->scan(options, &rest);
-    if (!rows.ok()) co_return rows.status();
-    for (size_t i = 0; i < rows->size(); ++i) {
-      CO_RETURN_IF_ERROR(decode_descriptor(rows->value(i), &data));
-      if (bases == nullptr) continue;
-      BytesView rest = rows->key(i);
-      rest.remove_prefix(rest.size() - sizeof(Oid));
-      Oid oid = 0;
-      if (!take_ordered_u32(rest, oid)) co_return corruption("a descriptor's key without its oid");
-      (*bases)[oid] = rows->ts(i);
-    }
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->scan(options, &rest));
+    CO_RETURN_IF_ERROR(add_descriptors(rows, &data));
     options.span = rest;
+    complete = rest.empty();
   }
   data.set_published(head.head.version, head.base.value_or(Timestamp()));
-  co_return data;
+  co_return std::move(data);
 }
 
 Bytes encode_descriptor(const DatabaseDescriptor& d) {

@@ -2,6 +2,7 @@
 //
 //   table 1   index 1, one row:           CatalogHead, which every schema change writes
 //             index 2, no row:            its key is locked by who changes schemas
+//             index 3, key: 4 bytes       value: ChangeList; the key is its version % kChangeListsKept
 //   table 2   key: oid, 4 bytes           value: kind byte, then the encoded descriptor
 //   table 3   key: node id, 8 bytes       value: NodeLease
 //   table 4   key: sequence's oid         value: SequenceState
@@ -33,6 +34,19 @@ struct CatalogHead {
     a(format, version, next_oid);
   }
 };
+
+// The descriptors that a version has written or removed (safety: whole-change-list). From cluster
+// version 4. Where a list is missing, a node reads all descriptors.
+struct ChangeList {
+  uint8_t format = 1;
+  uint64_t version = 0;
+  std::vector<Oid> objects;
+  template <class A>
+  void serialize(A& a) {
+    a(format, version, objects);
+  }
+};
+inline constexpr uint64_t kChangeListsKept = 64;
 
 // What a node may be using. An older version stays listed while a transaction there holds it.
 struct NodeLease {
@@ -72,6 +86,7 @@ namespace catalog_store {
 
 Bytes head_key();
 Bytes changes_key();
+Bytes change_list_key(uint64_t version);
 Bytes descriptor_key(Oid oid);
 Bytes lease_key(NodeId node);
 Bytes sequence_key(Oid oid);
@@ -95,11 +110,10 @@ runtime::Task<Status> lock_changes(txn::Transaction* txn);
 // LOCK TABLE: waits for those who have locked the table so.
 runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode mode,
                                  txn::WaitPolicy wait);
-// By oid: the timestamp of the version that was read, for txn::Transaction::put.
-using Bases = std::map<Oid, Timestamp>;
-// All descriptors at the transaction's timestamp.
+// All descriptors at the transaction's timestamp, without a lease. With an `earlier` stored version,
+// which it consumes, it reads only those that have changed since.
 runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head,
-                                        Bases* bases = nullptr);
+                                        CatalogData* earlier = nullptr);
 
 Bytes encode_descriptor(const DatabaseDescriptor& d);
 Bytes encode_descriptor(const SchemaDescriptor& d);

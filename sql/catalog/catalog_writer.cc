@@ -18,26 +18,25 @@ constexpr int kReadAttempts = 10;
 struct Newest {
   catalog_store::HeadRow row;
   CatalogData data;
-  catalog_store::Bases bases;
   std::vector<Garbage> garbage;
 };
 
-runtime::Task<Result<Newest>> read_newest(txn::Client* client) {
+runtime::Task<Result<Newest>> read_newest(CatalogManager* manager) {
   txn::TxnOptions options;
   options.read_only = true;
-  auto reader = client->begin(options);
+  auto reader = manager->client().begin(options);
   reader->begin_statement();
   auto row = co_await catalog_store::read_head(reader.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return row.status();
   if (!row->present) co_return unavailable("the cluster has no catalog yet");
   Newest out;
   out.row = *row;
-  auto data = co_await catalog_store::load(reader.get(), *row, &out.bases);
+  auto data = co_await manager->load(reader.get(), *row);
   if (!data.ok()) co_return data.status();
   out.data = std::move(data).value();
   CO_ASSIGN_OR_RETURN(out.garbage, co_await list_garbage(reader.get()));
   CO_RETURN_IF_ERROR(co_await reader->commit());
-  co_return out;
+  co_return std::move(out);
 }
 
 bool keeps_way_back(const txn::Client& client, const CatalogData& published) {
@@ -90,21 +89,20 @@ runtime::Task<Status> CatalogWriter::begin() {
 runtime::Task<Status> CatalogWriter::load(std::optional<uint64_t> version) {
   Result<Newest> newest(unavailable("not read"));
   for (int attempt = 0; attempt < kReadAttempts; ++attempt) {
-    newest = co_await read_newest(&client_);
+    newest = co_await read_newest(&manager_);
     if (newest.ok() || newest.status().code() != StatusCode::kAborted) break;
   }
   if (!newest.ok()) co_return newest.status();
   if (version && newest->row.head.version != *version) co_return concurrent_schema_change();
   // Release 0.2 could give a table an id that the head had not reached.
   uint64_t next_oid = std::max(head_.next_oid, newest->row.head.next_oid);
-  for (const auto& [storage, table] : tables_by_storage(newest->data))
+  for (const auto& [storage, table] : newest->data.storage_users())
     next_oid = std::max(next_oid, storage.value + 1);
   for (const Garbage& g : newest->garbage) next_oid = std::max(next_oid, g.storage.value + 1);
   head_ = newest->row.head;
   head_.next_oid = static_cast<Oid>(next_oid);
   garbage_ = std::move(newest->garbage);
   head_base_ = newest->row.base.value_or(Timestamp());
-  bases_ = std::move(newest->bases);
   published_data_ = std::move(newest->data);
   co_return replay();
 }
@@ -141,7 +139,7 @@ Status CatalogWriter::rollback_to(size_t mark) {
 }
 
 bool CatalogWriter::is_own(Oid oid) const {
-  return !bases_.contains(oid) && (data_->table(oid) != nullptr || data_->sequence(oid) != nullptr);
+  return !base(oid) && (data_->table(oid) != nullptr || data_->sequence(oid) != nullptr);
 }
 
 CatalogPtr CatalogWriter::snapshot() {
@@ -158,7 +156,7 @@ Status CatalogWriter::write_descriptors() {
   for (auto [oid, descriptor] : last) {
     const Bytes key = catalog_store::descriptor_key(oid);
     if (descriptor.empty()) {
-      if (bases_.contains(oid)) RETURN_IF_ERROR(txn_->remove(key, base(oid)));
+      if (base(oid)) RETURN_IF_ERROR(txn_->remove(key, base(oid)));
       continue;
     }
     Bytes renumbered;
@@ -169,29 +167,39 @@ Status CatalogWriter::write_descriptors() {
     }
     RETURN_IF_ERROR(txn_->put(key, descriptor, range::kAllColumns, base(oid)));
   }
-  return {};
+  if (!client_.active(Version::kThirdRelease)) return {};
+  ChangeList list;
+  list.version = new_version();
+  for (const auto& [oid, descriptor] : last)
+    if (!descriptor.empty() || !client_.planted.drop_unlisted) list.objects.push_back(oid);
+  return txn_->put(catalog_store::change_list_key(list.version), encode(list), range::kAllColumns,
+                   std::nullopt);
 }
 
 // safety: own-storage
 Status CatalogWriter::write_garbage() {
-  const auto before = tables_by_storage(published_data_), after = tables_by_storage(*data_);
   const auto refuse = [this](const TableDescriptor& t) {
     if (client_.planted.storage_id_reused) return Status();
     return internal_error("table \"" + t.name + "\" would share its storage");
   };
-  for (const auto& [storage, t] : after) {
+  for (const Change& c : changes_) {
+    const TablePtr t = data_->table(c.oid);
+    if (t == nullptr || !has_storage(*t)) continue;
+    const TableId storage = t->storage;
     if (const TablePtr old = published_data_.table(t->oid); old && old->storage == storage)
       continue;
-    if (after.count(storage) > 1 || before.contains(storage) ||
+    if (data_->storage_users(storage).size() > 1 ||
+        !published_data_.storage_users(storage).empty() ||
         std::ranges::binary_search(garbage_, storage, {}, &Garbage::storage))
       RETURN_IF_ERROR(refuse(*t));
   }
   for (const Change& c : changes_) {
     if (!c.garbage) continue;
     const TableId storage = c.garbage->storage;
-    if (const auto user = after.find(storage); user != after.end()) {
+    if (const auto users = data_->storage_users(storage); !users.empty()) {
       // Of two tables that share storage, the last one takes it along.
-      if (before.count(storage) < 2) RETURN_IF_ERROR(refuse(*user->second));
+      if (published_data_.storage_users(storage).size() < 2)
+        RETURN_IF_ERROR(refuse(*data_->table(users[0].second)));
       continue;
     }
     Bytes value;
@@ -248,12 +256,6 @@ Result<TableId> CatalogWriter::allocate_storage() {
 void CatalogWriter::discard_storage(const TableDescriptor& table) {
   if (has_storage(table))
     changes_.push_back({0, {}, {}, Garbage{table.storage, {}, interleave_group(table)}});
-}
-
-// Zero: no row can be there, the oid was just allocated.
-Timestamp CatalogWriter::base(Oid oid) const {
-  auto it = bases_.find(oid);
-  return it == bases_.end() ? Timestamp() : it->second;
 }
 
 template <class D>

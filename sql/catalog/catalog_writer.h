@@ -10,7 +10,7 @@
 // Belongs to the session whose transaction it is; dies with it.
 #pragma once
 
-#include "sql/catalog/catalog_store.h"
+#include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/used_versions.h"
 
@@ -20,8 +20,8 @@ class CatalogWriter {
  public:
   // Who keeps others out: this transaction, or the block on whose behalf it publishes.
   enum class Lock { kTake, kHeldByBlock };
-  CatalogWriter(txn::Transaction* txn, txn::Client& client, Lock lock = Lock::kTake)
-      : txn_(txn), client_(client), lock_(lock) {}
+  CatalogWriter(txn::Transaction* txn, CatalogManager& manager, Lock lock = Lock::kTake)
+      : txn_(txn), manager_(manager), client_(manager.client()), lock_(lock) {}
   CatalogWriter(const CatalogWriter&) = delete;
 
   // What earlier statements of the transaction used: begin() fails with 40001 where another one's
@@ -86,11 +86,13 @@ class CatalogWriter {
   Status write_garbage();
   Status write_sequences();
   Status replay();
-  Timestamp base(Oid oid) const;
+  // Zero: no row can be there, the oid was just allocated.
+  Timestamp base(Oid oid) const { return published_data_.stored_at(oid); }
   template <class D>
   Status write(D d);
 
   txn::Transaction* txn_;
+  CatalogManager& manager_;
   txn::Client& client_;
   const Lock lock_;
   Oid creator_ = kPostgresRole, first_own_oid_ = UINT32_MAX;
@@ -98,7 +100,6 @@ class CatalogWriter {
   const UsedVersions* expected_ = nullptr;
   CatalogHead head_;
   Timestamp head_base_;
-  catalog_store::Bases bases_;
   std::vector<Garbage> garbage_;
   CatalogData published_data_;  // as read; data_ is that with changes_
   std::shared_ptr<CatalogData> data_;

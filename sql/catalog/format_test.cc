@@ -311,6 +311,7 @@ TEST(CatalogFormats, names_in_stored_expressions) {
 TEST(CatalogFormats, keys_of_its_own_tables) {
   EXPECT_EQ(to_hex(catalog_store::head_key()), "10000000010001");
   EXPECT_EQ(to_hex(catalog_store::changes_key()), "10000000010002");
+  EXPECT_EQ(to_hex(catalog_store::change_list_key(71)), "1000000001000300000007");
   EXPECT_EQ(to_hex(catalog_store::descriptor_key(7)), "1000000002000100000007");
   EXPECT_EQ(to_hex(catalog_store::lease_key(NodeId(7))), "100000000300010000000000000007");
   EXPECT_EQ(to_hex(catalog_store::sequence_key(7)), "1000000004000100000007");
@@ -321,6 +322,7 @@ TEST(CatalogFormats, keys_of_its_own_tables) {
 
 TEST(CatalogFormats, values_of_its_own_tables) {
   expect_golden(CatalogHead{.version = 2, .next_oid = 3}, "010203");
+  expect_golden(ChangeList{.version = 2, .objects = {3, 4}}, "0102020304");
   expect_golden(NodeLease{.versions = {{2, Timestamp(3)}}}, "0101020300000000000000");
   expect_golden(SequenceState{.last_value = -2, .is_called = true}, "010301");
   expect_golden(

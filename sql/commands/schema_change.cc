@@ -103,8 +103,8 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
     session.block.begin_statement();
     session.versions.give_back_catalog();
     if (session.transaction.writer == nullptr) {
-      session.transaction.writer = std::make_unique<CatalogWriter>(session.transaction.txn.get(),
-                                                                   session.node.catalog.client());
+      session.transaction.writer =
+          std::make_unique<CatalogWriter>(session.transaction.txn.get(), session.node.catalog);
       // What earlier statements used must still be so when others are kept from changing it.
       if (session.transaction.statements > 0)
         session.transaction.writer->expect(&session.transaction.used);

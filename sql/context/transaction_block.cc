@@ -300,6 +300,7 @@ Task<void> TransactionBlock::end_transaction(bool committed) {
     c.manager = &s_.node.catalog;
     c.cancel = s_.cancel;
     c.taken = ended.taken.get();
+    c.published = ended.published;
     Task<Status> rest = committed ? finish_block(&c) : ended.taken->give_back();
     // The change itself stands or is undone; what is left here is done in the background.
     (void)co_await rest;
@@ -319,6 +320,8 @@ TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
     s_.settings.rollback();
   Ended ended{.participants = std::move(t_.participants), .how = {.committed = committed}};
   if (t_.changes_schema()) ended.taken = std::move(t_.taken);
+  if (committed && t_.writer != nullptr && t_.writer->begun())
+    ended.published = t_.writer->new_version();
   if (!committed && t_.writer != nullptr) ended.how.first_undone = t_.writer->first_own_oid();
   if (ended.how.first_undone != UINT32_MAX) forget_statements_of(ended.how.first_undone);
   const bool modes_were_shown = t_.block != Block::kNone || t_.has_modes();

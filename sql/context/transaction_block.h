@@ -76,6 +76,7 @@ class TransactionBlock {
     Participants participants;
     std::unique_ptr<TakenTables> taken;  // null: it has changed no schema
     TransactionEnd how;
+    uint64_t published = 0;  // its version of the catalog
   };
   Ended forget_transaction(bool committed);
   void forget_statements_of(Oid first);

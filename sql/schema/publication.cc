@@ -18,6 +18,11 @@ bool may_repeat(const Status& s) {
   return s.code() == StatusCode::kAborted || s.code() == StatusCode::kUnavailable;
 }
 
+Task<Status> pause_before_retry(const DdlContext& c) {
+  return runtime::sleep_for(*c.manager->client().env().executor, std::chrono::milliseconds(5),
+                            c.cancel);
+}
+
 Task<Result<Timestamp>> wait_for_older_versions(DdlContext* c, uint64_t version) {
   if (!c->blocks_older_transaction)
     co_return co_await c->manager->wait_for_leases(version, c->cancel);
@@ -40,7 +45,8 @@ Task<Result<Timestamp>> wait_for_older_versions(DdlContext* c, uint64_t version)
 }
 
 Task<Result<uint64_t>> settle(DdlContext* c) {
-  CO_RETURN_IF_ERROR(co_await c->manager->refresh());
+  const Status newest = co_await c->manager->catch_up();
+  if (!newest.ok() || !c->manager->snapshot()) CO_RETURN_IF_ERROR(co_await c->manager->refresh());
   uint64_t version = 0;
   {
     CatalogPtr now = c->manager->snapshot();
@@ -59,7 +65,7 @@ Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step, CatalogWriter::L
     auto txn = c->manager->client().begin({});
     txn->set_cancel(c->cancel);
     txn->begin_statement();
-    CatalogWriter writer(txn.get(), c->manager->client(), lock);
+    CatalogWriter writer(txn.get(), *c->manager, lock);
     size_t notices = c->notices.size();
     Status s = co_await writer.begin();
     bool overtaken = s.ok() && writer.new_version() != *version + 1;
@@ -69,8 +75,10 @@ Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step, CatalogWriter::L
       co_await txn->rollback();
       c->notices.resize(notices);
       MARK_IF(overtaken, "sql: a schema change is overtaken");
-      if (overtaken || may_repeat(s)) continue;
-      co_return s;
+      if (overtaken) continue;
+      if (!may_repeat(s)) co_return s;
+      CO_RETURN_IF_ERROR(co_await pause_before_retry(*c));
+      continue;
     }
     uint64_t made = writer.new_version();
     txn->set_deadline({c->taken != nullptr ? c->taken->deadline() : Timestamp::max(), c->fence});
@@ -79,13 +87,13 @@ Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step, CatalogWriter::L
       MARK("sql: a schema change is published again");
       c->notices.resize(notices);
       if (c->taken != nullptr && c->taken->deadline() <= c->manager->client().now()) co_return s;
-      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*c->manager->client().env().executor,
-                                                     std::chrono::milliseconds(5), c->cancel));
+      CO_RETURN_IF_ERROR(co_await pause_before_retry(*c));
       continue;
     }
     if (!s.ok()) co_return s;
     // The version stands, also if this node can't read it just now.
-    (void)co_await c->manager->refresh();
+    c->published = made;
+    (void)co_await c->manager->announce(made);
     co_return made;
   }
 }

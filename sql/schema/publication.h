@@ -13,6 +13,8 @@ runtime::Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step,
 
 // Whether a change that failed so has had no effect, and may succeed another time.
 bool may_repeat(const Status& failure);
+// An attempt can fail without any wait, as on a node whose clock is wrong.
+runtime::Task<Status> pause_before_retry(const DdlContext& c);
 
 // The newest version, with nobody left on one before it: two sets of definitions are in use at most.
 runtime::Task<Result<uint64_t>> settle(DdlContext* c);

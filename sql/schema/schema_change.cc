@@ -95,7 +95,7 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
   auto txn = c->manager->client().begin({});
   txn->set_cancel(c->cancel);
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), c->manager->client());
+  CatalogWriter writer(txn.get(), *c->manager);
   Status status = co_await writer.begin();
   if (status.ok()) status = c->analyze_again(writer);
   *missing = status.ok() && !holds_all(writer.data(), *c, *ddl);
@@ -115,8 +115,9 @@ Task<Status> alter_alone(const Ddl* ddl, DdlContext* c, bool* missing) {
   txn->set_deadline({c->taken->deadline(), c->fence});
   CO_RETURN_IF_ERROR(co_await txn->commit());
   c->taken->clear();
+  c->published = writer.new_version();
   // The change stands: an error would have it made again.
-  (void)co_await c->manager->refresh();
+  (void)co_await c->manager->announce(c->published);
   co_return Status();
 }
 
@@ -272,7 +273,7 @@ static Task<void> wait_for_all(DdlContext* c, uint64_t version) {
   (void)co_await c->manager->wait_for_leases(version, c->cancel);
 }
 
-Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
+static Task<Status> change_alone(const Ddl* ddl, DdlContext* c) {
   // Another node may just have made the table.
   if (std::holds_alternative<CreateIndex>(*ddl))
     CO_RETURN_IF_ERROR(co_await c->manager->catch_up());
@@ -328,6 +329,7 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
     if (again) {
       MARK("sql: a schema change begins anew");
       done = co_await taken.give_back();
+      if (done.ok()) done = co_await pause_before_retry(*c);
       if (!done.ok()) break;
     }
     if (missing && !again) done = c->cancel.status();
@@ -335,6 +337,18 @@ Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
   (void)co_await taken.give_back();  // the first error is the one to tell
   c->taken = nullptr;
   co_return done;
+}
+
+Task<Status> execute_ddl(const Ddl* ddl, DdlContext* c) {
+  CO_RETURN_IF_ERROR(co_await change_alone(ddl, c));
+  // Temporary objects concern no other node.
+  if (creates_temporary_relation(*ddl) || std::holds_alternative<DropTemporary>(*ddl))
+    co_return Status();
+  const Status known = co_await c->manager->wait_until_known(c->published, c->cancel);
+  if (!known.ok())
+    notice(c, "the schema change is committed, but some nodes may not know it yet",
+           sqlstate::kWarning);
+  co_return Status();
 }
 
 // The name of a command that PostgreSQL refuses in a transaction block; else empty.
@@ -418,7 +432,9 @@ Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
 }
 
 Task<Status> finish_block(DdlContext* c) {
-  Status known = co_await c->manager->refresh();
+  Task<Status> reading =
+      c->published != 0 ? c->manager->announce(c->published) : c->manager->refresh();
+  Status known = co_await reading;
   uint64_t version = 0;
   if (const CatalogPtr newest = c->manager->last_known()) {
     version = newest->version();
@@ -427,6 +443,7 @@ Task<Status> finish_block(DdlContext* c) {
   }
   Status freed = co_await c->taken->give_back();
   if (known.ok()) co_await wait_for_all(c, version);
+  (void)co_await c->manager->wait_until_known(c->published, c->cancel);
   co_return known.ok() ? freed : known;
 }
 

@@ -62,6 +62,7 @@ struct DdlContext {
   bool skipped_existing() const {
     return std::ranges::count(notices, sqlstate::kDuplicateTable, &Status::sqlstate) > 0;
   }
+  uint64_t published = 0;  // the last version that it or its block has published
   // Those of its block, or of the change if it is alone.
   TakenTables* taken = nullptr;
   // Whether a session whose transaction began before that time waits for a lock of this one.

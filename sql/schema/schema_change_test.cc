@@ -313,7 +313,7 @@ TEST_F(SchemaChanges, added_serial_column_numbers_the_rows_that_are_there) {
 TEST_F(SchemaChanges, change_in_a_block_is_seen_by_it_alone_until_commit) {
   auto txn = client_.begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), client_);
+  CatalogWriter writer(txn.get(), manager_);
   DdlContext c = ddl_context();
   auto bound = bind("CREATE TABLE t (a int PRIMARY KEY, b text)");
   ASSERT_TRUE(bound.ok());
@@ -331,7 +331,7 @@ TEST_F(SchemaChanges, rolled_back_truncate_gives_the_table_back) {
   fill("t", {1, 2});
   auto txn = client_.begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), client_);
+  CatalogWriter writer(txn.get(), manager_);
   DdlContext c = ddl_context();
   auto bound = bind("TRUNCATE t");
   ASSERT_TRUE(bound.ok());
@@ -350,9 +350,11 @@ Task<Status> share_storage(CatalogManager* manager, TablePtr table, TableId stor
   t.storage = storage;
   auto txn = manager->client().begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), manager->client());
+  CatalogWriter writer(txn.get(), *manager);
   CO_RETURN_IF_ERROR(co_await writer.begin());
   CO_RETURN_IF_ERROR(writer.seal());
+  CO_RETURN_IF_ERROR(
+      txn->remove(catalog_store::change_list_key(writer.new_version()), std::nullopt));
   CO_RETURN_IF_ERROR(txn->put(catalog_store::descriptor_key(t.oid),
                               catalog_store::encode_descriptor(t), range::kAllColumns,
                               std::nullopt));
@@ -368,7 +370,7 @@ TEST_F(SchemaChanges, commit_is_refused_where_storage_would_be_shared) {
   for (const TableId storage : {table("a")->storage, garbage}) {
     auto txn = client_.begin({});
     txn->begin_statement();
-    CatalogWriter writer(txn.get(), client_);
+    CatalogWriter writer(txn.get(), manager_);
     ASSERT_TRUE(run_task(client_.executor(), writer.begin()).ok());
     TableDescriptor t = *table("b");
     t.storage = storage;
@@ -438,7 +440,7 @@ TEST_F(SchemaChanges, block_does_not_wait_under_its_lock_for_a_table_that_anothe
   for (DdlContext* c : {&first, &second}) {
     auto txn = client_.begin({});
     txn->begin_statement();
-    CatalogWriter writer(txn.get(), client_);
+    CatalogWriter writer(txn.get(), manager_);
     s = run_task(client_.executor(), execute_ddl_in(&*bound, &writer, c));
     run_task(client_.executor(), txn->rollback());
   }
@@ -452,7 +454,7 @@ TEST_F(SchemaChanges, what_an_earlier_life_of_the_node_holds_is_given_back) {
   ASSERT_EQ(error("CREATE TABLE t (a int PRIMARY KEY, b text)"), "ok");
   auto txn = client_.begin({});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), client_);
+  CatalogWriter writer(txn.get(), manager_);
   DdlContext c = ddl_context();
   auto bound = bind("TRUNCATE t");
   ASSERT_TRUE(bound.ok());

@@ -29,15 +29,17 @@ Status remove_marks(CatalogWriter& w, const Marks& marks) {
   return {};
 }
 
-Task<Status> try_to_publish_without(txn::Client* client, const Marks* marks,
+Task<Status> try_to_publish_without(CatalogManager* manager, const Marks* marks,
                                     uint64_t lock_timeout_ms) {
-  const auto txn = client->begin({.lock_timeout_ms = lock_timeout_ms});
+  const auto txn = manager->client().begin({.lock_timeout_ms = lock_timeout_ms});
   txn->begin_statement();
-  CatalogWriter writer(txn.get(), *client);
+  CatalogWriter writer(txn.get(), *manager);
   CO_RETURN_IF_ERROR(co_await writer.begin());
   CO_RETURN_IF_ERROR(remove_marks(writer, *marks));
   CO_RETURN_IF_ERROR(writer.seal());
-  co_return co_await txn->commit();
+  CO_RETURN_IF_ERROR(co_await txn->commit());
+  (void)co_await manager->announce(writer.new_version());
+  co_return Status();
 }
 
 // Without cancel or fence: a client that went away leaves the tables to others all the same. The
@@ -45,12 +47,9 @@ Task<Status> try_to_publish_without(txn::Client* client, const Marks* marks,
 Task<Status> publish_without(CatalogManager* manager, const Marks* marks,
                              uint64_t lock_timeout_ms) {
   for (int attempt = 1;; ++attempt) {
-    const Status s = co_await try_to_publish_without(&manager->client(), marks, lock_timeout_ms);
-    if (s.ok()) break;
+    const Status s = co_await try_to_publish_without(manager, marks, lock_timeout_ms);
     if (s.code() != StatusCode::kAborted || attempt == kGiveBackAttempts) co_return s;
   }
-  (void)co_await manager->refresh();
-  co_return Status();
 }
 
 std::vector<TablePtr> offline_tables(const CatalogSnapshot& catalog, Timestamp now) {
