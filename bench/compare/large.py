@@ -45,7 +45,7 @@ class Client:
         for line in self.psql.stdout:
             if took := re.match(r"Time: ([\d.]+) ms", line):
                 return float(took[1])
-        raise SystemExit(f"large: failed: {sql}")
+        raise SystemExit(f"failed: {sql}")
 
 
 def measure(worker: Client, prober: Client, sql: str) -> tuple[float, float]:
