@@ -94,6 +94,14 @@ def is_miss_by_key(event: Event) -> bool:
     return event.answer == [] and bool(re.search(r"WHERE (a\.id|id|tag) = \d", event.step.sql))
 
 
+def names_vanished_row(event: Event, held: list[Event], trace: Trace) -> bool:
+    """It names a first row by its key. Another statement has waited for that row's deletion, and so holds the key."""
+    key = re.search(r"WHERE a\.id = (\d)\b", event.step.sql)
+    return key is not None and any(
+        waiter.start < t[-1].end <= waiter.end for t in trace.transactions() if committed(t) for e in lasting(t)
+        if e.step.sql.startswith("DELETE FROM account") and [key[1]] in e.answer for waiter in held)
+
+
 def is_forced(event: Event, trace: Trace) -> bool:
     """An error that PostgreSQL need not find by itself. Two are those of KNOWN locks."""
     if not event.failed:
@@ -102,7 +110,8 @@ def is_forced(event: Event, trace: Trace) -> bool:
             if e.step.session != event.step.session and e.start < event.end]
     if event.answer == "55P03":
         # A statement that waits for one row may hold others. PostgreSQL meets rows in the order of its pages.
-        return any(is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
+        return names_vanished_row(event, held, trace) or any(
+            is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
     if event.answer == "23503":
         return "on table \"entry\"" in event.message and event.message.startswith("update or delete") and any(
             e.answer and e.step.sql.startswith("DELETE FROM entry") for e in held)
@@ -131,6 +140,15 @@ def orders(trace: Trace) -> Iterator[list[Event]]:
         at = [[e for e in waiting if late.get(e.step) == now] for now in range(len(events))]
         for turns in itertools.product(*(itertools.permutations(together) for together in at)):
             yield [e for sent, turn in zip(events, turns) for e in [sent] * (sent.step not in late) + list(turn)]
+
+
+def later_snapshots(trace: Trace) -> Iterator[list[Event]]:
+    """The statements with one transaction begun after a later commit, to which Quorate may have moved its snapshot."""
+    events = list(trace.events.values())
+    for own, other in itertools.permutations(trace.transactions(), 2):
+        if committed(other) and own[0].start < other[-1].end < own[-1].start:
+            late = {e.step: max(e.start, other[-1].end + 0.5) for e in own}
+            yield sorted(events, key=lambda e: late.get(e.step, e.start))
 
 
 def after_wait(event: Event, trace: Trace) -> Step:
@@ -166,7 +184,8 @@ def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Tra
     compared = [e for e in trace.events.values() if stand_ins[e.step] is e.step]
     variant = stand_ins | {e.step: after_wait(e, trace) for e in compared if e.waited}
     variant |= {e.step: Step(e.step.session, alone(e)) for e in compared if skipped_victim(e, reference, trace)}
-    for order in itertools.islice(orders(trace), ATTEMPTS):
+    moved = later_snapshots(trace) if schedule.level == LEVELS[1] else ()
+    for order in itertools.chain(itertools.islice(orders(trace), ATTEMPTS), moved):
         for steps in [stand_ins] + [variant] * (variant != stand_ins):
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
             if other.tables == trace.tables and all(
@@ -291,6 +310,8 @@ ALLOWED: dict[str, Rule] = {
     "a shared lock queues behind a waiting writer": lambda d: d.of_waits() and bool(d.waiting()) and all(
         re.search("FOR (KEY )?SHARE|INSERT INTO entry|SET account", q.step.sql) and p.end == d.now < q.end
         for p, q in d.pairs),
+    "an update beside FOR KEY SHARE queues behind a waiting writer": lambda d: d.sent("FOR KEY SHARE") and
+    bool(d.waiting()) and all(q.step.sql.startswith("UPDATE") and p.end == d.now < q.end for p, q in d.pairs),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
