@@ -43,7 +43,7 @@ TEST(SqlGuard, a_late_update_does_not_bring_a_deleted_row_back) {
   EXPECT_EQ(violation_of("sql-guard", 979648090), "");
 }
 
-TEST(SqlMigrate, schema_change_does_not_spin_on_a_node_whose_clock_is_wrong) {
+TEST(SqlCatalog, schema_change_does_not_spin_on_a_node_whose_clock_is_wrong) {
   EXPECT_EQ(violation_of("sql-catalog", 10), "");
 }
 

@@ -146,10 +146,10 @@ void LogView::on_persisted(WriteId id) {
     const Write write = in_flight_.front();
     in_flight_.pop_front();
     stable = std::max(stable, write.last);
-    if (snapshot_ && !unwritten_snapshot_ && write.snapshot_index == snapshot_->index) {
-      applying_ = applied_ = snapshot_->index;
-      snapshot_.reset();
-    }
+    if (!write.snapshot_index) continue;
+    // It is installed, also if a newer snapshot has arrived meanwhile.
+    applying_ = applied_ = write.snapshot_index;
+    if (snapshot_ && write.snapshot_index == snapshot_->index) snapshot_.reset();
   }
   if (stable < offset_) return;
   const auto count = static_cast<ptrdiff_t>(stable.value + 1 - offset_.value);
