@@ -20,7 +20,8 @@ namespace {
 Status check_none_deferred(SessionContext& session, const Ddl& ddl, std::string_view tag) {
   if (session.transaction.deferred.empty()) return {};
   std::vector<ObjectName> names;
-  if (const auto* s = std::get_if<AlterTable>(&ddl)) names = {s->name};
+  // A check names its partition, so it outlasts ATTACH and DETACH.
+  if (const auto* s = std::get_if<AlterTable>(&ddl); s && !s->partition) names = {s->name};
   if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
   if (const auto* s = std::get_if<DropObjects>(&ddl); s && s->kind == DropKind::kTable)
     names = s->names;

@@ -62,6 +62,14 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
                                                       "\" cannot be cast automatically to type " +
                                                       format_type(s.type.oid));
   ASSIGN_OR_RETURN(ExprPtr e, bind_stored(s.using_sql, old, w.snapshot(), s.type));
+  // PostgreSQL makes the column's indexes anew, so they forget the names from before a rename.
+  for (IndexDescriptor& index : t->indexes) {
+    if (std::ranges::count(index.columns, column.id, &IndexColumn::column) == 0 &&
+        std::ranges::count(index.included, column.id) == 0)
+      continue;
+    for (IndexColumn& key : index.columns)
+      if (key.column != 0) key.name.clear();
+  }
   // Another collation can change what checks and index expressions give.
   const bool stays =
       keeps_values(*e, at) && column.collation == s.collation && column.generated_sql.empty();

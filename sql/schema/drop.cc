@@ -233,6 +233,13 @@ Status rename_part(CatalogWriter& w, DdlContext& c, const Rename& s, const Table
     if (t.column(std::string_view(s.new_name)) != nullptr)
       return ddl_error(sqlstate::kDuplicateColumn, "column \"" + s.new_name + "\" of relation \"" +
                                                        t.name + "\" already exists");
+    // The columns of an index keep their names, and copies of it are named after them.
+    if (c.manager->client().active(Version::kThirdRelease)) {
+      const ColumnId renamed = t.column(std::string_view(s.old_part))->id;
+      for (IndexDescriptor& index : t.indexes)
+        for (IndexColumn& key : index.columns)
+          if (key.column == renamed && key.name.empty()) key.name = s.old_part;
+    }
     for (auto& column : t.columns)
       if (!column.dropped && column.name == s.old_part) column.name = s.new_name;
     RETURN_IF_ERROR(check_row_type_change(w.data(), c.database, t));

@@ -22,7 +22,10 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
     id = t->column(std::string_view(name))->id;
     return name;
   };
-  for (IndexColumn& k : index.columns) add_name(k.column != 0 ? renumber(k.column) : k.name);
+  for (IndexColumn& k : index.columns) {
+    const std::string column = k.column != 0 ? renumber(k.column) : "";
+    add_name(k.name.empty() ? column : k.name);
+  }
   for (ColumnId& id : index.included) add_name(renumber(id));
   const std::string label = index.primary ? "pkey" : index.constraint ? "key" : "idx";
   for (int pass = 0;; ++pass) {

@@ -190,14 +190,14 @@ Attribute gin_attribute(const Relation& r, const IndexColumn& key, int64_t numbe
   const GinClass* named = find_gin_class(key.operator_class);
   Oid stored = (named != nullptr ? named : default_gin_class(type))->key_type;
   if (stored == oid::kAnyElement) stored = element_type(type);
-  return {r.oid, c != nullptr ? c->name : key.name, Type{stored, -1}, number};
+  return {r.oid, c != nullptr && key.name.empty() ? c->name : key.name, Type{stored, -1}, number};
 }
 
 void index_attributes(const Relation& r, Rows* out) {
   int64_t number = 0;
-  const auto add_column = [&](ColumnId id) {
+  const auto add_column = [&](ColumnId id, const std::string& former_name) {
     if (const ColumnDescriptor* c = r.table->column(id))
-      add_attribute({r.oid, c->name, c->type, ++number}, out);
+      add_attribute({r.oid, former_name.empty() ? c->name : former_name, c->type, ++number}, out);
   };
   for (const IndexColumn& key : r.index->columns) {
     if (is_gin(*r.index))
@@ -205,9 +205,9 @@ void index_attributes(const Relation& r, Rows* out) {
     else if (key.column == 0)
       add_attribute({r.oid, key.name, key.type, ++number}, out);
     else
-      add_column(key.column);
+      add_column(key.column, key.name);
   }
-  for (ColumnId id : r.index->included) add_column(id);
+  for (ColumnId id : r.index->included) add_column(id, "");
 }
 
 void fill_attribute(const Source& s, Rows* out) {
