@@ -22,6 +22,20 @@ bool keeps_values(const Expr& e, size_t column) {
          keeps_values(*e.args[0], column);
 }
 
+bool uses_column(CatalogWriter& w, const TablePtr& t, const IndexDescriptor& index, size_t at) {
+  const auto reads = [&](const std::string& sql) {
+    if (sql.empty()) return false;
+    std::set<uint32_t> read;
+    if (const auto e = bind_stored(sql, t, w.snapshot()); e.ok()) add_columns_read(**e, &read);
+    return read.contains(static_cast<uint32_t>(at));
+  };
+  const ColumnId id = t->columns[at].id;
+  return std::ranges::count(index.included, id) > 0 || reads(index.predicate_sql) ||
+         std::ranges::any_of(index.columns, [&](const IndexColumn& key) {
+           return key.column == id || reads(key.expression_sql);
+         });
+}
+
 Status check_identity_type(Oid type) {
   if (type == oid::kInt2 || type == oid::kInt4 || type == oid::kInt8) return {};
   return ddl_error(sqlstate::kInvalidParameterValue,
@@ -63,10 +77,9 @@ Result<CompiledExpr> set_column_type(CatalogWriter& w, DdlContext& c, const Tabl
                                                       format_type(s.type.oid));
   ASSIGN_OR_RETURN(ExprPtr e, bind_stored(s.using_sql, old, w.snapshot(), s.type));
   // PostgreSQL makes the column's indexes anew, so they forget the names from before a rename.
+  const auto shape = std::make_shared<const TableDescriptor>(*t);
   for (IndexDescriptor& index : t->indexes) {
-    if (std::ranges::count(index.columns, column.id, &IndexColumn::column) == 0 &&
-        std::ranges::count(index.included, column.id) == 0)
-      continue;
+    if (!uses_column(w, shape, index, at)) continue;
     for (IndexColumn& key : index.columns)
       if (key.column != 0) key.name.clear();
   }

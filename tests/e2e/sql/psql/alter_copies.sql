@@ -68,3 +68,37 @@ DELETE FROM referred;
 ALTER TABLE referring DETACH PARTITION referring_part;
 COMMIT;
 DROP TABLE referring, referring_part, newcomer, referred, referred_high;
+-- A partition that is referred to can't leave, whether or not the key is deferred.
+CREATE TABLE referred (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE referred_low PARTITION OF referred FOR VALUES IN (1, 2);
+CREATE TABLE referring (id int REFERENCES referred DEFERRABLE INITIALLY DEFERRED);
+INSERT INTO referred VALUES (1);
+BEGIN;
+INSERT INTO referring VALUES (1);
+ALTER TABLE referred DETACH PARTITION referred_low;
+COMMIT;
+-- A deferred trigger that is gone at COMMIT.
+CREATE FUNCTION refuse_row() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'refused'; END $$;
+CREATE CONSTRAINT TRIGGER refuses AFTER INSERT ON referred INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION refuse_row();
+BEGIN;
+INSERT INTO referred VALUES (2);
+ALTER TABLE referred DETACH PARTITION referred_low;
+COMMIT;
+SELECT * FROM referred_low ORDER BY 1;
+CREATE CONSTRAINT TRIGGER refuses AFTER INSERT ON referring INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION refuse_row();
+BEGIN;
+INSERT INTO referring VALUES (NULL);
+DROP TRIGGER refuses ON referring;
+COMMIT;
+SELECT count(*) FROM referring;
+DROP TABLE referring, referred, referred_low;
+DROP FUNCTION refuse_row;
+-- A new type also renews an index that has the column only in an expression or in its predicate.
+CREATE TABLE renamed (a int, b int);
+CREATE INDEX renamed_expression ON renamed (a, (b + 1));
+CREATE INDEX renamed_predicate ON renamed (a) WHERE b > 0;
+CREATE INDEX renamed_other ON renamed (a);
+ALTER TABLE renamed RENAME a TO c;
+ALTER TABLE renamed ALTER b TYPE bigint;
+SELECT relname, attname FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE relname ~ '^renamed_' ORDER BY 1, attnum;
+DROP TABLE renamed;
