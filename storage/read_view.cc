@@ -68,6 +68,11 @@ Result<std::optional<BytesView>> View::plain(Keyspace keyspace, BytesView key) {
     if (v == nullptr) continue;
     return v->deleted ? std::optional<BytesView>() : std::optional<BytesView>(v->value);
   }
+  const bool is_run = keyspace == Keyspace::kRunBody;
+  if (is_run) {
+    if (const auto checked = checked_runs_.find(key); checked != checked_runs_.end())
+      return std::optional<BytesView>(checked->second);
+  }
   StoredKey at(keyspace, key);
   std::optional<BytesView> stored;
   if (at.fits()) stored = sources_.reader->get(at);
@@ -76,6 +81,7 @@ Result<std::optional<BytesView>> View::plain(Keyspace keyspace, BytesView key) {
     return std::optional<BytesView>();
   }
   ASSIGN_OR_RETURN(BytesView value, decode_plain(keyspace, key, *stored));
+  if (is_run) checked_runs_.emplace(key, value);
   return std::optional<BytesView>(value);
 }
 

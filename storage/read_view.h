@@ -3,6 +3,8 @@
 // applied in the order of their timestamps.
 #pragma once
 
+#include <map>
+
 #include "storage/engine.h"
 #include "storage/engine_format.h"
 #include "storage/memtable.h"
@@ -37,7 +39,10 @@ class View final : public ReadView {
  public:
   explicit View(ViewSources sources) : sources_(std::move(sources)), rows_(*sources_.reader) {}
   // What has been applied since is seen too.
-  void advance(uint64_t sequence) { sources_.sequence = sequence; }
+  void advance(uint64_t sequence) {
+    sources_.sequence = sequence;
+    if (!checked_runs_.empty()) checked_runs_.clear();
+  }
 
   Result<std::optional<Version>> get(BytesView key, Timestamp ts) override;
   Result<std::optional<Version>> newest(BytesView key) override {
@@ -50,6 +55,9 @@ class View final : public ReadView {
  private:
   ViewSources sources_;
   CheckpointRows rows_;
+  // Bodies from the checkpoint whose checksum held. A request asks for one again for each of its
+  // keys, and a body is up to a megabyte. The next request checks anew.
+  std::map<Bytes, BytesView, std::less<>> checked_runs_;
 };
 
 }  // namespace quorate::storage

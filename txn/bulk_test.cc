@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "range/keys.h"
 #include "range/testing/local_ranges.h"
 #include "txn/node_client.h"
@@ -205,6 +207,40 @@ TEST_F(BulkTest, updates_and_deletes_of_rows_that_were_sent_and_statements_do_no
   EXPECT_FALSE(run(t->get({key_of(120)}, plain))->present(0));
   ASSERT_TRUE(run(t->commit()).ok());
   EXPECT_EQ(others_see(), "ax100 bx100 ");
+}
+
+TEST_F(BulkTest, scans_in_both_directions_see_the_latest_of_overlapping_runs) {
+  std::mt19937 random(1);
+  const auto below = [&](unsigned n) { return static_cast<int>(random() % n); };
+  std::map<int, Bytes> model;
+  auto t = client_->begin({});
+  ASSERT_TRUE(load(*t, 0, 399, "old", 3).ok());
+  ASSERT_TRUE(run(t->commit()).ok());
+  for (int i = 0; i < 399; i += 3) model[i] = "old";
+  t = client_->begin({});
+  for (int round = 0; round < 40; ++round) {
+    t->begin_statement();
+    for (int i = below(300), end = i + 100; i < end; i += 1 + below(3)) {
+      if (round % 3 == 2) {
+        model.erase(i);
+        ASSERT_TRUE(t->remove(key_of(i), std::nullopt).ok());
+      } else {
+        model[i] = std::to_string(round);
+        ASSERT_TRUE(t->put(key_of(i), model[i], range::kAllColumns, std::nullopt).ok());
+      }
+    }
+    ASSERT_TRUE(run(t->relieve()).ok());
+    const int from = below(200), to = from + 1 + below(300);
+    std::map<Bytes, int> counts;
+    for (const auto& [key, value] : model)
+      if (key >= from && key < to) ++counts[value];
+    std::string expected;
+    for (const auto& [value, n] : counts) expected += fmt::format("{}x{} ", value, n);
+    for (bool reverse : {false, true})
+      ASSERT_EQ(scan(*t, reverse, {key_of(from), key_of(to)}), expected) << round;
+  }
+  EXPECT_GT(runs(), 40u);
+  run(t->rollback());
 }
 
 TEST_F(BulkTest, writers_of_its_rows_wait_for_it_and_readers_do_not) {

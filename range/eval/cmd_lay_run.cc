@@ -62,7 +62,7 @@ Verdict meet_others(Lay& l) {
   auto has = [&l](BytesView key) { return l.run.find(key).has_value(); };
   if (auto key = e.state.locks.held_by_others(l.request.first, l.request.last, e.txn.id, has))
     return e.block_on_lock(*key, LockMode::kExclusive);
-  for (const auto& [stored, other] : e.state.runs.runs()) {
+  for (const auto& [stored, other] : e.state.runs.from(l.request.first)) {
     if (other.first > l.request.last) break;
     if (other.last < l.request.first) continue;
     if (other.txn == e.txn.id && e.txn.own.undid(other.sequence)) continue;

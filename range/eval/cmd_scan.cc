@@ -142,33 +142,31 @@ Verdict read_step(Scan& s) {
   options.uncertain = s.locking() ? nullptr : &uncertain;
   options.reverse = s.request.reverse;
   options.with_deleted = s.locking();
-  auto laid = OwnRunsIterator::create(e, e.view->rows(options), s.step, s.request.reverse);
-  if (!laid.ok()) return e.fail(laid.status());
-  const std::unique_ptr<OwnRunsIterator> it = std::move(*laid);
+  OwnRunsIterator it(e, e.view->rows(options), s.step, s.request.reverse);
   std::optional<ProgramRunner> program;
   if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);
   size_t rows = 0;
-  for (; it->valid(); it->next()) {
+  for (; it.valid(); it.next()) {
     if (full(s)) break;
     if (e.may_yield && ++rows > e.context.limits().scan_yield_rows) {
       MARK("range: a long scan lets others run");
       e.need.forward(uncertain);
-      stop_at(s, s.rest_from(it->key()), true);
+      stop_at(s, s.rest_from(it.key()), true);
       return Verdict::kYield;
     }
-    if (program && program->consume(it->value())) continue;
-    if (!s.locking() || it->own()) {
-      s.out.rows.add(it->key(), s.request.keys_only ? BytesView() : it->value(), it->ts());
+    if (program && program->consume(it.value())) continue;
+    if (!s.locking() || it.own()) {
+      s.out.rows.add(it.key(), s.request.keys_only ? BytesView() : it.value(), it.ts());
       continue;
     }
-    Verdict v = locked_row(s, it->key());
-    if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it->key()), true);
+    Verdict v = locked_row(s, it.key());
+    if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it.key()), true);
     if (v != Verdict::kDone) return v;
   }
-  if (!it->status().ok()) return e.fail(it->status());
+  if (!it.status().ok()) return e.fail(it.status());
   e.need.forward(uncertain);
-  if (it->valid()) {
-    KeySpan rest = s.rest_from(it->key());
+  if (it.valid()) {
+    KeySpan rest = s.rest_from(it.key());
     stop_at(s, rest, false);
     s.out.resume = std::move(rest);
     return Verdict::kDone;

@@ -6,6 +6,7 @@ namespace quorate::range {
 
 Status RunTable::load(storage::ReadView& view, const KeySpan& span) {
   runs_.clear();
+  reach_.clear();
   bytes_ = 0;
   auto it = view.plains(storage::Keyspace::kRun, span);
   for (; it->valid(); it->next()) {
@@ -24,7 +25,20 @@ void RunTable::put(const Bytes& stored_key, RunRecord record) {
   auto [it, fresh] = runs_.try_emplace(stored_key);
   if (!fresh) bytes_ -= it->second.bytes;
   bytes_ += record.bytes;
+  note_reach(stored_key, record.last);
   it->second = std::move(record);
+}
+
+void RunTable::note_reach(const Bytes& stored_key, const Bytes& last) {
+  auto at = reach_.lower_bound(last);
+  if (at != reach_.end() && at->second <= stored_key) return;
+  at = reach_.insert_or_assign(at, last, stored_key);
+  while (at != reach_.begin() && std::prev(at)->second >= stored_key) reach_.erase(std::prev(at));
+}
+
+std::ranges::subrange<RunTable::Runs::const_iterator> RunTable::from(BytesView key) const {
+  const auto at = reach_.lower_bound(key);
+  return {at == reach_.end() ? runs_.end() : runs_.lower_bound(at->second), runs_.end()};
 }
 
 void RunTable::remove(BytesView stored_key) {
@@ -32,6 +46,9 @@ void RunTable::remove(BytesView stored_key) {
   if (it == runs_.end()) return;
   bytes_ -= it->second.bytes;
   runs_.erase(it);
+  if (reach_.size() <= 2 * runs_.size()) return;
+  reach_.clear();
+  for (const auto& [key, run] : runs_) note_reach(key, run.last);
 }
 
 void RunTable::cut(BytesView at) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <ranges>
 
 #include "range/eval/records.h"
 
@@ -18,6 +19,8 @@ class RunTable {
   size_t size() const { return runs_.size(); }
   uint64_t bytes() const { return bytes_; }
   const Runs& runs() const { return runs_; }
+  // The same, without leading runs that end before `key`.
+  std::ranges::subrange<Runs::const_iterator> from(BytesView key) const;
 
   const RunRecord* find(BytesView stored_key) const;
   void put(const Bytes& stored_key, RunRecord record);
@@ -33,7 +36,12 @@ class RunTable {
   Bytes middle(const KeySpan& span) const;
 
  private:
+  void note_reach(const Bytes& stored_key, const Bytes& last);
+
   Runs runs_;
+  // Last row to stored key, of each run that ends later than all before it. Both ascend. Entries of
+  // removed runs stay for a while: they only make from() begin earlier.
+  std::map<Bytes, Bytes, std::less<>> reach_;
   uint64_t bytes_ = 0;
 };
 

@@ -17,7 +17,7 @@ Result<std::optional<RunRow>> own_run_row(Evaluation& e, BytesView key, bool all
   std::optional<RunRow> best;
   uint64_t sequence = 0;
   if (!e.txn.id) return best;
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+  for (const auto& [stored, run] : e.state.runs.from(key)) {
     if (run.first > key) break;
     if (run.txn != e.txn.id || run.last < key || (best && run.sequence < sequence)) continue;
     if (all ? e.txn.own.undid(run.sequence) : !e.txn.own.sees(run.sequence)) continue;
@@ -31,7 +31,7 @@ Result<std::optional<RunRow>> own_run_row(Evaluation& e, BytesView key, bool all
 }
 
 Result<const RunRecord*> foreign_run_row(Evaluation& e, BytesView key) {
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+  for (const auto& [stored, run] : e.state.runs.from(key)) {
     if (run.first > key) break;
     if (run.txn == e.txn.id || run.last < key) continue;
     ASSIGN_OR_RETURN(RunReader reader, open_run(e, stored));
@@ -41,7 +41,7 @@ Result<const RunRecord*> foreign_run_row(Evaluation& e, BytesView key) {
 }
 
 const RunRecord* staged_run(const Evaluation& e, const KeySpan& span, Timestamp ts) {
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+  for (const auto& [stored, run] : e.state.runs.from(span.start)) {
     if (!span.end.empty() && run.first >= span.end) break;
     if (run.txn != e.txn.id && run.staged && run.staged <= ts && run.overlaps(span)) return &run;
   }
@@ -49,7 +49,7 @@ const RunRecord* staged_run(const Evaluation& e, const KeySpan& span, Timestamp 
 }
 
 const RunRecord* staged_run(const Evaluation& e, BytesView key, Timestamp ts) {
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+  for (const auto& [stored, run] : e.state.runs.from(key)) {
     if (run.first > key) break;
     if (run.txn != e.txn.id && run.staged && run.staged <= ts && run.covers(key)) return &run;
   }
@@ -61,34 +61,49 @@ Verdict block_on_run(Evaluation& e, BytesView key, const RunRecord& run) {
   return Verdict::kBlocked;
 }
 
-Result<std::unique_ptr<OwnRunsIterator>> OwnRunsIterator::create(
-    Evaluation& e, std::unique_ptr<storage::RowIterator> rows, const KeySpan& span, bool reverse) {
-  auto out = std::make_unique<OwnRunsIterator>();
-  out->rows_ = std::move(rows);
-  out->reverse_ = reverse;
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+OwnRunsIterator::OwnRunsIterator(Evaluation& e, std::unique_ptr<storage::RowIterator> rows,
+                                 const KeySpan& span, bool reverse)
+    : e_(e), rows_(std::move(rows)), span_(span), reverse_(reverse) {
+  for (const auto& [stored, run] : e.state.runs.from(span.start)) {
     if (!span.end.empty() && run.first >= span.end) break;
-    if (run.txn != e.txn.id || !run.overlaps(span) || !e.txn.own.sees(run.sequence)) continue;
-    Source s;
-    ASSIGN_OR_RETURN(s.run, open_run(e, stored));
-    s.sequence = run.sequence;
-    s.begin = s.run.lower_bound(span.start);
-    s.end = span.end.empty() ? s.run.rows() : s.run.lower_bound(span.end);
-    if (!s.done()) out->sources_.push_back(s);
+    if (run.txn == e.txn.id && run.overlaps(span) && e.txn.own.sees(run.sequence))
+      ahead_.push_back({stored, reverse ? run.last : run.first, run.sequence});
   }
-  std::stable_sort(out->sources_.begin(), out->sources_.end(),
-                   [](const Source& a, const Source& b) { return a.sequence > b.sequence; });
-  out->find();
-  return out;
+  std::ranges::sort(ahead_,
+                    [this](const Ahead& a, const Ahead& b) { return before(b.edge, a.edge); });
+  find();
 }
 
-// Drops the key it stands on from every source, then looks for the next.
-void OwnRunsIterator::next() {
-  const Bytes done(key_);
-  if (rows_->valid() && rows_->key() == done) rows_->next();
+Status OwnRunsIterator::open_next_run() {
+  const Ahead next = ahead_.back();
+  ahead_.pop_back();
+  Source s;
+  ASSIGN_OR_RETURN(s.run, open_run(e_, next.stored_key));
+  s.sequence = next.sequence;
+  s.begin = s.run.lower_bound(span_.start);
+  s.end = span_.end.empty() ? s.run.rows() : s.run.lower_bound(span_.end);
+  if (s.done()) return {};
+  s.head = head(s).key;
+  sources_.insert(
+      std::ranges::upper_bound(sources_, s.sequence, std::greater<>(), &Source::sequence), s);
+  return {};
+}
+
+// Drops the key it stands on from every source.
+void OwnRunsIterator::pass() {
+  if (!own_) return rows_->next();
+  // The key lies in a run's body, so it outlives these moves.
+  if (rows_->valid() && rows_->key() == key_) rows_->next();
   for (Source& s : sources_) {
-    if (!s.done() && head(s) == done) reverse_ ? --s.end : ++s.begin;
+    if (s.head != key_) continue;
+    reverse_ ? --s.end : ++s.begin;
+    if (!s.done()) s.head = head(s).key;
   }
+  std::erase_if(sources_, [](const Source& s) { return s.done(); });
+}
+
+void OwnRunsIterator::next() {
+  pass();
   find();
 }
 
@@ -96,30 +111,28 @@ void OwnRunsIterator::find() {
   for (;;) {
     valid_ = false;
     own_ = false;
-    if (!rows_->status().ok()) return;
+    if (!status().ok()) return;
     const Source* from = nullptr;
     if (rows_->valid()) {
       valid_ = true;
       key_ = rows_->key();
     }
     for (const Source& s : sources_) {
-      if (s.done()) continue;
-      const BytesView at = head(s);
       // Of equal keys the first source's counts: it is the latest.
-      if (valid_ && (from != nullptr ? !before(at, key_) : before(key_, at))) continue;
+      if (valid_ && (from != nullptr ? !before(s.head, key_) : before(key_, s.head))) continue;
       valid_ = true;
-      key_ = at;
+      key_ = s.head;
       from = &s;
+    }
+    if (!ahead_.empty() && !(valid_ && before(key_, ahead_.back().edge))) {
+      failed_ = open_next_run();
+      continue;
     }
     if (from == nullptr) return;
     own_ = true;
-    own_row_ = from->run.row(reverse_ ? from->end - 1 : from->begin);
+    own_row_ = head(*from);
     if (!own_row_.deleted) return;
-    const Bytes done(key_);
-    if (rows_->valid() && rows_->key() == done) rows_->next();
-    for (Source& s : sources_) {
-      if (!s.done() && head(s) == done) reverse_ ? --s.end : ++s.begin;
-    }
+    pass();
   }
 }
 

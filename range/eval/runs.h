@@ -21,12 +21,13 @@ const RunRecord* staged_run(const Evaluation& e, const KeySpan& span, Timestamp 
 const RunRecord* staged_run(const Evaluation& e, BytesView key, Timestamp ts);
 Verdict block_on_run(Evaluation& e, BytesView key, const RunRecord& run);
 
-// Lays the transaction's own runs over the rows of a span.
+// Lays the transaction's own runs over the rows of a span. To open a run reads all of it, for
+// its checksum, so that waits until the scan gets there.
 class OwnRunsIterator {
  public:
-  static Result<std::unique_ptr<OwnRunsIterator>> create(Evaluation& e,
-                                                         std::unique_ptr<storage::RowIterator> rows,
-                                                         const KeySpan& span, bool reverse);
+  // `span` outlives it.
+  OwnRunsIterator(Evaluation& e, std::unique_ptr<storage::RowIterator> rows, const KeySpan& span,
+                  bool reverse);
   bool valid() const { return valid_; }
   void next();
   BytesView key() const { return key_; }
@@ -34,22 +35,34 @@ class OwnRunsIterator {
   // Of an own row: the version that it was made from, as far as it was told.
   Timestamp ts() const { return own_ ? own_row_.base.value_or(Timestamp()) : rows_->ts(); }
   bool own() const { return own_; }
-  Status status() const { return rows_->status(); }
+  Status status() const { return failed_.ok() ? rows_->status() : failed_; }
 
  private:
   struct Source {
     storage::RunReader run;
     uint64_t sequence = 0;
     size_t begin = 0, end = 0;  // rows of the span that are left
+    BytesView head;             // the key of the next one
     bool done() const { return begin >= end; }
   };
+  struct Ahead {
+    BytesView stored_key;
+    BytesView edge;  // its first key in the scan's direction
+    uint64_t sequence = 0;
+  };
   void find();
+  void pass();
+  Status open_next_run();
   bool before(BytesView a, BytesView b) const { return reverse_ ? a > b : a < b; }
-  BytesView head(const Source& s) const { return s.run.key(reverse_ ? s.end - 1 : s.begin); }
+  storage::RunRow head(const Source& s) const { return s.run.row(reverse_ ? s.end - 1 : s.begin); }
 
+  Evaluation& e_;
   std::unique_ptr<storage::RowIterator> rows_;
+  const KeySpan& span_;
+  const bool reverse_;
   std::vector<Source> sources_;  // the latest first
-  bool reverse_ = false;
+  std::vector<Ahead> ahead_;     // not opened yet; the nearest last
+  Status failed_;
   bool valid_ = false, own_ = false;
   BytesView key_;
   storage::RunRow own_row_;
