@@ -167,6 +167,7 @@ Activation::Activation(Runner& runner, std::shared_ptr<Program> program,
   values_.reserve(program_->variables.size());
   for (size_t i = 0, given = 0; i < program_->variables.size(); ++i) {
     const bool input = given < args.size() && routine_.parameters[i].is_input();
+    rows_.add(*host_.catalog(), program_->variables[i].type.oid);
     values_.push_back(
         Value::of(program_->variables[i].type, input ? args[given++] : Datum::null()));
   }
@@ -188,6 +189,7 @@ Result<size_t> Activation::field_position(const Reference& r) const {
 Status Activation::read(const Reference& r, Type* type, Datum* datum) const {
   const Value& v = values_[r.variable];
   if (r.field.empty()) {
+    RETURN_IF_ERROR(rows_.check(r.variable, v));
     *type = v.type;
     *datum = v.datum();
     return {};
@@ -221,6 +223,7 @@ Status Activation::check_volatile(std::string_view tag) const {
 Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
                                                           std::vector<Datum>* params) {
   host_.follow_settings();
+  follow_row_types();
   Sql& sql = *source.sql;
   std::shared_ptr<const Prepared> p = sql.prepared;
   if (p == nullptr || !p->cacheable || p->generation != runner_.generation() ||

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sql/exec/kept_rows.h"
+#include "sql/routine/row_variables.h"
 #include "sql/routine/runner.h"
 
 namespace quorate::sql::routine {
@@ -78,6 +79,10 @@ class Activation {
     std::vector<std::unique_ptr<SystemTable>> tables_;
   };
 
+  // Wherever the catalog may have changed since the variables were last used.
+  void follow_row_types() {
+    if (!rows_.empty() && host_.catalog() != nullptr) rows_.follow(*host_.catalog(), &values_);
+  }
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
   // Plans the query if need be, gives its parameters, and takes its snapshot.
@@ -99,6 +104,8 @@ class Activation {
   Result<Outcome> run_plan(const Sql* sql, const Prepared& p, std::span<const Datum> params,
                            const RowHandler& handler);
   Result<Outcome> run_utility(Source source, const RowHandler& handler);
+
+  RowVariables rows_;
 };
 
 // LANGUAGE sql: the result is that of the last statement.

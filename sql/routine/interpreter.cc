@@ -144,7 +144,10 @@ Status Interpreter::return_value(const Step& s) {
 // --- statements ---
 
 Status Interpreter::run_steps(const Steps& steps) {
-  for (size_t i = 0; i < steps.size() && jump_ == nullptr; ++i) RETURN_IF_ERROR(run_step(steps[i]));
+  for (size_t i = 0; i < steps.size() && jump_ == nullptr; ++i) {
+    RETURN_IF_ERROR(run_step(steps[i]));
+    follow_row_types();
+  }
   return {};
 }
 
@@ -252,6 +255,7 @@ Status Interpreter::block(const Step& s) {
 }
 
 Status Interpreter::assign(const Reference& target, Value value) {
+  follow_row_types();
   Value& v = values_[target.variable];
   if (!target.field.empty()) {
     ASSIGN_OR_RETURN(const size_t at, field_position(target));

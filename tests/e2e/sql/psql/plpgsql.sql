@@ -123,3 +123,18 @@ end $$;
 create function wreck() returns void language plpgsql as $$ begin drop table t; end $$;
 select wreck() from t;
 select width(), 'fine'::mood;
+-- A row variable keeps each value in its column when the table changes.
+CREATE TABLE reshaped (id int, n int, m int);
+DO $$ DECLARE r reshaped = (9, 1, 8); BEGIN
+  COMMIT;
+  ALTER TABLE reshaped DROP n, ADD n int;
+  INSERT INTO reshaped SELECT (r).*;
+END $$;
+DO $$ DECLARE r reshaped = (1, 2, 3); c refcursor; BEGIN
+  OPEN c FOR SELECT 4, 5, 6;
+  ALTER TABLE reshaped RENAME m TO k;
+  FETCH c INTO r;
+  INSERT INTO reshaped SELECT (r).*;
+END $$;
+SELECT * FROM reshaped ORDER BY id;
+DROP TABLE reshaped;

@@ -1,0 +1,79 @@
+#include "sql/routine/row_variables.h"
+
+#include "sql/catalog/types.h"
+
+namespace quorate::sql::routine {
+namespace {
+
+// The tables and composite types whose rows a value of the type may contain.
+std::map<Oid, TablePtr> tables_within(const CatalogSnapshot& catalog, Oid type) {
+  std::map<Oid, TablePtr> tables;
+  for (std::vector<Oid> open{type}; !open.empty();) {
+    const Oid next = open.back(), oid = defining_object(next);
+    open.pop_back();
+    if (!is_user_type(next) || tables.contains(oid)) continue;
+    if (const TablePtr t = catalog.table(oid)) {
+      tables[oid] = t;
+      for (const ColumnDescriptor& c : t->columns)
+        if (!c.dropped) open.push_back(c.type.oid);
+    } else if (const TypePtr domain = type_descriptor(catalog, oid)) {
+      open.push_back(domain->base.oid);
+    }
+  }
+  return tables;
+}
+
+bool fields_have_moved(const TableDescriptor& old, const TableDescriptor& now) {
+  return std::ranges::any_of(old.columns, [&](const ColumnDescriptor& c) {
+    const ColumnDescriptor* later = now.column(c.id);
+    return !c.dropped && (later == nullptr || later->dropped || later->type.oid != c.type.oid);
+  });
+}
+
+// False: a field with a value has another type now.
+bool move_fields(const TableDescriptor& old, const TableDescriptor& now, Value* value) {
+  std::vector<Datum> row(now.columns.size(), Datum::null());
+  size_t at = 0;
+  for (const ColumnDescriptor& c : old.columns) {
+    if (c.dropped || at == value->fields.size()) continue;
+    const Datum& field = value->fields[at++];
+    const ColumnDescriptor* later = now.column(c.id);
+    if (later == nullptr || later->dropped || field.is_null()) continue;
+    if (later->type.oid != c.type.oid) return false;
+    row[static_cast<size_t>(later - now.columns.data())] = field.own();
+  }
+  *value = Value::table_row(now, row, !value->null_row);
+  return true;
+}
+
+}  // namespace
+
+void RowVariables::add(const CatalogSnapshot& catalog, Oid type) {
+  if (is_user_type(type)) tables_.merge(tables_within(catalog, type));
+}
+
+void RowVariables::follow(const CatalogSnapshot& catalog, std::vector<Value>* values) {
+  for (auto& [oid, old] : tables_) {
+    const TablePtr now = catalog.table(oid);
+    if (now == old || now == nullptr) continue;
+    for (size_t i = 0; i < values->size(); ++i) {
+      Value& value = (*values)[i];
+      if (!check(i, value).ok()) continue;
+      if (value.type.oid == row_type_of(oid) && move_fields(*old, *now, &value)) continue;
+      if (!value.is_null() && fields_have_moved(*old, *now) &&
+          tables_within(catalog, value.type.oid).contains(oid))
+        stale_[i] = value.datum().own();
+    }
+    old = now;
+  }
+}
+
+Status RowVariables::check(size_t variable, const Value& value) const {
+  const auto stale = stale_.find(variable);
+  if (stale == stale_.end() || value.is_null()) return {};
+  if (const Datum now = value.datum(); stale->second.as_bytes() != now.as_bytes()) return {};
+  return invalid_argument("a variable's row type has changed since it was assigned",
+                          sqlstate::kDatatypeMismatch);
+}
+
+}  // namespace quorate::sql::routine
