@@ -15,11 +15,6 @@ using runtime::Task;
 
 namespace {
 
-template <class... Kinds>
-bool is_one_of(const Ddl& ddl) {
-  return (std::holds_alternative<Kinds>(ddl) || ...);
-}
-
 // 55006 if a statement around it uses one of its tables.
 Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const DdlContext& c) {
   if (session.statement.in_schema_change)
@@ -69,9 +64,6 @@ void follow_catalog(const CommandContext& call, DdlContext* c,
 }
 
 void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d) {
-  if (!is_one_of<CreateTable, CreateView, CreateIndex, AlterTable, CreateType, AlterType,
-                 RoutineChange>(*d))
-    return;
   follow_catalog(call, c, [d](StatementBody body) {
     Ddl* now = std::get_if<Ddl>(&body);
     if (now == nullptr || now->index() != d->index()) return changed_since_analysis();

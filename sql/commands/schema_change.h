@@ -11,7 +11,7 @@ runtime::Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext
 // analyze it again and give the result to `take`.
 void follow_catalog(const CommandContext& call, DdlContext* c,
                     std::function<Status(StatementBody)> take);
-// Likewise for *d, if it holds more than names.
+// Likewise for *d.
 void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d);
 // Lets `c` take tables for the session's transaction.
 void join_block(const CommandContext& call, DdlContext* c);

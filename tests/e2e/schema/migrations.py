@@ -363,6 +363,28 @@ def a_definition_goes_by_the_columns_after_its_wait(a: Session, b: Session, c: S
         expect((text, b("TABLE x", patience)), (text, wanted))
 
 
+@case
+def a_name_is_resolved_after_the_wait(a: Session, b: Session, c: Session) -> None:
+    do(a, "CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE t (m mood); INSERT INTO t VALUES ('ok')")
+    do(a, "BEGIN; ALTER TYPE mood RENAME TO kept")
+    start_waiting(b, "DROP TYPE mood CASCADE")
+    do(a, "COMMIT")
+    expect((done(b), c("TABLE t")), ("42704", [["ok"]]))
+    do(a, "BEGIN; ALTER TABLE t RENAME TO old; CREATE TABLE t ()")
+    start_waiting(b, "GRANT SELECT ON t TO PUBLIC")
+    do(a, "COMMIT")
+    expect(done(b), "GRANT")
+    expect(c("SELECT relname FROM pg_class WHERE relname IN ('t', 'old') AND relacl IS NOT NULL"), [["t"]])
+
+
+@case
+def rows_of_a_former_shape_are_not_misread(a: Session, b: Session, c: Session) -> None:
+    table(a)
+    block = "DO 'DECLARE r t[] = ARRAY(SELECT t FROM t); BEGIN ALTER TABLE t DROP id; {} PERFORM r[1].n; END'"
+    expect(a(block.format("")), "42804")
+    expect(a(block.format("r = ARRAY(SELECT t FROM t);")), "DO")
+
+
 def main() -> int:
     failures = 0
     for function in cases:
