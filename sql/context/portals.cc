@@ -230,6 +230,13 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
   if (p.from_earlier_transaction)
     return failed_precondition("cursor \"" + cursor + "\" is held from a previous transaction",
                                sqlstate::kInvalidCursorState);
+  // A rewrite may have given the cursor's keys to other rows.
+  if (const TablePtr then =
+          p.exec.system.catalog ? p.exec.system.catalog->table(table.oid) : nullptr;
+      !slots.empty() && then != nullptr && then->storage != table.storage)
+    return failed_precondition(
+        "table \"" + table.name + "\" was rewritten since cursor \"" + cursor + "\" was opened",
+        sqlstate::kObjectInUse);
   if (slots.size() != table.indexes[0].columns.size()) return std::optional<std::vector<Datum>>();
   if (p.current.empty()) {
     return Status(StatusCode::kFailedPrecondition, sqlstate::kInvalidCursorState,

@@ -385,6 +385,16 @@ def rows_of_a_former_shape_are_not_misread(a: Session, b: Session, c: Session) -
     expect(a(block.format("r = ARRAY(SELECT t FROM t);")), "DO")
 
 
+@case
+def a_cursor_changes_no_other_row_after_a_rewrite(a: Session, b: Session, c: Session) -> None:
+    do(a, "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
+    for change, wanted in [("ALTER id TYPE int USING 3 - id", "55006"), ("ADD n int", "DELETE 1")]:
+        for before in ("SELECT", "REINDEX TABLE t"):
+            do(a, "BEGIN", before, "DECLARE k CURSOR FOR TABLE t FOR UPDATE", "FETCH k", f"ALTER TABLE t {change}")
+            expect(a("DELETE FROM t WHERE CURRENT OF k"), wanted)
+            do(a, "ROLLBACK")
+
+
 def main() -> int:
     failures = 0
     for function in cases:
