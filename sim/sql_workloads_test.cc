@@ -33,6 +33,11 @@ std::string violation_of(std::string_view workload, uint64_t seed) {
   return run_scenario(options).violation;
 }
 
+// A colocated commit is declined, and another writes its row at the same timestamp before it is staged.
+TEST(Append, a_staging_does_not_take_the_version_of_another_for_its_own) {
+  EXPECT_EQ(violation_of("append", 56088203), "");
+}
+
 // quorate.verify() begins while the catalog's range has no leaseholder.
 TEST(SqlMigrate, verify_reports_an_unavailable_range) {
   EXPECT_EQ(violation_of("sql-migrate", 533), "");

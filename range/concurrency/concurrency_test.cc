@@ -327,6 +327,21 @@ TEST(TimestampCache, own_reads_and_other_columns_do_not_push) {
   EXPECT_EQ(cache.floor("k", 2, txn(3).id), ts(20));
 }
 
+TEST(RecentCommits, a_failed_commit_does_not_own_the_version_that_took_its_timestamp) {
+  const TxnId failed{1, 1}, next{2, 2};
+  RecentCommits recent(ts(1));
+  recent.add("a", ts(5), kAllColumns, failed);
+  recent.add("b", ts(5), kAllColumns, failed);
+  recent.add("a", ts(5), kAllColumns, next);
+  recent.add("a", ts(6), kAllColumns, failed);
+  EXPECT_FALSE(recent.wrote(failed, "a", ts(5)));
+  EXPECT_TRUE(recent.wrote(next, "a", ts(5)));
+  EXPECT_TRUE(recent.wrote(failed, "b", ts(5)));
+  recent.add_unlisted(ts(5));
+  EXPECT_FALSE(recent.wrote(failed, "b", ts(5)));
+  EXPECT_TRUE(recent.wrote(failed, "a", ts(6)));
+}
+
 TEST(RecentCommits, agrees_with_brute_force_and_says_when_it_is_too_short) {
   runtime::Random random(7);
   RecentCommits recent(ts(1));

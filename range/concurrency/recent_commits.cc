@@ -27,6 +27,13 @@ std::pair<TxnId, NodeId> RecentCommits::last_writer(BytesView key, ColumnSet col
   return {};
 }
 
+void RecentCommits::add_unlisted(Timestamp ts) {
+  forget_below(ts);
+  for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest >= ts; ++e) {
+    if (e->ts == ts) e->txn = TxnId();
+  }
+}
+
 void RecentCommits::disown(const TxnId& txn) {
   for (Entry& e : entries_) {
     if (e.txn == txn) e.txn = TxnId();
@@ -35,7 +42,7 @@ void RecentCommits::disown(const TxnId& txn) {
 
 bool RecentCommits::wrote(const TxnId& txn, BytesView key, Timestamp ts) const {
   for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest >= ts; ++e) {
-    if (e->ts == ts && e->txn == txn && e->key == key) return true;
+    if (e->ts == ts && e->key == key) return txn && e->txn == txn;
   }
   return false;
 }

@@ -23,6 +23,8 @@ class RecentCommits {
            NodeId coordinator = {});
   // Commits at or below `ts` were not all added.
   void forget_below(Timestamp ts) { complete_from_.forward(ts); }
+  // A commit at `ts` whose rows are too many to be added.
+  void add_unlisted(Timestamp ts);
   Timestamp complete_from() const { return complete_from_; }
   // Everything that is remembered covers (from, ...].
   bool covers(Timestamp from) const { return from >= complete_from_; }
@@ -38,7 +40,8 @@ class RecentCommits {
     }
     return nullptr;
   }
-  // Has `txn` meant to write `key` at `ts`? Whether it did, the rows tell.
+  // Whether a version of `key` at `ts`, if there is one, is that of `txn`. A commit that failed leaves
+  // its timestamp to the next writer, so only the last one counts.
   bool wrote(const TxnId& txn, BytesView key, Timestamp ts) const;
   void disown(const TxnId& txn);  // its versions were undone
   // Who else last changed one of these columns since `reader` began, and its coordinator; or zeros.

@@ -35,8 +35,7 @@ Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
   MARK_IF(out.left > 0, "range: runs end in pieces");
   if (out.left == 0) e.effects.runs_ended = request.txn;
   if (bytes > 0) {
-    // The rows are too many to be remembered one by one.
-    e.state.recent.forget_below(request.commit_ts);
+    e.state.recent.add_unlisted(request.commit_ts);
     e.write_ts = request.commit_ts;
   }
   return Verdict::kDone;
