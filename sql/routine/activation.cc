@@ -167,7 +167,7 @@ Activation::Activation(Runner& runner, std::shared_ptr<Program> program,
   values_.reserve(program_->variables.size());
   for (size_t i = 0, given = 0; i < program_->variables.size(); ++i) {
     const bool input = given < args.size() && routine_.parameters[i].is_input();
-    rows_.add(*host_.catalog(), program_->variables[i].type.oid);
+    row_variables_.add(*host_.catalog(), program_->variables[i].type.oid);
     values_.push_back(
         Value::of(program_->variables[i].type, input ? args[given++] : Datum::null()));
   }
@@ -189,7 +189,7 @@ Result<size_t> Activation::field_position(const Reference& r) const {
 Status Activation::read(const Reference& r, Type* type, Datum* datum) const {
   const Value& v = values_[r.variable];
   if (r.field.empty()) {
-    RETURN_IF_ERROR(rows_.check(r.variable, v));
+    RETURN_IF_ERROR(row_variables_.check(r.variable, v));
     *type = v.type;
     *datum = v.datum();
     return {};

@@ -81,7 +81,8 @@ class Activation {
 
   // Wherever the catalog may have changed since the variables were last used.
   void follow_row_types() {
-    if (!rows_.empty() && host_.catalog() != nullptr) rows_.follow(*host_.catalog(), &values_);
+    if (!row_variables_.empty() && host_.catalog() != nullptr)
+      row_variables_.follow(*host_.catalog(), &values_);
   }
   Result<size_t> field_position(const Reference& r) const;
   Status read(const Reference& r, Type* type, Datum* datum) const;
@@ -95,6 +96,7 @@ class Activation {
   const std::shared_ptr<Program> program_;
   const RoutineDescriptor& routine_;
   std::vector<Value> values_;
+  RowVariables row_variables_;
   const Sql* running_ = nullptr;
 
  private:
@@ -104,8 +106,6 @@ class Activation {
   Result<Outcome> run_plan(const Sql* sql, const Prepared& p, std::span<const Datum> params,
                            const RowHandler& handler);
   Result<Outcome> run_utility(Source source, const RowHandler& handler);
-
-  RowVariables rows_;
 };
 
 // LANGUAGE sql: the result is that of the last statement.

@@ -232,6 +232,7 @@ Status Interpreter::dispatch(const Step& s) {
 }
 
 Status Interpreter::initialize(int variable) {
+  row_variables_.forget(variable);
   const Declaration& d = program_->variables[variable];
   if (d.initial == nullptr && base_type(d.type.oid) == d.type.oid) {
     values_[variable] =
@@ -256,6 +257,7 @@ Status Interpreter::block(const Step& s) {
 
 Status Interpreter::assign(const Reference& target, Value value) {
   follow_row_types();
+  if (target.field.empty()) row_variables_.forget(target.variable);
   Value& v = values_[target.variable];
   if (!target.field.empty()) {
     ASSIGN_OR_RETURN(const size_t at, field_position(target));

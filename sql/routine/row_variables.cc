@@ -31,16 +31,24 @@ bool fields_have_moved(const TableDescriptor& old, const TableDescriptor& now) {
 }
 
 // False: a field with a value has another type now.
-bool move_fields(const TableDescriptor& old, const TableDescriptor& now, Value* value) {
+bool move_fields(const TableDescriptor& old, const TableDescriptor& now, Value* value,
+                 std::map<ColumnId, Datum>* former) {
   std::vector<Datum> row(now.columns.size(), Datum::null());
   size_t at = 0;
   for (const ColumnDescriptor& c : old.columns) {
     if (c.dropped || at == value->fields.size()) continue;
     const Datum& field = value->fields[at++];
     const ColumnDescriptor* later = now.column(c.id);
+    if (later != nullptr && later->dropped) (*former)[c.id] = field.own();
     if (later == nullptr || later->dropped || field.is_null()) continue;
     if (later->type.oid != c.type.oid) return false;
     row[static_cast<size_t>(later - now.columns.data())] = field.own();
+  }
+  for (size_t i = 0; i < row.size(); ++i) {
+    if (now.columns[i].dropped) continue;
+    auto kept = former->extract(now.columns[i].id);
+    const ColumnDescriptor* before = old.column(now.columns[i].id);
+    if (kept && before != nullptr && before->dropped) row[i] = std::move(kept.mapped());
   }
   *value = Value::table_row(now, row, !value->null_row);
   return true;
@@ -59,7 +67,8 @@ void RowVariables::follow(const CatalogSnapshot& catalog, std::vector<Value>* va
     for (size_t i = 0; i < values->size(); ++i) {
       Value& value = (*values)[i];
       if (!check(i, value).ok()) continue;
-      if (value.type.oid == row_type_of(oid) && move_fields(*old, *now, &value)) continue;
+      if (value.type.oid == row_type_of(oid) && move_fields(*old, *now, &value, &former_[i]))
+        continue;
       if (!value.is_null() && fields_have_moved(*old, *now) &&
           tables_within(catalog, value.type.oid).contains(oid))
         stale_[i] = value.datum().own();

@@ -18,10 +18,14 @@ class RowVariables {
   void follow(const CatalogSnapshot& catalog, std::vector<Value>* values);
   // 42804 for the whole value of such a variable.
   Status check(size_t variable, const Value& value) const;
+  // Before it gets a new value as a whole.
+  void forget(size_t variable) { former_.erase(variable); }
 
  private:
   std::map<Oid, TablePtr> tables_;  // as the variables have them
   std::map<size_t, Datum> stale_;   // until it is assigned another value
+  // The fields of dropped columns, by variable. A rollback may bring such a column back.
+  std::map<size_t, std::map<ColumnId, Datum>> former_;
 };
 
 }  // namespace quorate::sql::routine

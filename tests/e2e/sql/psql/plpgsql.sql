@@ -138,3 +138,15 @@ DO $$ DECLARE r reshaped = (1, 2, 3); c refcursor; BEGIN
 END $$;
 SELECT * FROM reshaped ORDER BY id;
 DROP TABLE reshaped;
+-- A field comes back with its column, unless the variable was assigned meanwhile.
+CREATE TABLE reshaped (id int, n int, m int);
+DO $$ DECLARE kept reshaped = (9, 1, 8); assigned reshaped = kept; BEGIN
+  BEGIN
+    ALTER TABLE reshaped DROP n;
+    assigned = '(2,3)';
+    RAISE 'undo';
+  EXCEPTION WHEN raise_exception THEN END;
+  INSERT INTO reshaped SELECT (kept).* UNION ALL SELECT (assigned).*;
+END $$;
+SELECT * FROM reshaped ORDER BY id;
+DROP TABLE reshaped;
