@@ -100,9 +100,10 @@ TEST(ListHistory, weaker_levels_show_what_they_may) {
 
 #ifdef QUORATE_PLANTED_BUGS
 // How many of `seeds` runs the judge finds wrong.
+// Stops at the first: with other seeds the bug may end the process in a check of the fake ranges.
 size_t found(ListWorkload w, uint64_t seeds) {
   size_t n = 0;
-  for (w.seed = 1; w.seed <= seeds; ++w.seed) n += !run_lists(w).wrong.empty();
+  for (w.seed = 1; w.seed <= seeds && n == 0; ++w.seed) n += !run_lists(w).wrong.empty();
   return n;
 }
 
