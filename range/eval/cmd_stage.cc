@@ -85,7 +85,7 @@ Verdict stage_write(Evaluation& e, const CommitRequest& request, const RowWrite&
 
 // A run keeps others from its rows until its transaction ends, even if it was undone.
 Result<bool> in_own_run(Evaluation& e, BytesView key) {
-  for (const auto& [stored, run] : e.state.runs.runs()) {
+  for (const auto& [stored, run] : e.state.runs.from(key)) {
     if (run.first > key) break;
     if (run.txn != e.txn.id || run.last < key) continue;
     ASSIGN_OR_RETURN(storage::RunReader reader, open_run(e, stored));
