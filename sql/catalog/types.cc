@@ -29,9 +29,16 @@ TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
   if (const TablePtr t = catalog.table(defining_object(type))) out = {t->schema, t->name};
   if (const ObjectPtr t = catalog.object(defining_object(type))) out = {t->parent, t->name};
   if (!is_user_array(type)) return out;
-  do {
-    out.name.insert(out.name.begin(), '_');
-  } while (type_in_schema(catalog, out.schema, out.name) != 0);
+  // The arrays of t, _t and so on take the free names of that series, in the same order.
+  const size_t length = out.name.size();
+  out.name.erase(0, out.name.find_first_not_of('_'));
+  for (size_t unnamed = 0;; out.name.insert(out.name.begin(), '_')) {
+    if (type_in_schema(catalog, out.schema, out.name) != 0)
+      unnamed += out.name.size() <= length;
+    else if (unnamed > 0)
+      --unnamed;
+    if (unnamed == 0 && out.name.size() > length) break;
+  }
   const Result<Datum> clipped = name_input(out.name);
   out.name = clipped->as_bytes();
   return out;
@@ -69,8 +76,12 @@ Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
     const SchemaDescriptor* d = c->schema(database(), s);
     if (d == nullptr) continue;
     if (const Oid type = type_in_schema(*c, d->oid, name)) return type;
-    if (!name.starts_with('_')) continue;
-    if (const Oid element = type_in_schema(*c, d->oid, name.substr(1))) return array_type(element);
+    for (std::string_view rest = name; rest.starts_with('_');) {
+      rest.remove_prefix(1);
+      const Oid element = type_in_schema(*c, d->oid, rest);
+      if (element != 0 && name_of_type(*c, array_type(element)).name == name)
+        return array_type(element);
+    }
   }
   return 0;
 }

@@ -70,3 +70,8 @@ drop table note cascade;
 drop table address;
 drop type address cascade;
 drop table customer, history;
+-- No two array types have one name.
+create table twin (a int);
+create table _twin (a int);
+select typname, typelem::regtype from pg_type where typname ~ '^_*twin$' order by 1;
+select '__twin'::regtype, '___twin'::regtype;
