@@ -269,6 +269,13 @@ class Analyzer {
   Result<bool> expand_fields(const Node* n, Place place, std::vector<Target>* out);
   // The entries of ROW(...), with each * expanded.
   Result<std::vector<ExprPtr>> row_items(Node* const* nodes, size_t n);
+  // The items of a row of VALUES. A star stands once for each of its columns.
+  struct ValuesItem {
+    const Node* node;
+    ExprPtr column;  // of a star
+  };
+  Result<std::vector<ValuesItem>> values_items(Node* const* nodes, size_t n);
+  Result<ExprPtr> values_expr(ValuesItem& item);
   Result<ExprPtr> coerce_row(ExprPtr row, Oid target, CastContext how);
   // Sets Expr::fields of a function in FROM, by its type or its column definition list.
   Status define_columns(Expr& function, Node* const* definitions, size_t n);
@@ -593,6 +600,7 @@ bool is_window_function_name(std::string_view name);
 void compare_keys_for_ctid(std::vector<ExprPtr>* left, Query* q);
 // Whether the node is a bare DEFAULT.
 bool is_set_to_default(const Node* n);
+bool is_star(const Node& n);
 const Node* argument_value(const Node* n);  // without its name
 std::string string_of(const Node* n);       // a String node's text
 

@@ -265,19 +265,28 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
   Query& q = *scope_->query;
   TablePtr table = q.relations[q.target].table;
   bool explicit_columns = !locations.empty() && locations[0] >= 0;
-  size_t width = s.values_lists[0]->list->n_items;
-  for (size_t i = 1; i < s.n_values_lists; ++i) {
-    const PgQuery__List& row = *s.values_lists[i]->list;
-    if (row.n_items == width) continue;
-    ASSIGN_OR_RETURN(ExprPtr first, expr_in(row.items[0], Place::kValues));
+  auto source = std::make_unique<Query>();
+  source->command = Command::kValues;
+  std::vector<std::vector<ValuesItem>> rows(s.n_values_lists);
+  {
+    ScopeGuard scope(*this, source.get());
+    for (size_t i = 0; i < rows.size(); ++i) {
+      const PgQuery__List& row = *s.values_lists[i]->list;
+      ASSIGN_OR_RETURN(rows[i], values_items(row.items, row.n_items));
+    }
+  }
+  const size_t width = rows[0].size();
+  for (auto& row : rows) {
+    if (row.size() == width) continue;
+    ASSIGN_OR_RETURN(ExprPtr first, row.empty() ? Result<ExprPtr>(ExprPtr()) : values_expr(row[0]));
     return fail(sqlstate::kSyntaxError, "VALUES lists must all be the same length",
-                first->location);
+                first ? first->location : -1);
   }
   if (width > q.insert_columns.size()) {
-    const Node* extra = s.values_lists[0]->list->items[q.insert_columns.size()];
+    ValuesItem& extra = rows[0][q.insert_columns.size()];
     int32_t location = -1;
-    if (!is_set_to_default(extra)) {
-      ASSIGN_OR_RETURN(ExprPtr e, expr_in(extra, Place::kValues));
+    if (!is_set_to_default(extra.node)) {
+      ASSIGN_OR_RETURN(ExprPtr e, values_expr(extra));
       location = e->location;
     }
     return check_insert_width(width, explicit_columns, locations, location);
@@ -288,22 +297,19 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
   std::vector<ExprPtr> defaults(width);
   const bool overriding_system = overriding_system_;
 
-  auto source = std::make_unique<Query>();
-  source->command = Command::kValues;
   Relation r;
   r.kind = Relation::Kind::kValues;
   {
     ScopeGuard scope(*this, source.get());
     scope->place = Place::kValues;
     r.values.reserve(s.n_values_lists);
-    for (size_t i = 0; i < s.n_values_lists; ++i) {
-      const PgQuery__List& row = *s.values_lists[i]->list;
+    for (auto& row : rows) {
       auto& out = r.values.emplace_back();
       out.reserve(width);
       for (size_t k = 0; k < width; ++k) {
         const ColumnDescriptor& c = table->columns[columns[k]];
         const bool replaced = overriding_user_ && c.identity != Identity::kNone;
-        if (is_set_to_default(row.items[k]) || replaced) {
+        if (is_set_to_default(row[k].node) || replaced) {
           if (inserting.inserted_parts.contains(k))
             return fail(sqlstate::kFeatureNotSupported,
                         is_row_type(c.type.oid) ? "cannot set a subfield to DEFAULT"
@@ -321,7 +327,7 @@ Status Analyzer::insert_values(const PgQuery__SelectStmt& s,
           continue;
         }
         RETURN_IF_ERROR(check_insertable(c, overriding_system));
-        ASSIGN_OR_RETURN(ExprPtr e, expr(row.items[k]));
+        ASSIGN_OR_RETURN(ExprPtr e, values_expr(row[k]));
         ASSIGN_OR_RETURN(e, assign(std::move(e), inserted_type(inserting, k), c.name));
         out.push_back(std::move(e));
       }
@@ -559,6 +565,8 @@ Status Analyzer::set_clause(Node* const* nodes, size_t n, std::vector<Assignment
       if (m.source->node_case != PG_QUERY__NODE__NODE_ROW_EXPR)
         return unsupported("UPDATE ... SET (...) = this expression", r.location);
       const PgQuery__RowExpr& row = *m.source->row_expr;
+      if (std::any_of(row.args, row.args + row.n_args, [](const Node* n) { return is_star(*n); }))
+        return unsupported("UPDATE ... SET (...) = a row with *", row.location);
       if (row.n_args != static_cast<size_t>(m.ncolumns))
         return fail(sqlstate::kSyntaxError, "number of columns does not match number of values",
                     row.location);

@@ -15,10 +15,11 @@ Status Analyzer::merge_insert(const PgQuery__MergeWhenClause& when, MergeAction*
   std::vector<int32_t> locations;
   RETURN_IF_ERROR(insert_target_columns(when.target_list, when.n_target_list, &locations));
   if (!scope_->inserted_parts.empty()) return unsupported("inserting a part of a column in MERGE");
-  std::vector<ExprPtr> given(when.n_values);
+  ASSIGN_OR_RETURN(auto items, values_items(when.values, when.n_values));
+  std::vector<ExprPtr> given(items.size());
   for (size_t i = 0; i < given.size(); ++i) {
-    if (is_set_to_default(when.values[i])) continue;
-    ASSIGN_OR_RETURN(given[i], expr_in(when.values[i], Place::kValues));
+    if (is_set_to_default(items[i].node)) continue;
+    ASSIGN_OR_RETURN(given[i], values_expr(items[i]));
   }
   const size_t width = q.insert_columns.size();
   const int32_t extra = given.size() > width && given[width] ? given[width]->location : -1;

@@ -210,6 +210,41 @@ Result<std::vector<ExprPtr>> Analyzer::row_items(Node* const* nodes, size_t n) {
   return out;
 }
 
+bool is_star(const Node& n) {
+  const Node* last = &n;
+  if (n.node_case == PG_QUERY__NODE__NODE_A_INDIRECTION)
+    last = n.a_indirection->indirection[n.a_indirection->n_indirection - 1];
+  if (n.node_case == PG_QUERY__NODE__NODE_COLUMN_REF)
+    last = n.column_ref->fields[n.column_ref->n_fields - 1];
+  return last->node_case == PG_QUERY__NODE__NODE_A_STAR;
+}
+
+Result<std::vector<Analyzer::ValuesItem>> Analyzer::values_items(Node* const* nodes, size_t n) {
+  std::vector<ValuesItem> out;
+  out.reserve(n);
+  for (size_t i = 0; i < n; ++i) {
+    // Views of release 0.2 took the star for one column, and must keep their width.
+    if (!is_star(*nodes[i]) || bound_names() != nullptr) {
+      out.push_back({nodes[i], nullptr});
+      continue;
+    }
+    if (new_view_ != nullptr) return unsupported("* in VALUES of a view or an SQL function body");
+    const Place before = std::exchange(scope_->place, Place::kValues);
+    Result<std::vector<ExprPtr>> columns = row_items(nodes + i, 1);
+    scope_->place = before;
+    RETURN_IF_ERROR(columns.status());
+    for (ExprPtr& column : *columns) out.push_back({nodes[i], std::move(column)});
+    if (out.size() > kRowFieldsMax)
+      return fail(sqlstate::kTooManyColumns, "VALUES lists can have at most 1664 entries");
+  }
+  return out;
+}
+
+Result<ExprPtr> Analyzer::values_expr(ValuesItem& item) {
+  if (item.column) return std::move(item.column);
+  return expr_in(item.node, Place::kValues);
+}
+
 Result<ExprPtr> Analyzer::coerce_row(ExprPtr row, Oid target, CastContext how) {
   ASSIGN_OR_RETURN(const RowFields fields, composite_fields(target));
   const auto refuse = [&](const std::string& detail, int32_t location) {

@@ -248,19 +248,19 @@ Result<std::unique_ptr<Query>> Analyzer::values(const PgQuery__SelectStmt& s) {
   Relation r;
   r.kind = Relation::Kind::kValues;
   r.alias = "*VALUES*";
-  size_t width = s.values_lists[0]->list->n_items;
-  if (width > kTargetsMax) return too_many_targets();
-  Place before = std::exchange(scope_->place, Place::kValues);
   for (size_t i = 0; i < s.n_values_lists; ++i) {
     const PgQuery__List& row = *s.values_lists[i]->list;
-    auto list = expr_list(row.items, row.n_items);
-    if (!list.ok()) return list.status();
-    if (row.n_items != width)
+    ASSIGN_OR_RETURN(auto items, values_items(row.items, row.n_items));
+    if (items.size() > kTargetsMax) return too_many_targets();
+    std::vector<ExprPtr>& list = r.values.emplace_back(items.size());
+    for (size_t k = 0; k < items.size(); ++k) {
+      ASSIGN_OR_RETURN(list[k], values_expr(items[k]));
+    }
+    if (list.size() != r.values[0].size())
       return fail(sqlstate::kSyntaxError, "VALUES lists must all be the same length",
-                  list->empty() ? -1 : list->front()->location);
-    r.values.push_back(std::move(list).value());
+                  list.empty() ? -1 : list.front()->location);
   }
-  scope_->place = before;
+  const size_t width = r.values[0].size();
   for (size_t c = 0; c < width; ++c) {
     std::vector<ExprPtr*> column;
     for (auto& row : r.values) column.push_back(&row[c]);

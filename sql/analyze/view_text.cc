@@ -403,15 +403,6 @@ class ViewPrinter {
       aliases_[last] += "(" + columns->second.text + ")";
   }
 
-  static bool is_star(const Node& n) {
-    if (n.node_case == PG_QUERY__NODE__NODE_A_INDIRECTION)
-      return n.a_indirection->indirection[n.a_indirection->n_indirection - 1]->node_case ==
-             PG_QUERY__NODE__NODE_A_STAR;
-    return n.node_case == PG_QUERY__NODE__NODE_COLUMN_REF &&
-           n.column_ref->fields[n.column_ref->n_fields - 1]->node_case ==
-               PG_QUERY__NODE__NODE_A_STAR;
-  }
-
   // Gives the select list the view's column names. False if other clauses may need the old ones.
   bool name_outputs(const PgQuery__SelectStmt& s, const TableDescriptor& table) {
     if (s.n_from_clause == 0 || s.n_sort_clause + s.n_group_clause + s.n_distinct_clause > 0)
