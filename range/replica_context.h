@@ -64,6 +64,7 @@ class ReplicaContext {
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
   virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;
+  virtual size_t get_bytes_max() const { return limits().get_bytes; }
 };
 
 }  // namespace quorate::range

@@ -2,10 +2,22 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
 #include "base/proto.h"
 #include "runtime/rpc_frames.h"
 
 namespace quorate::runtime {
+namespace {
+
+Status check_size(const Bytes& body) {
+  constexpr size_t kBodyBytesMax = limits::kFrameBytesMax - 1024;
+  if (body.size() <= kBodyBytesMax) return Status();
+  return resource_exhausted("a message between nodes exceeds " + std::to_string(kBodyBytesMax) +
+                            " bytes");
+}
+
+}  // namespace
+
 struct Rpc::Pending {
   Pending(Executor& e, PeerId to) : to(to), answer(e) {}
   const PeerId to;
@@ -42,6 +54,7 @@ void Rpc::handle(RpcMethod method, RpcHandler handler) {
 Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instant deadline,
                               CancelToken token) {
   if (to == 0) co_return unavailable("the node's address is not known");
+  CO_RETURN_IF_ERROR(check_size(request));
   uint64_t id = next_id_++;
   Pending pending(*env_.executor, to);
   // Unhooks on every way out, destruction of this frame included.
@@ -80,7 +93,8 @@ Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
   } else {
     Result<Bytes> result = co_await found->second(from, std::move(request.body));
     if (result.ok()) {
-      reply.body = std::move(result).value();
+      reply.status = check_size(*result);
+      if (reply.status.ok()) reply.body = std::move(result).value();
     } else {
       reply.status = result.status();
       if (reply.status.code() == StatusCode::kCorruption) {

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/limits.h"
 #include "runtime/hlc.h"
 #include "runtime/sim/sim_env.h"
 
@@ -55,6 +56,14 @@ TEST_F(RpcTest, answers_and_errors_come_back_whole) {
   EXPECT_EQ(s.message(), "no");
   EXPECT_EQ(s.fields().hint, "again");
   EXPECT_EQ(call(77, "").status().code(), StatusCode::kUnavailable);
+}
+
+TEST_F(RpcTest, what_no_frame_can_hold_is_an_error) {
+  EXPECT_EQ(call(1, Bytes(limits::kFrameBytesMax, 'x')).status().sqlstate().view(), "54000");
+  EXPECT_EQ(served, 0);
+  server.handle(3,
+                [this](PeerId, Bytes) { return echo(this, Bytes(limits::kFrameBytesMax, 'x')); });
+  EXPECT_EQ(call(3, "").status().sqlstate().view(), "54000");
 }
 
 TEST_F(RpcTest, a_call_without_an_answer_ends_at_its_deadline_or_when_cancelled) {

@@ -55,6 +55,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.3)) l.unlock_yield_rows = 1 + random.below(4);
   if (random.chance(0.15)) n.txn.commit_rows_max = 1 + random.below(8);
   n.txn.colocated_commits = random.chance(0.75);
+  if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.

@@ -71,6 +71,9 @@ struct ReadOptions {
   // A locking get asks one range after another, not all at once: more round trips, but clients that
   // all lock in key order can't deadlock.
   bool in_order = false;
+  // The caller of a get asks for fewer keys itself where their rows are large (range/large_gets.h), and
+  // so never holds them all.
+  bool caller_splits = false;
 };
 
 struct ScanOptions : ReadOptions {

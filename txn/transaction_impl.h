@@ -136,7 +136,7 @@ class TransactionImpl : public Transaction {
   runtime::Task<Result<range::RowSet>> get_one(Bytes key, ReadOptions options);
   runtime::Task<Result<range::RowSet>> get_many(std::vector<Bytes> keys, ReadOptions options);
   runtime::Task<Status> get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
-                                  ReadOptions options, int n);
+                                  ReadOptions options, int n, size_t keys_max);
   runtime::Task<range::BatchResponse> send_get(Target target, std::vector<Bytes> keys,
                                                ReadOptions options);
   // The keys whose leaseholders should be observed before this scan, if any. `first`: the range

@@ -3,6 +3,7 @@
 
 #include "base/mark.h"
 #include "range/keys.h"
+#include "range/large_gets.h"
 #include "txn/interleaved_reads.h"
 #include "txn/observe_clocks.h"
 #include "txn/retry.h"
@@ -44,6 +45,17 @@ bool passed_over(const ReadOptions& options, const RowSet& rows, size_t row) {
 }
 
 bool too_long(BytesView key) { return key.size() > limits::kKeyBytesMax; }
+
+Task<Status> let_others_run(TxnChannel* channel) {
+  co_await runtime::yield(channel->node().sender.executor());
+  co_return channel->token.status();
+}
+
+// Of all rows of one get. A RowSet has offsets of 32 bits.
+Status check_get_bytes(size_t bytes) {
+  if (bytes <= size_t{1} << 30) return Status();
+  return resource_exhausted("rows that are read together exceed 1 GiB", sqlstate::kOutOfMemory);
+}
 
 std::vector<Request> one(Request request) {
   std::vector<Request> out;
@@ -348,6 +360,7 @@ struct TransactionImpl::Slot {
   bool done = false;
   std::shared_ptr<const RowSet> rows;  // shared by the keys of one range
   size_t row = 0;
+  size_t bytes() const { return done ? rows->key(row).size() + rows->value(row).size() : 0; }
 };
 
 Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOptions options) {
@@ -359,23 +372,40 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
     if (needs_stronger_lock(keys[i], options) || !own_row(keys[i], own)) continue;
     slots[i].rows = std::make_shared<RowSet>(std::move(own));
     slots[i].done = true;
+    CO_RETURN_IF_ERROR(check_get_bytes(bytes += slots[i].bytes()));
   }
   std::sort(slots.begin(), slots.end(), [&keys](const Slot& a, const Slot& b) {
     int order = keys[a.key].compare(keys[b.key]);
     return order != 0 ? order < 0 : a.key < b.key;
   });
   auto open = std::ranges::count(slots, false, &Slot::done);
+  size_t keys_max = keys.size();
   for (int n = 0; open > 0;) {
-    Status s = co_await get_round(&slots, &keys, options, n);
+    Status s = co_await get_round(&slots, &keys, options, n, keys_max);
+    if (range::is_get_too_large(s) && keys_max > 1 && !options.caller_splits) {
+      MARK("txn: large rows are read in parts");
+      keys_max /= 2;
+      continue;
+    }
     if (!s.ok()) co_return s;
+    bytes = 0;
+    for (const Slot& slot : slots) bytes += slot.bytes();
+    CO_RETURN_IF_ERROR(check_get_bytes(bytes));
     const auto before = std::exchange(open, std::ranges::count(slots, false, &Slot::done));
-    if (open == before || !locks_in_order(options)) ++n;
+    const bool in_parts = keys_max < keys.size();
+    if (open == before || !(in_parts || locks_in_order(options))) ++n;
+    if (in_parts) CO_RETURN_IF_ERROR(co_await let_others_run(&channel_));
   }
   std::sort(slots.begin(), slots.end(), [](const Slot& a, const Slot& b) { return a.key < b.key; });
-  for (const Slot& s : slots) bytes += s.rows->key(s.row).size() + s.rows->value(s.row).size();
   RowSet out;
   out.reserve(slots.size(), bytes);
-  for (const Slot& s : slots) {
+  size_t copied = 0;
+  for (Slot& slot : slots) {
+    const Slot s = std::move(slot);  // frees each answer behind its last row
+    if ((copied += s.bytes()) > 4 * limits::kScanBytesMax) {
+      copied = 0;
+      CO_RETURN_IF_ERROR(co_await let_others_run(&channel_));
+    }
     // An own row whose lock was raised.
     if (!passed_over(options, *s.rows, s.row) && own_row(keys[s.key], out)) continue;
     if (s.rows->present(s.row))
@@ -388,11 +418,12 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
 
 // Asks for the slots that are not done, one request a range: all ranges at once, or the next one.
 Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vector<Bytes>* keys,
-                                        ReadOptions options, int n) {
+                                        ReadOptions options, int n, size_t keys_max) {
   std::vector<Slot*> open;
   std::vector<BytesView> views;
   for (Slot& s : *slots) {
     if (s.done) continue;
+    if (open.size() == keys_max) break;
     open.push_back(&s);
     views.push_back((*keys)[s.key]);
   }

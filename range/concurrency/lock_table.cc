@@ -503,10 +503,16 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
 }
 
 std::vector<LockTable::Exported> LockTable::export_held() const {
+  // They travel in one frame. The others are lost, as all are in a failover.
+  constexpr size_t kBytesMax = limits::kFrameBytesMax / 2, kBytesBesideKeys = 100;
   std::vector<Exported> out;
+  size_t bytes = 0;
   for (const auto& [key, lock] : locks_) {
     for (const Holder& h : lock.holders) {
-      if (!h.staged) out.push_back({key, h.mode(), h.txn});
+      if (h.staged) continue;
+      bytes += key.size() + h.txn.anchor.size() + kBytesBesideKeys;
+      if (bytes > kBytesMax) return out;
+      out.push_back({key, h.mode(), h.txn});
     }
   }
   return out;

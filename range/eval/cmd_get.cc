@@ -9,6 +9,7 @@
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/runs.h"
+#include "range/large_gets.h"
 
 namespace quorate::range {
 
@@ -154,6 +155,7 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.rows.clear();
   out.floor = Timestamp();
   for (size_t at = 0; at < request.keys.size(); ++at) {
+    if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
     const Bytes& key = request.keys[at];
     Verdict v = request.lock == LockMode::kNone     ? plain_get(e, key, request, out.rows)
                 : request.wait == WaitPolicy::kPass ? passing_get(e, key, request, out.rows)

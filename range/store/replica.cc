@@ -87,6 +87,12 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
   return store_.cluster().coordinator_alive(node, incarnation);
 }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
+
+// A node of release 0.2 does not ask again, so it gets all that surely fits into a frame.
+size_t Replica::get_bytes_max() const {
+  if (store_.cluster().version().gate().active(Version::kThirdRelease)) return limits().get_bytes;
+  return limits::kFrameBytesMax - limits::kValueBytesMax - (1u << 20);
+}
 const PlantedBugs& Replica::planted() const { return store_.options().planted; }
 LogIndex Replica::applied() const { return store_.engine().applied_index(descriptor_.id); }
 

@@ -71,6 +71,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
+  size_t get_bytes_max() const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
   runtime::Task<Status> admin_split(SplitRequest request) override;

@@ -347,7 +347,6 @@ void TcpNetwork::receive(Channel channel, MessageHandler handler) {
 void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
   CHECK_MSG(!advertised_.empty(), "send() before listen()");
   CHECK(to >= 1 && to <= peers_.size());
-  CHECK(payload.size() <= limits::kFrameBytesMax);
   Peer& peer = *peers_[to - 1];
   if (peer.address == advertised_) {
     reactor_.post(
@@ -355,6 +354,7 @@ void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
     return;
   }
   size_t bytes = kFrameHeaderBytes + payload.size();
+  static_assert(limits::kPeerQueueBytesMax <= limits::kFrameBytesMax);
   if (peer.queued_bytes + bytes > limits::kPeerQueueBytesMax) {
     frames_dropped_.add();
     return;

@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "range/large_gets.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/exec/gin_search.h"
 #include "sql/exec/index_span.h"
@@ -19,6 +20,7 @@ class TableScan : public Operator {
 
   runtime::Task<Status> open() override {
     chunk_.reset();
+    unfetched_.clear();
     position_ = 0;
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
@@ -47,8 +49,10 @@ class TableScan : public Operator {
     out->reset(node_.width);
     while (out->rows() == 0) {
       if (chunk_ == nullptr || position_ >= chunk_->size()) {
-        if (done_) co_return Status();
-        runtime::Task<Status> read = search_ ? search_chunk() : read_chunk();
+        if (done_ && unfetched_.empty()) co_return Status();
+        runtime::Task<Status> read = !unfetched_.empty() ? fetch()
+                                     : search_           ? search_chunk()
+                                                         : read_chunk();
         CO_RETURN_IF_ERROR(co_await read);
         if (tired(kChunkCost)) CO_RETURN_IF_ERROR(co_await breathe());
         continue;
@@ -123,7 +127,9 @@ class TableScan : public Operator {
                                                      index_chunk_->value(i), &keys[i]));
     }
     if (try_fetch(keys)) co_return Status();
-    co_return co_await fetch(std::move(keys));
+    unfetched_ = std::move(keys);
+    fetch_rows_ = unfetched_.size();
+    co_return co_await fetch();
   }
 
   runtime::Task<Status> request_chunk() {
@@ -160,7 +166,9 @@ class TableScan : public Operator {
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
     if (try_fetch(keys)) co_return Status();
-    co_return co_await fetch(std::move(keys));
+    unfetched_ = std::move(keys);
+    fetch_rows_ = unfetched_.size();
+    co_return co_await fetch();
   }
 
   txn::ReadOptions fetch_options() const {
@@ -176,12 +184,24 @@ class TableScan : public Operator {
     return keys.empty() || context_.txn->try_get(keys, fetch_options(), chunk_.get());
   }
 
-  runtime::Task<Status> fetch(std::vector<Bytes> keys) {
-    const txn::ReadOptions get = fetch_options();
+  runtime::Task<Status> fetch() {
+    txn::ReadOptions get = fetch_options();
+    get.caller_splits = true;
+    chunk_.reset();
+    position_ = 0;
+    const size_t count = std::min(fetch_rows_, unfetched_.size());
+    const auto end = unfetched_.begin() + static_cast<ptrdiff_t>(count);
+    std::vector<Bytes> keys(unfetched_.begin(), end);
     auto rows = co_await context_.txn->get(std::move(keys), get);
-    if (!rows.ok()) co_return rows.status();
-    *chunk_ = std::move(*rows);
-    co_return Status();
+    if (!rows.ok()) {
+      fetch_rows_ = count / 2;
+      co_return count > 1 && range::is_get_too_large(rows.status()) ? Status() : rows.status();
+    }
+    unfetched_.erase(unfetched_.begin(), end);
+    if (rows->bytes() < limits::kScanBytesMax) fetch_rows_ = 2 * count;
+    chunk_ = std::make_shared<range::RowSet>(std::move(*rows));
+    if (chunk_->bytes() < limits::kScanBytesMax) co_return Status();
+    co_return co_await breathe();
   }
 
   // As quorate.verify() judges a row: bytes of another table may decode, and yet be no values.
@@ -230,6 +250,8 @@ class TableScan : public Operator {
   uint64_t chunk_rows_ = kFirstChunk;
   std::shared_ptr<range::RowSet> index_chunk_, chunk_;
   size_t position_ = 0;
+  std::vector<Bytes> unfetched_;  // keys of the rows behind the index chunk
+  size_t fetch_rows_ = 0;         // how many of them are asked for at a time
   std::vector<Datum> scratch_;
 };
 

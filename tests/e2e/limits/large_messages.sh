@@ -1,0 +1,35 @@
+#!/bin/bash
+# Rows and locks that together exceed a frame between nodes.
+set -u
+source "$(dirname "$0")/../fixture/cluster.bash"
+cluster_start
+wait_replicated
+
+insist 1 "CREATE TABLE wide (id int PRIMARY KEY, tag int, body text); CREATE INDEX ON wide (tag)" >/dev/null
+for from in $(seq 1 10 140); do
+  insist 1 "INSERT INTO wide SELECT g, 1, repeat('x', 500000 + g) FROM generate_series($from, $from + 9) g ON CONFLICT DO NOTHING" >/dev/null
+done
+# Two nodes, so that one at least is not the leaseholder.
+for node in 1 2; do
+  for rows in "id IN ($(seq -s, 140))" "id IN ($(seq -s, 140)) FOR UPDATE" "tag = 1"; do
+    expect "$(insist "$node" "SELECT count(*), sum(id) FROM (SELECT id, length(body) n FROM wide WHERE $rows) w WHERE n = 500000 + id")" \
+      "140|9870" "rows by ${rows:0:7} through node $node"
+  done
+done
+
+# Each lock travels with its key and the key of its transaction's first one.
+insist 1 "CREATE TABLE many (k text PRIMARY KEY)" >/dev/null
+for from in $(seq 1 10000 80000); do
+  insist 1 "INSERT INTO many SELECT rpad(g::text, 440, 'k') FROM generate_series($from, $from + 9999) g ON CONFLICT DO NOTHING" >/dev/null
+done
+move() { echo "\\! psql -XAt -h 127.0.0.1 -p $(sql_port 3) -U postgres -c \"SELECT quorate.transfer_lease(quorate.range_of('many', '5'), $1)\" >/dev/null"; }
+expect "$(psql -XqAt -h 127.0.0.1 -p "$(sql_port 1)" -U postgres <<SQL
+BEGIN;
+SELECT count(*) FROM (SELECT FROM many FOR UPDATE) m;
+$(move 1)
+$(move 2)
+ROLLBACK;
+SQL
+)" 80000 "locked rows"
+for node in 1 2 3; do expect "$(insist "$node" "SELECT count(*) FROM many")" 80000 "node $node after the lease moved"; done
+echo "large_messages: passed"
