@@ -301,7 +301,8 @@ std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& tabl
 
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
   constexpr int kTries = 20;
-  for (const Bytes& key : keys) {
+  for (Bytes& key : keys) {
+    key = range::keys::split_point(std::move(key), limits::kKeyBytesMax);
     for (int attempt = 0;; ++attempt) {
       CO_ASSIGN_OR_RETURN(range::RangeDescriptor descriptor,
                           co_await node_.router().locate(key, {}));

@@ -23,6 +23,12 @@ Bytes directory_key(BytesView start) {
   put_ordered_bytes(start, key);
   return key;
 }
+Bytes split_point(Bytes key, size_t key_bytes_max) {
+  // A byte takes one or two there.
+  for (size_t size; (size = directory_key(key).size()) > key_bytes_max;)
+    key.resize(key.size() - (size - key_bytes_max + 1) / 2);
+  return key;
+}
 KeySpan tables_span() { return KeySpan::prefix(BytesView(&kTablePrefix, 1)); }
 
 Bytes system_key(BytesView name) {

@@ -24,6 +24,8 @@ inline constexpr char kIndexFormPrefix = '\x12';  // never stored
 
 // The directory's row for the range that starts at `start`.
 Bytes directory_key(BytesView start);
+// The longest prefix of `key` at which a range can start: its directory key must not be too long.
+Bytes split_point(Bytes key, size_t key_bytes_max);
 KeySpan tables_span();
 Bytes system_key(BytesView name);  // e.g. "node/7"
 Bytes index_prefix(TableId table, IndexId index);

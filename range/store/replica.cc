@@ -493,6 +493,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   if (const BytesView prefix = keys::through_prefix(at);
       request.at.empty() && !prefix.empty() && prefix > before.span.start)
     at.resize(prefix.size());
+  at = keys::split_point(std::move(at), limits::kKeyBytesMax);
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Rows and locks that together exceed a frame between nodes.
+# Rows and locks that together exceed a frame between nodes, and a split at the longest key.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 cluster_start
@@ -32,4 +32,8 @@ ROLLBACK;
 SQL
 )" 80000 "locked rows"
 for node in 1 2 3; do expect "$(insist "$node" "SELECT count(*) FROM many")" 80000 "node $node after the lease moved"; done
+
+for again in 1 2; do expect "$(sql 1 "ALTER TABLE many SPLIT AT VALUES ('5$(printf 'k%.0s' $(seq 469))')")" "" "split $again at the longest key"; done
+expect "$(insist 2 "SELECT count(*) FROM many")" 80000 "rows after the split"
+grep "exceeds the maximum" "$cluster_dir"/n?.log && fail "the new range is not in the directory"
 echo "large_messages: passed"
