@@ -262,6 +262,13 @@ void PlanRunner::undo_effects(const Mark& mark) {
   ++s_.meter.cost.retries;
 }
 
+void PlanRunner::note_row_moved(BytesView old_key) {
+  if (std::ranges::none_of(s_.portals.open, [](const auto& p) { return p.second->is_cursor; }))
+    return;
+  TransactionState& t = s_.transaction;
+  t.vacated_keys.add(old_key, t.savepoints.empty() ? 0 : t.savepoints.back().mark);
+}
+
 // --- waiting ---
 
 Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datum> row,

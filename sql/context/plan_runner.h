@@ -58,6 +58,7 @@ class PlanRunner final : public SessionEffects {
   Mark mark_effects() const override;
   bool can_undo_effects(const Mark& mark) const override;
   void undo_effects(const Mark& mark) override;
+  void note_row_moved(BytesView old_key) override;
 
   RowBatch batch;  // of the statement that runs to its end; kept for its memory
 

@@ -179,6 +179,7 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
 Task<Status> Portals::start_cursor(Portal* portal) {
   CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
   portal->is_cursor = true;
+  portal->vacated_mark = s_.transaction.vacated_keys.mark();
   portal->used_at = s_.node.client.now();
   portal->made = s_.eval.statement_micros;
   portal->started = true;
@@ -244,6 +245,9 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
   }
   std::vector<Datum> key;
   for (size_t slot : slots) key.push_back(p.current[slot]);
+  if (s_.transaction.vacated_keys.has_since(p.vacated_mark, s_.preparer.plan_context(), table.oid,
+                                            key))
+    return unimplemented("WHERE CURRENT OF a row whose primary key or partition has changed");
   return std::optional(std::move(key));
 }
 
@@ -290,6 +294,7 @@ void Portals::drop_portals(bool committed) {
 }
 
 void Portals::drop_newer_than(uint64_t savepoint) {
+  s_.transaction.vacated_keys.rollback_to(savepoint);
   std::erase_if(open, [savepoint](const auto& entry) {
     return entry.second->made_at_mark > savepoint && !entry.second->from_earlier_transaction;
   });

@@ -50,6 +50,7 @@ struct Portal {
   uint64_t given = 0;          // rows of the last FETCH or MOVE
   std::vector<Datum> current;  // the row at `position`; empty: it stands on none
   uint64_t made_at_mark = 0;   // savepoints since are older than it
+  uint64_t vacated_mark = 0;   // of the transaction's VacatedKeys when it was opened
   bool failed = false;         // a FETCH of it did: it can only be closed
 };
 

@@ -18,6 +18,7 @@
 #include "sql/catalog/used_versions.h"
 #include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
+#include "sql/context/vacated_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/monitor/wait_event.h"
 #include "sql/plan/cached_statement.h"
@@ -100,6 +101,7 @@ struct TransactionState {
   bool time_fixed = false;  // now()
   std::vector<Savepoint> savepoints;
   DeferredChecks deferred;
+  VacatedKeys vacated_keys;
   Participants participants;
 
   CatalogPtr catalog;  // the version that its statements use; null: none yet

@@ -96,6 +96,7 @@ class SessionEffects {
   virtual Mark mark_effects() const = 0;
   virtual bool can_undo_effects(const Mark& mark) const = 0;
   virtual void undo_effects(const Mark& mark) = 0;
+  virtual void note_row_moved(BytesView old_key) = 0;
 };
 
 struct ExecContext {

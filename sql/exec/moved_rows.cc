@@ -70,6 +70,7 @@ runtime::Task<Result<GoneRow>> search_moved_rows(ExecContext* context,
 }  // namespace
 
 Status mark_move(const ExecContext& context, BytesView key, RowMove move) {
+  if (context.effects != nullptr) context.effects->note_row_moved(key);
   if (!writes_markers(context) || context.client->planted.moved_row_skipped) return Status();
   return context.txn->remove(marker_key(key, move), std::nullopt);
 }

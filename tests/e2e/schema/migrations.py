@@ -395,6 +395,19 @@ def a_cursor_changes_no_other_row_after_a_rewrite(a: Session, b: Session, c: Ses
             do(a, "ROLLBACK")
 
 
+@case
+def a_cursor_changes_no_other_row_after_a_move(a: Session, b: Session, c: Session) -> None:
+    parts = """PARTITION BY LIST (id); CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1);
+        CREATE TABLE t2 PARTITION OF t DEFAULT"""
+    for table in "(id int PRIMARY KEY)", f"(id int PRIMARY KEY) {parts}", f"(id int) {parts}":
+        do(a, "BEGIN", f"CREATE TABLE t {table}", "INSERT INTO t VALUES (1), (2)",
+           "DECLARE k CURSOR FOR TABLE t ORDER BY id FOR UPDATE", "FETCH k", "SAVEPOINT s", "UPDATE t SET id = id - 1")
+        expect(a("DELETE FROM t WHERE CURRENT OF k"), "0A000")
+        do(a, "ROLLBACK TO s", *["UPDATE t SET id = id + 10 WHERE CURRENT OF k", "FETCH k"] * 2)
+        expect(a("SELECT sum(id) FROM t"), [["23"]])
+        do(a, "ROLLBACK")
+
+
 def main() -> int:
     failures = 0
     for function in cases:
