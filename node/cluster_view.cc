@@ -162,11 +162,14 @@ runtime::Task<Result<std::vector<sql::VersionRow>>> ClusterView::versions() {
 }
 
 std::vector<sql::LockRow> ClusterView::own_locks() {
+  size_t bytes = 0;
   std::vector<sql::LockRow> rows;
   for (const auto& [range, replica] : node_.store().replicas()) {
     auto leaseholder = replica->leaseholder();
     if (leaseholder == nullptr) continue;
     for (const range::LockInfo& lock : leaseholder->locks()) {
+      bytes += (lock.key.size() + 100) * (1 + lock.waiters.size());
+      if (bytes > limits::kFrameBytesMax / 2) return rows;
       sql::LockRow row;
       row.range_id = range.value;
       row.key = lock.key;

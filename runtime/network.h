@@ -77,6 +77,7 @@ class Network {
   virtual PeerId peer(const std::string& address) = 0;  // idempotent
   virtual std::string address(PeerId peer) const = 0;
   virtual void send(PeerId to, Channel channel, Bytes payload) = 0;
+  virtual size_t queued_bytes(PeerId) const { return 0; }  // that have not left for the peer yet
   // The handler runs on this network's executor; the payload is gone when it returns.
   virtual void receive(Channel channel, MessageHandler handler) = 0;
   // In a step of its own, on this network's executor.

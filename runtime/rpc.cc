@@ -16,6 +16,25 @@ Status check_size(const Bytes& body) {
                             " bytes");
 }
 
+// A full queue drops frames, also those of Raft and liveness. So large bodies use only a part of it.
+bool has_room(const Network& network, PeerId to, size_t bytes) {
+  if (bytes <= 16'384) return true;
+  const size_t queued = network.queued_bytes(to);
+  return queued <= limits::kPeerQueueBytesMax / 8 &&
+         queued + bytes + 1024 <= limits::kPeerQueueBytesMax;
+}
+
+Task<Status> wait_for_room(Env* env, PeerId to, size_t bytes, Instant deadline, CancelToken token) {
+  while (!has_room(*env->network, to, bytes)) {
+    if (env->executor->now() >= deadline)
+      co_return unavailable("the connection to " + env->network->address(to) + " is congested");
+    CO_RETURN_IF_ERROR(co_await sleep_for(*env->executor, std::chrono::milliseconds(2), token));
+  }
+  co_return Status();
+}
+
+constexpr Duration kReplyWaitMax = std::chrono::seconds(10);
+
 }  // namespace
 
 struct Rpc::Pending {
@@ -55,6 +74,8 @@ Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instan
                               CancelToken token) {
   if (to == 0) co_return unavailable("the node's address is not known");
   CO_RETURN_IF_ERROR(check_size(request));
+  if (!has_room(*env_.network, to, request.size()))
+    CO_RETURN_IF_ERROR(co_await wait_for_room(&env_, to, request.size(), deadline, token));
   uint64_t id = next_id_++;
   Pending pending(*env_.executor, to);
   // Unhooks on every way out, destruction of this frame included.
@@ -104,6 +125,11 @@ Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
                          reply.status.message());
       }
     }
+  }
+  if (!has_room(*env_.network, from, reply.body.size())) {
+    const Instant deadline = env_.executor->now() + kReplyWaitMax;
+    const Status room = co_await wait_for_room(&env_, from, reply.body.size(), deadline, {});
+    if (!room.ok()) co_return;  // as if it were lost
   }
   env_.network->send(from, Channel::kRpcReply, proto::encode(reply));
 }

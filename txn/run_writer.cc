@@ -179,6 +179,8 @@ Task<Status> RunWriter::cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cu
       }
       continue;
     }
+    // A large row may fill a log entry alone.
+    if (builder.rows() > 0 && end - at > limits::kRunBytes) finish();
     if (builder.rows() == 0) {
       cut.first = row.key;
       builder.reserve(0, std::min(whole, pile->rows.size()) + 1024);

@@ -378,6 +378,8 @@ void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
   if (!std::exchange(peer.dirty, true)) dirty_.push_back(&peer);
 }
 
+size_t TcpNetwork::queued_bytes(PeerId to) const { return peers_.at(to - 1)->queued_bytes; }
+
 void TcpNetwork::flush_all() {
   for (size_t i = 0; i < dirty_.size(); ++i) {
     dirty_[i]->dirty = false;

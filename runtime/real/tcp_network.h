@@ -42,6 +42,7 @@ class TcpNetwork : public Network {
   PeerId peer(const std::string& address) override;
   std::string address(PeerId peer) const override;
   void send(PeerId to, Channel channel, Bytes payload) override;
+  size_t queued_bytes(PeerId to) const override;
   void receive(Channel channel, MessageHandler handler) override;
   void on_loss(LossHandler handler) override { loss_handler_ = std::move(handler); }
   Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) override;

@@ -35,6 +35,11 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
     if (idle) release(slot);
   }
 
+  size_t queued_bytes(PeerId to) const override {
+    const size_t slot = slot_of(to);
+    return real_.queued_bytes(to) + (slot == kDemoNodesMax ? 0 : queues_[slot].bytes);
+  }
+
   // The end of a connection does not cross a cut either.
   void on_loss(runtime::LossHandler handler) override {
     if (!handler) return real_.on_loss(nullptr);

@@ -8,6 +8,7 @@
 #include "sql/parse/length.h"
 #include "sql/session/session_running.h"
 #include "values/types/date_time.h"
+#include "values/types/scalar_io.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -242,7 +243,8 @@ bool SessionImpl::terminate() {
 
 SessionRow SessionImpl::activity() const {
   SessionRow row = s_.state.about;
-  row.application_name = s_.settings.find("application_name").value_or("");
+  const Datum application = name_input(s_.settings.find("application_name").value_or(""));
+  row.application_name = application.as_bytes();
   if (running_)
     row.state = "active";
   else if (s_.transaction.block == Block::kFailed)
