@@ -31,10 +31,7 @@ Status copy_index(CatalogWriter& w, const LikeSource& like, IndexDescriptor inde
   for (int pass = 0;; ++pass) {
     index.name =
         make_object_name(t->name, columns, pass == 0 ? label : label + std::to_string(pass));
-    const auto same = [&](const IndexDescriptor& i) { return i.name == index.name; };
-    if (!w.data().relation_exists(t->schema, index.name) &&
-        std::none_of(t->indexes.begin(), t->indexes.end(), same))
-      break;
+    if (!index_name_taken(w.data(), *t, index.name)) break;
   }
   ASSIGN_OR_RETURN(index.oid, w.allocate_oid());
   index.parent = 0;

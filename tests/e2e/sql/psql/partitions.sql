@@ -202,3 +202,8 @@ REINDEX TABLE node;
 DELETE FROM node WHERE id = 24;
 SELECT tableoid::regclass, * FROM edge ORDER BY b;
 DROP TABLE node, edge;
+-- A partition's key gets the name that the same statement has freed.
+CREATE TABLE rekeyed (id int PRIMARY KEY, n int, UNIQUE (id, n)) PARTITION BY RANGE (id);
+CREATE TABLE rekeyed1 PARTITION OF rekeyed DEFAULT;
+ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey, ADD PRIMARY KEY (id), DROP CONSTRAINT rekeyed_id_n_key, ADD UNIQUE (id, n);
+SELECT indexname FROM pg_indexes WHERE tablename = 'rekeyed1' ORDER BY 1;
