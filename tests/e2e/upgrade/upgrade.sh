@@ -61,6 +61,10 @@ SQL
     out=$(sql "$1" "BEGIN; LOCK TABLE journal; CREATE TABLE copy$n (client int, n bigint, PRIMARY KEY (client, n));
       INSERT INTO copy$n SELECT * FROM journal; DROP TABLE journal; ALTER TABLE copy$n RENAME TO journal; COMMIT") && break
     [ "$try" -lt 20 ] && [[ $out == *"could not serialize"* ]] || fail "replacing the table through node $1: $out"
+    echo "replacing the table through node $1: try $try failed"
+    # On a busy machine, readers at a leaseholder of release 0.2 can starve a large commit (decision 29).
+    [ "$n" -gt 1 ] || [ "$try" -lt 5 ] || sql "$1" "SELECT quorate.transfer_lease(range_id, node_id)
+      FROM quorate.ranges, quorate.nodes WHERE address = '127.0.0.1:$(rpc_port "$1")'" >/dev/null
   done
   sql "$1" "CREATE INDEX ON journal (n)" || fail "an index through node $1"
 }
