@@ -170,6 +170,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(row_waits_unseen);      // an advisory waiter misses cycles through row locks
   QUORATE_PLANTED(answer_before_known);   // known-before-answer: DDL waits for no other node
   QUORATE_PLANTED(drop_unlisted);         // whole-change-list: a dropped object is not listed
+  QUORATE_PLANTED(closed_table_used);     // answer-stands: statements ignore the claims
+  QUORATE_PLANTED(stale_answer);       // answer-stands: a node clears a claim that it has not read
+  QUORATE_PLANTED(stale_plan_locked);  // lock-before-use: a plan is not made again after its wait
+  QUORATE_PLANTED(locks_released_in_doubt);  // doubt-holds: an unknown outcome releases the locks
+  QUORATE_PLANTED(ended_lease_renewed);      // lease-fence: a lease goes on that others have ended
+  QUORATE_PLANTED(newer_storage_read);       // scan-after-grant: an old snapshot reads new storage
+  QUORATE_PLANTED(changes_overlap);     // side-by-side: blocks change one object without a lock
+  QUORATE_PLANTED(table_waits_unseen);  // a table waiter misses cycles through row locks
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

@@ -141,7 +141,10 @@ Task<Result<Bytes>> ActivityService::on_gather(Bytes request) {
   CO_RETURN_IF_ERROR(proto::decode(request, wanted));
   sql::Activity answer = co_await of_this_node(std::move(wanted));
   if (!node_.txn().active(Version::kThirdRelease))
-    for (sql::SessionRow& session : answer.sessions) session.verifying.reset();
+    for (sql::SessionRow& session : answer.sessions) {
+      session.verifying.reset();
+      session.table_locks.clear();
+    }
   co_return proto::encode(answer);
 }
 

@@ -2,7 +2,7 @@
 
 #include "sql/jobs/periodic.h"
 #include "sql/schema/garbage.h"
-#include "sql/schema/schema_change.h"
+#include "sql/schema/offline_change.h"
 #include "sql/schema/temporary.h"
 #include "sql/services/job_kinds.h"
 #include "sql/services/txn_status.h"
@@ -47,6 +47,9 @@ void start_background_work(runtime::TaskScope* scope, sql::NodeServices* service
           .interval = kGarbageInterval,
           .jitter = kGarbageJitter,
           .round = [catalog] { return sql::free_abandoned(catalog); }});
+  repeat({.name = "switching to table locks", .interval = kOrphanInterval, .round = [catalog] {
+            return sql::switch_to_table_locks(catalog);
+          }});
   repeat({.name = "removing dropped tables",
           .interval = kGarbageInterval,
           .jitter = kGarbageJitter,

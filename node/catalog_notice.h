@@ -1,4 +1,4 @@
-// Tells a node of a version of the catalog (node/node.proto).
+// Tell a node of a version of the catalog, and of claims on tables (node/node.proto).
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,15 @@ struct CatalogNotice {
   template <class A>
   void serialize(A& a) {
     a(version);
+  }
+};
+
+// Its answer is a sql::locks::Answer.
+struct ClaimsQuestion {
+  uint64_t sequence = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(sequence);
   }
 };
 

@@ -26,6 +26,28 @@ runtime::Task<Result<Bytes>> on_notice(sql::CatalogManager* catalog, Bytes reque
   co_return Bytes();
 }
 
+runtime::Task<Result<sql::locks::Answer>> ask_about_claims(KvNode* node, NodeId to,
+                                                           uint64_t sequence) {
+  const runtime::PeerId peer = node->cluster().peer(to);
+  if (peer == 0) co_return unavailable("the node's address is not known");
+  const ClaimsQuestion question{sequence};
+  auto call = node->rpc().call(peer, range::Method::kClaims, proto::encode(question),
+                               node->env().executor->now() + kNoticeTimeout);
+  CO_ASSIGN_OR_RETURN(const Bytes reply, co_await call);
+  sql::locks::Answer answer;
+  CO_RETURN_IF_ERROR(proto::decode(reply, answer));
+  co_return std::move(answer);
+}
+
+runtime::Task<Result<Bytes>> on_claims_question(sql::CatalogManager* catalog, Bytes request) {
+  ClaimsQuestion question;
+  CO_RETURN_IF_ERROR(proto::decode(request, question));
+  auto asking = catalog->node_locks().ask(*catalog->client().env().executor, catalog->node(),
+                                          question.sequence);
+  CO_ASSIGN_OR_RETURN(const sql::locks::Answer answer, co_await asking);
+  co_return proto::encode(answer);
+}
+
 }  // namespace
 
 void serve_catalog_notices(KvNode* node, sql::CatalogManager* catalog) {
@@ -33,6 +55,12 @@ void serve_catalog_notices(KvNode* node, sql::CatalogManager* catalog) {
       [node](NodeId to, uint64_t version) { return send_notice(node, to, version); });
   node->rpc().handle(range::Method::kCatalog, [catalog](runtime::PeerId, Bytes request) {
     return on_notice(catalog, std::move(request));
+  });
+  catalog->node_locks().send = [node](NodeId to, uint64_t sequence) {
+    return ask_about_claims(node, to, sequence);
+  };
+  node->rpc().handle(range::Method::kClaims, [catalog](runtime::PeerId, Bytes request) {
+    return on_claims_question(catalog, std::move(request));
   });
 }
 

@@ -103,6 +103,7 @@ SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface
   listener.end_moved = [this](auto how) { tell_all([how](Parts& p) { p.host.end_all(how); }); };
   listener.cancels().cancel_moved = [this](int32_t pid) { return stop_session(pid, false); };
   services.catalog.on_new_version = [this] { tell_all([](Parts& p) { p.catalog.last_known(); }); };
+  services.catalog.node_locks().ask_reactors = [this] { return blocked_claims(); };
   kv.ended_elsewhere = [this](std::vector<TxnId> txns) { return ended_among(std::move(txns)); };
   scope_.spawn(follow_spread());
 }
@@ -121,6 +122,7 @@ void SessionReactors::stop() {
   store_.close();
   kv_.ended_elsewhere = nullptr;
   services_.catalog.on_new_version = nullptr;
+  services_.catalog.node_locks().ask_reactors = nullptr;
 }
 
 template <class Function>
@@ -254,6 +256,10 @@ Task<std::vector<TxnId>> SessionReactors::ended_among(std::vector<TxnId> txns) {
   for (const std::vector<TxnId>& open : answers)
     for (const TxnId& txn : open) std::erase(txns, txn);
   co_return std::move(txns);
+}
+
+Task<std::vector<std::vector<uint64_t>>> SessionReactors::blocked_claims() {
+  return ask_all([](Parts& p) { return p.catalog.table_locks().blocked_claims(); });
 }
 
 Task<void> SessionReactors::report_oldest_reads() {

@@ -44,6 +44,7 @@ class SessionReactors {
   struct Reactor;
   runtime::Task<void> follow_spread();
   runtime::Task<Status> add_reactor();
+  runtime::Task<std::vector<std::vector<uint64_t>>> blocked_claims();
   runtime::Task<void> report_oldest_reads();
   runtime::Task<pgwire::Departure> run_moved(pgwire::Departure moved);
   runtime::Task<void> stop_session(int32_t pid, bool terminates);

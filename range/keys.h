@@ -32,6 +32,8 @@ Bytes index_prefix(TableId table, IndexId index);
 Bytes table_prefix(TableId table);
 // Ids below are of the catalog's own tables.
 inline constexpr TableId kFirstUserTable{100};
+// One of them, with keys that stand for the catalog's objects and are only locked.
+inline constexpr TableId kObjectLocksTable{7};
 // Whether the key is of the directory, the system or the catalog: few rows, which must be writable
 // where the disk is nearly full, so that reads go on and tables can be dropped.
 bool is_vital(BytesView key);

@@ -1,11 +1,12 @@
-// Sequences against a node that still uses an old version of the catalog. A schema change waits for
-// it, and scans as soon as that lease has expired or is given back.
+// Sequences against a node that a schema change waits for: it holds a table, or an old version of the
+// catalog. The change scans as soon as that is given back, or the node's lease has expired.
 #include <fmt/format.h>
 
 #include "base/archive.h"
 #include "range/keys.h"
 #include "sim/nemesis.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/locks/claims.h"
 
 namespace quorate::sim {
 
@@ -14,6 +15,22 @@ constexpr auto kOldCatalogPatience = std::chrono::seconds(6);
 // Longer than a transaction that does not pause keeps a version.
 constexpr auto kOldCatalogKept = std::chrono::milliseconds(300);
 constexpr auto kLeaseMoves = std::chrono::milliseconds(50);
+
+// Of a lease that has not cleared the first claim of another node.
+Timestamp expiry_if_in_the_way(storage::ReadView& view, NodeId node) {
+  const auto row = view.newest(sql::locks::claims_key());
+  sql::locks::Claims claims;
+  if (!row.ok() || !*row || !decode((*row)->value, claims).ok() || claims.list.empty()) return {};
+  const sql::locks::Claim& claim = claims.list.front();
+  const KeySpan leases{sql::locks::lease_key({node.value, 0}),
+                       sql::locks::lease_key({node.value + 1, 0})};
+  const auto newest = view.rows({.span = leases, .ts = Timestamp::max(), .reverse = true});
+  sql::locks::LeaseRow lease;
+  if (claim.owner.lease.node == node.value || !newest->valid() ||
+      !decode(newest->value(), lease).ok())
+    return {};
+  return std::ranges::count(lease.answer.cleared, claim.number) == 0 ? lease.expiry : Timestamp();
+}
 }  // namespace
 
 Timestamp Nemesis::old_catalog_expiry(size_t i) {
@@ -23,6 +40,7 @@ Timestamp Nemesis::old_catalog_expiry(size_t i) {
     range::Replica* replica = replica_on(host, key);
     if (replica == nullptr || !replica->look_at_lease(Timestamp()).held) continue;
     const auto view = replica->engine().view();
+    if (const Timestamp expiry = expiry_if_in_the_way(*view, cluster_.node(i)->id())) return expiry;
     const auto row = view->newest(key);
     sql::NodeLease lease;
     if (!row.ok() || !*row || !decode((*row)->value, lease).ok()) return {};

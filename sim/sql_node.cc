@@ -15,6 +15,12 @@ std::unique_ptr<runtime::SimCores> draw_cores(runtime::Env& env) {
   return std::make_unique<runtime::SimCores>(env, limit, random);
 }
 
+bool breaks_leases_on_versions(const PlantedBugs& p) {
+  return p.lease_given_back_early || p.use_offline_tables || p.storage_id_reused ||
+         p.locked_table_not_taken || p.used_version_given_back || p.row_locks_forgotten ||
+         p.snapshot_past_lease || p.expired_version_renewed || p.doubt_gives_version_back;
+}
+
 class SqlNode : public SimNode {
  public:
   SqlNode(runtime::Env& env, node::NodeOptions options)
@@ -62,6 +68,10 @@ std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions op
   }
   // Some nodes lag behind the others, as if all their notices were lost.
   o.catalog.notices = lease.chance(0.7);
+  // Some clusters begin as an upgraded one does, and switch to table locks under load, or never.
+  if (lease.chance(0.2))
+    o.catalog.switch_after = std::chrono::milliseconds(1 + lease.below(40'000));
+  if (breaks_leases_on_versions(options.planted)) o.catalog.switch_after = runtime::Duration::max();
   o.kv = std::move(options);
   return std::make_unique<SqlNode>(env, std::move(o));
 }

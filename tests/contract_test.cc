@@ -15,6 +15,7 @@
 #include "range/wire/messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
+#include "sql/catalog/locks/claims.h"
 #include "sql/system/activity.h"
 #include "tests/house/source_text.h"
 
@@ -64,6 +65,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"SessionSignal", through<sql::SessionSignal>},
     {"CancelRequest", through<node::CancelRequest>},
     {"CatalogNotice", through<node::CatalogNotice>},
+    {"ClaimsQuestion", through<node::ClaimsQuestion>},
+    {"ClaimsAnswer", through<sql::locks::Answer>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
     {"FeedRequest", through<node::FeedRequest>},
@@ -285,7 +288,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kAdmin = 41",       "kEvents = 50",      "kFeed = 51",
                         "kPing = 55",        "kReplication = 56", "kLog = 57",
                         "kStatements = 58",  "kActivity = 60",    "kSignal = 61",
-                        "kCancel = 65",      "kCatalog = 66"};
+                        "kCancel = 65",      "kCatalog = 66",     "kClaims = 67"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

@@ -180,7 +180,8 @@ class Transaction {
       uint64_t mark) = 0;  // undoes writes after the mark; the mark stays. Locks stay
   virtual void release(uint64_t mark) = 0;
   // Releases the locks that statements have taken since the mark, and forgets their checks. Those on
-  // system tables stay, and all do below version 4. The caller has rolled back to the mark, or does so
+  // system tables other than kObjectLocksTable stay, and all do below version 4.
+  // The caller has rolled back to the mark, or does so
   // before it goes on. Waits for the ranges, for a second at most.
   virtual runtime::Task<void> unlock_since(uint64_t /*mark*/) { co_return; }
 

@@ -123,7 +123,10 @@ void TransactionImpl::note_span(KeySpan span, const ReadOptions& options, Timest
 
 // A block keeps its lock on the catalog, and on its transaction number, to its end.
 bool TransactionImpl::is_undoable(BytesView key) {
-  if (!buffer_.has_savepoints() || range::keys::is_vital(key)) return false;
+  if (!buffer_.has_savepoints()) return false;
+  if (range::keys::is_vital(key) &&
+      !key.starts_with(range::keys::table_prefix(range::keys::kObjectLocksTable)))
+    return false;
   const VersionGate* gate = channel_.node().options.gate;
   return gate == nullptr || gate->active(Version::kThirdRelease);
 }

@@ -16,6 +16,7 @@
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_skew.h"
+#include "check/workloads/sql_tables.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
 
@@ -32,6 +33,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
       {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
       {"sql-migrate", make_workload<SqlMigrate>},     {"sql-guard", make_workload<SqlGuard>},
       {"sql-locks", make_workload<SqlLocks>},         {"sql-catalog", make_workload<SqlCatalog>},
+      {"sql-tables", make_workload<SqlTables>},
   };
   return kKinds;
 }

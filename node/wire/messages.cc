@@ -5,6 +5,7 @@
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
 #include "node/page/feed_request.h"
+#include "sql/catalog/locks/claims.h"
 #include "sql/system/activity.h"
 
 namespace quorate {
@@ -15,6 +16,8 @@ QUORATE_MESSAGE(node::AdminRequest);
 QUORATE_MESSAGE(node::AdminReply);
 QUORATE_MESSAGE(node::CancelRequest);
 QUORATE_MESSAGE(node::CatalogNotice);
+QUORATE_MESSAGE(node::ClaimsQuestion);
+QUORATE_MESSAGE(sql::locks::Answer);
 QUORATE_MESSAGE(node::FeedRequest);
 QUORATE_MESSAGE(std::vector<sql::EventRow>);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);

@@ -37,6 +37,7 @@ struct Method {
     kSignal = 61,           // a signal to a session
     kCancel = 65,           // a forwarded cancel request
     kCatalog = 66,          // a new version of the catalog
+    kClaims = 67,           // which claims on tables a node's transactions stand in the way of
   };
 };
 

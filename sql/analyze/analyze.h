@@ -12,6 +12,7 @@
 
 #include "sql/analyze/statement.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/locks/modes.h"
 #include "sql/catalog/system_table.h"
 #include "sql/parse/parse.h"
 
@@ -51,8 +52,9 @@ struct AnalyzeContext {
   // not, they are 42P02 `there is no parameter $1`, and those of `params` whose type is open stand
   // for literal strings: each place reads them anew, as it reads a literal, and all must agree.
   bool infer_params = false;
-  // Out: tables that the statement uses, sorted, each once; for plan invalidation.
-  std::vector<Oid> used_tables;
+  // Out: the tables that the statement names, with their partitions and the mode to lock them in.
+  // Sorted. The tables above a partition have kNone.
+  TableUses used_tables;
   // Out: a plan of this statement holds only for this very analysis (a constant was read from the
   // clock, e.g. 'now').
   bool uncacheable = false;

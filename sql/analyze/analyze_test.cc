@@ -205,7 +205,7 @@ TEST_F(Analysis, insert_brings_defaults_checks_and_casts) {
   ASSERT_EQ((*q)->checks.size(), 1u);
   ASSERT_EQ((*q)->source->relations[0].values.size(), 2u);
   EXPECT_EQ((*q)->source->relations[0].values[0][1]->type.oid, oid::kVarchar);
-  EXPECT_EQ(context_.used_tables, std::vector<Oid>{16384});
+  EXPECT_EQ(context_.used_tables, (TableUses{{16384, TableMode::kAccessShare}}));
 }
 
 TEST_F(Analysis, upsert_knows_its_arbiter_and_excluded) {

@@ -532,7 +532,9 @@ class Analyzer {
   const TableDescriptor& target_table() const {
     return *scope_->query->relations[scope_->query->target].table;
   }
-  void use_table(Oid oid);
+  void use_table(Oid oid, TableMode mode = TableMode::kAccessShare);
+  // For FOR UPDATE and its like.
+  void use_for_row_locks(const Relation& relation);
   const IoContext& io() const;
   bool is_literal(const Expr& param) const {
     return param.index < literals_.size() && literals_[param.index];

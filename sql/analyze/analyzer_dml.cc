@@ -120,6 +120,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   }
   std::vector<ScopeItem> items;
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
+  use_table(table->oid, TableMode::kRowExclusive);
   if (table->materialized && table->oid != context_.new_table)
     return fail(sqlstate::kWrongObjectType,
                 "cannot change materialized view \"" + table->name + "\"");

@@ -36,16 +36,24 @@ const IoContext& Analyzer::io() const {
   return context_.io != nullptr ? *context_.io : kDefault;
 }
 
-void Analyzer::use_table(Oid oid) {
+void Analyzer::use_table(Oid oid, TableMode mode) {
   auto& used = context_.used_tables;
-  const auto use = [&used](Oid one) {
+  const auto use = [&used](TableUse one) {
     auto at = std::lower_bound(used.begin(), used.end(), one);
     if (at == used.end() || *at != one) used.insert(at, one);
   };
-  use(oid);
+  use({oid, mode});
   const TablePtr table = context_.catalog->table(oid);
-  for (const TablePtr& t : with_ancestors(*context_.catalog, table)) use(t->oid);
-  for (const TablePtr& t : with_partitions(*context_.catalog, table)) use(t->oid);
+  for (const TablePtr& t : with_ancestors(*context_.catalog, table))
+    if (t != table) use({t->oid, TableMode::kNone});
+  for (const TablePtr& t : with_partitions(*context_.catalog, table)) use({t->oid, mode});
+}
+
+void Analyzer::use_for_row_locks(const Relation& relation) {
+  if (const TablePtr& t = relation.table ? relation.table : relation.view)
+    use_table(t->oid, TableMode::kRowShare);
+  if (relation.kind == Relation::Kind::kSubquery && relation.subquery)
+    for (const Relation& inner : relation.subquery->relations) use_for_row_locks(inner);
 }
 
 std::string string_of(const Node* n) {

@@ -234,7 +234,10 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
       if (const auto& inner = q.relations[r].subquery)
         RETURN_IF_ERROR(check_lockable(*inner, name, true));
     for (uint32_t r : lock.relations) RETURN_IF_ERROR(check_not_materialized(q.relations[r]));
-    for (uint32_t r : lock.relations) access.need_lock(q.relations[r]);
+    for (uint32_t r : lock.relations) {
+      access.need_lock(q.relations[r]);
+      use_for_row_locks(q.relations[r]);
+    }
     q.locks.push_back(std::move(lock));
   }
   return {};

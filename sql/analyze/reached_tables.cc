@@ -42,16 +42,18 @@ RowChanges changes_of(const Query& q) {
 
 class Reach {
  public:
-  Reach(const CatalogSnapshot& catalog, std::vector<Oid>* used) : catalog_(catalog), used_(used) {}
+  Reach(const CatalogSnapshot& catalog, TableUses* used) : catalog_(catalog), used_(used) {}
 
   Status follow(RowChanges first) {
     for (pending_.push_back(std::move(first)); !pending_.empty();) {
       const RowChanges changes = std::move(pending_.back());
       pending_.pop_back();
+      use(changes.table->oid, TableMode::kRowExclusive);
       for (const TablePtr& t : with_partitions(catalog_, changes.table)) {
         RETURN_IF_ERROR(check_own_storage(catalog_, *t));
         for (const ForeignKeyDescriptor& key : t->foreign_keys)
-          if (changes.inserts || changes.updates(*t, key.columns)) use(key.referenced_table);
+          if (changes.inserts || changes.updates(*t, key.columns))
+            use(key.referenced_table, TableMode::kRowShare);
         follow_children(*t, changes);
       }
       for (const TablePtr& t :
@@ -62,11 +64,13 @@ class Reach {
   }
 
  private:
-  void use(Oid oid) {
-    if (!seen_.insert(oid).second) return;
+  // A partition's bound and foreign keys rest on the tables above it.
+  void use(Oid oid, TableMode mode) {
+    if (!seen_.insert({oid, mode}).second) return;
     const TablePtr table = catalog_.table(oid);
-    for (const TablePtr& t : with_ancestors(catalog_, table)) used_->push_back(t->oid);
-    for (const TablePtr& t : with_partitions(catalog_, table)) used_->push_back(t->oid);
+    for (const TablePtr& t : with_ancestors(catalog_, table))
+      used_->push_back({t->oid, TableMode::kAccessShare});
+    for (const TablePtr& t : with_partitions(catalog_, table)) used_->push_back({t->oid, mode});
   }
 
   void follow_children(const TableDescriptor& parent, const RowChanges& changes) {
@@ -86,7 +90,7 @@ class Reach {
 
   void act(const TablePtr& child, const ForeignKeyDescriptor& key, ForeignKeyAction action,
            bool on_delete) {
-    use(child->oid);
+    use(child->oid, TableMode::kRowShare);
     if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) return;
     RowChanges changes{child};
     changes.deletes = on_delete && action == ForeignKeyAction::kCascade;
@@ -97,16 +101,15 @@ class Reach {
   }
 
   const CatalogSnapshot& catalog_;
-  std::vector<Oid>* used_;
+  TableUses* used_;
   std::vector<RowChanges> pending_;
-  std::set<Oid> seen_;
+  std::set<TableUse> seen_;
   std::set<std::tuple<Oid, Oid, bool>> acted_;
 };
 
 }  // namespace
 
-Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query,
-                          std::vector<Oid>* used) {
+Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query, TableUses* used) {
   for (const auto& cte : query.writing_ctes)
     RETURN_IF_ERROR(add_reached_tables(catalog, *cte, used));
   if (query.command == Command::kSelect || query.command == Command::kValues ||

@@ -3,12 +3,12 @@
 
 #include "sql/analyze/query.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/locks/modes.h"
 
 namespace quorate::sql {
 
-// Adds them to `used`, the tables that no schema change may hold (safety: ddl-in-blocks). XX001 if
+// Adds them to `used`, unsorted, and the written table too (safety: lock-before-use). XX001 if
 // a table that may be written shares its storage.
-Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query,
-                          std::vector<Oid>* used);
+Status add_reached_tables(const CatalogSnapshot& catalog, const Query& query, TableUses* used);
 
 }  // namespace quorate::sql

@@ -1,8 +1,8 @@
 // Name resolution against one version of the catalog, as one statement sees it.
 //
-// A CatalogSnapshot is immutable; the node keeps the newest one it holds a lease on, and a
-// transaction that has changed the catalog sees its own snapshot on top. What a statement used of
-// it expires at lease_expiry(): the transaction's commit deadline (safety: schema-steps).
+// A CatalogSnapshot is immutable; the node keeps the newest one, and a transaction that has changed
+// the catalog sees its own snapshot on top. What a statement used of it expires at lease_expiry():
+// the transaction's commit deadline (safety: lease-fence).
 #pragma once
 
 #include <memory>

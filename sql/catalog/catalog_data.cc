@@ -143,7 +143,38 @@ void CatalogData::set_stored_at(Oid oid, Timestamp at) {
   if (at) stored_at_.emplace(it, oid, at);
 }
 
-void CatalogData::set_published(uint64_t version, Timestamp at) {
+std::vector<Oid> CatalogData::changed_since(const CatalogData& earlier) const {
+  std::vector<std::pair<Oid, Timestamp>> rows;
+  std::ranges::set_symmetric_difference(stored_at_, earlier.stored_at_, std::back_inserter(rows));
+  std::vector<Oid> out;
+  for (const auto& [oid, at] : rows)
+    if (out.empty() || out.back() != oid) out.push_back(oid);
+  return out;
+}
+
+CatalogData::Dates CatalogData::dates(Oid table) const {
+  const auto known = dates_.find(table);
+  return known != dates_.end() ? *known->second : Dates{stored_at(table), stored_at(table), {}};
+}
+
+void CatalogData::keep_dates(const TableDescriptor& before, Timestamp stored_before) {
+  const auto known = dates_.extract(before.oid);
+  const Dates old = known.empty() ? Dates{stored_before, stored_before, {}} : *known.mapped();
+  const TablePtr now = table(before.oid);
+  if (now == nullptr || now->storage != before.storage) return;
+  const bool same_shape = now->name == before.name && now->schema == before.schema &&
+                          now->next_column == before.next_column &&
+                          now->partitions == before.partitions;
+  Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}};
+  for (const IndexDescriptor& index : before.indexes)
+    if (index.state == SchemaState::kPublic)
+      kept.indexes[index.oid] =
+          old.indexes.contains(index.oid) ? old.indexes.at(index.oid) : stored_before;
+  dates_[before.oid] = std::make_shared<const Dates>(std::move(kept));
+}
+
+void CatalogData::set_published(uint64_t version, Timestamp at, bool table_locks) {
+  table_locks_ = table_locks;
   version_ = version;
   published_at_ = at;
   shared_storage_.clear();

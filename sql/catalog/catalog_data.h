@@ -4,21 +4,15 @@
 // CatalogPtr it does not change any more. Copies share the descriptors.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <set>
 #include <span>
 #include <string>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/locks/lease_term.h"
 
 namespace quorate::sql {
-
-// When the right to use a version ends; raised by each renewal while somebody uses the version.
-struct LeaseTerm {
-  Timestamp expiry;
-  mutable std::atomic<bool> prolonged = false;  // set by a session, taken by the node's manager
-};
 
 class CatalogData final : public CatalogSnapshot {
  public:
@@ -59,11 +53,26 @@ class CatalogData final : public CatalogSnapshot {
   std::span<const StorageUser> storage_users(TableId storage) const;
   // The timestamp of a descriptor's row in the stored version, for txn::Transaction::put. Zero: it has none.
   Timestamp stored_at(Oid oid) const;
+  // Those whose rows differ from the ones of an earlier version.
+  std::vector<Oid> changed_since(const CatalogData& earlier) const;
+  // Whether the cluster has switched from leases on versions to table locks.
+  bool uses_table_locks() const { return table_locks_; }
+  const LeaseTermPtr& lease() const { return lease_; }
+
+  // Since when, at the latest, a table's parts are as they are. An older snapshot finds them empty.
+  struct Dates {
+    Timestamp storage;
+    Timestamp shape;                   // also its name, columns and partitions
+    std::map<Oid, Timestamp> indexes;  // those that are older than the descriptor
+  };
+  Dates dates(Oid table) const;
 
   // --- building ---
+  // After the table's new descriptor was put: what it shares with the one before keeps its date.
+  void keep_dates(const TableDescriptor& before, Timestamp stored_before);
   void set_stored_at(Oid oid, Timestamp at);
   // After all descriptors of a stored version have been put.
-  void set_published(uint64_t version, Timestamp at);
+  void set_published(uint64_t version, Timestamp at, bool table_locks = false);
   void set_lease(std::shared_ptr<const LeaseTerm> lease) { lease_ = std::move(lease); }
   // Adds or replaces; the name may have changed.
   void put(DatabaseDescriptor d);
@@ -90,7 +99,9 @@ class CatalogData final : public CatalogSnapshot {
   Timestamp published_at_;
   std::vector<std::pair<Oid, Timestamp>> stored_at_;  // sorted
   std::set<TableId> shared_storage_;                  // as published
-  std::shared_ptr<const LeaseTerm> lease_;
+  LeaseTermPtr lease_;
+  bool table_locks_ = false;
+  std::map<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;
   std::map<Oid, TablePtr> tables_;

@@ -1,37 +1,28 @@
-// A node's view of the catalog, under leases (safety: schema-steps).
+// A node's view of the catalog and of the claims on tables.
 //
-//   statement --snapshot()--> newest version that this node holds a lease on
-//   background: reads the head every poll and on a notice; a newer version is leased at once; leases are
-//               renewed well before they end, those of older versions while a transaction holds one
-//   schema change: changes definitions in version v only when no live lease is left on v - 2
+//   statement --snapshot()--> the newest version, while the node's lease lasts
+//   background: reads the head and the claims every poll and on a notice, and installs both at once
+//   schema change: answers when each node has installed it, or has lost its lease
 //
-// A lease is a row {node, (version, expiry)...}. It is written by a transaction that reads the
-// head, so after a version was published nobody can take a lease on an older one; and every
-// transaction that used a snapshot commits before lease_expiry() or not at all. Hence a version
-// whose leases have all been given back or have expired is out of use for ever. A lease on any
-// version but the newest is therefore renewed only before it expires (safety: lease-fence).
+// The store reactor's manager does the reading. That of a session reactor follows it: it has the same
+// view at every moment, and has the rest done by a call.
 //
-// A commit may outlive its node. So after a restart the row keeps the leases of the former life
-// until they expire, unless that life gave them back when it stopped (safety: version-kept).
-//
-// The store reactor's manager holds the node's leases. That of a session reactor follows it: it has
-// the same version at every moment, and has leases taken by a call.
-//
-// Sessions hold a snapshot no longer than their transaction: a held
-// one keeps schema changes waiting, as PostgreSQL's table locks do.
+// Until a cluster has switched to table locks, which needs version 4, a node leases each version that
+// it uses (version_leases.h).
 #pragma once
 
 #include <atomic>
 #include <set>
 
 #include "base/shared.h"
+#include "runtime/contain.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/lease_holders.h"
-
-namespace quorate::runtime {
-class Inbox;
-}
+#include "sql/catalog/locks/node_locks.h"
+#include "sql/catalog/locks/reactor_locks.h"
+#include "sql/catalog/oid_pool.h"
+#include "sql/catalog/version_leases.h"
 
 namespace quorate::sql {
 
@@ -40,7 +31,9 @@ struct CatalogOptions {
   runtime::Duration renew = std::chrono::seconds(4);
   runtime::Duration poll = std::chrono::milliseconds(100);
   int64_t max_clock_offset_micros = 0;
-  bool notices = true;  // see lease_holders.h
+  bool notices = true;  // see lease_holders.h and locks/node_locks.h
+  // For tests: this node makes no switch to table locks for so long.
+  runtime::Duration switch_after{0};
 };
 
 class CatalogManager {
@@ -59,32 +52,51 @@ class CatalogManager {
   // snapshot can be had afterwards.
   runtime::Task<Status> stop();
 
-  // The newest version with a live lease, or null: then acquire() waits for one.
+  // --- the view. A reference holds until the next of these calls ---
+  // The newest version, or null without a live lease: then acquire() waits for one.
   CatalogPtr snapshot() const;
-  // What was read last, whether or not it may be used.
-  CatalogPtr last_known() const { return newest(); }
-  // Then followers should call last_known(), so that an idle one gives the old version back.
-  std::function<void()> on_new_version;
   // Fails with 57P03 where no lease can be had within nine seconds.
   runtime::Task<Result<CatalogPtr>> acquire(runtime::CancelToken token = {});
+  // What was read last, whether or not it may be used.
+  CatalogPtr last_known() const { return view().data; }
+  const CatalogData* newest() const { return view().data.get(); }
+  bool uses_table_locks() const { return newest() != nullptr && newest()->uses_table_locks(); }
+  const locks::ClaimsPtr& claims() const { return view().claims; }
+  const LeaseTermPtr& term() const { return view().term; }
+  // Until the view has changed, or for a poll's time.
+  runtime::Task<void> wait_for_news(runtime::CancelToken token);
+  // Then followers should call last_known(), so that an idle one gives the old version back.
+  std::function<void()> on_new_version;
 
-  // As catalog_store::load(), from the last known version.
-  runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, catalog_store::HeadRow head);
-
-  // Reads the head now, and renews the leases.
-  runtime::Task<Status> refresh() { return lease_with_retries(kAnyVersion); }
-  // After this node's own schema change has committed: notifies the others, and leases that version
+  // --- bringing it up to date ---
+  // Reads the head now, and renews the leases on versions.
+  runtime::Task<Status> refresh() { return update_with_retries({.version = kAnyVersion}, {}); }
+  // Makes sure that the view has all that was committed up to now, and up to `after`.
+  runtime::Task<Status> catch_up(runtime::CancelToken token = {}, Timestamp after = {});
+  // After this node's own schema change has committed: notifies the others, and installs that version
   // or a newer one.
   runtime::Task<Status> announce(uint64_t version);
   // What a notice asks for. Not of a follower.
   runtime::Task<Status> follow(uint64_t version);
+  runtime::Task<Status> follow_claims(uint64_t sequence, runtime::CancelToken token = {});
+  // The newest version that another node was told this one has.
+  uint64_t confirmed() const { return confirmed_; }
+  void note_renewal(Status outcome) { failure_ = std::move(outcome); }
+  // As catalog_store::load(), from the last known version.
+  runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, catalog_store::HeadRow head);
+
+  // --- other nodes (catalog_waits.cc) ---
   void notify_by(LeaseHolders::Send send) { holders_.send = std::move(send); }
-  // Waits until no node begins a transaction on an older version (safety: known-before-answer). Below
+  // Waits until no node begins a statement on an older version (safety: known-before-answer). Below
   // cluster version 4 it does not wait.
   runtime::Task<Status> wait_until_known(uint64_t version, runtime::CancelToken token);
-  // Makes sure that snapshot() is the newest version there is; reads the head alone where it is
-  // already.
-  runtime::Task<Status> catch_up();
+  // Waits until no transaction from before the switch to table locks is left.
+  runtime::Task<Status> wait_for_switch(runtime::CancelToken token);
+  // Whether nothing of a node's present life is left: it has no live lease.
+  runtime::Task<Result<bool>> gone(NodeId node);
+
+  // --- before the switch ---
+  bool may_switch() const;
   // Waits until no live lease on a version before `version` is left anywhere. The caller holds no
   // snapshot. Gives a time after all commits under those leases; zero if `until` came first.
   runtime::Task<Result<Timestamp>> wait_for_leases(
@@ -93,8 +105,6 @@ class CatalogManager {
   // Waits until none of these tables is held offline by another's schema change.
   runtime::Task<Status> wait_online(std::vector<Oid> tables, runtime::CancelToken token = {});
 
-  // Whether nothing of a node's present life is left: it has no live lease.
-  runtime::Task<Result<bool>> gone(NodeId node);
   // Tables that a schema change of this node holds until that time and could not give back:
   // free_abandoned() does.
   void owe(Oid table, Timestamp until);
@@ -104,6 +114,9 @@ class CatalogManager {
   Guarded<std::set<std::string>>::Access temporary_schemas() {
     return first_.temporary_schemas_.lock();
   }
+  OidPool& oids() { return first_.oids_; }
+  locks::NodeLocks& node_locks() { return *first_.node_locks_; }
+  locks::ReactorLocks& table_locks() { return table_locks_; }
 
   txn::Client& client() { return client_; }
   NodeId node() const { return node_; }
@@ -111,50 +124,73 @@ class CatalogManager {
   Timestamp began() const { return began_; }
 
  private:
-  struct Held {
-    uint64_t version;
-    std::shared_ptr<LeaseTerm> term;
-    std::weak_ptr<const CatalogData> users;
-    Timestamp needed_until;  // by a commit of unknown outcome
+  struct View {
+    std::shared_ptr<const CatalogData> data;
+    locks::ClaimsPtr claims = std::make_shared<const locks::Claims>();
+    LeaseTermPtr term;
   };
-  const std::shared_ptr<const CatalogData>& newest() const;
+  // How new a view is, or is wanted.
+  struct Position {
+    uint64_t version = 0, claims = 0;
+  };
+  static constexpr uint64_t kAnyVersion = UINT64_MAX;
+
+  const View& view() const {
+    if (inbox_ != nullptr && installs_seen_ != first_.installs_.load()) copy_view();
+    return view_;
+  }
+  void copy_view() const;
+  bool has(Position wanted) const;
+  void install(std::shared_ptr<const CatalogData> data, locks::ClaimsPtr claims);
   template <class Work>
   auto call_first(runtime::CancelToken token, Work work);
   runtime::Task<void> run();
-  static constexpr uint64_t kAnyVersion = UINT64_MAX;
-  // Does nothing if the node has that version or a newer one, and has none to give back.
-  runtime::Task<Status> lease_once(uint64_t wanted = kAnyVersion);
-  runtime::Task<Status> lease_with_retries(uint64_t wanted);
-  bool has(uint64_t version) const { return current_ && current_->version() >= version; }
+  runtime::Task<Result<Position>> read_position(runtime::CancelToken token, Timestamp after);
+  // Does nothing if the node has that or something newer, and has no lease to give back.
+  runtime::Task<Status> update(Position wanted, runtime::CancelToken token);
+  runtime::Task<Status> update_with_retries(Position wanted, runtime::CancelToken token);
+  runtime::Task<Status> read_view(runtime::CancelToken token);
+  runtime::Task<Status> end_former_leases();
+
   // One round of a wait for these nodes. Later rounds pause first.
   runtime::Task<Status> urge(std::vector<NodeId> nodes, uint64_t version, int round,
                              runtime::CancelToken token);
-  runtime::Task<Result<bool>> head_changed();
-  runtime::Task<Result<Timestamp>> read_own_row(txn::Transaction* txn);
-  bool is_in_doubt(Held* held);
-  bool is_needed(Held* held) { return !held->users.expired() || is_in_doubt(held); }
-  bool old_ones_given_back();
+  runtime::Task<Result<std::vector<NodeId>>> nodes_before(uint64_t version,
+                                                          runtime::CancelToken token);
 
   txn::Client& client_;
   const NodeId node_;
   const Timestamp began_;
   const CatalogOptions options_;
   runtime::Executor& executor_;
+  const runtime::Instant made_ = executor_.now();
   CatalogManager& first_ = *this;
   runtime::Inbox* const inbox_ = nullptr;  // of a follower: the first one's
-  mutable std::shared_ptr<const CatalogData> current_;
-  // current_ for followers.
-  Guarded<std::shared_ptr<const CatalogData>> published_;
-  std::atomic<uint64_t> published_version_{0};
-  std::vector<Held> held_;                    // ascending; the last is current_'s
-  runtime::Semaphore leasing_{executor_, 1};  // one lease transaction at a time
+  mutable View view_;
+  mutable uint64_t installs_seen_ = 0;
+  mutable runtime::WaitList news_{executor_};
+  Guarded<View> installed_;  // for followers
+  std::atomic<uint64_t> installs_{0};
+  runtime::Semaphore updating_{executor_, 1};
   bool stopped_ = false;
-  std::optional<NodeLease> former_;  // what is left of the former life's; empty: not read yet
+  uint64_t confirmed_ = 0;
+  std::atomic<bool> switch_complete_ = false;
   std::set<std::pair<Oid, Timestamp>> owed_;
   Guarded<std::set<std::string>> temporary_schemas_;
+  OidPool oids_;
   Status failure_;  // why the last renewal failed; ok: it did not
+  VersionLeases versions_{client_, node_, options_.lease};
   LeaseHolders holders_{client_, node_};
+  locks::ReactorLocks table_locks_{*this};
+  std::unique_ptr<locks::NodeLocks> node_locks_;  // of the first one
   runtime::TaskScope scope_;
 };
+
+template <class Work>
+auto CatalogManager::call_first(runtime::CancelToken token, Work work) {
+  return inbox_->call(executor_, std::move(token), [first = &first_, work](runtime::CancelToken t) {
+    return runtime::contained(&first->client_.env(), "the lease on the catalog", work(*first, t));
+  });
+}
 
 }  // namespace quorate::sql

@@ -10,10 +10,12 @@ namespace {
 
 using runtime::Task;
 
+constexpr CatalogOptions kBeforeSwitch{.switch_after = runtime::Duration::max()};
+
 Task<Status> add_schema(txn::Client* client, std::string name, uint64_t* version) {
   auto txn = client->begin({});
   txn->begin_statement();
-  CatalogManager unstarted(*client, NodeId(9));
+  CatalogManager unstarted(*client, NodeId(9), kBeforeSwitch);
   CatalogWriter writer(txn.get(), unstarted);
   CO_RETURN_IF_ERROR(co_await writer.begin());
   SchemaDescriptor d;
@@ -32,7 +34,7 @@ Task<Status> wait_some(txn::MapClient* client, int ms) {
 
 TEST(CatalogManager, new_cluster_has_its_databases) {
   txn::MapClient client;
-  CatalogManager manager(client, NodeId(1));
+  CatalogManager manager(client, NodeId(1), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), manager.start()).ok());
   CatalogPtr c = manager.snapshot();
   ASSERT_TRUE(c);
@@ -44,7 +46,7 @@ TEST(CatalogManager, new_cluster_has_its_databases) {
 
 TEST(CatalogManager, change_is_seen_by_all_nodes_and_waits_for_who_holds_the_old_version) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1)), b(client, NodeId(2));
+  CatalogManager a(client, NodeId(1), kBeforeSwitch), b(client, NodeId(2), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
   ASSERT_TRUE(run_task(client.executor(), b.start()).ok());
   CatalogPtr held = b.snapshot();
@@ -75,9 +77,9 @@ TEST(CatalogManager, change_is_seen_by_all_nodes_and_waits_for_who_holds_the_old
 
 TEST(CatalogManager, node_that_died_keeps_nobody_waiting_beyond_its_lease) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1));
+  CatalogManager a(client, NodeId(1), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
-  auto b = std::make_unique<CatalogManager>(client, NodeId(2));
+  auto b = std::make_unique<CatalogManager>(client, NodeId(2), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), b->start()).ok());
   b.reset();
   uint64_t version = 0;
@@ -88,7 +90,7 @@ TEST(CatalogManager, node_that_died_keeps_nobody_waiting_beyond_its_lease) {
 TEST(CatalogManager, expired_version_is_renewed_only_if_it_is_the_newest) {
   for (const bool changes : {false, true}) {
     txn::MapClient client;
-    CatalogOptions paused;
+    CatalogOptions paused = kBeforeSwitch;
     paused.poll = paused.renew = std::chrono::hours(1);
     CatalogManager a(client, NodeId(1), paused);
     ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
@@ -103,7 +105,7 @@ TEST(CatalogManager, expired_version_is_renewed_only_if_it_is_the_newest) {
 
 TEST(CatalogManager, commit_of_unknown_outcome_keeps_its_version_until_its_deadline) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1));
+  CatalogManager a(client, NodeId(1), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
   const Timestamp deadline = a.snapshot()->lease_expiry();
   {
@@ -120,7 +122,7 @@ TEST(CatalogManager, commit_of_unknown_outcome_keeps_its_version_until_its_deadl
 // Whether a change after a restart waits for the expiry of the former life's lease.
 bool waits_for_former_life(bool stops, bool in_doubt, bool alone) {
   txn::MapClient client;
-  auto node = std::make_unique<CatalogManager>(client, NodeId(1));
+  auto node = std::make_unique<CatalogManager>(client, NodeId(1), kBeforeSwitch);
   EXPECT_TRUE(run_task(client.executor(), node->start()).ok());
   const Timestamp expiry = node->snapshot()->lease_expiry();
   if (in_doubt) node->snapshot()->prolong_lease();
@@ -128,7 +130,7 @@ bool waits_for_former_life(bool stops, bool in_doubt, bool alone) {
     EXPECT_TRUE(run_task(client.executor(), node->stop()).ok());
     EXPECT_EQ(node->snapshot(), nullptr);
   }
-  node = std::make_unique<CatalogManager>(client, NodeId(1));
+  node = std::make_unique<CatalogManager>(client, NodeId(1), kBeforeSwitch);
   EXPECT_TRUE(run_task(client.executor(), node->start({}, alone)).ok());
   uint64_t version = 0;
   EXPECT_TRUE(run_task(client.executor(), add_schema(&client, "s", &version)).ok());
@@ -180,7 +182,7 @@ TEST(CatalogManager, change_is_known_once_each_node_has_confirmed_it_or_lost_its
 
 TEST(CatalogManager, rolled_back_change_leaves_nothing) {
   txn::MapClient client;
-  CatalogManager a(client, NodeId(1));
+  CatalogManager a(client, NodeId(1), kBeforeSwitch);
   ASSERT_TRUE(run_task(client.executor(), a.start()).ok());
   uint64_t version = a.snapshot()->version(), other = 0;
   client.fail_commits.push_back(aborted("planned"));

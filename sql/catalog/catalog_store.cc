@@ -13,7 +13,8 @@
 namespace quorate::sql::catalog_store {
 namespace {
 
-constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kChangeListIndex{3}, kHoldersIndex{2};
+constexpr IndexId kOnlyIndex{1}, kChangesIndex{2}, kChangeListIndex{3}, kNextOidIndex{4},
+    kHoldersIndex{2};
 // Beyond this many changed descriptors a node scans them all.
 constexpr size_t kChangesReadMax = 256;
 
@@ -54,6 +55,7 @@ Status decode_into(BytesView bytes, CatalogData* into) {
 
 Bytes head_key() { return range::keys::index_prefix(reserved_table::kHead, kOnlyIndex); }
 Bytes changes_key() { return range::keys::index_prefix(reserved_table::kHead, kChangesIndex); }
+Bytes next_oid_key() { return range::keys::index_prefix(reserved_table::kHead, kNextOidIndex); }
 Bytes change_list_key(uint64_t version) {
   return oid_key(reserved_table::kHead, static_cast<Oid>(version % kChangeListsKept),
                  kChangeListIndex);
@@ -80,26 +82,31 @@ KeySpan garbage_span() {
   return KeySpan::prefix(range::keys::index_prefix(reserved_table::kGarbage, kOnlyIndex));
 }
 
-runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock) {
+runtime::Task<Result<range::RowSet>> get_row(txn::Transaction* txn, Bytes key, txn::LockMode lock) {
   txn::ReadOptions options;
   options.lock = lock;
   std::vector<Bytes> keys;
-  keys.push_back(head_key());
-  auto rows = co_await txn->get(std::move(keys), options);
-  if (!rows.ok()) co_return rows.status();
+  keys.push_back(std::move(key));
+  return txn->get(std::move(keys), options);
+}
+
+Result<HeadRow> head_in(const range::RowSet& rows) {
   HeadRow out;
-  out.present = rows->present(0);
-  out.base = rows->ts(0);
-  if (out.present) CO_RETURN_IF_ERROR(decode(rows->value(0), out.head));
-  co_return out;
+  out.present = rows.present(0);
+  out.base = rows.ts(0);
+  if (out.present) RETURN_IF_ERROR(decode(rows.value(0), out.head));
+  return out;
+}
+
+runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock) {
+  const Bytes key = head_key();
+  CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await get_row(txn, key, lock));
+  co_return head_in(rows);
 }
 
 runtime::Task<Status> lock_changes(txn::Transaction* txn) {
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
-  std::vector<Bytes> keys;
-  keys.push_back(changes_key());
-  auto rows = co_await txn->get(std::move(keys), options);
+  const Bytes key = changes_key();
+  const Result<range::RowSet> rows = co_await get_row(txn, key, txn::LockMode::kExclusive);
   co_return rows.status();
 }
 
@@ -146,9 +153,14 @@ runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t versio
   MARK_IF(lists.size() > 1, "sql: a node reads the changes of several versions");
   for (const Oid oid : changed) keys.push_back(descriptor_key(oid));
   CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
+  std::vector<std::pair<TablePtr, Timestamp>> before;
   // All go first, since one may have taken the name of another.
-  for (const Oid oid : changed) data->remove(oid);
+  for (const Oid oid : changed) {
+    if (TablePtr t = data->table(oid)) before.emplace_back(std::move(t), data->stored_at(oid));
+    data->remove(oid);
+  }
   CO_RETURN_IF_ERROR(add_descriptors(rows, data));
+  for (const auto& [table, stored_at] : before) data->keep_dates(*table, stored_at);
   co_return true;
 }
 
@@ -172,8 +184,15 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Cat
     options.span = rest;
     complete = rest.empty();
   }
-  data.set_published(head.head.version, head.base.value_or(Timestamp()));
+  data.set_published(head.head.version, head.base.value_or(Timestamp()), head.head.table_locks);
   co_return std::move(data);
+}
+
+runtime::Task<Result<CatalogData>> load_after(txn::Transaction* txn, HeadRow head,
+                                              const CatalogData* earlier) {
+  if (earlier == nullptr) co_return co_await load(txn, head);
+  CatalogData copy = *earlier;
+  co_return co_await load(txn, head, &copy);
 }
 
 Bytes encode_descriptor(const DatabaseDescriptor& d) {
@@ -219,7 +238,7 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
   }
 }
 
-Status bootstrap(txn::Transaction* txn, bool released_format) {
+Status bootstrap(txn::Transaction* txn, bool released_format, bool table_locks) {
   constexpr Oid kTemplatePublic = 2199;
   DatabaseDescriptor postgres, template1;
   postgres.oid = kPostgresDatabase;
@@ -238,6 +257,7 @@ Status bootstrap(txn::Transaction* txn, bool released_format) {
   schema.ownership = template_schema.ownership = public_schema_ownership();
   CatalogHead head;
   head.version = 1;
+  if (table_locks) head.switch_to_table_locks();
   auto put = [&](Oid oid, const Bytes& value) {
     return txn->put(descriptor_key(oid), value, range::kAllColumns, Timestamp());
   };

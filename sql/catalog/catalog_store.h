@@ -3,17 +3,20 @@
 //   table 1   index 1, one row:           CatalogHead, which every schema change writes
 //             index 2, no row:            its key is locked by who changes schemas
 //             index 3, key: 4 bytes       value: ChangeList; the key is its version % kChangeListsKept
+//             index 4, one row:           the next OID that no node has reserved (oid_pool.h)
 //   table 2   key: oid, 4 bytes           value: kind byte, then the encoded descriptor
 //   table 3   key: node id, 8 bytes       value: NodeLease
 //   table 4   key: sequence's oid         value: SequenceState
 //             index 2, the same key       value: SequenceHolders
 //   table 5   key: table id, 8 bytes      value: empty; the table's rows are to be removed
 //   table 6   key: xid8, 8 bytes          value: TxnOutcome; see sql/services/txn_status.h
-//   table 7   key: table's oid, no row    its key is locked by LOCK TABLE
+//   table 7   key: table's oid, no row    its key is locked by LOCK TABLE, before the switch
+//             index 2 and 3, no rows      objects and names that a change locks (footprint.h)
+//             index 4 and 5               table locks (locks/claims.h)
 //
-// Schema changes are serialized by that lock, so a change knows the whole catalog as of its version
-// and checks names in memory. A lock may be lost with its leaseholder: then the head's version,
-// which each change writes on, fails all changes but one.
+// Schema changes commit one at a time under that lock, each on the whole catalog as of its version.
+// A lock may be lost with its leaseholder: then the head's version, which each change writes on, fails
+// all changes but one.
 #pragma once
 
 #include "sql/catalog/catalog_data.h"
@@ -28,10 +31,18 @@ inline constexpr Oid kPostgresDatabase = 5, kTemplate1Database = 1, kPublicSchem
 struct CatalogHead {
   uint8_t format = 1;
   uint64_t version = 0;
-  Oid next_oid = kFirstUserOid;
+  Oid next_oid = kFirstUserOid;  // it stays as it is after the switch
+  // Since format 2, which needs cluster version 4. False: transactions lease versions instead.
+  bool table_locks = false;
+
+  void switch_to_table_locks() {
+    format = 2;
+    table_locks = true;
+  }
   template <class A>
   void serialize(A& a) {
     a(format, version, next_oid);
+    if (format >= 2) a(table_locks);
   }
 };
 
@@ -86,6 +97,7 @@ namespace catalog_store {
 
 Bytes head_key();
 Bytes changes_key();
+Bytes next_oid_key();
 Bytes change_list_key(uint64_t version);
 Bytes descriptor_key(Oid oid);
 Bytes lease_key(NodeId node);
@@ -104,6 +116,9 @@ struct HeadRow {
   std::optional<Timestamp> base;  // for txn::Transaction::put
   bool present = false;
 };
+runtime::Task<Result<range::RowSet>> get_row(txn::Transaction* txn, Bytes key, txn::LockMode lock);
+// Of the first row.
+Result<HeadRow> head_in(const range::RowSet& rows);
 runtime::Task<Result<HeadRow>> read_head(txn::Transaction* txn, txn::LockMode lock);
 // Waits until nobody else changes schemas; held until the transaction ends.
 runtime::Task<Status> lock_changes(txn::Transaction* txn);
@@ -114,6 +129,9 @@ runtime::Task<Status> lock_table(txn::Transaction* txn, Oid table, txn::LockMode
 // which it consumes, it reads only those that have changed since.
 runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head,
                                         CatalogData* earlier = nullptr);
+// The same from a copy of `earlier`, which may be null.
+runtime::Task<Result<CatalogData>> load_after(txn::Transaction* txn, HeadRow head,
+                                              const CatalogData* earlier);
 
 Bytes encode_descriptor(const DatabaseDescriptor& d);
 Bytes encode_descriptor(const SchemaDescriptor& d);
@@ -123,7 +141,7 @@ Bytes encode_descriptor(const ObjectDescriptor& d);
 Status decode_descriptor(BytesView value, CatalogData* into);
 
 // The rows of a new cluster: databases postgres and template1, their schemas public.
-Status bootstrap(txn::Transaction* txn, bool released_format = false);
+Status bootstrap(txn::Transaction* txn, bool released_format = false, bool table_locks = false);
 
 }  // namespace catalog_store
 }  // namespace quorate::sql

@@ -103,7 +103,7 @@ runtime::Task<Status> CatalogWriter::load(std::optional<uint64_t> version) {
   head_.next_oid = static_cast<Oid>(next_oid);
   garbage_ = std::move(newest->garbage);
   head_base_ = newest->row.base.value_or(Timestamp());
-  published_data_ = std::move(newest->data);
+  base_ = std::make_shared<const CatalogData>(std::move(newest->data));
   co_return replay();
 }
 
@@ -117,11 +117,12 @@ runtime::Task<Status> CatalogWriter::rebase(uint64_t published) {
 }
 
 Status CatalogWriter::replay() {
-  data_ = std::make_shared<CatalogData>(published_data_);
+  data_ = std::make_shared<CatalogData>(*base_);
+  data_->set_lease(nullptr);
   published_.reset();
   restarts_.clear();
   for (const Change& c : changes_) {
-    if (c.garbage) continue;
+    if (!c.writes()) continue;
     if (c.restart) restarts_[c.oid] = static_cast<size_t>(&c - changes_.data());
     if (c.descriptor.empty())
       data_->remove(c.oid);
@@ -134,6 +135,7 @@ Status CatalogWriter::replay() {
 Status CatalogWriter::rollback_to(size_t mark) {
   if (!begun_) return {};
   CHECK(mark <= changes_.size());
+  if (side_by_side_ && mark == changes_.size()) return {};
   changes_.resize(mark);
   return replay();
 }
@@ -152,7 +154,7 @@ CatalogPtr CatalogWriter::snapshot() {
 Status CatalogWriter::write_descriptors() {
   std::map<Oid, BytesView> last;
   for (const Change& c : changes_)
-    if (!c.garbage) last[c.oid] = c.descriptor;
+    if (c.writes()) last[c.oid] = c.descriptor;
   for (auto [oid, descriptor] : last) {
     const Bytes key = catalog_store::descriptor_key(oid);
     if (descriptor.empty()) {
@@ -186,10 +188,8 @@ Status CatalogWriter::write_garbage() {
     const TablePtr t = data_->table(c.oid);
     if (t == nullptr || !has_storage(*t)) continue;
     const TableId storage = t->storage;
-    if (const TablePtr old = published_data_.table(t->oid); old && old->storage == storage)
-      continue;
-    if (data_->storage_users(storage).size() > 1 ||
-        !published_data_.storage_users(storage).empty() ||
+    if (const TablePtr old = base_->table(t->oid); old && old->storage == storage) continue;
+    if (data_->storage_users(storage).size() > 1 || !base_->storage_users(storage).empty() ||
         std::ranges::binary_search(garbage_, storage, {}, &Garbage::storage))
       RETURN_IF_ERROR(refuse(*t));
   }
@@ -198,7 +198,7 @@ Status CatalogWriter::write_garbage() {
     const TableId storage = c.garbage->storage;
     if (const auto users = data_->storage_users(storage); !users.empty()) {
       // Of two tables that share storage, the last one takes it along.
-      if (published_data_.storage_users(storage).size() < 2)
+      if (base_->storage_users(storage).size() < 2)
         RETURN_IF_ERROR(refuse(*data_->table(users[0].second)));
       continue;
     }
@@ -212,7 +212,7 @@ Status CatalogWriter::write_garbage() {
 
 Status CatalogWriter::write_sequences() {
   for (const Change& c : changes_) {
-    if (!published_data_.sequence(c.oid) || data_->sequence(c.oid)) continue;
+    if (!base_->sequence(c.oid) || data_->sequence(c.oid)) continue;
     RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_key(c.oid), std::nullopt));
     RETURN_IF_ERROR(txn_->remove(catalog_store::sequence_holders_key(c.oid), std::nullopt));
   }
@@ -220,7 +220,7 @@ Status CatalogWriter::write_sequences() {
     if (!data_->sequence(oid)) continue;
     RETURN_IF_ERROR(txn_->put(catalog_store::sequence_key(oid), encode(*changes_[at].restart),
                               range::kAllColumns, std::nullopt));
-    if (!published_data_.sequence(oid)) continue;
+    if (!base_->sequence(oid)) continue;
     SequenceHolders holders;
     holders.epoch = client_.now();
     RETURN_IF_ERROR(txn_->put(catalog_store::sequence_holders_key(oid), encode(holders),
@@ -230,7 +230,8 @@ Status CatalogWriter::write_sequences() {
 }
 
 Status CatalogWriter::seal() {
-  if (!begun_) return {};
+  if (!publishes()) return {};
+  sealed_ = true;
   RETURN_IF_ERROR(write_garbage());
   RETURN_IF_ERROR(write_sequences());
   RETURN_IF_ERROR(write_descriptors());
@@ -241,10 +242,19 @@ Status CatalogWriter::seal() {
 
 Result<Oid> CatalogWriter::allocate_oid() {
   CHECK(begun_);
-  if (head_.next_oid > kObjectOidMax)
+  Oid oid = 0;
+  if (!spare_oids_.empty()) {
+    oid = spare_oids_.back();
+    spare_oids_.pop_back();
+  } else if (side_by_side_) {
+    oid = manager_.oids().take(temporary_oids_);
+  } else if (head_.next_oid <= kObjectOidMax) {
+    oid = head_.next_oid++;
+  }
+  ran_out_ = oid == 0;
+  if (ran_out_)
     return resource_exhausted("out of object identifiers", sqlstate::kProgramLimitExceeded);
-  first_own_oid_ = std::min(first_own_oid_, head_.next_oid);
-  return head_.next_oid++;
+  return own_oids_.emplace_back(oid);
 }
 
 Result<TableId> CatalogWriter::allocate_storage() {
@@ -258,11 +268,24 @@ void CatalogWriter::discard_storage(const TableDescriptor& table) {
     changes_.push_back({0, {}, {}, Garbage{table.storage, {}, interleave_group(table)}});
 }
 
+Status CatalogWriter::record(Oid oid, Bytes descriptor, const std::function<Status()>& apply) {
+  std::optional<Outline> before;
+  if (side_by_side_) before.emplace(*data_, oid);
+  changes_.push_back({oid, std::move(descriptor)});
+  published_.reset();
+  RETURN_IF_ERROR(apply());
+  if (!side_by_side_) return {};
+  const Outline after(*data_, oid);
+  changes_.back().footprint = Footprint(oid, *before, after);
+  changes_.back().temporary = before->temporary || after.temporary;
+  return {};
+}
+
 template <class D>
 Status CatalogWriter::write(D d) {
   CHECK(begun_);
   d.format = D::kFormat;
-  if (keeps_way_back(client_, published_data_)) {
+  if (keeps_way_back(client_, *base_)) {
     // Release 0.1 accepts a btree operator class and forgets it. All have the same order.
     if constexpr (std::is_same_v<D, TableDescriptor>)
       for (IndexDescriptor& index : d.indexes)
@@ -274,10 +297,10 @@ Status CatalogWriter::write(D d) {
       if (has_converted_key(*data_, d)) return needs_full_catalog(d.name);
     }
   }
-  changes_.push_back({d.oid, catalog_store::encode_descriptor(d)});
-  data_->put(std::move(d));
-  published_.reset();
-  return {};
+  return record(d.oid, catalog_store::encode_descriptor(d), [&] {
+    data_->put(std::move(d));
+    return Status();
+  });
 }
 
 Status CatalogWriter::put(TableDescriptor d) {
@@ -287,7 +310,7 @@ Status CatalogWriter::put(TableDescriptor d) {
     return resource_exhausted("table \"" + d.name + "\" has had too many indexes")
         .with_hint("Copy its rows into a new table.");
   // The older format drops storage parameters, and this one tells where the rows are.
-  if (!interleave_name(d).empty() && keeps_way_back(client_, published_data_))
+  if (!interleave_name(d).empty() && keeps_way_back(client_, *base_))
     return needs_full_catalog(d.name);
   d.version = new_version();
   if (!data_->table(d.oid))
@@ -308,13 +331,13 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
-  if (keeps_way_back(client_, published_data_)) return needs_full_catalog(d.name);
+  if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
   if (d.parent != 0 && !data_->object(d.oid))
     owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), creator_);
-  changes_.push_back({d.oid, catalog_store::encode_descriptor(*owned)});
-  published_.reset();
-  return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
+  return record(d.oid, catalog_store::encode_descriptor(*owned), [this] {
+    return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
+  });
 }
 
 Status CatalogWriter::restart(SequenceDescriptor d, int64_t next) {
@@ -332,10 +355,10 @@ SequenceState* CatalogWriter::own_sequence(Oid sequence) {
 
 Status CatalogWriter::remove(Oid oid) {
   CHECK(begun_);
-  changes_.push_back({oid, {}});
-  data_->remove(oid);
-  published_.reset();
-  return {};
+  return record(oid, {}, [&] {
+    data_->remove(oid);
+    return Status();
+  });
 }
 
 }  // namespace quorate::sql

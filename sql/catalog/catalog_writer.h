@@ -1,16 +1,22 @@
 // What one transaction does to the catalog.
 //
-// begin() waits until nobody else changes schemas, keeps others out until the transaction ends, and
-// reads the newest version, beside the transaction: so that publications made meanwhile on its
-// behalf (tables taken offline, sql/schema) take nothing from under it; rebase() follows them.
 // Changes are seen in snapshot(), which is what the transaction's later statements resolve names
 // against. seal() writes them before the commit, which publishes new_version(); a rollback leaves
 // nothing.
+//
+// With table locks, transactions change the catalog side by side. Each keeps its changes on top of
+// the node's newest version, locks their footprint, and takes its turn only in prepare_commit().
+//
+// Before the switch, begin() waits until nobody else changes schemas, and keeps others out until the
+// transaction ends. It reads the newest version beside the transaction: so that publications made
+// meanwhile on its behalf (tables taken offline, sql/schema) take nothing from under it; rebase()
+// follows them.
 //
 // Belongs to the session whose transaction it is; dies with it.
 #pragma once
 
 #include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/footprint.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/used_versions.h"
 
@@ -24,6 +30,35 @@ class CatalogWriter {
       : txn_(txn), manager_(manager), client_(manager.client()), lock_(lock) {}
   CatalogWriter(const CatalogWriter&) = delete;
 
+  // --- side by side (catalog_overlay.cc) ---
+  // Goes on from the node's newest version. 40001, with nothing changed, where that conflicts with
+  // these changes.
+  Status follow_node();
+  // While it is set, a statement is at work on data(), and follow_node() does nothing.
+  bool pinned = false;
+  // Before each attempt at a statement's changes.
+  runtime::Task<Status> reserve_oids(bool temporary, runtime::CancelToken cancel);
+  // Whether a change failed for lack of them. Then it is to be made again.
+  bool ran_out_of_oids() const { return ran_out_; }
+  // Counts a descriptor that will be put later into the footprint.
+  void foresee(const TableDescriptor& d);
+  // The table locks that the changes since the mark need.
+  TableUses tables_changed(size_t mark) const;
+  // Locks their objects and names. True: it lacked some.
+  runtime::Task<Result<bool>> lock_changed(size_t mark);
+  // After a savepoint's rollback has released some of them.
+  void forget_locks() { footprint_locked_ = {}; }
+  // rollback_to() for a statement that is made again, which gets the same ids.
+  Status retry_from(size_t mark, size_t oids_mark);
+  // Waits for the turn to publish, and follows the newest version. Changes that come to nothing need
+  // no turn.
+  runtime::Task<Status> prepare_commit();
+  bool publishes() const { return begun_ && !void_; }
+  bool changes_only_temporary() const;
+  // When the transaction has ended, and has certainly published nothing.
+  void give_back_oids();
+
+  // --- before the switch ---
   // What earlier statements of the transaction used: begin() fails with 40001 where another one's
   // change of it was published meanwhile. Otherwise begin() moves the transaction past the version.
   void expect(const UsedVersions* used) { expected_ = used; }
@@ -31,19 +66,24 @@ class CatalogWriter {
   runtime::Task<Status> lock();
   runtime::Task<Status> begin();
   bool begun() const { return begun_; }
+  // This version makes the switch.
+  void switch_to_table_locks() { head_.switch_to_table_locks(); }
   // After a publication on this transaction's behalf: reads anew. 40001 if the lock was lost and
   // another change came between.
   runtime::Task<Status> rebase(uint64_t published);
 
+  // --- changes ---
   const CatalogData& data() const { return *data_; }
+  // The version that the changes are made on.
+  const CatalogData& published() const { return *base_; }
   // Immutable; a new one after each change.
   CatalogPtr snapshot();
   // The version that commit publishes.
   uint64_t new_version() const { return head_.version + 1; }
 
   Result<Oid> allocate_oid();
-  // Ids from this one on go to other objects if the transaction does not commit.
-  Oid first_own_oid() const { return first_own_oid_; }
+  // In order of allocation. They go to other objects unless the transaction publishes.
+  const std::vector<Oid>& own_oids() const { return own_oids_; }
   Result<TableId> allocate_storage();
   // The table's present storage becomes garbage.
   void discard_storage(const TableDescriptor& table);
@@ -64,6 +104,7 @@ class CatalogWriter {
   SequenceState* own_sequence(Oid sequence);
   // XX000 if tables would newly share storage, with each other or with garbage.
   Status seal();
+  bool sealed() const { return sealed_; }
   // Whether the table or sequence was made by this transaction: nobody else can know it.
   bool is_own(Oid oid) const;
 
@@ -80,14 +121,21 @@ class CatalogWriter {
     Bytes descriptor;  // empty: removed
     std::optional<SequenceState> restart = {};
     std::optional<Garbage> garbage = {};  // instead of the above
+    Footprint footprint = {};
+    bool temporary = false;  // it concerns a temporary object
+    bool writes() const { return oid != 0; }
   };
+  // Adds a change that `apply` makes in data_.
+  Status record(Oid oid, Bytes descriptor, const std::function<Status()>& apply);
+  Status move_onto(std::shared_ptr<const CatalogData> newer);
+  runtime::Task<Result<bool>> erase_own_rows();
   runtime::Task<Status> load(std::optional<uint64_t> version);
   Status write_descriptors();
   Status write_garbage();
   Status write_sequences();
   Status replay();
   // Zero: no row can be there, the oid was just allocated.
-  Timestamp base(Oid oid) const { return published_data_.stored_at(oid); }
+  Timestamp base(Oid oid) const { return base_->stored_at(oid); }
   template <class D>
   Status write(D d);
 
@@ -95,13 +143,17 @@ class CatalogWriter {
   CatalogManager& manager_;
   txn::Client& client_;
   const Lock lock_;
-  Oid creator_ = kPostgresRole, first_own_oid_ = UINT32_MAX;
-  bool locked_ = false, begun_ = false;
+  Oid creator_ = kPostgresRole;
+  bool locked_ = false, begun_ = false, sealed_ = false;
+  bool side_by_side_ = false, void_ = false;
+  std::vector<Oid> own_oids_, spare_oids_;  // the next spare one is the last
+  bool temporary_oids_ = false, ran_out_ = false;
+  Footprint footprint_locked_;
   const UsedVersions* expected_ = nullptr;
   CatalogHead head_;
   Timestamp head_base_;
   std::vector<Garbage> garbage_;
-  CatalogData published_data_;  // as read; data_ is that with changes_
+  std::shared_ptr<const CatalogData> base_;  // as published; data_ is that with changes_
   std::shared_ptr<CatalogData> data_;
   CatalogPtr published_;
   std::vector<Change> changes_;

@@ -16,6 +16,12 @@ struct DependencyList {
   std::vector<Dependency> list;
   std::vector<std::pair<const ExtensionInfo*, Oid>> extensions;
 
+  DependencyList(const CatalogSnapshot& catalog, Oid database) {
+    for (const ExtensionInfo& e : available_extensions())
+      if (const ObjectPtr d = installed_extension(catalog, database, e.name))
+        extensions.emplace_back(&e, d->oid);
+  }
+
   void add_text(ObjectPart part, std::string_view sql) {
     for (Oid on : stored_references(sql)) list.push_back({part, on});
     for (const auto& [info, on] : extensions)
@@ -64,7 +70,7 @@ struct DependencyList {
     }
   }
 
-  void add_partitioning(const CatalogSnapshot& catalog, const TableDescriptor& t) {
+  void add_partitioning(const TableDescriptor& t) {
     if (t.partition_of != 0) list.push_back({{t.oid}, t.partition_of, 0, true});
     for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
       const PartitionColumn& key = t.partition_key->columns[i];
@@ -73,6 +79,9 @@ struct DependencyList {
         if (const Oid type = t.column(id)->type.oid; is_user_type(type))
           list.push_back({{t.oid}, type});
     }
+  }
+
+  void add_referenced_partitions(const CatalogSnapshot& catalog, const TableDescriptor& t) {
     for (const ForeignKeyDescriptor& k : t.foreign_keys) {
       // The copies of a key go with it.
       const TablePtr referenced = k.parent == 0 ? catalog.table(k.referenced_table) : nullptr;
@@ -97,16 +106,33 @@ struct DependencyList {
   }
 };
 
+Oid database_of_parent(const CatalogSnapshot& catalog, Oid parent) {
+  const SchemaDescriptor* schema = catalog.schema(parent);
+  return schema != nullptr ? schema->database : parent;
+}
+
 }  // namespace
 
+std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog,
+                                        const TableDescriptor& table) {
+  DependencyList out(catalog, database_of_parent(catalog, table.schema));
+  out.add_table(table);
+  out.add_partitioning(table);
+  return std::move(out.list);
+}
+
+std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog, const ObjectPtr& object) {
+  DependencyList out(catalog, database_of_parent(catalog, object->parent));
+  out.add_object(object);
+  return std::move(out.list);
+}
+
 std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database) {
-  DependencyList out;
-  for (const ExtensionInfo& e : available_extensions())
-    if (const ObjectPtr d = installed_extension(catalog, database, e.name))
-      out.extensions.emplace_back(&e, d->oid);
+  DependencyList out(catalog, database);
   for (const TablePtr& t : catalog.tables(database)) {
     out.add_table(*t);
-    out.add_partitioning(catalog, *t);
+    out.add_partitioning(*t);
+    out.add_referenced_partitions(catalog, *t);
   }
   for (const SequencePtr& s : catalog.sequences(database)) {
     out.list.push_back({{s->oid}, s->schema});
@@ -114,8 +140,7 @@ std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid dat
   }
   for (const auto& [oid, object] : catalog.objects()) {
     if (object->kind() == ObjectKind::kLanguage) continue;
-    const SchemaDescriptor* schema = catalog.schema(object->parent);
-    if ((schema != nullptr ? schema->database : object->parent) == database) out.add_object(object);
+    if (database_of_parent(catalog, object->parent) == database) out.add_object(object);
   }
   std::ranges::stable_sort(out.list, {}, [&](const Dependency& d) {
     const ObjectPart& p = d.dependent;

@@ -25,5 +25,9 @@ struct Dependency {
 
 // Older dependents first.
 std::vector<Dependency> all_dependencies(const CatalogSnapshot& catalog, Oid database);
+// What one descriptor names. The catalog may be halfway through a change.
+std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog,
+                                        const TableDescriptor& table);
+std::vector<Dependency> dependencies_of(const CatalogSnapshot& catalog, const ObjectPtr& object);
 
 }  // namespace quorate::sql

@@ -9,6 +9,7 @@
 #include "sql/catalog/index_build.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/locks/claims.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
@@ -330,6 +331,26 @@ TEST(CatalogFormats, values_of_its_own_tables) {
       "01020000000000000001030400000000000000");
   EXPECT_EQ(static_cast<char>(TxnOutcome::kCommitted), 'c');
   EXPECT_EQ(static_cast<char>(TxnOutcome::kAborted), 'a');
+}
+
+TEST(CatalogFormats, table_locks) {
+  CatalogHead head{.version = 2, .next_oid = 3};
+  head.switch_to_table_locks();
+  expect_golden(head, "02020301");
+  EXPECT_EQ(to_hex(catalog_store::next_oid_key()), "10000000010004");
+  EXPECT_EQ(to_hex(locks::claims_key()), "10000000070004");
+  EXPECT_EQ(to_hex(locks::lease_key({2, 3})), "1000000007000500000000000000020000000000000003");
+  const locks::Claim claim{.owner = {{2, 3}, 4, 5},
+                           .serial = 6,
+                           .number = 7,
+                           .tables = {{9, TableMode::kAccessExclusive}},
+                           .held = {{9, TableMode::kAccessShare}},
+                           .passes = {10}};
+  expect_golden(locks::Claims{.sequence = 11, .list = {claim}},
+                "010b0102030805060701010908010901010a");
+  expect_golden(
+      locks::LeaseRow{.expiry = Timestamp(2), .version = 3, .answer = {{4, 5}, Timestamp(6), {7}}},
+      "01020000000000000003040506000000000000000107");
 }
 
 TEST(CatalogFormats, index_build) {

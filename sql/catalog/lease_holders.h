@@ -33,6 +33,8 @@ class LeaseHolders {
   void notify(std::span<const NodeId> nodes, uint64_t version);
   // All that had a lease when the rows were last read.
   void notify_all(uint64_t version) { notify(live_, version); }
+  const std::vector<NodeId>& live() const { return live_; }
+  void set_live(std::vector<NodeId> nodes) { live_ = std::move(nodes); }
   // Until no notice to one of them is under way.
   runtime::Task<void> wait_for_answers(std::vector<NodeId> nodes, runtime::CancelToken token,
                                        runtime::Instant until);

@@ -43,12 +43,11 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   CO_RETURN_IF_ERROR(created);
   if (existed || !s.with_data) co_return co_await call.finish();
 
-  AnalyzeContext context = session.preparer.analyze_context();
-  if (s.execute) context.params = types;
-  CO_ASSIGN_OR_RETURN(const auto insert, analyze_create_table_as_rows(s, context));
-  context.catalog = nullptr;
-  CO_ASSIGN_OR_RETURN(const uint64_t count,
-                      co_await insert_rows(&session, insert.get(), call.params));
+  InsertAnalysis insert = [&](AnalyzeContext& context) {
+    if (s.execute) context.params = types;
+    return analyze_create_table_as_rows(s, context);
+  };
+  CO_ASSIGN_OR_RETURN(const uint64_t count, co_await insert_rows(&session, insert, call.params));
   co_return co_await call.finish("SELECT " + std::to_string(count));
 }
 

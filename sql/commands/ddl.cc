@@ -144,12 +144,7 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
     }
   }
   if (alone) {
-    session.versions.drop_catalog();
-    CO_RETURN_IF_ERROR(call.services.locks.begin_commit());
-    c.fence = call.services.locks.fence();
-    s = co_await execute_ddl(d, &c);
-    call.services.temporary.note_published();
-    call.services.locks.end_commit(s);
+    s = co_await ddl_alone(call, d, &c);
   } else {
     CO_RETURN_IF_ERROR(check_none_deferred(session, *d, call.statement->tag));
     if (triggered.empty())

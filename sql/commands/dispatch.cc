@@ -26,7 +26,7 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
   }
   Result<Statement> bound(Status(internal_error("not analyzed")));
   for (bool caught_up = false;;) {
-    std::vector<Oid> used;
+    TableUses used;
     {
       // Gone before a schema change runs: nobody may hold an older version of the catalog then.
       AnalyzeContext context = session.preparer.analyze_context();
@@ -39,11 +39,12 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
     // These plan their query themselves.
     if (bound.ok() && !session.transaction.modes.as_of &&
         (std::holds_alternative<CopyStatement>(bound->body) ||
-         std::holds_alternative<ExplainStatement>(bound->body))) {
+         std::holds_alternative<ExplainStatement>(bound->body) ||
+         (session.transaction.by_locks &&
+          std::holds_alternative<CreateTableAsStatement>(bound->body)))) {
       if (const auto* copy = std::get_if<CopyStatement>(&bound->body))
         CO_RETURN_IF_ERROR(add_reached_tables(*session.transaction.catalog, *copy->query, &used));
-      CO_ASSIGN_OR_RETURN(const bool waited,
-                          co_await session.versions.wait_for_tables(std::move(used)));
+      CO_ASSIGN_OR_RETURN(const bool waited, co_await session.versions.use_tables(std::move(used)));
       if (!waited) break;
       CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
       continue;
@@ -64,10 +65,12 @@ bool would_be_read_only(const SessionContext& session) {
 }
 
 Status check_rules(const SessionContext& session, const CommandRules& rules,
-                   std::string_view own_tag) {
+                   std::string_view own_tag, bool extended) {
   const std::string_view tag = rules.tag.empty() ? own_tag : rules.tag;
   const bool in_block = session.transaction.in_block();
-  if (rules.in_block == InBlock::kRequired && !in_block) return outside_of_block(tag);
+  // Several statements in one string count as a block.
+  const bool in_string = session.transaction.block == Block::kImplicit && !extended;
+  if (rules.in_block == InBlock::kRequired && !in_block && !in_string) return outside_of_block(tag);
   if (rules.in_block == InBlock::kRefused && in_block)
     return failed_precondition(std::string(tag) + " cannot run inside a transaction block",
                                sqlstate::kActiveSqlTransaction);
@@ -91,7 +94,7 @@ Task<Status> analyze_and_run(CommandContext call) {
   if (session.roles.restricted())
     CO_RETURN_IF_ERROR(check_restricted(bound, rules.stays_in_session));
   CO_RETURN_IF_ERROR(check_routine_body(session, &bound, statement.parsed));
-  Status outcome = check_rules(session, rules, statement.tag);
+  Status outcome = check_rules(session, rules, statement.tag, call.extended);
   if (outcome.ok()) {
     Task<Status> work = row->run(call, &bound.body);
     if (rules.evaluates && has_routines(*session.transaction.catalog))

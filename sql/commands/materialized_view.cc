@@ -78,32 +78,39 @@ Task<Status> empty_concurrently(SessionContext* session, const Ddl* d) {
     CO_RETURN_IF_ERROR(refresh_insert(*view, context).status());
     CO_RETURN_IF_ERROR(check_own_storage(*session->transaction.catalog, *view));
     context.catalog = nullptr;
-    CO_ASSIGN_OR_RETURN(const bool waited,
-                        co_await session->versions.wait_for_tables(context.used_tables));
+    bool waited = false;
+    if (session->transaction.by_locks) {
+      TableUses own{{view->oid, TableMode::kExclusive}};
+      CO_ASSIGN_OR_RETURN(waited, co_await session->tables.lock(std::move(own)));
+    }
+    if (!waited) {
+      CO_ASSIGN_OR_RETURN(waited, co_await session->versions.use_tables(context.used_tables));
+    }
     if (!waited) break;
     CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
   }
   CO_RETURN_IF_ERROR(co_await session->block.need_txn());
   CO_RETURN_IF_ERROR(co_await session->portals.settle_portals(nullptr));
   session->block.begin_statement();
-  CO_RETURN_IF_ERROR(co_await catalog_store::lock_table(session->transaction.txn.get(), view->oid,
-                                                        txn::LockMode::kExclusive,
-                                                        txn::WaitPolicy::kBlock));
+  if (!session->transaction.by_locks)
+    CO_RETURN_IF_ERROR(co_await catalog_store::lock_table(session->transaction.txn.get(), view->oid,
+                                                          txn::LockMode::kExclusive,
+                                                          txn::WaitPolicy::kBlock));
   session->block.begin_statement();
   co_return co_await remove_all_entries(session->transaction.txn.get(), view->storage);
 }
 
 // The query runs as the view's owner, and leaves no setting changed.
 Task<Result<uint64_t>> fill_materialized_view(SessionContext* session, const ObjectName* name) {
-  AnalyzeContext context = session->preparer.analyze_context();
-  const TablePtr view = find_table(context, name->schema, name->name);
+  const TablePtr view = find_table(session->preparer.analyze_context(), name->schema, name->name);
   const SessionRoles::Restriction as_owner(session->roles, view->ownership.owner);
   const size_t mark = session->settings.mark();
   const DeferredChecks::Mark deferred = session->transaction.deferred.mark();
-  CO_ASSIGN_OR_RETURN(const auto insert, refresh_insert(*view, context));
-  context.catalog = nullptr;
+  InsertAnalysis insert = [&view](AnalyzeContext& context) {
+    return refresh_insert(*view, context);
+  };
   const std::span<const Datum> no_params;
-  Result<uint64_t> rows = co_await insert_rows(session, insert.get(), no_params);
+  Result<uint64_t> rows = co_await insert_rows(session, insert, no_params);
   session->settings.rollback_to(mark);
   // It would run at COMMIT with the rights of the caller.
   if (rows.ok() && session->transaction.deferred.has_triggers(deferred.checks))

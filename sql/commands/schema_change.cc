@@ -6,7 +6,9 @@
 #include "base/mark.h"
 #include "base/work_meter.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/locked_change.h"
 #include "sql/schema/names.h"
+#include "sql/schema/offline_change.h"
 #include "sql/services/other_sessions.h"
 
 namespace quorate::sql::commands {
@@ -84,12 +86,22 @@ void tell_notices(const CommandContext& call, DdlContext* c) {
     call.session.notice(call.sink, n.sqlstate().view().starts_with("01") ? "WARNING" : "NOTICE", n);
 }
 
-Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
+Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* c) {
+  TransactionState& t = session->transaction;
+  session->block.begin_statement();
+  if (t.writer == nullptr)
+    t.writer = std::make_unique<CatalogWriter>(t.txn.get(), session->node.catalog);
+  CO_RETURN_IF_ERROR(t.writer->follow_node());
+  // By this, functions know that a schema change calls them.
+  session->versions.drop_catalog();
+  std::function<Timestamp()> granted_at = [&t] { return t.locks.granted_at(); };
+  CO_RETURN_IF_ERROR(co_await change_under_locks(d, t.writer.get(), c, std::move(granted_at)));
+  session->block.end_statement();
+  co_return co_await session->versions.need_catalog();
+}
+
+static Task<Status> ddl_taking_tables(CommandContext call, const Ddl* d, DdlContext* c) {
   SessionContext& session = call.session;
-  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
-  if (!session.portals.open.empty())
-    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
-  CO_RETURN_IF_ERROR(check_inside_routine(session, *d, *c));
   join_block(call, c);
   for (int attempt = 0;; ++attempt) {
     session.block.begin_statement();
@@ -110,7 +122,8 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
                  session.transaction.savepoints.empty() &&
                  (!held.empty() || (attempt < 10 && session.transaction.txn->can_restart(s)));
     // A transaction that has not begun to change the catalog may go on as an ordinary one.
-    if (again || !session.transaction.writer->begun()) session.transaction.writer.reset();
+    if (again || !session.transaction.writer->begun() || met_switch(s))
+      session.transaction.writer.reset();
     if (!again) co_return s;
     c->notices.clear();
     if (held.empty()) {
@@ -122,20 +135,46 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
     session.transaction.txn.reset();
     CO_RETURN_IF_ERROR(co_await session.transaction.taken->give_back());
     {
-      const WaitScope wait(session.statement.waiting, wait_event::kSchemaChange);
+      const WaitScope wait(session.statement.waiting, wait_event::kTableLock);
       CO_RETURN_IF_ERROR(
           co_await session.node.catalog.wait_online(std::move(held), session.cancel));
     }
     CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+    if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
     attempt = 0;
   }
   session.block.end_statement();
   co_return co_await session.versions.need_catalog();
 }
 
-Task<Result<uint64_t>> insert_rows(SessionContext* session, const Query* insert,
+Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
+  SessionContext& session = call.session;
+  CO_RETURN_IF_ERROR(check_allowed_in_block(*d));
+  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
+  if (!session.portals.open.empty())
+    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
+  CO_RETURN_IF_ERROR(check_inside_routine(session, *d, *c));
+  if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
+  co_return co_await ddl_taking_tables(call, d, c);
+}
+
+Task<Result<uint64_t>> insert_rows(SessionContext* session, InsertAnalysis analyze_insert,
                                    std::span<const Datum> params) {
-  CO_ASSIGN_OR_RETURN(const PlanRef rows, plan(*insert, session->preparer.plan_context()));
+  PlanRef rows;
+  while (rows == nullptr) {
+    AnalyzeContext context = session->preparer.analyze_context();
+    CO_ASSIGN_OR_RETURN(const std::unique_ptr<Query> insert, analyze_insert(context));
+    context.catalog = nullptr;
+    bool again = false;
+    if (session->transaction.by_locks) {
+      CO_ASSIGN_OR_RETURN(again, co_await session->versions.use_tables(context.used_tables));
+    }
+    if (again) {
+      CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
+    } else {
+      CO_ASSIGN_OR_RETURN(rows, plan(*insert, session->preparer.plan_context()));
+    }
+  }
   CO_ASSIGN_OR_RETURN(const uint64_t count, co_await session->runner.run_to_end(rows, params));
   session->block.end_statement();
   session->meter.cost.rows = count;

@@ -7,6 +7,10 @@ namespace quorate::sql::commands {
 
 // As part of the session's transaction.
 runtime::Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c);
+// The part of it that comes after all checks, where the transaction goes by table locks.
+runtime::Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* c);
+// Outside any transaction. It has committed when this returns.
+runtime::Task<Status> ddl_alone(CommandContext call, const Ddl* d, DdlContext* c);
 // A statement is analyzed before it waits for other schema changes. If there were any, `c` will
 // analyze it again and give the result to `take`.
 void follow_catalog(const CommandContext& call, DdlContext* c,
@@ -16,8 +20,9 @@ void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d);
 // Lets `c` take tables for the session's transaction.
 void join_block(const CommandContext& call, DdlContext* c);
 void tell_notices(const CommandContext& call, DdlContext* c);
+using InsertAnalysis = std::function<Result<std::unique_ptr<Query>>(AnalyzeContext&)>;
 // Plans and runs the INSERT that fills a new table. Gives the number of rows.
-runtime::Task<Result<uint64_t>> insert_rows(SessionContext* session, const Query* insert,
+runtime::Task<Result<uint64_t>> insert_rows(SessionContext* session, InsertAnalysis analyze_insert,
                                             std::span<const Datum> params);
 // Checks the body of a new routine, and binds it. Other statements pass.
 Status check_routine_body(SessionContext& session, Statement* statement,

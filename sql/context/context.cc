@@ -29,7 +29,7 @@ SessionContext::SessionContext(NodeContext& node, SessionState state)
 void SessionContext::close() {
   // Executions look at the transaction, which rolls back by itself.
   portals.open.clear();
-  renew(transaction, &node.memory);
+  renew(transaction, &node.memory, &node.catalog.table_locks());
   renew(statement);
 }
 
@@ -158,6 +158,9 @@ DdlContext SessionContext::ddl_context() {
   c.eval = &eval;
   c.await_missing = [this] { return statement.awaited.finish(); };
   c.use_catalog = [this](CatalogPtr used) { transaction.visible = std::move(used); };
+  c.lock_tables = [this](TableUses wanted) { return tables.lock(std::move(wanted)); };
+  c.wait_for_holders = [this](TableUses of) { return tables.wait_for_holders(std::move(of)); };
+  c.lock_timeout_ms = static_cast<uint64_t>(settings.typed().lock_timeout_ms);
   c.cancel = cancel;
   return c;
 }

@@ -3,6 +3,7 @@
 //     state.h               what is remembered, by its lifetime
 //     transaction_block.h   begin, savepoints, commit and rollback; participant.h for features
 //     catalog_versions.h    the version of the catalog that the transaction uses
+//     table_locks.h         the locks on the tables of its statements
 //     preparer.h            from text to a plan
 //     plan_runner.h         from a plan to rows
 //     portals.h             plans that stop halfway
@@ -19,6 +20,7 @@
 #include "sql/context/session_types.h"
 #include "sql/context/state.h"
 #include "sql/context/statement_meter.h"
+#include "sql/context/table_locks.h"
 #include "sql/context/tracer.h"
 #include "sql/context/transaction_block.h"
 #include "sql/routine/runner.h"
@@ -36,7 +38,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
 
   NodeContext& node;
   SessionState state;
-  TransactionState transaction{&node.memory};
+  TransactionState transaction{&node.memory, &node.catalog.table_locks()};
   StatementState statement;
 
   Settings& settings = state.settings;
@@ -46,6 +48,7 @@ class SessionContext final : public CatalogNames, public RightsSource, public Ro
 
   TransactionBlock block{*this, transaction};
   CatalogVersions versions{*this, transaction};
+  TableLocks tables{*this, transaction};
   Preparer preparer{*this};
   PlanRunner runner{*this};
   Portals portals{*this};

@@ -27,8 +27,9 @@ enum class Turn : uint8_t {
 
 struct TransactionEnd {
   bool committed = false;
-  // The objects from this id on were made by the transaction, and are gone. Later ones get their ids.
-  Oid first_undone = UINT32_MAX;
+  // The ids of the objects that it made and that are gone. Later ones get them. Sorted.
+  std::vector<Oid> undone = {};
+  bool is_undone(Oid oid) const { return std::ranges::binary_search(undone, oid); }
 };
 
 // The hooks stand in the order of a transaction's life. A subclass has a constant `kTurn`.

@@ -63,7 +63,7 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   fill_exec(exec, params);
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
-  RETURN_IF_ERROR(s_.versions.check_snapshot());
+  RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
   return Execution::create(plan, *exec);
 }
 
@@ -221,7 +221,8 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
       s_.node.client.now() >= load_shared(s_.transaction.catalog->lease_expiry()))
     s_.versions.drop_catalog();
   CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-  if (s_.transaction.catalog->version() != r->statement->catalog_version) {
+  if (s_.transaction.catalog->version() != r->statement->catalog_version ||
+      !s_.tables.try_use(r->statement->plan.get()) || s_.transaction.locks.are_lost()) {
     MARK("sql: a statement that runs again meets another catalog");
     std::vector<Type> params = r->statement->params;
     Result<StatementRef> made =
@@ -286,6 +287,7 @@ Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datu
   }
 }
 
+// Before the switch to table locks:
 // The holder of a lock often changes schemas, which waits until no session uses an old version of
 // the catalog. So a session that waits for the lock keeps only a copy without a lease. If the
 // version has changed after the wait the copy stays, and no write can commit by it (40001). At READ
@@ -294,6 +296,7 @@ Task<Status> PlanRunner::await_missing(ExecContext* exec) {
   const Interruptible below(false);  // no exception may pass through txn/
   bool copied = false;
   s_.statement.before_lock_wait = [this, exec, &copied] {
+    if (s_.transaction.by_locks) return;
     const auto* data = dynamic_cast<const CatalogData*>(s_.transaction.catalog.get());
     if (data == nullptr || s_.transaction.writer != nullptr || s_.transaction.modes.as_of) return;
     if (exec == nullptr || s_.in_routine()) release_catalogs();
@@ -334,6 +337,7 @@ Result<Datum> PlanRunner::wait_in_place(AwaitedCalls::Key key, AwaitedCalls::Wor
 // A schema change waits until nobody holds an older version of the catalog: statements in progress
 // go on with a copy that has no lease.
 void PlanRunner::release_catalogs() {
+  if (s_.transaction.by_locks) return;
   std::shared_ptr<CatalogData> copy;
   const auto release = [&](ExecContext* exec) {
     const auto* data = dynamic_cast<const CatalogData*>(exec->system.catalog.get());

@@ -36,6 +36,7 @@ const std::string& Preparer::cache_prefix() {
   uint64_t version = s_.node.client.planted.stale_plans ? 0 : s_.transaction.catalog->version();
   // A plan over the past rests on today's privileges.
   if (s_.transaction.in_past) version += s_.present()->version() << 32;
+  if (!s_.statement.hidden_indexes_of.empty()) version |= uint64_t{1} << 63;
   const uint64_t statistics = s_.transaction.analyzed.empty()
                                   ? s_.node.table_statistics->generation()
                                   : s_.transaction.analyzed.back()->taken.packed;
@@ -97,9 +98,9 @@ PlanContext Preparer::plan_context() {
   return c;
 }
 
-// Analyzes and plans against the catalog at hand. `used`: tables that must be online.
+// Analyzes and plans against the catalog at hand. `used`: its tables, as far as it came.
 Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vector<Type> params,
-                                        bool infer, std::vector<Oid>* used) {
+                                        bool infer, TableUses* used) {
   for (const Type& t : params)
     if (is_user_type(t.oid) && s_.types.name(t.oid & ~Oid{1}).empty())
       return not_found(fmt::format("type with OID {} does not exist", t.oid),
@@ -133,27 +134,34 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   AnalyzeContext context = analyze_context();
   context.params = std::move(params);
   context.infer_params = infer;
-  ASSIGN_OR_RETURN(std::unique_ptr<Query> query, analyze(parsed, context));
-  notices = std::move(context.notices);
+  Result<std::unique_ptr<Query>> analyzed = analyze(parsed, context);
   *used = std::move(context.used_tables);
+  ASSIGN_OR_RETURN(const std::unique_ptr<Query> query, std::move(analyzed));
+  notices = std::move(context.notices);
   if (!s_.node.client.planted.reached_table_unlisted)
     RETURN_IF_ERROR(add_reached_tables(*s_.transaction.catalog, *query, used));
   s_.perhaps_fail_check();
   const TypeScope types(s_.eval.io);
   const CompiledCounts before = compiled_so_far();
+  PlanContext planning = plan_context();
+  if (s_.transaction.by_locks && !used->empty()) {
+    normalize(used);
+    planning.tables = std::make_shared<const TableUses>(*used);
+  }
   // Constants are computed here.
-  ASSIGN_OR_RETURN(out->plan, within_limits(s_.eval.io.memory_limit,
-                                            [&] { return plan(*query, plan_context()); }));
+  ASSIGN_OR_RETURN(out->plan,
+                   within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));
   out->only_verifies = compiled_so_far().verify_calls != before.verify_calls &&
                        compiled_so_far().volatile_calls == before.volatile_calls && used->empty();
   out->params = std::move(context.params);
   s_.node.statements.count_planned();
   out->reusable = !context.uncacheable;
-  out->cacheable = !context.uncacheable && s_.transaction.writer == nullptr;
+  out->cacheable = !context.uncacheable && s_.transaction.writer == nullptr &&
+                   s_.statement.hidden_indexes_of.empty();
   return StatementRef(out);
 }
 
-// Waits where a schema change holds a table that the statement uses.
+// Locks the tables that the statement uses.
 Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
                                                     std::vector<Type> params, bool infer) {
   bool needs_catalog = !parsed.is_transaction_control() && s_.transaction.block != Block::kFailed;
@@ -163,9 +171,15 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
   CatalogPtr before;
   for (bool caught_up = false;;) {
     if (needs_catalog) CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-    std::vector<Oid> used;
+    TableUses used;
     Result<StatementRef> made =
         interruptibly([&] { return make_now(parsed, params, infer, &used); });
+    // The holder of a table may be adding the column that is missing.
+    if (!made.ok() && s_.transaction.by_locks && s_.versions.may_be_stale(made.status()) &&
+        !used.empty()) {
+      CO_ASSIGN_OR_RETURN(const bool lacked, co_await s_.tables.lock(used));
+      if (lacked && !s_.versions.is_newest()) continue;
+    }
     if (!made.ok() && !caught_up && s_.versions.may_be_stale(made.status())) {
       caught_up = true;
       if (s_.transaction.statements > 0 && !s_.node.client.planted.used_version_given_back)
@@ -175,9 +189,13 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     }
     // The newer version did not help, and in it the transaction's own tables may be offline.
     if (!made.ok() && before != nullptr) s_.transaction.visible = s_.transaction.catalog = before;
-    if (!made.ok() || used.empty() || s_.transaction.modes.as_of) co_return made;
-    CO_ASSIGN_OR_RETURN(const bool waited, co_await s_.versions.wait_for_tables(std::move(used)));
-    if (!waited) co_return made;
+    if (!made.ok()) co_return made;
+    const PlanRef& plan = (*made)->plan;
+    Task<Result<bool>> locking = plan != nullptr && plan->tables != nullptr
+                                     ? s_.tables.use(plan->tables)
+                                     : s_.versions.use_tables(std::move(used));
+    CO_ASSIGN_OR_RETURN(const bool again, co_await locking);
+    if (!again) co_return made;
   }
 }
 
@@ -202,7 +220,8 @@ StatementRef Preparer::find_simple(std::string_view text) {
     key_ += body;
   }
   StatementRef found = s_.node.plans.find(key_);
-  if (found == nullptr || !found->is_signpost) return found;
+  if (found == nullptr) return nullptr;
+  if (!found->is_signpost) return s_.tables.try_use(found->plan.get()) ? found : nullptr;
   for (uint32_t i : found->baked) {
     const Literal& l = normalized_.literals[i];
     key_.push_back('\0');
@@ -210,7 +229,9 @@ StatementRef Preparer::find_simple(std::string_view text) {
   }
   // Which literals are baked depends on estimates, so an older entry may hold others.
   StatementRef plan = s_.node.plans.find(key_);
-  return plan != nullptr && plan->baked == found->baked ? plan : nullptr;
+  return plan != nullptr && plan->baked == found->baked && s_.tables.try_use(plan->plan.get())
+             ? plan
+             : nullptr;
 }
 
 Task<Result<StatementRef>> Preparer::simple_statement(std::string_view text,
@@ -319,7 +340,8 @@ Task<Result<StatementRef>> Preparer::current(PreparedStatement* prepared) {
   bool shareable =
       s_.transaction.writer == nullptr && prepared->parsed.is_query() && !prepared->text.empty();
   if (prepared->current != nullptr && s_.transaction.writer == nullptr &&
-      prepared->prefix == cache_prefix() && prepared->current->cacheable)
+      prepared->prefix == cache_prefix() && prepared->current->cacheable &&
+      s_.tables.try_use(prepared->current->plan.get()))
     co_return prepared->current;
   // Types once inferred stay: the client has been told them, and binds values of them.
   StatementRef before = prepared->current;
@@ -332,7 +354,8 @@ Task<Result<StatementRef>> Preparer::current(PreparedStatement* prepared) {
     key.push_back('\0');
     // A longer key is never kept.
     key += without_outer_comments(prepared->text).substr(0, PlanCache::kKeyBytesMax);
-    if (StatementRef known = s_.node.plans.find(key)) {
+    if (StatementRef known = s_.node.plans.find(key);
+        known && s_.tables.try_use(known->plan.get())) {
       CO_RETURN_IF_ERROR(check_same_result(before.get(), *known));
       prepared->current = known;
       prepared->prefix = cache_prefix();
@@ -358,7 +381,10 @@ const CachedStatement* Preparer::current_now(const PreparedStatement& prepared) 
   if (known == nullptr || s_.transaction.block == Block::kFailed || !s_.versions.catalog_now())
     return nullptr;
   if (known->utility != nullptr) return known;
-  return known->cacheable && prepared.prefix == cache_prefix() ? known : nullptr;
+  return known->cacheable && prepared.prefix == cache_prefix() &&
+                 s_.tables.try_use(known->plan.get())
+             ? known
+             : nullptr;
 }
 
 // The unnamed statement always has room: a client needs them to close the others.
@@ -397,7 +423,7 @@ bool Preparer::find_prepared(PreparedStatement* prepared) {
   // A longer key is never kept.
   key_ += without_outer_comments(prepared->text).substr(0, PlanCache::kKeyBytesMax);
   const StatementRef known = s_.node.plans.find(key_);
-  if (known == nullptr) return false;
+  if (known == nullptr || !s_.tables.try_use(known->plan.get())) return false;
   prepared->current = known;
   prepared->prefix = cache_prefix();
   prepared->parsed = known->parsed;

@@ -28,7 +28,7 @@ class Preparer {
   runtime::Task<Result<StatementRef>> make_statement(ParsedStatement parsed,
                                                      std::vector<Type> params, bool infer);
   Result<StatementRef> make_now(const ParsedStatement& parsed, std::vector<Type> params, bool infer,
-                                std::vector<Oid>* used);
+                                TableUses* used);
 
   // --- a simple query: find_simple(), else simple_statement(); then literal_params() ---
   StatementRef find_simple(std::string_view text);

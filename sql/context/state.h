@@ -15,6 +15,7 @@
 #include "sql/auth/session_directory.h"
 #include "sql/auth/session_roles.h"
 #include "sql/catalog/catalog_writer.h"
+#include "sql/catalog/locks/transaction_locks.h"
 #include "sql/catalog/used_versions.h"
 #include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
@@ -73,6 +74,7 @@ struct Savepoint {
   uint64_t mark = 0;  // the transaction's
   size_t settings_mark = 0;
   size_t catalog_mark = 0;  // CatalogWriter::mark()
+  size_t locks_mark = 0;
   DeferredChecks::Mark deferred_mark = {};
   Participants::Marks participant_marks = {};
   std::optional<bool> read_only = {};
@@ -81,7 +83,8 @@ struct Savepoint {
 // Until the client's transaction commits or rolls back. `txn` may be replaced meanwhile, when the
 // first statement runs again.
 struct TransactionState {
-  explicit TransactionState(MemoryBudget* memory) : deferred(memory) {}
+  TransactionState(MemoryBudget* memory, locks::ReactorLocks* reactor)
+      : deferred(memory), locks(*reactor) {}
 
   bool in_block() const { return block == Block::kExplicit || block == Block::kFailed; }
   bool has_modes() const { return modes.isolation || modes.read_only || modes.deferrable; }
@@ -109,11 +112,17 @@ struct TransactionState {
   CatalogPtr visible;
   bool catalog_unleased = false;          // see Preparer::choose_catalog()
   bool in_past = false;                   // `catalog` is that of AS OF SYSTEM TIME
-  UsedVersions used;                      // those before `catalog`
   std::unique_ptr<CatalogWriter> writer;  // where it changes the catalog
-  std::unique_ptr<TakenTables> taken;     // set whenever `writer` is
-  std::vector<Oid> offline_tables;        // that made a routine's statement fail
-  std::vector<StatisticsPtr> analyzed;    // for its own plans, the latest last
+  bool by_locks = false;                  // its catalog is from after the switch to table locks
+  locks::TransactionLocks locks;
+  bool locked_by_name = false;  // it has run LOCK TABLE
+  // Before the switch:
+  bool by_versions = false;            // it has had a catalog of that time
+  UsedVersions used;                   // those before `catalog`
+  std::unique_ptr<TakenTables> taken;  // set whenever `writer` is
+  std::vector<Oid> offline_tables;     // that made a routine's statement fail
+
+  std::vector<StatisticsPtr> analyzed;  // for its own plans, the latest last
 
   std::shared_ptr<Tracing> tracing;
   uint64_t charged_round_trips = 0;  // of `txn`, to statements
@@ -128,6 +137,10 @@ struct StatementState {
   // A commit that wrote has begun, and the client has not been told its end.
   bool commit_untold = false;
   const WaitEvent* waiting = nullptr;
+  int64_t table_wait_began = 0;
+  // Tables whose newest indexes its catalog hides, since its snapshot is older. Sorted.
+  std::vector<Oid> hidden_indexes_of;
+  bool catalog_fixed = false;  // it goes by definitions of its snapshot's time, without locks
   AwaitedCalls awaited;
   // Counts what no rollback undoes, such as taking a session's lock: the statement is not run again.
   uint64_t irreversible_calls = 0;

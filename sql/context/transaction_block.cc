@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "sql/catalog/types.h"
 #include "sql/context/context.h"
+#include "sql/schema/offline_change.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {
@@ -187,6 +188,7 @@ Task<Status> TransactionBlock::add_savepoint(std::string name) {
                            .mark = t_.txn->savepoint(),
                            .settings_mark = s_.settings.mark(),
                            .catalog_mark = t_.writer != nullptr ? t_.writer->mark() : 0,
+                           .locks_mark = t_.locks.mark(),
                            .deferred_mark = t_.deferred.mark(),
                            .participant_marks = t_.participants.mark(),
                            .read_only = t_.modes.read_only});
@@ -214,16 +216,52 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
   t_.block = Block::kExplicit;
   s_.portals.drop_newer_than(s.mark);
   if (!s_.portals.hold_locked_rows()) co_await t_.txn->unlock_since(s.mark);
+  if (t_.writer != nullptr) t_.writer->forget_locks();
   if (!t_.participants.empty()) co_await t_.participants.rollback_to(s.participant_marks);
   // An exception handler that undoes no DDL leaves its statement the catalog that it has.
   if (t_.writer != nullptr && (!s_.in_routine() || t_.writer->mark() != s.catalog_mark)) {
     CO_RETURN_IF_ERROR(t_.writer->rollback_to(s.catalog_mark));
     CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
   }
+  if (t_.locks.mark() > s.locks_mark) co_await s_.tables.release_since(s.locks_mark);
   co_return Status();
 }
 
 // --- the end ---
+
+// Writes the schema changes, and gives the times between which the commit must lie.
+Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
+  if (t_.writer != nullptr) {
+    t_.txn->set_cancel(s_.cancel);
+    CO_RETURN_IF_ERROR(co_await t_.writer->prepare_commit());
+    CO_RETURN_IF_ERROR(t_.writer->seal());
+  }
+  if (t_.txn->has_writes() || t_.txn->has_locks()) {
+    if (!s_.tables.check_lease(s_.node.client.now()).ok()) {
+      const Result<CatalogPtr> renewed = co_await s_.node.catalog.acquire(s_.cancel);
+      if (!renewed.ok()) co_return renewed.status();
+      if (t_.locks.are_lost()) co_return locks::locks_lost();
+    }
+    const LeaseTermPtr& term = s_.tables.term();
+    if (!s_.node.client.planted.lease_outlived) deadline->renewed = {term, &term->expiry};
+  }
+  if (t_.txn->has_writes() && t_.catalog != nullptr)
+    deadline->after = std::max(t_.catalog->published_at(), t_.locks.granted_at());
+  co_return Status();
+}
+
+Task<Status> TransactionBlock::seal_leased(txn::CommitDeadline* deadline) {
+  // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
+  const bool leased = t_.writer == nullptr && t_.txn->has_writes();
+  if (!leased) CO_RETURN_IF_ERROR(s_.versions.check_locks());
+  if (leased && t_.used.gave_back()) {
+    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+    CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
+  }
+  if (leased && !s_.node.client.planted.lease_outlived) *deadline = t_.used.deadline(t_.catalog);
+  if (t_.taken) deadline->fixed = std::min(deadline->fixed, t_.taken->deadline());
+  co_return t_.writer != nullptr ? t_.writer->seal() : Status();
+}
 
 Task<Status> TransactionBlock::commit_txn() {
   if (!t_.participants.empty() && t_.participants.need_txn())
@@ -238,28 +276,25 @@ Task<Status> TransactionBlock::commit_txn() {
   if (!t_.participants.empty() && t_.participants.have_work())
     CO_RETURN_IF_ERROR(co_await t_.participants.before_commit());
   const PlantedBugs& planted = s_.node.client.planted;
-  // A block that changes the catalog holds no lease: its commit rests on the catalog's head.
-  const bool leased = t_.writer == nullptr && t_.txn->has_writes();
-  if (!leased) CO_RETURN_IF_ERROR(s_.versions.check_locks());
-  if (leased && t_.used.gave_back()) {
-    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
-    CO_RETURN_IF_ERROR(t_.used.resume(*t_.catalog));
-  }
   txn::CommitDeadline deadline;
-  if (leased && !planted.lease_outlived) deadline = t_.used.deadline(t_.catalog);
+  Task<Status> sealing = t_.by_locks ? seal(&deadline) : seal_leased(&deadline);
+  CO_RETURN_IF_ERROR(co_await sealing);
   if (planted.commit_below_catalog) deadline.after = Timestamp();
-  if (t_.taken) deadline.fixed = std::min(deadline.fixed, t_.taken->deadline());
-  if (t_.writer != nullptr) CO_RETURN_IF_ERROR(t_.writer->seal());
+  const bool writes_rows = t_.writer == nullptr && t_.txn->has_writes();
   Status s;
   if (!t_.participants.empty()) s = co_await t_.participants.prepare(&deadline.fixed);
   t_.txn->set_deadline(std::move(deadline));
   s_.statement.commit_untold = t_.txn->has_writes();
   const WaitScope wait(s_.statement.waiting, wait_event::kCommit);
-  UsedVersions::Doubt doubt(t_.used, leased ? t_.catalog : nullptr);
-  if (s.ok()) s = co_await t_.txn->commit();
+  UsedVersions::Doubt doubt(t_.used, writes_rows && !t_.by_locks ? t_.catalog : nullptr);
+  if (s.ok()) {
+    if (t_.txn->has_writes()) t_.locks.begin_commit();
+    s = co_await t_.txn->commit();
+    t_.locks.end_commit(s);
+  }
   if (s.code() != StatusCode::kAmbiguous || planted.doubt_gives_version_back) doubt.resolve();
   // safety: commit-above-catalog
-  CHECK(!s.ok() || !leased || !t_.catalog ||
+  CHECK(!s.ok() || !writes_rows || !t_.catalog ||
         t_.txn->commit_timestamp() > t_.catalog->published_at());
   t_.participants.note_outcome(s);
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) s_.statement.commit_untold = false;
@@ -285,12 +320,25 @@ Task<void> TransactionBlock::rollback_all() {
 }
 
 bool TransactionBlock::commit_in_place() {
-  if (t_.block != Block::kExplicit || t_.changes_schema()) return false;
+  if (t_.block != Block::kExplicit || t_.changes_schema() || t_.locks.has_claims()) return false;
   if (!t_.participants.empty() && t_.participants.have_work()) return false;
   return t_.txn == nullptr || t_.txn->try_commit();
 }
 
 void TransactionBlock::end_in_place() { pass_on(forget_transaction(true).participants); }
+
+// The change stands, whatever happens here.
+Task<void> TransactionBlock::publish(Ended* ended) {
+  (void)co_await s_.node.catalog.announce(ended->published);
+  if (!ended->concerns_others) co_return;
+  DdlContext c;
+  c.manager = &s_.node.catalog;
+  c.cancel = s_.cancel;
+  c.published = ended->published;
+  co_await make_known(&c);
+  for (const Status& warning : c.notices)
+    if (s_.client != nullptr) s_.notice(s_.client, "WARNING", warning);
+}
 
 Task<void> TransactionBlock::end_transaction(bool committed) {
   if (t_.tracing != nullptr) co_await s_.tracer.notify_trace(committed);
@@ -305,7 +353,10 @@ Task<void> TransactionBlock::end_transaction(bool committed) {
     // The change itself stands or is undone; what is left here is done in the background.
     (void)co_await rest;
     ended.taken.reset();
+  } else if (ended.published != 0) {
+    co_await publish(&ended);
   }
+  if (ended.claims_gone != nullptr) co_await s_.tables.await_release(ended.claims_gone);
   if (ended.participants.empty()) co_return;
   co_await ended.participants.end(ended.how);
   pass_on(std::move(ended.participants));
@@ -320,12 +371,18 @@ TransactionBlock::Ended TransactionBlock::forget_transaction(bool committed) {
     s_.settings.rollback();
   Ended ended{.participants = std::move(t_.participants), .how = {.committed = committed}};
   if (t_.changes_schema()) ended.taken = std::move(t_.taken);
-  if (committed && t_.writer != nullptr && t_.writer->begun())
+  if (t_.writer != nullptr && committed && t_.writer->publishes()) {
     ended.published = t_.writer->new_version();
-  if (!committed && t_.writer != nullptr) ended.how.first_undone = t_.writer->first_own_oid();
-  if (ended.how.first_undone != UINT32_MAX) forget_statements_of(ended.how.first_undone);
+    ended.concerns_others = !t_.writer->changes_only_temporary();
+  } else if (t_.writer != nullptr) {
+    ended.how.undone = t_.writer->own_oids();
+    std::ranges::sort(ended.how.undone);
+    forget_statements_of(ended.how);
+    if (!t_.writer->sealed()) t_.writer->give_back_oids();
+  }
+  if (t_.locks.has_claims()) ended.claims_gone = t_.locks.release_since(0);
   const bool modes_were_shown = t_.block != Block::kNone || t_.has_modes();
-  renew(t_, &s_.node.memory);
+  renew(t_, &s_.node.memory, &s_.node.catalog.table_locks());
   if (modes_were_shown) show_modes();
   return ended;
 }
@@ -338,13 +395,14 @@ void TransactionBlock::pass_on(Participants participants) {
 }
 
 // Parameters of types that were rolled back would have the next types with their ids.
-void TransactionBlock::forget_statements_of(Oid first) {
+void TransactionBlock::forget_statements_of(const TransactionEnd& how) {
+  if (how.undone.empty()) return;
   const auto gone = [&](const Type& t) {
     if (!is_user_type(t.oid)) return false;
     const Oid defining = defining_object(t.oid);
-    if (!is_domain(defining)) return (t.oid & ~kUserTypeBits) >> 2 >= first;
+    if (!is_domain(defining)) return how.is_undone((t.oid & ~kUserTypeBits) >> 2);
     const TypePtr domain = type_descriptor(t_.writer->data(), defining);
-    return domain == nullptr || domain->created >= first;
+    return domain == nullptr || how.is_undone(domain->created);
   };
   std::erase_if(s_.state.prepared, [&](const auto& entry) {
     const PreparedStatement& p = *entry.second;
@@ -375,6 +433,10 @@ Task<void> TransactionBlock::failed() {
     co_await t_.txn->unlock_since(last->mark);
   }
   if (!t_.participants.empty()) co_await t_.participants.rollback_to(marks);
+  if (!t_.by_locks) co_return;
+  // Others may change these tables now.
+  if (t_.writer != nullptr && last != nullptr) (void)t_.writer->rollback_to(last->catalog_mark);
+  co_await s_.tables.release_since(last != nullptr ? last->locks_mark : 0);
 }
 
 }  // namespace quorate::sql

@@ -1,13 +1,12 @@
 // A session's transaction from its first statement to its end.
 //
-// The first statement that needs one begins a transaction of txn/, which also fixes the catalog's
-// version for all that follow (catalog_versions.h).
+// The first statement that needs one begins a transaction of txn/.
 //
 // COMMIT, in this order:                      The end, committed or not:
 //
 //   1. cursors WITH HOLD read their rest        1. the trace is told
 //   2. deferred triggers and checks             2. portals close, settings stay or are undone
-//   3. Participant::before_commit()             3. TransactionState is destroyed
+//   3. Participant::before_commit()             3. table locks go, and TransactionState
 //   4. the catalog's deadline, or its change    4. the schema change is published or undone
 //   5. Participant::prepare()                   5. Participant::end()
 //   6. the commit of txn/
@@ -77,9 +76,14 @@ class TransactionBlock {
     std::unique_ptr<TakenTables> taken;  // null: it has changed no schema
     TransactionEnd how;
     uint64_t published = 0;  // its version of the catalog
+    bool concerns_others = false;
+    std::shared_ptr<runtime::Event> claims_gone;
   };
   Ended forget_transaction(bool committed);
-  void forget_statements_of(Oid first);
+  void forget_statements_of(const TransactionEnd& how);
+  runtime::Task<Status> seal(txn::CommitDeadline* deadline);
+  runtime::Task<Status> seal_leased(txn::CommitDeadline* deadline);
+  runtime::Task<void> publish(Ended* ended);
   void pass_on(Participants participants);
   void restore_read_only(const Savepoint& savepoint);
 

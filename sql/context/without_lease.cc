@@ -44,7 +44,7 @@ void Preparer::choose_catalog(std::string_view text, const std::vector<Type>& pa
   const ParsedStatement& parsed = list->front();
   if (!parsed.is_query() || parsed.is_call() || !parsed.as_of().empty()) return;
   s_.transaction.visible = s_.transaction.catalog = s_.node.catalog.last_known();
-  std::vector<Oid> tables;
+  TableUses tables;
   const Result<StatementRef> made = make_now(parsed, params, true, &tables);
   s_.transaction.catalog_unleased = made.ok() && tables.empty() && !(*made)->plan->calls_routines;
   if (!s_.transaction.catalog_unleased) s_.versions.drop_catalog();

@@ -15,7 +15,7 @@ inline constexpr WaitEvent kClientRead{"Client", "ClientRead"};
 inline constexpr WaitEvent kClientWrite{"Client", "ClientWrite"};
 inline constexpr WaitEvent kRowLock{"Lock", "transactionid"};
 inline constexpr WaitEvent kAdvisoryLock{"Lock", "advisory"};
-inline constexpr WaitEvent kSchemaChange{"Lock", "relation"};
+inline constexpr WaitEvent kTableLock{"Lock", "relation"};
 inline constexpr WaitEvent kCommit{"IPC", "SyncRep"};
 inline constexpr WaitEvent kAdmission{"IPC", "Admission"};
 inline constexpr WaitEvent kSleep{"Timeout", "PgSleep"};

@@ -15,6 +15,7 @@
 
 #include "sql/analyze/query.h"
 #include "sql/catalog/key_conversion.h"
+#include "sql/catalog/locks/modes.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/catalog/system_table.h"
 #include "sql/eval/expr_eval.h"
@@ -411,6 +412,7 @@ struct Plan {
   // Those for which statistics could only give an average.
   std::set<uint32_t> estimated_params;
   bool costly = false;  // planning it again costs little beside running it
+  TableUsesPtr tables;  // to be locked before it runs. Null: none, or its maker sees to that
 };
 using PlanRef = std::shared_ptr<const Plan>;
 

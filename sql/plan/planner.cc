@@ -670,6 +670,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   const Query& query = rewritten ? *rewritten : written;
   const CompiledCounts before = compiled_so_far();
   auto out = std::make_shared<Plan>();
+  out->tables = context.tables;
   PlanState state{context, {}, {}, true};
   QueryPlanner planner(state, query, nullptr, {});
   const bool reads = query.command == Command::kSelect || query.command == Command::kValues;

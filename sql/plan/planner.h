@@ -20,6 +20,7 @@ struct PlanContext {
   // False: avoided where there is another way (enable_mergejoin, enable_nestloop, enable_seqscan).
   bool merge_joins = true, index_joins = true, full_scans = true;
   bool not_in_ignores_null = false;  // a planted bug
+  TableUsesPtr tables;               // for Plan::tables
 };
 
 Result<PlanRef> plan(const Query& query, const PlanContext& context);

@@ -227,7 +227,7 @@ Result<std::shared_ptr<const Prepared>> Activation::start(Source source,
   Sql& sql = *source.sql;
   std::shared_ptr<const Prepared> p = sql.prepared;
   if (p == nullptr || !p->cacheable || p->generation != runner_.generation() ||
-      p->key != host_.plan_key() || !read_inputs(*p, params)) {
+      p->key != host_.plan_key() || !read_inputs(*p, params) || !host_.try_use(*p->plan)) {
     auto made = std::make_shared<Prepared>();
     Names names(*this, source, made.get());
     const Result<PlanRef> plan = host_.plan(sql.parsed, &names, &made->cacheable);

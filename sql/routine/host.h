@@ -48,6 +48,8 @@ class Host {
 
   virtual Result<PlanRef> plan(const ParsedStatement& parsed, Variables* variables,
                                bool* cacheable) = 0;
+  // Locks the tables of a plan that was made earlier. False: make it again.
+  virtual bool try_use(const Plan& plan) = 0;
   // Takes a new snapshot.
   virtual Status begin_statement(const Plan& plan) = 0;
   // `exec` outlives the execution.

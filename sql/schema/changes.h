@@ -15,6 +15,11 @@ struct Change {
   std::vector<TablePtr> garbage;
 };
 
+// Any statement: checks the role's rights, and changes descriptors. It reads and writes no row.
+Result<Change> begin_change(CatalogWriter& w, DdlContext& c, const Ddl& ddl);
+// The rest, once nobody else uses the tables.
+runtime::Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c);
+
 // Nothing in these needs rows.
 Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s);
 Status create_sequence(CatalogWriter& w, DdlContext& c, const CreateSequence& s);
@@ -89,6 +94,9 @@ Result<Change> alter_table(CatalogWriter& w, DdlContext& c, const TablePtr& tabl
 Result<TableDescriptor> without_column(CatalogWriter& w, DdlContext& c, Oid table,
                                        const std::string& column);
 
+// Adds the index to the descriptor; 0 in *index where IF NOT EXISTS found one.
+Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
+                   Oid* table, Oid* index);
 // An online index build, from its published descriptor to the public index. Its steps may be repeated, also by two nodes at once.
 runtime::Task<Status> advance_index(DdlContext* c, IndexBuild* build);
 // The same for a statement, which waits while its job is paused. 57014 when that is cancelled.

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "runtime/sync.h"
+#include "sql/schema/locked_change.h"
 
 namespace quorate::sql {
 
@@ -60,16 +61,27 @@ Task<Result<uint64_t>> settle(DdlContext* c) {
 
 Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step, CatalogWriter::Lock lock) {
   for (;;) {
-    auto version = co_await settle(c);
+    const bool side_by_side = c->manager->uses_table_locks() && !c->takes_tables_offline;
+    Result<uint64_t> version = uint64_t{0};
+    if (!c->manager->uses_table_locks()) version = co_await settle(c);
     if (!version.ok()) co_return version.status();
-    auto txn = c->manager->client().begin({});
+    auto txn =
+        c->manager->client().begin({.lock_timeout_ms = side_by_side ? c->lock_timeout_ms : 0});
     txn->set_cancel(c->cancel);
     txn->begin_statement();
     CatalogWriter writer(txn.get(), *c->manager, lock);
     size_t notices = c->notices.size();
-    Status s = co_await writer.begin();
-    bool overtaken = s.ok() && writer.new_version() != *version + 1;
-    if (s.ok() && !overtaken) s = step(writer);
+    Status s;
+    bool overtaken = false;
+    if (side_by_side) {
+      s = co_await step_under_locks(&step, &writer, c);
+    } else {
+      s = co_await writer.begin();
+      if (s.ok() && c->takes_tables_offline) s = check_before_switch(writer);
+      overtaken =
+          s.ok() && (writer.new_version() != *version + 1 || writer.data().uses_table_locks());
+      if (s.ok() && !overtaken) s = step(writer);
+    }
     if (s.ok() && !overtaken) s = writer.seal();
     if (!s.ok() || overtaken) {
       co_await txn->rollback();
@@ -80,7 +92,7 @@ Task<Result<uint64_t>> publish(DdlContext* c, CatalogStep step, CatalogWriter::L
       CO_RETURN_IF_ERROR(co_await pause_before_retry(*c));
       continue;
     }
-    uint64_t made = writer.new_version();
+    const uint64_t made = writer.publishes() ? writer.new_version() : writer.data().version();
     txn->set_deadline({c->taken != nullptr ? c->taken->deadline() : Timestamp::max(), c->fence});
     s = co_await txn->commit();
     if (may_repeat(s)) {

@@ -16,6 +16,11 @@ bool may_repeat(const Status& failure);
 // An attempt can fail without any wait, as on a node whose clock is wrong.
 runtime::Task<Status> pause_before_retry(const DdlContext& c);
 
+// --- before the switch to table locks ---
+
+// 40001 after it.
+Status check_before_switch(const CatalogWriter& w);
+
 // The newest version, with nobody left on one before it: two sets of definitions are in use at most.
 runtime::Task<Result<uint64_t>> settle(DdlContext* c);
 

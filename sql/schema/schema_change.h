@@ -1,25 +1,14 @@
 // DDL carried out.
 //
-// Alone (execute_ddl): the change is online and done when the task ends. It runs in transactions of
-// its own:
+// A change belongs to a transaction, and is seen by its later statements through
+// CatalogWriter::snapshot(). It holds PostgreSQL's table locks until the transaction ends
+// (locked_change.h).
 //
-//   CREATE INDEX          delete-only -> write-only -> backfill in chunks -> public, each step
-//                         published and waited for, while writes go on. Another node finishes
-//                         it if its own dies
-//   what needs the table  the table is taken offline (TableDescriptor::offline_until), leases on
-//                         older versions drain, then it is changed: TRUNCATE, keys and constraints
-//                         on filled tables, DROP COLUMN
-//   everything else       one transaction
+// CREATE INDEX outside a block is online instead, in transactions of its own: delete-only ->
+// write-only -> backfill in chunks -> public, each step published and waited for, while writes go on.
+// Another node finishes it if its own dies. One that fails is undone before its error is returned.
 //
-// A change that fails is undone before its error is returned.
-//
-// In a block (execute_ddl_in): the change belongs to the session's transaction and is seen by its
-// later statements through CatalogWriter::snapshot(). From its first change on a block keeps other
-// schema changes out; older tables are taken offline, in transactions of their own, when a
-// statement needs them, and stay so until the block ends (taken_tables.h): after COMMIT the session
-// calls finish_block(), after ROLLBACK TakenTables::give_back().
-//
-// The session holds no CatalogPtr while either runs, or the change waits for itself.
+// A cluster that has not switched to table locks changes schemas as offline_change.h says.
 #pragma once
 
 #include "sql/analyze/analyze.h"
@@ -63,6 +52,14 @@ struct DdlContext {
     return std::ranges::count(notices, sqlstate::kDuplicateTable, &Status::sqlstate) > 0;
   }
   uint64_t published = 0;  // the last version that it or its block has published
+  // Takes table locks for the session's transaction. True: it lacked some. Empty: there is no session.
+  std::function<runtime::Task<Result<bool>>(TableUses)> lock_tables;
+  // As TransactionLocks::wait_for_holders(), for the session.
+  std::function<runtime::Task<Status>(TableUses)> wait_for_holders;
+  uint64_t lock_timeout_ms = 0;
+
+  // --- before the switch ---
+  bool takes_tables_offline = false;
   // Those of its block, or of the change if it is alone.
   TakenTables* taken = nullptr;
   // Whether a session whose transaction began before that time waits for a lock of this one.
@@ -71,14 +68,13 @@ struct DdlContext {
   std::vector<Oid> held_by_others;
 };
 
-runtime::Task<Status> execute_ddl(const Ddl* ddl, DdlContext* context);
-runtime::Task<Status> execute_ddl_in(const Ddl* ddl, CatalogWriter* writer, DdlContext* context);
-
-// LOCK TABLE in a block that has changed the schema: takes the tables at once.
-runtime::Task<Status> take_locked_tables(CatalogWriter* writer, DdlContext* context);
-
-// After a block with DDL: its version is known to this node before the session goes on.
-runtime::Task<Status> finish_block(DdlContext* context);
+// 25001 for a command that PostgreSQL refuses in a transaction block.
+Status check_allowed_in_block(const Ddl& ddl);
+// Whether build_index() can carry it out.
+bool is_online(const CatalogData& data, const DdlContext& context, const Ddl& ddl);
+runtime::Task<Status> build_index(const CreateIndex* s, DdlContext* context);
+// Waits until all nodes know what the context has published. A cancel leaves a warning.
+runtime::Task<void> make_known(DdlContext* context);
 
 // Online index builds, as sql/jobs takes them over.
 const JobKind& index_build_jobs();

@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/schema/garbage.h"
+#include "sql/schema/offline_change.h"
 #include "txn/testing/map_client.h"
 
 namespace quorate::sql {
@@ -16,7 +17,7 @@ using runtime::Task;
 
 class SchemaChanges : public testing::Test {
  protected:
-  SchemaChanges() : manager_(client_, NodeId(1)) {
+  SchemaChanges() : manager_(client_, NodeId(1), {.switch_after = runtime::Duration::max()}) {
     EXPECT_TRUE(run_task(client_.executor(), manager_.start()).ok());
   }
 

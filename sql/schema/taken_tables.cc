@@ -52,6 +52,8 @@ Task<Status> publish_without(CatalogManager* manager, const Marks* marks,
   }
 }
 
+}  // namespace
+
 std::vector<TablePtr> offline_tables(const CatalogSnapshot& catalog, Timestamp now) {
   std::vector<TablePtr> out;
   for (const auto& database : catalog.databases()) {
@@ -60,8 +62,6 @@ std::vector<TablePtr> offline_tables(const CatalogSnapshot& catalog, Timestamp n
   }
   return out;
 }
-
-}  // namespace
 
 TakenTables::~TakenTables() {
   for (const auto& [oid, until] : until_) manager_->owe(oid, until);

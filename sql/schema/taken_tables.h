@@ -54,6 +54,8 @@ class TakenTables {
   Timestamp free_since_;
 };
 
+std::vector<TablePtr> offline_tables(const CatalogSnapshot& catalog, Timestamp now);
+
 // Gives back tables that a schema change holds of which nothing is left: its node is gone, or is
 // this one and owes them, or held them in an earlier life; that life's last commit may come to be
 // long after this one began. Called in the background by every node.

@@ -6,6 +6,7 @@
 #include "sql/services/advisory/session_part.h"
 #include "sql/services/functions.h"
 #include "sql/system/rows.h"
+#include "sql/system/wait_graph.h"
 #include "values/types/array.h"
 #include "values/types/date_time.h"
 
@@ -16,11 +17,6 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kBlockersPatience = std::chrono::seconds(1);
-
-void add_blocker(SessionRow* waiter, int32_t pid) {
-  if (pid != waiter->pid && std::ranges::count(waiter->blocked_by, pid) == 0)
-    waiter->blocked_by.push_back(pid);
-}
 
 void add_row_blockers(Activity* activity) {
   std::map<TxnId, SessionRow*> by_txn;
@@ -59,6 +55,7 @@ Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest req
     *found = co_await node.server->activity()->gather(*node.client.env().executor, request);
   if (!request.sessions) co_return found;
   add_row_blockers(found.get());
+  add_table_blockers(found.get());
   if (std::ranges::count(found->sessions, wait_event::kAdvisoryLock.name,
                          &SessionRow::wait_event)) {
     const Result<advisory::Queues> queues =
@@ -120,7 +117,7 @@ Result<Datum> blocking_pids(SessionServices& services, Args args) {
                               other != nullptr ? other->blocked_by : std::vector<int32_t>());
 }
 
-// (pid, pids): whether it waits for one of them. A wait for a schema change names no session, and counts.
+// (pid, pids): whether it waits for one of them. A wait for a table that is offline names no session, and counts.
 Result<Datum> is_blocked_by(SessionServices& services, Args args) {
   const Array pids = Array::open(args[1]);
   if (std::ranges::any_of(pids.values, &Datum::is_null))
@@ -130,7 +127,8 @@ Result<Datum> is_blocked_by(SessionServices& services, Args args) {
   const auto blocks = [other](const Datum& pid) {
     return std::ranges::count(other->blocked_by, pid.as_int()) > 0;
   };
-  return Datum::of_bool(other->wait_event == wait_event::kSchemaChange.name ||
+  return Datum::of_bool((other->wait_event == wait_event::kTableLock.name &&
+                         !services.node.catalog.uses_table_locks()) ||
                         std::ranges::any_of(pids.values, blocks));
 }
 

@@ -19,7 +19,7 @@ class NewSequences final : public Participant {
   explicit NewSequences(SessionSequences& sequences) : sequences_(sequences) {}
 
   Task<void> end(TransactionEnd how) override {
-    if (how.first_undone != UINT32_MAX) sequences_.discard(how.first_undone);
+    for (const Oid oid : how.undone) sequences_.forget(oid);
     co_return;
   }
 
@@ -62,9 +62,9 @@ void SessionSequences::note(Oid sequence, int64_t value) {
   values_.current[sequence] = value;
 }
 
-void SessionSequences::discard(Oid first) {
-  values_.current.erase(values_.current.lower_bound(first), values_.current.end());
-  if (values_.last && values_.last->first >= first) values_.last.reset();
+void SessionSequences::forget(Oid sequence) {
+  values_.current.erase(sequence);
+  if (values_.last && values_.last->first == sequence) values_.last.reset();
 }
 
 Result<int64_t> SessionSequences::next_value(Oid oid) {

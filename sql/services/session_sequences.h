@@ -31,8 +31,9 @@ class SessionSequences {
   runtime::Task<Result<SequenceState>> sequence_state(SequencePtr s);
   // Before ALTER SEQUENCE: gives unused values back, and tells the last one.
   runtime::Task<Result<int64_t>> settle_sequence(SequencePtr s);
-  // Forgets currval() and lastval() of the sequences from that id on.
-  void discard(Oid first = 0);
+  // These forget currval() and lastval().
+  void forget(Oid sequence);
+  void discard() { values_ = {}; }
 
  private:
   // One that the open transaction has made or restarted is used inside it. Null: any other.

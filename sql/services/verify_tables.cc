@@ -55,8 +55,10 @@ class Verifier final : public verify::Host {
     const size_t settings = s_.settings.mark();
     const Participants::Marks marks = s_.transaction.participants.mark();
     s_.transaction.visible = s_.transaction.catalog = catalog_;
+    const bool fixed = std::exchange(s_.statement.catalog_fixed, true);
     const absl::Cleanup restore = [&] {
       s_.transaction.visible = s_.transaction.catalog = before;
+      s_.statement.catalog_fixed = fixed;
       s_.transaction.modes.read_only = read_only;
       s_.transaction.participants.undo_statement(marks);
       s_.undo_settings(settings);

@@ -140,6 +140,7 @@ Status RoutineHost::during_schema_change(const std::function<Status()>& work) {
     Fiber::wait(s_.transaction.txn->rollback());
     s_.transaction.txn.reset();
     s_.transaction.time_fixed = false;
+    s_.transaction.locks.release_since(0);
   }
   s_.versions.drop_catalog();
   s_.transaction.visible = of_change;
@@ -226,7 +227,7 @@ Result<PlanRef> RoutineHost::plan(const ParsedStatement& parsed, Variables* name
                                   bool* cacheable) {
   if (!parsed.as_of().empty()) return unimplemented("AS OF SYSTEM TIME in a routine");
   Variables* const outer = std::exchange(s_.statement.variables, names);
-  std::vector<Oid> used;
+  TableUses used;
   const Result<StatementRef> made = runner.may_wait
                                         ? Fiber::wait(s_.preparer.make_statement(parsed, {}, false))
                                         : s_.preparer.make_now(parsed, {}, false, &used);

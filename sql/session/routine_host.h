@@ -34,6 +34,7 @@ class RoutineHost final : public routine::Host {
   bool may_end_transaction() const override { return s_.statement.top_level_call; }
   Status end_transaction(bool commit, bool chain) override;
   Result<PlanRef> plan(const ParsedStatement& parsed, Variables* names, bool* cacheable) override;
+  bool try_use(const Plan& plan) override { return !runner.may_wait || s_.tables.try_use(&plan); }
   Status begin_statement(const Plan& plan) override;
   void fill_exec(ExecContext* exec, std::span<const Datum> params) override {
     s_.runner.fill_exec(exec, params);

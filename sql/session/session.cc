@@ -147,7 +147,7 @@ Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   Status s = co_await run_query_inner(text, sink, running);
   if (!s.ok()) co_await s_.block.failed();
   if (!s.ok()) s = co_await explain_error(&s_, std::move(s));
-  if (s_.transaction.txn == nullptr && s_.transaction.writer == nullptr) s_.versions.drop_catalog();
+  s_.versions.leave_catalog();
   tell_settings(sink);
   s_.meter.end_measuring(s);
   s_.meter.log_end();
@@ -271,6 +271,7 @@ void SessionImpl::describe_work(SessionRow* row) const {
   }
   if (row->xact_start != 0) row->isolation = s_.settings.find("transaction_isolation").value_or("");
   if (const auto progress = s_.statement.verifying.lock()) row->verifying = *progress;
+  row->table_locks = s_.tables.list();
   if (s_.transaction.txn == nullptr) return;
   row->txn = s_.transaction.txn->id();
   row->has_writes = s_.transaction.has_writes();

@@ -235,7 +235,7 @@ Task<Status> SessionImpl::execute(std::string_view name, uint64_t rows_max, bool
   Status s = co_await execute_portal(std::string(name), rows_max, commits, sink);
   if (!s.ok()) co_await s_.block.failed();
   if (!s.ok()) s = co_await explain_error(&s_, std::move(s));
-  if (s_.transaction.txn == nullptr && s_.transaction.writer == nullptr) s_.versions.drop_catalog();
+  s_.versions.leave_catalog();
   tell_settings(sink);
   s_.meter.end_measuring(s);
   s_.meter.log_end();
@@ -305,7 +305,7 @@ Task<Status> SessionImpl::sync(ResultSink* sink) {
     if (s_.transaction.txn != nullptr || s_.transaction.block == Block::kImplicit)
       s = co_await s_.block.commit_all();
     if (!s.ok()) s = co_await explain_error(&s_, std::move(s));
-    s_.versions.drop_catalog();
+    s_.versions.leave_catalog();
     if (!s_.portals.open.empty()) s_.portals.drop_portals(true);
   }
   tell_settings(sink);

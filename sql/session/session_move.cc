@@ -27,8 +27,8 @@ StatementRef outline_of(const StatementRef& statement) {
 bool SessionImpl::can_move() const {
   const TransactionState& t = s_.transaction;
   return !running_ && t.block == Block::kNone && t.txn == nullptr && !t.has_modes() &&
-         !t.changes_schema() && !t.participants.have_work() && s_.portals.open.empty() &&
-         services_.can_move();
+         !t.changes_schema() && t.locks.empty() && !t.participants.have_work() &&
+         s_.portals.open.empty() && services_.can_move();
 }
 
 std::shared_ptr<MovedSession> SessionImpl::depart() {

@@ -65,7 +65,7 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     return false;
   }
   if (alone) {
-    s_.versions.drop_catalog();
+    s_.versions.leave_catalog();
   } else {
     s_.block.end_statement();
   }
@@ -169,7 +169,7 @@ bool SessionImpl::read_range_now(const PlanNode& node, const Frame& frame) {
 bool SessionImpl::sync_now(ResultSink* sink) {
   if (!s_.transaction.in_block()) {
     if (s_.transaction.txn != nullptr || s_.transaction.block == Block::kImplicit) return false;
-    s_.versions.drop_catalog();
+    s_.versions.leave_catalog();
     if (!s_.portals.open.empty()) s_.portals.drop_portals(true);
   }
   tell_settings(sink);

@@ -189,6 +189,8 @@ constexpr SettingInfo kSettings[] = {
     only("|none", text("plpgsql.extra_errors", "none")),
     only("|none", text("plpgsql.extra_warnings", "none")),
     fixed(integer("port", "5432", 1, 65535), kPostmaster),
+    integer("quorate.lock_queue_timeout", "5s", 0, kIntMax, kMs,
+            "How long a waiting request for a table lock keeps later ones waiting."),
     planned(integer("quorate.max_statement_memory", "0", 0, kIntMax, kKb,
                     "The most memory that a statement may take.")),
     integer("quorate.max_statement_time", "0", 0, kIntMax, kMs,

@@ -271,6 +271,10 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.skip_damaged_rows = v == "on";
   } else if (name == "quorate.trace_consensus") {
     t.trace_consensus = v == "on";
+  } else if (name == "quorate.lock_queue_timeout") {
+    t.lock_queue_timeout_ms = milliseconds(v);
+  } else if (name == "deadlock_timeout") {
+    t.deadlock_timeout_ms = milliseconds(v);
   } else if (name == "lock_timeout") {
     t.lock_timeout_ms = milliseconds(v);
   } else if (name == "idle_in_transaction_session_timeout") {

@@ -123,6 +123,7 @@ class Settings {
     bool logs() const { return log_statements > 0 || log_min_duration_ms >= 0 || log_duration; }
     size_t work_mem = 0;  // bytes, as the next one
     uint64_t temp_file_limit = UINT64_MAX;
+    int64_t lock_queue_timeout_ms = 5000, deadlock_timeout_ms = 1000;
     bool skip_damaged_rows = false;
     bool trace_consensus = false;
     double hash_mem_multiplier = 1;

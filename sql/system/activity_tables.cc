@@ -5,6 +5,7 @@
 #include <set>
 
 #include "range/api.h"
+#include "sql/catalog/locks/modes.h"
 #include "sql/system/access/access.h"
 #include "sql/system/cluster_tables.h"
 #include "sql/system/key_text.h"
@@ -123,6 +124,20 @@ void add_verify_progress(const ActivityView& v, Rows* out) {
 }
 
 // --- locks ---
+
+void add_table_locks(const ActivityView& v, Rows* out) {
+  for (const SessionRow& s : v.activity.sessions) {
+    const DatabaseDescriptor* database = v.context.catalog->database(s.database);
+    for (const TableLockRow& l : s.table_locks) {
+      const auto mode = static_cast<TableMode>(l.mode);
+      out->add({text("relation"), database != nullptr ? num(database->oid) : null(), num(l.table),
+                null(), null(), null(), null(), null(), null(), null(),
+                text(fmt::format("{}/{}", s.node_id, s.pid)), num(s.pid), text(mode_name(mode)),
+                flag(l.waits_since == 0), flag(is_weak(mode) && l.waits_since == 0),
+                time_or_null(l.waits_since)});
+    }
+  }
+}
 
 void add_row_locks(const ActivityView& v, Rows* out) {
   // PostgreSQL's modes of tuple locks, by range::LockMode.
@@ -244,7 +259,9 @@ runtime::Task<Status> fill_pg_locks(SystemTableContext context, Rows* out) {
               flag(false), time_or_null(l.granted ? 0 : l.since)});
   const ActivityRequest request{.sessions = true, .locks = true};
   const ActivityPtr activity = co_await session->activity(request);
-  add_row_locks(ActivityView(context, *activity), out);
+  const ActivityView view(context, *activity);
+  add_table_locks(view, out);
+  add_row_locks(view, out);
   co_return Status();
 }
 

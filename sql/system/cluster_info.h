@@ -86,6 +86,18 @@ struct VerifyProgress {
   }
 };
 
+// A table lock that a session holds or waits for.
+struct TableLockRow {
+  uint32_t table = 0, mode = 0;  // a TableMode
+  uint64_t order = 0;            // its place in the cluster's queue
+  int64_t waits_since = 0;       // 0: it is granted
+  bool open = false;             // it waits for earlier holders only, and nobody waits for it
+  template <class A>
+  void serialize(A& a) {
+    a(table, mode, order, waits_since, open);
+  }
+};
+
 struct SessionRow {
   int32_t pid = 0;
   uint32_t role = 0;  // that logged in
@@ -99,12 +111,15 @@ struct SessionRow {
   bool has_writes = false;
   runtime::TlsDetails tls;
   std::optional<VerifyProgress> verifying;
-  std::vector<int32_t> blocked_by;  // not sent: the reader works it out
+  std::vector<TableLockRow> table_locks;
+  // Not sent: the reader works them out. The second are those of the first that only wait before it.
+  std::vector<int32_t> blocked_by, queued_behind;
   template <class A>
   void serialize(A& a) {
     a(pid, role, user, database, application_name, client_addr, client_port, state, query,
       backend_start, xact_start, query_start, state_change, node_id, query_id, wait_event_type,
-      wait_event, isolation, txn, has_writes, tls, proto::since(Version::kThirdRelease, verifying));
+      wait_event, isolation, txn, has_writes, tls, proto::since(Version::kThirdRelease, verifying),
+      proto::since(Version::kThirdRelease, table_locks));
   }
 };
 

@@ -13,6 +13,7 @@
 #include "runtime/rpc_frames.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/descriptor.h"
+#include "sql/catalog/locks/claims.h"
 #include "storage/log_format.h"
 #include "storage/log_group.h"
 #include "storage/run_body.h"
@@ -136,7 +137,9 @@ constexpr void (*kReaders[])(BytesView) = {run_struct<sql::TableDescriptor>,
                                            run_run_body,
                                            run_request,
                                            run_reply,
-                                           run_struct<Status>};
+                                           run_struct<Status>,
+                                           run_struct<sql::locks::Claims>,
+                                           run_struct<sql::locks::LeaseRow>};
 
 }  // namespace
 

@@ -3,10 +3,12 @@
 #include "base/archive.h"
 #include "base/ordered_encoding.h"
 #include "range/keys.h"
+#include "sql/catalog/catalog_store.h"
 #include "sql/catalog/reserved_tables.h"
 
 namespace quorate::sql::advisory {
 
+using catalog_store::get_row;
 using runtime::Task;
 
 namespace {
@@ -57,14 +59,6 @@ Result<T> value_in(const range::RowSet& rows, size_t i) {
   Versioned<T> row;
   if (rows.present(i)) RETURN_IF_ERROR(decode(rows.value(i), row));
   return std::move(row.value);
-}
-
-Task<Result<range::RowSet>> get_row(txn::Transaction* txn, Bytes key, txn::LockMode lock) {
-  std::vector<Bytes> keys;
-  keys.push_back(std::move(key));
-  txn::ReadOptions options;
-  options.lock = lock;
-  return txn->get(std::move(keys), options);
 }
 
 Task<Result<range::RowSet>> scan_index(txn::Transaction* txn, IndexId index) {

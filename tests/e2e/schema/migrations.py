@@ -4,6 +4,7 @@
     migrations.py PORT,PORT,PORT PID [CASE...]     PID: of the second node, which one case pauses
 
 Sessions a, b and c are at the three nodes. Where a case accepts an error, PostgreSQL has none.
+BEFORE_SWITCH=1 says that the cluster has no table locks yet.
 """
 
 import os
@@ -174,7 +175,8 @@ def a_block_that_waited_for_another_sees_its_rewrite(a: Session, b: Session, c: 
     table(a)
     do(a, "BEGIN", "ALTER TABLE t ALTER n TYPE bigint")
     do(b, "BEGIN ISOLATION LEVEL REPEATABLE READ")
-    start_waiting(b, "CREATE TABLE copy (id int)")
+    b.send("CREATE TABLE copy (id int)")
+    expect(b.waits(0.5 if "BEFORE_SWITCH" in os.environ else patience), "BEFORE_SWITCH" in os.environ)
     do(c, "BEGIN ISOLATION LEVEL REPEATABLE READ", "SAVEPOINT s")
     start_waiting(c, "SELECT id FROM t")
     a.send("COMMIT")

@@ -4,6 +4,7 @@
     advisory.py PORT,PORT,PORT [PID]
 
 PID is the process of the third Quorate node. Without it, only what PostgreSQL 15 does too is tested.
+BEFORE_SWITCH=1 says that the cluster has no table locks yet.
 """
 
 import os
@@ -14,6 +15,7 @@ from pathlib import Path
 
 from sessions import Error, Session
 
+BEFORE_SWITCH = "BEFORE_SWITCH" in os.environ
 DONE, YES, NO = [[""]], [["t"]], [["f"]]
 
 
@@ -183,6 +185,20 @@ def rewrite_during_wait(a, b, c):
         b("ROLLBACK")
 
 
+def rewrite_beside_waiter(a, b, c):
+    """A table that the waiter has used stays as it is. No other one is found empty."""
+    make_pair(a)
+    a("CREATE FUNCTION payments() RETURNS bigint STABLE LANGUAGE plpgsql "
+      "AS 'BEGIN RETURN (SELECT count(*) FROM paid); END'")
+    a("SELECT pg_advisory_lock(12)")
+    b("BEGIN ISOLATION LEVEL READ COMMITTED; TABLE got")
+    wait_in(b, "SELECT pg_advisory_xact_lock(12), payments()", c)
+    check(a("REINDEX TABLE got", 60), "40P01")
+    rewrite_and_pay(a)
+    a("SELECT pg_advisory_unlock(12)")
+    check(b.result(), "40001")
+
+
 def other_waiters(a, b, c):
     """Statements that plan or compute by themselves do not hold up the holder's schema change either."""
     b("PREPARE p (bool) AS SELECT $1")
@@ -209,7 +225,8 @@ def rewrite_during_pause(a, b, c):
     finally:
         os.kill(int(sys.argv[2]), signal.SIGCONT)
     check(c(LOCK_GOT, 60), "40001")
-    check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60), "40001")
+    check(other("SELECT paid.n + got.n FROM paid JOIN got USING (id) WHERE id = 2", 60),
+          "40001" if BEFORE_SWITCH else [["200"]])
     other.close()
 
 
@@ -243,8 +260,8 @@ def node_is_cut_off(a, b, c):
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if len(sys.argv) > 2:
-    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait, other_waiters, rewrite_during_pause,
-              leases_move, node_is_cut_off]
+    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait if BEFORE_SWITCH else rewrite_beside_waiter,
+              other_waiters, rewrite_during_pause, leases_move, node_is_cut_off]
 for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]
     test(*opened)

@@ -1,0 +1,182 @@
+// CREATE INDEX beside writes (safety: schema-steps).
+#include "base/mark.h"
+#include "sql/catalog/locks/transaction_locks.h"
+#include "sql/jobs/job_control.h"
+#include "sql/schema/access/access.h"
+#include "sql/schema/partition/partition.h"
+
+namespace quorate::sql {
+
+using runtime::Task;
+
+namespace {
+
+// A statement waits so long to undo its build, and then leaves that to the node.
+constexpr uint64_t kUndoTimeoutMs = 500;
+
+IndexDescriptor* index_of(TableDescriptor& t, Oid oid) {
+  for (auto& i : t.indexes)
+    if (i.oid == oid) return &i;
+  return nullptr;
+}
+
+Status end_index_job(const DdlContext& c, CatalogWriter& w, Oid index) {
+  RETURN_IF_ERROR(remove_index_build(w.txn(), index));
+  return remove_job_request(c.manager->client(), w.txn(), index);
+}
+
+Task<Result<uint64_t>> set_state(DdlContext* c, Oid table, Oid index, SchemaState state) {
+  CatalogStep step = [c, table, index, state](CatalogWriter& w) -> Status {
+    TablePtr old = w.data().table(table);
+    if (!old)
+      return ddl_error(sqlstate::kUndefinedTable, "the table was dropped during CREATE INDEX");
+    TableDescriptor t = *old;
+    IndexDescriptor* i = index_of(t, index);
+    if (i == nullptr)
+      return ddl_error(sqlstate::kUndefinedObject, "the index was dropped during CREATE INDEX");
+    if (i->state != SchemaState::kPublic) i->state = state;
+    if (state == SchemaState::kPublic) RETURN_IF_ERROR(end_index_job(*c, w, index));
+    return w.put(std::move(t));
+  };
+  co_return co_await publish(c, step);
+}
+
+Task<Status> fill_index(DdlContext* c, IndexBuild* build) {
+  const Oid table = build->table, index = build->index;
+  auto job = std::make_shared<BackfillJob>();
+  {
+    CatalogPtr now = c->manager->snapshot();
+    job->from = now ? now->table(table) : nullptr;
+    if (job->from) {
+      job->schema = now->schema(job->from->schema)->name;
+      CO_ASSIGN_OR_RETURN(job->expressions, TableExpressions::compile(job->from, now));
+    }
+  }
+  if (!job->from) co_return unavailable("the schema lease has expired");
+  job->to = job->from;
+  job->build = build;
+  job->eval = c->eval;
+  for (size_t i = 0; i < job->to->indexes.size(); ++i)
+    if (job->to->indexes[i].oid == index) job->indexes.push_back(i);
+  auto rows = co_await run_backfill(job, nullptr, &c->manager->client(), c->cancel);
+  co_return rows.status();
+}
+
+// Until all who write the table know its descriptor of that version; 0: the newest.
+Task<Status> wait_for_writers(DdlContext* c, Oid table, uint64_t version) {
+  if (!c->manager->uses_table_locks()) {
+    if (version == 0) {
+      const Result<uint64_t> settled = co_await settle(c);
+      co_return settled.status();
+    }
+    const Result<Timestamp> free = co_await c->manager->wait_for_leases(version, c->cancel);
+    co_return free.status();
+  }
+  if (c->manager->client().planted.change_waits_for_nobody) co_return Status();
+  TableUses writers{{table, TableMode::kShare}};
+  if (c->wait_for_holders) co_return co_await c->wait_for_holders(std::move(writers));
+  locks::TransactionLocks own(c->manager->table_locks());
+  const locks::WaitOptions options{.cancel = c->cancel};
+  co_return co_await own.wait_for_holders(std::move(writers), &options);
+}
+
+}  // namespace
+
+Status begin_index(CatalogWriter& w, DdlContext& c, const CreateIndex& s, SchemaState state,
+                   Oid* table, Oid* index) {
+  const CatalogTypeScope types(&w.data(), c.database, c.search_path);
+  RETURN_IF_ERROR(authorize_ddl(w, c, s));
+  const TablePtr old = lookup_table(w.data(), c, s.table);
+  if (!old || !old->materialized) RETURN_IF_ERROR(require_table(w.data(), c, s.table));
+  if (old->partition_key) return changed_since_analysis();
+  RETURN_IF_ERROR(check_own_storage(w.data(), *old));
+  *table = old->oid;
+  *index = 0;
+  if (!s.name.empty() && s.if_not_exists && w.data().relation_exists(old->schema, s.name)) {
+    notice(&c, "relation \"" + s.name + "\" already exists, skipping", sqlstate::kDuplicateTable);
+    return {};
+  }
+  TableDescriptor t = *old;
+  size_t position = 0;
+  RETURN_IF_ERROR(add_plain_index(w, c, &t, s, state, &position));
+  *index = t.indexes[position].oid;
+  return w.put(std::move(t));
+}
+
+bool is_online(const CatalogData& data, const DdlContext& c, const Ddl& ddl) {
+  return std::holds_alternative<CreateIndex>(ddl) && !changes_partitions(data, c, ddl);
+}
+
+Task<Status> build_index(const CreateIndex* s, DdlContext* c) {
+  IndexBuild build;
+  build.role = c->session_role;
+  build.concurrently = s->concurrently;
+  build.started = c->manager->client().now();
+  build.node = c->manager->node();
+  build.pid = c->pid;
+  if (c->manager->uses_table_locks())
+    CO_RETURN_IF_ERROR(
+        co_await c->manager->oids().reserve(&c->manager->client(), 1, false, c->cancel));
+  CatalogStep step = [&build, s, c](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(c->analyze_again(w));
+    RETURN_IF_ERROR(begin_index(w, *c, *s, SchemaState::kDeleteOnly, &build.table, &build.index));
+    return build.index != 0 ? put_index_build(w.txn(), build) : Status();
+  };
+  auto version = co_await publish(c, step);
+  const std::pair<Oid, Timestamp> debt = owed_build(build);
+  if (!version.ok() && build.index != 0) c->manager->owe(debt.first, debt.second);
+  if (!version.ok() || build.index == 0) co_return version.status();
+  Status done;
+  std::exception_ptr defect;
+  try {
+    done = co_await advance_index_as_job(c, &build);
+  } catch (...) {
+    defect = std::current_exception();
+  }
+  if (done.ok() && defect == nullptr) co_return done;
+  MARK("sql: an index is undone");
+  // Undone also when it was cancelled.
+  c->cancel = {};
+  c->fence = nullptr;
+  c->lock_timeout_ms = kUndoTimeoutMs;
+  Status undone = co_await undo_index(c, &build);
+  if (!undone.ok()) c->manager->owe(debt.first, debt.second);
+  if (defect != nullptr) std::rethrow_exception(defect);
+  // REINDEX may have finished it. Then it stays, and the statement has succeeded.
+  const TablePtr table = undone.ok() ? c->manager->last_known()->table(build.table) : nullptr;
+  const auto stays = [&](const IndexDescriptor& i) {
+    return i.oid == build.index && i.state == SchemaState::kPublic;
+  };
+  if (table != nullptr && std::ranges::any_of(table->indexes, stays)) co_return Status();
+  co_return done;
+}
+
+Task<Status> advance_index(DdlContext* c, IndexBuild* build) {
+  const Oid table = build->table, index = build->index;
+  const PlantedBugs planted = c->manager->client().planted;
+  CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, 0));
+  if (!planted.index_without_write_only) {
+    auto writing = co_await set_state(c, table, index, SchemaState::kWriteOnly);
+    if (!writing.ok()) co_return writing.status();
+    if (!planted.backfill_too_early)
+      CO_RETURN_IF_ERROR(co_await wait_for_writers(c, table, *writing));
+  }
+  CO_RETURN_IF_ERROR(co_await fill_index(c, build));
+  auto open = co_await set_state(c, table, index, SchemaState::kPublic);
+  co_return open.status();
+}
+
+Task<Status> undo_index(DdlContext* c, const IndexBuild* build) {
+  CatalogStep step = [c, build](CatalogWriter& w) -> Status {
+    RETURN_IF_ERROR(end_index_job(*c, w, build->index));
+    if (build->unfinished_in(w.data()) == nullptr) return {};
+    if (c->manager->client().planted.undo_keeps_index) return {};
+    TableDescriptor t = *w.data().table(build->table);
+    std::erase_if(t.indexes, [&](const IndexDescriptor& i) { return i.oid == build->index; });
+    return w.put(std::move(t));
+  };
+  const Result<uint64_t> version = co_await publish(c, step);
+  co_return version.status();
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,120 @@
+#include "sql/schema/lock_plan.h"
+
+#include "sql/analyze/routine/statement.h"
+#include "sql/catalog/partition.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/schema/access/access.h"
+#include "values/types/user_oid.h"
+
+namespace quorate::sql {
+namespace {
+
+TableMode mode_of_action(const AlterAction& action) {
+  using enum TableMode;
+  if (std::holds_alternative<ValidateConstraint>(action)) return kShareUpdateExclusive;
+  if (std::holds_alternative<SetTriggerMode>(action)) return kShareRowExclusive;
+  if (const auto* a = std::get_if<AddConstraint>(&action))
+    if (std::holds_alternative<ForeignKeyDefinition>(a->constraint)) return kShareRowExclusive;
+  if (const auto* a = std::get_if<SetHint>(&action))
+    if (a->kind != SetHint::Kind::kStorage && a->kind != SetHint::Kind::kUnlogged &&
+        a->kind != SetHint::Kind::kReplicaIdentity)
+      return kShareUpdateExclusive;
+  return kAccessExclusive;
+}
+
+// Of the tables that tables_of() gives.
+TableMode usual_mode(const Ddl& ddl) {
+  if (const auto* s = std::get_if<AlterType>(&ddl); s != nullptr && !is_composite(s->type))
+    return TableMode::kShare;
+  if (const auto* s = std::get_if<RoutineChange>(&ddl)) {
+    if (std::holds_alternative<CreateTrigger>(s->statement->body))
+      return TableMode::kShareRowExclusive;
+    const auto* trigger = std::get_if<AlterTrigger>(&s->statement->body);
+    if (trigger != nullptr && trigger->action == AlterTrigger::Action::kComment)
+      return TableMode::kShareUpdateExclusive;
+  }
+  return TableMode::kAccessExclusive;
+}
+
+}  // namespace
+
+LockPlan::LockPlan(CatalogWriter& w, const DdlContext& c, const Ddl& ddl) : w_(w), c_(c) {
+  using enum TableMode;
+  const CatalogData& data = w.data();
+  if (const auto* s = std::get_if<AlterTable>(&ddl)) {
+    add_alter(*s);
+  } else if (const auto* s = std::get_if<CreateIndex>(&ddl)) {
+    add_tree(lookup_table(data, c, s->table), kShare);
+  } else if (const auto* s = std::get_if<CreateTable>(&ddl)) {
+    for (const LikeSource& like : s->likes)
+      if (like.table != nullptr) add(like.table->oid, kAccessShare);
+    if (s->partition_of) add(s->partition_of->parent, kAccessExclusive);
+  } else if (const auto* s = std::get_if<CreateView>(&ddl)) {
+    for (const TablePtr& source : s->sources) add(source->oid, kAccessShare);
+    const TablePtr old = s->replace ? lookup_table(data, c, s->name) : nullptr;
+    if (old != nullptr && old->view && rights_in(data, c).acts_as(old->ownership.owner))
+      add(old->oid, kAccessExclusive);
+  } else if (const auto* s = std::get_if<Rename>(&ddl)) {
+    const bool of_table = s->kind != Rename::Kind::kSchema && s->kind != Rename::Kind::kDatabase;
+    if (const TablePtr t = of_table ? lookup_table(data, c, s->name) : nullptr)
+      add(t->oid, kAccessExclusive);
+  } else {
+    for (const Oid table : tables_of(data, c, ddl)) add(table, usual_mode(ddl));
+  }
+}
+
+void LockPlan::add(Oid table, TableMode mode) {
+  const TablePtr t = w_.published().table(table);
+  if (t == nullptr) return;
+  const SchemaDescriptor* schema = w_.published().schema(t->schema);
+  if (schema->name != own_temporary_schema(c_.search_path)) tables_.push_back({table, mode});
+}
+
+void LockPlan::add_tree(const TablePtr& table, TableMode mode) {
+  for (const TablePtr& t : with_partitions(w_.data(), table)) add(t->oid, mode);
+}
+
+void LockPlan::add_partition_command(const TablePtr& parent, const PartitionCommand& command) {
+  if (command.kind == PartitionCommand::Kind::kAttachIndex || parent == nullptr) return;
+  const bool attaches = command.kind == PartitionCommand::Kind::kAttach;
+  add(parent->oid, attaches ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
+  const TablePtr partition = lookup_table(w_.data(), c_, command.name);
+  if (partition != nullptr && rights_in(w_.data(), c_).acts_as(partition->ownership.owner))
+    add_tree(partition, TableMode::kAccessExclusive);
+  // Its bound changes, though its descriptor does not.
+  add_tree(default_partition(w_.data(), *parent), TableMode::kAccessExclusive);
+}
+
+void LockPlan::add_alter(const AlterTable& s) {
+  const TablePtr table = lookup_table(w_.data(), c_, s.name);
+  if (s.partition) return add_partition_command(table, *s.partition);
+  for (const AlterAction& action : s.actions)
+    add_tree(s.only && table ? without_partitions(table) : table, mode_of_action(action));
+  // All writers obey the constraint already. At SERIALIZABLE each of them would fail the scan.
+  validates_beside_writers_ = w_.txn()->isolation() != txn::Isolation::kSerializable &&
+                              std::ranges::all_of(s.actions, [](const AlterAction& a) {
+                                return std::holds_alternative<ValidateConstraint>(a);
+                              });
+}
+
+void LockPlan::add(const TableUses& changed, const Change& change) {
+  for (const TableUse& use : changed) {
+    add(use.table, use.mode);
+    // Who writes a partition holds only ACCESS SHARE on the tables above it.
+    if (use.mode == TableMode::kShare || use.mode == TableMode::kShareRowExclusive)
+      add_tree(w_.data().table(use.table), use.mode);
+  }
+  const TableMode scan = validates_beside_writers_ ? TableMode::kRowShare : TableMode::kShare;
+  for (const auto& job : change.jobs) {
+    add(job->from->oid, scan);
+    for (const auto& [key, parent] : job->foreign_keys)
+      add_tree(w_.data().table(parent->oid), scan);
+  }
+}
+
+TableUses LockPlan::tables() {
+  normalize(&tables_);
+  return tables_;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,344 @@
+#!/usr/bin/env python3
+"""Who waits for whom on tables.
+
+    table_locks.py PORT[,PORT...] PID [CASE...]     PID: of the third node, which some cases pause; 0 for PostgreSQL
+
+Sessions a, b and c are at the three nodes. The answers of a @case are also PostgreSQL 15's.
+"""
+
+import os
+import signal
+import sys
+import time
+import traceback
+
+from sessions import Error, Session
+
+PORTS = [int(p) for p in sys.argv[1].split(",")]
+THIRD_NODE = int(sys.argv[2])
+PATIENCE = 30 * int(os.environ.get("QUORATE_SLOWER", 1))
+LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
+# With the modes that each conflicts with, by their places in this list.
+MODES = {"ACCESS SHARE": "8", "ROW SHARE": "78", "ROW EXCLUSIVE": "5678", "SHARE UPDATE EXCLUSIVE": "45678",
+         "SHARE": "34678", "SHARE ROW EXCLUSIVE": "345678", "EXCLUSIVE": "2345678", "ACCESS EXCLUSIVE": "12345678"}
+TABLES = """
+CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1), (2, 2);
+CREATE TABLE u (id int PRIMARY KEY, n int); INSERT INTO u VALUES (1, 1)"""
+cases = []
+
+
+def case(function):
+    cases.append(function)
+
+
+def own_case(function):
+    if THIRD_NODE:
+        cases.append(function)
+
+
+def same(got, wanted):
+    assert got == wanted, f"expected {wanted!r}, got {got!r}"
+
+
+def do(session, *texts):
+    for text in texts:
+        answer = session(text, PATIENCE)
+        assert not isinstance(answer, Error), f"{text}: {answer!r}"
+    return answer
+
+
+def done(session):
+    return session.result(PATIENCE)
+
+
+def until(holds):
+    end = time.time() + PATIENCE
+    while not holds():
+        assert time.time() < end, "no end"
+        time.sleep(0.005)
+
+
+def blockers(session):
+    return {int(row[0]) for row in do(observer, f"SELECT unnest(pg_blocking_pids({session.pid}))")}
+
+
+def waits_for(waiter, holder, text):
+    waiter.send(text)
+    until(lambda: waiter.ready(0) or holder.pid in blockers(waiter))
+    assert not waiter.ready(0), f"{text} did not wait: {done(waiter)!r}"
+
+
+def modes_held(session, table):
+    rows = do(observer, f"""SELECT mode FROM pg_locks WHERE locktype = 'relation' AND pid = {session.pid}
+                            AND relation = '{table}'::regclass AND granted""")
+    return {row[0].removesuffix("Lock") for row in rows}
+
+
+@case
+def modes_conflict_as_in_the_table(a, b, c):
+    for held, conflicts in MODES.items():
+        do(a, f"BEGIN; LOCK t IN {held} MODE")
+        for number, wanted in enumerate(MODES, 1):
+            answer = b(f"BEGIN; LOCK u, t IN {wanted} MODE NOWAIT", PATIENCE)
+            refusal = '55P03: could not obtain lock on relation "t"'
+            same((held, wanted, answer), (held, wanted, refusal if str(number) in conflicts else "LOCK TABLE"))
+            do(b, "ROLLBACK")
+        do(a, "COMMIT")
+
+
+@case
+def statements_take_their_modes(a, b, c):
+    do(a, "CREATE VIEW v AS TABLE t; ALTER TABLE t ADD CONSTRAINT k CHECK (n > 0) NOT VALID",
+       "CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END'")
+    for text, mode in [("TABLE v", "AccessShare"), ("TABLE t FOR SHARE", "RowShare"), ("DELETE FROM v", "RowExclusive"),
+                       ("COMMENT ON TABLE t IS 'x'", "ShareUpdateExclusive"),
+                       ("ALTER TABLE t VALIDATE CONSTRAINT k", "ShareUpdateExclusive"),
+                       ("ALTER TABLE t SET (fillfactor = 50)", "ShareUpdateExclusive"),
+                       ("CREATE INDEX ON t (n)", "Share"), ("CREATE TABLE w (t int REFERENCES t)", "ShareRowExclusive"),
+                       ("CREATE TRIGGER x BEFORE INSERT ON t EXECUTE FUNCTION fire()", "ShareRowExclusive"),
+                       ("ALTER TABLE t ADD m int", "AccessExclusive"), ("ALTER TABLE t RENAME n TO m", "AccessExclusive"),
+                       ("TRUNCATE t", "AccessExclusive"), ("GRANT SELECT ON t TO PUBLIC", None)]:
+        do(a, "BEGIN", text)
+        order = [name.title().replace(" ", "") for name in MODES]
+        same((text, max(modes_held(a, "t"), key=order.index, default=None)), (text, mode))
+        do(a, "ROLLBACK")
+
+
+@case
+def changes_leave_other_tables_and_changes_alone(a, b, c):
+    do(a, "BEGIN", "UPDATE u SET n = 5", "CREATE TABLE x (id int)", "ALTER TABLE u ADD m int")
+    do(b, "ALTER TABLE t ALTER n TYPE bigint", "CREATE INDEX ON t (n)", "BEGIN", "CREATE TABLE y (id int)", "DROP TABLE t")
+    do(c, "CREATE TYPE e AS ENUM ()", "CREATE ROLE passer_by", "DROP ROLE passer_by")
+    do(b, "COMMIT")
+    do(a, "INSERT INTO y VALUES (1)", "COMMIT")
+    same(c("SELECT n, m, y.id, to_regclass('t'), to_regclass('x') FROM u, y"), [["5", "", "1", "", "x"]])
+
+
+@case
+def a_waiting_statement_goes_by_the_new_definition(a, b, c):
+    for number, level in enumerate(LEVELS):
+        do(b, f"PREPARE p{number} AS INSERT INTO t (id) VALUES ($1)", f"EXECUTE p{number} ({10 + number})",
+           f"BEGIN ISOLATION LEVEL {level}")
+        do(a, "BEGIN", f"ALTER TABLE t ADD c{number} float8 DEFAULT random() + 1")
+        waits_for(b, a, f"EXECUTE p{number} ({20 + number})")
+        waits_for(c, a, f"SELECT min(c{number}) >= 1 FROM t")
+        do(a, "COMMIT")
+        same((done(b), done(c)), ("INSERT 0 1", [["t"]]))
+        do(b, "COMMIT")
+        same(a(f"SELECT count(c{number}) FROM t"), [[str(4 + 2 * number)]])
+
+
+@case
+def the_queue_is_fair_and_holders_go_on(a, b, c):
+    do(a, "BEGIN", "TABLE t")
+    waits_for(b, a, "ALTER TABLE t ADD m int")
+    waits_for(c, b, "SELECT * FROM t WHERE id = 1")
+    do(a, "UPDATE t SET n = 7", "LOCK t", "COMMIT")
+    same((done(b), done(c)), ("ALTER TABLE", [["1", "7", ""]]))
+
+
+@case
+def timeouts_and_cancels_end_each_wait(a, b, c):
+    for holds, wants in [("TABLE t", "ALTER TABLE t ADD m int"), ("LOCK t", "TABLE t"), ("LOCK t", "TRUNCATE t"),
+                         ("DELETE FROM t", "CREATE INDEX i ON t (n)"), ("CREATE TABLE x ()", "CREATE TABLE x ()")]:
+        do(a, "BEGIN", holds)
+        for setting, state in ("lock_timeout", "55P03"), ("statement_timeout", "57014"):
+            do(b, f"SET {setting} = 200")
+            same((wants, b(wants, PATIENCE)), (wants, state))
+            do(b, f"RESET {setting}")
+        waits_for(b, a, wants)
+        do(c, f"SELECT pg_cancel_backend({b.pid})")
+        same(done(b), "57014")
+        do(a, "ROLLBACK")
+        do(c, "BEGIN; LOCK t NOWAIT; COMMIT")
+    same(c("SELECT to_regclass('i')"), [[""]])
+
+
+@case
+def errors_and_savepoints_release(a, b, c):
+    for undo in "ROLLBACK TO s", "SELECT 1 / 0":
+        do(a, "BEGIN", "TABLE u", "SAVEPOINT s", "ALTER TABLE t ADD m int", "DELETE FROM u")
+        waits_for(b, a, "SELECT count(*) FROM t")
+        a(undo)
+        same(done(b), [["2"]])
+        same(modes_held(a, "u"), {"AccessShare"})
+        do(b, "ALTER TABLE t ADD m text", "ALTER TABLE t DROP m")
+        do(a, "ROLLBACK TO s", "ALTER TABLE t ALTER n SET DEFAULT 1", "COMMIT")
+    do(a, "BEGIN", "LOCK t")
+    waits_for(b, a, "SELECT count(*) FROM t")
+    a.close()
+    same(done(b), [["2"]])
+
+
+@case
+def lock_table_keeps_writers_out_at_each_level(a, b, c):
+    for number, level in enumerate(LEVELS):
+        do(b, "BEGIN", f"INSERT INTO t VALUES ({10 + number})")
+        waits_for(a, b, f"BEGIN ISOLATION LEVEL {level}; LOCK t IN SHARE MODE")
+        do(b, "COMMIT")
+        same(done(a), "LOCK TABLE")
+        waits_for(b, a, f"INSERT INTO t VALUES ({20 + number})")
+        same((a("SELECT count(*) FROM t"), c("SELECT count(*) FROM t")), ([[str(3 + 2 * number)]],) * 2)
+        do(a, "COMMIT")
+        same(done(b), "INSERT 0 1")
+    same(a("LOCK t; SELECT 1"), [["1"]])
+
+
+@case
+def each_kind_of_cycle_has_one_victim(a, b, c):
+    for held in "LOCK u", "TABLE u FOR UPDATE", "SELECT pg_advisory_xact_lock(28)":
+        do(a, "BEGIN", "LOCK t")
+        do(b, "BEGIN", held)
+        waits_for(a, b, held)
+        b.send("SELECT FROM t")
+        until(lambda: a.ready(0.01) and b.ready(0.01))
+        same((held, [done(a), done(b)].count("40P01")), (held, 1))
+        do(a, "ROLLBACK"), do(b, "ROLLBACK")
+    do(a, "BEGIN", "TABLE t"), do(b, "BEGIN", "TABLE t")
+    waits_for(a, b, "LOCK t")
+    same((b("LOCK t", PATIENCE), done(a)), ("40P01", "LOCK TABLE"))
+
+
+@case
+def a_cycle_through_the_queue_has_none(a, b, c):
+    do(b, "SET quorate.lock_queue_timeout = 0")
+    do(a, "BEGIN", "TABLE t")
+    do(c, "BEGIN", "LOCK u")
+    waits_for(b, a, "BEGIN; LOCK t")
+    waits_for(a, c, "SELECT id FROM u")
+    do(c, "TABLE t", "COMMIT")
+    same(done(a), [["1"]])
+    do(a, "COMMIT")
+    same(done(b), "LOCK TABLE")
+
+
+@case
+def partitions_come_and_go_beside_traffic(a, b, c):
+    do(a, """CREATE TABLE p (id int) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+             CREATE TABLE p2 (id int); CREATE TABLE p3 (id int)""")
+    do(b, "BEGIN", "INSERT INTO p VALUES (1)")
+    do(a, "ALTER TABLE p ATTACH PARTITION p2 FOR VALUES IN (2)")
+    do(b, "INSERT INTO p VALUES (2)")
+    waits_for(a, b, "ALTER TABLE p DETACH PARTITION p1")
+    do(b, "COMMIT")
+    same((done(a), c("TABLE p")), ("ALTER TABLE", [["2"]]))
+    do(a, "CREATE TABLE rest PARTITION OF p DEFAULT", "BEGIN", "ALTER TABLE p ATTACH PARTITION p3 FOR VALUES IN (3)")
+    waits_for(b, a, "INSERT INTO rest VALUES (3)")
+    do(a, "COMMIT")
+    same(done(b), "23514")
+
+
+@case
+def a_cached_plan_learns_of_a_second_foreign_key(a, b, c):
+    do(a, "ALTER TABLE t ADD UNIQUE (n)", "ALTER TABLE u ADD FOREIGN KEY (id) REFERENCES t")
+    do(b, "UPDATE t SET n = n + 10 WHERE id = 2")
+    do(a, "BEGIN", "ALTER TABLE u ADD FOREIGN KEY (n) REFERENCES t (n)")
+    waits_for(b, a, "UPDATE t SET n = n + 10 WHERE id = 1")
+    do(a, "COMMIT")
+    same(done(b), "23503")
+
+
+@case
+def an_old_snapshot_reads_without_a_newer_index(a, b, c):
+    for level in LEVELS[1:]:
+        do(a, "DROP INDEX IF EXISTS i", "UPDATE t SET n = id")
+        do(b, f"BEGIN ISOLATION LEVEL {level}", "SET LOCAL enable_seqscan = off", "SELECT FROM t")
+        time.sleep(0.6)  # beyond what clocks may differ by
+        do(a, "UPDATE t SET n = 9", "CREATE INDEX i ON t (n)", "COMMENT ON TABLE t IS 'x'")
+        same(b("SELECT id FROM t WHERE n = 2"), [["2"]])
+        do(b, "COPY (SELECT id FROM t WHERE n = 2) TO STDOUT", "COMMIT")
+
+
+@case
+def temporary_tables_wait_for_nobody(a, b, c):
+    do(a, "BEGIN", "ALTER TABLE t ADD m int")
+    for rows in 1, 3, 5000, 2:
+        same(b(f"""BEGIN; CREATE TEMP TABLE s (id serial PRIMARY KEY, n int) ON COMMIT DROP;
+                   INSERT INTO s (n) SELECT generate_series(1, {rows}); SELECT count(*), max(id) FROM s""", PATIENCE),
+             [[str(rows)] * 2])
+        do(b, "COMMIT")
+    do(b, "CREATE TEMP TABLE kept (id int)", "INSERT INTO kept VALUES (1)", "ALTER TABLE kept ADD n int")
+    same(b("SELECT count(*), to_regclass('s') FROM kept"), [["1", ""]])
+
+
+@own_case
+def changes_of_one_object_take_turns(a, b, c):
+    do(a, "CREATE TYPE e AS ENUM (); CREATE SCHEMA passing; CREATE DOMAIN d int")
+    for first, second, answer in [
+            ("ALTER TYPE e ADD VALUE 'a'", "ALTER TYPE e ADD VALUE 'b'", "ALTER TYPE"),
+            ("GRANT SELECT ON t TO PUBLIC", "ALTER TABLE t ADD m int", "ALTER TABLE"),
+            ("CREATE TABLE x ()", "CREATE TABLE IF NOT EXISTS x (id int)", "CREATE TABLE"),
+            ("CREATE INDEX y ON t (n)", "CREATE SEQUENCE y", "42P07"),
+            ("CREATE TABLE z (e e)", "DROP TYPE e", "2BP01"),
+            ("CREATE TABLE w AS SELECT (-1)::d AS d", "ALTER DOMAIN d ADD CHECK (VALUE > 0)", "23514"),
+            ("DROP SCHEMA passing", "CREATE TABLE passing.t ()", "3F000")]:
+        do(a, "BEGIN", first)
+        waits_for(b, a, second)
+        do(a, "COMMIT")
+        same((second, done(b)), (second, answer))
+    same(c("SELECT enum_range(NULL::e), has_table_privilege('public', 't', 'SELECT'), count(m) FROM t"),
+         [["{a,b}", "t", "0"]])
+
+
+@own_case
+def a_waiting_change_lets_traffic_through(a, b, c):
+    do(a, "BEGIN", "TABLE t")
+    do(b, "SET quorate.lock_queue_timeout = 500")
+    waits_for(b, a, "ALTER TABLE t ALTER n TYPE bigint")
+    do(c, "BEGIN", "INSERT INTO t VALUES (3, 3)")
+    do(a, "COMMIT")
+    until(lambda: blockers(b) == {c.pid})
+    do(c, "COMMIT")
+    same((done(b), a("SELECT count(*) FROM t")), ("ALTER TABLE", [["3"]]))
+
+
+@own_case
+def an_old_snapshot_never_finds_new_storage_empty(a, b, c):
+    for level in LEVELS[1:]:
+        for changes_what_was_read in False, True:
+            do(b, f"BEGIN ISOLATION LEVEL {level}", "TABLE u")
+            do(a, *["UPDATE u SET n = n + 1"] * changes_what_was_read, "REINDEX TABLE t")
+            same(b("SELECT count(*) FROM t"), "40001" if changes_what_was_read else [["2"]])
+            do(b, "ROLLBACK")
+
+
+@own_case
+def a_lost_node_loses_its_locks(a, b, c):
+    do(c, "BEGIN", "LOCK t", "INSERT INTO t VALUES (3, 3)")
+    do(a, "CREATE TABLE x AS TABLE u", "SET quorate.lock_queue_timeout = 0")
+    os.kill(THIRD_NODE, signal.SIGSTOP)
+    try:
+        until(lambda: b("UPDATE x SET n = 2", PATIENCE) == "UPDATE 1")
+        a.send("ALTER TABLE x ALTER n TYPE bigint")
+        time.sleep(0.2)
+        same(b("SELECT n FROM x", PATIENCE), [["2"]])
+        same(b("SELECT count(*) FROM t", PATIENCE), [["2"]])
+        same(done(a), "ALTER TABLE")
+    finally:
+        os.kill(THIRD_NODE, signal.SIGCONT)
+    assert isinstance(c("COMMIT", PATIENCE), Error), "the commit succeeded"
+    until(lambda: c("SELECT count(*) FROM t", PATIENCE) == [["2"]])
+
+
+def connect(number):
+    s = Session(PORTS[number % len(PORTS)])
+    do(s, "SET search_path = locks; SET default_transaction_isolation = 'read committed'")
+    s.pid = int(do(s, "SELECT pg_backend_pid()")[0][0])
+    return s
+
+
+observer = connect(0)
+failures = 0
+for function in cases:
+    if sys.argv[3:] and function.__name__ not in sys.argv[3:]:
+        continue
+    do(observer, f"DROP SCHEMA IF EXISTS locks CASCADE; CREATE SCHEMA locks; {TABLES}")
+    sessions = [connect(i) for i in range(3)]
+    try:
+        function(*sessions)
+    except (AssertionError, RuntimeError):
+        failures += 1
+        print(f"FAILED {function.__name__}: {traceback.format_exc()}", flush=True)
+    for session in sessions:
+        session.close()
+sys.exit(failures > 0)
