@@ -22,7 +22,7 @@ quorate_room(base DEPS absl::any_invocable absl::flat_hash_map fmt::fmt spdlog::
              PRIVATE_DEPS absl::symbolize)
 quorate_room(runtime ROOMS base PARTS real sim)
 target_link_libraries(runtime_real PUBLIC Boost::boost OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
-quorate_room(storage ROOMS runtime PARTS sim PRIVATE_DEPS lmdb)
+quorate_room(storage ROOMS runtime PARTS sim PRIVATE_DEPS lmdb OpenSSL::Crypto)
 quorate_room(raft ROOMS storage)
 quorate_room(range ROOMS raft PRIVATE_DEPS cluster_proto)
 quorate_room(txn ROOMS range)

@@ -52,6 +52,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(collect_beyond_threshold);  // gc-threshold: checkpoints leave out more than that
   QUORATE_PLANTED(forget_damage);  // damaged-replica: known as long as the log shows it, no longer
   QUORATE_PLANTED(hide_damage);    // lmdb-damage: a damaged row goes when it is written over
+  QUORATE_PLANTED(drop_shared_piece);  // key-chain: a long key's removal takes others' link along
   // range
   QUORATE_PLANTED(forget_reads);             // a leaseholder starts without a low-water mark
   QUORATE_PLANTED(skip_refresh);             // refresh: every read counts as unchanged

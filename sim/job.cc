@@ -49,6 +49,7 @@ constexpr PlantedName kPlanted[] = {
     {"collect_beyond_threshold", &PlantedBugs::collect_beyond_threshold},
     {"forget_damage", &PlantedBugs::forget_damage},
     {"hide_damage", &PlantedBugs::hide_damage},
+    {"drop_shared_piece", &PlantedBugs::drop_shared_piece},
     {"forget_reads", &PlantedBugs::forget_reads},
     {"skip_refresh", &PlantedBugs::skip_refresh},
     {"skip_compare", &PlantedBugs::skip_compare},

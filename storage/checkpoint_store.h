@@ -6,6 +6,9 @@
 // Keys and values are byte strings; the first key byte is the keyspace ('h' is history). A write is
 // all or nothing and synced. Readers see the state at the moment they were made and block nobody,
 // but pin pages: short-lived and bounded in number.
+//
+// Both implementations store keys of up to 511 bytes, and look for keys of any length. The engine
+// puts storage/key_chain.h over them.
 #pragma once
 
 #include <functional>

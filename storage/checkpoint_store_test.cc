@@ -8,8 +8,11 @@
 #include <sys/resource.h>
 
 #include <filesystem>
+#include <map>
 
+#include "runtime/random.h"
 #include "runtime/sim/sim_env.h"
+#include "storage/key_chain.h"
 #include "storage/lmdb_env.h"
 #include "storage/sim/map_checkpoint_store.h"
 #include "storage/testing/host_disk.h"
@@ -180,6 +183,122 @@ TEST_P(CheckpointStoreTest, large_values_and_the_longest_key_are_kept) {
   const Bytes key(511, 'k'), value(3u << 20, 'v');
   ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put(key, value); }).ok());
   EXPECT_EQ(store_->read()->get(key), value);
+}
+
+// Frozen.
+TEST_P(CheckpointStoreTest, short_keys_keep_their_bytes_and_long_ones_are_chains) {
+  store_ = with_long_keys(std::move(store_));
+  ASSERT_TRUE(write([](CheckpointWriter& w) {
+                RETURN_IF_ERROR(w.put(Bytes(510, 'k'), "short"));
+                RETURN_IF_ERROR(w.put(Bytes(511, 'k'), "one"));
+                return w.put(Bytes(511 + 478, 'k') + "end", "two");
+              }).ok());
+  open();
+  const Bytes first(
+      "\xff\x16\x9c\x85\xf1\x35\xfa\x89\xe1\x13\xc9\xaf\x62\x34\xee\x27\xe8"
+      "\xa7\x31\xf2\x7f\x56\xa4\xf7\xa6\x8e\xde\x59\xed\x63\x76\x7f\x6f",
+      33);
+  const Bytes second(
+      "\xff\x16\x9c\x85\xf1\x35\xfa\x89\xe1\x37\xde\x01\xdc\x7c\xb8\xd0\x20"
+      "\x78\xc8\x60\x65\xd6\x14\x55\x91\x79\x89\xa9\x1f\xae\x9f\xee\x69",
+      33);
+  Strings wanted{Bytes(510, 'k') + "=short", Bytes(511, 'k') + "=", first + "=one",
+                 first + Bytes(478, 'k') + "=", second + "end=two"};
+  std::ranges::sort(wanted);
+  EXPECT_EQ(walk(*store_->read()), wanted);
+}
+
+// Most share a long start with others, and many end at the border of a piece.
+Bytes draw_long_key(runtime::Random& random) {
+  const size_t border = 511 + 478 * random.below(random.chance(0.7) ? 2 : 17);
+  Bytes key(random.chance(0.6) ? border - 2 + random.below(5) : 1 + random.below(8192), 'k');
+  for (size_t n = random.below(3); n > 0; --n) {
+    const size_t at =
+        random.below(random.chance(0.5) ? std::min<size_t>(3, key.size()) : key.size());
+    key[key.size() - 1 - at] = "\0jl\xff"[random.below(4)];
+  }
+  key[0] = random.chance(0.9) ? 'k' : 'b';
+  return key;
+}
+
+using KeyModel = std::map<Bytes, Bytes>;
+
+// Of a reader or a writer. Keys are not printed: they are too long.
+template <class Source>
+void expect_as_in(const KeyModel& model, Source& source, runtime::Random& random) {
+  const auto cursor = source.cursor();
+  const auto stands_at = [&](KeyModel::const_iterator it) {
+    if (it == model.end()) return !cursor->valid();
+    return cursor->valid() && cursor->key() == it->first && cursor->value() == it->second;
+  };
+  const auto before = [&](KeyModel::const_iterator it) {
+    return it == model.begin() ? model.end() : std::prev(it);
+  };
+  cursor->seek_before("");
+  ASSERT_TRUE(stands_at(before(model.end())));
+  cursor->seek("");
+  for (auto it = model.begin(); it != model.end(); ++it, cursor->next()) {
+    ASSERT_TRUE(stands_at(it));
+    ASSERT_EQ(source.get(it->first), it->second);
+  }
+  ASSERT_FALSE(cursor->valid());
+  for (int i = 0; i < 20; ++i) {
+    const Bytes key = draw_long_key(random);
+    ASSERT_EQ(source.get(key).has_value(), model.contains(key));
+    auto it = model.lower_bound(key);
+    if (i % 2 == 0) {
+      cursor->seek(key);
+    } else {
+      cursor->seek_before(key);
+      it = before(it);
+    }
+    for (int step = 0; step < 6; ++step) {
+      ASSERT_TRUE(stands_at(it)) << "step " << step << " from a key of " << key.size();
+      if (it == model.end()) break;
+      const bool forward = random.chance(0.5);
+      it = forward ? std::next(it) : before(it);
+      (void)(forward ? cursor->next() : cursor->prev());
+    }
+  }
+}
+
+Status change_at_random(KeyModel& model, CheckpointWriter& w, runtime::Random& random) {
+  Bytes key = draw_long_key(random);
+  if (random.chance(0.02)) {
+    const Bytes end = std::max(key, draw_long_key(random));
+    model.erase(model.lower_bound(key), model.lower_bound(end));
+    return w.remove_span(key, end);
+  }
+  if (random.chance(0.7)) return w.put(key, model[key] = std::to_string(random.next()));
+  if (const auto near = model.lower_bound(key); near != model.end() && random.chance(0.8))
+    key = near->first;
+  model.erase(key);
+  return w.remove(key);
+}
+
+TEST_P(CheckpointStoreTest, long_keys_agree_with_an_ordered_map) {
+  store_ = with_long_keys(std::move(store_));
+  runtime::Random random(7);
+  KeyModel model{{"b", "1"}, {Bytes(510, 'k'), "2"}, {"l", "3"}};
+  ASSERT_TRUE(write([&](CheckpointWriter& w) {
+                for (const auto& [key, value] : model) RETURN_IF_ERROR(w.put(key, value));
+                return Status();
+              }).ok());
+  for (int round = 0; round < 100 && !HasFailure(); ++round) {
+    expect_as_in(model, *store_->read(), random);
+    ASSERT_TRUE(write([&](CheckpointWriter& w) {
+                  for (int i = 0; i < 20; ++i) RETURN_IF_ERROR(change_at_random(model, w, random));
+                  expect_as_in(model, w, random);
+                  return Status();
+                }).ok());
+  }
+  ASSERT_TRUE(write([](CheckpointWriter& w) {
+                for (int i = 0; i < 600; ++i)
+                  RETURN_IF_ERROR(w.put(Bytes(600, 'm') + std::to_string(i), "v"));
+                return w.remove_span("a", "");
+              }).ok());
+  open();
+  EXPECT_EQ(walk(*store_->read()).size(), 0u) << "pieces are left behind";
 }
 
 INSTANTIATE_TEST_SUITE_P(Both, CheckpointStoreTest, ::testing::Values(Kind::kMap, Kind::kLmdb),
