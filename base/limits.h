@@ -17,6 +17,11 @@ inline constexpr size_t kFrameBytesMax = 64u << 20;
 // Bytes queued to one peer; beyond it one-way messages are dropped (Raft repeats) and calls fail at
 // once.
 inline constexpr size_t kPeerQueueBytesMax = 64u << 20;
+// A message above this size is large: it goes in pieces, between which other frames pass.
+inline constexpr size_t kLargeMessageBytes = 4u << 20;
+// One large message, and all that are queued to one peer; beyond it as for frames.
+inline constexpr size_t kLargeMessageBytesMax = 80u << 20;
+inline constexpr size_t kPeerLargeBytesMax = 192u << 20;
 // One entry of a Raft log.
 inline constexpr size_t kEntryBytesMax = 32u << 20;
 // Proposals of one range that are not yet applied; beyond it they are refused, and come again.

@@ -27,7 +27,8 @@ enum class Channel : uint8_t {
   kRaft = 3,
   kLiveness = 4,
   kGossip = 5,
-  kRefusal = 6
+  kRefusal = 6,
+  kPiece = 7  // of a large message; the network's own
 };
 inline constexpr size_t kChannels = 8;
 
@@ -78,6 +79,15 @@ class Network {
   virtual std::string address(PeerId peer) const = 0;
   virtual void send(PeerId to, Channel channel, Bytes payload) = 0;
   virtual size_t queued_bytes(PeerId) const { return 0; }  // that have not left for the peer yet
+  // For a message of up to limits::kLargeMessageBytesMax. Those sent so keep their order, but what
+  // send() gets later may overtake them. They have a queue of their own, of
+  // limits::kPeerLargeBytesMax.
+  virtual void send_large(PeerId to, Channel channel, Bytes payload) {
+    send(to, channel, std::move(payload));
+  }
+  virtual size_t queued_large_bytes(PeerId) const { return 0; }
+  // Every peer takes pieces from now on. Until then what fits a frame goes as one.
+  virtual void allow_pieces() {}
   // The handler runs on this network's executor; the payload is gone when it returns.
   virtual void receive(Channel channel, MessageHandler handler) = 0;
   // In a step of its own, on this network's executor.

@@ -9,28 +9,43 @@
 namespace quorate::runtime {
 namespace {
 
-Status check_size(const Bytes& body) {
-  constexpr size_t kBodyBytesMax = limits::kFrameBytesMax - 1024;
-  if (body.size() <= kBodyBytesMax) return Status();
-  return resource_exhausted("a message between nodes exceeds " + std::to_string(kBodyBytesMax) +
-                            " bytes");
+constexpr size_t kRpcHeaderBytesMax = 1024;
+
+// `version` is the cluster's, as far as it is known.
+bool goes_in_pieces(const Bytes& body, Version version) {
+  return body.size() > limits::kLargeMessageBytes && version >= Version::kThirdRelease;
+}
+
+Status check_size(const Bytes& body, Version version) {
+  const size_t most =
+      (goes_in_pieces(body, version) ? limits::kLargeMessageBytesMax : limits::kFrameBytesMax) -
+      kRpcHeaderBytesMax;
+  if (body.size() <= most) return Status();
+  return resource_exhausted("a message between nodes exceeds " + std::to_string(most) + " bytes");
 }
 
 // A full queue drops frames, also those of Raft and liveness. So large bodies use only a part of it.
-bool has_room(const Network& network, PeerId to, size_t bytes) {
+bool has_room(const Network& network, PeerId to, size_t bytes, bool in_pieces) {
   if (bytes <= 16'384) return true;
+  if (in_pieces) return network.queued_large_bytes(to) <= limits::kPeerLargeBytesMax / 8;
   const size_t queued = network.queued_bytes(to);
   return queued <= limits::kPeerQueueBytesMax / 8 &&
-         queued + bytes + 1024 <= limits::kPeerQueueBytesMax;
+         queued + bytes + kRpcHeaderBytesMax <= limits::kPeerQueueBytesMax;
 }
 
-Task<Status> wait_for_room(Env* env, PeerId to, size_t bytes, Instant deadline, CancelToken token) {
-  while (!has_room(*env->network, to, bytes)) {
+Task<Status> wait_for_room(Env* env, PeerId to, size_t bytes, bool in_pieces, Instant deadline,
+                           CancelToken token) {
+  while (!has_room(*env->network, to, bytes, in_pieces)) {
     if (env->executor->now() >= deadline)
       co_return unavailable("the connection to " + env->network->address(to) + " is congested");
     CO_RETURN_IF_ERROR(co_await sleep_for(*env->executor, std::chrono::milliseconds(2), token));
   }
   co_return Status();
+}
+
+void send_frame(Network& network, PeerId to, Channel channel, Bytes frame, bool in_pieces) {
+  if (in_pieces) return network.send_large(to, channel, std::move(frame));
+  network.send(to, channel, std::move(frame));
 }
 
 constexpr Duration kReplyWaitMax = std::chrono::seconds(10);
@@ -73,9 +88,11 @@ void Rpc::handle(RpcMethod method, RpcHandler handler) {
 Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instant deadline,
                               CancelToken token) {
   if (to == 0) co_return unavailable("the node's address is not known");
-  CO_RETURN_IF_ERROR(check_size(request));
-  if (!has_room(*env_.network, to, request.size()))
-    CO_RETURN_IF_ERROR(co_await wait_for_room(&env_, to, request.size(), deadline, token));
+  CO_RETURN_IF_ERROR(check_size(request, announced));
+  const bool in_pieces = goes_in_pieces(request, announced);
+  if (!has_room(*env_.network, to, request.size(), in_pieces))
+    CO_RETURN_IF_ERROR(
+        co_await wait_for_room(&env_, to, request.size(), in_pieces, deadline, token));
   uint64_t id = next_id_++;
   Pending pending(*env_.executor, to);
   // Unhooks on every way out, destruction of this frame included.
@@ -85,9 +102,10 @@ Task<Result<Bytes>> Rpc::call(PeerId to, RpcMethod method, Bytes request, Instan
     ~Registration() { map.erase(id); }
   } registration{pending_, id};
   pending_[id] = &pending;
-  env_.network->send(
-      to, Channel::kRpcRequest,
-      proto::encode(RpcRequestFrame{id, method, std::move(request), version_number(announced)}));
+  send_frame(
+      *env_.network, to, Channel::kRpcRequest,
+      proto::encode(RpcRequestFrame{id, method, std::move(request), version_number(announced)}),
+      in_pieces);
   Status waited = co_await pending.answer.wait(token, deadline);
   if (!waited.ok()) co_return waited;
   co_return pending.answer.take();
@@ -105,6 +123,7 @@ void Rpc::on_request(PeerId from, BytesView frame) {
 
 Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
   const RpcMethod method = request.method;
+  const Version version = std::max(announced, Version(request.cluster_version));
   RpcReplyFrame reply{request.id, {}, {}};
   auto found = handlers_.find(method);
   if (found == handlers_.end()) {
@@ -114,7 +133,7 @@ Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
   } else {
     Result<Bytes> result = co_await found->second(from, std::move(request.body));
     if (result.ok()) {
-      reply.status = check_size(*result);
+      reply.status = check_size(*result, version);
       if (reply.status.ok()) reply.body = std::move(result).value();
     } else {
       reply.status = result.status();
@@ -126,12 +145,14 @@ Task<void> Rpc::serve(PeerId from, RpcRequestFrame request) {
       }
     }
   }
-  if (!has_room(*env_.network, from, reply.body.size())) {
+  const bool in_pieces = goes_in_pieces(reply.body, version);
+  if (!has_room(*env_.network, from, reply.body.size(), in_pieces)) {
     const Instant deadline = env_.executor->now() + kReplyWaitMax;
-    const Status room = co_await wait_for_room(&env_, from, reply.body.size(), deadline, {});
+    const Status room =
+        co_await wait_for_room(&env_, from, reply.body.size(), in_pieces, deadline, {});
     if (!room.ok()) co_return;  // as if it were lost
   }
-  env_.network->send(from, Channel::kRpcReply, proto::encode(reply));
+  send_frame(*env_.network, from, Channel::kRpcReply, proto::encode(reply), in_pieces);
 }
 
 void Rpc::on_reply(PeerId from, BytesView frame) {

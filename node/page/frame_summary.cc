@@ -191,6 +191,8 @@ FrameSummary FrameReader::read(Channel channel, BytesView payload) {
       return {FrameKind::kGossip, {}, "gossip: node addresses"};
     case Channel::kRefusal:
       return {FrameKind::kGossip, {}, "refusal of a greeting"};
+    case Channel::kPiece:
+      break;  // the network joins them
   }
   return {};
 }

@@ -51,6 +51,11 @@ void MessageTap::send(runtime::PeerId to, runtime::Channel channel, Bytes payloa
   network_.send(to, channel, std::move(payload));
 }
 
+void MessageTap::send_large(runtime::PeerId to, runtime::Channel channel, Bytes payload) {
+  if (tickets_ > 0) sample(to, channel, payload, true);
+  network_.send_large(to, channel, std::move(payload));
+}
+
 void MessageTap::receive(runtime::Channel channel, runtime::MessageHandler handler) {
   if (!handler) return network_.receive(channel, nullptr);
   network_.receive(channel, [this, channel, handler](runtime::PeerId from, BytesView payload) {

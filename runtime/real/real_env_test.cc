@@ -238,6 +238,30 @@ TEST_P(EitherPoller, two_nodes_exchange_calls_of_every_size) {
   EXPECT_EQ(*own, "to myself");
 }
 
+TEST(TcpNetwork, small_frames_overtake_large_messages_which_keep_their_order) {
+  Node a, b;
+  a.start_rpc();
+  b.start_rpc();
+  Bytes larger(limits::kFrameBytesMax + 1, 'x');
+  for (size_t i = 0; i < larger.size(); i += 1000) larger[i] = static_cast<char>(i / 1000);
+  std::vector<Bytes> got;
+  b.call([&] {
+    b.env().network->receive(Channel::kGossip, [&](PeerId, BytesView m) { got.emplace_back(m); });
+  });
+  const std::string to = b.address();
+  a.call([&] {
+    Network& network = *a.env().network;
+    network.allow_pieces();
+    network.send_large(network.peer(to), Channel::kGossip, larger);
+    network.send_large(network.peer(to), Channel::kGossip, "behind");
+    network.send(network.peer(to), Channel::kGossip, "small");
+  });
+  for (int i = 0; i < 6'000 && b.call([&] { return got.size(); }) < 3; ++i)
+    std::this_thread::sleep_for(milliseconds(5));
+  b.stop();
+  EXPECT_TRUE(got == (std::vector<Bytes>{"small", larger, "behind"}));
+}
+
 Task<void> many_calls(Node* node, PeerId peer, int count, std::atomic<int>* answered) {
   for (int i = 0; i < count; ++i) {
     Bytes request = fmt::format("request {}", i);

@@ -25,6 +25,7 @@ constexpr size_t kSegmentsPerSend = 16;
 constexpr size_t kReadBytes = 64 * 1024;
 // One connection's input before others get their turn.
 constexpr size_t kReadBytesPerTurn = 1u << 20;
+constexpr size_t kPieceHeaderBytes = 9, kPieceBytes = 256 * 1024, kPiecesPerTurn = 4;
 constexpr Duration kDialTimeout = std::chrono::seconds(3);
 constexpr Duration kHandshakeTimeout = std::chrono::seconds(5);
 constexpr size_t kEncryptedBytesPerSend = 128 * 1024;
@@ -51,6 +52,10 @@ struct TcpNetwork::Peer {
   size_t head_sent = 0;  // bytes of the first segment that have left
   size_t queued_bytes = 0;
   uint64_t queued_frames = 0;
+  // Large messages. While there are any, `segments` is not empty.
+  std::deque<std::pair<Channel, Bytes>> large;
+  size_t large_cut = 0;  // bytes of the first that are in pieces already
+  size_t large_bytes = 0;
   Connection* connection = nullptr;
   bool dirty = false;
   bool dialling = false;
@@ -266,9 +271,28 @@ class TcpNetwork::Connection final : public IoHandler {
       network_.broke(this, corruption("frame checksum mismatch"));
       return 0;
     }
-    if (welcome_ || static_cast<Channel>(channel) == Channel::kRefusal)
+    if (static_cast<Channel>(channel) == Channel::kPiece) {
+      if (welcome_) take_piece(body.substr(1));
+    } else if (welcome_ || static_cast<Channel>(channel) == Channel::kRefusal) {
       network_.on_frame(from, static_cast<Channel>(channel), body.substr(1));
+    }
     return kFrameHeaderBytes - 1 + length;
+  }
+
+  void take_piece(BytesView piece) {
+    if (piece.size() < kPieceHeaderBytes) return network_.broke(this, corruption("short piece"));
+    const auto channel = static_cast<unsigned char>(piece[0]);
+    const size_t length = get_u32(piece.data() + 1), offset = get_u32(piece.data() + 5);
+    piece.remove_prefix(kPieceHeaderBytes);
+    if (channel >= kChannels || length > limits::kLargeMessageBytesMax || offset != large_.size() ||
+        offset + piece.size() > length)
+      return network_.broke(this, corruption("invalid piece of a message"));
+    if (offset == 0) large_.reserve(length);
+    large_.append(piece);
+    if (large_.size() < length) return;
+    Bytes whole;
+    whole.swap(large_);
+    network_.on_frame(from, static_cast<Channel>(channel), whole);
   }
 
   TcpNetwork& network_;
@@ -277,7 +301,8 @@ class TcpNetwork::Connection final : public IoHandler {
   bool writable_ = true;
   bool hung_up_ = false;
   bool welcome_ = false;
-  Bytes in_;  // bounded by one frame and one read
+  Bytes in_;     // bounded by one frame and one read
+  Bytes large_;  // the pieces so far of a large message
   std::unique_ptr<TlsSession> tls_;
   TimerId handshake_timer_ = 0;
   Bytes decrypted_;
@@ -359,6 +384,42 @@ void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
     frames_dropped_.add();
     return;
   }
+  queue_frame(peer, channel, std::move(payload));
+  if (!std::exchange(peer.dirty, true)) dirty_.push_back(&peer);
+}
+
+void TcpNetwork::send_large(PeerId to, Channel channel, Bytes payload) {
+  Peer& peer = *peers_.at(to - 1);
+  // Nothing above half a frame is sent so before some node has heard of cluster version 4.
+  const bool whole = !pieces_allowed_ && payload.size() <= limits::kFrameBytesMax / 2;
+  if ((whole && peer.large.empty()) || peer.address == advertised_)
+    return send(to, channel, std::move(payload));
+  if (payload.size() > limits::kLargeMessageBytesMax ||
+      peer.large_bytes + payload.size() > limits::kPeerLargeBytesMax) {
+    frames_dropped_.add();
+    return;
+  }
+  peer.large_bytes += payload.size();
+  peer.large.emplace_back(channel, std::move(payload));
+  if (peer.segments.empty()) queue_piece(peer);
+  if (!std::exchange(peer.dirty, true)) dirty_.push_back(&peer);
+}
+
+void TcpNetwork::queue_piece(Peer& peer) {
+  const auto& [channel, message] = peer.large.front();
+  Bytes piece(kPieceHeaderBytes, static_cast<char>(channel));
+  put_u32(piece.data() + 1, static_cast<uint32_t>(message.size()));
+  put_u32(piece.data() + 5, static_cast<uint32_t>(peer.large_cut));
+  piece.append(message, peer.large_cut, kPieceBytes);
+  peer.large_cut += piece.size() - kPieceHeaderBytes;
+  queue_frame(peer, Channel::kPiece, std::move(piece));
+  if (peer.large_cut < message.size()) return;
+  peer.large_bytes -= std::exchange(peer.large_cut, 0);
+  peer.large.pop_front();
+}
+
+void TcpNetwork::queue_frame(Peer& peer, Channel channel, Bytes payload) {
+  const size_t bytes = kFrameHeaderBytes + payload.size();
   char header[kFrameHeaderBytes];
   header[8] = static_cast<char>(channel);
   put_u32(header, static_cast<uint32_t>(payload.size() + 1));
@@ -375,8 +436,9 @@ void TcpNetwork::send(PeerId to, Channel channel, Bytes payload) {
   peer.queued_bytes += bytes;
   ++peer.queued_frames;
   frames_sent_.add();
-  if (!std::exchange(peer.dirty, true)) dirty_.push_back(&peer);
 }
+
+size_t TcpNetwork::queued_large_bytes(PeerId to) const { return peers_.at(to - 1)->large_bytes; }
 
 size_t TcpNetwork::queued_bytes(PeerId to) const { return peers_.at(to - 1)->queued_bytes; }
 
@@ -396,7 +458,14 @@ void TcpNetwork::flush(Peer& peer) {
     }
     return;
   }
-  while (!peer.segments.empty()) {
+  for (size_t pieces = 0; !peer.segments.empty();) {
+    if (pieces == kPiecesPerTurn) {
+      // The socket may take all of a large message at once: go on after the others.
+      reactor_.post([this, &peer] {
+        if (!std::exchange(peer.dirty, true)) dirty_.push_back(&peer);
+      });
+      return;
+    }
     iovec parts[kSegmentsPerSend];
     size_t count = std::min(peer.segments.size(), kSegmentsPerSend);
     size_t wanted = 0;
@@ -418,6 +487,10 @@ void TcpNetwork::flush(Peer& peer) {
       sent -= size;
       peer.segments.pop_front();
     }
+    if (peer.segments.empty() && !peer.large.empty()) {
+      queue_piece(peer);
+      ++pieces;
+    }
     // After a short count the next try would say EAGAIN; so would EPOLLOUT's edge be lost: try.
     if (!all) continue;
   }
@@ -425,7 +498,9 @@ void TcpNetwork::flush(Peer& peer) {
 }
 
 void TcpNetwork::drop_queue(Peer& peer) {
-  frames_dropped_.add(peer.queued_frames);
+  frames_dropped_.add(peer.queued_frames + peer.large.size());
+  peer.large.clear();
+  peer.large_cut = peer.large_bytes = 0;
   peer.segments.clear();
   peer.head_sent = peer.queued_bytes = peer.queued_frames = 0;
 }

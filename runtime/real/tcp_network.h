@@ -7,6 +7,10 @@
 //
 //   hello   4 magic "QRT1"   4 protocol version   4 length n   n bytes of Hello (rpc.proto)
 //   frame   4 length n       4 crc32c             1 channel    n - 1 bytes of payload
+//   piece   1 channel        4 message length     4 offset     up to 256 KiB of the message
+//
+// A piece is the payload of a frame of Channel::kPiece. The next one is queued when all other frames
+// have left, so a large message delays those by one piece and the socket's buffer.
 //
 // Numbers are little-endian; the checksum covers channel and payload. A frame that is too long or
 // damaged, or a hello of another protocol, costs the connection.
@@ -43,6 +47,9 @@ class TcpNetwork : public Network {
   std::string address(PeerId peer) const override;
   void send(PeerId to, Channel channel, Bytes payload) override;
   size_t queued_bytes(PeerId to) const override;
+  void send_large(PeerId to, Channel channel, Bytes payload) override;
+  size_t queued_large_bytes(PeerId to) const override;
+  void allow_pieces() override { pieces_allowed_ = true; }
   void receive(Channel channel, MessageHandler handler) override;
   void on_loss(LossHandler handler) override { loss_handler_ = std::move(handler); }
   Result<std::unique_ptr<Listener>> listen_stream(const std::string& address) override;
@@ -65,6 +72,8 @@ class TcpNetwork : public Network {
   void broke(Connection* connection, const Status& why);
   Task<void> dial(PeerId to);
   void back_off(Peer& peer);
+  void queue_frame(Peer& peer, Channel channel, Bytes payload);
+  void queue_piece(Peer& peer);
   void flush_all();
   void flush(Peer& peer);
   void drop_queue(Peer& peer);
@@ -90,6 +99,7 @@ class TcpNetwork : public Network {
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> broken_;  // may be on the stack: freed at the turn's end
   uint64_t next_connection_ = 1;
+  bool pieces_allowed_ = false;
   TaskScope tasks_;  // accepting and dialling
 };
 

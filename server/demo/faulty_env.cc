@@ -22,17 +22,16 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
   }
 
   void send(PeerId to, Channel channel, Bytes payload) override {
+    delay(to, {executor_.now(), channel, std::move(payload), false});
+  }
+  void send_large(PeerId to, Channel channel, Bytes payload) override {
+    delay(to, {executor_.now(), channel, std::move(payload), true});
+  }
+  void allow_pieces() override { real_.allow_pieces(); }
+
+  size_t queued_large_bytes(PeerId to) const override {
     const size_t slot = slot_of(to);
-    if (slot == kDemoNodesMax) return real_.send(to, channel, std::move(payload));
-    const FaultBoard::Link& link = board_.hosts[self_].to[slot];
-    if (link.cut) return;
-    Queue& queue = queues_[slot];
-    const bool idle = queue.frames.empty();
-    if (idle && link.delay_ms == 0) return real_.send(to, channel, std::move(payload));
-    if (queue.bytes + payload.size() > limits::kPeerQueueBytesMax) return;
-    queue.bytes += sizeof(Frame) + payload.size();
-    queue.frames.push_back({executor_.now(), channel, std::move(payload)});
-    if (idle) release(slot);
+    return real_.queued_large_bytes(to) + (slot == kDemoNodesMax ? 0 : queues_[slot].large_bytes);
   }
 
   size_t queued_bytes(PeerId to) const override {
@@ -70,10 +69,11 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
     runtime::Instant sent;
     Channel channel;
     Bytes payload;
+    bool large;
   };
   struct Queue {
     std::deque<Frame> frames;  // a timer is set while there are any
-    size_t bytes = 0;
+    size_t bytes = 0, large_bytes = 0;
   };
   // How soon frames that wait notice a shorter delay.
   static constexpr runtime::Duration kRecheck = std::chrono::milliseconds(50);
@@ -90,6 +90,27 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
     return static_cast<size_t>(std::ranges::find(peers_, peer) - peers_.begin());
   }
 
+  void pass(PeerId to, Frame frame) {
+    if (frame.large) return real_.send_large(to, frame.channel, std::move(frame.payload));
+    real_.send(to, frame.channel, std::move(frame.payload));
+  }
+
+  void delay(PeerId to, Frame frame) {
+    const size_t slot = slot_of(to);
+    if (slot == kDemoNodesMax) return pass(to, std::move(frame));
+    const FaultBoard::Link& link = board_.hosts[self_].to[slot];
+    if (link.cut) return;
+    Queue& queue = queues_[slot];
+    const bool idle = queue.frames.empty();
+    if (idle && link.delay_ms == 0) return pass(to, std::move(frame));
+    size_t& bytes = frame.large ? queue.large_bytes : queue.bytes;
+    const size_t most = frame.large ? limits::kPeerLargeBytesMax : limits::kPeerQueueBytesMax;
+    if (bytes + frame.payload.size() > most) return;
+    bytes += sizeof(Frame) + frame.payload.size();
+    queue.frames.push_back(std::move(frame));
+    if (idle) release(slot);
+  }
+
   void release(size_t slot) {
     const FaultBoard::Link& link = board_.hosts[self_].to[slot];
     const runtime::Instant now = executor_.now();
@@ -100,8 +121,8 @@ class FaultyNetwork final : public runtime::Network, private runtime::Greeter {
         executor_.schedule_at(std::min(due, now + kRecheck), [this, slot] { release(slot); });
         return;
       }
-      queue.bytes -= sizeof(Frame) + frame.payload.size();
-      if (!link.cut) real_.send(peers_[slot], frame.channel, std::move(frame.payload));
+      (frame.large ? queue.large_bytes : queue.bytes) -= sizeof(Frame) + frame.payload.size();
+      if (!link.cut) pass(peers_[slot], std::move(frame));
     }
   }
 
