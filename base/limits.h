@@ -7,11 +7,13 @@
 
 namespace quorate::limits {
 
-// LMDB's compile-time key limit is 511 bytes; the store adds a keyspace byte, and history keys 8
-// more.
-inline constexpr size_t kKeyBytesMax = 480;
-// One row, and so one value of the store.
-inline constexpr size_t kValueBytesMax = 16u << 20;
+// The key of a row or of an index entry; PostgreSQL's bound for an index row.
+inline constexpr size_t kKeyBytesMax = 8191;
+// One row, and so one value of the store: a column of 64 MiB, and room for others.
+inline constexpr size_t kValueBytesMax = 65u << 20;
+// Both below cluster version 4. Release 0.2 hands keys to LMDB whole, which takes 511 bytes.
+inline constexpr size_t kOldKeyBytesMax = 480;
+inline constexpr size_t kOldValueBytesMax = 16u << 20;
 // One frame between nodes; larger ones are a protocol error that costs the connection.
 inline constexpr size_t kFrameBytesMax = 64u << 20;
 // Bytes queued to one peer; beyond it one-way messages are dropped (Raft repeats) and calls fail at

@@ -3,7 +3,7 @@
 namespace quorate {
 namespace {
 
-// A log entry (limits::kEntryBytesMax) is the largest block that a statement makes other layers need.
+// About half of the reserve. Only the entries and messages of the largest rows are larger.
 constexpr size_t kFromReserveBytesMax = 33u << 20;
 
 constinit MemoryReserve* memory_reserve = nullptr;

@@ -29,9 +29,16 @@ class VersionGate {
   void raise(Version to) {
     if (!active(to)) version_.store(to, std::memory_order_relaxed);
   }
+  // True as well once this node has promised it: others may have heard first, and written by it.
+  bool may_be_active(Version wanted) const {
+    return active(wanted) || promised_.load(std::memory_order_relaxed) >= wanted;
+  }
+  void promise(Version to) {
+    if (!may_be_active(to)) promised_.store(to, std::memory_order_relaxed);
+  }
 
  private:
-  std::atomic<Version> version_ = Version::kNone;
+  std::atomic<Version> version_ = Version::kNone, promised_ = Version::kNone;
 };
 
 }  // namespace quorate

@@ -305,7 +305,8 @@ std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& tabl
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
   constexpr int kTries = 20;
   for (Bytes& key : keys) {
-    key = range::keys::split_point(std::move(key), limits::kKeyBytesMax);
+    key =
+        range::keys::split_point(std::move(key), range::keys::written_bytes_max(node_.txn().gate));
     for (int attempt = 0;; ++attempt) {
       CO_ASSIGN_OR_RETURN(range::RangeDescriptor descriptor,
                           co_await node_.router().locate(key, {}));

@@ -1,5 +1,6 @@
 #include "range/keys.h"
 
+#include "base/limits.h"
 #include "base/ordered_encoding.h"
 #include "range/descriptor.h"
 
@@ -17,6 +18,16 @@ std::string RangeDescriptor::to_string() const {
 }
 
 namespace keys {
+
+size_t written_bytes_max(const VersionGate* gate) {
+  const bool may_be_long = gate == nullptr || gate->active(Version::kThirdRelease);
+  return may_be_long ? limits::kKeyBytesMax : limits::kOldKeyBytesMax;
+}
+
+size_t stored_bytes_max(const VersionGate* gate) {
+  const bool may_be_long = gate == nullptr || gate->may_be_active(Version::kThirdRelease);
+  return may_be_long ? limits::kKeyBytesMax : limits::kOldKeyBytesMax;
+}
 
 Bytes directory_key(BytesView start) {
   Bytes key(1, kDirectoryPrefix);

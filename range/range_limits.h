@@ -19,7 +19,8 @@ struct RangeLimits {
   size_t publish_bytes = limits::kPublishBytesMax;
   size_t gc_records = limits::kGcRecordsMax;
   size_t cleared_rows = limits::kClearedRowsMax;
-  size_t get_bytes = 4u << 20;  // of a get's answer, without its last row (range/large_gets.h)
+  size_t entry_bytes = 8u << 20;  // a larger command goes in pieces (range/store/replica_pieces.cc)
+  size_t get_bytes = 4u << 20;    // of a get's answer, without its last row (range/large_gets.h)
 };
 
 }  // namespace quorate::range

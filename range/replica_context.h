@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/status.h"
+#include "base/version.h"
 #include "range/api.h"
 #include "range/command.h"
 #include "range/descriptor.h"
@@ -64,6 +65,8 @@ class ReplicaContext {
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
   virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;
+  // False if no node can have heard of that cluster version yet.
+  virtual bool may_be_active(Version) const { return true; }
   virtual size_t get_bytes_max() const { return limits().get_bytes; }
 };
 

@@ -11,6 +11,9 @@ namespace {
 
 constexpr size_t kDamagedMax = 16;  // told of a checkpoint
 
+// What a row's entry of history counts for in a sweep, which holds the keys that it will remove.
+size_t sweep_weight(BytesView key) { return 1 + key.size() / 512; }
+
 void note_damaged(BytesView stored, CheckpointOutput& output) {
   if (output.damaged.size() < kDamagedMax) output.damaged.emplace_back(stored);
 }
@@ -29,7 +32,6 @@ class RowWriter {
 
   Status write(const MemRow& row) {
     StoredKey at(Keyspace::kRow, row.key);
-    CHECK(at.fits());
     RETURN_IF_ERROR(gather(row, at));
     const StoredVersion& newest = versions_.front();
     const Timestamp threshold = thresholds_.at(row.key);
@@ -83,7 +85,7 @@ class RowWriter {
   }
 
   Status put_history(BytesView key, Timestamp ts) {
-    ++output_.history_written;
+    output_.history_written += sweep_weight(key);
     return writer_.put(StoredKey(key, ts), encoded_);
   }
 
@@ -140,7 +142,6 @@ class RowWriter {
 
 Status write_plain(Keyspace keyspace, const MemRow& row, CheckpointWriter& writer, Bytes& encoded) {
   StoredKey at(keyspace, row.key);
-  CHECK(at.fits());
   if (row.newest->deleted) return writer.remove(at);
   encode_plain(keyspace, row.key, row.newest->value, encoded);
   return writer.put(at, encoded);
@@ -204,7 +205,7 @@ Status sweep_history(GcThresholds::Sweep& sweep, size_t& budget, CheckpointWrite
         has_newer = false;
       }
     }
-    ++looked;
+    looked += sweep_weight(key);
     if (damaged) continue;
     // The reminder of the current tombstone is its own successor; it stays with it.
     bool reminder = has_newer && newer == ts;

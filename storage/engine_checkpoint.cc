@@ -99,6 +99,7 @@ runtime::Task<Status> EngineImpl::flush() {
   if (frozen_ == nullptr) {
     frozen_ = active_;
     active_ = std::make_shared<Memtable>();
+    large_growth_ = 0;
     for (ViewOfCore& now : now_) now.view.reset();
     room_.wake_all();
   }
@@ -115,7 +116,8 @@ runtime::Task<Status> EngineImpl::flush() {
     size_t rows = options_.checkpoint_rows;
     if (runtime::memory_is_short()) {
       rows = std::min(rows, 1 + memtable->rows() * kShortPartBytes / (memtable->bytes() + 1));
-      runtime::make_room(std::min(memtable->bytes(), limits::kValueBytesMax) + 2 * kShortPartBytes);
+      runtime::make_room(std::min(memtable->bytes(), limits::kOldValueBytesMax) +
+                         2 * kShortPartBytes);
     }
     part->rows_until = next = advance(next, rows);
     if (next == nullptr || options_.planted.seal_before_rows) {

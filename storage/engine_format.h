@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -21,9 +22,8 @@ inline constexpr uint64_t kStoreFormat = 1;
 inline constexpr char kHistory = 'h';
 inline constexpr char kMeta = 'm';
 inline constexpr size_t kHistorySuffix = 8;
-inline constexpr size_t kStoredKeyBytesMax = 511;  // LMDB's
 
-// A stored key made on the stack. `fits()` is false for what can't be stored, so is not there.
+// A stored key, made on the stack unless it is long.
 class StoredKey {
  public:
   StoredKey(char keyspace, BytesView key) { set(keyspace, key); }
@@ -31,21 +31,25 @@ class StoredKey {
   // Of history: sorts the newest first.
   StoredKey(BytesView key, Timestamp ts) {
     set(kHistory, key);
-    if (!fits()) return;
     for (int i = 0; i < 8; ++i) bytes_[size_++] = static_cast<char>(~ts.packed >> (56 - 8 * i));
   }
-  bool fits() const { return size_ > 0; }
+  StoredKey(const StoredKey&) = delete;
   BytesView view() const { return BytesView(bytes_, size_); }
   operator BytesView() const { return view(); }
 
  private:
   void set(char keyspace, BytesView key) {
-    if (key.size() + 1 + kHistorySuffix > kStoredKeyBytesMax) return;
+    size_ = key.size() + 1;
+    if (size_ + kHistorySuffix > sizeof short_) {
+      long_ = std::make_unique_for_overwrite<char[]>(size_ + kHistorySuffix);
+      bytes_ = long_.get();
+    }
     bytes_[0] = keyspace;
     std::copy(key.begin(), key.end(), bytes_ + 1);
-    size_ = key.size() + 1;
   }
-  char bytes_[kStoredKeyBytesMax];
+  char short_[512];
+  std::unique_ptr<char[]> long_;
+  char* bytes_ = short_;
   size_t size_ = 0;
 };
 

@@ -88,6 +88,13 @@ TEST(StoreFormat, publishing_a_run_is_frozen) {
   EXPECT_FALSE(reader.next());
 }
 
+TEST(StoreFormat, pieces_of_a_large_command_are_frozen) {
+  WriteBatch batch;
+  batch.put_piece(RangeId(258), 3, "p");
+  batch.join(RangeId(258), 3);
+  EXPECT_EQ(to_hex(batch.bytes()), "03720a00000000000001026c030170060a00000000000001026c03");
+}
+
 TEST(StoreFormat, a_stored_row_that_has_changed_is_told) {
   Bytes version, plain;
   encode_version("row", {Timestamp(5), false, "value"}, version);

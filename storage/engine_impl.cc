@@ -11,6 +11,7 @@
 #include "runtime/store_lock.h"
 #include "storage/engine_format.h"
 #include "storage/format_file.h"
+#include "storage/key_chain.h"
 #include "storage/run_body.h"
 
 namespace quorate::storage {
@@ -27,7 +28,7 @@ EngineImpl::EngineImpl(runtime::Env& env, EngineOptions options,
                        std::unique_ptr<CheckpointStore> checkpoint)
     : env_(env),
       options_(std::move(options)),
-      checkpoint_(std::move(checkpoint)),
+      checkpoint_(with_long_keys(std::move(checkpoint), options_.planted)),
       active_(std::make_shared<Memtable>()),
       turn_(*env.executor, 1),
       room_(*env.executor),
@@ -134,29 +135,62 @@ void EngineImpl::apply(RangeId range, LogIndex index, std::shared_ptr<const Byte
   ++sequence_;
   const size_t before = active_->bytes();
   if (!operations.empty()) active_->retain(std::move(payload));
-  WriteBatchReader reader(operations);
-  while (reader.next()) {
-    CHECK(StoredKey(reader.keyspace, reader.key).fits());
-    if (reader.op == WriteBatch::Op::kPublishRun) {
-      Status published = publish_run(reader.key, reader.ts);
-      if (published.ok()) continue;
-      (void)note_failure(
-          published.with_context(fmt::format("r{}: entry {}", range.value, index.value)));
-      return;
-    }
-    bool deleted =
-        reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
-    active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
-  }
-  if (!reader.status().ok()) {
-    (void)note_failure(
-        reader.status().with_context(fmt::format("r{}: entry {}", range.value, index.value)));
+  if (Status done = apply_operations(operations); !done.ok()) {
+    (void)note_failure(done.with_context(fmt::format("r{}: entry {}", range.value, index.value)));
     return;
   }
   applied_[range] = index;
   active_->applied[range] = index;
-  largest_growth_ = std::max(largest_growth_, active_->bytes() - before);
+  const size_t growth = active_->bytes() - before;
+  largest_growth_ = std::max(largest_growth_, growth);
+  if (growth > limits::kOldValueBytesMax) large_growth_ = std::max(large_growth_, growth);
   if (memtable_full()) start_checkpoint();
+}
+
+Status EngineImpl::apply_operations(BytesView operations) {
+  WriteBatchReader reader(operations);
+  while (reader.next()) {
+    if (reader.op == WriteBatch::Op::kPublishRun) {
+      RETURN_IF_ERROR(publish_run(reader.key, reader.ts));
+    } else if (reader.op == WriteBatch::Op::kJoin) {
+      RETURN_IF_ERROR(join_pieces(reader.key));
+    } else {
+      const bool deleted =
+          reader.op == WriteBatch::Op::kDeleteVersion || reader.op == WriteBatch::Op::kDelete;
+      active_->put(reader.keyspace, reader.key, reader.ts, sequence_, reader.value, deleted);
+    }
+  }
+  return reader.status();
+}
+
+// `last` is the key of the last piece, and ends with its number. Those behind it are left from a
+// command that broke off.
+Status EngineImpl::join_pieces(BytesView last) {
+  const size_t count = static_cast<unsigned char>(last.back()) + size_t{1};
+  const std::unique_ptr<ReadView> now = view();
+  auto joined = std::make_shared<Bytes>();
+  Bytes key(last), keys;
+  for (size_t n = 0; n <= UINT8_MAX; ++n) {
+    key.back() = static_cast<char>(n);
+    auto looked = now->plain(Keyspace::kRange, key);
+    if (n >= count && looked.ok() && !looked->has_value()) break;
+    keys += key;
+    if (n >= count) continue;
+    if (looked.status().code() == StatusCode::kCorruption)
+      damaged_key_ = StoredKey(Keyspace::kRange, key).view();
+    ASSIGN_OR_RETURN(const auto piece, std::move(looked));
+    if (!piece) return corruption("a piece of a large write is missing");
+    if (n == 0) joined->reserve(piece->size() * count);
+    joined->append(*piece);
+  }
+  const auto removed = std::make_shared<const Bytes>(std::move(keys));
+  active_->retain(removed);
+  for (size_t at = 0; at < removed->size(); at += last.size()) {
+    active_->put(Keyspace::kRange, BytesView(*removed).substr(at, last.size()), Timestamp(),
+                 sequence_, {}, true);
+  }
+  active_->retain(joined);
+  return apply_operations(*joined);
 }
 
 // The run's rows stay where they are: in the entry that brought them where the active memtable
@@ -223,12 +257,13 @@ void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
 
 // Also while the checkpoint that will freeze it waits for its turn.
 bool EngineImpl::write_stalled() const {
-  return (frozen_ != nullptr || checkpointing_) && memtable_full();
+  return (frozen_ != nullptr || checkpointing_) && memtable_full() &&
+         (large_growth_ == 0 || stalling_bytes() >= options_.memtable_bytes);
 }
 
 bool EngineImpl::apply_stalled() const {
   return (frozen_ != nullptr || checkpointing_) &&
-         active_->bytes() >= 2 * options_.memtable_bytes && !options_.planted.apply_without_limit;
+         stalling_bytes() >= 2 * options_.memtable_bytes && !options_.planted.apply_without_limit;
 }
 
 Engine::MemtableUse EngineImpl::memtable_use() const {

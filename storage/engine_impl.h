@@ -55,6 +55,9 @@ class EngineImpl : public Engine {
   runtime::Task<Status> empty_spool();
 
   void renew_readers();  // after a write to the checkpoint
+  Status apply_operations(BytesView operations);
+  Status join_pieces(BytesView last);
+  size_t stalling_bytes() const { return active_->bytes() - large_growth_; }
   Status publish_run(BytesView key, Timestamp ts);
 
   // engine_checkpoint.cc
@@ -94,6 +97,8 @@ class EngineImpl : public Engine {
   };
   std::vector<ViewOfCore> now_;  // by runtime::CoreId
   size_t largest_growth_ = 0;    // of the memtable, by one entry
+  // What the largest row of the active memtable took, if it is large. It stalls nobody.
+  size_t large_growth_ = 0;
   uint64_t sequence_ = 0;
   std::map<RangeId, LogIndex> applied_, checkpointed_;
   GcThresholds thresholds_;

@@ -13,8 +13,9 @@
 namespace quorate::storage {
 namespace {
 
-constexpr size_t kClearedAtOnce = 20'000;  // keys of one transaction
-constexpr char kStaging = 'x';             // stored keys of snapshots under way, by receiver
+constexpr size_t kClearedAtOnce = 20'000;   // keys of one transaction
+constexpr size_t kHeldBytesMax = 8u << 20;  // of the records that one step copies, about
+constexpr char kStaging = 'x';              // stored keys of snapshots under way, by receiver
 
 Bytes staging_prefix(uint32_t receiver) {
   Bytes out(1, kStaging);
@@ -52,16 +53,18 @@ runtime::Task<Status> EngineImpl::clear_span(RangeId range, KeySpan span) {
     Turn turn(turn_);
     auto step = [spans, done, range, span](CheckpointWriter& w, BucketEditor& buckets) {
       std::vector<Bytes> doomed;
+      size_t bytes = 0;
+      const auto has_room = [&] { return doomed.size() < kClearedAtOnce && bytes < kHeldBytesMax; };
       for (const StoredSpan& s : *spans) {
         std::unique_ptr<CheckpointCursor> cursor = w.cursor();
         bool more = cursor->seek(s.start);
-        for (; more && doomed.size() < kClearedAtOnce; more = cursor->next()) {
+        for (; more && has_room(); more = cursor->next()) {
           if (!s.end.empty() && cursor->key() >= s.end) break;
-          doomed.emplace_back(cursor->key());
+          bytes += doomed.emplace_back(cursor->key()).size();
         }
       }
       for (const Bytes& key : doomed) RETURN_IF_ERROR(w.remove(key));
-      *done = doomed.size() < kClearedAtOnce;
+      *done = has_room();
       buckets.recount(span);
       if (!*done) return Status();
       RETURN_IF_ERROR(w.remove(meta_applied_key(range)));
@@ -312,9 +315,11 @@ Status EngineImpl::Receiver::move_in(CheckpointWriter& w, const Bytes& prefix,
     {
       std::unique_ptr<CheckpointCursor> cursor = w.cursor();
       bool more = cursor->seek(at);
-      for (; more && run.size() < kRun; more = cursor->next()) {
+      for (size_t bytes = 0; more && run.size() < kRun && bytes < kHeldBytesMax;
+           more = cursor->next()) {
         if (!cursor->key().starts_with(prefix)) break;
         run.emplace_back(cursor->key(), cursor->value());
+        bytes += cursor->key().size() + cursor->value().size();
       }
     }
     if (run.empty()) break;

@@ -478,6 +478,34 @@ TEST(Engine, statistics_follow_the_rows_and_the_middle_key_halves_them) {
 }
 
 // Runs are laid and published at any time between checkpoints, crashes and snapshots.
+TEST(Engine, pieces_become_one_write_and_take_older_ones_along) {
+  testing::StoreWorld s(1);
+  ASSERT_TRUE(s.open().ok());
+  const RangeId range(1);
+  const auto lay = [&](uint8_t number, BytesView bytes) {
+    WriteBatch piece;
+    piece.put_piece(range, number, bytes);
+    s.commit(range, piece);
+  };
+  for (uint8_t n = 0; n < 4; ++n) lay(n, "of a write that broke off");
+  WriteBatch whole, last;
+  whole.put_version("row", Timestamp(5), "value");
+  lay(0, BytesView(whole.bytes()).substr(0, 7));
+  ASSERT_TRUE(s.checkpoint().ok());
+  lay(1, BytesView(whole.bytes()).substr(7));
+  EXPECT_FALSE(s.engine->view()->newest("row")->has_value());
+  last.join(range, 1);
+  s.commit(range, last);
+  ASSERT_TRUE(s.sync().ok());
+  s.crash();
+  ASSERT_TRUE(s.open().ok());
+  ASSERT_TRUE(s.replay(range).ok());
+  const auto view = s.engine->view();
+  EXPECT_EQ(view->newest("row")->value().value, "value");
+  EXPECT_FALSE(
+      view->plains(Keyspace::kRange, KeySpan::prefix(range_record_prefix(range)))->valid());
+}
+
 TEST(Engine, runs_become_versions_wherever_their_rows_lie) {
   for (uint64_t seed = 1; seed <= 40; ++seed) {
     runtime::Random random(seed);

@@ -12,15 +12,12 @@ KeyMerge::KeyMerge(const ViewSources& sources, Keyspace keyspace, KeySpan span, 
   }
   cursor_ = sources.reader->cursor();
   if (!reverse_) {
-    StoredKey start(keyspace, span_.start);
-    load_disk(start.fits() && cursor_->seek(start));
+    load_disk(cursor_->seek(StoredKey(keyspace, span_.start)));
   } else if (span_.end.empty()) {
     char after = static_cast<char>(keyspace_ + 1);
     load_disk(cursor_->seek_before(BytesView(&after, 1)));
   } else {
-    Bytes end = Bytes(1, keyspace_) + span_.end;
-    end.resize(std::min(end.size(), kStoredKeyBytesMax));
-    load_disk(cursor_->seek_before(end));
+    load_disk(cursor_->seek_before(StoredKey(keyspace, span_.end)));
   }
   pick();
 }

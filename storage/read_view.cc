@@ -8,7 +8,6 @@ namespace quorate::storage {
 
 Result<std::optional<Version>> CheckpointRows::from_history(BytesView key, Timestamp ts) {
   StoredKey at(key, ts);
-  if (!at.fits()) return std::optional<Version>();
   if (history_ == nullptr) history_ = reader_.cursor();
   BytesView prefix = at.view().substr(0, at.view().size() - kHistorySuffix);
   StoredKey last(key, Timestamp());
@@ -38,8 +37,7 @@ Result<std::optional<Version>> CheckpointRows::resolve(BytesView key, BytesView 
 
 Result<std::optional<Version>> CheckpointRows::get(BytesView key, Timestamp ts) {
   StoredKey at(Keyspace::kRow, key);
-  std::optional<BytesView> current;
-  if (at.fits()) current = reader_.get(at);
+  const std::optional<BytesView> current = reader_.get(at);
   if (!current) {
     RETURN_IF_ERROR(reader_.status());
     return std::optional<Version>();
@@ -74,8 +72,7 @@ Result<std::optional<BytesView>> View::plain(Keyspace keyspace, BytesView key) {
       return std::optional<BytesView>(checked->second);
   }
   StoredKey at(keyspace, key);
-  std::optional<BytesView> stored;
-  if (at.fits()) stored = sources_.reader->get(at);
+  const std::optional<BytesView> stored = sources_.reader->get(at);
   if (!stored) {
     RETURN_IF_ERROR(sources_.reader->status());
     return std::optional<BytesView>();

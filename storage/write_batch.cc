@@ -29,6 +29,11 @@ bool take_field(BytesView& in, BytesView& field) {
   return true;
 }
 
+// Frozen: on disk. No record of range/keys.h has this letter.
+Bytes piece_key(RangeId range, uint8_t number) {
+  return range_record_prefix(range) + 'l' + static_cast<char>(number);
+}
+
 bool is_plain(uint8_t keyspace) {
   for (Keyspace k : kKeyspaces) {
     if (static_cast<uint8_t>(k) == keyspace) return k != Keyspace::kRow;
@@ -77,6 +82,16 @@ void WriteBatch::publish_run(BytesView key, Timestamp ts) {
   ++count_;
 }
 
+void WriteBatch::put_piece(RangeId range, uint8_t number, BytesView bytes) {
+  put(Keyspace::kRange, piece_key(range, number), bytes);
+}
+
+void WriteBatch::join(RangeId range, uint8_t last) {
+  bytes_.push_back(static_cast<char>(Op::kJoin));
+  put_field(piece_key(range, last), bytes_);
+  ++count_;
+}
+
 void WriteBatch::append(const WriteBatch& other) {
   bytes_.append(other.bytes_);
   count_ += other.count_;
@@ -93,7 +108,12 @@ bool WriteBatchReader::next() {
   bool versioned = op == WriteBatch::Op::kPutVersion || op == WriteBatch::Op::kDeleteVersion ||
                    op == WriteBatch::Op::kPublishRun;
   bool plain = op == WriteBatch::Op::kPut || op == WriteBatch::Op::kDelete;
-  if (!versioned && !plain) return bad();
+  if (!versioned && !plain) {
+    keyspace = Keyspace::kRange;
+    ts = Timestamp();
+    value = {};
+    return (op == WriteBatch::Op::kJoin && take_field(rest_, key) && !key.empty()) || bad();
+  }
   keyspace = op == WriteBatch::Op::kPublishRun ? Keyspace::kRun : Keyspace::kRow;
   if (plain) {
     if (rest_.empty() || !is_plain(static_cast<uint8_t>(rest_.front()))) return bad();

@@ -44,7 +44,8 @@ class WriteBatch {
     kDeleteVersion = 2,
     kPut = 3,
     kDelete = 4,
-    kPublishRun = 5
+    kPublishRun = 5,
+    kJoin = 6  // cluster version 4
   };
 
   void put_version(BytesView key, Timestamp ts, BytesView value);
@@ -53,6 +54,10 @@ class WriteBatch {
   void remove(Keyspace keyspace, BytesView key);
   // The rows of the run under `key` become versions at `ts`, and the run goes. It must be there.
   void publish_run(BytesView key, Timestamp ts);
+  // A part of the bytes of another batch, kept as a record of the range.
+  void put_piece(RangeId range, uint8_t number, BytesView bytes);
+  // Applies the batch that pieces 0 to `last` make up, and removes all pieces of the range.
+  void join(RangeId range, uint8_t last);
   void append(const WriteBatch& other);
 
   bool empty() const { return bytes_.empty(); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
 #include "base/mark.h"
 #include "txn/ender.h"
 #include "txn/retry.h"
@@ -39,6 +40,11 @@ Committer::Committer(TxnChannel& channel, CommitWork work)
                              [](const RowWrite& w, const Bytes& k) { return w.key < k; });
   bool written = at != work_.writes.end() && at->key == first && !first.empty();
   anchor_ = written ? first : work_.writes.front().key;
+  // Every intent holds a copy of it.
+  if (anchor_.size() > limits::kOldKeyBytesMax)
+    anchor_ = std::ranges::min_element(work_.writes, {}, [](const RowWrite& w) {
+                return w.key.size();
+              })->key;
 }
 
 std::vector<Bytes> Committer::keys() const {

@@ -23,8 +23,8 @@ using storage::RunRow;
 
 namespace {
 
-// Runs that are on their way beside each other.
-constexpr size_t kBeside = 4;
+// Runs that are on their way beside each other, and the bytes after which no further one goes.
+constexpr size_t kBeside = 4, kBesideBytes = 8u << 20;
 // A run is checked, and later published, in one step of the store. But a range takes only so many
 // runs (limits::kRangeRunsMax), so those of a very large load are bounded by their bytes alone.
 constexpr size_t kRunRowsMax = 2048, kShortRunsMax = 2000;
@@ -212,11 +212,21 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
       CO_RETURN_IF_ERROR(co_await cut_pile(&pile, entry.first.size(), &cuts, numbers, fixed));
     }
     if (cuts.empty()) co_return Status();
-    if (!begun_) CO_RETURN_IF_ERROR(co_await begin(cuts.front().first));
+    if (!begun_) {
+      // Every later lock holds a copy of the anchor.
+      const auto length = [](const Cut& c) {
+        return std::max(c.first.size(), limits::kOldKeyBytesMax);
+      };
+      Bytes anchor = std::ranges::min_element(cuts, {}, length)->first;
+      CO_RETURN_IF_ERROR(co_await begin(std::move(anchor)));
+    }
     for (size_t i = 0; i < cuts.size();) {
       std::vector<Task<Status>> sends;
-      for (; i < cuts.size() && sends.size() < kBeside; ++i)
+      for (size_t bytes = 0; i < cuts.size() && sends.size() < kBeside && bytes < kBesideBytes;
+           ++i) {
+        bytes += cuts[i].body.size();
         sends.push_back(after_yields(&executor, sends.size() + 1, lay(std::move(cuts[i]))));
+      }
       std::vector<Status> sent = co_await runtime::when_all(executor, std::move(sends));
       for (Status& s : sent) {
         if (!s.ok()) co_return std::move(s);

@@ -20,7 +20,10 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
   if (range::keys::in_index_form(key))
     return load(range::keys::stored_key(key), value, must_be_absent);
   RETURN_IF_ERROR(usable(true));
-  RETURN_IF_ERROR(WriteBuffer::check_sizes(key, value));
+  RETURN_IF_ERROR(buffer_.check_sizes(key, value));
+  // Rows that wait have offsets of 32 bits.
+  if (runs_.bytes() > size_t{1} << 30)
+    return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
   RETURN_IF_ERROR(runtime::check_room_for_writes(runs_.bytes(), key.size() + value.size()));
   loading_ = true;
   runs_.add({key, value, false, must_be_absent, std::nullopt});

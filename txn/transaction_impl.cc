@@ -30,7 +30,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
     : options_(options),
       channel_(node),
       refresher_(channel_),
-      buffer_(node.options.buffer_bytes_max),
+      buffer_(node.options.buffer_bytes_max, node.options.gate),
       runs_(channel_),
       reads_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax),
       checks_(limits::kTxnReadSpansMax, limits::kTxnReadBytesMax) {

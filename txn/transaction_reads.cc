@@ -44,7 +44,19 @@ bool passed_over(const ReadOptions& options, const RowSet& rows, size_t row) {
          !rows.present(row);
 }
 
-bool too_long(BytesView key) { return key.size() > limits::kKeyBytesMax; }
+// No row has such a key.
+bool too_long(BytesView key, const VersionGate* gate) {
+  return key.size() > limits::kOldKeyBytesMax && key.size() > range::keys::stored_bytes_max(gate);
+}
+
+// One byte more than any stored key has tells as much as a longer bound, which release 0.2 misreads.
+void shorten_bounds(KeySpan* span, const VersionGate* gate) {
+  for (Bytes* bound : {&span->start, &span->end})
+    if (too_long(*bound, gate)) bound->resize(range::keys::stored_bytes_max(gate) + 1);
+}
+
+// Every lock and intent holds a copy of the anchor.
+bool is_long_anchor(BytesView key) { return key.size() > limits::kOldKeyBytesMax + 1; }
 
 Task<Status> let_others_run(TxnChannel* channel) {
   co_await runtime::yield(channel->node().sender.executor());
@@ -66,7 +78,7 @@ std::vector<Request> one(Request request) {
 }  // namespace
 
 bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
-  if (too_long(key)) {
+  if (too_long(key, channel_.node().options.gate)) {
     out.add_absent(key, Timestamp());
     return true;
   }
@@ -149,7 +161,7 @@ void TransactionImpl::log_lock(const KeySpan& span) {
 
 void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key,
                                      LockMode lock) {
-  if (is_exclusive(lock) && channel_.header.anchor.empty()) {
+  if (is_exclusive(lock) && channel_.header.anchor.empty() && !is_long_anchor(first_key)) {
     channel_.header.anchor.assign(first_key);
   }
   for (const auto& [known, span] : locked_ranges_) {
@@ -186,7 +198,9 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     if (channel_.obstacle != nullptr) channel_.obstacle->key = key;
     return fail(lock_lost(key));
   }
-  if (locked_bytes_ + key.size() + 64 > limits::kTxnLockedBytesMax) {
+  const Bytes& anchor = channel_.header.anchor;
+  const size_t anchors = is_long_anchor(anchor) ? locked_keys_.size() * anchor.size() / 8 : 0;
+  if (locked_bytes_ + anchors + key.size() + 64 > limits::kTxnLockedBytesMax) {
     return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
@@ -255,7 +269,9 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   }
   // What is read beside own runs is confirmed, which waits.
   if (runs_.active() || !usable(options.lock != LockMode::kNone).ok()) return false;
-  if (std::ranges::any_of(keys, too_long)) return false;
+  for (const Bytes& key : keys) {
+    if (too_long(key, channel_.node().options.gate)) return false;
+  }
   if (buffer_.empty()) return try_get_in_range(keys, options, out);
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
@@ -508,6 +524,7 @@ std::optional<KeySpan> TransactionImpl::span_to_observe(const ScanOptions& optio
 Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* rest) {
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
+  shorten_bounds(&options.span, channel_.node().options.gate);
   RangeSender& sender = channel_.node().sender;
   if (std::optional<KeySpan> span = span_to_observe(options, sender.cached(options.span.start))) {
     co_await observe_clocks(&channel_, std::move(*span));

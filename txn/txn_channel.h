@@ -46,7 +46,7 @@ class TxnChannel {
   using Observed = std::vector<std::pair<StoreId, Timestamp>>;
   // For a statement that is suspended and resumed, or run again.
   Observed exchange_observed(Observed other) { return std::exchange(observed_, std::move(other)); }
-  NodeParts& node() { return node_; }
+  NodeParts& node() const { return node_; }
 
  private:
   bool has_observed(StoreId store) const;

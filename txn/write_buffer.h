@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/span.h"
 #include "base/status.h"
+#include "base/version.h"
 #include "range/api.h"
 
 namespace quorate::txn {
@@ -29,9 +30,11 @@ class WriteBuffer {
     Bytes value;
   };
 
-  explicit WriteBuffer(size_t bytes_max) : bytes_max_(bytes_max) {}
+  // `gate` decides the limits of keys and values; null: those of the newest cluster version.
+  explicit WriteBuffer(size_t bytes_max, const VersionGate* gate = nullptr)
+      : gate_(gate), bytes_max_(bytes_max) {}
   // 54000 where a key or a row is too large to be stored.
-  static Status check_sizes(BytesView key, BytesView value);
+  Status check_sizes(BytesView key, BytesView value) const;
 
   Status put(BytesView key, BytesView value, range::ColumnSet changed,
              std::optional<Timestamp> base);
@@ -123,6 +126,7 @@ class WriteBuffer {
     return v.sequence > statement_ && (marks_.empty() || v.sequence > marks_.back());
   }
 
+  const VersionGate* gate_;
   const size_t bytes_max_;
   Rows rows_;
   Rows forgotten_;               // not freed yet

@@ -62,6 +62,7 @@ runtime::Task<Status> NodeVersion::load(std::string cluster, NodeId node) {
   cluster_ = std::move(cluster);
   node_ = node;
   promised_ = Version(file.promised());
+  gate_.promise(promised_);
   gate_.raise(Version(file.active()));
   for (uint64_t id : file.removed()) removed_.insert(NodeId(id));
   changed();
@@ -99,6 +100,7 @@ runtime::Task<Status> NodeVersion::promise(Version version) {
     saved_ = std::move(content);
   }
   promised_ = version;
+  gate_.promise(version);
   if (store_open_ && !store_fenced_ && version > Version::kProtobuf) {
     CO_RETURN_IF_ERROR(co_await storage::raise_format_file(&env_, options_.store_directory));
     store_fenced_ = true;
@@ -131,6 +133,7 @@ void NodeVersion::changed() {
   greeting_ = std::make_shared<const Bytes>(own_greeting().SerializeAsString());
   const bool ungated = options_.planted.ungated_field && options_.newest >= Version::kFullCatalog;
   if (gate_.active(Version::kFullCatalog) || ungated) rpc_.announced = gate_.version();
+  if (gate_.active(Version::kThirdRelease)) env_.network->allow_pieces();
 }
 
 pb::Greeting NodeVersion::own_greeting() const {

@@ -89,16 +89,17 @@ void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp 
 }
 
 Status check_limits(Evaluation& e, const CommitRows& request) {
+  const bool old = !e.context.may_be_active(Version::kThirdRelease);
+  const size_t key_max = old ? limits::kOldKeyBytesMax : limits::kKeyBytesMax;
+  const size_t value_max = old ? limits::kOldValueBytesMax : limits::kValueBytesMax;
   bool grows = false, changes = false;
   for (const RowWrite& w : request.writes) {
-    if (w.key.size() > limits::kKeyBytesMax)
+    if (w.key.size() > key_max)
       return resource_exhausted("a key of " + std::to_string(w.key.size()) +
-                                " bytes exceeds the maximum of " +
-                                std::to_string(limits::kKeyBytesMax));
-    if (w.value.size() > limits::kValueBytesMax)
+                                " bytes exceeds the maximum of " + std::to_string(key_max));
+    if (w.value.size() > value_max)
       return resource_exhausted("a row of " + std::to_string(w.value.size()) +
-                                " bytes exceeds the maximum of " +
-                                std::to_string(limits::kValueBytesMax));
+                                " bytes exceeds the maximum of " + std::to_string(value_max));
     changes |= !keys::is_vital(w.key);
     grows |= !w.deleted && !keys::is_vital(w.key);
   }

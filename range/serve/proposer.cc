@@ -6,10 +6,12 @@
 namespace quorate::range {
 
 Status Proposer::check_size(const Evaluation& e) {
-  constexpr size_t kBytesMax = limits::kEntryBytesMax / 2;
-  if (e.writes.bytes().size() <= kBytesMax) return Status();
-  return resource_exhausted("a commit to one range exceeds " + std::to_string(kBytesMax) +
-                            " bytes");
+  constexpr size_t kBesideRowBytes = 1u << 20;
+  size_t most = limits::kOldValueBytesMax;
+  if (e.writes.bytes().size() > most && e.context.may_be_active(Version::kThirdRelease))
+    most = limits::kValueBytesMax + kBesideRowBytes;
+  if (e.writes.bytes().size() <= most) return Status();
+  return resource_exhausted("a commit to one range exceeds " + std::to_string(most) + " bytes");
 }
 
 Command Proposer::command_of(Evaluation& e, Term term) {

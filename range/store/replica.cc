@@ -87,11 +87,14 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
   return store_.cluster().coordinator_alive(node, incarnation);
 }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
+bool Replica::may_be_active(Version version) const {
+  return store_.cluster().version().gate().may_be_active(version);
+}
 
 // A node of release 0.2 does not ask again, so it gets all that surely fits into a frame.
 size_t Replica::get_bytes_max() const {
   if (store_.cluster().version().gate().active(Version::kThirdRelease)) return limits().get_bytes;
-  return limits::kFrameBytesMax - limits::kValueBytesMax - (1u << 20);
+  return limits::kFrameBytesMax - limits::kOldValueBytesMax - (1u << 20);
 }
 const PlantedBugs& Replica::planted() const { return store_.options().planted; }
 LogIndex Replica::applied() const { return store_.engine().applied_index(descriptor_.id); }
@@ -194,7 +197,7 @@ void Replica::note_change(const raft::Proposed& proposed) {
   change_index_ = proposed.index;
 }
 
-runtime::Task<Status> Replica::propose(Command command) {
+runtime::Task<Status> Replica::propose_whole(Command command) {
   // The lease may be lost and won again during the wait: the command was evaluated in this one.
   const Term evaluated_in = lease_term_;
   if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger)) {
@@ -493,7 +496,8 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   if (const BytesView prefix = keys::through_prefix(at);
       request.at.empty() && !prefix.empty() && prefix > before.span.start)
     at.resize(prefix.size());
-  at = keys::split_point(std::move(at), limits::kKeyBytesMax);
+  at =
+      keys::split_point(std::move(at), keys::written_bytes_max(&store_.cluster().version().gate()));
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }

@@ -71,6 +71,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
+  bool may_be_active(Version version) const override;
   size_t get_bytes_max() const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
@@ -101,6 +102,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   bool changing() const;
   Status refuse_change() const;
   void note_change(const raft::Proposed& proposed);
+  runtime::Task<Status> propose_whole(Command command);
+  runtime::Task<Status> propose_in_pieces(Command command);
   void name_proposal(Command& command);
   std::shared_ptr<const Bytes> payload_of(Command& command);
   runtime::Task<Status> wait_applied(raft::Proposed proposed,
@@ -125,6 +128,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   std::shared_ptr<Leaseholder> leaseholder_;
   std::unique_ptr<Leaseholder> adopted_;
   std::unique_ptr<ProposalWatch> watch_;
+  std::shared_ptr<runtime::Semaphore> pieces_turn_;  // one command at a time goes in pieces
   GcTrigger gc_;
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index

@@ -136,6 +136,8 @@ void MemoryEngine::apply(RangeId, LogIndex index, std::shared_ptr<const Bytes>,
       case WriteBatch::Op::kDelete:
         plains_[reader.keyspace].erase(Bytes(reader.key));
         break;
+      case WriteBatch::Op::kJoin:
+        UNREACHABLE("only a replica proposes in pieces");
     }
   }
   CHECK(reader.status().ok());

@@ -138,6 +138,9 @@ runtime::Task<Status> Upkeep::update_directory(RangeId range) {
 
 runtime::Task<Status> Upkeep::publish(RangeDescriptor descriptor) {
   const Bytes key = keys::directory_key(descriptor.span.start);
+  // Release 0.2 may have split at such a key.
+  if (key.size() > keys::written_bytes_max(&cluster_.version().gate()))
+    co_return resource_exhausted("its first key exceeds the maximum below cluster version 4");
   CO_ASSIGN_OR_RETURN(SystemKv::Entry entry, co_await router_.system().get(key));
   RangeDescriptor known;
   if (!entry.value.empty()) CO_RETURN_IF_ERROR(decode(entry.value, known));

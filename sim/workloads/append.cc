@@ -16,11 +16,22 @@ using Fate = check::HistoryTxn::Fate;
 Append::Append(Random random)
     : KvWorkload(random),
       keys_(random.chance(0.7) ? 3 + random.below(8) : 20 + random.below(60)),
-      lock_chance_(random.chance(0.5) ? 0.7 : 0.1) {}
+      lock_chance_(random.chance(0.5) ? 0.7 : 0.1),
+      filler_(random.chance(0.15) ? 470 + random.below(1200) : 0) {}
 
-Task<Status> Append::setup(KvNode*) { co_return Status(); }
+Task<Status> Append::setup(KvNode* node) {
+  if (!node->txn().active(Version::kThirdRelease)) filler_ = 0;
+  co_return Status();
+}
 
-Bytes Append::split_key(Random& random) const { return sim_row(kTable, 1 + random.below(keys_)); }
+// Long keys differ at their start in groups of four, and within a group only at their end.
+Bytes Append::row(uint64_t n) const {
+  Bytes key = sim_row(kTable, n);
+  if (filler_ > 0) key.insert(key.size() - 4, filler_, static_cast<char>('a' + n / 4));
+  return key;
+}
+
+Bytes Append::split_key(Random& random) const { return row(1 + random.below(keys_)); }
 
 std::vector<Append::Op> Append::draw(Random& random) const {
   std::vector<Op> ops(1 + random.below(6));
@@ -91,7 +102,7 @@ Task<Status> Append::attempt(KvNode* node, Random* random, txn::Transaction* txn
 Task<Status> Append::run_scan(txn::Transaction* txn, Op op, uint32_t number,
                               std::set<Bytes> written, Trail trail) {
   txn::ScanOptions options;
-  options.span = {sim_row(kTable, op.first), key_successor(sim_row(kTable, op.last))};
+  options.span = {row(op.first), key_successor(row(op.last))};
   options.reverse = op.reverse;
   options.rows_max = 2;
   std::map<Bytes, Bytes> rows;
@@ -112,7 +123,7 @@ Task<Status> Append::run_scan(txn::Transaction* txn, Op op, uint32_t number,
     return out.empty() ? std::string("no rows") : out;
   });
   for (uint64_t k = op.first; k <= op.last; ++k) {
-    const Bytes key = sim_row(kTable, k);
+    const Bytes key = row(k);
     if (!written.contains(key))
       history_.at(number).reads.emplace(key, check::decode_list(rows[key]));
   }
@@ -121,7 +132,7 @@ Task<Status> Append::run_scan(txn::Transaction* txn, Op op, uint32_t number,
 
 Task<Status> Append::run_point(txn::Transaction* txn, Op op, uint32_t number,
                                std::set<Bytes>* written, Trail trail) {
-  const Bytes key = sim_row(kTable, op.first);
+  const Bytes key = row(op.first);
   std::vector<Bytes> keys{key};
   txn::ReadOptions options;
   if (op.append && op.lock) options.lock = txn::LockMode::kExclusive;

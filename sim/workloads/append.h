@@ -26,6 +26,7 @@ class Append : public KvWorkload {
     uint64_t first = 0, last = 0;
   };
   static constexpr uint64_t kTable = 120;
+  Bytes row(uint64_t n) const;
   std::vector<Op> draw(runtime::Random& random) const;
   runtime::Task<Status> attempt(node::KvNode* node, runtime::Random* random, txn::Transaction* txn,
                                 std::vector<Op> ops, uint32_t number, Trail trail);
@@ -36,6 +37,7 @@ class Append : public KvWorkload {
 
   uint64_t keys_;
   double lock_chance_;
+  size_t filler_;  // bytes that make keys long
   check::History history_;
 };
 

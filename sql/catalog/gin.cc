@@ -8,6 +8,7 @@
 #include "base/work_meter.h"
 #include "range/keys.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/key_limit.h"
 #include "values/types/array.h"
 #include "values/types/json.h"
 #include "values/types/key_encoding.h"
@@ -175,10 +176,7 @@ Result<Bytes> gin_key(const TableDescriptor& table, size_t index, uint64_t term,
                       BytesView primary_key) {
   Bytes key = gin_prefix(table, index, term);
   key += primary_key.substr(primary_prefix(table).size());
-  if (key.size() > limits::kKeyBytesMax)
-    return resource_exhausted(fmt::format("index row size {} exceeds maximum {} for index \"{}\"",
-                                          key.size(), limits::kKeyBytesMax,
-                                          table.indexes[index].name));
+  RETURN_IF_ERROR(check_key_size(key));
   return key;
 }
 

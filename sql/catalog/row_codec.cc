@@ -31,6 +31,7 @@
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/key_limit.h"
 #include "sql/catalog/stored_names.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
@@ -108,7 +109,7 @@ class RowCodecImpl final : public RowCodec {
     const IndexLayout& primary = indexes_[0];
     key->assign(primary.prefix);
     append_key(primary, row, *key);
-    RETURN_IF_ERROR(check_key(primary, *key));
+    RETURN_IF_ERROR(check_key_size(*key));
     encode_row(row, *value);
     if (value->size() > limits::kValueBytesMax) {
       return resource_exhausted("row is too big: size " + std::to_string(value->size()) +
@@ -124,7 +125,7 @@ class RowCodecImpl final : public RowCodec {
     key->assign(layout.prefix);
     bool has_null = append_key(layout, row, *key);
     if (!layout.unique || (has_null && layout.nulls_distinct)) append_key(indexes_[0], row, *key);
-    RETURN_IF_ERROR(check_key(layout, *key));
+    RETURN_IF_ERROR(check_key_size(*key));
 
     value->assign(1, kIndexFormat);
     if (layout.unique) append_sized(*value, [&](Bytes& out) { append_key(indexes_[0], row, out); });
@@ -150,7 +151,7 @@ class RowCodecImpl final : public RowCodec {
       const KeyColumn& c = layout.columns[i];
       encode_key(c.type, values[i], c.descending, c.nulls_first, *key);
     }
-    return check_key(layout, *key);
+    return check_key_size(*key);
   }
 
   Status decode_primary(BytesView key, BytesView value, std::span<const uint32_t> wanted,
@@ -323,13 +324,6 @@ class RowCodecImpl final : public RowCodec {
     append(inner);
     put_varint(inner.size(), out);
     out.append(inner);
-  }
-
-  static Status check_key(const IndexLayout& layout, const Bytes& key) {
-    if (key.size() <= limits::kKeyBytesMax) return {};
-    return resource_exhausted("index row size " + std::to_string(key.size()) + " exceeds maximum " +
-                              std::to_string(limits::kKeyBytesMax) + " for index \"" + layout.name +
-                              "\"");
   }
 
   // The header is laid out for one-byte offsets and widened where the row turns out longer.

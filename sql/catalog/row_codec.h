@@ -41,7 +41,7 @@ class RowCodec {
   // The same as positions in the row, by slot.
   virtual std::span<const uint32_t> stored_positions() const = 0;
 
-  // 54000 naming the index where a key is longer than limits::kKeyBytesMax; value limits likewise.
+  // 54000 where a key is longer than limits::kKeyBytesMax; value limits likewise.
   virtual Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const = 0;
   // The entry of a secondary index (position in table().indexes).
   // `row` is followed by the values of the index's expressions, if it has any.

@@ -16,7 +16,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kBatchRows = 512;
+constexpr size_t kBatchRows = 512, kBatchInputBytes = 4u << 20;
 // A COPY of more rows is a load: they are no longer probed and locked one by one.
 constexpr size_t kLoadAfterRows = 4096;
 // Output is cut into CopyData messages: a row each, as PostgreSQL does.
@@ -192,6 +192,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   CopyBatch batch(target.table);
   NewRow loaded;  // its memory serves one row after the other
   bool ended = false;
+  size_t input_bytes = 0;  // since the last batch
   while (!ended) {
     Result<std::optional<BytesView>> piece = co_await call.sink->copy_in_read();
     if (!piece.ok()) {
@@ -202,6 +203,7 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
     }
     CO_RETURN_IF_ERROR(session.cancel.status());
     ended = !piece->has_value();
+    if (!ended) input_bytes += (*piece)->size();
     if (ended)
       reader.end();
     else
@@ -241,12 +243,15 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
       if (loads) {
         CO_RETURN_IF_ERROR(writer.load(row));
         if (writer.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer.relieve_entries());
-        if (++*rows % kBatchRows == 0) CO_RETURN_IF_ERROR(co_await writer.relieve());
+        if (++*rows % kBatchRows != 0 && input_bytes < kBatchInputBytes) continue;
+        input_bytes = 0;
+        CO_RETURN_IF_ERROR(co_await writer.relieve());
         continue;
       }
       batch.rows.push_back(std::move(row));
       batch.lines.push_back(reader.line());
-      if (batch.rows.size() < kBatchRows && !singly) continue;
+      if (batch.rows.size() < kBatchRows && input_bytes < kBatchInputBytes && !singly) continue;
+      input_bytes = 0;
       CO_RETURN_IF_ERROR(co_await copy_batch(&batch, &writer, rows));
     }
   }

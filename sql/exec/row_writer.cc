@@ -4,6 +4,7 @@
 
 #include "base/stack.h"
 #include "range/keys.h"
+#include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
@@ -153,11 +154,15 @@ Status RowWriter::make_entries(std::span<const Datum> row, bool for_removal,
     e.present = false;
     e.base = Timestamp();
     if (i == 0) {
-      RETURN_IF_ERROR(make_primary(row, for_removal, &e));
+      const Status made_key = make_primary(row, for_removal, &e);
+      if (is_too_long_yet(context_.client, e.key)) return old_key_too_long(e.key, index.name);
+      RETURN_IF_ERROR(made_key);
       e.probed = !table.hidden_rowid;
     } else {
-      const auto entry =
+      e.key.clear();
+      auto entry =
           write_.expressions.encode(*write_.codec, i, row, context_.eval, &e.key, &e.value);
+      if (is_too_long_yet(context_.client, e.key)) entry = old_key_too_long(e.key, index.name);
       // A row whose entry can't be computed has none in an index that is still being built.
       if (!entry.ok() &&
           (!for_removal || index.state == SchemaState::kPublic || context_.cancel.cancelled()))

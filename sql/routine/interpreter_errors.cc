@@ -64,7 +64,7 @@ Result<std::string> Interpreter::raise_message(const Step& s) {
     }
     ASSIGN_OR_RETURN(const auto text, evaluate_text(s.arguments[next++]));
     out += text.value_or("<NULL>");
-    if (out.size() > limits::kValueBytesMax)
+    if (out.size() > limits::kOldValueBytesMax)
       return resource_exhausted("message of RAISE is too long");
   }
   return out;

@@ -6,6 +6,7 @@
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_conversion.h"
+#include "sql/catalog/key_limit.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/routines.h"
@@ -338,7 +339,8 @@ class Backfiller {
   }
 
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
-    for (const Entry& e : entries) CO_RETURN_IF_ERROR(txn->load(e.key, e.value, e.unique));
+    for (const Entry& e : entries)
+      CO_RETURN_IF_ERROR(naming_index(txn->load(e.key, e.value, e.unique), e.key));
     Status s = co_await txn->relieve();
     co_return told(txn, std::move(s));
   }
@@ -349,8 +351,7 @@ class Backfiller {
     return taken(key, value);
   }
 
-  // What to say of an entry whose key another row has.
-  Status taken(BytesView key, BytesView value) const {
+  size_t index_of(BytesView key) const {
     TableId table;
     IndexId id;
     BytesView rest;
@@ -358,6 +359,18 @@ class Backfiller {
     CHECK(range::keys::parse_table_key(key, table, id, rest));
     while (index < job_->to->indexes.size() && job_->to->indexes[index].id != id) ++index;
     CHECK(index < job_->to->indexes.size());
+    return index;
+  }
+
+  // The transaction knows the cluster version's limit of keys, but not the index's name.
+  Status naming_index(Status written, BytesView key) const {
+    if (written.ok() || !written.message().starts_with("index row size")) return written;
+    return old_key_too_long(key, job_->to->indexes[index_of(key)].name);
+  }
+
+  // What to say of an entry whose key another row has.
+  Status taken(BytesView key, BytesView value) const {
+    const size_t index = index_of(key);
     const std::string& name = job_->to->indexes[index].name;
     return Status(StatusCode::kAlreadyExists, sqlstate::kUniqueViolation,
                   "could not create unique index \"" + name + "\"")
@@ -384,7 +397,8 @@ class Backfiller {
         }
         if (e.unique) co_return taken(e.key, e.value);
       }
-      CO_RETURN_IF_ERROR(txn->put(e.key, e.value, range::kAllColumns, rows->ts(i)));
+      CO_RETURN_IF_ERROR(
+          naming_index(txn->put(e.key, e.value, range::kAllColumns, rows->ts(i)), e.key));
     }
     co_return Status();
   }

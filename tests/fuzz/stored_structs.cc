@@ -72,6 +72,8 @@ void run_write_batch(BytesView bytes) {
       case Op::kPublishRun:
         again.publish_run(reader.key, reader.ts);
         break;
+      case Op::kJoin:
+        break;  // its key can't be chosen
     }
   }
   if (!reader.status().ok()) return;
