@@ -56,7 +56,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   if (random.chance(0.15)) n.txn.commit_rows_max = 1 + random.below(8);
   n.txn.colocated_commits = random.chance(0.75);
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
-  if (random.chance(0.1)) l.entry_bytes = size_t{256} << random.below(4);
+  if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.

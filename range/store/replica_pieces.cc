@@ -9,7 +9,7 @@
 namespace quorate::range {
 namespace {
 
-constexpr size_t kPiecesMax = 256;
+constexpr size_t kPiecesMax = 33;  // each takes a round of consensus
 constexpr auto kTurnPatience = std::chrono::seconds(20);
 // For how long in all a command lets checkpoints catch up, so that no other write is stalled.
 constexpr auto kGiveWayMost = std::chrono::seconds(5);
