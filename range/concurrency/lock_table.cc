@@ -14,6 +14,10 @@ namespace {
 // How often a waiter looks whether the holder's coordinator still lives.
 constexpr runtime::Duration kOrphanCheck = std::chrono::milliseconds(200);
 
+// How many newcomers may pass a waiter that they conflict with. Without an end, readers who follow
+// each other closely would keep a writer out for ever.
+constexpr int kPassersMax = 8;
+
 constexpr size_t kPastWaitsMax = 64;
 constexpr runtime::Duration kPastWaitMin = std::chrono::milliseconds(1);
 
@@ -39,6 +43,7 @@ class LockTable::Waiter {
   bool granted = false;
   bool upgrade = false;
   bool passes = false;
+  int passers = 0;
   Status reason;
   LockUse use(TxnId blocker, NodeId blocker_node) const {
     return {key_,    mode,         txn.id, txn.coordinator,
@@ -81,6 +86,16 @@ bool LockTable::Lock::compatible(const TxnId& txn, LockMode mode) const {
   return std::all_of(holders.begin(), holders.end(), [&](const Holder& h) {
     return h.txn.id == txn || !in_conflict(mode, h.mode());
   });
+}
+
+bool LockTable::Lock::pass_queue(LockMode mode) {
+  const auto bars = [mode](const Waiter* w) {
+    return in_conflict(mode, w->mode) && w->passers >= kPassersMax;
+  };
+  if (std::ranges::any_of(queue, bars)) return false;
+  MARK_IF(!queue.empty(), "range: a lock is taken past those who wait");
+  for (Waiter* w : queue) w->passers += in_conflict(mode, w->mode) ? 1 : 0;
+  return true;
 }
 
 LockTable::LockTable(runtime::Executor& executor, Alive alive, size_t waiters_max)
@@ -132,8 +147,8 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
     own->modes.add(mode, txn.own.upto);
     return true;
   }
-  // Nobody overtakes the queue, except a holder that wants more: those behind wait for it anyway.
-  if (own == nullptr && !lock->queue.empty()) return false;
+  // A holder that wants more always passes the queue, which may be waiting for it.
+  if (own == nullptr && !lock->pass_queue(mode)) return false;
   hold(*lock, txn, mode, false);
   return true;
 }
@@ -250,16 +265,21 @@ bool LockTable::drop_orphans(Lock& lock) {
 }
 
 void LockTable::grant(Lock& lock) {
-  while (!lock.queue.empty()) {
-    Waiter& first = *lock.queue.front();
-    if (!lock.compatible(first.txn.id, first.mode)) break;
-    lock.queue.pop_front();
-    first.queued = false;
+  LockMode ahead = LockMode::kNone;  // the strongest of those who go on waiting
+  for (auto at = lock.queue.begin(); at != lock.queue.end() && ahead != LockMode::kExclusive;) {
+    Waiter& next = **at;
+    if (in_conflict(ahead, next.mode) || !lock.compatible(next.txn.id, next.mode)) {
+      ahead = std::max(ahead, next.mode);
+      ++at;
+      continue;
+    }
+    at = lock.queue.erase(at);
+    next.queued = false;
     // A grant that its waiter does not live to see is handed on whole; one that adds to what is
     // held is not undone: the rest ends with the transaction.
-    first.granted = lock.find(first.txn.id) == nullptr;
-    if (first.granted || !first.passes) hold(lock, first.txn, first.mode, false);
-    first.wake.wake_all();
+    next.granted = lock.find(next.txn.id) == nullptr;
+    if (next.granted || !next.passes) hold(lock, next.txn, next.mode, false);
+    next.wake.wake_all();
   }
   if (lock.holders.empty() && lock.queue.empty()) locks_.erase(locks_.find(lock.key));
 }
@@ -496,7 +516,10 @@ std::vector<LockUse> LockTable::uses(const LockQuery& query) const {
       };
       for (const Holder& h : lock.holders)
         if (in_conflict(w->mode, h.mode())) add(h.txn);
-      if (lock.compatible(w->txn.id, w->mode)) add(lock.queue.front()->txn);
+      if (!lock.compatible(w->txn.id, w->mode)) continue;
+      const auto ahead = std::ranges::find_if(
+          lock.queue, [w](const Waiter* o) { return o == w || in_conflict(o->mode, w->mode); });
+      add((*ahead)->txn);
     }
   }
   return out;

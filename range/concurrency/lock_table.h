@@ -7,8 +7,9 @@
 // was made from the newest version. A *staged* lock stands for an intent, which is replicated; the
 // entry here only makes waiters queue.
 //
-// First come, first served: whoever meets a queue joins it, and a released lock is handed to the
-// first waiter before it wakes, so that nobody overtakes it. A holder that asks for more (shared to
+// A released lock is handed to the waiters before they wake, each after the earlier ones that it
+// conflicts with. A newcomer that conflicts with no holder passes the queue, as in PostgreSQL, but
+// only a few pass a waiter that they keep waiting. A holder that asks for more (shared to
 // exclusive) goes before those that hold nothing. A waiter that gives up between its grant and its
 // waking hands the lock on.
 //
@@ -101,7 +102,7 @@ class LockTable {
   void split_off(BytesView at, LockTable& right);
 
   std::vector<LockInfo> list(bool only_contended = false) const;
-  // A waiter comes once for each holder in its way, or else for the head of its queue.
+  // A waiter comes once for each holder in its way, or else for the first waiter in its way.
   std::vector<LockUse> uses(const LockQuery& query) const;
   // Unreplicated locks, for a hand-over; import() adds them where nobody holds anything.
   struct Exported {
@@ -133,6 +134,8 @@ class LockTable {
     Holder* find(const TxnId& txn);
     const Holder* find(const TxnId& txn) const;
     bool compatible(const TxnId& txn, LockMode mode) const;
+    // False where a waiter that conflicts with `mode` has been passed too often.
+    bool pass_queue(LockMode mode);
   };
   using Locks = std::map<Bytes, Lock, std::less<>>;
 
