@@ -46,6 +46,9 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
   h.began = options_.as_of ? std::max(node.sender.clock().now(), h.read_ts.next()) : h.read_ts;
   int64_t offset = node.sender.clock().max_offset_micros();
   h.uncertainty = options_.as_of ? h.read_ts : h.read_ts.add_micros(offset);
+  // A commit takes the least timestamp that it can, often the one just above this snapshot.
+  if (!options_.as_of && options_.isolation != Isolation::kReadCommitted)
+    channel_.observe_own_clock_at_read();
   node.counters.begun.add();
 }
 

@@ -113,6 +113,11 @@ void TxnChannel::observe_own_clock() {
   if (!has_observed(own)) observed_.emplace_back(own, node_.sender.clock().peek());
 }
 
+void TxnChannel::observe_own_clock_at_read() {
+  CHECK(observed_.empty());
+  observed_.emplace_back(StoreId(node_.sender.node().value), header.read_ts);
+}
+
 // A refresh of no reads waits for nothing, and every release answers it.
 Task<Status> TxnChannel::observe_clock(Target target, uint64_t patience_ms) {
   range::RefreshRequest nothing;

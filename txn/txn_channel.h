@@ -40,6 +40,8 @@ class TxnChannel {
   void note_in_place(const range::Router::Local& local);
   // Requests that only note a store's clock: this node's, and that of the range's leaseholder.
   void observe_own_clock();
+  // The same where the read timestamp has just been taken from it.
+  void observe_own_clock_at_read();
   runtime::Task<Status> observe_clock(Target target, uint64_t patience_ms);
   // A new real-time bound begins (a statement of READ COMMITTED): clocks seen before mean nothing.
   void forget_observed() { observed_.clear(); }
