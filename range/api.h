@@ -80,6 +80,13 @@ enum class WaitPolicy : uint8_t {
   kPeek = 4,
 };
 
+// Which keys a locking get locks. From version 4.
+enum class LockScope : uint8_t {
+  kAll = 0,
+  kPresent = 1,  // a key without a row is neither locked nor waited for
+  kAbsent = 2,   // a key with a row is read as by a kPeek in mode kShared
+};
+
 // Which of its own sorted runs a transaction's read sees: those that were sent up to a number of
 // its sequence of writes, but for what was undone since (savepoints).
 struct OwnRuns {
@@ -195,6 +202,8 @@ struct GetView {
   ColumnSet columns = kAllColumns;
   LockMode lock = LockMode::kNone;
   WaitPolicy wait = WaitPolicy::kBlock;
+  LockScope scope = LockScope::kAll;
+  ColumnSet free_slots = 0;
 };
 
 struct GetRequest {
@@ -202,10 +211,16 @@ struct GetRequest {
   ColumnSet columns = kAllColumns;  // what the statement uses of the rows
   LockMode lock = LockMode::kNone;
   WaitPolicy wait = WaitPolicy::kBlock;
-  GetView view() const { return {keys, columns, lock, wait}; }
+  LockScope scope = LockScope::kAll;
+  // With kKeyShared or kPeek: the slots of a row's value (range/row_view.h) that are no key. A row that has
+  // changed only in these since read_ts is given as it was then (safety: key-share). At READ COMMITTED
+  // not after a wait for a lock.
+  ColumnSet free_slots = 0;
+  GetView view() const { return {keys, columns, lock, wait, scope, free_slots}; }
   template <class A>
   void serialize(A& a) {
-    a(keys, columns, lock, wait);
+    a(keys, columns, lock, wait, proto::since(Version::kThirdRelease, scope),
+      proto::since(Version::kThirdRelease, free_slots));
   }
 };
 struct GetResponse {
@@ -230,10 +245,12 @@ struct ScanRequest {
   WaitPolicy wait = WaitPolicy::kBlock;
   bool keys_only = false;
   std::optional<ScanProgram> program;  // not with a lock
+  bool with_deleted = false;           // not with a lock: tombstones come as rows with empty values
   template <class A>
   void serialize(A& a) {
     a(span, reverse, rows_max, bytes_max, columns, lock, wait, keys_only,
-      proto::since(Version::kFullCatalog, program));
+      proto::since(Version::kFullCatalog, program),
+      proto::since(Version::kThirdRelease, with_deleted));
   }
 };
 struct ScanResponse {
@@ -259,9 +276,10 @@ struct ReadSpan {
   // Joined of reads at different times, `from` being the earliest: what the later ones saw is not
   // what stood there at `from`, so any change counts.
   bool mixed = false;
+  std::vector<ColumnTest> tests = {};  // the reader has ignored rows that fail one of these
   template <class A>
   void serialize(A& a) {
-    a(span, from, columns, stored, mixed);
+    a(span, from, columns, stored, mixed, proto::since(Version::kThirdRelease, tests));
   }
 };
 struct RefreshRequest {

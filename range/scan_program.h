@@ -22,6 +22,7 @@ struct ColumnTest {
   ValueForm form = ValueForm::kBytes;
   uint32_t accepts = 0;
   std::vector<Bytes> values;
+  friend bool operator==(const ColumnTest&, const ColumnTest&) = default;
   template <class A>
   void serialize(A& a) {
     a(slot, form, accepts, values);

@@ -8,7 +8,18 @@ using range::ColumnSet;
 using range::ReadSpan;
 
 namespace {
-size_t cost(const ReadSpan& r) { return r.span.start.size() + r.span.end.size() + sizeof(r); }
+size_t cost(const ReadSpan& r) {
+  size_t bytes = r.span.start.size() + r.span.end.size() + sizeof(r);
+  for (const range::ColumnTest& test : r.tests) {
+    bytes += sizeof test;
+    for (const Bytes& value : test.values) bytes += sizeof value + value.size();
+  }
+  return bytes;
+}
+
+bool read_alike(const ReadSpan& a, const ReadSpan& b) {
+  return a.columns == b.columns && a.from == b.from && a.stored == b.stored && a.tests == b.tests;
+}
 
 bool end_less(const KeySpan& a, const KeySpan& b) {
   if (a.end.empty() || b.end.empty()) return !a.end.empty();
@@ -28,6 +39,7 @@ size_t nearness(const ReadSpan& a, const ReadSpan& b) {
 void absorb(ReadSpan& a, const ReadSpan& b) {
   if (end_less(a.span, b.span)) a.span.end = b.span.end;
   a.columns |= b.columns;
+  if (a.tests != b.tests) a.tests.clear();
   if (a.stored != b.stored) a.stored = 0;
   a.mixed = a.mixed || b.mixed || a.from != b.from;
   a.from = std::min(a.from, b.from);
@@ -39,15 +51,16 @@ void ReadSet::add_point(BytesView key, ColumnSet columns, ColumnSet stored, Time
 }
 
 void ReadSet::add_span(KeySpan span, ColumnSet columns, ColumnSet stored, Timestamp at) {
-  if (!span.empty()) add({std::move(span), at, columns, stored, false});
+  add({std::move(span), at, columns, stored, false});
 }
 
 void ReadSet::add(ReadSpan read) {
+  if (read.span.empty()) return;
   ++additions_;
   if (!reads_.empty()) {
     // The next chunk of a scan, in either direction, or the same row again.
     ReadSpan& last = reads_.back();
-    if (last.columns == read.columns && last.from == read.from && last.stored == read.stored) {
+    if (read_alike(last, read)) {
       if (last.span.contains(read.span)) return;
       bool follows = last.span.end == read.span.start && !read.span.start.empty();
       bool precedes = read.span.end == last.span.start && !last.span.start.empty();
@@ -108,8 +121,7 @@ void ReadSet::compact() {
     if (kept > 0) {
       ReadSpan& last = reads_[kept - 1];
       bool overlap = last.span.overlaps(reads_[i].span);
-      if (overlap && last.columns == reads_[i].columns && last.from == reads_[i].from &&
-          last.stored == reads_[i].stored) {
+      if (overlap && read_alike(last, reads_[i])) {
         absorb(last, reads_[i]);
         continue;
       }

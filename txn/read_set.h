@@ -22,6 +22,7 @@ class ReadSet {
   // `stored`: see range::ReadSpan.
   void add_point(BytesView key, range::ColumnSet columns, range::ColumnSet stored, Timestamp at);
   void add_span(KeySpan span, range::ColumnSet columns, range::ColumnSet stored, Timestamp at);
+  void add(range::ReadSpan read);
   // All of it is proved up to `to`.
   void advance(Timestamp to);
   // Forgets what was read at `from` or later.
@@ -49,7 +50,6 @@ class ReadSet {
   static bool is_point(const KeySpan& s) {
     return s.end.size() == s.start.size() + 1 && s.end.back() == '\0' && s.end.starts_with(s.start);
   }
-  void add(range::ReadSpan read);
   void sort();
   void compact();  // sorts, and merges what overlaps with equal columns
   void coarsen();

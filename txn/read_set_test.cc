@@ -40,5 +40,19 @@ TEST(ReadSet, one_of_far_spans_alone_becomes_smaller_all_the_same) {
   EXPECT_LE(set.size(), 8u);
 }
 
+TEST(ReadSet, reads_with_other_tests_are_joined_only_without_them) {
+  ReadSet set(4, 1 << 20);
+  const auto add = [&set](Bytes value) {
+    range::ReadSpan read{{"a", "z"}, Timestamp(5)};
+    read.tests.push_back({0, range::ValueForm::kBytes, range::ColumnTest::kEqual, {value}});
+    set.add(std::move(read));
+  };
+  const auto all = [&set] { return set.reads([](const Bytes&) { return false; }); };
+  for (const char* value : {"1", "1", "2"}) add(value);
+  ASSERT_EQ(all().size(), 2u);
+  for (const char* value : {"3", "4", "5"}) add(value);
+  EXPECT_TRUE(std::ranges::any_of(all(), [](const auto& read) { return read.tests.empty(); }));
+}
+
 }  // namespace
 }  // namespace quorate::txn

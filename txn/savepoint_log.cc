@@ -27,8 +27,7 @@ std::vector<KeySpan> SavepointLog::rollback_to(uint64_t savepoint) {
 }
 
 void SavepointLog::flush() {
-  for (auto& [sequence, read] : checks_)
-    lasting_.add_span(std::move(read.span), read.columns, read.stored, read.from);
+  for (auto& [sequence, read] : checks_) lasting_.add(std::move(read));
   checks_.clear();
   locks_.clear();
 }

@@ -29,6 +29,7 @@ namespace quorate::txn {
 using range::ColumnSet;
 using range::Isolation;
 using range::LockMode;
+using range::LockScope;
 using range::WaitPolicy;
 
 class Trace;
@@ -74,6 +75,9 @@ struct ReadOptions {
   // The caller of a get asks for fewer keys itself where their rows are large (range/large_gets.h), and
   // so never holds them all.
   bool caller_splits = false;
+  // From version 4, of a locking get: see range::GetRequest.
+  LockScope scope = LockScope::kAll;
+  ColumnSet free_slots = 0;
 };
 
 struct ScanOptions : ReadOptions {
@@ -82,10 +86,13 @@ struct ScanOptions : ReadOptions {
   uint64_t rows_max =
       0;  // of one chunk; 0: as many as the limits allow. A hint: the caller's LIMIT
   bool keys_only = false;
+  bool with_deleted = false;  // from version 4, of a read of the past: see range::ScanRequest
   // For the leaseholder, if the transaction has no buffered write in its way. Rows may come back
   // unfiltered; the others are in `*summary`, which starts empty. Only scan() uses these.
   const range::ScanProgram* program = nullptr;
   range::ScanSummary* summary = nullptr;
+  // From version 4. The caller ignores rows that fail one of these, so they may come, change and go.
+  const std::vector<range::ColumnTest>* tests = nullptr;
 };
 
 // What EXPLAIN ANALYZE tells.

@@ -151,14 +151,14 @@ class TransactionImpl : public Transaction {
   bool remembers() const;
   bool refreshes_check(const ReadOptions& options);
   void note_point(const range::RowSet& rows, size_t row, const ReadOptions& options, Timestamp at);
-  void note_span(KeySpan span, const ReadOptions& options, Timestamp at);
+  void note_span(KeySpan span, const ScanOptions& options, Timestamp at);
   // Before a locking read is sent: it may take its locks and its answer be lost.
   void note_lock_sent(RangeId range, const KeySpan& range_span, BytesView first_key, LockMode lock);
   // Whether a rollback to a savepoint can undo a lock or check of the key.
   bool is_undoable(BytesView key);
   void log_lock(BytesView key);
   void log_lock(const KeySpan& span);
-  void note_check(KeySpan span, const ReadOptions& options, Timestamp at);
+  void note_check(range::ReadSpan read);
   // Below SERIALIZABLE: the lock on the row read as `row` of `rows` is relied on. 40001 where it
   // was held before at another version: it was lost in between, and others wrote.
   Status note_locked(const range::RowSet& rows, size_t row, const ReadOptions& options);

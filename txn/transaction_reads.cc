@@ -28,6 +28,21 @@ bool takes_lock(const ReadOptions& options) {
          options.wait != WaitPolicy::kPeek;
 }
 
+bool is_locked(const ReadOptions& options, const RowSet& rows, size_t row) {
+  return takes_lock(options) &&
+         options.scope != (rows.present(row) ? LockScope::kAbsent : LockScope::kPresent);
+}
+
+bool is_peeked(const ReadOptions& options, const RowSet& rows, size_t row) {
+  return options.wait == WaitPolicy::kPeek ||
+         (options.scope == LockScope::kAbsent && rows.present(row));
+}
+
+GetRequest get_request(std::vector<Bytes> keys, const ReadOptions& options) {
+  return {std::move(keys), options.columns, options.lock,
+          options.wait,    options.scope,   options.free_slots};
+}
+
 // Order matters only to a read that can wait.
 bool locks_in_order(const ReadOptions& options) {
   return options.in_order && options.lock != LockMode::kNone && options.wait == WaitPolicy::kBlock;
@@ -93,7 +108,9 @@ bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
 
 // Only an update takes less than the strongest lock.
 bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& options) const {
-  if (options.lock != LockMode::kExclusive || !takes_lock(options)) return false;
+  if (options.lock != LockMode::kExclusive || !takes_lock(options) ||
+      options.scope == LockScope::kAbsent)
+    return false;
   if (!buffer_.only_updated(key, buffer_.statement())) return false;
   const auto locked = locked_keys_.find(key);
   return locked == locked_keys_.end() || locked->second.mode() != LockMode::kExclusive;
@@ -116,7 +133,7 @@ void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptio
                                  Timestamp at) {
   if (only_looks(options)) return;
   const BytesView key = rows.key(row);
-  if (options.wait == WaitPolicy::kPeek) {
+  if (is_peeked(options, rows, row)) {
     if (options.check && rows.present(row) && options_.isolation != Isolation::kReadCommitted)
       reads_.add_point(key, options.columns, options.stored, at);
     return;
@@ -124,13 +141,17 @@ void TransactionImpl::note_point(const RowSet& rows, size_t row, const ReadOptio
   // At READ COMMITTED a lock shows the newest version: what was seen holds from there on.
   if (takes_lock(options)) at.forward(rows.ts(row));
   if (remembers()) reads_.add_point(key, options.columns, options.stored, at);
-  if (refreshes_check(options)) note_check(KeySpan::point(key), options, at);
+  // The commit verifies an exclusive lock by itself, and among very many checks none is joined with it.
+  if (refreshes_check(options) && !(is_exclusive(options.lock) && is_locked(options, rows, row)))
+    note_check({KeySpan::point(key), at, options.columns, options.stored});
 }
 
-void TransactionImpl::note_span(KeySpan span, const ReadOptions& options, Timestamp at) {
+void TransactionImpl::note_span(KeySpan span, const ScanOptions& options, Timestamp at) {
   if (only_looks(options)) return;
-  if (refreshes_check(options)) note_check(span, options, at);
-  if (remembers()) reads_.add_span(std::move(span), options.columns, options.stored, at);
+  range::ReadSpan read{std::move(span), at, options.columns, options.stored};
+  if (options.tests != nullptr) read.tests = *options.tests;
+  if (refreshes_check(options)) note_check(read);
+  if (remembers()) reads_.add(std::move(read));
 }
 
 // A block keeps its lock on the catalog, and on its transaction number, to its end.
@@ -143,12 +164,11 @@ bool TransactionImpl::is_undoable(BytesView key) {
   return gate == nullptr || gate->active(Version::kThirdRelease);
 }
 
-void TransactionImpl::note_check(KeySpan span, const ReadOptions& options, Timestamp at) {
-  if (is_undoable(span.start))
-    savepoint_log_.add_check(buffer_.sequence(),
-                             {std::move(span), at, options.columns, options.stored});
+void TransactionImpl::note_check(range::ReadSpan read) {
+  if (is_undoable(read.span.start))
+    savepoint_log_.add_check(buffer_.sequence(), std::move(read));
   else
-    checks_.add_span(std::move(span), options.columns, options.stored, at);
+    checks_.add(std::move(read));
 }
 
 void TransactionImpl::log_lock(BytesView key) {
@@ -171,7 +191,8 @@ void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, B
 }
 
 Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOptions& options) {
-  if (options_.isolation == Isolation::kSerializable) return Status();
+  if (options_.isolation == Isolation::kSerializable || !is_locked(options, rows, row))
+    return Status();
   const LockMode mode = options.lock;
   // A large load may refer to any number of its own rows. The commit proves the check itself.
   if (options.check && mode == LockMode::kKeyShared && runs_.active()) return Status();
@@ -307,7 +328,9 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
   }
   std::swap(got_.rows, *out);
   const bool answered = local.leaseholder->try_get(
-      channel_.reader(local), {keys, options.columns, options.lock, options.wait}, &got_);
+      channel_.reader(local),
+      {keys, options.columns, options.lock, options.wait, options.scope, options.free_slots},
+      &got_);
   std::swap(got_.rows, *out);
   if (!answered) return false;
   channel_.note_in_place(local);
@@ -348,11 +371,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
       log_lock(key);
     }
     Timestamp at = channel_.header.read_ts;
-    GetRequest request;
-    request.keys.push_back(key);
-    request.columns = options.columns;
-    request.lock = options.lock;
-    request.wait = options.wait;
+    GetRequest request = get_request(std::vector<Bytes>(1, key), options);
     BatchResponse response =
         co_await channel_.send(range, generation, one(std::move(request)), channel_.token);
     if (response.outcome != Outcome::kOk || at != channel_.header.read_ts) {
@@ -489,11 +508,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
 
 Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> keys,
                                               ReadOptions options) {
-  GetRequest request;
-  request.keys = std::move(keys);
-  request.columns = options.columns;
-  request.lock = options.lock;
-  request.wait = options.wait;
+  GetRequest request = get_request(std::move(keys), options);
   BatchResponse response =
       co_await channel_.send(target.id, target.generation, one(std::move(request)), channel_.token);
   co_return response;
@@ -574,6 +589,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     request.lock = options.lock;
     request.wait = options.wait;
     request.keys_only = options.keys_only;
+    request.with_deleted = options.with_deleted;
     if (options.program != nullptr &&
         (!buffer_.overlaps(here) || channel_.node().options.bugs.program_past_own_writes))
       request.program = *options.program;
@@ -646,6 +662,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
   scan_.lock = options.lock;
   scan_.wait = options.wait;
   scan_.keys_only = options.keys_only;
+  scan_.with_deleted = options.with_deleted;
   std::swap(scanned_.rows, *out);
   bool answered = local.leaseholder->try_scan(channel_.reader(local), scan_, &scanned_);
   if (answered) {

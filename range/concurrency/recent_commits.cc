@@ -40,6 +40,13 @@ void RecentCommits::disown(const TxnId& txn) {
   }
 }
 
+bool RecentCommits::replaced(BytesView key, Timestamp from) const {
+  for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest > from; ++e) {
+    if (e->ts > from && e->changed == kAllColumns && e->key == key) return true;
+  }
+  return false;
+}
+
 bool RecentCommits::wrote(const TxnId& txn, BytesView key, Timestamp ts) const {
   for (auto e = entries_.rbegin(); e != entries_.rend() && e->greatest >= ts; ++e) {
     if (e->ts == ts && e->key == key) return txn && e->txn == txn;

@@ -43,6 +43,8 @@ class RecentCommits {
   // Whether a version of `key` at `ts`, if there is one, is that of `txn`. A commit that failed leaves
   // its timestamp to the next writer, so only the last one counts.
   bool wrote(const TxnId& txn, BytesView key, Timestamp ts) const;
+  // Whether a commit above `from` is known to have deleted the key's row or put another there.
+  bool replaced(BytesView key, Timestamp from) const;
   void disown(const TxnId& txn);  // its versions were undone
   // Who else last changed one of these columns since `reader` began, and its coordinator; or zeros.
   std::pair<TxnId, NodeId> last_writer(BytesView key, ColumnSet columns,

@@ -3,13 +3,14 @@
 // A plain read happens at read_ts. It waits for another's intent that may count at or below what it
 // may have to see, never for a lock: writes are buffered at their coordinators.
 //
-// A locking read takes the lock first and then looks at the newest version. What a version above
-// read_ts means depends on the isolation level: a later read timestamp (SERIALIZABLE), an error
-// (REPEATABLE READ), the row (READ COMMITTED).
+// A locking read gives the newest version. What a version above read_ts means depends on the
+// isolation level: a later read timestamp (SERIALIZABLE), an error (REPEATABLE READ), the row (READ
+// COMMITTED). To a lock of the keys alone it means nothing while these are the same.
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/runs.h"
 #include "range/large_gets.h"
+#include "range/row_view.h"
 
 namespace quorate::range {
 
@@ -65,65 +66,143 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
   return Verdict::kDone;
 }
 
-// Instead of the lock. One wait is enough: on a busy row there is always a next holder. A commit that
-// is under way is waited for each time, since it may have been acknowledged.
-Verdict wait_for_holders(Evaluation& e, const GetView& request, size_t at,
-                         const std::optional<Intent>& intent) {
-  const BytesView key = request.keys[at];
-  if (at >= e.keys_peeked && e.state.locks.blocked(key, e.txn.id, request.lock)) {
-    MARK("range: a peek waits for a row's holder");
-    e.keys_peeked = at + 1;
-    return e.block_on_lock(key, request.lock, true);
-  }
+bool is_row(const std::optional<storage::Version>& version) { return version && !version->deleted; }
+
+// A commit that is under way may have been acknowledged.
+Verdict wait_for_commit(Evaluation& e, BytesView key, const std::optional<Intent>& intent) {
   if (intent && !intent->lock_only) return e.block_on_intent(key, *intent);
   const RunRecord* run = e.state.runs.empty() ? nullptr : staged_run(e, key, Timestamp::max());
   return run != nullptr ? block_on_run(e, key, *run) : Verdict::kDone;
+}
+
+// Instead of the lock. One wait is enough: on a busy row there is always a next holder.
+Verdict wait_for_holders(Evaluation& e, const GetView& request, size_t at,
+                         const std::optional<Intent>& intent) {
+  const BytesView key = request.keys[at];
+  const LockMode mode = request.wait == WaitPolicy::kPeek ? request.lock : LockMode::kShared;
+  if (at >= e.keys_peeked && e.state.locks.blocked(key, e.txn.id, mode)) {
+    MARK("range: a peek waits for a row's holder");
+    e.keys_peeked = at + 1;
+    return e.block_on_lock(key, mode, true);
+  }
+  return wait_for_commit(e, key, intent);
+}
+
+// A row has come or gone while its lock was waited for, and the lock is no longer wanted.
+void give_back(Evaluation& e, BytesView key, size_t at) {
+  if (key != e.newly_locked) return;
+  MARK("range: a lock that was waited for is given back");
+  e.state.locks.release(key, e.txn.id);
+  e.newly_locked.clear();
+  e.keys_peeked = std::max(e.keys_peeked, at + 1);
+}
+
+// Takes the lock, or does what the request wants in its place.
+Verdict lock_or_wait(Evaluation& e, const GetView& request, size_t at, bool present,
+                     const std::optional<Intent>& intent, bool* skipped) {
+  const BytesView key = request.keys[at];
+  if (request.wait == WaitPolicy::kPeek) return wait_for_holders(e, request, at, intent);
+  if (request.scope == (present ? LockScope::kAbsent : LockScope::kPresent)) {
+    give_back(e, key, at);
+    return present ? wait_for_holders(e, request, at, intent) : wait_for_commit(e, key, intent);
+  }
+  const Verdict verdict = e.lock(key, request.lock, request.wait, skipped);
+  if (verdict == Verdict::kBlocked) {
+    e.waited_for_lock = true;
+    if (!e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) e.newly_locked = key;
+  }
+  return verdict;
+}
+
+// The row at read_ts, if `newest` has the same keys (safety: key-share).
+Result<std::optional<storage::Version>> with_same_keys(Evaluation& e, const GetView& request,
+                                                       BytesView key,
+                                                       const storage::Version& newest) {
+  const std::optional<storage::Version> none;
+  const bool for_keys = request.lock == LockMode::kKeyShared || request.wait == WaitPolicy::kPeek;
+  if (!for_keys || request.free_slots == 0 || newest.deleted ||
+      (e.waited_for_lock && e.txn.isolation == Isolation::kReadCommitted) ||
+      e.state.recent.replaced(key, e.read_ts))
+    return none;
+  ASSIGN_OR_RETURN(const std::optional<storage::Version> seen, e.view->get(key, e.read_ts));
+  if (!is_row(seen)) return none;
+  const bool same = request.free_slots == kAllColumns ||
+                    same_columns(seen->value, newest.value, ~request.free_slots, kAllColumns);
+  return same ? seen : none;
+}
+
+// Sets *answered, unless the row is to be given as it is now.
+Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
+                           const storage::Version& newest, RowSet& rows, bool* answered) {
+  auto seen = with_same_keys(e, request, key, newest);
+  if (!seen.ok()) return e.fail(seen.status());
+  *answered = seen->has_value();
+  if (*answered) {
+    MARK("range: a row that is locked for its key has changed otherwise");
+    if (e.txn.isolation != Isolation::kReadCommitted) return plain_get(e, key, request, rows);
+    rows.add(key, (*seen)->value, (*seen)->ts);
+  } else if (e.txn.isolation == Isolation::kRepeatableRead) {
+    const bool any_row = request.scope == LockScope::kAll && request.free_slots == kAllColumns;
+    if (any_row && !newest.deleted) return Verdict::kDone;
+    MARK("range: a locked row is newer than the snapshot");
+    return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
+  } else if (e.txn.isolation == Isolation::kSerializable) {
+    MARK("range: a lock shows a later version");
+    e.need.forward(newest.ts);
+  }
+  return Verdict::kDone;
+}
+
+// Makes others' intents and runs on the key known to the lock table. Sets *answered for a row of an
+// own run.
+Verdict meet_staged(Evaluation& e, const GetView& request, BytesView key,
+                    const std::optional<Intent>& intent, RowSet& rows, bool* answered) {
+  // NOWAIT and SKIP LOCKED are about open transactions. This commit may have been acknowledged.
+  const bool avoids_holders =
+      request.wait == WaitPolicy::kNoWait || request.wait == WaitPolicy::kSkipLocked;
+  if (intent && avoids_holders) return e.block_on_intent(key, *intent);
+  if (intent) e.state.locks.add_staged(key, intent->header());
+  if (e.state.runs.empty()) return Verdict::kDone;
+  if (Verdict v = own_get(e, key, rows, answered); v != Verdict::kDone || *answered) return v;
+  auto run = foreign_run_row(e, key);
+  if (!run.ok()) return e.fail(run.status());
+  if (*run != nullptr && (*run)->staged && avoids_holders) return block_on_run(e, key, **run);
+  if (*run != nullptr) e.state.locks.add_staged(key, (*run)->header());
+  return Verdict::kDone;
 }
 
 Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetResponse& out) {
   const BytesView key = request.keys[at];
   auto intent = e.foreign_intent(key);
   if (!intent.ok()) return e.fail(intent.status());
-  // NOWAIT and SKIP LOCKED are about open transactions. This commit may have been acknowledged.
-  const bool avoids_holders =
-      request.wait == WaitPolicy::kNoWait || request.wait == WaitPolicy::kSkipLocked;
-  if (*intent && avoids_holders) return e.block_on_intent(key, **intent);
-  if (*intent) e.state.locks.add_staged(key, (*intent)->header());
-  if (!e.state.runs.empty()) {
-    bool found = false;
-    if (Verdict v = own_get(e, key, out.rows, &found); v != Verdict::kDone || found) return v;
-    auto run = foreign_run_row(e, key);
-    if (!run.ok()) return e.fail(run.status());
-    if (*run != nullptr && (*run)->staged && avoids_holders) return block_on_run(e, key, **run);
-    if (*run != nullptr) e.state.locks.add_staged(key, (*run)->header());
+  bool answered = false;
+  Verdict v = meet_staged(e, request, key, *intent, out.rows, &answered);
+  if (v != Verdict::kDone || answered) return v;
+  auto found = e.view->newest(key);
+  if (!found.ok()) return e.fail(found.status());
+  const auto& version = *found;
+  const bool later = version && version->ts > e.read_ts;
+  bool present = is_row(version);
+  // REPEATABLE READ locks the rows of its snapshot.
+  if (request.scope == LockScope::kPresent && e.txn.isolation == Isolation::kRepeatableRead) {
+    auto seen = later ? e.view->get(key, e.read_ts) : found;
+    if (!seen.ok()) return e.fail(seen.status());
+    if (!is_row(*seen)) return plain_get(e, key, request, out.rows);
+    present = true;
   }
   bool skipped = false;
-  const Verdict locked = request.wait == WaitPolicy::kPeek
-                             ? wait_for_holders(e, request, at, *intent)
-                             : e.lock(key, request.lock, request.wait, &skipped);
-  if (locked != Verdict::kDone) return locked;
+  if (v = lock_or_wait(e, request, at, present, *intent, &skipped); v != Verdict::kDone) return v;
   if (skipped) {
     out.rows.add_absent(key, Timestamp());
     return Verdict::kDone;
   }
-  auto found = e.view->newest(key);
-  if (!found.ok()) return e.fail(found.status());
-  const auto& version = *found;
-  if (version && version->ts > e.read_ts) {
-    if (e.txn.isolation == Isolation::kRepeatableRead) {
-      MARK("range: a locked row is newer than the snapshot");
-      return e.fail_at(key, concurrent_update(key, version->deleted ? "delete" : "update"));
-    }
-    if (e.txn.isolation == Isolation::kSerializable) {
-      MARK("range: a lock shows a later version");
-      e.need.forward(version->ts);
-    }
-  }
+  if (later) v = meet_later_version(e, request, key, *version, out.rows, &answered);
+  if (v != Verdict::kDone || answered) return v;
   out.floor.forward(e.state.reads.floor(key, kAllColumns, e.txn.id));
   // At READ COMMITTED the row is given as it is now, and nothing rests on read_ts.
   if (e.txn.isolation != Isolation::kReadCommitted)
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
-  if (version && !version->deleted)
+  if (is_row(version))
     out.rows.add(key, version->value, version->ts);
   else
     out.rows.add_absent(key, base_of(e, version));

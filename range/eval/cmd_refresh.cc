@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
 #include "range/row_view.h"
 #include "runtime/fault_points.h"
@@ -32,6 +33,13 @@ Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
   return Verdict::kDone;
 }
 
+// Rows that one request compares for reads with tests, which expect many changes in their spans.
+constexpr size_t kTestedComparesMax = 8192;
+
+bool is_relevant(const ReadSpan& read, const std::optional<storage::Version>& version) {
+  return version && !version->deleted && !fails_a_test(read.tests, version->value);
+}
+
 // Does the row answer the read at `to` as it did at read.from? The latches on the span are held up
 // to `to`: nothing is in flight there that the view does not show.
 Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesView key) {
@@ -43,13 +51,13 @@ Result<bool> unchanged(Evaluation& e, const ReadSpan& read, Timestamp to, BytesV
   }
   ASSIGN_OR_RETURN(const std::optional<storage::Version> before, e.view->get(key, read.from));
   ASSIGN_OR_RETURN(const std::optional<storage::Version> after, e.view->get(key, to));
-  const bool was = before && !before->deleted, is = after && !after->deleted;
+  const bool was = is_relevant(read, before), is = is_relevant(read, after);
   if (!was || !is) return was == is;
   return same_columns(before->value, after->value, used_columns(read.columns), read.stored);
 }
 
 // What the recent commits say, as far as the rows themselves bear it out.
-Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to,
+Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& progress,
                      std::optional<Bytes>* conflict) {
   ReadSpan used = read;
   used.columns = used_columns(read.columns);
@@ -58,7 +66,8 @@ Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to,
   const Bytes* last = nullptr;  // a hot row comes again and again
   auto counts = [&](const Bytes& key) {
     if (last != nullptr && *last == key) return false;
-    if (++compared > e.context.limits().refresh_compares) {
+    if (read.tests.empty() ? ++compared > e.context.limits().refresh_compares
+                           : ++progress.rows > kTestedComparesMax) {
       MARK("range: too many rows to compare");
       return true;
     }
@@ -114,7 +123,7 @@ Verdict prove_one(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& p
   if (Verdict v = wait_for_intents(e, read.span, to); v != Verdict::kDone) return v;
   if (runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetCommits))
     e.state.recent.forget_below(to);
-  if (e.state.recent.covers(read.from)) return walk_commits(e, read, to, conflict);
+  if (e.state.recent.covers(read.from)) return walk_commits(e, read, to, progress, conflict);
   if (!progress.begun) {
     MARK("range: a proof walks over versions");
     progress.begun = true;

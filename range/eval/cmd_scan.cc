@@ -141,7 +141,7 @@ Verdict read_step(Scan& s) {
   options.uncertain_until = e.uncertainty;
   options.uncertain = s.locking() ? nullptr : &uncertain;
   options.reverse = s.request.reverse;
-  options.with_deleted = s.locking();
+  options.with_deleted = s.locking() || s.request.with_deleted;
   OwnRunsIterator it(e, e.view->rows(options), s.step, s.request.reverse);
   std::optional<ProgramRunner> program;
   if (s.request.program && s.out.summary) program.emplace(*s.request.program, *s.out.summary);

@@ -112,6 +112,8 @@ struct Evaluation {
   Status error;
   Bytes conflict = {};     // the row because of which it failed, or a refresh did
   size_t keys_peeked = 0;  // WaitPolicy::kPeek: so many keys have had their wait
+  bool waited_for_lock = false;
+  Bytes newly_locked = {};  // the key last waited for, if the transaction did not hold it before
 
   void reset() {
     writes.clear();

@@ -1,5 +1,7 @@
 #include "range/eval/program_runner.h"
 
+#include <algorithm>
+
 namespace quorate::range {
 namespace {
 
@@ -49,7 +51,27 @@ bool read_slot(const RowView& row, uint32_t slot, BytesView* out) {
   return slot < row.count && row.bytes(slot, out);
 }
 
+// Nothing where the row cannot be decided here.
+std::optional<bool> passes_test(const RowView& row, const ColumnTest& test) {
+  BytesView stored;
+  if (!read_slot(row, test.slot, &stored)) return std::nullopt;
+  if (row.is_null(test.slot)) return (test.accepts & ColumnTest::kNull) != 0;
+  for (const Bytes& value : test.values) {
+    const std::optional<uint32_t> order = compare_stored(test.form, stored, value);
+    if (!order) return std::nullopt;
+    if ((test.accepts & *order) != 0) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+bool fails_a_test(const std::vector<ColumnTest>& tests, BytesView value) {
+  RowView row;
+  if (tests.empty() || !row.parse(value)) return false;
+  return std::ranges::any_of(
+      tests, [&row](const ColumnTest& test) { return !passes_test(row, test).value_or(true); });
+}
 
 ProgramRunner::ProgramRunner(const ScanProgram& program, ScanSummary& summary)
     : program_(program), summary_(summary) {
@@ -59,25 +81,13 @@ ProgramRunner::ProgramRunner(const ScanProgram& program, ScanSummary& summary)
 bool ProgramRunner::consume(BytesView value) {
   if (!row_.parse(value)) row_ = RowView();  // an index entry: it can only be counted
   for (const ColumnTest& test : program_.tests) {
-    const std::optional<bool> passes = holds(test);
+    const std::optional<bool> passes = passes_test(row_, test);
     if (!passes) return false;
     if (*passes) continue;
     ++summary_.removed;
     return true;
   }
   return program_.aggregates_rows() && make_key() && aggregate();
-}
-
-std::optional<bool> ProgramRunner::holds(const ColumnTest& test) const {
-  BytesView stored;
-  if (!read_slot(row_, test.slot, &stored)) return std::nullopt;
-  if (row_.is_null(test.slot)) return (test.accepts & ColumnTest::kNull) != 0;
-  for (const Bytes& value : test.values) {
-    const std::optional<uint32_t> order = compare_stored(test.form, stored, value);
-    if (!order) return std::nullopt;
-    if ((test.accepts & *order) != 0) return true;
-  }
-  return false;
 }
 
 bool ProgramRunner::make_key() {

@@ -9,6 +9,9 @@
 
 namespace quorate::range {
 
+// False also where only SQL can tell.
+bool fails_a_test(const std::vector<ColumnTest>& tests, BytesView value);
+
 class ProgramRunner {
  public:
   // Of one response. Rows of further groups are returned.
@@ -20,8 +23,7 @@ class ProgramRunner {
   bool consume(BytesView value);
 
  private:
-  // These give nothing, or false, where the row cannot be decided here.
-  std::optional<bool> holds(const ColumnTest& test) const;
+  // These give false where the row cannot be decided here.
   bool make_key();
   bool add(const PartialAggregate& aggregate, PartialValue* to) const;
   bool aggregate();
