@@ -541,7 +541,9 @@ void Connection::suspended() { put_empty(out_, 's'); }
 void Connection::empty_query() { put_empty(out_, 'I'); }
 
 void Connection::notice(std::string_view severity, const Status& notice) {
+  if (notices_to_ != mark()) notices_from_ = mark();
   put_error(out_, 'N', severity, notice);
+  notices_to_ = mark();
 }
 
 void Connection::parameter_status(std::string_view name, std::string_view value) {
@@ -552,11 +554,14 @@ bool Connection::should_flush() const { return out_.size() >= kOutBytesMax; }
 Task<Status> Connection::flush() { return write_out(); }
 
 bool Connection::rewind(uint64_t mark) {
-  if (mark < left_bytes_) {
+  if (mark < left_bytes_ && (mark < notices_from_ || left_bytes_ > notices_to_)) {
     MARK("pgwire: a result has left and can't be taken back");
     return false;
   }
-  out_.resize(mark - left_bytes_);
+  const uint64_t end = std::max(mark, left_bytes_);
+  out_.resize(end - left_bytes_);
+  notices_to_ = std::min(notices_to_, end);
+  notices_from_ = std::min(notices_from_, end);
   return true;
 }
 

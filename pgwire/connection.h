@@ -155,7 +155,9 @@ class Connection final : private sql::ResultSink {
   size_t frame_bytes_ = 0;  // of the message being worked on, at in_at_; 0: it is in held_
   Bytes held_;              // the statement's own message while COPY reads further ones
   Bytes out_;
-  uint64_t left_bytes_ = 0;    // written to the stream so far
+  uint64_t left_bytes_ = 0;  // written to the stream so far
+  // Marks between which the output is notices alone. A statement that runs again may repeat these.
+  uint64_t notices_from_ = 0, notices_to_ = 0;
   bool flush_wanted_ = false;  // the client waits for what is in out_
   // A message that has no place in a COPY: where the next one begins means nothing any more.
   bool lost_sync_ = false;

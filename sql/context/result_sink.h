@@ -46,7 +46,7 @@ class ResultSink {
   // that the client is gone.
   virtual bool should_flush() const = 0;
   virtual runtime::Task<Status> flush() = 0;
-  // Output gathered after mark() can be taken back as long as none of it has left.
+  // Output gathered after mark() can be taken back as long as none of it has left, notices aside.
   virtual uint64_t mark() const = 0;
   virtual bool rewind(uint64_t mark) = 0;
 
