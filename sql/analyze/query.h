@@ -143,6 +143,12 @@ struct MergeAction {
 };
 
 // kValues: relations[0] holds the rows, targets are its columns; otherwise like a SELECT.
+// WHERE CURRENT OF a row that the cursor has not locked.
+struct CursorPosition {
+  std::vector<Bytes> keys;  // under which the row may have been stored; empty: nothing to check
+  Timestamp snapshot;       // the cursor's
+};
+
 struct Query {
   Command command = Command::kSelect;
   std::vector<Relation> relations;
@@ -189,6 +195,7 @@ struct Query {
   std::vector<std::pair<std::string, ExprPtr>> view_checks;
   std::vector<MergeAction> merge_actions;  // `from` joins the source (left) with the target
   std::unique_ptr<OnConflict> on_conflict;
+  CursorPosition cursor;
 
   Query();
   ~Query();

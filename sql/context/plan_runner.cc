@@ -87,13 +87,16 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   const size_t settings_mark = s_.settings.mark();
   const Participants::Marks marks = s_.transaction.participants.mark();
   const uint64_t irreversible_calls = s_.statement.irreversible_calls;
+  holds_notices = holds_notices && s_.in_routine();
+  ScanLocks scan_locks;
   for (int attempt = 0;; ++attempt) {
+    scan_locks.start_over();
     s_.statement.warnings.clear();
     s_.statement.awaited.clear();
     s_.statement.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
-    Status s = co_await run_plan_once(&r, &rows);
+    Status s = co_await run_plan_once(&r, &scan_locks, &rows);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -135,7 +138,7 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   }
 }
 
-Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, ScanLocks* scan_locks, uint64_t* rows) {
   // A read of the past holds no version of the catalog, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
@@ -154,6 +157,9 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
   ExecContext exec;
 
   const CachedStatement& statement = *r->statement;
+  if (r->commits && !statement.plan->read_only && statement.plan->lock == range::LockMode::kNone &&
+      s_.transaction.txn->isolation() == txn::Isolation::kSerializable)
+    exec.scan_locks = scan_locks;
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
                       start(statement.plan, &exec, r->params));
   ResultShape shape = shape_of(statement, r->formats);
@@ -271,6 +277,18 @@ void PlanRunner::note_row_moved(BytesView old_key) {
 }
 
 // --- waiting ---
+
+// Not where a conflict is likely to make the whole statement run again, unseen.
+bool PlanRunner::has_notices_to_send() const {
+  const TransactionState& t = s_.transaction;
+  return holds_notices && s_.client != nullptr &&
+         (t.statements > 0 || t.txn->isolation() == txn::Isolation::kReadCommitted);
+}
+
+Task<Status> PlanRunner::send_notices() {
+  holds_notices = false;
+  return s_.client->flush();
+}
 
 Task<Status> PlanRunner::evaluate(const CompiledExpr* expr, std::span<const Datum> row,
                                   Datum* out) {

@@ -59,11 +59,14 @@ class PlanRunner final : public SessionEffects {
   bool can_undo_effects(const Mark& mark) const override;
   void undo_effects(const Mark& mark) override;
   void note_row_moved(BytesView old_key) override;
+  bool has_notices_to_send() const override;
+  runtime::Task<Status> send_notices() override;
 
-  RowBatch batch;  // of the statement that runs to its end; kept for its memory
+  bool holds_notices = false;  // a routine has raised one that may not have left
+  RowBatch batch;              // of the statement that runs to its end; kept for its memory
 
  private:
-  runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
+  runtime::Task<Status> run_plan_once(const Invocation* r, ScanLocks* scan_locks, uint64_t* rows);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
 

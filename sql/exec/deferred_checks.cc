@@ -214,7 +214,7 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   std::vector<Bytes> wanted = distinct;
   CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                      co_await read_parents(context->txn, &up, std::move(wanted)));
+                      co_await read_parents(context, &up, std::move(wanted)));
 
   for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i) {
     if (found.present(

@@ -66,6 +66,25 @@ class ExecutionImpl : public Execution {
     co_return Status();
   }
 
+  void want(uint64_t rows) override {
+    wanted_ = rows;
+    root_->want(rows);
+  }
+
+  runtime::Task<Status> read_ahead() override {
+    start_.reset();  // it would undo the statement that comes next
+    try {
+      const Interruptible scope;
+      if (!std::exchange(open_, true)) {
+        CO_RETURN_IF_ERROR(co_await run_init_plans());
+        CO_RETURN_IF_ERROR(co_await root_->open());
+      }
+      co_return co_await root_->read_ahead();
+    } catch (const Refusal& refusal) {
+      co_return refusal.status();
+    }
+  }
+
   bool finished() const override { return finished_; }
   uint64_t rows_affected() const override {
     switch (plan_->command) {
@@ -122,6 +141,7 @@ class ExecutionImpl : public Execution {
     ++context_.attempt;
     with_ = share_ctes();
     root_ = make_operator(*plan_->root, context_, nullptr);
+    root_->want(wanted_);
     open_ = false;
     return true;
   }
@@ -157,7 +177,7 @@ class ExecutionImpl : public Execution {
   std::unique_ptr<WithState> with_;
   OperatorPtr root_;
   std::optional<Start> start_;  // where it may start over
-  uint64_t rows_ = 0;
+  uint64_t rows_ = 0, wanted_ = UINT64_MAX;
   bool open_ = false, finished_ = false;
 };
 
@@ -187,6 +207,14 @@ Status check_read_only(const Plan& plan, const ExecContext& context) {
     what.append(" ").append(lock_clause(plan.lock));
   return failed_precondition("cannot execute " + what + " in a read-only transaction",
                              sqlstate::kReadOnlySqlTransaction);
+}
+
+bool locks_as_fetched(const Plan& plan, bool limited) {
+  if (plan.read_only || plan.calls_routines || plan.waits || plan.writes_in_with) return false;
+  const PlanNode* node = plan.root.get();
+  while (node->kind == NodeKind::kProject || (limited && node->kind == NodeKind::kLimit))
+    node = node->children[0].get();
+  return node->kind == NodeKind::kLockRows;
 }
 
 Status run_statement_again(ExecContext& context) {

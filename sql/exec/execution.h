@@ -97,6 +97,20 @@ class SessionEffects {
   virtual bool can_undo_effects(const Mark& mark) const = 0;
   virtual void undo_effects(const Mark& mark) = 0;
   virtual void note_row_moved(BytesView old_key) = 0;
+  // Before the statement may wait for another transaction.
+  virtual bool has_notices_to_send() const = 0;
+  virtual runtime::Task<Status> send_notices() = 0;
+};
+
+// Of all attempts of one statement that writes at SERIALIZABLE. A long one beside other writers would
+// always find a row changed that it has read. So its next attempts lock rows as they scan them.
+struct ScanLocks {
+  static constexpr uint64_t kLongRows = 1000;
+  // Locks on rows that are not written stay in their leaseholders' memory.
+  static constexpr uint64_t kUnwrittenRowsMax = 500'000;
+  uint64_t rows_scanned = 0;  // by this attempt
+  bool wanted = false;
+  void start_over() { wanted |= std::exchange(rows_scanned, 0) > kLongRows; }
 };
 
 struct ExecContext {
@@ -129,6 +143,7 @@ struct ExecContext {
   SessionEffects* effects = nullptr;  // null: the statement is never run again
   // Takes back the rows and notices that were given so far. False or empty: they have left.
   std::function<bool()> take_back_output;
+  ScanLocks* scan_locks = nullptr;
   int attempt = 0;         // how often the statement has started over
   bool run_again = false;  // see run_statement_again()
 };
@@ -136,6 +151,9 @@ struct ExecContext {
 // 25006 if the plan writes or locks rows and the transaction is read-only. No execution runs such
 // a plan; only who must tell before the first row need ask.
 Status check_read_only(const Plan& plan, const ExecContext& context);
+// Whether a query's rows come straight from its row locks, so that they can be locked as they are
+// fetched. `limited`: also through a LIMIT or OFFSET.
+bool locks_as_fetched(const Plan& plan, bool limited);
 // The error by which an operator makes its statement start over.
 Status run_statement_again(ExecContext& context);
 
@@ -147,6 +165,11 @@ class Execution {
   // The next rows of the result; an empty batch at the end. Statements that return nothing do all
   // their work in the first call.
   virtual runtime::Task<Status> next(RowBatch* out) = 0;
+  // As Operator::want().
+  virtual void want(uint64_t /*rows*/) {}
+  // Where locks_as_fetched(): reads all that is left to read, and locks none of it yet. Other statements
+  // may then run between the calls of next().
+  virtual runtime::Task<Status> read_ahead() { co_return Status(); }
   // Whether next() has nothing more to give: spares the call that only says so. May be false at
   // the end.
   virtual bool finished() const = 0;

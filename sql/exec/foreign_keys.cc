@@ -2,7 +2,11 @@
 
 #include "sql/catalog/privileges.h"
 #include "sql/exec/index_span.h"
+#include "sql/exec/moved_rows.h"
+#include "sql/exec/row_locks.h"
+#include "sql/plan/pushdown.h"
 #include "values/types/text_io.h"
+#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -19,51 +23,87 @@ std::string foreign_key_text(const TableDescriptor& table, const std::vector<uin
   return "Key (" + names + ")=(" + texts + ")";
 }
 
-txn::ReadOptions parent_read_options(const ParentStep& step, const txn::Transaction& txn) {
-  txn::ReadOptions options;
+txn::ReadOptions parent_read_options(const ParentStep& step, const ExecContext& context) {
+  const txn::Isolation level = context.txn->isolation();
   // Who changes other columns of the parent is not in the way. The proof at commit is enough where
   // there is one for all reads (safety: locks-save-work): then no lock is kept.
-  options.lock = txn::LockMode::kKeyShared;
-  if (txn.isolation() == txn::Isolation::kSerializable) options.wait = txn::WaitPolicy::kPass;
+  txn::ReadOptions options = row_lock_options(
+      context, txn::LockMode::kKeyShared,
+      level == txn::Isolation::kSerializable ? txn::WaitPolicy::kPass : txn::WaitPolicy::kBlock,
+      level == txn::Isolation::kRepeatableRead ? range::kAllColumns : 0);
+  // As in PostgreSQL 15, a partitioned parent counts even if it is newer than the snapshot.
+  if (options.free_slots != 0 && step.parent->partition_key) options.scope = txn::LockScope::kAll;
   options.check = true;
   options.columns = 0;
   options.stored = step.codec->stored_columns();
   for (uint32_t c : step.parent_columns) options.columns |= range::column_bit(c);
-  if (step.parent->partition_key && options.stored == 0) options.columns = range::kAllColumns;
+  // The partitions differ in their slots. But the referenced columns are in the key that is read, so
+  // it is enough that it stays: these two make the proof compare no slot.
+  if (step.parent->partition_key && options.stored == 0) {
+    options.stored = range::column_bit(0);
+    options.columns = range::column_bit(62);
+  }
   return options;
+}
+
+// `keys`: primary ones.
+runtime::Task<Result<range::RowSet>> lock_parents(ExecContext* context, const ParentStep* step,
+                                                  std::vector<Bytes> keys) {
+  const txn::ReadOptions options = parent_read_options(*step, *context);
+  CO_ASSIGN_OR_RETURN(range::RowSet rows, co_await get_or_wait(context, std::move(keys), options));
+  if (step->parent->partition_key || step->parent->partition_of != 0)
+    CO_RETURN_IF_ERROR(co_await check_not_in_other_partition(context, &rows));
+  co_return std::move(rows);
 }
 
 // Who deletes a row locks the row, but its index entries only at commit. So the row is waited for
 // first, while no entry is held.
-runtime::Task<Status> lock_rows_of_entries(txn::Transaction* txn, const ParentStep* step,
+runtime::Task<Status> lock_rows_of_entries(ExecContext* context, const ParentStep* step,
                                            std::vector<Bytes> keys) {
   txn::ReadOptions look;
   look.wait = txn::WaitPolicy::kSkipLocked;  // nothing rests on what it finds
-  CO_ASSIGN_OR_RETURN(const range::RowSet entries, co_await txn->get(std::move(keys), look));
+  CO_ASSIGN_OR_RETURN(const range::RowSet entries,
+                      co_await context->txn->get(std::move(keys), look));
   std::vector<Bytes> rows;
   for (size_t i = 0; i < entries.size(); ++i) {
     if (!entries.present(i)) continue;
     CO_RETURN_IF_ERROR(step->codec->primary_key_of(step->index, entries.key(i), entries.value(i),
                                                    &rows.emplace_back()));
   }
-  if (rows.empty()) co_return Status();
-  const txn::ReadOptions options = parent_read_options(*step, *txn);
-  const Result<range::RowSet> locked = co_await txn->get(std::move(rows), options);
+  const Result<range::RowSet> locked = co_await lock_parents(context, step, std::move(rows));
   co_return locked.status();
+}
+
+// Without an index all rows are read. These tests tell a proof of that read which rows can't refer to
+// `values`. A column of the child's primary key has none, since it is not in the row's value.
+std::vector<range::ColumnTest> child_tests(const ExecContext& context, const ChildStep& step,
+                                           const std::vector<Datum>& values) {
+  std::vector<range::ColumnTest> tests;
+  if (step.index || !has_fine_locks(context)) return tests;
+  for (size_t i = 0; i < step.columns.size(); ++i) {
+    if (!step.conversions.empty() && step.conversions[i].needed()) continue;
+    const ColumnDescriptor& column = step.child->columns[step.columns[i]];
+    const std::optional<uint32_t> slot = stored_slot(*step.codec, column.id);
+    const std::optional<range::ValueForm> form = stored_form(column.type.oid);
+    if (!slot || !form) continue;
+    tests.push_back({*slot, *form, range::ColumnTest::kEqual, {}});
+    encode_value(column.type.oid, values[i], tests.back().values.emplace_back());
+  }
+  return tests;
 }
 
 }  // namespace
 
-runtime::Task<Result<range::RowSet>> read_parents(txn::Transaction* txn, const ParentStep* step,
+runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys) {
-  if (step->index != 0 && txn->isolation() == txn::Isolation::kReadCommitted) {
+  if (step->index == 0) co_return co_await lock_parents(context, step, std::move(keys));
+  const txn::ReadOptions options = parent_read_options(*step, *context);
+  // Without free slots, the lock on a row that was merely updated would fail.
+  if (context->txn->isolation() == txn::Isolation::kReadCommitted || options.free_slots != 0) {
     std::vector<Bytes> entries = keys;
-    CO_RETURN_IF_ERROR(co_await lock_rows_of_entries(txn, step, std::move(entries)));
+    CO_RETURN_IF_ERROR(co_await lock_rows_of_entries(context, step, std::move(entries)));
   }
-  const txn::ReadOptions options = parent_read_options(*step, *txn);
-  range::RowSet found;
-  if (txn->try_get(keys, options, &found)) co_return std::move(found);
-  co_return co_await txn->get(std::move(keys), options);
+  co_return co_await get_or_wait(context, std::move(keys), options);
 }
 
 bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
@@ -125,12 +165,14 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
   } else {
     rest = whole_index(*step->child, 0);
   }
+  const std::vector<range::ColumnTest> tests = child_tests(*context, *step, *values);
   std::vector<Datum> row(step->codec->row_width());
   while (!rest.empty() && keys->size() < enough) {
     CO_RETURN_IF_ERROR(context->cancel.status());
     txn::ScanOptions options;
     options.span = rest;
     options.check = true;
+    options.tests = &tests;
     if (index == 0) {
       options.stored = step->codec->stored_columns();
       options.columns = 0;
@@ -152,6 +194,26 @@ runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step
     }
   }
   co_return Status();
+}
+
+runtime::Task<Status> wait_for_child(ExecContext* context, const ChildStep* step,
+                                     const std::vector<Datum>* values, Bytes key) {
+  if (!has_fine_locks(*context)) co_return Status();
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kKeyShared;
+  options.wait = txn::WaitPolicy::kPeek;
+  if (context->txn->isolation() != txn::Isolation::kReadCommitted)
+    options.free_slots = range::kAllColumns;
+  std::vector<Bytes> keys(1, std::move(key));
+  CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                      co_await get_or_wait(context, std::move(keys), options));
+  if (found.ts(0) <= context->txn->read_timestamp() && found.present(0)) co_return Status();
+  std::vector<Datum> row(step->codec->row_width());
+  if (found.present(0))
+    CO_RETURN_IF_ERROR(
+        step->codec->decode_primary(found.key(0), found.value(0), step->columns, row));
+  co_return refers(*step, row, *values, context->eval->io) ? Status()
+                                                           : run_statement_again(*context);
 }
 
 Status parent_missing(const TableDescriptor& child, const std::string& schema,

@@ -6,7 +6,7 @@
 namespace quorate::sql {
 
 // The parents' entries under these keys, which stay until the transaction ends.
-runtime::Task<Result<range::RowSet>> read_parents(txn::Transaction* txn, const ParentStep* step,
+runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys);
 bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
             const IoContext& io);
@@ -21,6 +21,11 @@ Status check_match_full(const TableDescriptor& child, const std::string& schema,
 runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
                                      const std::vector<Datum>* values, size_t enough,
                                      std::vector<Bytes>* keys);
+
+// Waits for who may delete this row, which refers to `values`. Ok: it still does. Otherwise the
+// statement starts over.
+runtime::Task<Status> wait_for_child(ExecContext* context, const ChildStep* step,
+                                     const std::vector<Datum>* values, Bytes key);
 
 // 23503, for a change of the child and of the parent.
 Status parent_missing(const TableDescriptor& child, const std::string& schema,

@@ -81,6 +81,8 @@ class Apply : public Operator {
     return input_->open();
   }
 
+  void want(uint64_t rows) override { input_->want(rows); }
+
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     CO_RETURN_IF_ERROR(co_await input_->next(&batch_));

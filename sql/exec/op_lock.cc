@@ -1,6 +1,8 @@
 #include "base/mark.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/moved_rows.h"
-#include "sql/exec/operator.h"
+#include "sql/exec/routines.h"
+#include "sql/exec/row_locks.h"
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
@@ -16,9 +18,9 @@ bool identical_values(Type type, const Datum& a, const Datum& b) {
 
 // Locks the rows that its input found, and reads them again as they are under the lock. One that has
 // changed meanwhile passes only if it still meets the condition (what PostgreSQL calls
-// EvalPlanQual); for one that may have moved, the statement starts over (safety: changed-row). Above
-// READ COMMITTED only SKIP LOCKED meets such rows: otherwise the transaction has proved its reads,
-// or has failed. With a LIMIT above no more rows are locked at a time than it asks for.
+// EvalPlanQual); one with a new key is followed, or else the statement starts over (safety:
+// changed-row). Above READ COMMITTED only SKIP LOCKED meets such rows: otherwise the transaction has
+// proved its reads, or has failed. No more rows are locked at a time than are asked for.
 class LockRows : public Operator {
  public:
   LockRows(const PlanNode& node, ExecContext& context, const Frame* outer)
@@ -29,6 +31,7 @@ class LockRows : public Operator {
     batch_.reset(0);
     row_ = 0;
     given_ = 0;
+    at_end_ = false;
     at_a_time_ = UINT64_MAX;
     if (node_.rows_hint.valid()) {
       Frame f = frame({});
@@ -39,15 +42,35 @@ class LockRows : public Operator {
     return input_->open();
   }
 
+  void want(uint64_t rows) override { wanted_ = rows; }
+
+  runtime::Task<Status> read_ahead() override {
+    if (ahead_) co_return Status();
+    ahead_.emplace(context_, node_.children[0]->width);
+    for (RowBatch batch; !at_end_;) {
+      CO_RETURN_IF_ERROR(co_await input_->next(&batch));
+      at_end_ = batch.rows() == 0;
+      for (size_t r = 0; r < batch.rows(); ++r) {
+        ahead_->add(batch.row(r));
+        if (ahead_->full()) CO_RETURN_IF_ERROR(co_await ahead_->relieve());
+      }
+    }
+    read_ahead_at_ = context_.txn->read_timestamp();
+    co_return Status();
+  }
+
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (out->rows() == 0) {
       if (row_ >= batch_.rows()) {
-        CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
+        runtime::Task<Status> reading = ahead_ ? next_from_ahead() : input_->next(&batch_);
+        CO_RETURN_IF_ERROR(co_await reading);
         row_ = 0;
-        if (batch_.rows() == 0) break;
+        at_end_ = batch_.rows() == 0;
+        if (at_end_) break;
       }
-      const uint64_t wanted = given_ < at_a_time_ ? at_a_time_ - given_ : at_a_time_;
+      const uint64_t wanted =
+          std::min(wanted_, given_ < at_a_time_ ? at_a_time_ - given_ : at_a_time_);
       const size_t end = static_cast<size_t>(
           std::min<uint64_t>(batch_.rows(), row_ + std::min<uint64_t>(wanted, batch_.rows())));
       std::vector<bool> keep(batch_.rows(), true);
@@ -81,6 +104,13 @@ class LockRows : public Operator {
   }
 
  private:
+  runtime::Task<Status> next_from_ahead() {
+    batch_.reset(node_.children[0]->width);
+    CO_RETURN_IF_ERROR(co_await ahead_->read(taken_from_ahead_, &batch_));
+    taken_from_ahead_ += batch_.rows();
+    co_return Status();
+  }
+
   // Rows row_ to `end` of the batch.
   runtime::Task<Status> lock(const PlanNode::LockTarget& target, size_t end,
                              std::vector<bool>* keep) {
@@ -100,38 +130,56 @@ class LockRows : public Operator {
       places.push_back(r);
     }
     if (keys.empty()) co_return Status();
-    txn::ReadOptions options;
-    options.lock = target.mode;
-    options.wait = target.wait;
+    txn::ReadOptions options =
+        row_lock_options(context_, target.mode, target.wait, target.free_slots);
     options.in_order = node_.locks_in_order;
+    const NewestRows newest(ahead_ ? context_.txn : nullptr);
     auto rows = std::make_shared<range::RowSet>();
-    if (!context_.txn->try_get(keys, options, rows.get())) {
-      auto locked = co_await context_.txn->get(std::move(keys), options);
-      if (!locked.ok()) co_return of_relation(locked.status(), *target.table);
-      *rows = std::move(*locked);
-    }
+    auto locked = co_await get_or_wait(&context_, std::move(keys), options);
+    if (!locked.ok()) co_return row_lock_error(locked.status(), *target.table, node_.with_version);
+    *rows = std::move(*locked);
     batch_.pin(rows);
+    CO_ASSIGN_OR_RETURN(const Followed followed, co_await follow_moved(&target, rows.get()));
     std::vector<Datum> scratch(target.codec->row_width());
-    bool suspect = false;
     for (size_t i = 0; i < places.size(); ++i) {
-      suspect |= moved_.may_have_moved(*rows, i);
-      if (!rows->present(i)) {
-        (*keep)[places[i]] = false;
-        continue;
-      }
-      CO_RETURN_IF_ERROR(
-          target.codec->decode_primary(rows->key(i), rows->value(i), target.columns, scratch));
-      take_locked(target, scratch, rows->ts(i), places[i]);
-    }
-    if (suspect && target.may_move && target.wait != range::WaitPolicy::kSkipLocked &&
-        !starts_over_) {
-      CO_ASSIGN_OR_RETURN(starts_over_, co_await moved_.any_moved(&target, rows.get()));
+      const auto moved = followed.find(i);
+      const range::RowSet& from = moved != followed.end() ? *moved->second : *rows;
+      const size_t at = moved != followed.end() ? 0 : i;
+      if (from.present(at))
+        CO_RETURN_IF_ERROR(
+            target.codec->decode_primary(from.key(at), from.value(at), target.columns, scratch));
+      (*keep)[places[i]] = from.present(at) && take_locked(target, scratch, from.ts(at), places[i]);
     }
     co_return Status();
   }
 
-  // Puts the row as it was locked in the place of the one that was found.
-  void take_locked(const PlanNode::LockTarget& target, std::span<const Datum> locked,
+  // Rows under their new keys, by their positions among those that were locked.
+  using Followed = std::map<size_t, std::shared_ptr<range::RowSet>>;
+  runtime::Task<Result<Followed>> follow_moved(const PlanNode::LockTarget* target,
+                                               const range::RowSet* rows) {
+    Followed followed;
+    bool suspect = false;
+    for (size_t i = 0; i < rows->size(); ++i) suspect |= moved_.may_have_moved(*rows, i);
+    if (!suspect || !target->may_move || target->wait == range::WaitPolicy::kSkipLocked ||
+        starts_over_)
+      co_return std::move(followed);
+    CO_ASSIGN_OR_RETURN(const std::vector<size_t> moved, co_await moved_.find_moved(target, rows));
+    const Timestamp input_read = ahead_ ? read_ahead_at_ : context_.txn->read_timestamp();
+    for (size_t n = 0; n < moved.size() && !starts_over_; ++n) {
+      Bytes key(rows->key(moved[n]));
+      auto row = co_await moved_.follow(target, std::move(key), rows->ts(moved[n]), input_read);
+      if (!row.ok()) co_return of_relation(row.status(), *target->table);
+      starts_over_ = !row->has_value();
+      if (starts_over_) break;
+      followed[moved[n]] = std::make_shared<range::RowSet>(std::move(**row));
+      batch_.pin(followed[moved[n]]);
+    }
+    co_return std::move(followed);
+  }
+
+  // Puts the row as it was locked in the place of the one that was found. False for a row that the
+  // transaction itself has changed since, which PostgreSQL passes over too.
+  bool take_locked(const PlanNode::LockTarget& target, std::span<const Datum> locked,
                    Timestamp version, size_t place) {
     const std::span<Datum> row = batch_.row(place);
     bool changed = version > snapshot_;
@@ -143,9 +191,13 @@ class LockRows : public Operator {
     for (size_t c = 0; c < target.columns.size(); ++c) {
       const uint32_t slot = target.row_slots[c];
       const Datum& value = locked[target.columns[c]];
-      if (changed && !identical_values(node_.types[slot], row[slot], value)) slots->insert(slot);
+      if ((changed || ahead_) && !identical_values(node_.types[slot], row[slot], value)) {
+        if (!changed) return false;
+        slots->insert(slot);
+      }
       row[slot] = value;
     }
+    return true;
   }
 
   // Whether a changed row still meets the condition. Its outer joins may become null.
@@ -201,6 +253,11 @@ class LockRows : public Operator {
   uint64_t given_ = 0;
   uint64_t at_a_time_ = UINT64_MAX;               // rows; what a LIMIT above asks for
   std::map<size_t, std::set<uint32_t>> changed_;  // rows of the batch, and their slots that differ
+  uint64_t wanted_ = UINT64_MAX;
+  bool at_end_ = false;            // of the input
+  std::optional<KeptRows> ahead_;  // the rest of the input, after read_ahead()
+  uint64_t taken_from_ahead_ = 0;
+  Timestamp read_ahead_at_;
   MovedRows moved_{context_, snapshot_};
   bool starts_over_ = false;
 };

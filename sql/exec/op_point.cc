@@ -1,5 +1,6 @@
 #include "base/work_meter.h"
 #include "sql/exec/operator.h"
+#include "sql/exec/row_locks.h"
 #include "values/types/array.h"
 
 namespace quorate::sql {
@@ -20,17 +21,21 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
                                                                  ExecContext& context,
                                                                  std::vector<Bytes> keys) {
   CO_RETURN_IF_ERROR(context.cancel.status());
-  txn::ReadOptions options;
-  options.columns = node.used;
   const bool primary = node.range.index == 0;
-  options.stored = primary ? node.codec->stored_columns() : 0;
-  options.wait = node.wait;
-  if (primary) options.lock = node.lock;
   txn::Transaction* const txn = context.txn;
+  // At READ COMMITTED nothing else has read the row, and the newest is the right one.
+  txn::ReadOptions options =
+      row_lock_options(context, primary ? node.lock : range::LockMode::kNone, node.wait,
+                       txn->isolation() == txn::Isolation::kReadCommitted ? 0 : node.free_slots);
+  options.columns = node.used;
+  options.stored = primary ? node.codec->stored_columns() : 0;
   auto found = std::make_shared<range::RowSet>();
   if (!txn->try_get(keys, options, found.get())) {
+    const bool locks = options.lock != range::LockMode::kNone;
+    if (locks && context.effects != nullptr && context.effects->has_notices_to_send())
+      CO_RETURN_IF_ERROR(co_await context.effects->send_notices());
     Status read = co_await read_rows(txn, std::move(keys), options, found.get());
-    if (!read.ok()) co_return Operator::of_relation(read, *node.table);
+    if (!read.ok()) co_return locks ? row_lock_error(read, *node.table, node.with_version) : read;
   }
   if (primary) co_return found;
   std::vector<Bytes> row_keys;

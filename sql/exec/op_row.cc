@@ -16,6 +16,7 @@ class Filter : public Operator {
     return input_->open();
   }
   void send_partials_to(PartialSink* sink) override { input_->send_partials_to(sink); }
+  void want(uint64_t rows) override { input_->want(rows); }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
@@ -95,6 +96,8 @@ class Project : public Operator {
     rest_.reset();
     return input_->open();
   }
+  void want(uint64_t rows) override { input_->want(rows); }
+  runtime::Task<Status> read_ahead() override { return input_->read_ahead(); }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
@@ -149,6 +152,8 @@ class ProjectSet : public Operator {
     sets_.clear();
     return input_->open();
   }
+  // One row of the input may give all that is wanted.
+  void want(uint64_t rows) override { input_->want(rows == UINT64_MAX ? rows : 1); }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
@@ -259,10 +264,14 @@ class Limit : public Operator {
                                       sqlstate::kInvalidRowCountInResultOffsetClause, &skip_));
     co_return co_await input_->open();
   }
+  void want(uint64_t rows) override { wanted_ = rows; }
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     while (wants_more() && out->rows() == 0) {
+      // WITH TIES must see one row more.
+      const uint64_t rows = std::max<uint64_t>(1, std::min(left_, wanted_));
+      input_->want(rows + std::min(skip_, UINT64_MAX - rows));
       CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
       if (batch_.rows() == 0) co_return Status();
       for (const auto& pin : batch_.pins()) out->pin(pin);
@@ -302,7 +311,7 @@ class Limit : public Operator {
   }
   OperatorPtr input_;
   RowBatch batch_;
-  uint64_t left_ = 0, skip_ = 0;
+  uint64_t left_ = 0, skip_ = 0, wanted_ = UINT64_MAX;
   std::vector<Datum> last_;  // WITH TIES: the last row of the count, while equal ones may follow
 };
 

@@ -1,4 +1,6 @@
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/moved_rows.h"
+#include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 #include "sql/exec/with_state.h"
 
@@ -24,6 +26,7 @@ class WriteOperator : public Operator {
       for (RowBatch batch;;) {
         CO_RETURN_IF_ERROR(context_.cancel.status());
         CO_RETURN_IF_ERROR(co_await input_->next(&batch));
+        if (std::exchange(at_cursor_, false)) CO_RETURN_IF_ERROR(co_await check_cursor(batch));
         if (batch.rows() == 0) break;
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
         CO_RETURN_IF_ERROR(co_await write(batch));
@@ -102,6 +105,13 @@ class WriteOperator : public Operator {
   RowWriter writer_;
 
  private:
+  runtime::Task<Status> check_cursor(const RowBatch& found) {
+    std::optional<Timestamp> version;
+    if (found.rows() > 0)
+      version = Timestamp(static_cast<uint64_t>(found.row(0)[node_.version_slot].as_int()));
+    return check_cursor_row(&context_, &node_.cursor, version);
+  }
+
   runtime::Task<Status> check_views() {
     for (const std::vector<Datum>& row : to_check_) {
       const Frame f = frame(row);
@@ -119,6 +129,7 @@ class WriteOperator : public Operator {
   KeptRows returned_;
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
+  bool at_cursor_ = !node_.cursor.keys.empty();  // and its row has not been checked
   bool done_ = false;
 };
 
@@ -177,7 +188,9 @@ class Insert : public WriteOperator {
     written_ += rows.size();
     if (node_.conflict != nullptr && node_.conflict->do_nothing)
       CO_RETURN_IF_ERROR(co_await writer_.skip_taken(&rows, node_.conflict->arbiters));
-    CO_RETURN_IF_ERROR(co_await writer_.probe(&rows));
+    const bool updates = node_.conflict != nullptr && !node_.conflict->do_nothing;
+    const txn::LockMode existing = updates ? node_.conflict->lock : txn::LockMode::kNone;
+    CO_RETURN_IF_ERROR(co_await writer_.probe(&rows, existing));
     for (NewRow& row : rows) {
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       if (node_.conflict != nullptr) {
@@ -198,58 +211,68 @@ class Insert : public WriteOperator {
   static constexpr size_t kConflictCost = 4 * kWriteCost;  // the other row is read by itself
   size_t written_ = 0;                                     // one by one
 
+  // How often the row that has a key may be gone by the time it is locked.
+  static constexpr int kProbesMax = 100;
+
+  static Status affected_twice() {
+    return invalid_argument("ON CONFLICT DO UPDATE command cannot affect row a second time",
+                            sqlstate::kCardinalityViolation)
+        .with_hint(
+            "Ensure that no rows proposed for insertion within the same command have duplicate "
+            "constrained values.");
+  }
+
+  // The key that is taken and that ON CONFLICT is about, or null.
+  const IndexEntry* taken_arbiter(NewRow& row) const {
+    const std::vector<uint32_t>& arbiters = node_.conflict->arbiters;
+    const IndexEntry* hit = nullptr;
+    for (IndexEntry& e : row.entries) {
+      // Rows before this one in the statement count too.
+      if (e.probed && writer_.written_here(e.key)) e.present = true;
+      if (e.present && (arbiters.empty() || std::ranges::count(arbiters, writer_.index_of(e)) > 0))
+        hit = &e;
+    }
+    return hit;
+  }
+
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
     const PlanNode::Conflict& on = *node_.conflict;
-    // Rows before this one in the statement count too.
-    for (IndexEntry& e : row.entries) {
-      if (e.probed && writer_.written_here(e.key)) e.present = true;
+    bool waited = on.do_nothing;  // for the writers of the rows that have its keys
+    range::RowSet existing;
+    for (int n = 0; n < kProbesMax; ++n) {
+      const IndexEntry* hit = taken_arbiter(row);
+      if (hit == nullptr) {
+        if (!row.conflict()) co_return false;
+        if (std::exchange(waited, true)) co_return writer_.duplicate_error(row, *row.conflict());
+        CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row));
+        continue;
+      }
+      if (on.do_nothing) co_return true;
+      if (writer_.written_here(hit->key)) co_return affected_twice();
+      // A secondary key counts only if it is found while its row is locked.
+      if (existing.size() > 0 && existing.present(0) && existing.key(0) == hit->owner)
+        co_return co_await update_existing(row, &existing);
+      Bytes primary = hit->index == 0 ? hit->key : hit->owner;
+      CO_ASSIGN_OR_RETURN(existing, co_await lock_existing(std::move(primary)));
+      if (existing.present(0) && hit->index == 0)
+        co_return co_await update_existing(row, &existing);
+      CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row, on.lock));
     }
-    std::optional<size_t> hit;
-    for (size_t i = 0; i < row.entries.size(); ++i) {
-      if (row.entries[i].present &&
-          (on.arbiters.empty() ||
-           std::ranges::count(on.arbiters, writer_.index_of(row.entries[i])) > 0))
-        hit = i;
-    }
-    if (!hit) {
-      if (row.conflict()) co_return writer_.duplicate_error(row, *row.conflict());
-      co_return false;
-    }
-    if (on.do_nothing) co_return true;
-    const IndexEntry& entry = row.entries[*hit];
-    if (writer_.written_here(entry.key)) {
-      co_return Status(StatusCode::kInvalidArgument, sqlstate::kCardinalityViolation,
-                       "ON CONFLICT DO UPDATE command cannot affect row a second time")
-          .with_hint(
-              "Ensure that no rows proposed for insertion within the same command have duplicate "
-              "constrained "
-              "values.");
-    }
-    co_return co_await update_existing(row, entry);
+    co_return aborted("could not serialize access due to concurrent update");
   }
 
-  runtime::Task<Result<bool>> update_existing(NewRow& row, const IndexEntry& entry) {
+  runtime::Task<Result<range::RowSet>> lock_existing(Bytes key) {
+    txn::ReadOptions options;
+    options.lock = node_.conflict->lock;
+    const NewestRows newest(context_.calls_routines ? context_.txn : nullptr);
+    std::vector<Bytes> keys(1, std::move(key));
+    co_return co_await get_or_wait(&context_, std::move(keys), options);
+  }
+
+  runtime::Task<Result<bool>> update_existing(NewRow& row, const range::RowSet* existing) {
     const PlanNode::Conflict& on = *node_.conflict;
     const RowCodec& codec = *node_.write->codec;
-    txn::ReadOptions options;
-    options.lock = txn::LockMode::kExclusive;
-    std::optional<NewestRows> newest(context_.calls_routines ? context_.txn : nullptr);
-    Bytes primary = entry.key;
-    if (entry.index != 0) {
-      std::vector<Bytes> keys{entry.key};
-      CO_ASSIGN_OR_RETURN(range::RowSet found,
-                          co_await context_.txn->get(std::move(keys), options));
-      if (!found.present(0))
-        co_return aborted("could not serialize access due to concurrent update");
-      CO_RETURN_IF_ERROR(codec.primary_key_of(entry.index, found.key(0), found.value(0), &primary));
-    }
-    std::vector<Bytes> keys{primary};
-    auto existing = std::make_shared<range::RowSet>();
-    CO_ASSIGN_OR_RETURN(*existing, co_await context_.txn->get(std::move(keys), options));
-    newest.reset();
-    if (!existing->present(0))
-      co_return aborted("could not serialize access due to concurrent update");
     std::vector<uint32_t> all(codec.row_width());
     for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
     std::vector<Datum> old(codec.row_width());
@@ -264,14 +287,7 @@ class Insert : public WriteOperator {
       CO_RETURN_IF_ERROR(co_await compute(on.where, f, &holds));
       if (holds.is_null() || !holds.as_bool()) co_return true;
     }
-    if (!writer_.first_touch(old)) {
-      co_return Status(StatusCode::kInvalidArgument, sqlstate::kCardinalityViolation,
-                       "ON CONFLICT DO UPDATE command cannot affect row a second time")
-          .with_hint(
-              "Ensure that no rows proposed for insertion within the same command have duplicate "
-              "constrained "
-              "values.");
-    }
+    if (!writer_.first_touch(old)) co_return affected_twice();
     NewRow updated;
     updated.may_move = false;
     for (const Datum& d : old) updated.values.push_back(d.own());

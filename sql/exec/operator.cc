@@ -68,6 +68,7 @@ class Measured final : public Operator {
     co_return s;
   }
   void send_partials_to(PartialSink* sink) override { inner_->send_partials_to(sink); }
+  void want(uint64_t rows) override { inner_->want(rows); }
 
  private:
   void count_since(runtime::Instant begun) {

@@ -23,6 +23,10 @@ class Operator {
   virtual runtime::Task<Status> next(RowBatch* out) = 0;
   // Lets the scan at or below this operator give partial aggregates to `sink` in place of rows.
   virtual void send_partials_to(PartialSink*) {}
+  // From now on a call of next() need give no more than so many rows (at least 1), and locks no more.
+  virtual void want(uint64_t /*rows*/) {}
+  // See Execution::read_ahead().
+  virtual runtime::Task<Status> read_ahead() { co_return Status(); }
   const PlanNode& node() const { return node_; }
 
   // NOWAIT's error names the relation, as PostgreSQL's does; others stay as they are.

@@ -10,6 +10,7 @@
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/moved_rows.h"
+#include "sql/exec/row_locks.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/text_io.h"
 #include "values/types/value_encoding.h"
@@ -194,35 +195,6 @@ Status RowWriter::prepare(NewRow* row) {
   return make_entries(row->values, false, nullptr, &row->entries);
 }
 
-runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows) {
-  const NewestRows newest = see_newest();
-  std::vector<Bytes> keys;
-  std::vector<IndexEntry*> entries;
-  for (NewRow& row : *rows) {
-    for (IndexEntry& e : row.entries) {
-      if (!e.probed) continue;
-      keys.push_back(e.key);
-      entries.push_back(&e);
-    }
-  }
-  if (keys.empty()) co_return Status();
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
-  options.check = true;
-  range::RowSet found;
-  if (!context_.txn->try_get(keys, options, &found)) {
-    CO_ASSIGN_OR_RETURN(found, co_await context_.txn->get(std::move(keys), options));
-  }
-  for (size_t i = 0; i < entries.size(); ++i) {
-    IndexEntry& e = *entries[i];
-    e.base = found.ts(i);
-    // What this statement itself did is not in what it reads.
-    e.present =
-        top().written_.contains(e.key) || (found.present(i) && !top().removed_.contains(e.key));
-  }
-  co_return Status();
-}
-
 Status RowWriter::unique_violation(size_t index, BytesView key, BytesView value) const {
   if (write_.partitions) return writer_of_key(key).unique_violation(index, key, value);
   return duplicate_key(*write_.codec, index, write_.schema, key, value, context_.eval->io);
@@ -346,13 +318,11 @@ static bool changes_unique_key(const TableDescriptor& table, const std::vector<b
 }
 
 // Waits for those who hold the row FOR KEY SHARE.
-static runtime::Task<Status> lock_exclusively(txn::Transaction* txn, Bytes key) {
+static runtime::Task<Status> lock_exclusively(ExecContext* context, Bytes key) {
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;
   std::vector<Bytes> keys(1, std::move(key));
-  range::RowSet row;
-  if (txn->try_get(keys, options, &row)) co_return Status();
-  const Result<range::RowSet> locked = co_await txn->get(std::move(keys), options);
+  const Result<range::RowSet> locked = co_await get_or_wait(context, std::move(keys), options);
   co_return locked.status();
 }
 
@@ -368,7 +338,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     if (!fits) {
       IndexEntry primary;
       CO_RETURN_IF_ERROR(make_primary(old, true, &primary));
-      CO_RETURN_IF_ERROR(co_await lock_exclusively(context_.txn, std::move(primary.key)));
+      CO_RETURN_IF_ERROR(co_await lock_exclusively(&context_, std::move(primary.key)));
       co_return co_await move_row(old, version, updated, origin);
     }
   }
@@ -386,13 +356,14 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   std::vector<IndexEntry> before;
   CO_RETURN_IF_ERROR(make_entries(updated->values, false, &differs, &updated->entries));
   CO_RETURN_IF_ERROR(make_entries(old, true, &differs, &before));
-  if (before.size() > 1 && changes_unique_key(*write_.table, differs)) {
+  const bool moved = before[0].key != updated->entries[0].key;
+  // The statement has chosen its lock by what it assigns, which a trigger may add to.
+  if ((moved && triggers_) || (before.size() > 1 && changes_unique_key(*write_.table, differs))) {
     Bytes key = before[0].key;
-    CO_RETURN_IF_ERROR(co_await lock_exclusively(context_.txn, std::move(key)));
+    CO_RETURN_IF_ERROR(co_await lock_exclusively(&context_, std::move(key)));
   }
   if (std::ranges::any_of(before, [this](const IndexEntry& e) { return may_be_shared(e); }))
     CO_RETURN_IF_ERROR(co_await keep_own_entries(&before));
-  const bool moved = before[0].key != updated->entries[0].key;
   // Keys that stay need no probe; those that are new do.
   for (IndexEntry& e : updated->entries) {
     for (const IndexEntry& b : before) {
@@ -401,13 +372,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   }
   const bool probes = std::any_of(updated->entries.begin(), updated->entries.end(),
                                   [](const IndexEntry& e) { return e.probed; });
-  if (probes) {
-    std::vector<NewRow> one(1);
-    one[0].entries = std::move(updated->entries);
-    Status probed = co_await probe(&one);
-    updated->entries = std::move(one[0].entries);
-    CO_RETURN_IF_ERROR(probed);
-  }
+  if (probes) CO_RETURN_IF_ERROR(co_await probe_row(updated));
   for (size_t i = 0; i < updated->entries.size(); ++i) {
     if (updated->entries[i].present) co_return duplicate_error(*updated, i);
   }
@@ -422,7 +387,9 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
     CO_RETURN_IF_ERROR(context_.txn->remove(b.key, base));
     note_removed(b);
   }
-  if (moved) CO_RETURN_IF_ERROR(mark_move(context_, before[0].key, RowMove::kNewKey));
+  if (moved)
+    CO_RETURN_IF_ERROR(
+        mark_move(context_, before[0].key, RowMove::kNewKey, updated->entries[0].key));
   for (const IndexEntry& e : updated->entries) {
     const IndexEntry* b = nullptr;
     for (const IndexEntry& x : before) {
@@ -590,7 +557,7 @@ runtime::Task<Status> RowWriter::check_parents() {
     std::vector<Bytes> keys;
     for (const PendingParent* p : group->second) keys.push_back(p->key);
     CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                        co_await read_parents(context_.txn, &step, std::move(keys)));
+                        co_await read_parents(&context_, &step, std::move(keys)));
     for (size_t i = 0; i < group->second.size(); ++i) {
       const PendingParent& p = *group->second[i];
       if (found.present(i) && !top().removed_.contains(p.key)) continue;
@@ -638,8 +605,10 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
     if (!top().removed_.contains(key)) left.push_back(std::move(key));
   }
   if (left.empty()) co_return Status();
-  if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict)
+  if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) {
+    CO_RETURN_IF_ERROR(co_await wait_for_child(&context_, &step, &pending.values, left.front()));
     co_return still_referenced(*write_.table, step, pending.values, context_.eval->io);
+  }
   CO_RETURN_IF_ERROR(co_await act(&pending, writer, std::move(left)));
   if (writer == this) co_return Status();
   co_return co_await writer->finish();
@@ -654,7 +623,7 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* wri
   txn::ReadOptions options;
   options.lock = txn::LockMode::kExclusive;
   std::vector<Bytes> wanted = keys;
-  auto rows = co_await context_.txn->get(std::move(wanted), options);
+  auto rows = co_await get_or_wait(&context_, std::move(wanted), options);
   if (!rows.ok()) co_return rows.status();
   std::vector<uint32_t> all(codec.row_width());
   for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;

@@ -2,7 +2,7 @@
 // indexes, foreign keys both ways. One a statement; used by INSERT, UPDATE, DELETE and COPY.
 //
 // A row is written as a whole image, made from the row as read under its lock (safety: whole-row).
-// Keys of unique indexes are locked and read before anything is written; foreign keys are checked
+// Free keys of unique indexes are locked before anything is written; foreign keys are checked
 // by finish(), at the end of the statement, with a share lock on the parent at every isolation
 // level. Deferred ones are left to the transaction (deferred_checks.h).
 #pragma once
@@ -27,6 +27,7 @@ struct IndexEntry {
   bool probed = false;   // of a unique index, all columns given: must not exist yet
   bool present = false;  // found by probe()
   Timestamp base;        // what probe() found there
+  Bytes owner;           // the primary key of the row that it found in a secondary index
 };
 
 struct NewRow {
@@ -59,9 +60,12 @@ class RowWriter {
 
   // Gives the row its hidden id, checks NOT NULL and CHECK, and makes its entries.
   Status prepare(NewRow* row);
-  // Locks and reads the unique keys of all rows at once; marks what is there, rows of this
-  // statement included.
-  runtime::Task<Status> probe(std::vector<NewRow>* rows);
+  // Reads the unique keys of all rows at once, and locks those that are free. Marks the others, rows
+  // of this statement included, after a wait for who writes their rows (taken_keys.cc).
+  // `existing`: the caller will lock such rows in this mode, and does the waiting itself.
+  runtime::Task<Status> probe(std::vector<NewRow>* rows,
+                              txn::LockMode existing = txn::LockMode::kNone);
+  runtime::Task<Status> probe_row(NewRow* row, txn::LockMode existing = txn::LockMode::kNone);
   // ON CONFLICT DO NOTHING, before probe(): removes the rows whose key in one of these indexes (none:
   // in any) is taken. Waits for the writers of those keys' rows, and locks nothing (taken_keys.cc).
   runtime::Task<Status> skip_taken(std::vector<NewRow>* rows, std::span<const uint32_t> arbiters);
@@ -156,6 +160,8 @@ class RowWriter {
                                      const Bytes* origin);
   // While a unique index is built, rows with the same key may exist: drops those entries from a list of removals that belong to another row.
   runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
+  runtime::Task<Status> read_entries(const std::vector<IndexEntry*>* entries,
+                                     txn::ReadOptions options);
   bool is_key(const IndexEntry& e) const;
   void note_removed(const IndexEntry& e);
   bool may_be_shared(const IndexEntry& e) const {

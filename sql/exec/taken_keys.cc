@@ -1,5 +1,6 @@
-// ON CONFLICT DO NOTHING finds the keys that are taken without locking them (safety: taken-key).
+// The unique keys of new rows. Those that are taken are found without locking them (safety: taken-key).
 #include "base/mark.h"
+#include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
 
 namespace quorate::sql {
@@ -10,23 +11,21 @@ struct ArbiterKey {
   const IndexEntry* entry;
 };
 
-runtime::Task<Result<range::RowSet>> peek_keys(txn::Transaction* txn, std::vector<Bytes> keys,
+runtime::Task<Result<range::RowSet>> peek_keys(ExecContext* context, std::vector<Bytes> keys,
                                                txn::ReadOptions options) {
   options.lock = txn::LockMode::kShared;
   options.wait = txn::WaitPolicy::kPeek;
-  range::RowSet found;
-  if (keys.empty() || txn->try_get(keys, options, &found)) co_return std::move(found);
-  co_return co_await txn->get(std::move(keys), options);
+  return get_or_wait(context, std::move(keys), options);
 }
 
 // Keeps the keys that are present. Gives the primary keys of those in secondary indexes.
-runtime::Task<Result<std::vector<Bytes>>> keep_present(txn::Transaction* txn, const RowCodec* codec,
+runtime::Task<Result<std::vector<Bytes>>> keep_present(ExecContext* context, const RowCodec* codec,
                                                        std::vector<ArbiterKey>* keys,
                                                        txn::ReadOptions options) {
   std::vector<Bytes> wanted, owners;
   for (const ArbiterKey& key : *keys) wanted.push_back(key.entry->key);
   CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                      co_await peek_keys(txn, std::move(wanted), options));
+                      co_await peek_keys(context, std::move(wanted), options));
   std::vector<ArbiterKey> present;
   for (size_t i = 0; i < found.size(); ++i) {
     if (!found.present(i)) continue;
@@ -41,10 +40,72 @@ runtime::Task<Result<std::vector<Bytes>>> keep_present(txn::Transaction* txn, co
 
 }  // namespace
 
+runtime::Task<Status> RowWriter::read_entries(const std::vector<IndexEntry*>* entries,
+                                              txn::ReadOptions options) {
+  std::vector<Bytes> keys;
+  for (const IndexEntry* e : *entries) keys.push_back(e->key);
+  CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                      co_await get_or_wait(&context_, std::move(keys), options));
+  for (size_t i = 0; i < entries->size(); ++i) {
+    IndexEntry& e = *(*entries)[i];
+    e.base = found.ts(i);
+    // What this statement itself did is not in what it reads.
+    const bool stays = found.present(i) && !top().removed_.contains(e.key);
+    e.present = stays || top().written_.contains(e.key);
+    e.owner.clear();
+    if (stays && e.index != 0)
+      CO_RETURN_IF_ERROR(
+          write_.codec->primary_key_of(e.index, found.key(i), found.value(i), &e.owner));
+  }
+  co_return Status();
+}
+
+runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode existing) {
+  const NewestRows newest = see_newest();
+  std::vector<IndexEntry*> entries;
+  bool secondary = false;
+  for (NewRow& row : *rows) {
+    for (IndexEntry& e : row.entries) {
+      if (e.probed) entries.push_back(&e);
+      secondary |= e.probed && e.index != 0;
+    }
+  }
+  if (entries.empty()) co_return Status();
+  txn::ReadOptions options;
+  options.lock = txn::LockMode::kExclusive;
+  options.check = true;
+  const bool updates = existing != txn::LockMode::kNone;
+  if (updates && !secondary && has_fine_locks(context_)) {
+    options.lock = existing;  // the key's lock is the row's, so one wait is enough
+  } else if (has_fine_locks(context_)) {
+    options.scope = txn::LockScope::kAbsent;
+    options.stored = write_.codec->stored_columns();
+    options.columns = ~options.stored;  // only that the key exists
+  }
+  CO_RETURN_IF_ERROR(co_await read_entries(&entries, options));
+  if (updates || options.scope != txn::LockScope::kAbsent) co_return Status();
+  // Who deletes a row locks the row, but its entries only at commit.
+  std::erase_if(entries, [](const IndexEntry* e) { return e->owner.empty(); });
+  if (entries.empty()) co_return Status();
+  std::vector<Bytes> owners;
+  for (const IndexEntry* e : entries) owners.push_back(e->owner);
+  txn::ReadOptions any_row;
+  any_row.free_slots = range::kAllColumns;
+  CO_RETURN_IF_ERROR(co_await peek_keys(&context_, std::move(owners), any_row));
+  co_return co_await read_entries(&entries, options);
+}
+
+runtime::Task<Status> RowWriter::probe_row(NewRow* row, txn::LockMode existing) {
+  std::vector<NewRow> one(1);
+  one[0].entries = std::move(row->entries);
+  const Status probed = co_await probe(&one, existing);
+  row->entries = std::move(one[0].entries);
+  co_return probed;
+}
+
 runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
                                             std::span<const uint32_t> arbiters) {
-  if (context_.client == nullptr || !context_.client->active(Version::kThirdRelease))
-    co_return Status();
+  if (!has_fine_locks(context_)) co_return Status();
   const NewestRows newest = see_newest();
   std::vector<ArbiterKey> keys;
   bool secondary = false;
@@ -62,11 +123,11 @@ runtime::Task<Status> RowWriter::skip_taken(std::vector<NewRow>* rows,
   if (secondary) {
     // Who deletes a row locks the row, but its entries only at commit.
     CO_ASSIGN_OR_RETURN(std::vector<Bytes> owners,
-                        co_await keep_present(context_.txn, write_.codec.get(), &keys, options));
-    CO_RETURN_IF_ERROR(co_await peek_keys(context_.txn, std::move(owners), options));
+                        co_await keep_present(&context_, write_.codec.get(), &keys, options));
+    CO_RETURN_IF_ERROR(co_await peek_keys(&context_, std::move(owners), options));
   }
   options.check = !context_.client->planted.taken_key_unchecked;
-  CO_RETURN_IF_ERROR(co_await keep_present(context_.txn, write_.codec.get(), &keys, options));
+  CO_RETURN_IF_ERROR(co_await keep_present(&context_, write_.codec.get(), &keys, options));
   MARK_IF(!keys.empty(), "sql: a taken key is found without a lock");
   for (const ArbiterKey& key : keys) (*rows)[key.row].entries.clear();
   std::erase_if(*rows, [](const NewRow& row) { return row.entries.empty(); });

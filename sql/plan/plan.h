@@ -287,6 +287,7 @@ struct PlanNode {
   range::ColumnSet used = range::kAllColumns;
   range::LockMode lock = range::LockMode::kNone;
   range::WaitPolicy wait = range::WaitPolicy::kBlock;
+  range::ColumnSet free_slots = 0;  // see range::GetRequest
   bool with_version =
       false;  // two further slots: the row's version (int) and whether it was found (bool)
 
@@ -340,7 +341,8 @@ struct PlanNode {
     std::vector<uint32_t> columns;
     range::LockMode mode = range::LockMode::kExclusive;
     range::WaitPolicy wait = range::WaitPolicy::kBlock;
-    bool may_move = false;  // a row may meet the condition under another key too
+    bool may_move = false;            // a row may meet the condition under another key too
+    range::ColumnSet free_slots = 0;  // see range::GetRequest
   };
   std::vector<LockTarget> locks;
   std::vector<Recheck> rechecks;  // the whole condition, in order
@@ -356,12 +358,14 @@ struct PlanNode {
   std::vector<uint32_t>
       target_slots;  // UPDATE, DELETE: where the table's columns stand in the input row
   uint32_t version_slot = 0;
+  CursorPosition cursor;
   struct Conflict {
     bool do_nothing = false;
     std::vector<uint32_t> arbiters;                         // empty: any unique index
     std::vector<std::pair<uint32_t, RowExpr>> assignments;  // over existing row + excluded row
     RowExpr where;
-    Status refusal;  // see OnConflict
+    Status refusal;                                      // see OnConflict
+    range::LockMode lock = range::LockMode::kExclusive;  // of the existing row
   };
   std::unique_ptr<Conflict> conflict;
   // kMerge: a row is matched where its version is not null.

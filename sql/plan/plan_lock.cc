@@ -6,6 +6,7 @@
 // that it was joined with.
 #include <algorithm>
 
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/planner_impl.h"
 
 namespace quorate::sql {
@@ -55,7 +56,41 @@ Layout columns_without(const Layout& layout, const std::vector<uint32_t>& relati
   return out;
 }
 
+// See range::GetRequest.
+range::ColumnSet free_slots(const RowCodec& codec, range::LockMode mode) {
+  if (mode != range::LockMode::kKeyShared) return 0;
+  const std::vector<uint32_t> keys = unique_key_columns(codec.table());
+  const std::span<const uint32_t> positions = codec.stored_positions();
+  range::ColumnSet slots = range::kAllColumns;
+  for (size_t slot = 0; slot < positions.size(); ++slot)
+    if (std::ranges::count(keys, positions[slot]) > 0) slots &= ~range::column_bit(slot);
+  return slots;
+}
+
+range::ColumnSet free_slots(const PlanNode::LockTarget& target) {
+  if (target.partitions == nullptr) return free_slots(*target.codec, target.mode);
+  range::ColumnSet slots = range::kAllColumns;
+  for (const PartitionLeaf& leaf : target.partitions->leaves())
+    slots &= free_slots(*leaf.codec, target.mode);
+  return target.mode == range::LockMode::kKeyShared ? slots : 0;
+}
+
+bool looks_up_one_key(const PlanNode& node) {
+  return node.kind == NodeKind::kPointGet && node.keys.size() == 1 && !node.key_array.valid();
+}
+
 }  // namespace
+
+std::vector<uint32_t> unique_key_columns(const TableDescriptor& table) {
+  std::vector<uint32_t> out;
+  for (const IndexDescriptor& index : table.indexes) {
+    if (!index.declared_unique() || index.has_expressions()) continue;
+    for (const IndexColumn& c : index.columns)
+      if (const ColumnDescriptor* column = table.column(c.column))
+        out.push_back(static_cast<uint32_t>(column - table.columns.data()));
+  }
+  return out;
+}
 
 bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait) {
   // A row can move between partitions and keep a primary key that only they have.
@@ -66,6 +101,7 @@ bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wai
   for (PlanNode* scan : scans) {
     scan->lock = mode;
     scan->wait = wait;
+    scan->free_slots = free_slots(*scan->codec, mode);
   }
   return true;
 }
@@ -94,8 +130,11 @@ Status QueryPlanner::lock_rows(Planned* p) {
                   " cannot be applied to the nullable side of an outer join"};
     }
   }
-  // One table, found by its whole key, nothing else to hold: the lookup itself locks.
-  if (query_.relations.size() == 1 && query_.locks.size() == 1 &&
+  // One table, found by its whole key, nothing else to hold: the lookup itself locks. It locks all
+  // its keys at once.
+  const bool all_wanted =
+      !state_.context.for_cursor && (!query_.limit || looks_up_one_key(*p->node));
+  if (all_wanted && query_.relations.size() == 1 && query_.locks.size() == 1 &&
       lock_in_lookups(p->node.get(), query_.locks[0].mode, query_.locks[0].wait))
     return Status();
   return add_lock_rows(query_.locks, p);
@@ -241,6 +280,7 @@ Status QueryPlanner::add_lock_rows(const std::vector<RowLock>& locks, Planned* p
       ASSIGN_OR_RETURN(PlanNode::LockTarget target, lock_target(relation, p->layout));
       target.mode = lock.mode;
       target.wait = lock.wait;
+      target.free_slots = free_slots(target);
       node.locks.push_back(std::move(target));
       locked = merged(std::move(locked), {relation});
     }

@@ -42,6 +42,16 @@ bool keeps_keys(const Query& q) {
   return q.command != Command::kDelete && !changes_key(table, q.assignments);
 }
 
+// Of ON CONFLICT DO UPDATE. As in PostgreSQL, it counts that a key is assigned, whatever its value.
+range::LockMode conflict_lock(const TableDescriptor& table,
+                              const std::vector<Assignment>& assignments) {
+  const std::vector<uint32_t> keys = unique_key_columns(table);
+  const auto of_key = [&](const Assignment& a) { return std::ranges::count(keys, a.column) > 0; };
+  return changes_key(table, assignments) || std::ranges::any_of(assignments, of_key)
+             ? range::LockMode::kExclusive
+             : range::LockMode::kNoKeyExclusive;
+}
+
 template <class Step>
 void add_conversions(const TableDescriptor& child, const TableDescriptor& parent, Step* step) {
   for (size_t i = 0; i < step->columns.size(); ++i)
@@ -359,6 +369,7 @@ Result<PlanPtr> QueryPlanner::plan_insert() {
     node->conflict->do_nothing = oc.do_nothing;
     node->conflict->refusal = oc.refusal;
     node->conflict->arbiters = oc.arbiters;
+    node->conflict->lock = conflict_lock(*target.table, oc.assignments);
     Layout both;
     for (uint32_t i = 0; i < columns; ++i) {
       both.add_column(query_.target, i, i);
@@ -397,6 +408,7 @@ Result<PlanPtr> QueryPlanner::plan_update_delete() {
     if (!slot) return internal_error("a target column is missing");
     node->target_slots.push_back(*slot);
   }
+  node->cursor = query_.cursor;
   // plan_table puts the version right after the target's columns.
   node->version_slot = node->target_slots.back() + 1;
   // The lookup locks where it alone decides; otherwise the rows that are left are locked and looked

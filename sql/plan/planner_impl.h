@@ -292,6 +292,8 @@ class QueryPlanner {
 std::vector<PlanNode*> scans_of(PlanNode* node);
 // Where the node only looks up primary keys, makes it lock the rows.
 bool lock_in_lookups(PlanNode* node, range::LockMode mode, range::WaitPolicy wait);
+// Of the table's row: the columns that a foreign key could refer to, and those of the primary key.
+std::vector<uint32_t> unique_key_columns(const TableDescriptor& table);
 // The slot itself, as an expression.
 Result<CompiledExpr> slot_expr(uint32_t slot, Type type);
 PlanPtr make_node(NodeKind kind, std::vector<PlanPtr> children = {});

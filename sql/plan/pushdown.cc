@@ -169,6 +169,11 @@ std::optional<Pushdown::Aggregate> partial_aggregate(const PlanNode& scan,
 
 }  // namespace
 
+std::optional<ValueForm> stored_form(Oid type) {
+  const std::optional<StoredFamily> family = stored_family(type);
+  return family ? std::optional(family->form) : std::nullopt;
+}
+
 std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column) {
   const std::span<const uint32_t> positions = codec.stored_positions();
   for (uint32_t slot = 0; slot < positions.size(); ++slot)

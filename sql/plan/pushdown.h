@@ -30,6 +30,9 @@ struct Pushdown {
 // Where the column stands in a row's value. Nothing if only the key has it.
 std::optional<uint32_t> stored_slot(const RowCodec& codec, ColumnId column);
 
+// How a leaseholder compares stored values of the type. Nothing if it can't.
+std::optional<range::ValueForm> stored_form(Oid type);
+
 // `filter` was made of `conjuncts`; its input reads `relation`.
 void push_down_filter(PlanNode* filter, uint32_t relation,
                       const std::vector<const Expr*>& conjuncts, const ExprScope& scope);

@@ -103,7 +103,7 @@ def names_vanished_row(event: Event, held: list[Event], trace: Trace) -> bool:
 
 
 def is_forced(event: Event, trace: Trace) -> bool:
-    """An error that PostgreSQL need not find by itself. Two are those of KNOWN locks."""
+    """An error that PostgreSQL need not find by itself."""
     if not event.failed:
         return False
     held = [e for t in trace.transactions() if t[-1].end >= event.start for e in t
@@ -112,9 +112,6 @@ def is_forced(event: Event, trace: Trace) -> bool:
         # A statement that waits for one row may hold others. PostgreSQL meets rows in the order of its pages.
         return names_vanished_row(event, held, trace) or any(
             is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
-    if event.answer == "23503":
-        return "on table \"entry\"" in event.message and event.message.startswith("update or delete") and any(
-            e.answer and e.step.sql.startswith("DELETE FROM entry") for e in held)
     return event.answer in ABORTS or event.answer == "0A000" and event.step.is_ddl
 
 
@@ -307,11 +304,8 @@ ALLOWED: dict[str, Rule] = {
     "a snapshot that includes a later commit": lambda d: d.schedule.level != LEVELS[0] and d.reads_later_commit(),
     "a foreign key locks no parent at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
     d.only_postgres_waits() and (d.sent("INSERT INTO entry") or d.sent("SET account")),
-    "a shared lock queues behind a waiting writer": lambda d: d.of_waits() and bool(d.waiting()) and all(
-        re.search("FOR (KEY )?SHARE|INSERT INTO entry|SET account", q.step.sql) and p.end == d.now < q.end
-        for p, q in d.pairs),
-    "an update beside FOR KEY SHARE queues behind a waiting writer": lambda d: d.sent("FOR KEY SHARE") and
-    bool(d.waiting()) and all(q.step.sql.startswith("UPDATE") and p.end == d.now < q.end for p, q in d.pairs),
+    "a lookup by primary key locks a key without a row at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
+    d.of_waits() and d.misses_by_key(),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
@@ -335,18 +329,10 @@ KNOWN: dict[str, tuple[Rule, Schedule]] = {
         lambda d: any(e.step.is_ddl for e in d.open_events()) or any(
             q.failed and "schema change" in q.message for _, q in d.pairs),
         example("0 BEGIN", "0 SELECT id FROM team", "1 ALTER TABLE entry ALTER version TYPE bigint")),
-    "ON CONFLICT and the check of a unique key take other locks": (
+    "the check of a unique key waits for who has only locked its row": (
         lambda d: d.of_waits() and d.sent("INSERT INTO account"),
         example("0 BEGIN", "0 SELECT id FROM account WHERE id = 1 FOR UPDATE",
                 "1 INSERT INTO account VALUES (1, 21, 0, 1, 0) ON CONFLICT DO NOTHING RETURNING tag")),
-    "a lookup by primary key locks the key even if no row matches": (
-        lambda d: d.of_waits() and d.misses_by_key(),
-        example("0 BEGIN", "0 DELETE FROM account WHERE id = 9 RETURNING tag",
-                "1 DELETE FROM account WHERE id = 9 RETURNING tag")),
-    "a parent's change does not wait for the deletion of its child": (
-        lambda d: d.only_postgres_waits() and d.answers("23503") and d.sent("DELETE FROM entry"),
-        example("0 BEGIN", "0 DELETE FROM entry WHERE tag = 11 RETURNING tag",
-                "1 DELETE FROM account WHERE id = 1 RETURNING tag", variant="restricted")),
 }
 
 

@@ -64,6 +64,8 @@ INSERT INTO pet VALUES (1, 1, 0)"""
 CLOSE = "UPDATE item SET kind = 2 WHERE code = 'a'"
 SELL = "UPDATE item SET stock = 1 WHERE code = 'a'"
 RENAME = "UPDATE item SET code = 'z' WHERE code = 'b'"
+# The row takes the key of another that the statement has found, so the statement starts over.
+REPLACE = "DELETE FROM item WHERE code = 'c'; UPDATE item SET code = 'c' WHERE code = 'b'"
 REMOVE = "DELETE FROM item WHERE code = 'b'"
 ITEMS = "SELECT * FROM item ORDER BY 1"
 # Each holds for kind 1 and not for kind 2.
@@ -166,7 +168,28 @@ CASES.update({
     "a new key, and a function's own cursor": (RENAME, "UPDATE item SET stock = 0 WHERE seven() = 7", "UPDATE 3"),
     "a new key, and a cursor that has moved": (
         RENAME, "DECLARE c CURSOR FOR SELECT generate_series(1, 9); UPDATE item SET stock = 0 WHERE next_of('c') > 0",
+        "UPDATE 3"),
+    "another's key, and a cursor that has moved": (
+        REPLACE, "DECLARE c CURSOR FOR SELECT generate_series(1, 9); UPDATE item SET stock = 0 WHERE next_of('c') > 0",
         "40001"),
+    "another's key": (REPLACE, "UPDATE item SET stock = stock + 1", "UPDATE 2", ITEMS, "a|1|11 c|1|11"),
+    "another's key, in a function": (REPLACE, "SELECT restock()", "2", "SELECT * FROM log", "before"),
+    "another's key, and a function's own cursor": (REPLACE, "UPDATE item SET stock = 0 WHERE seven() = 7", "UPDATE 2"),
+    "another's key, earlier writes stay": (
+        REPLACE, "INSERT INTO log VALUES ('x'); WITH u AS (UPDATE item SET stock = 0 RETURNING code) "
+        "INSERT INTO log SELECT * FROM u", "INSERT 0 2", "SELECT * FROM log", "a c x"),
+    "a new key, under a session's lock": (
+        RENAME, "SELECT code FROM item WHERE pg_try_advisory_lock(7) FOR UPDATE", "a c z"),
+    "a new key, twice": (
+        RENAME + "; UPDATE item SET code = 'y' WHERE code = 'z'; UPDATE item SET code = 'z' WHERE code = 'c'",
+        "SELECT code, kind FROM item WHERE pg_try_advisory_lock(7) FOR UPDATE", "a|1 y|1 z|2"),
+    "a new key, then deleted": (RENAME + "; DELETE FROM item WHERE code = 'z'", "DELETE FROM item", "DELETE 2"),
+    "two keys are swapped": (
+        RENAME + "; UPDATE item SET code = 'b' WHERE code = 'c'; UPDATE item SET code = 'c' WHERE code = 'z'",
+        "UPDATE item SET stock = stock + kind", "UPDATE 3", ITEMS, "a|1|11 b|2|12 c|1|11"),
+    "two rows come to one key": (
+        RENAME + "; DELETE FROM item WHERE code = 'z'; UPDATE item SET code = 'z' WHERE code = 'c'",
+        "UPDATE item SET stock = stock + 1", "UPDATE 2", ITEMS, "a|1|11 z|2|11"),
     "a new key in a partition": (
         "UPDATE part SET id = 2 WHERE id = 1", "DELETE FROM part WHERE kind = 1 RETURNING id", "11 2"),
     "a new partition": ("UPDATE part SET id = 12 WHERE id = 1", "UPDATE part SET stock = 0", "40001"),
@@ -225,7 +248,7 @@ CASES.update({
 # PostgreSQL does not test an anti join again, and computes SET before it waits.
 AS_IF_LATER = ("UPDATE, NOT EXISTS", "FOR UPDATE, NOT EXISTS", "a new key, writes are undone")
 # PostgreSQL follows the row to its new key, and need not start over.
-CANNOT_START_OVER = ("a new key, and a cursor that has moved",)
+CANNOT_START_OVER = ("another's key, and a cursor that has moved",)
 
 
 def connect(node: int) -> Session:

@@ -1,0 +1,39 @@
+#include "sql/exec/row_locks.h"
+
+#include "sql/exec/operator.h"
+
+namespace quorate::sql {
+
+txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mode,
+                                  range::WaitPolicy wait, range::ColumnSet free_slots) {
+  txn::ReadOptions options;
+  options.lock = mode;
+  options.wait = wait;
+  if (mode == range::LockMode::kNone || !has_fine_locks(context)) return options;
+  if (context.txn->isolation() != txn::Isolation::kSerializable)
+    options.scope = txn::LockScope::kPresent;
+  options.free_slots = free_slots;
+  return options;
+}
+
+runtime::Task<Result<range::RowSet>> get_or_wait(ExecContext* context, std::vector<Bytes> keys,
+                                                 txn::ReadOptions options) {
+  range::RowSet rows;
+  if (keys.empty() || context->txn->try_get(keys, options, &rows)) co_return std::move(rows);
+  if (context->effects != nullptr && context->effects->has_notices_to_send())
+    CO_RETURN_IF_ERROR(co_await context->effects->send_notices());
+  co_return co_await context->txn->get(std::move(keys), options);
+}
+
+Status row_lock_error(Status error, const TableDescriptor& table, bool writes) {
+  if (error.sqlstate() != sqlstate::kSerializationFailure)
+    return Operator::of_relation(std::move(error), table);
+  // At SERIALIZABLE, reads are proved here only because the row has a later version.
+  if (!error.message().ends_with("dependencies among transactions") &&
+      (writes || !error.message().ends_with("concurrent delete")))
+    return error;
+  return aborted("could not serialize access due to concurrent update")
+      .with_detail(error.fields().detail);
+}
+
+}  // namespace quorate::sql

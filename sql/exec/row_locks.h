@@ -1,0 +1,25 @@
+// What all statements that lock rows have in common.
+#pragma once
+
+#include "sql/exec/execution.h"
+
+namespace quorate::sql {
+
+// Whether all nodes know peeks, scopes of locks and the markers of moved rows.
+inline bool has_fine_locks(const ExecContext& context) {
+  return context.client != nullptr && context.client->active(Version::kThirdRelease);
+}
+
+// For the rows that a statement names or has found. At SERIALIZABLE a key without a row is locked too:
+// who inserts it would otherwise make this transaction fail.
+txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mode,
+                                  range::WaitPolicy wait, range::ColumnSet free_slots = 0);
+
+// A get that may wait for another transaction. The client first gets the notices so far.
+runtime::Task<Result<range::RowSet>> get_or_wait(ExecContext* context, std::vector<Bytes> keys,
+                                                 txn::ReadOptions options);
+
+// PostgreSQL's words for the failure of a row lock. Only a write tells a delete from an update.
+Status row_lock_error(Status error, const TableDescriptor& table, bool writes);
+
+}  // namespace quorate::sql
