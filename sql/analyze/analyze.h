@@ -35,8 +35,8 @@ struct AnalyzeContext {
   Oid new_table = 0;
   // WHERE CURRENT OF: the values of a table's primary key in the row where a cursor stands; none
   // where that row is not one of the table's.
-  std::function<Result<std::optional<std::vector<Datum>>>(const std::string& cursor,
-                                                          const TableDescriptor& table)>
+  std::function<Result<std::optional<std::vector<Datum>>>(
+      const std::string& cursor, const TableDescriptor& table, CursorPosition* position)>
       current_row;
   Variables* variables = nullptr;  // of the routine that the statement stands in
   // For a routine's SET clause: the setting's name and value as SHOW gives them.

@@ -475,8 +475,9 @@ Result<ExprPtr> Analyzer::current_of(const std::string& cursor) {
   const uint32_t target = scope_->query->target;
   const TablePtr table = scope_->query->relations[target].table;
   context_.uncacheable = true;
-  ASSIGN_OR_RETURN(
-      auto key, context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table));
+  ASSIGN_OR_RETURN(auto key,
+                   context_.current_row(variables() ? variables()->cursor(cursor) : cursor, *table,
+                                        &scope_->query->cursor));
   ExprPtr all;
   for (size_t i = 0; key && i < key->size(); ++i) {
     ExprPtr column = std::move(key_columns(*table, target)[i]);

@@ -20,6 +20,15 @@ size_t portal_bytes(const Portal& portal) {
   return bytes;
 }
 
+// Whether the rows that the plan gives of the table are locked.
+bool locks_table(const PlanNode& root, Oid table) {
+  const PlanNode* node = &root;
+  while (node->kind != NodeKind::kLockRows && node->children.size() == 1)
+    node = node->children[0].get();
+  return std::ranges::any_of(
+      node->locks, [table](const PlanNode::LockTarget& t) { return t.table->oid == table; });
+}
+
 }  // namespace
 
 Status no_cursor(const std::string& name) {
@@ -58,7 +67,10 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
     portal->started = true;
     CO_ASSIGN_OR_RETURN(portal->execution,
                         s_.runner.start(statement.plan, &portal->exec, portal->params));
-    if (!statement.plan->read_only || statement.plan->calls_routines) {
+    if (locks_as_fetched(*statement.plan, true)) {
+      // The first rows belong to the statement, which can still start over for them.
+      CO_RETURN_IF_ERROR(co_await next_batch(portal, rows_max == 0 ? UINT64_MAX : rows_max));
+    } else if (!statement.plan->read_only || statement.plan->calls_routines) {
       // What changes rows runs to its end before it gives the first.
       CO_RETURN_IF_ERROR(co_await keep_rest(&portal->execution, &portal->exec,
                                             statement.plan->root->width, &portal->batch, 0));
@@ -87,6 +99,15 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
   co_return Status();
 }
 
+Task<Status> Portals::next_batch(Portal* portal, uint64_t wanted) {
+  portal->at = 0;
+  portal->execution->want(wanted);
+  CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
+  portal->done = portal->batch.rows() == 0;
+  const Plan& plan = *portal->statement->plan;
+  co_return plan.read_only || portal->kept ? Status() : s_.versions.check_locks(plan);
+}
+
 // Gives up to `rows_max` rows (0: all) of a started portal.
 Task<Status> Portals::fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* sink,
                                  ResultShape shape, bool* more) {
@@ -95,12 +116,8 @@ Task<Status> Portals::fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* 
   const bool gives_rows = sink != nullptr && portal->statement->gives_rows();
   while (!portal->done) {
     if (portal->at >= portal->batch.rows()) {
-      portal->at = 0;
-      CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
-      if (portal->batch.rows() == 0) {
-        portal->done = true;
-        break;
-      }
+      CO_RETURN_IF_ERROR(co_await next_batch(portal, left));
+      if (portal->done) break;
     }
     if (left == 0) {
       *more = true;
@@ -135,10 +152,22 @@ Task<Status> Portals::settle_portals(const Plan* next) {
   for (auto& [name, portal] : open) {
     Portal* p = portal.get();
     if (p->execution == nullptr || p->done || p->kept) continue;
+    // Its rows are locked later, unless the table may be replaced, or a LIMIT leaves few of them.
+    if (next != nullptr &&
+        locks_as_fetched(p->is_cursor ? *p->keyed : *p->statement->plan, false)) {
+      p->exec.cancel = s_.cancel;
+      s_.transaction.txn->set_cancel(s_.cancel);
+      // What fails in the middle nobody can go on with.
+      const bool failed = std::exchange(p->failed, true);
+      if (!failed) CO_RETURN_IF_ERROR(co_await p->execution->read_ahead());
+      p->failed = failed;
+      continue;
+    }
     if (p->is_cursor) {
       CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
       continue;
     }
+    p->execution->want(UINT64_MAX);
     CO_RETURN_IF_ERROR(co_await keep_rest(&p->execution, &p->exec, p->statement->plan->root->width,
                                           &p->batch, p->at));
     p->at = 0;
@@ -173,13 +202,16 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
     for (ExprPtr& key : key_columns(*table, r))
       q->targets.push_back({std::move(key), "key", false, table->oid});
   }
-  return plan(*q, s_.preparer.plan_context());
+  PlanContext tables = s_.preparer.plan_context();
+  tables.for_cursor = true;
+  return plan(*q, tables);
 }
 
 Task<Status> Portals::start_cursor(Portal* portal) {
   CO_RETURN_IF_ERROR(check_room_for_portal(*portal));
   portal->is_cursor = true;
   portal->vacated_mark = s_.transaction.vacated_keys.mark();
+  portal->snapshot = s_.transaction.txn->read_timestamp();
   portal->used_at = s_.node.client.now();
   portal->made = s_.eval.statement_micros;
   portal->started = true;
@@ -205,6 +237,7 @@ Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
     }
     portal->exec.cancel = s_.cancel;
     s_.transaction.txn->set_cancel(s_.cancel);
+    portal->execution->want(static_cast<uint64_t>(until) - portal->rows->rows());
     CO_RETURN_IF_ERROR(co_await portal->execution->next(&portal->batch));
     CO_RETURN_IF_ERROR(s_.versions.check_locks(*portal->keyed));
     if (portal->batch.rows() == 0) {
@@ -221,7 +254,8 @@ Task<Status> Portals::cursor_fill(Portal* portal, int64_t until) {
 
 // A cursor knows its row by the primary key.
 Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string& cursor,
-                                                               const TableDescriptor& table) const {
+                                                               const TableDescriptor& table,
+                                                               CursorPosition* position) const {
   auto found = open.find(cursor);
   if (found == open.end() || !found->second->is_cursor) return no_cursor(cursor);
   const Portal& p = *found->second;
@@ -245,9 +279,14 @@ Result<std::optional<std::vector<Datum>>> Portals::current_row(const std::string
   }
   std::vector<Datum> key;
   for (size_t slot : slots) key.push_back(p.current[slot]);
-  if (s_.transaction.vacated_keys.has_since(p.vacated_mark, s_.preparer.plan_context(), table.oid,
-                                            key))
-    return unimplemented("WHERE CURRENT OF a row whose primary key or partition has changed");
+  std::vector<Bytes> stored;
+  add_stored_keys(s_.preparer.plan_context(), table.oid, key, &stored);
+  for (const Bytes& k : stored) {
+    if (s_.transaction.vacated_keys.has_since(p.vacated_mark, k))
+      return unimplemented("WHERE CURRENT OF a row whose primary key or partition has changed");
+  }
+  // A lock in any mode keeps others from moving the row.
+  if (!locks_table(*p.keyed->root, table.oid)) *position = {std::move(stored), p.snapshot};
   return std::optional(std::move(key));
 }
 

@@ -51,6 +51,7 @@ struct Portal {
   std::vector<Datum> current;  // the row at `position`; empty: it stands on none
   uint64_t made_at_mark = 0;   // savepoints since are older than it
   uint64_t vacated_mark = 0;   // of the transaction's VacatedKeys when it was opened
+  Timestamp snapshot;          // then
   bool failed = false;         // a FETCH of it did: it can only be closed
 };
 
@@ -75,7 +76,8 @@ class Portals {
   runtime::Task<Status> start_cursor(Portal* portal);
   runtime::Task<Status> cursor_fill(Portal* portal, int64_t until);
   Result<std::optional<std::vector<Datum>>> current_row(const std::string& cursor,
-                                                        const TableDescriptor& table) const;
+                                                        const TableDescriptor& table,
+                                                        CursorPosition* position) const;
   std::vector<CursorRow> list_cursors() const;
 
   // --- for the transaction block ---
@@ -86,6 +88,7 @@ class Portals {
   void drop_after_error(const Savepoint* last);
 
  private:
+  runtime::Task<Status> next_batch(Portal* portal, uint64_t wanted);
   runtime::Task<Status> fetch_rows(Portal* portal, uint64_t rows_max, ResultSink* sink,
                                    ResultShape shape, bool* more);
 

@@ -76,8 +76,9 @@ AnalyzeContext Preparer::analyze_context() {
   c.setting_value = [this](const std::string& name, const std::vector<std::string>& values) {
     return s_.setting_value(name, values);
   };
-  c.current_row = [this](const std::string& cursor, const TableDescriptor& table) {
-    return s_.portals.current_row(cursor, table);
+  c.current_row = [this](const std::string& cursor, const TableDescriptor& table,
+                         CursorPosition* position) {
+    return s_.portals.current_row(cursor, table, position);
   };
   return c;
 }

@@ -18,21 +18,22 @@ void VacatedKeys::rollback_to(uint64_t savepoint) {
   }
 }
 
-bool VacatedKeys::has_since(uint64_t mark, const PlanContext& context, Oid table,
-                            std::span<const Datum> key) const {
-  if (mark >= moves_.size()) return false;
-  const TablePtr t = context.catalog->table(table);
-  Bytes stored;
-  if (!t->partition_key) {
-    if (!context.codec(t)->encode_prefix(0, key, &stored).ok()) return false;
-  } else if (t->indexes[0].primary && t->indexes[0].state == SchemaState::kPublic) {
-    return std::ranges::any_of(t->partitions,
-                               [&](Oid part) { return has_since(mark, context, part, key); });
-  } else {
-    stored = PartitionLeaf::key_in(key.back());
-  }
-  const auto found = numbers_.find(stored);
+bool VacatedKeys::has_since(uint64_t mark, const Bytes& key) const {
+  const auto found = numbers_.find(key);
   return found != numbers_.end() && found->second > mark;
+}
+
+void add_stored_keys(const PlanContext& context, Oid table, std::span<const Datum> key,
+                     std::vector<Bytes>* out) {
+  const TablePtr t = context.catalog->table(table);
+  if (!t->partition_key) {
+    Bytes stored;
+    if (context.codec(t)->encode_prefix(0, key, &stored).ok()) out->push_back(std::move(stored));
+  } else if (t->indexes[0].primary && t->indexes[0].state == SchemaState::kPublic) {
+    for (const Oid part : t->partitions) add_stored_keys(context, part, key, out);
+  } else {
+    out->emplace_back(PartitionLeaf::key_in(key.back()));
+  }
 }
 
 }  // namespace quorate::sql

@@ -8,6 +8,10 @@
 
 namespace quorate::sql {
 
+// Adds the keys under which a row of the table may be stored. `key`: as key_columns() gives it.
+void add_stored_keys(const PlanContext& context, Oid table, std::span<const Datum> key,
+                     std::vector<Bytes>* out);
+
 class VacatedKeys {
  public:
   // `savepoint`: the mark of the newest one, or zero.
@@ -15,9 +19,7 @@ class VacatedKeys {
   void rollback_to(uint64_t savepoint);
 
   uint64_t mark() const { return moves_.size(); }
-  // `key`: as key_columns() gives it.
-  bool has_since(uint64_t mark, const PlanContext& context, Oid table,
-                 std::span<const Datum> key) const;
+  bool has_since(uint64_t mark, const Bytes& key) const;
 
  private:
   using Numbers = std::map<Bytes, uint64_t>;  // of each key's last move, from 1
