@@ -1,4 +1,5 @@
 #include "base/limits.h"
+#include "base/mark.h"
 #include "range/large_gets.h"
 #include "sql/catalog/stored_table.h"
 #include "sql/exec/gin_search.h"
@@ -28,11 +29,7 @@ class TableScan : public Operator {
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
-    scan_.stored = 0;
-    if (index_ == 0) {
-      scan_.stored = node_.codec->stored_columns();
-      scan_.lock = node_.lock;
-    }
+    scan_.stored = index_ == 0 ? node_.codec->stored_columns() : 0;
     chunk_rows_ = kFirstChunk;
     if (node_.rows_hint.valid()) {
       Datum hint;
@@ -106,12 +103,28 @@ class TableScan : public Operator {
     later_.pop_back();
   }
 
+  // See ScanLocks. A row that may be written is locked so at once, or two such scans would deadlock.
+  range::LockMode lock_mode() const {
+    const ScanLocks* locks = context_.scan_locks;
+    if (locks == nullptr || !locks->wanted ||
+        locks->rows_scanned > context_.rows_written + ScanLocks::kUnwrittenRowsMax)
+      return range::LockMode::kNone;
+    MARK("sql: a long statement locks rows as it scans them");
+    return node_.with_version ? range::LockMode::kNoKeyExclusive : range::LockMode::kShared;
+  }
+
+  void count_scanned(uint64_t rows) {
+    if (context_.scan_locks != nullptr) context_.scan_locks->rows_scanned += rows;
+  }
+
   runtime::Task<Status> read_chunk() {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     scan_.rows_max = chunk_rows_;
+    scan_.lock = index_ == 0 ? lock_mode() : range::LockMode::kNone;
     index_chunk_ = std::make_shared<range::RowSet>();
     if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get()))
       CO_RETURN_IF_ERROR(co_await request_chunk());
+    count_scanned(index_chunk_->size());
     if (scan_.span.empty())
       next_span();
     else
@@ -135,7 +148,7 @@ class TableScan : public Operator {
   runtime::Task<Status> request_chunk() {
     std::optional<range::ScanProgram> program;
     if (node_.pushdown && context_.client != nullptr && !context_.skips_damaged_rows &&
-        context_.client->active(Version::kFullCatalog))
+        scan_.lock == range::LockMode::kNone && context_.client->active(Version::kFullCatalog))
       program = scan_program(node_, frame({}), sink_ != nullptr && sink_->takes_partials());
     range::ScanSummary summary;
     txn::ScanOptions options = scan_;
@@ -148,6 +161,7 @@ class TableScan : public Operator {
   }
 
   Status take_summary(const range::ScanSummary& summary) {
+    count_scanned(summary.rows());
     for (const range::PartialGroup& group : summary.groups)
       RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
     if (!context_.instrument) return Status();
@@ -162,6 +176,7 @@ class TableScan : public Operator {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     std::vector<Bytes> keys;
     CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
+    count_scanned(keys.size());
     done_ = keys.size() < chunk_rows_;
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
@@ -176,6 +191,7 @@ class TableScan : public Operator {
     get.columns = node_.used;
     get.stored = node_.codec->stored_columns();
     get.wait = node_.wait;
+    get.lock = lock_mode();
     return get;
   }
 
