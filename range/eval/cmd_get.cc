@@ -142,6 +142,7 @@ Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
     if (e.txn.isolation != Isolation::kReadCommitted) return plain_get(e, key, request, rows);
     rows.add(key, (*seen)->value, (*seen)->ts);
   } else if (e.txn.isolation == Isolation::kRepeatableRead) {
+    // Who locks the key with or without a row, and needs none of its values, takes a newer row too.
     const bool any_row = request.scope == LockScope::kAll && request.free_slots == kAllColumns;
     if (any_row && !newest.deleted) return Verdict::kDone;
     MARK("range: a locked row is newer than the snapshot");

@@ -10,4 +10,5 @@ sleep 1
 python3 locks.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" quorate || fail "locks.py"
 python3 changed_rows.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "changed_rows.py"
 python3 lock_lifetimes.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "lock_lifetimes.py"
+python3 row_locks.py "$(sql_port 1),$(sql_port 2),$(sql_port 3)" || fail "row_locks.py"
 echo "locks: passed"
