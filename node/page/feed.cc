@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "sql/catalog/locks/modes.h"
+#include "sql/monitor/wait_event.h"
 #include "sql/system/key_text.h"
 #include "values/types/date_time.h"
 
@@ -195,6 +197,31 @@ Json Feed::locks() {
     row.set("range", id.value).set("key", names.key(lock.key).substr(0, kKeyBytesMax));
     row.set("mode", range::lock_mode_name(lock.mode)).set("holder", transaction(lock.holder));
     out.add(row.set("waiters", waiters));
+  }
+  return out;
+}
+
+// Waits come first, then the stronger modes.
+Json Feed::session_locks(const sql::Activity& activity) const {
+  std::vector<std::pair<const sql::SessionRow*, sql::TableLockRow>> found;
+  for (const sql::SessionRow& s : activity.sessions) {
+    for (const sql::TableLockRow& lock : s.table_locks) found.emplace_back(&s, lock);
+    if (s.wait_event == sql::wait_event::kAdvisoryLock.name)
+      found.emplace_back(&s, sql::TableLockRow{.waits_since = s.query_start});
+  }
+  std::ranges::stable_sort(found, std::greater<>(), [](const auto& f) {
+    return std::pair(f.second.waits_since != 0, f.second.mode);
+  });
+  found.resize(std::min(found.size(), kLocksMax));
+  const sql::CatalogPtr catalog = catalog_of(services);
+  Json out = Json::array();
+  for (const auto& [session, lock] : found) {
+    const sql::TablePtr table = catalog == nullptr ? nullptr : catalog->table(lock.table);
+    Json row = Json::object();
+    row.set("table", lock.table).set("name", table == nullptr ? "" : table->name);
+    row.set("mode", sql::mode_name(static_cast<sql::TableMode>(lock.mode)));
+    row.set("since", lock.waits_since == 0 ? 0 : lock.waits_since + sql::kEpochMicros);
+    out.add(row.set("pid", session->pid).set("query", session->query.substr(0, kKeyBytesMax)));
   }
   return out;
 }

@@ -30,6 +30,8 @@ class Feed {
 
   // The node must have started.
   Json read(FeedRequest request);
+  // The table locks of the node's sessions, and their waits for advisory locks.
+  Json session_locks(const sql::Activity& activity) const;
 
   pgwire::Sampler sampler;
   sql::NodeServices* services = nullptr;  // null until the node has read the catalog

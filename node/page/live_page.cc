@@ -154,8 +154,9 @@ runtime::Task<Result<std::string>> LivePage::feed(FeedRequest request) {
     out.set("demo", options_.demo != nullptr).set("insecure", options_.insecure);
     if (request.details && activity_ != nullptr) {
       sql::ActivityRequest wanted;
-      wanted.statements = wanted.slow = true;
+      wanted.sessions = wanted.statements = wanted.slow = true;
       sql::Activity activity = co_await activity_->of_this_node(wanted);
+      out.set("session_locks", feed_.session_locks(activity));
       add_statements(std::move(activity), &out);
     }
     // With it the page can reach this node when the one that it logged in to is gone.

@@ -109,7 +109,7 @@ function setClock(node, feed, sent, received) {
   node.shift = Math.round(feed.wall - feed.now - node.offset);
 }
 
-function takeFeed(node, { events: news, messages, transactions, locks, statements, slow, ...feed }, sent, received) {
+function takeFeed(node, { events: news, messages, transactions, locks, session_locks, statements, slow, ...feed }, sent, received) {
   setClock(node, feed, sent, received);
   const before = node.feed?.incarnation === feed.incarnation ? node.feed : null, at = feed.now + node.shift;
   if (!before) node.lives.push({ begin: Math.min(feed.started - node.offset, news.length ? news[0][0] + node.shift : at) });
@@ -121,7 +121,7 @@ function takeFeed(node, { events: news, messages, transactions, locks, statement
     r.rate = (rate(r.requests, old?.requests) + (old?.rate ?? 0)) / 2;
   }
   node.feed = feed;
-  if (locks) node.details = { at, locks, statements, slow };
+  if (locks) node.details = { at, locks, session_locks, statements, slow };
   for (const info of feed.nodes) {
     meetNode(info);
     if (info.id === node.id || !answers(seen.nodes[info.id])) Object.assign(seen.nodes[info.id], info);

@@ -44,13 +44,29 @@ function statementsPanel() {
   ]))];
 }
 
-function locksPanel() {
+function rowLocks() {
   const locks = gathered("locks").sort((a, b) => b.waiters.length - a.waiters.length);
-  if (!locks.length) return [note("No transaction holds a lock now.")];
   const who = (lock) => ([id, node, began]) =>
     element("div", {}, code(id), ` on n${node}, open for ${shortSpan(Math.max(0, seen.nodes[lock.node].details.at - began))}`);
-  return [grid(["Key", "Range", "Mode", "Held by", "Waiting, in order"],
-    locks.map((l) => [code(l.key), [swatch(l.range), "r" + l.range], l.mode, who(l)(l.holder), l.waiters.map(who(l))]))];
+  return locks.length > 0 && grid(["Key", "Range", "Mode", "Held by", "Waiting, in order"],
+    locks.map((l) => [code(l.key), [swatch(l.range), "r" + l.range], l.mode, who(l)(l.holder), l.waiters.map(who(l))]));
+}
+
+// Table 0 stands for advisory locks, of which only the waiters are known.
+function tableLocks() {
+  const all = gathered("session_locks").sort((a, b) => a.since - b.since), weak = /^(AccessShare|RowShare|RowExclusive)Lock$/;
+  const tables = [...new Set(all.filter((l) => l.since || !weak.test(l.mode)).map((l) => l.table))];
+  const who = (l) => element("div", {}, `${l.mode} process ${l.pid} on n${l.node}`,
+    l.since ? `, for ${shortSpan(Math.max(0, seen.nodes[l.node].details.at - l.since))}: ` : ": ", code(l.query));
+  return tables.length > 0 && grid(["Table", "Held by", "Waiting"], tables.map((table) => {
+    const locks = all.filter((l) => l.table === table);
+    return [table ? code(locks[0].name || String(table)) : "advisory locks", locks.filter((l) => !l.since).map(who), locks.filter((l) => l.since).map(who)];
+  }));
+}
+
+function locksPanel() {
+  const parts = [tableLocks(), rowLocks()].filter(Boolean);
+  return parts.length ? parts : [note("No transaction holds a lock now.")];
 }
 
 function slowPanel() {

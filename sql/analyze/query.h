@@ -142,13 +142,13 @@ struct MergeAction {
   std::vector<Assignment> assignments, defaults;
 };
 
-// kValues: relations[0] holds the rows, targets are its columns; otherwise like a SELECT.
 // WHERE CURRENT OF a row that the cursor has not locked.
 struct CursorPosition {
   std::vector<Bytes> keys;  // under which the row may have been stored; empty: nothing to check
   Timestamp snapshot;       // the cursor's
 };
 
+// kValues: relations[0] holds the rows, targets are its columns; otherwise like a SELECT.
 struct Query {
   Command command = Command::kSelect;
   std::vector<Relation> relations;

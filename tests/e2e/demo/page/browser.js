@@ -51,6 +51,19 @@ async function tour() {
   await shows("#verdict", "Healthy");
 }
 
+const twoClients = () => [0, 1].map(() => spawn("psql", ["-X", "-h", "127.0.0.1", "-p", sqlPort, "-U", "postgres"]));
+
+async function otherLocks() {
+  await tab("Locks");
+  for (const [sql, row] of [["LOCK accounts IN EXCLUSIVE MODE", /accounts.*ExclusiveLock process.*ExclusiveLock process.*, for /],
+    ["SELECT pg_advisory_xact_lock(7)", /advisory locks.*, for .*pg_advisory_xact_lock/]]) {
+    const clients = twoClients();
+    for (const c of clients) c.stdin.write(`BEGIN; ${sql};\n`);
+    await shows("#panel tr", row);
+    for (const c of clients) c.stdin.end("ROLLBACK;\n");
+  }
+}
+
 async function panels() {
   await runSql("ALTER TABLE accounts SPLIT AT VALUES (50)");
   await shows("#story", "split r3");
@@ -59,7 +72,7 @@ async function panels() {
   await runSql(`SELECT pg_sleep(0.2) AS "${MARKUP}"`);
   await shows("#output th", MARKUP);
   await page.check("#writing");
-  const clients = [0, 1].map(() => spawn("psql", ["-X", "-h", "127.0.0.1", "-p", sqlPort, "-U", "postgres"]));
+  const clients = twoClients();
   for (const c of clients) c.stdin.write("BEGIN; SELECT * FROM accounts WHERE id = 77 FOR UPDATE;\n");
   await tab("Locks");
   await shows("#panel tr", /accounts_pkey\/77.*open for.*open for/);
@@ -67,6 +80,7 @@ async function panels() {
   await holds("run.transactions.some((t) => t.steps.length === 3 && t.fate === 'failed')");
   await page.keyboard.press("ArrowLeft");
   await shows("#panel", "UPDATE accounts SET balance");
+  await otherLocks();
   await tab("Slow statements");
   await shows("#panel", MARKUP);
   await tab("Ranges");
