@@ -33,6 +33,7 @@ Task<Status> lock_tables(CommandContext call, const LockTableStatement* s) {
   if (!t.by_locks || t.modes.as_of) co_return co_await lock_leased_tables(call, s);
   // After a wait the names may mean other tables.
   bool took = false;
+  const size_t mark = t.locks.mark();
   for (LockTableStatement named = *s;;) {
     CO_ASSIGN_OR_RETURN(const bool lacked, co_await lock_named(&session, &named));
     took |= lacked;
@@ -40,7 +41,12 @@ Task<Status> lock_tables(CommandContext call, const LockTableStatement* s) {
     CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
     AnalyzeContext context = session.preparer.analyze_context();
     CO_ASSIGN_OR_RETURN(Statement again, analyze_statement(call.statement->parsed, context));
+    const std::vector<TablePtr> locked = std::move(named.tables);
     named = std::move(std::get<LockTableStatement>(again.body));
+    const auto is_named = [&named](const TablePtr& table) {
+      return std::ranges::count(named.tables, table->oid, &TableDescriptor::oid) > 0;
+    };
+    if (!std::ranges::all_of(locked, is_named)) co_await session.tables.release_since(mark);
   }
   t.locked_by_name = true;
   // A savepoint may have begun the transaction. At SERIALIZABLE an older snapshot would only fail later.

@@ -170,6 +170,8 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     co_return in_failed_block();
   }
   CatalogPtr before;
+  const size_t locks_mark = s_.transaction.locks.mark();
+  TableUsesPtr locked;
   for (bool caught_up = false;;) {
     if (needs_catalog) CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
     TableUses used;
@@ -192,6 +194,12 @@ Task<Result<StatementRef>> Preparer::make_statement(ParsedStatement parsed,
     if (!made.ok() && before != nullptr) s_.transaction.visible = s_.transaction.catalog = before;
     if (!made.ok()) co_return made;
     const PlanRef& plan = (*made)->plan;
+    if (plan != nullptr && plan->tables != nullptr) {
+      // After a wait the names may mean other tables.
+      if (locked != nullptr && !std::ranges::includes(*plan->tables, *locked))
+        s_.transaction.locks.release_since(locks_mark);
+      locked = plan->tables;
+    }
     Task<Result<bool>> locking = plan != nullptr && plan->tables != nullptr
                                      ? s_.tables.use(plan->tables)
                                      : s_.versions.use_tables(std::move(used));

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "sql/context/context.h"
+#include "sql/context/newer_partitions.h"
 #include "sql/system/wait_graph.h"
 
 namespace quorate::sql {
@@ -32,6 +33,8 @@ bool TableLocks::apply() const {
 // The lock comes first: a table opens only with the catalog that its last holder has left.
 bool TableLocks::try_lock(const TableUsesPtr& tables) {
   const size_t mark = t_.locks.mark();
+  // A block may have got its catalog long ago.
+  if (mark == 0 && t_.block != Block::kNone && s_.node.catalog.snapshot() == nullptr) return false;
   if (!t_.locks.try_lock(tables)) return false;
   const bool current = s_.versions.is_newest() || s_.node.client.planted.stale_plan_locked;
   if (current && !t_.locks.are_lost() && fit_before_start(*tables, nullptr) == Fit::kFits)
@@ -42,6 +45,7 @@ bool TableLocks::try_lock(const TableUsesPtr& tables) {
 
 Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
   if (tables == nullptr || !apply() || try_lock(tables)) co_return false;
+  const size_t mark = t_.locks.mark();
   CO_ASSIGN_OR_RETURN(const bool lacked, co_await lock(*tables));
   if (t_.writer != nullptr && t_.writer->pinned) {
     // A function that a schema change calls. Its catalog must stay as it is.
@@ -63,7 +67,13 @@ Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
   MARK("sql: a snapshot is older than its table");
   if (t_.txn->isolation() != txn::Isolation::kReadCommitted) {
     const Timestamp to = t_.catalog->published_at();
+    // A parent that is held counts as read, which this one is not yet.
+    const bool lets_go =
+        lacked && t_.statements > 0 &&
+        has_newer_partitions(*s_.node.catalog.newest(), *tables, t_.txn->read_timestamp());
+    if (lets_go) t_.locks.release_since(mark);
     CO_RETURN_IF_ERROR(co_await t_.txn->advance(to));
+    if (lets_go) co_return true;
   }
   co_return !std::exchange(s_.statement.hidden_indexes_of, {}).empty();
 }
@@ -82,6 +92,11 @@ Task<Result<bool>> TableLocks::lock(TableUses tables, bool nowait) {
   CO_RETURN_IF_ERROR(forget_lost());
   normalize(&tables);
   if (t_.locks.missing(tables).empty()) co_return false;
+  // A first lock under an expired lease might be lost at once.
+  if (t_.locks.empty() && s_.node.catalog.snapshot() == nullptr) {
+    const Result<CatalogPtr> live = co_await s_.node.catalog.acquire(s_.cancel);
+    if (!live.ok()) co_return live.status();
+  }
   const locks::WaitOptions options = wait_options(nowait);
   const WaitScope wait(s_.statement.waiting, wait_event::kTableLock);
   CO_RETURN_IF_ERROR(co_await t_.locks.lock(std::move(tables), &options));

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "sql/catalog/types.h"
 #include "sql/context/context.h"
+#include "sql/context/newer_partitions.h"
 #include "sql/schema/offline_change.h"
 #include "values/types/user_oid.h"
 
@@ -245,6 +246,9 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
     const LeaseTermPtr& term = s_.tables.term();
     if (!s_.node.client.planted.lease_outlived) deadline->renewed = {term, &term->expiry};
   }
+  if (t_.txn->has_writes() && t_.txn->isolation() == txn::Isolation::kSerializable)
+    CO_RETURN_IF_ERROR(
+        check_partitions(*s_.node.catalog.newest(), t_.locks, t_.txn->read_timestamp()));
   if (t_.txn->has_writes() && t_.catalog != nullptr)
     deadline->after = std::max(t_.catalog->published_at(), t_.locks.granted_at());
   co_return Status();

@@ -527,6 +527,13 @@ Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Da
     if (null || !changed) continue;
     // RESTRICT and the actions that write are never deferred.
     const ForeignKeyAction action = updated == nullptr ? step.on_delete : step.on_update;
+    const auto stays_equal = [&](uint32_t c) {
+      return !(*updated)[c].is_null() &&
+             equal(write_.table->columns[c].type.oid, old[c], (*updated)[c]);
+    };
+    if (action == ForeignKeyAction::kNoAction && updated != nullptr && !moving() &&
+        std::ranges::all_of(step.parent_columns, stays_equal))
+      continue;
     if (action == ForeignKeyAction::kNoAction && is_deferred(step.deferral)) {
       RETURN_IF_ERROR(
           context_.deferred->add(step.deferral, DeferredChecks::Side::kParent, *write_.table, old));
@@ -575,6 +582,27 @@ RowWriter* RowWriter::writer_of(const ChildStep& step) {
   return step.write != nullptr ? writer_for(step.write) : nullptr;
 }
 
+// The entries that a parent with these values has in the unique indexes on just the key's columns.
+static std::vector<Bytes> parent_entries(const TableWrite& write, const ChildStep& step,
+                                         const std::vector<Datum>& values) {
+  std::vector<Bytes> out;
+  for (size_t i = 0; i < write.table->indexes.size(); ++i) {
+    const IndexDescriptor& index = write.table->indexes[i];
+    if (!index.unique || index.partial() || index.columns.size() != values.size()) continue;
+    std::vector<Datum> ordered;
+    for (const IndexColumn& c : index.columns) {
+      const auto at =
+          std::ranges::find(step.parent_columns, column_position(*write.table, c.column));
+      if (at != step.parent_columns.end())
+        ordered.push_back(values[at - step.parent_columns.begin()]);
+    }
+    if (Bytes key;
+        ordered.size() == values.size() && write.codec->encode_search(i, ordered, &key).ok())
+      out.push_back(std::move(key));
+  }
+  return out;
+}
+
 runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   if (stack_room() < kStackMarginBytes) co_return too_deep();  // a cascade through many tables
   const NewestRows newest = see_newest();
@@ -582,6 +610,10 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   const NewSnapshot snapshot(context_.txn);
   const ChildStep& step = *pending.step;
   const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;
+  // NO ACTION is content if the statement has given the key to another row.
+  if (action == ForeignKeyAction::kNoAction && !top().written_.empty())
+    for (const Bytes& entry : parent_entries(write_, step, pending.values))
+      if (top().written_.contains(entry)) co_return Status();
   std::vector<Bytes> keys, left;
   CO_RETURN_IF_ERROR(co_await referring_rows(&context_, &step, &pending.values, SIZE_MAX, &keys));
   RowWriter* writer = writer_of(step);

@@ -24,12 +24,19 @@ std::optional<size_t> index_position(const TableDescriptor& table, IndexId id) {
 
 // Whether an assignment may change the primary key. Programs often assign other unique columns the
 // values that they have: for those RowWriter takes the stronger lock when it sees a change.
-bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& assignments) {
+bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& assignments,
+                 std::optional<uint32_t> target = {}) {
+  const auto is_own_value = [target](const Assignment& a) {
+    const Expr& e = *a.expr;
+    return e.kind == ExprKind::kColumn && e.levels_up == 0 && e.relation == target &&
+           e.index == a.column;
+  };
   return std::ranges::any_of(table.indexes[0].columns, [&](const IndexColumn& c) {
     const ColumnDescriptor* column = table.column(c.column);
     if (column != nullptr && !column->generated_sql.empty()) return true;
     return std::ranges::any_of(assignments, [&](const Assignment& a) {
-      return a.column < table.columns.size() && table.columns[a.column].id == c.column;
+      return a.column < table.columns.size() && table.columns[a.column].id == c.column &&
+             !is_own_value(a);
     });
   });
 }
@@ -37,9 +44,9 @@ bool changes_key(const TableDescriptor& table, const std::vector<Assignment>& as
 bool keeps_keys(const Query& q) {
   const TableDescriptor& table = *q.relations[q.target].table;
   for (const MergeAction& m : q.merge_actions)
-    if (m.command == Command::kDelete || (m.matched && changes_key(table, m.assignments)))
+    if (m.command == Command::kDelete || (m.matched && changes_key(table, m.assignments, q.target)))
       return false;
-  return q.command != Command::kDelete && !changes_key(table, q.assignments);
+  return q.command != Command::kDelete && !changes_key(table, q.assignments, q.target);
 }
 
 // Of ON CONFLICT DO UPDATE. As in PostgreSQL, it counts that a key is assigned, whatever its value.

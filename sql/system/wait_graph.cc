@@ -56,8 +56,8 @@ std::map<int32_t, SessionWait> lasting_waits(const Activity& before, const Activ
   return out;
 }
 
-// `queued`: by any waits, the last of which is for its place in a queue. Else by waits for holders,
-// none of which began to wait for a table after it.
+// `queued`: by any waits, the last of which is for its place in a queue, and none for the place of a
+// later request. Else by waits for holders, none of which began to wait for a table after it.
 bool waits_for_itself(const std::map<int32_t, SessionWait>& waits, int32_t start, bool queued) {
   const std::pair own(waits.at(start).for_table_since, start);
   std::set<int32_t> reached{start};
@@ -68,7 +68,10 @@ bool waits_for_itself(const std::map<int32_t, SessionWait>& waits, int32_t start
     if (!queued && std::pair(wait->second.for_table_since, wait->first) > own) continue;
     for (const auto& [pid, by_order] : wait->second.blockers) {
       if (pid == start && by_order == queued) return true;
-      if ((queued || !by_order) && reached.insert(pid).second) open.push_back(pid);
+      const auto next = waits.find(pid);
+      const bool passes = !by_order || (queued && next != waits.end() &&
+                                        std::pair(next->second.for_table_since, pid) < own);
+      if (passes && reached.insert(pid).second) open.push_back(pid);
     }
   }
   return false;

@@ -12,6 +12,8 @@ namespace {
 constexpr runtime::Duration kLookMin = milliseconds(1), kLookMax = milliseconds(50);
 // Each search asks all nodes.
 constexpr int64_t kCycleIntervalMinMs = 100;
+// A request must give way in time for those behind it, whatever its own deadlock_timeout.
+constexpr int64_t kCycleIntervalMaxMs = 1000;
 }  // namespace
 
 // Not kAborted: running the statement again would release nothing.
@@ -53,13 +55,16 @@ runtime::Instant LockWait::next_look() const {
 }
 
 Task<void> LockWait::watch_for_cycles() {
-  const milliseconds interval(std::max(options_.deadlock_timeout_ms, kCycleIntervalMinMs));
+  const milliseconds interval(
+      std::clamp(options_.deadlock_timeout_ms, kCycleIntervalMinMs, kCycleIntervalMaxMs));
+  const runtime::Instant patience = began_ + milliseconds(options_.deadlock_timeout_ms);
   for (;;) {
     (void)co_await runtime::sleep_for(executor_, interval);
     Task<Cycle> search = options_.find_cycle();
     const Cycle cycle = co_await search;
-    MARK_IF(cycle == Cycle::kDeadlock, "sql: a deadlock passes through a table lock");
-    if (cycle == Cycle::kDeadlock) stop_.cancel(table_deadlock());
+    const bool is_victim = cycle == Cycle::kDeadlock && executor_.now() >= patience;
+    MARK_IF(is_victim, "sql: a deadlock passes through a table lock");
+    if (is_victim) stop_.cancel(table_deadlock());
     gives_way_ = cycle == Cycle::kQueueOrder;
   }
 }

@@ -282,7 +282,8 @@ def foreign_keys_wait_for_the_tables_that_they_reach(a: Session, b: Session, c: 
              CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES middle ON UPDATE CASCADE);
              INSERT INTO top VALUES (1); INSERT INTO middle VALUES (1); INSERT INTO t VALUES (1, 1); COMMIT""")
     do(a, "BEGIN", "CREATE INDEX ON t (up)")
-    do(c, "UPDATE top SET n = 1")
+    if "BEFORE_SWITCH" not in os.environ:  # else top is offline too, for the sake of nodes of release 0.2
+        do(c, "UPDATE top SET n = 1")
     start_waiting(b, "UPDATE top SET id = 7")
     do(a, "COMMIT")
     expect(done(b), "UPDATE 1")

@@ -261,6 +261,50 @@ def temporary_tables_wait_for_nobody(a, b, c):
     same(b("SELECT count(*), to_regclass('s') FROM kept"), [["1", ""]])
 
 
+@case
+def a_wait_through_a_rename_leaves_the_old_table_free(a, b, c):
+    for text in "TABLE t", "LOCK t IN SHARE MODE":
+        do(a, "BEGIN", "ALTER TABLE t RENAME TO old", "CREATE TABLE t ()")
+        do(b, "BEGIN")
+        waits_for(b, a, text)
+        do(a, "COMMIT")
+        assert not isinstance(done(b), Error)
+        do(c, "DROP TABLE old")
+        do(b, "ROLLBACK")
+
+
+@case
+def a_key_that_is_assigned_itself_is_not_locked(a, b, c):
+    do(a, "BEGIN", "SELECT FROM t WHERE id = 1 FOR KEY SHARE")
+    same(do(b, "UPDATE t SET id = id, n = 5 WHERE id = 1"), "UPDATE 1")
+    waits_for(b, a, "UPDATE t SET id = n WHERE id = 1")
+    do(a, "ROLLBACK")
+    same(done(b), "UPDATE 1")
+
+
+@case
+def no_action_accepts_a_key_that_is_still_there(a, b, c):
+    do(a, "CREATE TABLE p (n numeric PRIMARY KEY, k int UNIQUE)", "INSERT INTO p VALUES (1.0, 1), (2, 2)",
+       "CREATE TABLE child (n numeric REFERENCES p, k int REFERENCES p (k))", "INSERT INTO child VALUES (1, 1)",
+       "UPDATE p SET n = 1.00 WHERE k = 1", "UPDATE p SET n = n - 1", "UPDATE p SET k = k - 1")
+    same(a("UPDATE p SET n = n - 1"), "23503")
+    same(a("UPDATE p SET k = k - 1"), "23503")
+
+
+@own_case
+def an_attached_partition_is_no_phantom(a, b, c):
+    do(a, "CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)", "CREATE TABLE p0 PARTITION OF p FOR VALUES IN (0)")
+    steps = [("SERIALIZABLE", "TABLE p", "TABLE p", "40001"), ("REPEATABLE READ", "TABLE p", "TABLE p", "40001"),
+             ("SERIALIZABLE", "TABLE p; UPDATE u SET n = 2", "COMMIT", "40001"),
+             ("SERIALIZABLE", "TABLE u", "SELECT count(*) FROM p", [["4"]])]
+    for i, (level, first, second, answer) in enumerate(steps, 1):
+        do(b, f"BEGIN ISOLATION LEVEL {level}", first)
+        do(a, f"CREATE TABLE p{i} (LIKE p)", f"INSERT INTO p{i} VALUES ({i})",
+           f"ALTER TABLE p ATTACH PARTITION p{i} FOR VALUES IN ({i})")
+        same(b(second), answer)
+        do(b, "ROLLBACK")
+
+
 @own_case
 def changes_of_one_object_take_turns(a, b, c):
     do(a, "CREATE TYPE e AS ENUM (); CREATE SCHEMA passing; CREATE DOMAIN d int")
