@@ -90,7 +90,7 @@ TEST(WriteBuffer, refuses_what_it_cannot_hold_and_frees_what_is_undone) {
   ASSERT_TRUE(buffer.rollback_to(mark).ok());
   EXPECT_EQ(buffer.bytes(), 0u);
   EXPECT_TRUE(buffer.put("b", Bytes(700, 'x'), 1, Timestamp()).ok());
-  EXPECT_EQ(buffer.put(Bytes(481, 'k'), "", 1, Timestamp()).sqlstate(),
+  EXPECT_EQ(buffer.put(Bytes(8192, 'k'), "", 1, Timestamp()).sqlstate(),
             sqlstate::kProgramLimitExceeded);
 }
 

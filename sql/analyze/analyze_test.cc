@@ -205,7 +205,8 @@ TEST_F(Analysis, insert_brings_defaults_checks_and_casts) {
   ASSERT_EQ((*q)->checks.size(), 1u);
   ASSERT_EQ((*q)->source->relations[0].values.size(), 2u);
   EXPECT_EQ((*q)->source->relations[0].values[0][1]->type.oid, oid::kVarchar);
-  EXPECT_EQ(context_.used_tables, (TableUses{{16384, TableMode::kAccessShare}}));
+  EXPECT_EQ(context_.used_tables,
+            (TableUses{{16384, TableMode::kAccessShare}, {16384, TableMode::kRowExclusive}}));
 }
 
 TEST_F(Analysis, upsert_knows_its_arbiter_and_excluded) {

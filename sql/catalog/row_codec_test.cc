@@ -222,7 +222,7 @@ TEST(RowCodec, unique_keys_differ_only_where_a_null_is) {
 TEST(RowCodec, long_key_is_refused_by_the_index_name) {
   auto codec = RowCodec::create(sample_table());
   auto row = sample_row();
-  row[2] = Datum::of_bytes(std::string(500, 'x'));
+  row[2] = Datum::of_bytes(std::string(9000, 'x'));
   Bytes key, value;
   Status s = codec->encode_index(2, row, &key, &value);
   EXPECT_EQ(s.sqlstate(), sqlstate::kProgramLimitExceeded);

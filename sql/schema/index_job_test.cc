@@ -31,12 +31,11 @@ class JobControlTest : public testing::Test {
  protected:
   void SetUp() override {
     admin.set_up("CREATE TABLE t (a int); INSERT INTO t SELECT generate_series(1, 100)");
-    holder.set_up("BEGIN; SELECT count(*) FROM t");
+    holder.set_up("BEGIN; LOCK t IN ROW EXCLUSIVE MODE");
     scope.spawn(answer_into(builder.run_async("CREATE INDEX i ON t (a)"), &built));
     wait();
     id = admin.run("SELECT 'i'::regclass::oid").rows.at(0);
   }
-  // In no session, whose version of the catalog the build would wait for.
   void wait() {
     auto& executor = node.client.executor();
     EXPECT_TRUE(run_task(executor, runtime::sleep_for(executor, std::chrono::seconds(2))).ok());

@@ -13,6 +13,13 @@ class SessionTest : public testing::Test {
   ClientSession s{node};
 };
 
+// Before the switch to table locks.
+class LeasedVersionsTest : public testing::Test {
+ protected:
+  SessionNode node{SIZE_MAX, {.switch_after = runtime::Duration::max()}};
+  ClientSession s{node};
+};
+
 TEST_F(SessionTest, discard_all_leaves_nothing_to_the_next_client) {
   (void)s.query("SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY");
   (void)s.query("SET TIME ZONE 'Asia/Tokyo'; SET app.shop = '7'; PREPARE p AS SELECT 1");
@@ -124,7 +131,7 @@ TEST_F(SessionTest, prepared_statements_and_cursors_are_listed) {
             "name:25|is_holdable:16|is_scrollable:16\nc|t|f\nSELECT 1\n");
 }
 
-TEST_F(SessionTest, lock_table_waits_for_other_lockers_alone) {
+TEST_F(LeasedVersionsTest, lock_table_waits_for_other_lockers_alone) {
   ClientSession other(node);
   (void)s.query("CREATE TABLE t (a int)");
   EXPECT_EQ(s.query("LOCK TABLE t"),
@@ -199,7 +206,8 @@ TEST_F(SessionTest, a_first_temporary_table_that_is_rolled_back_leaves_no_schema
   EXPECT_EQ(s.run("TABLE kept").rows.size(), 1u);
 }
 
-TEST_F(SessionTest, the_first_statement_of_a_block_waits_for_a_table_that_its_trigger_needs) {
+TEST_F(LeasedVersionsTest,
+       the_first_statement_of_a_block_waits_for_a_table_that_its_trigger_needs) {
   s.set_up(
       "CREATE TABLE t (a int); CREATE TABLE audit (a int); CREATE FUNCTION note() RETURNS trigger "
       "LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (NEW.a); RETURN NEW; END'; "
@@ -217,7 +225,8 @@ TEST_F(SessionTest, the_first_statement_of_a_block_waits_for_a_table_that_its_tr
             (std::vector<std::string>{"7", "7"}));
 }
 
-TEST_F(SessionTest, read_committed_shows_no_old_rows_of_a_table_that_was_emptied_during_its_wait) {
+TEST_F(LeasedVersionsTest,
+       read_committed_shows_no_old_rows_of_a_table_that_was_emptied_during_its_wait) {
   s.set_up("CREATE TABLE t (a int); INSERT INTO t VALUES (1)");
   ClientSession holder(node);
   const auto wait_during = [&](const std::string& change) {
@@ -238,7 +247,7 @@ TEST_F(SessionTest, read_committed_shows_no_old_rows_of_a_table_that_was_emptied
   EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
 }
 
-TEST_F(SessionTest, a_routine_reads_the_present_tables_after_its_wait_for_an_advisory_lock) {
+TEST_F(LeasedVersionsTest, a_routine_reads_the_present_tables_after_its_wait_for_an_advisory_lock) {
   s.set_up(R"(CREATE TABLE t (a int); CREATE TABLE kept (a int); INSERT INTO t VALUES (1);
     CREATE FUNCTION total() RETURNS bigint LANGUAGE plpgsql AS
       'BEGIN RETURN (SELECT sum(a) FROM t); END';
