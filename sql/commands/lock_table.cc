@@ -53,8 +53,10 @@ Task<Status> lock_tables(CommandContext call, const LockTableStatement* s) {
   const bool keeps_writers_out = took && s->mode >= static_cast<int>(TableMode::kShare);
   if (t.txn != nullptr &&
       (t.statements == 0 ||
-       (keeps_writers_out && t.txn->isolation() == txn::Isolation::kSerializable)))
+       (keeps_writers_out && t.txn->isolation() == txn::Isolation::kSerializable))) {
+    CO_RETURN_IF_ERROR(session.tables.check_move(t.txn->read_timestamp()));
     CO_RETURN_IF_ERROR(co_await t.txn->advance(session.node.client.now()));
+  }
   co_return co_await call.finish();
 }
 

@@ -95,7 +95,11 @@ Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* 
   // By this, functions know that a schema change calls them.
   session->versions.drop_catalog();
   std::function<Timestamp()> granted_at = [&t] { return t.locks.granted_at(); };
+  const Timestamp snapshot = t.txn->read_timestamp();
+  const size_t mark = t.locks.mark();
   CO_RETURN_IF_ERROR(co_await change_under_locks(d, t.writer.get(), c, std::move(granted_at)));
+  if (t.txn->read_timestamp() > snapshot)
+    CO_RETURN_IF_ERROR(session->tables.check_move(snapshot, mark));
   session->block.end_statement();
   co_return co_await session->versions.need_catalog();
 }

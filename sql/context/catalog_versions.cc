@@ -3,7 +3,6 @@
 #include "base/mark.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/context/context.h"
-#include "sql/context/newer_partitions.h"
 #include "sql/context/past.h"
 
 namespace quorate::sql {
@@ -157,9 +156,7 @@ Status CatalogVersions::check_locks() const {
 
 Status CatalogVersions::may_advance(Timestamp from, Timestamp to) const {
   if (!t_.by_locks) return may_advance_leased(from, to);
-  if (t_.statements > 0 && t_.txn != nullptr &&
-      t_.txn->isolation() != txn::Isolation::kReadCommitted)
-    RETURN_IF_ERROR(check_partitions(*s_.node.catalog.newest(), t_.locks, from));
+  RETURN_IF_ERROR(s_.tables.check_move(from));
   return s_.tables.check_lease(to);
 }
 

@@ -64,6 +64,11 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
   RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
+  if (scans_.counted && plan->lock == range::LockMode::kNone && !exec->read_only &&
+      exec->txn->isolation() == txn::Isolation::kSerializable) {
+    exec->scan_locks = &scans_.locks;
+    scans_.writes |= !plan->read_only;
+  }
   return Execution::create(plan, *exec);
 }
 
@@ -88,15 +93,17 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   const Participants::Marks marks = s_.transaction.participants.mark();
   const uint64_t irreversible_calls = s_.statement.irreversible_calls;
   holds_notices = holds_notices && s_.in_routine();
-  ScanLocks scan_locks;
+  const auto forget = [](OwnScans* scans) { *scans = {}; };
+  const std::unique_ptr<OwnScans, decltype(forget)> scans(r.commits ? &scans_ : nullptr);
+  if (scans) scans->counted = true;
   for (int attempt = 0;; ++attempt) {
-    scan_locks.start_over();
+    if (scans && scans->writes) scans->locks.start_over();
     s_.statement.warnings.clear();
     s_.statement.awaited.clear();
     s_.statement.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
-    Status s = co_await run_plan_once(&r, &scan_locks, &rows);
+    Status s = co_await run_plan_once(&r, &rows);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -138,7 +145,7 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   }
 }
 
-Task<Status> PlanRunner::run_plan_once(const Invocation* r, ScanLocks* scan_locks, uint64_t* rows) {
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
   // A read of the past holds no version of the catalog, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
@@ -157,9 +164,6 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, ScanLocks* scan_lock
   ExecContext exec;
 
   const CachedStatement& statement = *r->statement;
-  if (r->commits && !statement.plan->read_only && statement.plan->lock == range::LockMode::kNone &&
-      s_.transaction.txn->isolation() == txn::Isolation::kSerializable)
-    exec.scan_locks = scan_locks;
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
                       start(statement.plan, &exec, r->params));
   ResultShape shape = shape_of(statement, r->formats);
@@ -198,6 +202,7 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
   s_.tracer.trace_retry(failure);
   s_.transaction.deferred.forget_checks();
   s_.transaction.used.clear();
+  s_.transaction.unseen = {};
   const WaitScope wait(s_.statement.waiting, wait_event::kRetry);
   if (attempt >= 2) {
     int64_t most = int64_t{500} << std::min(attempt, 8);

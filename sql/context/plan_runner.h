@@ -66,11 +66,16 @@ class PlanRunner final : public SessionEffects {
   RowBatch batch;              // of the statement that runs to its end; kept for its memory
 
  private:
-  runtime::Task<Status> run_plan_once(const Invocation* r, ScanLocks* scan_locks, uint64_t* rows);
+  runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
 
   SessionContext& s_;
+  // Of the statement that is a transaction by itself, and of those that its routines run.
+  struct OwnScans {
+    ScanLocks locks;
+    bool counted = false, writes = false;
+  } scans_;
   TemporaryUse temporary_use_;  // by all statements and portals
 };
 

@@ -19,6 +19,7 @@
 #include "sql/catalog/used_versions.h"
 #include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
+#include "sql/context/unseen_changes.h"
 #include "sql/context/vacated_keys.h"
 #include "sql/exec/deferred_checks.h"
 #include "sql/monitor/wait_event.h"
@@ -116,6 +117,7 @@ struct TransactionState {
   bool by_locks = false;                  // its catalog is from after the switch to table locks
   locks::TransactionLocks locks;
   bool locked_by_name = false;  // it has run LOCK TABLE
+  UnseenChanges unseen;
   // Before the switch:
   bool by_versions = false;            // it has had a catalog of that time
   UsedVersions used;                   // those before `catalog`

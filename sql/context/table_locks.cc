@@ -2,7 +2,6 @@
 
 #include "base/mark.h"
 #include "sql/context/context.h"
-#include "sql/context/newer_partitions.h"
 #include "sql/system/wait_graph.h"
 
 namespace quorate::sql {
@@ -67,13 +66,8 @@ Task<Result<bool>> TableLocks::use(TableUsesPtr tables) {
   MARK("sql: a snapshot is older than its table");
   if (t_.txn->isolation() != txn::Isolation::kReadCommitted) {
     const Timestamp to = t_.catalog->published_at();
-    // A parent that is held counts as read, which this one is not yet.
-    const bool lets_go =
-        lacked && t_.statements > 0 &&
-        has_newer_partitions(*s_.node.catalog.newest(), *tables, t_.txn->read_timestamp());
-    if (lets_go) t_.locks.release_since(mark);
+    CO_RETURN_IF_ERROR(check_move(t_.txn->read_timestamp(), mark));
     CO_RETURN_IF_ERROR(co_await t_.txn->advance(to));
-    if (lets_go) co_return true;
   }
   co_return !std::exchange(s_.statement.hidden_indexes_of, {}).empty();
 }
@@ -174,7 +168,15 @@ Status TableLocks::check_start(const Plan& plan) const {
   if (plan.tables == nullptr) return {};
   // safety: lock-before-use
   CHECK(t_.locks.holds(plan.tables) || t_.locks.missing(*plan.tables).empty());
+  if (!t_.savepoints.empty() && t_.txn->isolation() != txn::Isolation::kReadCommitted)
+    t_.unseen.note_use_in_savepoint(*plan.tables);
   return fit_of(*plan.tables, nullptr) == Fit::kFits ? Status() : concurrent_schema_change();
+}
+
+Status TableLocks::check_move(Timestamp from, size_t mark) const {
+  if (t_.txn == nullptr || t_.txn->isolation() == txn::Isolation::kReadCommitted) return {};
+  const bool has_read = t_.statements > 0 || s_.in_routine();
+  return t_.unseen.check(s_.node.catalog, t_.locks.holder(), has_read ? mark : 0, from);
 }
 
 // --- the lease ---
@@ -237,6 +239,7 @@ Task<void> TableLocks::await_release(std::shared_ptr<runtime::Event> gone) {
 }
 
 Task<void> TableLocks::release_since(size_t mark) {
+  t_.unseen.note_release(s_.node.catalog, t_.locks.holder(), mark);
   return await_release(t_.locks.release_since(mark));
 }
 

@@ -31,6 +31,8 @@ class TableLocks {
   Status check_start(const Plan& plan) const;
   // 40001 unless the locks count at that time.
   Status check_lease(Timestamp time) const;
+  // 40001 if the snapshot may not leave `from`: see UnseenChanges. Locks from `mark` on are unused yet.
+  Status check_move(Timestamp from, size_t mark = SIZE_MAX) const;
   // What a commit must stay below.
   const LeaseTermPtr& term() const;
 

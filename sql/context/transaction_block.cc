@@ -3,7 +3,6 @@
 #include "base/mark.h"
 #include "sql/catalog/types.h"
 #include "sql/context/context.h"
-#include "sql/context/newer_partitions.h"
 #include "sql/schema/offline_change.h"
 #include "values/types/user_oid.h"
 
@@ -248,7 +247,7 @@ Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
   }
   if (t_.txn->has_writes() && t_.txn->isolation() == txn::Isolation::kSerializable)
     CO_RETURN_IF_ERROR(
-        check_partitions(*s_.node.catalog.newest(), t_.locks, t_.txn->read_timestamp()));
+        t_.unseen.check_commit(s_.node.catalog, &t_.locks, t_.txn->read_timestamp()));
   if (t_.txn->has_writes() && t_.catalog != nullptr)
     deadline->after = std::max(t_.catalog->published_at(), t_.locks.granted_at());
   co_return Status();

@@ -4,6 +4,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/names.h"
 #include "values/types/user_oid.h"
 
 namespace quorate::sql {
@@ -75,7 +76,7 @@ void LockPlan::add_tree(const TablePtr& table, TableMode mode) {
 }
 
 void LockPlan::add_partition_command(const TablePtr& parent, const PartitionCommand& command) {
-  if (command.kind == PartitionCommand::Kind::kAttachIndex || parent == nullptr) return;
+  if (parent == nullptr) return;
   const bool attaches = command.kind == PartitionCommand::Kind::kAttach;
   add(parent->oid, attaches ? TableMode::kShareUpdateExclusive : TableMode::kAccessExclusive);
   const TablePtr partition = lookup_table(w_.data(), c_, command.name);
@@ -86,6 +87,14 @@ void LockPlan::add_partition_command(const TablePtr& parent, const PartitionComm
 }
 
 void LockPlan::add_alter(const AlterTable& s) {
+  // Whether the indexes above become valid rests on those of all other partitions.
+  if (size_t at = 0; s.partition && s.partition->kind == PartitionCommand::Kind::kAttachIndex) {
+    const TablePtr parent = lookup_index(w_.data(), c_, s.name, &at);
+    if (parent == nullptr || !rights_in(w_.data(), c_).acts_as(parent->ownership.owner)) return;
+    for (const TablePtr& t : with_ancestors(w_.data(), parent))
+      add(t->oid, TableMode::kShareUpdateExclusive);
+    return;
+  }
   const TablePtr table = lookup_table(w_.data(), c_, s.name);
   if (s.partition) return add_partition_command(table, *s.partition);
   for (const AlterAction& action : s.actions)

@@ -384,9 +384,11 @@ def long_statements_end(a, b, c):
     rows = 6000
     run(observer, f"INSERT INTO job SELECT generate_series(7, {rows}), 0")
     run(b, "SET default_transaction_isolation = 'read committed'")
+    run(a, "CREATE OR REPLACE FUNCTION touch() RETURNS int LANGUAGE sql AS 'UPDATE job SET n = n + 0; SELECT 1'")
     run(a, "SET statement_timeout = '60s'")
     updates = 0
     for statement, answer in (("UPDATE job SET n = n + 1000000", f"UPDATE {rows}"),
+                              ("DO 'BEGIN UPDATE job SET n = n + 0; END'", "DO"), ("SELECT touch()", [["1"]]),
                               ("DELETE FROM job WHERE n < 0 OR id % 2 = 0", f"DELETE {rows // 2}")):
         a.send(statement)
         while not a.ready(0):

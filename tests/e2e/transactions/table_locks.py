@@ -291,6 +291,34 @@ def no_action_accepts_a_key_that_is_still_there(a, b, c):
     same(a("UPDATE p SET k = k - 1"), "23503")
 
 
+@case
+def indexes_of_partitions_are_attached_in_turn(a, b, c):
+    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id)", 
+       *(f"CREATE TABLE p{i} PARTITION OF p FOR VALUES IN ({i}); CREATE INDEX part{i} ON p{i} (id)" for i in (1, 2)),
+       "CREATE INDEX whole ON ONLY p (id)", "BEGIN", "ALTER INDEX whole ATTACH PARTITION part1")
+    waits_for(b, a, "ALTER INDEX whole ATTACH PARTITION part2")
+    do(a, "COMMIT")
+    same(done(b), "ALTER INDEX")
+    same(do(c, "SELECT indisvalid FROM pg_index WHERE indexrelid = 'whole'::regclass"), [["t"]])
+
+
+@own_case
+def a_read_counts_after_its_lock_was_released(a, b, c):
+    reads = ("SAVEPOINT s; SELECT n FROM t WHERE n > 0; ROLLBACK TO s",
+             "DO 'BEGIN PERFORM 1 / (n - n) FROM t WHERE n > 0; EXCEPTION WHEN others THEN END'")
+    for read in reads:
+        for change in "REINDEX TABLE t", "ALTER TABLE t ALTER n TYPE bigint USING n + 1", "DROP INDEX by_n":
+            for rest in "UPDATE t SET n = 101; COMMIT", "UPDATE u SET n = 5; COMMIT":
+                do(a, "CREATE INDEX IF NOT EXISTS by_n ON t (n)")
+                do(b, "SET enable_seqscan = off", "BEGIN ISOLATION LEVEL SERIALIZABLE", read)
+                do(a, "BEGIN", change, "UPDATE t SET n = n + 50", "COMMIT")
+                same(b(rest), "40001")
+                do(b, "ROLLBACK")
+    do(b, "BEGIN ISOLATION LEVEL SERIALIZABLE", reads[0], "SAVEPOINT l; LOCK u; ROLLBACK TO l")
+    do(a, "BEGIN", "LOCK u")
+    do(b, "UPDATE t SET n = 1", "COMMIT")
+
+
 @own_case
 def an_attached_partition_is_no_phantom(a, b, c):
     do(a, "CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)", "CREATE TABLE p0 PARTITION OF p FOR VALUES IN (0)")

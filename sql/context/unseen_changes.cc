@@ -1,0 +1,72 @@
+#include "sql/context/unseen_changes.h"
+
+#include "sql/catalog/catalog_manager.h"
+#include "sql/catalog/used_versions.h"
+
+namespace quorate::sql {
+namespace {
+
+bool has_newer_partitions(const CatalogData& data, Oid oid, Timestamp snapshot) {
+  if (data.stored_at(oid) <= snapshot) return false;
+  const TablePtr table = data.table(oid);
+  return table != nullptr && table->partition_key && data.dates(oid).shape > snapshot;
+}
+
+}  // namespace
+
+void UnseenChanges::note_use_in_savepoint(const TableUses& tables) {
+  for (const TableUse& use : tables) used_.try_emplace(use.table);
+}
+
+void UnseenChanges::note_release(const CatalogManager& catalog, const locks::Holder& holder,
+                                 size_t mark) {
+  const CatalogData& newest = *catalog.newest();
+  for (size_t i = mark; i < holder.entries.size(); ++i)
+    for (const TableUse& use : *holder.entries[i].tables)
+      if (const auto used = used_.find(use.table);
+          used != used_.end() && !used->second && newest.table(use.table) != nullptr)
+        used->second = newest.stored_at(use.table);
+}
+
+TableUses UnseenChanges::released() const {
+  TableUses out;
+  for (const auto& [oid, stored] : used_)
+    if (stored) out.push_back({oid, TableMode::kAccessShare});
+  return out;
+}
+
+Status UnseenChanges::check(const CatalogManager& catalog, const locks::Holder& holder, size_t mark,
+                            Timestamp snapshot) const {
+  const CatalogData& newest = *catalog.newest();
+  for (size_t i = 0; newest.published_at() > snapshot && i < std::min(mark, holder.entries.size());
+       ++i)
+    for (const TableUse& use : *holder.entries[i].tables)
+      if (is_weak(use.mode) && has_newer_partitions(newest, use.table, snapshot))
+        return concurrent_schema_change().with_detail(
+            "A partition was attached to a table that the transaction has used.");
+  if (used_.empty()) return {};
+  const TableUses tables = released();
+  const auto has_changed = [&](const TableUse& use) {
+    return newest.table(use.table) == nullptr || newest.stored_at(use.table) != used_.at(use.table);
+  };
+  // Its owner may have committed a moment ago.
+  const auto may_change = [&](const locks::Claim& claim) {
+    return claim.owner != holder.owner && !holder.blocks(claim) &&
+           conflict(tables, claim.tables) != 0;
+  };
+  if (std::ranges::none_of(tables, has_changed) &&
+      std::ranges::none_of(catalog.claims()->list, may_change))
+    return {};
+  return concurrent_schema_change().with_detail(
+      "Its table was used before a rollback to a savepoint.");
+}
+
+Status UnseenChanges::check_commit(const CatalogManager& catalog, locks::TransactionLocks* held,
+                                   Timestamp snapshot) const {
+  if (TableUses tables = released();
+      !tables.empty() && !held->try_lock(std::make_shared<const TableUses>(std::move(tables))))
+    return concurrent_schema_change();
+  return check(catalog, held->holder(), held->mark(), snapshot);
+}
+
+}  // namespace quorate::sql

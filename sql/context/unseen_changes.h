@@ -1,0 +1,37 @@
+// Schema changes that no lock keeps out, and that a refresh of the transaction's reads would not notice.
+//
+// ATTACH PARTITION does not wait for who reads the parent, whose reads cover none of the new keys
+// (safety: partitions-read). After ROLLBACK TO, a table that was read can get other storage or lose an
+// index, and nobody writes the old keys any more (safety: released-reads).
+#pragma once
+
+#include <map>
+
+#include "sql/catalog/locks/transaction_locks.h"
+
+namespace quorate::sql {
+
+class CatalogManager;
+
+// Of one transaction above READ COMMITTED. Each check gives 40001.
+class UnseenChanges {
+ public:
+  void note_use_in_savepoint(const TableUses& tables);
+  // Before the locks from `mark` on are released.
+  void note_release(const CatalogManager& catalog, const locks::Holder& holder, size_t mark);
+
+  // For a snapshot that moves on. Only the locks below `mark` stand for reads.
+  Status check(const CatalogManager& catalog, const locks::Holder& holder, size_t mark,
+               Timestamp snapshot) const;
+  // For a commit. It holds the released tables again.
+  Status check_commit(const CatalogManager& catalog, locks::TransactionLocks* held,
+                      Timestamp snapshot) const;
+
+ private:
+  TableUses released() const;
+
+  // With the time of its descriptor when it was first released; none while it has not been.
+  std::map<Oid, std::optional<Timestamp>> used_;
+};
+
+}  // namespace quorate::sql
