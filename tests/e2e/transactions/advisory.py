@@ -260,7 +260,8 @@ def node_is_cut_off(a, b, c):
 
 tests: list = [queue_order, waits_end, deadlock, overtaking_ends_a_cycle, migration]
 if len(sys.argv) > 2:
-    tests += [snapshot_is_renewed, migration_in_savepoint, rewrite_during_wait if BEFORE_SWITCH else rewrite_beside_waiter,
+    tests += [snapshot_is_renewed, migration_in_savepoint,
+              rewrite_during_wait if BEFORE_SWITCH else rewrite_beside_waiter,
               other_waiters, rewrite_during_pause, leases_move, node_is_cut_off]
 for test in tests:
     opened = [Session(int(port)) for port in sys.argv[1].split(",")]

@@ -96,7 +96,8 @@ def statements_take_their_modes(a, b, c):
                        ("ALTER TABLE t SET (fillfactor = 50)", "ShareUpdateExclusive"),
                        ("CREATE INDEX ON t (n)", "Share"), ("CREATE TABLE w (t int REFERENCES t)", "ShareRowExclusive"),
                        ("CREATE TRIGGER x BEFORE INSERT ON t EXECUTE FUNCTION fire()", "ShareRowExclusive"),
-                       ("ALTER TABLE t ADD m int", "AccessExclusive"), ("ALTER TABLE t RENAME n TO m", "AccessExclusive"),
+                       ("ALTER TABLE t ADD m int", "AccessExclusive"),
+                       ("ALTER TABLE t RENAME n TO m", "AccessExclusive"),
                        ("TRUNCATE t", "AccessExclusive"), ("GRANT SELECT ON t TO PUBLIC", None)]:
         do(a, "BEGIN", text)
         order = [name.title().replace(" ", "") for name in MODES]
@@ -107,7 +108,8 @@ def statements_take_their_modes(a, b, c):
 @case
 def changes_leave_other_tables_and_changes_alone(a, b, c):
     do(a, "BEGIN", "UPDATE u SET n = 5", "CREATE TABLE x (id int)", "ALTER TABLE u ADD m int")
-    do(b, "ALTER TABLE t ALTER n TYPE bigint", "CREATE INDEX ON t (n)", "BEGIN", "CREATE TABLE y (id int)", "DROP TABLE t")
+    do(b, "ALTER TABLE t ALTER n TYPE bigint", "CREATE INDEX ON t (n)",
+       "BEGIN", "CREATE TABLE y (id int)", "DROP TABLE t")
     do(c, "CREATE TYPE e AS ENUM ()", "CREATE ROLE passer_by", "DROP ROLE passer_by")
     do(b, "COMMIT")
     do(a, "INSERT INTO y VALUES (1)", "COMMIT")
@@ -293,7 +295,7 @@ def no_action_accepts_a_key_that_is_still_there(a, b, c):
 
 @case
 def indexes_of_partitions_are_attached_in_turn(a, b, c):
-    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id)", 
+    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id)",
        *(f"CREATE TABLE p{i} PARTITION OF p FOR VALUES IN ({i}); CREATE INDEX part{i} ON p{i} (id)" for i in (1, 2)),
        "CREATE INDEX whole ON ONLY p (id)", "BEGIN", "ALTER INDEX whole ATTACH PARTITION part1")
     waits_for(b, a, "ALTER INDEX whole ATTACH PARTITION part2")
@@ -321,7 +323,8 @@ def a_read_counts_after_its_lock_was_released(a, b, c):
 
 @own_case
 def an_attached_partition_is_no_phantom(a, b, c):
-    do(a, "CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)", "CREATE TABLE p0 PARTITION OF p FOR VALUES IN (0)")
+    do(a, "CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)",
+       "CREATE TABLE p0 PARTITION OF p FOR VALUES IN (0)")
     steps = [("SERIALIZABLE", "TABLE p", "TABLE p", "40001"), ("REPEATABLE READ", "TABLE p", "TABLE p", "40001"),
              ("SERIALIZABLE", "TABLE p; UPDATE u SET n = 2", "COMMIT", "40001"),
              ("SERIALIZABLE", "TABLE u", "SELECT count(*) FROM p", [["4"]])]
