@@ -122,15 +122,18 @@ static Task<Status> ddl_taking_tables(CommandContext call, const Ddl* d, DdlCont
     // Taking a table offline changes the catalog under the transaction's snapshot, or must wait for
     // another change: where the transaction has done nothing yet, it begins again.
     std::vector<Oid> held = std::exchange(c->held_by_others, {});
-    bool again = s.code() == StatusCode::kAborted && session.transaction.statements == 0 &&
-                 session.transaction.savepoints.empty() &&
-                 (!held.empty() || (attempt < 10 && session.transaction.txn->can_restart(s)));
+    const bool switched = met_switch(s);
+    const bool may_pass =
+        s.code() == StatusCode::kAborted &&
+        (!held.empty() || (attempt < 10 && session.transaction.txn->can_restart(s)));
+    const bool again = (switched || may_pass) && session.transaction.statements == 0 &&
+                       session.transaction.savepoints.empty();
     // A transaction that has not begun to change the catalog may go on as an ordinary one.
-    if (again || !session.transaction.writer->begun() || met_switch(s))
+    if (again || !session.transaction.writer->begun() || switched)
       session.transaction.writer.reset();
     if (!again) co_return s;
     c->notices.clear();
-    if (held.empty()) {
+    if (held.empty() && !switched) {
       CO_RETURN_IF_ERROR(co_await session.transaction.txn->restart());
       continue;
     }
@@ -143,6 +146,7 @@ static Task<Status> ddl_taking_tables(CommandContext call, const Ddl* d, DdlCont
       CO_RETURN_IF_ERROR(
           co_await session.node.catalog.wait_online(std::move(held), session.cancel));
     }
+    if (switched) CO_RETURN_IF_ERROR(co_await session.node.catalog.catch_up(session.cancel));
     CO_RETURN_IF_ERROR(co_await session.block.need_txn());
     if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
     attempt = 0;
