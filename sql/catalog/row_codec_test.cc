@@ -219,14 +219,14 @@ TEST(RowCodec, unique_keys_differ_only_where_a_null_is) {
   EXPECT_NE(key_a, key_b);
 }
 
-TEST(RowCodec, long_key_is_refused_by_the_index_name) {
+TEST(RowCodec, long_key_is_refused_with_the_limit) {
   auto codec = RowCodec::create(sample_table());
   auto row = sample_row();
   row[2] = Datum::of_bytes(std::string(9000, 'x'));
   Bytes key, value;
   Status s = codec->encode_index(2, row, &key, &value);
   EXPECT_EQ(s.sqlstate(), sqlstate::kProgramLimitExceeded);
-  EXPECT_NE(s.message().find("\"u\""), std::string::npos);
+  EXPECT_TRUE(s.message().ends_with("bytes, maximum size is 8191")) << s.message();
 }
 
 TEST(RowCodec, damaged_values_are_corruption_and_never_read_past_the_end) {

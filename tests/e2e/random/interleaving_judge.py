@@ -77,11 +77,8 @@ def check_aborts(schedule: Schedule, trace: Trace) -> None:
             beside = [e for t in transactions if t is not own and t[-1].end >= own[0].start
                       for e in t if e.start <= event.end]
             if event.answer == "40001":
-                # Another node learns a moment later that a table is back.
-                stale = "schema change" in event.message and any(
-                    e.step.is_ddl and e.start < event.start for e in trace.events.values())
-                fine = stale or any(e.step.is_ddl for e in beside + own) or any(
-                    e.step.writes for e in beside) and (schedule.level != LEVELS[0] or moves_rows(schedule))
+                fine = any(e.step.writes or e.step.is_ddl for e in beside) and (
+                    schedule.level != LEVELS[0] or moves_rows(schedule))
             elif event.answer in ("40P01", "57014"):
                 fine = any(e.start <= event.end <= e.end for e in beside)
             else:
@@ -112,7 +109,7 @@ def is_forced(event: Event, trace: Trace) -> bool:
         # A statement that waits for one row may hold others. PostgreSQL meets rows in the order of its pages.
         return names_vanished_row(event, held, trace) or any(
             is_miss_by_key(e) or e.step.many_rows and e.start < event.start <= e.end for e in held)
-    return event.answer in ABORTS or event.answer == "0A000" and event.step.is_ddl
+    return event.answer in ABORTS
 
 
 def stand_in(event: Event, trace: Trace) -> Step:
@@ -225,8 +222,7 @@ def is_serial(postgres: Server, schedule: Schedule, trace: Trace) -> bool:
 
 
 def is_explained(postgres: Server, schedule: Schedule, reference: Trace, trace: Trace) -> bool:
-    # LOCK TABLE makes its transaction serializable.
-    strict = schedule.level != LEVELS[0] or schedule.has("LOCK TABLE")
+    strict = schedule.level != LEVELS[0]
     return strict and is_serial(postgres, schedule, trace) or has_order(postgres, schedule, reference, trace)
 
 
@@ -274,6 +270,13 @@ class Difference:
     def only_postgres_waits(self) -> bool:
         return all(q.end == self.now < p.end for p, q in self.pairs)
 
+    def waits_across_foreign_key(self) -> bool:
+        """Only Quorate waits, between a schema change of one table and a write to the other."""
+        events = self.open_events()
+        others = {"entry" if "account" in e.step.sql else "account" for e in events if e.step.is_ddl}
+        return any(p.end == self.now < q.end or q.answer == "55P03" for p, q in self.pairs) and any(
+            e.step.writes and others & set(e.step.sql.replace("solvent", "account").split()[1:3]) for e in events)
+
     def after_wait_for(self, *changes: str) -> bool:
         """A statement has waited while a transaction with one of these changes committed."""
         ends = [t[-1].end for t in self.trace.transactions() if committed(t)
@@ -306,6 +309,7 @@ ALLOWED: dict[str, Rule] = {
     d.only_postgres_waits() and (d.sent("INSERT INTO entry") or d.sent("SET account")),
     "a lookup by primary key locks a key without a row at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
     d.of_waits() and d.misses_by_key(),
+    "a write locks all tables that its foreign keys can reach": Difference.waits_across_foreign_key,
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
@@ -317,18 +321,9 @@ def example(*steps: str, variant: str = "plain") -> Schedule:
     return Schedule(variant, LEVELS[0], []).with_steps([Step(int(s[0]), s[2:]) for s in steps])
 
 
-TOUCH = "UPDATE account SET version = version + 1 WHERE id = 1 RETURNING tag"
-
 # Where Quorate still differs, each with a schedule that shows it. This list may only shrink: the test fails when an
 # example no longer differs. Lost rows and wrong results never belong here.
 KNOWN: dict[str, tuple[Rule, Schedule]] = {
-    "LOCK TABLE keeps no statement out": (
-        lambda d: d.sent("LOCK TABLE"),
-        example("0 BEGIN", "0 LOCK TABLE account IN EXCLUSIVE MODE", f"1 {TOUCH}")),
-    "schema changes wait for transactions, not for tables": (
-        lambda d: any(e.step.is_ddl for e in d.open_events()) or any(
-            q.failed and "schema change" in q.message for _, q in d.pairs),
-        example("0 BEGIN", "0 SELECT id FROM team", "1 ALTER TABLE entry ALTER version TYPE bigint")),
     "the check of a unique key waits for who has only locked its row": (
         lambda d: d.of_waits() and d.sent("INSERT INTO account"),
         example("0 BEGIN", "0 SELECT id FROM account WHERE id = 1 FOR UPDATE",

@@ -76,7 +76,7 @@ class Pair:
 
 
 def judge_all(pairs: list[Pair], schedules: list[Schedule]) -> list[Verdict]:
-    """A schema change waits for the transactions of all databases, so schedules with one run alone."""
+    """Schedules with a schema change run alone: on a busy machine it can look like a wait."""
     free: queue.SimpleQueue[Pair] = queue.SimpleQueue()
     for pair in pairs[1:]:
         free.put(pair)
