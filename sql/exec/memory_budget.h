@@ -78,6 +78,7 @@ class StatementMemory {
     if (taken_ - used_ > 2 * limits::kMemoryStep) settle();
   }
   size_t used() const { return used_; }
+  uint64_t node_bytes() const { return budget_ != nullptr ? budget_->bytes() : UINT64_MAX; }
   // A role's lower limit; 0: none.
   void restrict_to(size_t bytes) {
     if (bytes != 0 && bytes < limit_) limit_ = bytes;

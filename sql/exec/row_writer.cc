@@ -2,6 +2,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include "base/memory.h"
 #include "base/stack.h"
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
@@ -119,7 +120,17 @@ Status RowWriter::check_row(std::span<const Datum> row) const {
 
 // The value of what is removed is not made.
 Status RowWriter::make_primary(std::span<const Datum> row, bool for_removal, IndexEntry* e) const {
-  if (!for_removal) return write_.codec->encode_primary(row, &e->key, &e->value);
+  if (!for_removal) {
+    RETURN_IF_ERROR(write_.codec->encode_primary(row, &e->key, &e->value));
+    // Raft and the store copy a row several times, and can't fail for lack of memory.
+    constexpr size_t kMemoryPerRowByte = 12;
+    const size_t size = e->value.size();
+    if (size <= limits::kOldValueBytesMax || size > limits::kValueBytesMax ||
+        size * kMemoryPerRowByte <= context_.memory.node_bytes())
+      return Status();
+    return value_too_large().with_detail(
+        "A row above 16 MiB needs 12 times its size in --sql-memory.");
+  }
   absl::InlinedVector<Datum, 4> values;
   for (const IndexColumn& c : write_.table->indexes[0].columns)
     values.push_back(row[column_position(*write_.table, c.column)]);

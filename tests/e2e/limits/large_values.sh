@@ -49,4 +49,10 @@ for node in 1 2 3; do node_start $node; done
 for node in 1 2 3; do wait_sql $node; done
 expect "$(insist 2 "$all")" "$wanted" "rows after a crash"
 expect "$(insist 2 "SELECT body FROM big WHERE k = repeat('k', 8000)")" short "the long key"
+
+# A node with little memory refuses such a row rather than end in the middle of storing it.
+node_kill 3
+node_flags="--sql-memory 200MB" node_start 3
+wait_sql 3
+[[ "$(insist 3 "INSERT INTO big VALUES ('x', repeat('x', 20000000))")" == *"12 times its size"* ]] || fail "a large row with little memory"
 echo "large_values: passed"
