@@ -174,6 +174,8 @@ def skipped_victim(event: Event, reference: Trace, trace: Trace) -> bool:
 def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Trace) -> bool:
     # Above READ COMMITTED a conflict may be noticed at any statement of a transaction that it ends.
     doomed = {e.step for t in trace.transactions() for e in t if schedule.level != LEVELS[0] and not committed(t)}
+    # There a child that is newer than the snapshot fails the commit of who removes its parent, not the statement.
+    refused = doomed & {e.step for t in trace.transactions() for e in t if t[-1].answer == "40001"}
     stand_ins = {e.step: stand_in(e, trace) for e in trace.events.values()}
     compared = [e for e in trace.events.values() if stand_ins[e.step] is e.step]
     variant = stand_ins | {e.step: after_wait(e, trace) for e in compared if e.waited}
@@ -184,6 +186,7 @@ def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Tra
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
             if other.tables == trace.tables and all(
                     answer == e.answer or e.step in doomed and answer in ("40001", "25P02")
+                    or e.step in refused and answer == "23503"
                     for e in compared for answer in [other.events[steps[e.step]].answer]):
                 return True
     return False
@@ -310,6 +313,12 @@ ALLOWED: dict[str, Rule] = {
     "a lookup by primary key locks a key without a row at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
     d.of_waits() and d.misses_by_key(),
     "a write locks all tables that its foreign keys can reach": Difference.waits_across_foreign_key,
+    "FOR KEY SHARE gives the present row after a wait": lambda d: d.schedule.level == LEVELS[0] and all(
+        "FOR KEY SHARE" in q.step.sql and q.waited and p.end == q.end and not q.failed for p, q in d.pairs),
+    "REINDEX keeps readers out": lambda d: d.sent("REINDEX") and all(
+        p.end == d.now < q.end and q.step.sql.startswith("SELECT") for p, q in d.pairs),
+    "a row that fails its second test may be left unlocked": lambda d: d.only_postgres_waits() and any(
+        e.waited and e.step.many_rows and e.end < d.now for e in d.open_events()),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
         e.step.many_rows and e.end >= d.now and (e.waited or any(e is q for _, q in d.pairs) and bool(d.waiting()))
