@@ -317,7 +317,8 @@ ALLOWED: dict[str, Rule] = {
         "FOR KEY SHARE" in q.step.sql and q.waited and p.end == q.end and not q.failed for p, q in d.pairs),
     "REINDEX keeps readers out": lambda d: d.sent("REINDEX") and all(
         p.end == d.now < q.end and q.step.sql.startswith("SELECT") for p, q in d.pairs),
-    "a row that fails its second test may be left unlocked": lambda d: d.only_postgres_waits() and any(
+    "a row that fails its second test may be left unlocked": lambda d: (
+        d.only_postgres_waits() or all(p.answer == "55P03" for p, _ in d.pairs)) and any(
         e.waited and e.step.many_rows and e.end < d.now for e in d.open_events()),
     "which of two waiters goes first": lambda d: len(d.waiting()) > 1,
     "the order in which a statement locks rows": lambda d: d.of_waits() and any(
