@@ -1,5 +1,7 @@
 #include "base/memory.h"
 
+#include "base/memory_claim.h"
+
 namespace quorate {
 namespace {
 
@@ -25,15 +27,22 @@ Status value_too_large() {
       .with_hint("See quorate.max_statement_memory and --sql-memory.");
 }
 
+void* memory_internal::try_to_allocate(size_t bytes) {
+  void* const block = std::malloc(bytes);
+  if (block != nullptr || memory_reserve == nullptr) return block;
+  memory_reserve->purge();
+  return std::malloc(bytes);
+}
+
 void* memory_internal::allocate_slowly(size_t bytes) {
   const size_t room = running_stack().allocation_room;
   if (bytes >= kLargeBlockBytes && bytes > room) throw OutOfMemory(value_too_large());
-  if (void* block = std::malloc(bytes)) return block;
-  if (memory_reserve != nullptr) {
-    memory_reserve->purge();
-    if (void* block = std::malloc(bytes)) return block;
-  }
-  if (room != SIZE_MAX || bytes > kFromReserveBytesMax) throw OutOfMemory(out_of_memory());
+  const bool may_fail = room != SIZE_MAX;
+  if (may_fail && !refill_claims()) throw OutOfMemory(out_of_memory());
+  do {
+    if (void* block = try_to_allocate(bytes)) return block;
+  } while (!may_fail && draw_on_claims(bytes));
+  if (may_fail || bytes > kFromReserveBytesMax) throw OutOfMemory(out_of_memory());
   while (memory_reserve != nullptr && memory_reserve->give_up_piece()) {
     ++pieces_given_up;
     disturbed = true;

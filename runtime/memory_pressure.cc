@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdlib>
 
+#include "base/limits.h"
 #include "base/memory.h"
 
 namespace quorate::runtime {
@@ -15,16 +16,23 @@ using ShortageClock = std::chrono::steady_clock;
 
 // An idle store writes several times in this while, and so comes to shrink its caches.
 constexpr auto kShortageLasts = std::chrono::seconds(10);
-// Room is looked for each time that writes have grown by so much. Less comes from the reserve.
-constexpr size_t kWriteStepBytes = 1u << 20;
-// The request, the log's entry and the memtable's rows.
-constexpr size_t kCopiesOfWrites = 3;
+// Room is claimed each time that writes have grown by so much. Less comes from the reserve.
+constexpr size_t kClaimStepBytes = 64u << 10;
+// Of what is on its way: request, command, log entry, a message to each follower, the memtable's
+// row, LMDB's pages, and the buffers that they are encoded in.
+constexpr size_t kCopiesOnTheWay = 10;
+// Of all that a transaction holds, which goes in parts once it exceeds kTxnSpillBytes.
+constexpr size_t kCopiesOfHeld = 3;
+// Intents are resolved and runs published this long after their transaction, as a rule.
+constexpr auto kClaimAges = std::chrono::seconds(3);
 
-constinit std::atomic<ShortageClock::time_point> short_until{};
+constinit std::atomic<ShortageClock::time_point> short_until{}, claims_age_at{};
 
-void allocate_and_free(size_t bytes) {
-  void* const volatile block = allocate_memory(bytes);
-  std::free(block);
+void age_claims() {
+  const auto now = ShortageClock::now();
+  if (now < claims_age_at.load(std::memory_order_relaxed)) return;
+  claims_age_at = now + kClaimAges;
+  MemoryClaim::age_released();
 }
 
 bool has_limit(decltype(RLIMIT_AS) resource) {
@@ -42,6 +50,7 @@ bool address_space_is_limited() {
 void note_memory_shortage() { short_until = ShortageClock::now() + kShortageLasts; }
 
 bool memory_is_short() {
+  if (address_space_is_limited()) age_claims();
   if (short_until.load(std::memory_order_relaxed) == ShortageClock::time_point()) return false;
   // A node without clients ends no statement, which would do this.
   recover_memory();
@@ -50,21 +59,24 @@ bool memory_is_short() {
 
 void make_room(size_t bytes) {
   try {
-    allocate_and_free(bytes);
+    void* const volatile block = allocate_memory(bytes);
+    std::free(block);
   } catch (const std::bad_alloc&) {
     note_memory_shortage();
   }
 }
 
-Status check_room_for_writes(size_t held, size_t more) {
-  if ((held + more) / kWriteStepBytes == held / kWriteStepBytes || !address_space_is_limited())
+Status claim_room_for_writes(MemoryClaim& claim, size_t held, size_t more) {
+  if ((held + more) / kClaimStepBytes == held / kClaimStepBytes || !address_space_is_limited())
     return {};
   recover_memory();
-  const AllocationLimit::Lifted lifted;
-  return within_limits(AllocationLimit::kAnySize, [&] {
-    allocate_and_free(kCopiesOfWrites * (held + more));
-    return Status();
-  });
+  const size_t on_the_way = std::min(held, limits::kTxnSpillBytes) + more;
+  return claim.raise_to(std::max(kCopiesOnTheWay * on_the_way, kCopiesOfHeld * (held + more)));
+}
+
+bool has_room_for_message(size_t bytes) {
+  MemoryClaim claim;
+  return claim_room_for_writes(claim, 0, bytes).ok();
 }
 
 }  // namespace quorate::runtime

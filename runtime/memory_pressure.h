@@ -5,6 +5,7 @@
 
 #include <cstddef>
 
+#include "base/memory_claim.h"
 #include "base/status.h"
 
 namespace quorate::runtime {
@@ -20,8 +21,11 @@ bool memory_is_short();
 // For a library that calls malloc itself: gives up the reserve until `bytes` are free, if it can.
 void make_room(size_t bytes);
 
-// Before writes of `held` bytes grow by `more`: 53200 unless there is room for the copies that the
-// log and the store make of them. Those can't fail, and would use up the reserve.
-Status check_room_for_writes(size_t held, size_t more);
+// Before a transaction's writes of `held` bytes grow by `more`: claims room for the copies that
+// Raft and the store make of them, which can't fail. 53200 if there is none.
+Status claim_room_for_writes(MemoryClaim& claim, size_t held, size_t more);
+// Before a message of another node is taken in, or the answer to a read is made: whether there is
+// room for its copies.
+bool has_room_for_message(size_t bytes);
 
 }  // namespace quorate::runtime

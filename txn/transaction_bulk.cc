@@ -24,7 +24,8 @@ Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent
   // Rows that wait have offsets of 32 bits.
   if (runs_.bytes() > size_t{1} << 30)
     return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
-  RETURN_IF_ERROR(runtime::check_room_for_writes(runs_.bytes(), key.size() + value.size()));
+  RETURN_IF_ERROR(
+      runtime::claim_room_for_writes(buffer_.claim(), runs_.bytes(), key.size() + value.size()));
   loading_ = true;
   runs_.add({key, value, false, must_be_absent, std::nullopt});
   return Status();

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "base/memory.h"
 #include "range/keys.h"
 #include "range/large_gets.h"
 #include "txn/interleaved_reads.h"
@@ -82,6 +83,14 @@ Task<Status> let_others_run(TxnChannel* channel) {
 Status check_get_bytes(size_t bytes) {
   if (bytes <= size_t{1} << 30) return Status();
   return resource_exhausted("rows that are read together exceed 1 GiB", sqlstate::kOutOfMemory);
+}
+
+// The parts were admitted one by one: there may be no room for the whole.
+Status try_to_reserve(RowSet& rows, size_t count, size_t bytes) {
+  return within_limits(AllocationLimit::kAnySize, [&] {
+    rows.reserve(count, bytes);
+    return Status();
+  });
 }
 
 std::vector<Request> one(Request request) {
@@ -436,7 +445,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   }
   std::sort(slots.begin(), slots.end(), [](const Slot& a, const Slot& b) { return a.key < b.key; });
   RowSet out;
-  out.reserve(slots.size(), bytes);
+  CO_RETURN_IF_ERROR(try_to_reserve(out, slots.size(), bytes));
   size_t copied = 0;
   for (Slot& slot : slots) {
     const Slot s = std::move(slot);  // frees each answer behind its last row

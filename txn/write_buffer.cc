@@ -50,7 +50,7 @@ Status WriteBuffer::write(BytesView key, BytesView value, bool deleted, ColumnSe
   if (bytes_ + cost > bytes_max_) {
     return resource_exhausted("transaction exceeds the write buffer limit", sqlstate::kOutOfMemory);
   }
-  RETURN_IF_ERROR(runtime::check_room_for_writes(bytes_, cost));
+  RETURN_IF_ERROR(runtime::claim_room_for_writes(claim_, bytes_, cost));
   auto it = rows_.lower_bound(key);
   bool fresh = it == rows_.end() || it->first != key;
   if (fresh) it = rows_.emplace_hint(it, Bytes(key), Row{base, {}});
@@ -214,6 +214,7 @@ void WriteBuffer::clear() {
   undo_.clear();
   marks_.clear();
   bytes_ = 0;
+  claim_.release();
 }
 
 }  // namespace quorate::txn

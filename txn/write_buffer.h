@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/memory_claim.h"
 #include "base/span.h"
 #include "base/status.h"
 #include "base/version.h"
@@ -102,6 +103,8 @@ class WriteBuffer {
   bool empty() const { return rows_.empty(); }
   size_t rows() const { return rows_.size(); }
   size_t bytes() const { return bytes_; }
+  // For all writes of the transaction, also those that go past this buffer.
+  MemoryClaim& claim() { return claim_; }
   // What the commit writes, by key: the last version of each row, with all columns that any version
   // changed. Rows that were made and removed again are left out.
   std::vector<range::RowWrite> writes() const;
@@ -136,6 +139,7 @@ class WriteBuffer {
   uint64_t statement_ = 0;
   std::vector<uint64_t> suspended_;  // none above statement_
   size_t bytes_ = 0;
+  MemoryClaim claim_;
 };
 
 }  // namespace quorate::txn

@@ -8,6 +8,7 @@
 // COMMITTED). To a lock of the keys alone it means nothing while these are the same.
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
+#include "range/eval/give_row.h"
 #include "range/eval/runs.h"
 #include "range/large_gets.h"
 #include "range/row_view.h"
@@ -24,10 +25,8 @@ Verdict own_get(Evaluation& e, BytesView key, RowSet& rows, bool* found) {
   if (!*own) return Verdict::kDone;
   *found = true;
   const Timestamp base = (*own)->base.value_or(Timestamp());
-  if ((*own)->deleted)
-    rows.add_absent(key, base);
-  else
-    rows.add(key, (*own)->value, base);
+  if (!(*own)->deleted) return give_row(e, rows, key, (*own)->value, base);
+  rows.add_absent(key, base);
   return Verdict::kDone;
 }
 
@@ -59,10 +58,8 @@ Verdict plain_get(Evaluation& e, BytesView key, const GetView& request, RowSet& 
     const MutexLock lock(e.reads_mutex);
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
   }
-  if (version && !version->deleted)
-    rows.add(key, version->value, version->ts);
-  else
-    rows.add_absent(key, base_of(e, version));
+  if (version && !version->deleted) return give_row(e, rows, key, version->value, version->ts);
+  rows.add_absent(key, base_of(e, version));
   return Verdict::kDone;
 }
 
@@ -140,14 +137,16 @@ Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
   if (*answered) {
     MARK("range: a row that is locked for its key has changed otherwise");
     if (e.txn.isolation != Isolation::kReadCommitted) return plain_get(e, key, request, rows);
-    rows.add(key, (*seen)->value, (*seen)->ts);
-  } else if (e.txn.isolation == Isolation::kRepeatableRead) {
+    return give_row(e, rows, key, (*seen)->value, (*seen)->ts);
+  }
+  if (e.txn.isolation == Isolation::kRepeatableRead) {
     // Who locks the key with or without a row, and needs none of its values, takes a newer row too.
     const bool any_row = request.scope == LockScope::kAll && request.free_slots == kAllColumns;
     if (any_row && !newest.deleted) return Verdict::kDone;
     MARK("range: a locked row is newer than the snapshot");
     return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
-  } else if (e.txn.isolation == Isolation::kSerializable) {
+  }
+  if (e.txn.isolation == Isolation::kSerializable) {
     MARK("range: a lock shows a later version");
     e.need.forward(newest.ts);
   }
@@ -203,10 +202,8 @@ Verdict locking_get(Evaluation& e, const GetView& request, size_t at, GetRespons
   // At READ COMMITTED the row is given as it is now, and nothing rests on read_ts.
   if (e.txn.isolation != Isolation::kReadCommitted)
     e.state.reads.add(key, e.read_ts, used_columns(request.columns), e.txn.id);
-  if (is_row(version))
-    out.rows.add(key, version->value, version->ts);
-  else
-    out.rows.add_absent(key, base_of(e, version));
+  if (is_row(version)) return give_row(e, out.rows, key, version->value, version->ts);
+  out.rows.add_absent(key, base_of(e, version));
   return Verdict::kDone;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "base/mark.h"
+#include "range/eval/give_row.h"
 #include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
 
@@ -26,6 +27,9 @@ struct Scan {
   Bytes wall_key;
 
   bool locking() const { return request.lock != LockMode::kNone; }
+  Verdict give(BytesView key, BytesView value, Timestamp ts) {
+    return give_row(e, out.rows, key, request.keys_only ? BytesView() : value, ts);
+  }
   // Everything before `key` (in the scan's direction) has been read.
   KeySpan rest_from(BytesView key) const {
     KeySpan rest = progress.rest;
@@ -103,9 +107,7 @@ Verdict locked_row(Scan& s, BytesView key) {
   if (later && e.txn.isolation == Isolation::kRepeatableRead)
     return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));
   if (later && e.txn.isolation == Isolation::kSerializable) e.need.forward(newest.ts);
-  if (!newest.deleted)
-    s.out.rows.add(key, s.request.keys_only ? BytesView() : newest.value, newest.ts);
-  return Verdict::kDone;
+  return newest.deleted ? Verdict::kDone : s.give(key, newest.value, newest.ts);
 }
 
 // Rows that a program consumed count too: a LIMIT reads no further than without one. In a chunk of
@@ -155,11 +157,8 @@ Verdict read_step(Scan& s) {
       return Verdict::kYield;
     }
     if (program && program->consume(it.value())) continue;
-    if (!s.locking() || it.own()) {
-      s.out.rows.add(it.key(), s.request.keys_only ? BytesView() : it.value(), it.ts());
-      continue;
-    }
-    Verdict v = locked_row(s, it.key());
+    const Verdict v =
+        !s.locking() || it.own() ? s.give(it.key(), it.value(), it.ts()) : locked_row(s, it.key());
     if (v == Verdict::kBlocked) stop_at(s, s.rest_from(it.key()), true);
     if (v != Verdict::kDone) return v;
   }

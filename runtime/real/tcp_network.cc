@@ -9,6 +9,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "runtime/memory_pressure.h"
 #include "runtime/real/tls.h"
 #include "runtime/rpc_frames.h"
 
@@ -258,13 +259,20 @@ class TcpNetwork::Connection final : public IoHandler {
   }
 
   size_t parse_frame(BytesView in) {
+    if (skipped_ > 0) return skip(in);
     if (in.size() < kFrameHeaderBytes) return 0;
     uint32_t length = get_u32(in.data());
     if (length < 1 || length > limits::kFrameBytesMax + 1) {
       network_.broke(this, corruption("invalid frame length"));
       return 0;
     }
+    if (!std::exchange(admitted_, true) && !admit(length)) {
+      admitted_ = false;
+      skipped_ = kFrameHeaderBytes - 1 + length;
+      return skip(in);
+    }
     if (in.size() < kFrameHeaderBytes - 1 + length) return 0;
+    admitted_ = false;
     BytesView body = in.substr(kFrameHeaderBytes - 1, length);
     auto channel = static_cast<unsigned char>(body[0]);
     if (crc32c(body) != get_u32(in.data() + 4) || channel >= kChannels) {
@@ -279,15 +287,34 @@ class TcpNetwork::Connection final : public IoHandler {
     return kFrameHeaderBytes - 1 + length;
   }
 
+  // A message for which there is no room is lost, as on a full queue. Pieces are smaller: their
+  // message is judged as a whole.
+  bool admit(size_t bytes) {
+    if (bytes <= 2 * kPieceBytes || has_room_for_message(bytes)) return true;
+    network_.frames_dropped_.add();
+    return false;
+  }
+
+  size_t skip(BytesView in) {
+    const size_t bytes = std::min(skipped_, in.size());
+    skipped_ -= bytes;
+    return bytes;
+  }
+
   void take_piece(BytesView piece) {
     if (piece.size() < kPieceHeaderBytes) return network_.broke(this, corruption("short piece"));
     const auto channel = static_cast<unsigned char>(piece[0]);
     const size_t length = get_u32(piece.data() + 1), offset = get_u32(piece.data() + 5);
     piece.remove_prefix(kPieceHeaderBytes);
-    if (channel >= kChannels || length > limits::kLargeMessageBytesMax || offset != large_.size() ||
+    if (channel >= kChannels || length > limits::kLargeMessageBytesMax || offset != large_at_ ||
         offset + piece.size() > length)
       return network_.broke(this, corruption("invalid piece of a message"));
-    if (offset == 0) large_.reserve(length);
+    large_at_ = offset + piece.size() < length ? offset + piece.size() : 0;
+    if (offset == 0) {
+      large_admitted_ = admit(length);
+      if (large_admitted_) large_.reserve(length);
+    }
+    if (!large_admitted_) return;
     large_.append(piece);
     if (large_.size() < length) return;
     Bytes whole;
@@ -301,8 +328,11 @@ class TcpNetwork::Connection final : public IoHandler {
   bool writable_ = true;
   bool hung_up_ = false;
   bool welcome_ = false;
-  Bytes in_;     // bounded by one frame and one read
-  Bytes large_;  // the pieces so far of a large message
+  Bytes in_;                                        // bounded by one frame and one read
+  Bytes large_;                                     // the pieces so far of a large message
+  size_t large_at_ = 0;                             // where its next piece begins
+  bool admitted_ = false, large_admitted_ = false;  // the frame and the large message under way
+  size_t skipped_ = 0;  // bytes still to come of a frame that was not admitted
   std::unique_ptr<TlsSession> tls_;
   TimerId handshake_timer_ = 0;
   Bytes decrypted_;
@@ -318,8 +348,9 @@ TcpNetwork::TcpNetwork(Reactor& reactor, Metrics& metrics, Logger log, Random ra
       counters_(metrics),
       frames_sent_(metrics.counter("quorate_network_frames_sent_total", "Frames sent")),
       frames_received_(metrics.counter("quorate_network_frames_received_total", "Frames received")),
-      frames_dropped_(metrics.counter("quorate_network_frames_dropped_total",
-                                      "Frames dropped: queue full or connection broken")),
+      frames_dropped_(
+          metrics.counter("quorate_network_frames_dropped_total",
+                          "Frames dropped: queue full, no memory or connection broken")),
       dials_(metrics.counter("quorate_network_dials_total", "Connection attempts")),
       tasks_(reactor) {
   reactor_.at_turn_end([this] { flush_all(); });

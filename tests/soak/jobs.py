@@ -13,8 +13,8 @@ SQL = ("sql/", "values/")
 SERVER = ("pgwire/", "node/", "server/")
 BUILD = ("CMake", "cmake/", "tests/CMakeLists.txt")
 SIMULATOR = ("sim/", "check/")
-# Three run no C++. The last needs jemalloc, which a sanitizer replaces.
-NOT_SANITIZED = ("lint", "soak_scheduler", "skipped_summary", "e2e_out_of_memory")
+# Three run no C++. The others need jemalloc, which a sanitizer replaces.
+NOT_SANITIZED = ("lint", "soak_scheduler", "skipped_summary", "e2e_out_of_memory", "e2e_many_large_rows")
 
 
 def build(preset: str, *targets: str) -> Job:
