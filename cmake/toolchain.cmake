@@ -50,6 +50,8 @@ set(QUORATE_SLOWER 1)
 set(QUORATE_TEST_ENVIRONMENT)
 if(QUORATE_SANITIZE STREQUAL "address")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  # GCC defines it, Clang 19 does not.
+  add_compile_definitions($<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__=1>)
   add_link_options(-fsanitize=address,undefined)
   set(QUORATE_SLOWER 5)
   set(QUORATE_TEST_ENVIRONMENT "ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1"
