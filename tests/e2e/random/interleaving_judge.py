@@ -17,7 +17,7 @@ from typing import Callable, Iterator, Optional
 from interleaving_player import HANG_SECONDS, Event, Fault, Server, Trace, committed, must, plain
 from interleaving_schedule import FIRST_TAGS, LEVELS, Schedule, Step
 
-ABORTS = ("40001", "40P01", "57014")
+ABORTS = ("40001", "40P01")
 ATTEMPTS = 150  # of PostgreSQL, to explain one run
 
 
@@ -79,7 +79,7 @@ def check_aborts(schedule: Schedule, trace: Trace) -> None:
             if event.answer == "40001":
                 fine = any(e.step.writes or e.step.is_ddl for e in beside) and (
                     schedule.level != LEVELS[0] or moves_rows(schedule))
-            elif event.answer in ("40P01", "57014"):
+            elif event.answer == "40P01":
                 fine = any(e.start <= event.end <= e.end for e in beside)
             else:
                 fine = event.answer[:2] not in ("XX", "08", "57", "53")
@@ -160,6 +160,20 @@ def after_wait(event: Event, trace: Trace) -> Step:
     return event.step if sql == event.step.sql else Step(event.step.session, sql)
 
 
+def with_first_rows(postgres: Server, schedule: Schedule, event: Event, before: list[Step]) -> Step:
+    """A statement that waited may have locked all its rows late, but only rows that matched when it began."""
+    condition = re.search(r"a\.(team = \d|id <= \d|coins >= 50)", event.step.sql)
+    if condition is None:
+        return event.step
+    probe = Step(event.step.session, f"SELECT tag FROM account a WHERE {condition[0]} ORDER BY 1")
+    ends = [Step(session, "ROLLBACK") for session in sorted({step.session for step in before})]
+    rows = postgres.play(Schedule(schedule.variant, schedule.level, [*before, probe, *ends])).events[probe].answer
+    if not isinstance(rows, list):
+        return event.step
+    tags = ", ".join(["0", *(row[0] for row in rows)])
+    return Step(event.step.session, event.step.sql.replace(condition[0], f"a.tag IN ({tags}) AND {condition[0]}", 1))
+
+
 def skipped_victim(event: Event, reference: Trace, trace: Trace) -> bool:
     """SKIP LOCKED passed over the rows of a transaction's first statement, which then lost a deadlock and ran again.
 
@@ -180,9 +194,13 @@ def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Tra
     compared = [e for e in trace.events.values() if stand_ins[e.step] is e.step]
     variant = stand_ins | {e.step: after_wait(e, trace) for e in compared if e.waited}
     variant |= {e.step: Step(e.step.session, alone(e)) for e in compared if skipped_victim(e, reference, trace)}
+    late = stand_ins | {
+        e.step: with_first_rows(postgres, schedule, e, [stand_ins[b.step] for b in trace.events.values()
+                                                        if b.end < e.start])
+        for e in compared if e.waited and e.step.many_rows and schedule.level == LEVELS[0]}
     moved = later_snapshots(trace) if schedule.level == LEVELS[1] else ()
     for order in itertools.chain(itertools.islice(orders(trace), ATTEMPTS), moved):
-        for steps in [stand_ins] + [variant] * (variant != stand_ins):
+        for steps in [stand_ins, *(other for other in (variant, late) if other != stand_ins)]:
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
             if other.tables == trace.tables and all(
                     answer == e.answer or e.step in doomed and answer in ("40001", "25P02")
@@ -280,6 +298,17 @@ class Difference:
         return any(p.end == self.now < q.end or q.answer == "55P03" for p, q in self.pairs) and any(
             e.step.writes and others & set(e.step.sql.replace("solvent", "account").split()[1:3]) for e in events)
 
+    def passes_queued_change(self) -> bool:
+        """Only PostgreSQL waits, behind a schema change: an earlier write of the transaction has Quorate's lock."""
+        return self.only_postgres_waits() and any(e.step.is_ddl for e in self.waiting()) and all(
+            q.step.writes and any(e.step.session == q.step.session and e.step.writes and e.start < q.start
+                                  for e in self.open_events()) for _, q in self.pairs)
+
+    def misses_rewritten_parent(self) -> bool:
+        """PostgreSQL's snapshot is older than a rewrite, in which it sees no rows."""
+        return self.schedule.level != LEVELS[0] and self.after_wait_for("DEFAULT random()") and all(
+            p.answer == "23503" and not q.failed for p, q in self.pairs)
+
     def after_wait_for(self, *changes: str) -> bool:
         """A statement has waited while a transaction with one of these changes committed."""
         ends = [t[-1].end for t in self.trace.transactions() if committed(t)
@@ -312,7 +341,9 @@ ALLOWED: dict[str, Rule] = {
     d.only_postgres_waits() and (d.sent("INSERT INTO entry") or d.sent("SET account")),
     "a lookup by primary key locks a key without a row at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
     d.of_waits() and d.misses_by_key(),
-    "a write locks all tables that its foreign keys can reach": Difference.waits_across_foreign_key,
+    "a write locks all tables that its foreign keys can reach": lambda d:
+    d.waits_across_foreign_key() or d.passes_queued_change(),
+    "PostgreSQL finds no parent in a table that was rewritten after its snapshot": Difference.misses_rewritten_parent,
     "FOR KEY SHARE gives the present row after a wait": lambda d: d.schedule.level == LEVELS[0] and all(
         "FOR KEY SHARE" in q.step.sql and q.waited and p.end == q.end and not q.failed for p, q in d.pairs),
     "REINDEX keeps readers out": lambda d: d.sent("REINDEX") and all(

@@ -137,8 +137,6 @@ class Play:
         self.trace = Trace()
         self.busy: dict[int, Event] = {}
         self.now = -1
-        # Quorate neither shows the waits of schema changes, nor finds cycles through them.
-        self.hidden_waits = schedule.has_ddl and not server.is_postgres
 
     def run(self) -> None:
         todo = list(self.schedule.steps)
@@ -174,7 +172,7 @@ class Play:
 
     def settle(self, until_one_ends: bool) -> None:
         """Until each busy session waits for another, without a cycle."""
-        since = cancelled = time.monotonic()
+        since = time.monotonic()
         pause = 0.003
         while self.busy:
             if self.collect(pause):
@@ -190,21 +188,10 @@ class Play:
                 return
             if quiet > HANG_SECONDS:
                 raise Fault("no answer", "; ".join(event.step.sql for event in self.busy.values()))
-            if self.hidden_waits and time.monotonic() - max(since, cancelled) > 3 + 4 * self.patience:
-                cancelled = time.monotonic()
-                self.cancel_one()
             pause = min(pause * 1.6, 0.1)
 
     def is_waiting(self, event: Event, blocked: bool, quiet: float) -> bool:
-        if blocked:
-            return quiet >= self.patience or self.expected_to_wait(event)
-        return self.hidden_waits and quiet >= self.patience * (4 if event.start == self.now else 1)
-
-    def cancel_one(self) -> None:
-        # A schema change and the end of its block can't be cancelled.
-        statements = [n for n, e in self.busy.items() if not e.step.is_ddl and e.step.sql not in ("COMMIT", "ROLLBACK")]
-        for number in statements[-1:] or list(self.busy):
-            must(self.server.observer, f"SELECT pg_cancel_backend({self.server.pids[number]})")
+        return blocked and (quiet >= self.patience or self.expected_to_wait(event))
 
 
 def has_cycle(waits: dict[int, set[int]]) -> bool:
