@@ -135,6 +135,24 @@ Task<Result<std::vector<SqlAnswer>>> SqlWorkload::insist_all(SqlClient* client,
   co_return std::move(answers);
 }
 
+Task<Result<std::string>> SqlWorkload::close_cycle(const char* one, const char* other) {
+  const std::string locks[] = {one, other};
+  SqlClient first(env(), login()), second(env(), login());
+  SqlClient* const clients[] = {&first, &second};
+  std::vector<Task<Result<SqlAnswer>>> waits;
+  for (size_t i = 0; i < 2; ++i) {
+    const std::string begin = "ROLLBACK; BEGIN; " + locks[i];
+    CO_RETURN_IF_ERROR(co_await insist(clients[i], begin));
+    waits.push_back(clients[i]->query(
+        "SET statement_timeout = '15s'; " + locks[1 - i] + "; ROLLBACK", std::chrono::seconds(20)));
+  }
+  const auto answers = co_await runtime::when_all(*env().executor, std::move(waits));
+  for (const Result<SqlAnswer>& answer : answers)
+    if (!answer.ok() && answer.status().sqlstate() == sqlstate::kQueryCanceled)
+      co_return fmt::format("a deadlock of \"{}\" and \"{}\" does not end", one, other);
+  co_return std::string();
+}
+
 Task<Status> SqlWorkload::setup() {
   SqlClient client(env(), login_);
   std::vector<std::string> statements = tables();

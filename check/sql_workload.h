@@ -120,6 +120,8 @@ class SqlWorkload : public Workload {
   // The answer of each.
   runtime::Task<Result<std::vector<SqlAnswer>>> insist_all(SqlClient* client,
                                                            std::vector<std::string> texts);
+  // Two sessions take these two locks in opposite orders. What is wrong, or nothing.
+  runtime::Task<Result<std::string>> close_cycle(const char* one, const char* other);
   // `by`: whose answer shows it.
   void find(std::string how, const Trail& by) {
     if (!violation().empty()) return;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "runtime/sync.h"
-
 namespace quorate::check {
 
 using runtime::Random;
@@ -94,25 +92,6 @@ Task<void> SqlLocks::step(SqlClient* client, Random* random) {
   (void)co_await transact(client, random, &script, std::move(begin));
 }
 
-Task<Result<std::string>> SqlLocks::close_cycle() {
-  const std::string locks[] = {"SELECT FROM dials WHERE id = 0 FOR UPDATE",
-                               "SELECT pg_advisory_xact_lock(7004)"};
-  SqlClient first(env(), login()), second(env(), login());
-  SqlClient* const clients[] = {&first, &second};
-  std::vector<Task<Result<SqlAnswer>>> waits;
-  for (size_t i = 0; i < 2; ++i) {
-    const std::string begin = "ROLLBACK; BEGIN; " + locks[i];
-    CO_RETURN_IF_ERROR(co_await insist(clients[i], begin));
-    waits.push_back(clients[i]->query(
-        "SET statement_timeout = '15s'; " + locks[1 - i] + "; ROLLBACK", std::chrono::seconds(20)));
-  }
-  const auto answers = co_await runtime::when_all(*env().executor, std::move(waits));
-  for (const Result<SqlAnswer>& answer : answers)
-    if (!answer.ok() && answer.status().sqlstate() == sqlstate::kQueryCanceled)
-      co_return std::string("a cycle of a row lock and an advisory lock does not end");
-  co_return std::string();
-}
-
 Task<Result<std::string>> SqlLocks::judge(SqlClient* client) {
   std::vector<std::string> texts{
       "SELECT format('dial %s stands at %s after %s draws', id, n, drawn) FROM dials, "
@@ -121,7 +100,8 @@ Task<Result<std::string>> SqlLocks::judge(SqlClient* client) {
   CO_ASSIGN_OR_RETURN(const std::vector<SqlAnswer> found, co_await insist_all(client, texts));
   for (const SqlAnswer& wrong : found)
     if (!wrong.rows.empty()) co_return wrong.rows[0].at(0).value_or("");
-  co_return co_await close_cycle();
+  co_return co_await close_cycle("SELECT FROM dials WHERE id = 0 FOR UPDATE",
+                                 "SELECT pg_advisory_xact_lock(7004)");
 }
 
 }  // namespace quorate::check

@@ -25,8 +25,6 @@ class SqlLocks : public SqlWorkload {
  private:
   std::vector<std::string> draw_number(runtime::Random& random) const;
   runtime::Task<void> use_tag(SqlClient* client, runtime::Random* random);
-  // What is wrong, or nothing.
-  runtime::Task<Result<std::string>> close_cycle();
 
   const uint64_t rows_;
   const bool tags_by_primary_key_;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "runtime/sync.h"
-
 namespace quorate::check {
 
 using runtime::Random;
@@ -90,25 +88,6 @@ Task<void> SqlTables::change_schema(SqlClient* client, Random* random) {
     find(fmt::format("table once_{} was created twice", shared), script.trail);
 }
 
-Task<Result<std::string>> SqlTables::close_cycle() {
-  const std::string holds[] = {"SELECT FROM gates FOR UPDATE", "LOCK TABLE tickets"},
-                    wants[] = {"LOCK TABLE tickets", "SELECT FROM gates FOR UPDATE"};
-  SqlClient first(env(), login()), second(env(), login());
-  SqlClient* const clients[] = {&first, &second};
-  std::vector<Task<Result<SqlAnswer>>> waits;
-  for (size_t i = 0; i < 2; ++i) {
-    const std::string begin = "ROLLBACK; BEGIN; " + holds[i];
-    CO_RETURN_IF_ERROR(co_await insist(clients[i], begin));
-    waits.push_back(clients[i]->query("SET statement_timeout = '15s'; " + wants[i] + "; ROLLBACK",
-                                      std::chrono::seconds(20)));
-  }
-  const auto answers = co_await runtime::when_all(*env().executor, std::move(waits));
-  for (const Result<SqlAnswer>& answer : answers)
-    if (!answer.ok() && answer.status().sqlstate() == sqlstate::kQueryCanceled)
-      co_return std::string("a cycle of a row lock and a table lock does not end");
-  co_return std::string();
-}
-
 Task<Result<std::string>> SqlTables::judge(SqlClient* client) {
   std::vector<std::string> texts{
       "SELECT format('ticket %s was drawn twice', n) FROM tickets GROUP BY n HAVING count(*) > 1",
@@ -121,7 +100,7 @@ Task<Result<std::string>> SqlTables::judge(SqlClient* client) {
   std::set<std::string> lost = labels_;
   for (const auto& row : found[2].rows) lost.erase(row.at(0).value_or(""));
   if (!lost.empty()) co_return fmt::format("label {} is lost", *lost.begin());
-  co_return co_await close_cycle();
+  co_return co_await close_cycle("SELECT FROM gates FOR UPDATE", "LOCK TABLE tickets");
 }
 
 }  // namespace quorate::check

@@ -28,8 +28,6 @@ class SqlTables : public SqlWorkload {
   runtime::Task<void> draw_ticket(SqlClient* client, runtime::Random* random);
   runtime::Task<void> count_twice(SqlClient* client, runtime::Random* random);
   runtime::Task<void> change_schema(SqlClient* client, runtime::Random* random);
-  // What is wrong, or nothing.
-  runtime::Task<Result<std::string>> close_cycle();
 
   const double change_chance_;
   uint64_t changes_ = 0;
