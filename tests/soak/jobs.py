@@ -73,8 +73,9 @@ def sanitized_tests() -> Iterator[Job]:
     for preset in "asan", "tsan":
         for test in (t for t in tests if t["name"] not in NOT_SANITIZED):
             name = test["name"]
-            touched_by = ((*glob.glob(f"tests/e2e/*/{name[4:]}*"), "runtime/real/", *SERVER) if name.startswith("e2e_")
-                          else (f"{name.removesuffix('_test')}/", f"tests/{name}"))
+            folders = [path.rpartition("/")[0] + "/" for path in glob.glob(f"tests/e2e/*/{name[4:]}.sh")]
+            touched_by = ((*folders, "runtime/real/", *SERVER) if name.startswith("e2e_")
+                          else (f"{name.removesuffix('_test')}/", f"tests/{name.split('_')[0]}"))
             yield Job(f"{preset}/{name}",
                       f"ctest --test-dir build/{preset} --output-on-failure --no-tests=error -R '^{name}$'",
                       touched_by, build(preset), alone=any(p["name"] == "RUN_SERIAL" for p in test["properties"]))

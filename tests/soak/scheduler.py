@@ -15,6 +15,7 @@ import sources
 
 CLEAN, FAILED, NOT_RUN = "clean", "FAILED", "not run"
 SKIPPED = 77  # the exit code of a script that lacks what it needs
+SHARED_BY_TESTS = ("tests/CMakeLists.txt", "tests/e2e/fixture/", "tests/sqllogic/", "tests/stored/")
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,11 @@ class Job:
     @property
     def seeded(self) -> bool:
         return "{seed}" in self.command
+
+    def differs(self, old: str, new: str) -> bool:
+        """Between two trees: in the product, in what all tests share, or in this job's own tests."""
+        return any(not name.startswith("tests/") or name.startswith(SHARED_BY_TESTS + self.touched_by)
+                   for name in sources.changed_files(old, new))
 
 
 @dataclass
@@ -95,8 +101,7 @@ class Soak:
     def verdict(self, job: Job) -> str:
         """A pass holds for its sources only. A failure holds until the job passes."""
         record = self.records[job.name]
-        outdated = record.verdict == CLEAN and sources.changed_files(record.tree, self.tree)
-        return NOT_RUN if outdated else record.verdict
+        return NOT_RUN if record.verdict == CLEAN and job.differs(record.tree, self.tree) else record.verdict
 
     def in_order(self, jobs: list[Job]) -> list[Job]:
         """What failed, what changes have touched, and then what has waited longest."""
@@ -182,7 +187,7 @@ class Soak:
             verdict, note = FAILED, f"{'it does not end' if hangs else f'exit code {code}'}; see {kept}"
         elif code == SKIPPED or b"***Skipped" in log.read_bytes():
             verdict, note = NOT_RUN, f"skipped; see {log}"
-        elif sources.changed_files(self.tree, sources.current_tree()):
+        elif job.differs(self.tree, sources.current_tree()):
             verdict, note = NOT_RUN, "the sources changed during the soak"
         self.passed[job.name] = verdict == CLEAN
         if verdict != NOT_RUN or self.records[job.name].verdict != FAILED:

@@ -59,6 +59,15 @@ class SchedulerTest(unittest.TestCase):
         self.assertEqual(self.verdicts, {"a": NOT_RUN, "b": NOT_RUN})
         self.assertTrue(self.result[0].endswith("+changes") and self.result[1].startswith("incomplete"))
 
+    def test_a_changed_test_outdates_only_its_own_jobs(self):
+        jobs = job("a", touched_by=("tests/a",)), job("b")
+        self.soak(*jobs)
+        Path("tests/e2e/fixture").mkdir(parents=True)
+        Path("tests/a.sh").write_text("test")
+        self.assertEqual(self.soak(*jobs), ["a"])
+        Path("tests/e2e/fixture/cluster.bash").write_text("shared")
+        self.assertEqual(sorted(self.soak(*jobs)), ["a", "b"])
+
     def test_failed_then_touched_then_longest_waiting(self):
         jobs = [job("recent"), job("old"), job("touched", touched_by=("raft",)), job("failed", "false"), job("new")]
         self.soak(jobs[1])
