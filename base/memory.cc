@@ -10,6 +10,7 @@ constexpr size_t kFromReserveBytesMax = 33u << 20;
 
 constinit MemoryReserve* memory_reserve = nullptr;
 constinit std::atomic<uint64_t> pieces_given_up{0};
+constinit std::atomic<bool> reserve_is_short{false};
 
 const Status kNoMemory = resource_exhausted("out of memory", sqlstate::kOutOfMemory)
                              .with_detail("The node could not allocate memory.");
@@ -38,13 +39,14 @@ void* memory_internal::allocate_slowly(size_t bytes) {
   const size_t room = running_stack().allocation_room;
   if (bytes >= kLargeBlockBytes && bytes > room) throw OutOfMemory(value_too_large());
   const bool may_fail = room != SIZE_MAX;
-  if (may_fail && !refill_claims()) throw OutOfMemory(out_of_memory());
+  if (may_fail && !memory_is_to_spare()) throw OutOfMemory(out_of_memory());
   do {
     if (void* block = try_to_allocate(bytes)) return block;
   } while (!may_fail && draw_on_claims(bytes));
   if (may_fail || bytes > kFromReserveBytesMax) throw OutOfMemory(out_of_memory());
   while (memory_reserve != nullptr && memory_reserve->give_up_piece()) {
     ++pieces_given_up;
+    reserve_is_short = true;
     disturbed = true;
     if (void* block = std::malloc(bytes)) return block;
   }
@@ -53,7 +55,16 @@ void* memory_internal::allocate_slowly(size_t bytes) {
 
 void memory_internal::recover() {
   disturbed = false;
-  if (memory_reserve != nullptr && !memory_reserve->refill()) disturbed = true;
+  const uint64_t uses = pieces_given_up;
+  if (memory_reserve != nullptr && !memory_reserve->refill())
+    disturbed = true;
+  else if (uses == pieces_given_up)
+    reserve_is_short = false;
+}
+
+bool memory_is_to_spare() {
+  recover_memory();
+  return !reserve_is_short && memory_internal::refill_claims();
 }
 
 void AllocationLimit::take(size_t bytes) {

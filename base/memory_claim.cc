@@ -91,7 +91,7 @@ constinit ClaimedBlocks claimed_blocks;
 
 Status MemoryClaim::raise_to(size_t bytes) {
   if (bytes <= bytes_) return {};
-  if (!claimed_blocks.add(bytes - bytes_)) return out_of_memory();
+  if (!memory_is_to_spare() || !claimed_blocks.add(bytes - bytes_)) return out_of_memory();
   bytes_ = bytes;
   return {};
 }

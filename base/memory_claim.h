@@ -2,7 +2,7 @@
 // the copies that Raft and the store make of a write. It costs no memory until it is used.
 //
 // Allocations outside an AllocationLimit (base/memory.h) draw on all claims before the node's
-// reserve. Those inside one fail while the claims can't be made whole again. For any thread.
+// reserve. Large ones inside one fail unless memory_is_to_spare(). For any thread.
 #pragma once
 
 #include <cstddef>
@@ -30,6 +30,10 @@ class MemoryClaim {
 
   size_t bytes_ = 0;
 };
+
+// False while the claims or the reserve have been drawn on and can't be made whole. What is free
+// then is theirs.
+bool memory_is_to_spare();
 
 namespace memory_internal {
 // As malloc, and once more after the allocator has given back what is free.

@@ -59,7 +59,9 @@ struct SpareStacks {
 thread_local SpareStacks spare_stacks;
 thread_local Fiber::State* running_fiber = nullptr;
 
-char* map_stack(size_t bytes) {
+// `vital`: a session would end without it.
+char* map_stack(size_t bytes, bool vital = false) {
+  if (!vital && !memory_is_to_spare()) return nullptr;
   const auto map = [bytes] {
     return mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
@@ -68,6 +70,7 @@ char* map_stack(size_t bytes) {
   if (stack == MAP_FAILED) {
     // The allocator may hold free address space, which recovering gives back.
     note_memory_shortage();
+    if (vital) memory_internal::draw_on_claims(bytes);
     (void)out_of_memory();
     recover_memory();
     stack = map();
@@ -82,8 +85,8 @@ char* map_stack(size_t bytes) {
   return static_cast<char*>(stack);
 }
 
-char* take_stack() {
-  if (spare_stacks.stacks.empty()) return map_stack(Fiber::kStackBytes);
+char* take_stack(bool vital = false) {
+  if (spare_stacks.stacks.empty()) return map_stack(Fiber::kStackBytes, vital);
   char* stack = spare_stacks.stacks.back();
   spare_stacks.stacks.pop_back();
   return stack;
@@ -275,10 +278,10 @@ constexpr size_t kUsualWaitDepth = 32;
 
 thread_local std::vector<std::unique_ptr<Pausable::Stack>> stacks_to_lend;
 
-bool has_stack_to_lend() {
+bool has_stack_to_lend(bool vital = false) {
   if (!stacks_to_lend.empty()) return true;
   stacks_to_lend.reserve(kLentStacksKept);
-  char* const memory = take_stack();
+  char* const memory = take_stack(vital);
   if (memory != nullptr) stacks_to_lend.push_back(std::make_unique<Pausable::Stack>(memory));
   return memory != nullptr;
 }
@@ -320,7 +323,7 @@ void Pausable::advance() {
 bool Pausable::step() {
   if (stack_ == nullptr) {
     // Only at the thread's first step: nothing pauses without leaving a stack behind.
-    if (!has_stack_to_lend()) throw std::bad_alloc();
+    if (!has_stack_to_lend(true)) throw std::bad_alloc();
     stack_ = stacks_to_lend.back().release();
     stacks_to_lend.pop_back();
     stack_->state.pausable = this;

@@ -69,7 +69,6 @@ void make_room(size_t bytes) {
 Status claim_room_for_writes(MemoryClaim& claim, size_t held, size_t more) {
   if ((held + more) / kClaimStepBytes == held / kClaimStepBytes || !address_space_is_limited())
     return {};
-  recover_memory();
   const size_t on_the_way = std::min(held, limits::kTxnSpillBytes) + more;
   return claim.raise_to(std::max(kCopiesOnTheWay * on_the_way, kCopiesOfHeld * (held + more)));
 }

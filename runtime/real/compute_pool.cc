@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "runtime/real/helper_pool.h"
+#include "runtime/real/start_thread.h"
 
 namespace quorate::runtime {
 
@@ -22,9 +23,10 @@ ComputePool::~ComputePool() {
 Status ComputePool::submit(Callback work) {
   {
     std::lock_guard lock(mutex_);
+    threads_.reserve(kThreadsMax);
     try {
       if (queue_.size() >= idle_ && threads_.size() < kThreadsMax)
-        threads_.emplace_back([this] { serve(); });
+        threads_.push_back(start_thread([this] { serve(); }));
     } catch (const std::system_error& e) {
       if (threads_.empty())
         return resource_exhausted(std::string("could not start a thread: ") + e.what(),

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include "runtime/real/start_thread.h"
+
 namespace quorate::runtime {
 
 struct HelperPool::Job {
@@ -43,10 +45,10 @@ void stand_behind(int nice) {
 HelperPool::HelperPool(size_t threads, Metrics& metrics, int nice)
     : jobs_(metrics.counter("quorate_helper_jobs_total", "Jobs done on helper threads")) {
   for (size_t i = 0; i < threads; ++i) {
-    threads_.emplace_back([this, nice] {
+    threads_.push_back(start_thread([this, nice] {
       if (nice > 0) stand_behind(nice);
       serve();
-    });
+    }));
   }
 }
 

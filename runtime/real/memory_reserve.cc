@@ -22,12 +22,12 @@ namespace {
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 // jemalloc keeps freed address space for the arena that had it. Under a limit, one large statement
-// would take it from all other threads for good. This runs before jemalloc reads its options.
+// would take it from all other threads for good. And it crashes if it can't make a new thread's arena. This runs before jemalloc reads its options.
 void configure_allocator(int, char**, char**) {
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
     rlimit limit{};
     if (::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
-      malloc_conf = "retain:false";
+      malloc_conf = "retain:false,narenas:1";
   }
 }
 [[gnu::used,

@@ -9,6 +9,7 @@
 #include "runtime/real/entropy.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/posix_disk.h"
+#include "runtime/real/start_thread.h"
 #include "runtime/sync.h"
 
 namespace quorate::runtime {
@@ -54,7 +55,7 @@ struct RealCores::Thread {
     env.log = cores.env_.log;
     env.entropy = [this](char* out, size_t bytes) { entropy.take(out, bytes); };
     std::future<void> ready = adopted.get_future();
-    thread = std::thread([this, core] { run(core); });
+    thread = start_thread([this, core] { run(core); });
     if (!cores.cpus_.empty()) bind_to_cpu(thread.native_handle(), cores.cpus_[core - 1]);
     ready.wait();
   }

@@ -66,6 +66,16 @@ def read(reader):
     return answer if answer in REFUSED else "read"
 
 
+def send_literal(_):
+    """Long texts are parsed on threads that start on demand. One that can't be read ends its session."""
+    try:
+        return run(PORTS[1], f"SELECT length('{'x' * 3_000_000}') FROM pg_sleep(0.3)")
+    except psycopg2.OperationalError:
+        return "closed"
+
+
+with ThreadPoolExecutor(100) as senders:
+    print("100 long texts:", dict(Counter(map(str, senders.map(send_literal, range(100))))), flush=True)
 insist(PORTS[0], "CREATE TABLE big (id int PRIMARY KEY, v text)")
 for row in range(6):
     insist(PORTS[0], f"INSERT INTO big VALUES ({row}, repeat(repeat('x', 1000), {READ_BYTES // 1000}))")
