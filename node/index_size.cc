@@ -1,6 +1,7 @@
 #include "node/index_size.h"
 
 #include "range/interleaving.h"
+#include "storage/row_weight.h"
 
 namespace quorate::node {
 namespace {
@@ -21,9 +22,12 @@ std::unique_ptr<storage::RowIterator> newest_rows(storage::Engine& engine, KeySp
 
 SpanStats section_size(storage::Engine& engine, const KeySpan& section) {
   SpanStats counted;
+  size_t weight = 0;
   for (auto it = newest_rows(engine, section); it->valid(); it->next()) {
     counted.bytes += it->key().size() + it->value().size();
-    if (++counted.rows < kRowsCounted) continue;
+    ++counted.rows;
+    weight += storage::row_weight(it->value());
+    if (weight < kRowsCounted) continue;
     const SpanStats estimate = engine.span_stats(section);
     return estimate.rows > counted.rows ? estimate : counted;
   }

@@ -339,6 +339,33 @@ TEST_P(LmdbTest, a_limit_of_address_space_is_the_stores_limit_or_a_clear_error) 
 }
 #endif
 
+TEST_P(LmdbTest, scattered_free_pages_are_no_room_for_large_values) {
+  store_.reset();
+  LmdbOptions options;
+  options.map_bytes = 80u << 20;
+  options.sync = false;
+  auto opened = env_->run(open_lmdb(env_->env(), "larger", options));
+  ASSERT_TRUE(opened.ok());
+  store_ = std::move(*opened);
+  const auto each = [this](int first, int step, bool remove) {
+    return write([=](CheckpointWriter& w) {
+      for (int i = first; i < 70; i += step) {
+        const Bytes key = fmt::format("k{}", i);
+        RETURN_IF_ERROR(remove ? w.remove(key) : w.put(key, Bytes(1u << 20, 'v')));
+      }
+      return Status();
+    });
+  };
+  const auto large = [](CheckpointWriter& w) { return w.put("large", Bytes(32u << 20, 'v')); };
+  ASSERT_TRUE(each(0, 1, false).ok());
+  ASSERT_TRUE(each(0, 2, true).ok());
+  EXPECT_GT(store_->free_bytes(), 40u << 20);
+  EXPECT_EQ(write(large).sqlstate(), sqlstate::kDiskFull);
+  EXPECT_LT(store_->free_bytes(), 16u << 20);
+  ASSERT_TRUE(each(1, 2, true).ok());
+  EXPECT_GT(store_->free_bytes(), 64u << 20);
+}
+
 TEST_P(LmdbTest, pages_that_became_free_count_as_free_space) {
   if (GetParam() != Kind::kLmdb) GTEST_SKIP();
   const uint64_t before = store_->free_bytes();

@@ -1,13 +1,17 @@
 #include "storage/lmdb_env.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <lmdb.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <vector>
 
 #include "runtime/memory_pressure.h"
+#include "storage/lmdb_free_pages.h"
 #include "storage/lmdb_guard.h"
 
 namespace quorate::storage {
@@ -15,6 +19,12 @@ namespace {
 
 // With less than that a write may have been cut short.
 constexpr uint64_t kShortWriteBytes = 16u << 20;
+
+// LMDB keeps a value in consecutive pages. Of scattered free pages only so much counts as room, and
+// less the larger the values are: what is on its way to the checkpoint must still fit in one piece.
+constexpr uint64_t kScatteredBytesMax = 128u << 20, kLargestValuesOnTheWay = 4;
+// With more room than this at the file's end, it does not matter how the free pages lie.
+constexpr uint64_t kAmpleBytes = uint64_t{1} << 30;
 
 // Maps of files that may grow.
 constexpr uint64_t kMapLeast = uint64_t{1} << 30;
@@ -61,6 +71,19 @@ Status lmdb_error(int rc, std::string_view what) {
 
 MDB_val to_val(BytesView b) { return {b.size(), const_cast<char*>(b.data())}; }
 BytesView to_view(const MDB_val& v) { return {static_cast<const char*>(v.mv_data), v.mv_size}; }
+
+// The map has no read-ahead, so a large value would come from the disk page by page.
+BytesView read_ahead(BytesView value) {
+  constexpr uintptr_t kPieceBytes = 128u << 10;  // the kernel may take no more at once
+  if (value.size() < kPieceBytes) return value;
+  const auto page = static_cast<uintptr_t>(::sysconf(_SC_PAGESIZE));
+  const uintptr_t in_page = reinterpret_cast<uintptr_t>(value.data()) % page;
+  char* const first = const_cast<char*>(value.data()) - in_page;
+  const uintptr_t bytes = in_page + value.size();
+  for (uintptr_t at = 0; at < bytes; at += kPieceBytes)
+    ::madvise(first + at, std::min(kPieceBytes, bytes - at), MADV_WILLNEED);
+  return value;
+}
 
 class LmdbEnv;
 
@@ -115,7 +138,7 @@ class LmdbCursor : public CheckpointCursor {
   bool prev() override { return check(walk_.move(MDB_PREV)); }
   bool valid() const override { return walk_.rc() == 0; }
   BytesView key() const override { return walk_.key(); }
-  BytesView value() const override { return walk_.value(); }
+  BytesView value() const override { return read_ahead(walk_.value()); }
 
  private:
   bool check(bool found);
@@ -159,6 +182,7 @@ class LmdbWriter : public CheckpointWriter {
     if (cursor_ != nullptr) mdb_cursor_close(cursor_);
   }
   Status put(BytesView key, BytesView value) override {
+    largest_value_ = std::max<uint64_t>(largest_value_, value.size());
     MDB_val k = to_val(key), v = to_val(value);
     return error(mdb_put(txn_, dbi_, &k, &v, 0), "write the checkpoint");
   }
@@ -197,9 +221,11 @@ class LmdbWriter : public CheckpointWriter {
     return std::make_unique<NoCursor>();
   }
   const Status& status() const { return status_; }
+  uint64_t largest_value() const { return largest_value_; }
 
  private:
   Status error(int rc, std::string_view what) const;
+  uint64_t largest_value_ = 0;
   const LmdbEnv& env_;
   MDB_txn* txn_;
   MDB_dbi dbi_;
@@ -225,10 +251,13 @@ class LmdbEnv : public CheckpointStore {
   static constexpr size_t kPooledMax = 8;
   struct Room {
     uint64_t used_bytes = 0, free_list_bytes = 0;
+    uint64_t largest_value = 0;  // that was written or tried since the start
+    uint64_t usable_bytes = 0;   // of the free list, for such values
   };
   // On the helper: what it finds of the room goes to the executor's room_ with its result.
   Status write_blocking(const std::function<Status(CheckpointWriter&)>& fill, Room& room);
-  void measure(MDB_txn* txn, Room& room) const;
+  void measure(Room& room) const;
+  uint64_t room_at_end(const Room& room) const;
   int open_map(const std::string& path, uint64_t bytes);
 
   runtime::Env& env_;
@@ -282,7 +311,7 @@ std::optional<BytesView> LmdbReader::get(BytesView key) {
   if (!status_.ok()) return std::nullopt;
   MDB_val k = to_val(key), v;
   int rc = mdb_get(read_.txn, env_.dbi(), &k, &v);
-  if (rc == 0) return to_view(v);
+  if (rc == 0) return read_ahead(to_view(v));
   if (rc != MDB_NOTFOUND) status_ = env_.error(rc, "read the checkpoint");
   return std::nullopt;
 }
@@ -358,9 +387,11 @@ Status LmdbEnv::write_blocking(const std::function<Status(CheckpointWriter&)>& f
     LmdbWriter writer(*this, txn, dbi_);
     filled = fill(writer);
     if (filled.ok()) filled = writer.status();
+    room.largest_value = std::max(room.largest_value, writer.largest_value());
   }
   if (!filled.ok()) {
     mdb_txn_abort(txn);
+    if (filled.code() == StatusCode::kResourceExhausted) measure(room);
     return filled;
   }
   rc = mdb_txn_commit(txn);
@@ -369,30 +400,31 @@ Status LmdbEnv::write_blocking(const std::function<Status(CheckpointWriter&)>& f
   Status committed = error(rc, "commit the checkpoint");
   if (!committed.ok()) return committed;
   // What it freed is in the list only now.
-  if (mdb_txn_begin(mdb_, nullptr, MDB_RDONLY, &txn) == 0) {
-    measure(txn, room);
-    mdb_txn_abort(txn);
-  }
+  measure(room);
   return Status();
 }
 
-void LmdbEnv::measure(MDB_txn* txn, Room& room) const {
+void LmdbEnv::measure(Room& room) const {
+  MDB_txn* txn = nullptr;
+  if (mdb_txn_begin(mdb_, nullptr, MDB_RDONLY, &txn) != 0) return;
+  const absl::Cleanup end = [txn] { mdb_txn_abort(txn); };
   MDB_envinfo info;
   MDB_stat stat;
   if (mdb_env_info(mdb_, &info) != 0 || mdb_stat(txn, dbi_, &stat) != 0) return;
   room.used_bytes = (info.me_last_pgno + 1) * stat.ms_psize;
-  // Database 0 is LMDB's own list of free pages: each value begins with their number.
+  const uint64_t value_pages = room.largest_value / stat.ms_psize + 1;
+  const bool by_runs = value_pages > 1 && room_at_end(room) < kAmpleBytes;
+  FreePages free(info.me_last_pgno + 1, by_runs ? value_pages : 1);
+  // Database 0 is LMDB's own list of free pages.
   MDB_cursor* c = nullptr;
   if (mdb_cursor_open(txn, 0, &c) != 0) return;
-  MDB_val key, value;
-  uint64_t pages = 0;
-  while (mdb_cursor_get(c, &key, &value, MDB_NEXT) == 0) {
-    size_t n = 0;
-    if (value.mv_size >= sizeof n) std::memcpy(&n, value.mv_data, sizeof n);
-    pages += n;
-  }
+  for (MDB_val key, list; mdb_cursor_get(c, &key, &list, MDB_NEXT) == 0;) free.add(to_view(list));
   mdb_cursor_close(c);
-  room.free_list_bytes = std::min(room.used_bytes, pages * stat.ms_psize);
+  room.free_list_bytes = std::min(room.used_bytes, free.all() * stat.ms_psize);
+  const uint64_t scattered =
+      kScatteredBytesMax -
+      std::min(kScatteredBytesMax, kLargestValuesOnTheWay * room.largest_value);
+  room.usable_bytes = std::min(room.free_list_bytes, free.in_runs() * stat.ms_psize + scattered);
 }
 
 runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fill) {
@@ -437,10 +469,12 @@ void LmdbEnv::give_back(ReadTxn read) {
   pool_.push_back(std::move(read));
 }
 
-uint64_t LmdbEnv::free_bytes() const {
-  const uint64_t in_map = map_bytes_ > room_.used_bytes ? map_bytes_ - room_.used_bytes : 0;
-  return std::min(in_map, env_.disk->free_bytes()) + room_.free_list_bytes;
+uint64_t LmdbEnv::room_at_end(const Room& room) const {
+  const uint64_t in_map = map_bytes_ > room.used_bytes ? map_bytes_ - room.used_bytes : 0;
+  return std::min(in_map, env_.disk->free_bytes());
 }
+
+uint64_t LmdbEnv::free_bytes() const { return room_at_end(room_) + room_.usable_bytes; }
 
 }  // namespace
 

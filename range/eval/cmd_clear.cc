@@ -8,6 +8,7 @@
 #include "base/mark.h"
 #include "range/eval/latch_plan.h"
 #include "range/eval/runs.h"
+#include "storage/row_weight.h"
 
 namespace quorate::range {
 namespace {
@@ -43,7 +44,7 @@ Verdict eval_clear(Evaluation& e, const ClearRequest& request, ClearResponse& ou
   if (Verdict v = meet_others(e, options.span); v != Verdict::kDone) return v;
   auto rows = e.view->rows(options);
   for (size_t n = 0; rows->valid(); rows->next()) {
-    if (n++ == e.context.limits().cleared_rows) {
+    if (n >= e.context.limits().cleared_rows) {
       MARK("range: rows of a dropped table go in pieces");
       out.rest = rows->key();
       break;
@@ -51,6 +52,7 @@ Verdict eval_clear(Evaluation& e, const ClearRequest& request, ClearResponse& ou
     // Written after the drop, by a clock that was ahead: the threshold comes to pass it too.
     if (rows->ts() >= at) return e.fail(early);
     e.writes.delete_version(rows->key(), at);
+    n += storage::row_weight(rows->value());
   }
   if (!rows->status().ok()) return e.fail(rows->status());
   // The sender may not know of a split yet.

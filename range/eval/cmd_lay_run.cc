@@ -9,6 +9,7 @@
 #include "base/mark.h"
 #include "range/eval/commit_checks.h"
 #include "range/eval/runs.h"
+#include "storage/row_weight.h"
 
 namespace quorate::range {
 
@@ -117,8 +118,8 @@ Verdict check_rows(Lay& l) {
   for (; i < l.run.rows() && !l.taken; ++i) {
     const RunRow row = l.run.row(i);
     while (there->valid() && there->key() < row.key && walked <= kWalkFactor * l.run.rows()) {
+      walked += storage::row_weight(there->value());
       there->next();
-      ++walked;
     }
     if (walked > kWalkFactor * l.run.rows()) break;
     std::optional<storage::Version> newest;

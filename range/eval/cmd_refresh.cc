@@ -12,6 +12,7 @@
 #include "range/eval/runs.h"
 #include "range/row_view.h"
 #include "runtime/fault_points.h"
+#include "storage/row_weight.h"
 
 namespace quorate::range {
 
@@ -100,7 +101,8 @@ Verdict walk_versions(Evaluation& e, const ReadSpan& read, Timestamp to, Progres
         return Verdict::kDone;
       }
     }
-    if (e.may_yield && ++rows >= e.context.limits().scan_yield_rows) {
+    rows += storage::row_weight(it->value());
+    if (e.may_yield && rows >= e.context.limits().scan_yield_rows) {
       MARK("range: a long proof lets others run");
       progress.rest.start = key_successor(it->key());
       return Verdict::kYield;

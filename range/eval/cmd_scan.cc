@@ -11,6 +11,7 @@
 #include "range/eval/give_row.h"
 #include "range/eval/program_runner.h"
 #include "range/eval/runs.h"
+#include "storage/row_weight.h"
 
 namespace quorate::range {
 
@@ -150,12 +151,13 @@ Verdict read_step(Scan& s) {
   size_t rows = 0;
   for (; it.valid(); it.next()) {
     if (full(s)) break;
-    if (e.may_yield && ++rows > e.context.limits().scan_yield_rows) {
+    if (e.may_yield && rows >= e.context.limits().scan_yield_rows) {
       MARK("range: a long scan lets others run");
       e.need.forward(uncertain);
       stop_at(s, s.rest_from(it.key()), true);
       return Verdict::kYield;
     }
+    rows += storage::row_weight(it.value());
     if (program && program->consume(it.value())) continue;
     const Verdict v =
         !s.locking() || it.own() ? s.give(it.key(), it.value(), it.ts()) : locked_row(s, it.key());

@@ -5,6 +5,7 @@
 
 #include "range/keys.h"
 #include "runtime/sync.h"
+#include "storage/row_weight.h"
 
 namespace quorate::range {
 namespace {
@@ -45,11 +46,12 @@ Result<bool> add_rows(storage::ReadView& view, Bytes* at, const KeySpan& span, D
   options.ts = Timestamp::max();
   auto it = view.rows(options);
   for (size_t n = 0; it->valid(); it->next()) {
-    if (n++ == kRowsAtOnce) {
+    if (n >= kRowsAtOnce) {
       *at = Bytes(it->key());
       return false;
     }
     ++*rows;
+    n += storage::row_weight(it->value());
     digest->add(it->key());
     digest->word(it->ts().packed);
     digest->add(it->value());
