@@ -182,6 +182,7 @@ class Nemesis {
   void pause_past_lease();
   void delay_commit();
   void delay_commit_of(size_t gateway, runtime::Duration length);
+  void prolong_delay(size_t gateway, size_t holder, runtime::Duration left);
   void give_lease(const Bytes& key, size_t to);
   void transfer_lease();
   void hand_around(Bytes key, size_t times);

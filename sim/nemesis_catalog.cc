@@ -7,6 +7,7 @@
 #include "sim/nemesis.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/locks/claims.h"
+#include "txn/retry.h"
 
 namespace quorate::sim {
 
@@ -15,6 +16,7 @@ constexpr auto kOldCatalogPatience = std::chrono::seconds(6);
 // Longer than a transaction that does not pause keeps a version.
 constexpr auto kOldCatalogKept = std::chrono::milliseconds(300);
 constexpr auto kLeaseMoves = std::chrono::milliseconds(50);
+constexpr auto kClogSlice = std::chrono::milliseconds(150);
 
 // Of a lease that has not cleared the first claim of another node.
 Timestamp expiry_if_in_the_way(storage::ReadView& view, NodeId node) {
@@ -89,7 +91,7 @@ void Nemesis::pause_past_lease() {
 }
 
 // The node reaches the catalog but not the tables. It gives up on a commit, which arrives later
-// (safety: version-kept).
+// (safety: version-kept, doubt-holds).
 void Nemesis::delay_commit() {
   if (cluster_.options().make_node == nullptr || in_sequence_) return;
   const Bytes tables = range::keys::table_prefix(range::keys::kFirstUserTable);
@@ -115,9 +117,19 @@ void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length) {
   }
   note(fmt::format("delay-commit {} -> {}", cluster_.host(gateway), cluster_.host(holder)));
   later(kLeaseMoves, [=, this] {
-    cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder), length);
-    later(length + std::chrono::seconds(1), [this] { end_sequence(); });
+    cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder),
+                                    txn::kCommitPatience + kClogSlice);
+    later(txn::kCommitPatience,
+          [=, this] { prolong_delay(gateway, holder, length - txn::kCommitPatience); });
   });
+}
+
+// A commit lands only before its deadline, so it arrives soon after its node has let go.
+void Nemesis::prolong_delay(size_t gateway, size_t holder, runtime::Duration left) {
+  cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder), 2 * kClogSlice);
+  if (left > kClogSlice && old_catalog_expiry(gateway))
+    return later(kClogSlice, [=, this] { prolong_delay(gateway, holder, left - kClogSlice); });
+  later(std::chrono::seconds(1), [this] { end_sequence(); });
 }
 
 }  // namespace quorate::sim

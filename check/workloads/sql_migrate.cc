@@ -77,6 +77,7 @@ SqlMigrate::SqlMigrate(Random random)
       kinds_(random.next() | uint64_t{1} << random.below(kMigrationKinds)),
       split_(random.chance(0.5)),
       linger_chance_(0.15 * static_cast<double>(random.below(4))),
+      keeps_queue_(random.chance(0.5)),
       entries_(kFirstLines, {Fate::kCommitted}) {
   ask_for_any();
 }
@@ -173,6 +174,10 @@ void SqlMigrate::add_migration(Random* random, bool in_block, std::vector<std::s
 }
 
 Task<void> SqlMigrate::migrate(SqlClient* client, Random* random) {
+  if (keeps_queue_ && asks_for_any()) {
+    std::string set = "SET quorate.lock_queue_timeout = 0";
+    (void)co_await once(client, std::move(set));
+  }
   std::vector<std::string> texts;
   if (!random->chance(block_chance_)) {
     add_migration(random, false, &texts);

@@ -51,6 +51,7 @@ class SqlMigrate : public SqlWorkload {
   bool split_;
   std::function<bool()> rotten_ = [] { return false; };
   double linger_chance_;        // of a writer that begins beside a migration
+  bool keeps_queue_;            // nobody passes a migration that waits
   size_t migrating_ = 0;        // clients
   std::vector<Entry> entries_;  // by id
   std::vector<Fate> sides_;     // tables that migrations create, by number
