@@ -102,8 +102,7 @@ void put_json(Type type, const Datum& v, const IoContext& io, Bytes* out) {
   } else {
     const std::string text = to_text(type, v, io);
     // NaN and the infinities are no numbers in JSON.
-    const bool finite = text.back() >= '0' && text.back() <= '9';
-    if (is_number(type.oid) && finite) {
+    if (is_number(type.oid) && text.back() >= '0' && text.back() <= '9') {
       *out += text;
     } else {
       json_quote(text, *out);
