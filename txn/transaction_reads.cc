@@ -127,7 +127,8 @@ bool TransactionImpl::needs_stronger_lock(BytesView key, const ReadOptions& opti
 
 bool TransactionImpl::remembers() const {
   if (options_.as_of) return false;
-  if (options_.isolation == Isolation::kSerializable && !options_.read_only) return true;
+  // A read-only snapshot too may have to move at any time: past a table's new storage.
+  if (options_.isolation != Isolation::kReadCommitted) return true;
   // Otherwise only so that the read timestamp can move: by a lock, or out of uncertainty.
   return !options_.read_only || channel_.header.read_ts < channel_.header.uncertainty;
 }

@@ -2,6 +2,7 @@
 // when it is cut off.
 #include <gtest/gtest.h>
 
+#include "runtime/sync.h"
 #include "txn/testing/node_fixture.h"
 
 namespace quorate::txn {
@@ -44,6 +45,22 @@ TEST_F(TransactionTest, a_point_read_is_one_message_and_a_one_row_update_two) {
   ASSERT_TRUE(set("a", "2").ok());
   EXPECT_EQ(ranges_.batches() - before, 2u);
   EXPECT_EQ(ranges_.locks(), 0u);
+}
+
+// Beyond its uncertainty it once forgot what it read, and a second move showed other rows.
+TEST_F(TransactionTest, a_read_only_snapshot_refreshes_its_reads_at_each_move) {
+  for (const Isolation level : {Isolation::kRepeatableRead, Isolation::kSerializable}) {
+    ASSERT_TRUE(set("a", "1").ok());
+    TxnOptions options;
+    options.isolation = level;
+    options.read_only = true;
+    auto reader = client_->begin(options);
+    ASSERT_TRUE(run(runtime::sleep_for(executor_, std::chrono::seconds(2))).ok());
+    ASSERT_TRUE(run(reader->advance(client_->now())).ok());
+    ASSERT_TRUE(get(*reader, "a").ok());
+    ASSERT_TRUE(set("a", "2").ok());
+    EXPECT_EQ(run(reader->advance(client_->now())).sqlstate(), sqlstate::kSerializationFailure);
+  }
 }
 
 TEST_F(TransactionTest, several_ranges_end_without_locks_intents_or_records) {

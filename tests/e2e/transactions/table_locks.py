@@ -378,6 +378,18 @@ def an_old_snapshot_never_finds_new_storage_empty(a, b, c):
 
 
 @own_case
+def a_read_only_snapshot_that_moves_twice_shows_one_state(a, b, c):
+    for level in LEVELS[1:]:
+        do(b, f"BEGIN ISOLATION LEVEL {level} READ ONLY", "SELECT")
+        time.sleep(0.6)  # beyond what clocks may differ by
+        do(a, "REINDEX TABLE u")
+        do(b, "TABLE u")
+        do(a, "UPDATE u SET n = n + 1; UPDATE t SET n = n + 1", "REINDEX TABLE t")
+        same(b("TABLE t"), "40001")
+        do(b, "ROLLBACK")
+
+
+@own_case
 def a_lost_node_loses_its_locks(a, b, c):
     do(c, "BEGIN", "LOCK t", "INSERT INTO t VALUES (3, 3)")
     do(a, "CREATE TABLE x AS TABLE u", "SET quorate.lock_queue_timeout = 0")
