@@ -68,6 +68,8 @@ class ReplicaContext {
   // False if no node can have heard of that cluster version yet.
   virtual bool may_be_active(Version) const { return true; }
   virtual size_t get_bytes_max() const { return limits().get_bytes; }
+  // 53200 if one of the range's nodes could not apply so large a write (range/store/write_room.h).
+  virtual Status check_write_room(size_t /*bytes*/) const { return Status(); }
 };
 
 }  // namespace quorate::range

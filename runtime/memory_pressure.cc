@@ -1,10 +1,13 @@
 #include "runtime/memory_pressure.h"
 
 #include <sys/resource.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
+#include <fstream>
 
 #include "base/limits.h"
 #include "base/memory.h"
@@ -35,16 +38,26 @@ void age_claims() {
   MemoryClaim::age_released();
 }
 
-bool has_limit(decltype(RLIMIT_AS) resource) {
+size_t limit_of(decltype(RLIMIT_AS) resource) {
   rlimit limit{};
-  return ::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+  const bool has = ::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+  return has ? limit.rlim_cur : SIZE_MAX;
 }
 
 }  // namespace
 
 bool address_space_is_limited() {
-  static const bool kLimited = has_limit(RLIMIT_AS) || has_limit(RLIMIT_DATA);
+  static const bool kLimited = std::min(limit_of(RLIMIT_AS), limit_of(RLIMIT_DATA)) != SIZE_MAX;
   return kLimited;
+}
+
+size_t free_address_space() {
+  size_t all = 0, other = 0, data = 0;
+  std::ifstream("/proc/self/statm") >> all >> other >> other >> other >> other >> data;
+  const auto left = [](size_t limit, size_t pages) {
+    return limit - std::min(limit, pages * static_cast<size_t>(::sysconf(_SC_PAGESIZE)));
+  };
+  return std::min(left(limit_of(RLIMIT_AS), all), left(limit_of(RLIMIT_DATA), data));
 }
 
 void note_memory_shortage() { short_until = ShortageClock::now() + kShortageLasts; }

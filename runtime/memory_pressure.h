@@ -12,6 +12,8 @@ namespace quorate::runtime {
 
 // Whether the process was started under such a limit.
 bool address_space_is_limited();
+// What is left of it now.
+size_t free_address_space();
 
 // The system has refused memory.
 void note_memory_shortage();

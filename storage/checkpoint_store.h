@@ -39,6 +39,8 @@ class CheckpointReader {
  public:
   virtual ~CheckpointReader() = default;
   virtual std::optional<BytesView> get(BytesView key) = 0;
+  // The same without read-ahead, where only the value's first bytes may be needed.
+  virtual std::optional<BytesView> peek(BytesView key) { return get(key); }
   virtual std::unique_ptr<CheckpointCursor> cursor() = 0;
   virtual Status status() const = 0;  // e.g. MDB_CORRUPTED met on the way
 };

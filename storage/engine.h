@@ -77,6 +77,11 @@ class ReadView {
   virtual Result<std::optional<Version>> get(BytesView key, Timestamp ts) = 0;
   // The newest version of all.
   virtual Result<std::optional<Version>> newest(BytesView key) = 0;
+  // The same for a caller that needs no value, and has read the row at `seen`. A large row that is
+  // not newer is neither read nor checked again.
+  virtual Result<std::optional<Version>> newest_again(BytesView key, Timestamp /*seen*/) {
+    return newest(key);
+  }
   virtual std::unique_ptr<RowIterator> rows(const RowIteratorOptions& options) = 0;
   virtual Result<std::optional<BytesView>> plain(Keyspace keyspace, BytesView key) = 0;
   virtual std::unique_ptr<PlainIterator> plains(Keyspace keyspace, const KeySpan& span) = 0;

@@ -125,6 +125,11 @@ class ChainReader final : public CheckpointReader {
  public:
   explicit ChainReader(std::unique_ptr<CheckpointReader> pieces) : pieces_(std::move(pieces)) {}
   std::optional<BytesView> get(BytesView key) override { return get_chained(*pieces_, key); }
+  std::optional<BytesView> peek(BytesView key) override {
+    if (key.size() < kLinkBytes) return pieces_->peek(key);
+    std::vector<Link> links;
+    return pieces_->peek(cut_into_pieces(key, &links));
+  }
   std::unique_ptr<CheckpointCursor> cursor() override {
     return std::make_unique<ChainCursor>(pieces_->cursor());
   }

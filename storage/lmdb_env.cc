@@ -160,12 +160,16 @@ class NoCursor : public CheckpointCursor {
   BytesView value() const override { return {}; }
 };
 
-class LmdbReader : public CheckpointReader {
+class LmdbReader final : public CheckpointReader {
  public:
   LmdbReader(LmdbEnv& env, ReadTxn txn, Status status)
       : env_(env), read_(std::move(txn)), status_(std::move(status)) {}
   ~LmdbReader() override;
-  std::optional<BytesView> get(BytesView key) override;
+  std::optional<BytesView> get(BytesView key) override {
+    const std::optional<BytesView> value = peek(key);
+    return value ? read_ahead(*value) : value;
+  }
+  std::optional<BytesView> peek(BytesView key) override;
   std::unique_ptr<CheckpointCursor> cursor() override;
   Status status() const override { return status_; }
 
@@ -307,11 +311,11 @@ LmdbReader::~LmdbReader() {
   if (read_.txn != nullptr) env_.give_back(std::move(read_));
 }
 
-std::optional<BytesView> LmdbReader::get(BytesView key) {
+std::optional<BytesView> LmdbReader::peek(BytesView key) {
   if (!status_.ok()) return std::nullopt;
   MDB_val k = to_val(key), v;
   int rc = mdb_get(read_.txn, env_.dbi(), &k, &v);
-  if (rc == 0) return read_ahead(to_view(v));
+  if (rc == 0) return to_view(v);
   if (rc != MDB_NOTFOUND) status_ = env_.error(rc, "read the checkpoint");
   return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "storage/merge_iterator.h"
+#include "storage/row_weight.h"
 
 namespace quorate::storage {
 
@@ -45,15 +46,38 @@ Result<std::optional<Version>> CheckpointRows::get(BytesView key, Timestamp ts) 
   return resolve(key, *current, ts);
 }
 
-Result<std::optional<Version>> View::get(BytesView key, Timestamp ts) {
+Result<std::optional<Version>> CheckpointRows::newest_again(BytesView key, Timestamp seen) {
+  const std::optional<BytesView> current = reader_.peek(StoredKey(Keyspace::kRow, key));
+  if (!current) {
+    RETURN_IF_ERROR(reader_.status());
+    return std::optional<Version>();
+  }
+  if (!is_large_row(*current)) return resolve(key, *current, Timestamp::max());
+  Version head;
+  if (peek_version(*current, head.ts, head.deleted) && !head.deleted && head.ts <= seen)
+    return std::optional<Version>(head);
+  return get(key, Timestamp::max());
+}
+
+std::optional<Version> View::from_memtables(BytesView key, Timestamp ts) const {
   for (const auto& memtable : sources_.memtables) {
     if (memtable == nullptr) continue;
     const MemRow* row = memtable->find(Keyspace::kRow, key);
     if (row == nullptr) continue;
     const MemVersion* v = row->visible(ts, sources_.sequence);
-    if (v != nullptr) return std::optional<Version>(Version{v->ts, v->deleted, v->value});
+    if (v != nullptr) return Version{v->ts, v->deleted, v->value};
   }
+  return std::nullopt;
+}
+
+Result<std::optional<Version>> View::get(BytesView key, Timestamp ts) {
+  if (const std::optional<Version> found = from_memtables(key, ts)) return found;
   return rows_.get(key, ts);
+}
+
+Result<std::optional<Version>> View::newest_again(BytesView key, Timestamp seen) {
+  if (const std::optional<Version> found = from_memtables(key, Timestamp::max())) return found;
+  return rows_.newest_again(key, seen);
 }
 
 Result<std::optional<BytesView>> View::plain(Keyspace keyspace, BytesView key) {

@@ -25,7 +25,9 @@ class CheckpointRows {
   explicit CheckpointRows(CheckpointReader& reader) : reader_(reader) {}
 
   Result<std::optional<Version>> get(BytesView key, Timestamp ts);
-  // The same where the current version's bytes are at hand.
+  // See ReadView::newest_again().
+  Result<std::optional<Version>> newest_again(BytesView key, Timestamp seen);
+  // As get(), where the current version's bytes are at hand.
   Result<std::optional<Version>> resolve(BytesView key, BytesView current, Timestamp ts);
 
  private:
@@ -48,11 +50,14 @@ class View final : public ReadView {
   Result<std::optional<Version>> newest(BytesView key) override {
     return get(key, Timestamp::max());
   }
+  Result<std::optional<Version>> newest_again(BytesView key, Timestamp seen) override;
   std::unique_ptr<RowIterator> rows(const RowIteratorOptions& options) override;
   Result<std::optional<BytesView>> plain(Keyspace keyspace, BytesView key) override;
   std::unique_ptr<PlainIterator> plains(Keyspace keyspace, const KeySpan& span) override;
 
  private:
+  std::optional<Version> from_memtables(BytesView key, Timestamp ts) const;
+
   ViewSources sources_;
   CheckpointRows rows_;
   // Bodies from the checkpoint whose checksum held. A request asks for one again for each of its

@@ -43,5 +43,23 @@ TEST(View, a_runs_body_is_checked_once_a_request) {
     EXPECT_EQ(view.plain(Keyspace::kRunBody, "a").status().code(), StatusCode::kCorruption);
 }
 
+TEST(View, a_large_row_that_was_seen_is_not_read_again) {
+  const auto reader = std::make_shared<CountingReader>();
+  const auto put_damaged = [&](BytesView key, size_t size) {
+    Bytes& bytes = reader->stored[Bytes(StoredKey(Keyspace::kRow, key).view())];
+    encode_version(key, {Timestamp(7), false, Bytes(size, 'v')}, bytes);
+    bytes.back() ^= 1;
+  };
+  put_damaged("large", 100'000);
+  put_damaged("small", 100);
+  View view(ViewSources{{}, reader, 0});
+  const auto seen = view.newest_again("large", Timestamp(7));
+  ASSERT_TRUE(seen.ok() && *seen);
+  EXPECT_EQ((*seen)->ts, Timestamp(7));
+  EXPECT_EQ(view.newest_again("large", Timestamp(6)).status().code(), StatusCode::kCorruption);
+  EXPECT_EQ(view.newest_again("small", Timestamp(7)).status().code(), StatusCode::kCorruption);
+  EXPECT_FALSE(*view.newest_again("none", Timestamp(7)));
+}
+
 }  // namespace
 }  // namespace quorate::storage

@@ -148,6 +148,9 @@ class TransactionImpl : public Transaction {
                    range::ScanResponse* got, KeySpan* rest);
   // An answer that can't be used as it is: ok to send again, or the error.
   runtime::Task<Status> handle(range::BatchResponse response, int n);
+  // Reads of local ranges never wait, so after some megabytes the next one lets others run first.
+  bool must_yield() const { return bytes_since_yield_ >= kYieldBytes; }
+  runtime::Task<Status> let_others_run();
   bool remembers() const;
   bool refreshes_check(const ReadOptions& options);
   void note_point(const range::RowSet& rows, size_t row, const ReadOptions& options, Timestamp at);
@@ -195,6 +198,8 @@ class TransactionImpl : public Transaction {
   bool statement_seen_ = false;  // results of the present statement
   uint64_t restarts_ = 0;
   uint32_t sections_read_ = 0;  // see scan_interleaved()
+  static constexpr size_t kYieldBytes = 4u << 20;
+  size_t bytes_since_yield_ = 0;
   uint64_t statement_retries_ = 0;
   Timestamp snapshot_taken_;  // READ COMMITTED: the read timestamp before any refresh
   uint64_t clock_era_ = 0;    // of the clock that read_ts was taken from

@@ -74,11 +74,6 @@ void shorten_bounds(KeySpan* span, const VersionGate* gate) {
 // Every lock and intent holds a copy of the anchor.
 bool is_long_anchor(BytesView key) { return key.size() > limits::kOldKeyBytesMax + 1; }
 
-Task<Status> let_others_run(TxnChannel* channel) {
-  co_await runtime::yield(channel->node().sender.executor());
-  co_return channel->token.status();
-}
-
 // Of all rows of one get. A RowSet has offsets of 32 bits.
 Status check_get_bytes(size_t bytes) {
   if (bytes <= size_t{1} << 30) return Status();
@@ -100,6 +95,12 @@ std::vector<Request> one(Request request) {
 }
 
 }  // namespace
+
+Task<Status> TransactionImpl::let_others_run() {
+  bytes_since_yield_ = 0;
+  co_await runtime::yield(channel_.node().sender.executor());
+  co_return channel_.token.status();
+}
 
 bool TransactionImpl::own_row(BytesView key, RowSet& out) const {
   if (too_long(key, channel_.node().options.gate)) {
@@ -276,6 +277,7 @@ Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions o
 }
 
 Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOptions options) {
+  if (must_yield()) CO_RETURN_IF_ERROR(co_await let_others_run());
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   if (!runs_.active()) {
@@ -331,7 +333,7 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
 bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOptions& options,
                                        RowSet* out) {
   const range::Router::Local local = channel_.node().sender.local(keys[0]);
-  if (local.leaseholder == nullptr) return false;
+  if (local.leaseholder == nullptr || must_yield()) return false;
   if (takes_lock(options)) {
     note_lock_sent(local.descriptor->id, local.descriptor->span, keys[0], options.lock);
     for (const Bytes& key : keys) log_lock(key);
@@ -342,6 +344,7 @@ bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOp
       {keys, options.columns, options.lock, options.wait, options.scope, options.free_slots},
       &got_);
   std::swap(got_.rows, *out);
+  bytes_since_yield_ += out->bytes();
   if (!answered) return false;
   channel_.note_in_place(local);
   if (channel_.trace)
@@ -390,6 +393,7 @@ Task<Result<RowSet>> TransactionImpl::get_one(Bytes key, ReadOptions options) {
       continue;
     }
     auto& got = std::get<GetResponse>(response.responses[0]);
+    bytes_since_yield_ += got.rows.bytes();
     if (passed_over(options, got.rows, 0)) co_return std::move(got.rows);
     note_point(got.rows, 0, options, at);
     if (takes_lock(options)) {
@@ -430,7 +434,9 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
   size_t keys_max = keys.size();
   for (int n = 0; open > 0;) {
     Status s = co_await get_round(&slots, &keys, options, n, keys_max);
-    if (range::is_get_too_large(s) && keys_max > 1 && !options.caller_splits) {
+    const bool too_large = range::is_get_too_large(s);
+    if (too_large) CO_RETURN_IF_ERROR(co_await let_others_run());
+    if (too_large && keys_max > 1 && !options.caller_splits) {
       MARK("txn: large rows are read in parts");
       keys_max /= 2;
       continue;
@@ -442,7 +448,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
     const auto before = std::exchange(open, std::ranges::count(slots, false, &Slot::done));
     const bool in_parts = keys_max < keys.size();
     if (open == before || !(in_parts || locks_in_order(options))) ++n;
-    if (in_parts) CO_RETURN_IF_ERROR(co_await let_others_run(&channel_));
+    if (in_parts) CO_RETURN_IF_ERROR(co_await let_others_run());
   }
   std::sort(slots.begin(), slots.end(), [](const Slot& a, const Slot& b) { return a.key < b.key; });
   RowSet out;
@@ -452,7 +458,7 @@ Task<Result<RowSet>> TransactionImpl::get_many(std::vector<Bytes> keys, ReadOpti
     const Slot s = std::move(slot);  // frees each answer behind its last row
     if ((copied += s.bytes()) > 4 * limits::kScanBytesMax) {
       copied = 0;
-      CO_RETURN_IF_ERROR(co_await let_others_run(&channel_));
+      CO_RETURN_IF_ERROR(co_await let_others_run());
     }
     // An own row whose lock was raised.
     if (!passed_over(options, *s.rows, s.row) && own_row(keys[s.key], out)) continue;
@@ -496,6 +502,7 @@ Task<Status> TransactionImpl::get_round(std::vector<Slot>* slots, const std::vec
     if (answers[i].outcome != Outcome::kOk || at != channel_.header.read_ts) continue;
     auto& got = std::get<GetResponse>(answers[i].responses[0]);
     if (is_exclusive(options.lock)) floor_.forward(got.floor);
+    bytes_since_yield_ += got.rows.bytes();
     auto rows = std::make_shared<const RowSet>(std::move(got.rows));
     for (size_t k = (*groups)[i].begin; k < (*groups)[i].end; ++k) {
       Slot& slot = *open[k];
@@ -547,6 +554,7 @@ std::optional<KeySpan> TransactionImpl::span_to_observe(const ScanOptions& optio
 }
 
 Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* rest) {
+  if (must_yield()) CO_RETURN_IF_ERROR(co_await let_others_run());
   Status ready = usable(options.lock != LockMode::kNone);
   if (!ready.ok()) co_return ready;
   shorten_bounds(&options.span, channel_.node().options.gate);
@@ -624,6 +632,7 @@ Status TransactionImpl::take_scan(const ScanOptions& options, KeySpan covered, T
   if (got->resume && options.reverse) covered.start = std::move(got->resume->end);
   if (got->resume && !options.reverse) covered.end = std::move(got->resume->start);
   RowSet& rows = got->rows;
+  bytes_since_yield_ += rows.bytes();
   const bool skips = options.wait == WaitPolicy::kSkipLocked && options.lock != LockMode::kNone;
   for (size_t i = 0; i < rows.size(); ++i) {
     // What was passed over under SKIP LOCKED was not read.
@@ -650,7 +659,8 @@ Status TransactionImpl::take_scan(const ScanOptions& options, KeySpan covered, T
 
 // Without a wait: see txn/transaction.h.
 bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet* out) {
-  if (options.rows_max == 0 || options.rows_max > limits::kScanYieldRows) return false;
+  if (options.rows_max == 0 || options.rows_max > limits::kScanYieldRows || must_yield())
+    return false;
   if (range::keys::in_index_form(options.span.start))
     return try_scan_interleaved(*this, options, rest, out);
   if (runs_.active() || options.span.empty() || !usable(options.lock != LockMode::kNone).ok())

@@ -37,7 +37,8 @@ struct NodeInfo {
   bool leaving = false;  // being decommissioned
   // Requests per second under its leases. Older releases do not tell.
   std::optional<uint64_t> load;
-  Bytes unknown;  // fields of a later release, passed on as they came
+  std::optional<uint64_t> write_bytes_max;  // under a limit on memory (range/store/write_room.h)
+  Bytes unknown;                            // fields of a later release, passed on as they came
 };
 
 // What is kept beside the store. Cluster and node never change once given.

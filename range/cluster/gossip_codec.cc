@@ -40,6 +40,7 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   out.set_space(node.space);
   out.set_leaving(node.leaving);
   if (node.load) out.set_load(*node.load);
+  if (node.write_bytes_max) out.set_write_bytes_max(*node.write_bytes_max);
   *out.mutable_versions() = to_message(node.versions);
   if (!node.unknown.empty()) *out.mutable_unknown_fields() = node.unknown;
   return out;
@@ -62,6 +63,7 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   out.space = static_cast<uint8_t>(message.space());
   out.leaving = message.leaving();
   if (message.has_load()) out.load = message.load();
+  if (message.has_write_bytes_max()) out.write_bytes_max = message.write_bytes_max();
   out.versions = from_message(message.versions());
   out.unknown = message.unknown_fields();
   return out;

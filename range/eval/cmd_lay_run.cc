@@ -18,7 +18,7 @@ namespace {
 using storage::RunReader;
 using storage::RunRow;
 
-// Where committed rows lie much closer than the run's, they are looked up one by one.
+// Where committed rows are large, or lie much closer than the run's, they are looked up one by one.
 constexpr size_t kWalkFactor = 4;
 
 // An earlier run of the transaction, searched for ascending keys.
@@ -117,11 +117,12 @@ Verdict check_rows(Lay& l) {
   size_t walked = 0, i = 0;
   for (; i < l.run.rows() && !l.taken; ++i) {
     const RunRow row = l.run.row(i);
-    while (there->valid() && there->key() < row.key && walked <= kWalkFactor * l.run.rows()) {
-      walked += storage::row_weight(there->value());
-      there->next();
-    }
-    if (walked > kWalkFactor * l.run.rows()) break;
+    const auto too_costly = [&] {
+      return walked > kWalkFactor * l.run.rows() ||
+             (there->valid() && storage::is_large_row(there->value()));
+    };
+    for (; there->valid() && there->key() < row.key && !too_costly(); there->next()) ++walked;
+    if (too_costly()) break;
     std::optional<storage::Version> newest;
     const bool exists = there->valid() && there->key() == row.key;
     if (exists && !there->value().empty()) {
@@ -138,7 +139,7 @@ Verdict check_rows(Lay& l) {
   there.reset();
   for (; i < l.run.rows() && !l.taken; ++i) {
     const RunRow row = l.run.row(i);
-    auto newest = e.view->newest(row.key);
+    auto newest = e.view->newest_again(row.key, row.base.value_or(Timestamp()));
     if (!newest.ok()) return e.fail(newest.status());
     if (Verdict v = check_row(l, row, *newest); v != Verdict::kDone) return v;
   }
@@ -174,6 +175,8 @@ Verdict eval_lay_run(Evaluation& e, const LayRunRequest& request, LayRunResponse
   if (e.context.space() != storage::Space::kPlenty) {
     if (Status s = check_space(e, grows(*run)); !s.ok()) return e.fail(std::move(s));
   }
+  if (Status s = e.context.check_write_room(request.body.size()); !s.ok())
+    return e.fail(std::move(s));
   if (e.state.runs.size() >= e.context.limits().runs)
     return e.fail(resource_exhausted(
         "too many uncommitted bulk writes in range " + e.context.descriptor().id.to_string(),

@@ -55,7 +55,7 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
     MARK("range: a write meets another's lock");
     return e.block_on_lock(write.key, mode);
   }
-  auto newest = e.view->newest(write.key);
+  auto newest = e.view->newest_again(write.key, write.base.value_or(Timestamp()));
   if (!newest.ok()) return e.fail(newest.status());
   if (write.base && !base_holds(e, *write.base, *newest)) {
     MARK("range: a row has changed that was written from");
@@ -76,7 +76,7 @@ Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest) {
     MARK("range: a lock that a commit rests on is gone");
     return e.fail_at(key, concurrent_update(key));
   }
-  auto newest = e.view->newest(key);
+  auto newest = e.view->newest_again(key, e.read_ts);
   if (!newest.ok()) return e.fail(newest.status());
   // At READ COMMITTED the lock may have shown a version above the statement's timestamp.
   if (*newest) lowest->forward((*newest)->ts.next());
@@ -93,6 +93,7 @@ Status check_limits(Evaluation& e, const CommitRows& request) {
   const size_t key_max = old ? limits::kOldKeyBytesMax : limits::kKeyBytesMax;
   const size_t value_max = old ? limits::kOldValueBytesMax : limits::kValueBytesMax;
   bool grows = false, changes = false;
+  size_t bytes = 0;
   for (const RowWrite& w : request.writes) {
     if (w.key.size() > key_max)
       return resource_exhausted("a key of " + std::to_string(w.key.size()) +
@@ -100,9 +101,11 @@ Status check_limits(Evaluation& e, const CommitRows& request) {
     if (w.value.size() > value_max)
       return resource_exhausted("a row of " + std::to_string(w.value.size()) +
                                 " bytes exceeds the maximum of " + std::to_string(value_max));
+    bytes += w.key.size() + w.value.size();
     changes |= !keys::is_vital(w.key);
     grows |= !w.deleted && !keys::is_vital(w.key);
   }
+  RETURN_IF_ERROR(e.context.check_write_room(bytes));
   return changes ? check_space(e, grows) : Status();
 }
 

@@ -5,6 +5,7 @@
 #include "range/interleaving.h"
 #include "range/store/full_stores.h"
 #include "range/store/store.h"
+#include "range/store/write_room.h"
 #include "range/tracing/proposal_watch.h"
 #include "runtime/fault_points.h"
 
@@ -95,6 +96,9 @@ bool Replica::may_be_active(Version version) const {
 size_t Replica::get_bytes_max() const {
   if (store_.cluster().version().gate().active(Version::kThirdRelease)) return limits().get_bytes;
   return limits::kFrameBytesMax - limits::kOldValueBytesMax - (1u << 20);
+}
+Status Replica::check_write_room(size_t bytes) const {
+  return WriteRoom::check(store_.cluster(), descriptor_, bytes);
 }
 const PlantedBugs& Replica::planted() const { return store_.options().planted; }
 LogIndex Replica::applied() const { return store_.engine().applied_index(descriptor_.id); }

@@ -73,6 +73,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   const RangeLimits& limits() const override;
   bool may_be_active(Version version) const override;
   size_t get_bytes_max() const override;
+  Status check_write_room(size_t bytes) const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
   runtime::Task<Status> admin_split(SplitRequest request) override;

@@ -95,6 +95,7 @@ void Upkeep::step() {
   }
   cluster_.mutable_self().ranges = store_.replicas().size();
   cluster_.mutable_self().leases = leases;
+  write_room_.step(cluster_);
   balance_leases();
   retirement_.step();
   truncate_logs();

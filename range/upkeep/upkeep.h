@@ -14,6 +14,7 @@
 
 #include "range/route/range_router.h"
 #include "range/store/store.h"
+#include "range/store/write_room.h"
 #include "range/upkeep/lease_balance.h"
 #include "range/upkeep/range_queue.h"
 #include "range/upkeep/replicator.h"
@@ -103,6 +104,7 @@ class Upkeep {
   RangeRouter& router_;
   const Options options_;
   Retirement retirement_;
+  WriteRoom write_room_;
   Replicator replicator_;
   Scrubber scrubber_;
   std::map<RangeId, RangeState> states_;

@@ -14,7 +14,8 @@ SERVER = ("pgwire/", "node/", "server/")
 BUILD = ("CMake", "cmake/", "tests/CMakeLists.txt")
 SIMULATOR = ("sim/", "check/")
 # Three run no C++. The others need jemalloc, which a sanitizer replaces.
-NOT_SANITIZED = ("lint", "soak_scheduler", "skipped_summary", "e2e_out_of_memory", "e2e_many_large_rows")
+NOT_SANITIZED = ("lint", "soak_scheduler", "skipped_summary", "e2e_out_of_memory", "e2e_many_large_rows",
+                 "e2e_small_followers")
 
 
 def build(preset: str, *targets: str) -> Job:

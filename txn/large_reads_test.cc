@@ -1,0 +1,89 @@
+// Reads of local ranges never wait, so a reader of many large rows could keep its reactor to itself.
+#include <gtest/gtest.h>
+
+#include "range/testing/local_ranges.h"
+#include "runtime/sync.h"
+#include "txn/node_client.h"
+
+namespace quorate::txn {
+namespace {
+
+using runtime::Task;
+
+class LargeReads : public testing::Test {
+ protected:
+  static constexpr int kRows = 12;
+
+  LargeReads() : ranges_(1, {""}), scope_(ranges_.executor()) {
+    NodeOptions options;
+    options.node = NodeId(1);
+    client_ =
+        std::make_unique<NodeClient>(ranges_, ranges_.clock(), ranges_.replica(0).env(), options);
+    for (int i = 0; i < kRows; ++i) scope_.spawn(write(i));
+    finish();
+  }
+
+  static Bytes key(int i) { return {'k', static_cast<char>('a' + i)}; }
+
+  Task<void> write(int i) {
+    auto t = client_->begin({});
+    t->begin_statement();
+    EXPECT_TRUE(t->put(key(i), Bytes(2u << 20, 'v'), range::kAllColumns, Timestamp()).ok());
+    EXPECT_TRUE((co_await t->commit()).ok());
+  }
+
+  // Row by row, and in place where that is granted, as statements do.
+  Task<void> read(bool scans, bool in_place) {
+    auto t = client_->begin({});
+    t->begin_statement();
+    for (int i = 0; i < kRows; ++i) {
+      const std::vector<Bytes> keys(1, key(i));
+      ScanOptions scan;
+      scan.span = KeySpan::point(key(i));
+      scan.rows_max = 1;
+      KeySpan rest;
+      range::RowSet rows;
+      if (!in_place || !(scans ? t->try_scan(scan, &rest, &rows) : t->try_get(keys, {}, &rows))) {
+        auto asking = scans ? t->scan(scan, &rest) : t->get(keys, {});
+        auto answer = co_await asking;
+        if (answer.ok()) rows = std::move(*answer);
+      }
+      EXPECT_GE(rows.bytes(), 2u << 20);
+    }
+    co_await t->rollback();
+    reading_ = false;
+  }
+
+  Task<void> count_turns(int* turns) {
+    for (; reading_; ++*turns) co_await runtime::yield(ranges_.executor());
+  }
+
+  int turns_of_others(bool scans, bool in_place) {
+    int turns = 0;
+    reading_ = true;
+    scope_.spawn(read(scans, in_place));
+    scope_.spawn(count_turns(&turns));
+    finish();
+    return turns;
+  }
+
+  void finish() {
+    ASSERT_TRUE(ranges_.world().run_until(
+        [&] { return scope_.size() + client_->background() == 0; }, std::chrono::minutes(1)));
+  }
+
+  range::LocalRanges ranges_;
+  std::unique_ptr<NodeClient> client_;
+  bool reading_ = false;
+  runtime::TaskScope scope_;
+};
+
+TEST_F(LargeReads, others_run_between_them) {
+  for (const bool scans : {false, true}) {
+    for (const bool in_place : {false, true})
+      EXPECT_GE(turns_of_others(scans, in_place), kRows / 3) << scans << in_place;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::txn
