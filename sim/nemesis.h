@@ -67,6 +67,11 @@ class Nemesis {
   void heal();
   // Every other fault is of this kind (fault_kinds()), as far as it may come again; empty: none.
   void favor(std::string kind) { favored_ = std::move(kind); }
+  // For delay-commit: starts a transaction through host `gateway`, which sets `*written` shortly
+  // before it commits. A schema change through `other` then waits for it.
+  using StartWriter =
+      std::function<void(size_t gateway, size_t other, std::shared_ptr<bool> written)>;
+  void give_writer(StartWriter start) { start_writer_ = std::move(start); }
   // The node whose checkpoint was damaged, if any: until it has looked at all of its rows they may
   // be wrong.
   std::optional<size_t> rotten_checkpoint() const { return rotten_checkpoint_; }
@@ -181,8 +186,9 @@ class Nemesis {
   void await_old_catalog(std::function<void(size_t)> then);
   void pause_past_lease();
   void delay_commit();
-  void delay_commit_of(size_t gateway, runtime::Duration length);
-  void prolong_delay(size_t gateway, size_t holder, runtime::Duration left);
+  void delay_commit_of(size_t gateway, runtime::Duration length, bool starts_writer);
+  void prolong_delay(size_t gateway, size_t holder, Timestamp changed_at, runtime::Duration left);
+  Timestamp catalog_changed_at();
   void give_lease(const Bytes& key, size_t to);
   void transfer_lease();
   void hand_around(Bytes key, size_t times);
@@ -227,6 +233,7 @@ class Nemesis {
   FaultPlan* recorded_ = nullptr;
   const FaultPlan* plan_ = nullptr;
   FaultFilter filter_;
+  StartWriter start_writer_;
   std::string favored_;
   size_t act_ = 0;  // the number of the one that is being done; 0: none
   size_t acts_ = 0;

@@ -16,6 +16,7 @@ constexpr auto kOldCatalogPatience = std::chrono::seconds(6);
 // Longer than a transaction that does not pause keeps a version.
 constexpr auto kOldCatalogKept = std::chrono::milliseconds(300);
 constexpr auto kLeaseMoves = std::chrono::milliseconds(50);
+constexpr auto kSplitEnds = std::chrono::milliseconds(500);
 constexpr auto kClogSlice = std::chrono::milliseconds(150);
 
 // Of a lease that has not cleared the first claim of another node.
@@ -95,14 +96,19 @@ void Nemesis::pause_past_lease() {
 void Nemesis::delay_commit() {
   if (cluster_.options().make_node == nullptr || in_sequence_) return;
   const Bytes tables = range::keys::table_prefix(range::keys::kFirstUserTable);
-  await_old_catalog(
-      [this, length = draw(11'000, 15'000)](size_t i) { delay_commit_of(i, length); });
+  const runtime::Duration length = draw(11'000, 15'000);
+  if (start_writer_ && random_.chance(0.5) && begin_sequence()) {
+    later(kSplitEnds,
+          [=, this, i = random_.below(cluster_.size())] { delay_commit_of(i, length, true); });
+  } else {
+    await_old_catalog([this, length](size_t i) { delay_commit_of(i, length, false); });
+  }
   if (const size_t i = leaseholder_of(tables); cluster_.node(i) != nullptr)
     cluster_.spawn(i, run_split(this, cluster_.node(i), tables));
 }
 
 // All tables get one leaseholder, since only a commit in one phase can move above a scan by itself.
-void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length) {
+void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length, bool starts_writer) {
   const Bytes catalog = sql::catalog_store::head_key();
   const size_t leader = leaseholder_of(catalog);
   std::vector<size_t> others = followers_of(leader, catalog);
@@ -116,20 +122,41 @@ void Nemesis::delay_commit_of(size_t gateway, runtime::Duration length) {
     if (start >= range::keys::table_prefix(range::keys::kFirstUserTable)) give_lease(start, holder);
   }
   note(fmt::format("delay-commit {} -> {}", cluster_.host(gateway), cluster_.host(holder)));
-  later(kLeaseMoves, [=, this] {
+  const auto clog = [=, this] {
     cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder),
                                     txn::kCommitPatience + kClogSlice);
-    later(txn::kCommitPatience,
-          [=, this] { prolong_delay(gateway, holder, length - txn::kCommitPatience); });
-  });
+    later(txn::kCommitPatience, [=, this] {
+      prolong_delay(gateway, holder, catalog_changed_at(), length - txn::kCommitPatience);
+    });
+  };
+  if (!starts_writer) return later(kLeaseMoves, clog);
+  const auto written = std::make_shared<bool>(false);
+  start_writer_(gateway, others[0], written);
+  await([written] { return *written; }, kOldCatalogPatience,
+        [this, clog](bool ready) { ready ? clog() : end_sequence(); });
 }
 
-// A commit lands only before its deadline, so it arrives soon after its node has let go.
-void Nemesis::prolong_delay(size_t gateway, size_t holder, runtime::Duration left) {
+// A commit lands only before its deadline, so it arrives soon after the next schema change.
+void Nemesis::prolong_delay(size_t gateway, size_t holder, Timestamp changed_at,
+                            runtime::Duration left) {
   cluster_.world().network().clog(cluster_.host(gateway), cluster_.host(holder), 2 * kClogSlice);
-  if (left > kClogSlice && old_catalog_expiry(gateway))
-    return later(kClogSlice, [=, this] { prolong_delay(gateway, holder, left - kClogSlice); });
+  if (left > kClogSlice && catalog_changed_at() <= changed_at) {
+    return later(kClogSlice,
+                 [=, this] { prolong_delay(gateway, holder, changed_at, left - kClogSlice); });
+  }
   later(std::chrono::seconds(1), [this] { end_sequence(); });
+}
+
+Timestamp Nemesis::catalog_changed_at() {
+  const Bytes key = sql::catalog_store::head_key();
+  Timestamp latest;
+  for (size_t host = 0; host < cluster_.size(); ++host) {
+    range::Replica* const replica = replica_on(host, key);
+    if (replica == nullptr) continue;
+    const auto row = replica->engine().view()->newest(key);
+    if (row.ok() && *row) latest.forward((*row)->ts);
+  }
+  return latest;
 }
 
 }  // namespace quorate::sim

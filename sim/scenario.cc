@@ -151,8 +151,12 @@ class Scenario {
     if (options.workload.name == Upgrader::kWorkload)
       upgrader_.emplace(cluster_, random_.fork("upgrader"));
     if (profile_.wild_clocks) workload_->forgive_real_time();
-    if (auto* migrate = dynamic_cast<check::SqlMigrate*>(workload_.get()))
+    if (auto* migrate = dynamic_cast<check::SqlMigrate*>(workload_.get())) {
       migrate->forgive_damage_if([this] { return nemesis_.rotten(); });
+      nemesis_.give_writer([this, migrate](size_t gateway, size_t other, auto written) {
+        clients_->spawn(migrate->write_beside_rewrite(gateway, other, std::move(written)));
+      });
+    }
     if (options.log != nullptr) {
       options.log->open(world_, cluster_.hosts());
       sampler_ = std::make_unique<ReplicaSampler>(cluster_, *options.log);

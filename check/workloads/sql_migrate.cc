@@ -4,6 +4,8 @@
 
 #include <map>
 
+#include "runtime/sync.h"
+
 namespace quorate::check {
 
 using runtime::Random;
@@ -15,6 +17,7 @@ constexpr int64_t kHeads = 4;
 constexpr size_t kFirstLines = 8;
 constexpr uint64_t kMigrationKinds = 9;
 constexpr uint64_t kSliceMillis = 400;  // of a pause
+constexpr auto kConnectTimeout = std::chrono::seconds(1);
 // Statements that are meant to fail end so.
 constexpr std::string_view kFails = " -- fails";
 
@@ -54,12 +57,14 @@ class SqlMigrate::Steps : public Script {
   std::string next(const SqlAnswer& answer) override {
     missed = answer.tag == "UPDATE 0" || answer.tag == "INSERT 0 0";
     give_up = missed || (rolls_back && at_ == texts_.size());
+    if (before_last && !give_up && at_ + 1 == texts_.size()) before_last();
     return at_ < texts_.size() ? texts_[at_++] : std::string();
   }
   bool expects(const Status& failure) override {
     return texts_[at_ - 1].ends_with(kFails) && failure.code() == StatusCode::kInvalidArgument;
   }
 
+  std::function<void()> before_last;
   bool rolls_back = false;
   bool missed = false;  // the last statement found no row
 
@@ -219,17 +224,56 @@ void SqlMigrate::add_detour(Random* random, bool last, std::vector<std::string>*
   if (random->chance(pauses ? 0.7 : pause_chance_)) add_pause(any_length(), out);
 }
 
+// Adds it to the ledger, and gives the statements that insert its two rows.
+std::array<std::string, 2> SqlMigrate::new_entry() {
+  const size_t id = entries_.size();
+  entries_.emplace_back();
+  return {fmt::format("INSERT INTO lines (id, n, tag) SELECT {}, 0, tag FROM heads WHERE id = {}",
+                      id, id % kHeads),
+          fmt::format("INSERT INTO {} (id, n) VALUES ({}, 0)", twin_table(id), id)};
+}
+
+Task<void> SqlMigrate::write_beside_rewrite(size_t writer, size_t rewriter,
+                                            std::shared_ptr<bool> written) {
+  const Running running(*this);
+  SqlClient client(env(), login());
+  if (!(co_await client.connect(addresses()[writer], kConnectTimeout)).ok()) co_return;
+  const size_t id = entries_.size();
+  const auto writes = new_entry();
+  std::vector<std::string> texts(writes.begin(), writes.end());
+  add_pause(kSliceMillis, &texts);
+  Steps script(std::move(texts));
+  runtime::TaskScope rewriting(*env().executor);
+  script.before_last = [&] {
+    if (!std::exchange(*written, true)) rewriting.spawn(rewrite_lines(rewriter));
+  };
+  Random random(id);
+  std::string begin = begin_any(&random);
+  const Status done = co_await transact(&client, &random, &script, std::move(begin));
+  if (done.code() != StatusCode::kAmbiguous)
+    entries_[id].fate = done.ok() ? Fate::kCommitted : Fate::kFailed;
+  while (rewriting.size() > 0)
+    if (!(co_await runtime::sleep_for(*env().executor, kConnectTimeout)).ok()) co_return;
+}
+
+Task<void> SqlMigrate::rewrite_lines(size_t node) {
+  SqlClient client(env(), login());
+  if (!(co_await client.connect(addresses()[node], kConnectTimeout)).ok()) co_return;
+  static constexpr const char* kTexts[] = {"SET quorate.lock_queue_timeout = 0",
+                                           "ALTER TABLE lines ALTER n TYPE bigint USING n + 0"};
+  for (const char* text : kTexts) {
+    std::string statement = text;
+    if (!(co_await once(&client, std::move(statement))).ok()) co_return;
+  }
+}
+
 Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
   size_t id = random->below(entries_.size());
   const bool inserts = entries_[id].fate != Fate::kCommitted || random->chance(0.5);
-  std::string writes[2];
+  std::array<std::string, 2> writes;
   if (inserts) {
     id = entries_.size();
-    entries_.emplace_back();
-    writes[0] =
-        fmt::format("INSERT INTO lines (id, n, tag) SELECT {}, 0, tag FROM heads WHERE id = {}", id,
-                    id % kHeads);
-    writes[1] = fmt::format("INSERT INTO {} (id, n) VALUES ({}, 0)", twin_table(id), id);
+    writes = new_entry();
   } else {
     ++entries_[id].perhaps_raised;
     writes[0] = fmt::format("UPDATE lines SET n = n + 1 WHERE id = {}", id);

@@ -6,7 +6,9 @@
 // whole or absent. At every snapshot each index equals its table, and the foreign key holds.
 #pragma once
 
+#include <array>
 #include <functional>
+#include <memory>
 
 #include "check/sql_workload.h"
 
@@ -18,6 +20,10 @@ class SqlMigrate : public SqlWorkload {
   std::string_view name() const override { return "sql-migrate"; }
   // A failed checksum is the right answer once `rotten` says that a disk was damaged on purpose.
   void forgive_damage_if(std::function<bool()> rotten) { rotten_ = std::move(rotten); }
+  // For a fault that is aimed at them. A transaction inserts, sets `*written`, and commits after a
+  // pause, in which a rewrite begins to wait for it. Each goes through that one of addresses().
+  runtime::Task<void> write_beside_rewrite(size_t writer, size_t rewriter,
+                                           std::shared_ptr<bool> written);
 
  protected:
   std::vector<std::string> tables() const override;
@@ -39,6 +45,8 @@ class SqlMigrate : public SqlWorkload {
   void add_migration(runtime::Random* random, bool in_block, std::vector<std::string>* out) const;
   void add_detour(runtime::Random* random, bool last, std::vector<std::string>* out) const;
   runtime::Task<void> migrate(SqlClient* client, runtime::Random* random);
+  std::array<std::string, 2> new_entry();
+  runtime::Task<void> rewrite_lines(size_t node);
   runtime::Task<void> write(SqlClient* client, runtime::Random* random);
   runtime::Task<void> retag(SqlClient* client, runtime::Random* random);
   runtime::Task<void> look(SqlClient* client, runtime::Random* random);

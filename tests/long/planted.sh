@@ -1,7 +1,7 @@
 #!/bin/bash
 # Every planted bug of planted.txt against the workload that must show it: a line each as soon as it is known, the
 # whole table in the end, and the first seeds written into planted.txt. Not among the tests that run by themselves:
-# it needs a build of the preset `planted`, and takes about 20 minutes of one core.
+# it needs a build of the preset `planted`, and takes about an hour of one core.
 #   cmake --preset planted && ninja -C build/planted quorate
 #   tests/long/planted.sh --jobs 2
 # What is known stands in the results file: a run that was stopped goes on where it stopped. Ends with 1 where a plant
