@@ -299,9 +299,17 @@ class Difference:
             e.step.writes and others & set(e.step.sql.replace("solvent", "account").split()[1:3]) for e in events)
 
     def passes_queued_change(self) -> bool:
-        """Only PostgreSQL waits, behind a schema change: an earlier write of the transaction has Quorate's lock."""
+        """Only PostgreSQL waits, behind a schema change: an earlier write to the foreign key's other table has
+        Quorate's lock."""
+        def to_child(event: Event) -> bool:
+            return "entry" in event.step.sql.split()[1:3]
+
+        def to_parent(event: Event) -> bool:
+            return bool({"account", "solvent"} & set(event.step.sql.split()[1:3]))
+
         return self.only_postgres_waits() and any(e.step.is_ddl for e in self.waiting()) and all(
             q.step.writes and any(e.step.session == q.step.session and e.step.writes and e.start < q.start
+                                  and (to_child(e) or to_parent(e)) and (to_child(q) or to_parent(q))
                                   for e in self.open_events()) for _, q in self.pairs)
 
     def misses_rewritten_parent(self) -> bool:
