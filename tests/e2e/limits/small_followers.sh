@@ -16,7 +16,7 @@ sql 1 "CREATE TABLE big (id int PRIMARY KEY, v text)" || fail "CREATE TABLE"
 sql 1 "SELECT quorate.transfer_lease(range_id, 1) FROM quorate.ranges" >/dev/null || fail "transfer_lease"
 answer=$(sql 1 "INSERT INTO big VALUES (0, repeat('x', 60000000))")
 [[ $answer =~ "out of memory".*"Node "[23]" has memory for a write of "([0-9]+) ]] || fail "60 MB: $answer"
-size=$((BASH_REMATCH[1] - 1000))
+size=$((BASH_REMATCH[1] * 19 / 20))  # the other node may have a little less
 ((size > 8 << 20)) || fail "no row of $size bytes goes in pieces"
 for id in 1 2 3 4 5 6; do
   sql 1 "INSERT INTO big VALUES ($id, repeat('x', $size))" || fail "row $id of $size bytes"
