@@ -299,8 +299,8 @@ class Difference:
             e.step.writes and others & set(e.step.sql.replace("solvent", "account").split()[1:3]) for e in events)
 
     def passes_queued_change(self) -> bool:
-        """Only PostgreSQL waits, behind a schema change: an earlier write to the foreign key's other table has
-        Quorate's lock."""
+        """Only PostgreSQL waits, behind a schema change: an earlier write to either table of the foreign key has
+        Quorate's locks on both."""
         def to_child(event: Event) -> bool:
             return "entry" in event.step.sql.split()[1:3]
 
