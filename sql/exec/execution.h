@@ -59,7 +59,13 @@ class RowBatch {
   void pin(std::shared_ptr<const void> memory) {
     if (pins_.empty() || pins_.back() != memory) pins_.push_back(std::move(memory));
   }
-  const std::vector<std::shared_ptr<const void>>& pins() const { return pins_; }
+  // The same for rows that come from `input`. While there is no row, earlier pins are dropped: an
+  // operator may pass over any number of batches, and must not keep them.
+  void pin_input(const RowBatch& input) {
+    if (rows_ == 0) pins_.clear();
+    for (const auto& memory : input.pins_) pin(memory);
+  }
+  size_t pins() const { return pins_.size(); }
 
  private:
   uint32_t width_ = 0;

@@ -43,7 +43,7 @@ void NumberedRows::add(int64_t number, std::span<const Datum> row) {
 Task<Status> NumberedRows::next(RowBatch* out) {
   batch_.reset(static_cast<uint32_t>(row_.size()));
   CO_RETURN_IF_ERROR(co_await sorter_.next(&batch_));
-  for (const auto& pin : batch_.pins()) out->pin(pin);
+  out->pin_input(batch_);
   for (size_t r = 0; r < batch_.rows(); ++r) {
     std::span<Datum> from = batch_.row(r).subspan(1);
     std::move(from.begin(), from.end(), out->add().begin());

@@ -54,7 +54,7 @@ class Append : public Operator {
   Status convert(const AppendStep::Child& child, RowBatch* out) {
     const PartitionLeaf& leaf = step_.tree->leaves()[child.leaf];
     out->reset(node_.width);
-    for (const auto& pin : batch_.pins()) out->pin(pin);
+    out->pin_input(batch_);
     std::vector<Datum> values(child.key_slots.size());
     Bytes key;
     for (size_t r = 0; r < batch_.rows(); ++r) {
@@ -106,7 +106,7 @@ class Append : public Operator {
     while (!heap_.empty() && !out->full() && drained_ == nullptr) {
       std::ranges::pop_heap(heap_, later());
       Input* const first = heap_.back();
-      for (const auto& pin : first->rows.pins()) out->pin(pin);
+      out->pin_input(first->rows);
       std::ranges::move(first->rows.row(first->at), out->add().begin());
       if (++first->at < first->rows.rows()) {
         std::ranges::push_heap(heap_, later());

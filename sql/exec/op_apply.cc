@@ -86,7 +86,7 @@ class Apply : public Operator {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
-    for (const auto& pin : batch_.pins()) out->pin(pin);
+    out->pin_input(batch_);
     const size_t width = batch_.width();
     for (size_t r = 0; r < batch_.rows(); ++r) {
       std::vector<Datum> values;

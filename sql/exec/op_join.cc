@@ -48,13 +48,15 @@ class NestedLoop : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    while (!out->full()) {
+    out->pin_input(batch_);
+    while (!out->full() && out->pins() < batch_.pins() + kInnerPinsMax) {
       if (!in_row_) {
         if (row_ >= batch_.rows()) {
           if (out->rows() > 0) break;
           CO_RETURN_IF_ERROR(co_await left_->next(&batch_));
           row_ = 0;
           if (batch_.rows() == 0) break;
+          out->pin_input(batch_);
         }
         row_frame_ = frame(batch_.row(row_));
         CO_RETURN_IF_ERROR(co_await right_->open());
@@ -63,7 +65,6 @@ class NestedLoop : public Operator {
       }
       CO_RETURN_IF_ERROR(co_await right_->next(&inner_));
       if (tired(kLoopCost + inner_.rows())) CO_RETURN_IF_ERROR(co_await breathe());
-      for (const auto& pin : batch_.pins()) out->pin(pin);
       if (inner_.rows() > 0) {
         CO_RETURN_IF_ERROR(join_inner(out));
         if (!matched_ || !gives_left_only(node_.join)) continue;
@@ -78,12 +79,12 @@ class NestedLoop : public Operator {
  private:
   // Starting the inner plan costs about as much as so many rows.
   static constexpr size_t kLoopCost = 16;
+  // One row can keep a whole chunk of an inner scan alive.
+  static constexpr size_t kInnerPinsMax = 32;
 
   Status join_inner(RowBatch* out) {
     const bool left_only = gives_left_only(node_.join);
-    if (!left_only) {
-      for (const auto& pin : inner_.pins()) out->pin(pin);
-    }
+    const size_t before = out->rows();
     for (size_t i = 0; i < inner_.rows(); ++i) {
       if (left_only) joined_.resize(batch_.width() + inner_.width());
       std::span<Datum> row = left_only ? std::span<Datum>(joined_) : out->add();
@@ -98,6 +99,7 @@ class NestedLoop : public Operator {
         out->drop_last();
       if (left_only && matched_) break;
     }
+    if (out->rows() > before) out->pin_input(inner_);
     return Status();
   }
 
@@ -159,7 +161,7 @@ class HashJoin : public Operator {
     if (in_order_ != nullptr) co_return co_await in_order_->next(out);
     numbers_.clear();
     for (bool more = true; more;) {
-      pin_left(out);
+      out->pin_input(batch_);
       while (!out->full() && !left_done_) {
         if (!in_row_) {
           if (row_ >= batch_.rows()) {
@@ -173,7 +175,7 @@ class HashJoin : public Operator {
               left_done_ = true;
               break;
             }
-            pin_left(out);
+            out->pin_input(batch_);
             if (tired(batch_.rows())) CO_RETURN_IF_ERROR(co_await breathe());
           }
           CO_RETURN_IF_ERROR(start_row());
@@ -241,11 +243,6 @@ class HashJoin : public Operator {
     if (keys_only_) return;
     table_.add(row);
     held_.add(table_.last_bytes() + sizeof(uint32_t));
-  }
-
-  // What the left batch's rows look at lives as long as the output.
-  void pin_left(RowBatch* out) const {
-    for (const auto& pin : batch_.pins()) out->pin(pin);
   }
 
   // Leaves the key in key_.

@@ -82,7 +82,7 @@ class LockRows : public Operator {
         row_ = end;
         continue;
       }
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       for (; row_ < end; ++row_) {
         if (node_.keeps_unmatched && batch_.row(row_)[node_.version_slot].is_null())
           keep[row_] = false;

@@ -39,8 +39,8 @@ class MergeJoin : public Operator {
       }
       CO_RETURN_IF_ERROR(merge(out));
     }
-    for (const auto& pin : lefts_.pins()) out->pin(pin);
-    for (const auto& pin : rights_.pins()) out->pin(pin);
+    out->pin_input(lefts_);
+    out->pin_input(rights_);
     co_return Status();
   }
 

@@ -175,7 +175,7 @@ class LookupJoin : public Operator {
         if (!fetched.ok()) co_return fetched.status();
         rows = *fetched;
       }
-      for (const auto& pin : left.pins()) out->pin(pin);
+      out->pin_input(left);
       out->pin(rows);
       CO_RETURN_IF_ERROR(emit(left, *rows, place, out));
     }

@@ -26,7 +26,7 @@ class Filter : public Operator {
         CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
         if (batch_.rows() == 0) co_return Status();
       }
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       while (next_ < batch_.rows()) {
         const size_t r = next_++;
         Frame f = frame(batch_.row(r));
@@ -108,7 +108,6 @@ class Project : public Operator {
       batch = std::make_shared<RowBatch>();
       CO_RETURN_IF_ERROR(co_await input_->next(batch.get()));
     }
-    for (const auto& pin : batch->pins()) out->pin(pin);
     if (batch->rows() > 0) out->pin(batch);
     const bool single = needs_single_rows(node_.exprs);
     size_t bytes = 0;
@@ -274,7 +273,7 @@ class Limit : public Operator {
       input_->want(rows + std::min(skip_, UINT64_MAX - rows));
       CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
       if (batch_.rows() == 0) co_return Status();
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       for (size_t r = 0; r < batch_.rows() && wants_more(); ++r) {
         if (skip_ > 0) {
           --skip_;

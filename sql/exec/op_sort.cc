@@ -38,7 +38,7 @@ class Sort : public Operator {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     if (!alone_) co_return co_await sorter_.next(out);
-    for (const auto& pin : first_.pins()) out->pin(pin);
+    out->pin_input(first_);
     for (; position_ < order_.size() && !out->full(); ++position_) {
       std::span<const Datum> from = first_.row(order_[position_].row);
       std::copy(from.begin(), from.end(), out->add().begin());
@@ -86,7 +86,7 @@ class Distinct : public Operator {
         CO_RETURN_IF_ERROR(co_await first_.finish());
         break;
       }
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       for (size_t r = 0; r < batch_.rows(); ++r) {
         std::span<Datum> from = batch_.row(r);
         for (size_t i = 0; i < values.size(); ++i) values[i] = from[node_.distinct_slots[i]];
@@ -130,7 +130,7 @@ class Union : public Operator {
         if (side_ == nullptr) CO_RETURN_IF_ERROR(co_await first_.finish());
         continue;
       }
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       for (size_t r = 0; r < batch_.rows(); ++r) {
         std::span<Datum> from = batch_.row(r);
         bool wanted = node_.set_all, null = false;
@@ -199,7 +199,7 @@ class CountedSetOp : public Operator {
         if (keyed_ != nullptr) CO_RETURN_IF_ERROR(co_await decide_by_key());
         break;
       }
-      for (const auto& pin : batch_.pins()) out->pin(pin);
+      out->pin_input(batch_);
       for (size_t r = 0; r < batch_.rows(); ++r) {
         std::span<Datum> from = batch_.row(r);
         const bool wanted = decide_now(from);
