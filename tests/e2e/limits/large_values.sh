@@ -4,8 +4,11 @@ set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
 cluster_start
 wait_replicated
-value() { echo "repeat('$1', 8388608)"; }
-digest() { yes "$1" | tr -d '\n' | head -c 67108864 | md5sum | cut -d' ' -f1; }
+# Under TSan one step over such a row outlasts a lease. There the rows have 17 MiB: more than release 0.2 takes.
+bytes=$((64 << 20))
+if grep -q __tsan_init "$quorate"; then bytes=$((17 << 20)); fi
+value() { echo "repeat('$1', $((bytes / 8)))"; }
+digest() { yes "$1" | tr -d '\n' | head -c $bytes | md5sum | cut -d' ' -f1; }
 expect "$(insist 1 "CREATE TABLE big (k text PRIMARY KEY, body text); CREATE TABLE small (n serial PRIMARY KEY)")" "" "set-up"
 expect "$(insist 1 "INSERT INTO big VALUES (repeat('k', 8000), 'short'); SELECT count(*) FROM small")" 0 "a long key"
 
