@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "base/large_values.h"
 #include "base/log_format.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/real/machine_cores.h"
@@ -166,6 +167,7 @@ int start(const StartFlags& flags) {
   options.node.http_listen = flags.http;
   options.node.insecure = flags.insecure;
   options.node.space.memory = flags.sql_memory;
+  large_values::set_limit(flags.sql_memory + runtime::machine_memory() / 4);
   node::KvNodeOptions& kv = options.node.kv;
   kv.listen = kv.address = flags.rpc;
   kv.sql_address = flags.sql;

@@ -27,13 +27,20 @@ class RowBatch {
   static constexpr size_t kRows = 256;
   void reset(uint32_t width) {
     width_ = width;
-    rows_ = 0;
+    rows_ = measured_ = value_bytes_ = 0;
     values_.clear();
-    pins_.clear();
+    drop_pins();
   }
   uint32_t width() const { return width_; }
   size_t rows() const { return rows_; }
-  bool full() const { return rows_ >= kRows; }
+  // By rows or by bytes. Ask between rows: a row is measured once.
+  bool full() const {
+    return rows_ >= kRows || (rows_ > 0 && value_bytes() >= limits::kBatchBytesMax);
+  }
+  size_t value_bytes() const {
+    for (; measured_ < values_.size(); ++measured_) value_bytes_ += bytes_of(values_[measured_]);
+    return value_bytes_;
+  }
   std::span<const Datum> row(size_t i) const { return {values_.data() + i * width_, width_}; }
   std::span<Datum> row(size_t i) { return {values_.data() + i * width_, width_}; }
   // Where the rows from `begin` on that are worked on at a time end: before their values exceed
@@ -41,7 +48,7 @@ class RowBatch {
   size_t piece_end(size_t begin) const {
     size_t bytes = 0, end = begin;
     for (; end < rows_ && (end == begin || bytes < limits::kBatchBytesMax); ++end) {
-      for (const Datum& d : row(end)) bytes += d.holds_bytes() ? d.as_bytes().size() : 0;
+      for (const Datum& d : row(end)) bytes += bytes_of(d);
     }
     return end;
   }
@@ -53,23 +60,37 @@ class RowBatch {
   }
   void drop_last() {
     values_.resize(values_.size() - width_);
+    measured_ = std::min(measured_, values_.size());
     --rows_;
   }
   // Keeps alive what the rows' views look at.
-  void pin(std::shared_ptr<const void> memory) {
-    if (pins_.empty() || pins_.back() != memory) pins_.push_back(std::move(memory));
+  void pin(std::shared_ptr<const void> memory, size_t bytes) {
+    if (!pins_.empty() && pins_.back() == memory) return;
+    pins_.push_back(std::move(memory));
+    pinned_bytes_ += kPinBytes + bytes;
   }
   // The same for rows that come from `input`. While there is no row, earlier pins are dropped: an
   // operator may pass over any number of batches, and must not keep them.
   void pin_input(const RowBatch& input) {
-    if (rows_ == 0) pins_.clear();
-    for (const auto& memory : input.pins_) pin(memory);
+    if (rows_ == 0) drop_pins();
+    pins_.insert(pins_.end(), input.pins_.begin(), input.pins_.end());
+    pinned_bytes_ += input.pinned_bytes_;
   }
-  size_t pins() const { return pins_.size(); }
+  // Memory that is pinned twice may count twice.
+  size_t pinned_bytes() const { return pinned_bytes_; }
 
  private:
+  // Added for each pin, so that a limit on the bytes is one on their number too.
+  static constexpr size_t kPinBytes = 4096;
+  static size_t bytes_of(const Datum& d) { return d.holds_bytes() ? d.as_bytes().size() : 0; }
+  void drop_pins() {
+    pins_.clear();
+    pinned_bytes_ = 0;
+  }
+
   uint32_t width_ = 0;
-  size_t rows_ = 0;
+  size_t rows_ = 0, pinned_bytes_ = 0;
+  mutable size_t measured_ = 0, value_bytes_ = 0;  // how many values, and their bytes
   std::vector<Datum> values_;
   std::vector<std::shared_ptr<const void>> pins_;
 };

@@ -39,7 +39,7 @@ Task<Status> KeptRows::give(uint64_t position, RowBatch* out) {
   if (file_rows_) {
     CO_RETURN_IF_ERROR(co_await file_rows_->write());
     CO_RETURN_IF_ERROR(co_await reader_->seek(position));
-    out->pin(reader_->block());
+    out->pin(reader_->block(), reader_->block()->size());
     from = reader_->row();
   } else {
     from = rows_.row(position);

@@ -78,6 +78,7 @@ class Apply : public Operator {
     // What does not depend on the outer row may depend on rows further out: it is read anew at each
     // start.
     for (Side& s : sides_) s.loaded = false;
+    next_ = batch_.rows();
     return input_->open();
   }
 
@@ -85,10 +86,14 @@ class Apply : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
+    if (next_ >= batch_.rows()) {
+      next_ = 0;
+      CO_RETURN_IF_ERROR(co_await input_->next(&batch_));
+    }
     out->pin_input(batch_);
     const size_t width = batch_.width();
-    for (size_t r = 0; r < batch_.rows(); ++r) {
+    while (next_ < batch_.rows() && !out->full()) {
+      const size_t r = next_++;
       std::vector<Datum> values;
       if (tired(kRunCost * sides_.size())) CO_RETURN_IF_ERROR(co_await breathe());
       row_frame_ = frame(batch_.row(r));
@@ -199,6 +204,7 @@ class Apply : public Operator {
   Frame row_frame_;
   std::vector<Side> sides_;
   RowBatch batch_;
+  size_t next_ = 0;  // in batch_
 };
 
 }  // namespace

@@ -49,7 +49,7 @@ class NestedLoop : public Operator {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     out->pin_input(batch_);
-    while (!out->full() && out->pins() < batch_.pins() + kInnerPinsMax) {
+    while (!out->full() && out->pinned_bytes() < batch_.pinned_bytes() + kInnerBytesMax) {
       if (!in_row_) {
         if (row_ >= batch_.rows()) {
           if (out->rows() > 0) break;
@@ -80,7 +80,7 @@ class NestedLoop : public Operator {
   // Starting the inner plan costs about as much as so many rows.
   static constexpr size_t kLoopCost = 16;
   // One row can keep a whole chunk of an inner scan alive.
-  static constexpr size_t kInnerPinsMax = 32;
+  static constexpr size_t kInnerBytesMax = 8u << 20;
 
   Status join_inner(RowBatch* out) {
     const bool left_only = gives_left_only(node_.join);
@@ -414,7 +414,7 @@ class HashJoin : public Operator {
     left_numbers_.clear();
     while (!batch_.full()) {
       if (rows.step()) {
-        if (batch_.rows() == 0) batch_.pin(rows.block());
+        if (batch_.rows() == 0) batch_.pin(rows.block(), rows.block()->size());
         left_numbers_.push_back(rows.row()[JoinParts::kNumber].as_int());
         put(rows.row().subspan(JoinParts::kRow), batch_.add());
         continue;

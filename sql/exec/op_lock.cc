@@ -138,7 +138,7 @@ class LockRows : public Operator {
     auto locked = co_await get_or_wait(&context_, std::move(keys), options);
     if (!locked.ok()) co_return row_lock_error(locked.status(), *target.table, node_.with_version);
     *rows = std::move(*locked);
-    batch_.pin(rows);
+    batch_.pin(rows, rows->bytes());
     CO_ASSIGN_OR_RETURN(const Followed followed, co_await follow_moved(&target, rows.get()));
     std::vector<Datum> scratch(target.codec->row_width());
     for (size_t i = 0; i < places.size(); ++i) {
@@ -172,7 +172,7 @@ class LockRows : public Operator {
       starts_over_ = !row->has_value();
       if (starts_over_) break;
       followed[moved[n]] = std::make_shared<range::RowSet>(std::move(**row));
-      batch_.pin(followed[moved[n]]);
+      batch_.pin(followed[moved[n]], followed[moved[n]]->bytes());
     }
     co_return std::move(followed);
   }

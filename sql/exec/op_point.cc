@@ -91,7 +91,7 @@ class PointGet : public Operator {
     if (keys.empty()) co_return Status();
     auto rows = co_await fetch_rows(node_, context_, std::move(keys));
     if (!rows.ok()) co_return rows.status();
-    out->pin(*rows);
+    out->pin(*rows, (*rows)->bytes());
     std::vector<Datum> scratch(node_.codec->row_width());
     for (size_t i = 0; i < (*rows)->size(); ++i) {
       if (!(*rows)->present(i)) continue;
@@ -176,7 +176,7 @@ class LookupJoin : public Operator {
         rows = *fetched;
       }
       out->pin_input(left);
-      out->pin(rows);
+      out->pin(rows, rows->bytes());
       CO_RETURN_IF_ERROR(emit(left, *rows, place, out));
     }
     co_return Status();

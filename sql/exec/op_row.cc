@@ -108,7 +108,7 @@ class Project : public Operator {
       batch = std::make_shared<RowBatch>();
       CO_RETURN_IF_ERROR(co_await input_->next(batch.get()));
     }
-    if (batch->rows() > 0) out->pin(batch);
+    if (batch->rows() > 0) out->pin(batch, batch->value_bytes() + batch->pinned_bytes());
     const bool single = needs_single_rows(node_.exprs);
     size_t bytes = 0;
     for (; next_ < batch->rows(); ++next_) {
@@ -156,7 +156,7 @@ class ProjectSet : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    for (size_t bytes = 0; !out->full() && bytes <= limits::kBatchBytesMax;) {
+    while (!out->full()) {
       if (sets_.empty()) {
         if (next_ >= batch_.rows()) {
           if (out->rows() > 0) break;
@@ -177,7 +177,6 @@ class ProjectSet : public Operator {
           co_return f.error;
         }
         to[c] = to[c].own();
-        bytes += to[c].heap_bytes();
       }
     }
     if (out->full()) co_return co_await breathe();

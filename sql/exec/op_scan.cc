@@ -233,8 +233,9 @@ class TableScan : public Operator {
   }
 
   Status emit(RowBatch* out) {
-    out->pin(chunk_);
-    for (; position_ < chunk_->size() && !out->full(); ++position_) {
+    out->pin(chunk_, chunk_->bytes());
+    // The chunk bounds the bytes.
+    for (; position_ < chunk_->size() && out->rows() < RowBatch::kRows; ++position_) {
       // At READ COMMITTED a row may have gone between its index entry and itself.
       if (!chunk_->present(position_)) continue;
       const BytesView key = chunk_->key(position_), value = chunk_->value(position_);

@@ -157,37 +157,59 @@ class FunctionRows : public Operator {
   bool done_ = false;
 };
 
-// ROWS FROM. Each function fills its batches until it ends, so they stay in step.
+// ROWS FROM: a row of each function, and nulls for those that have ended.
 class ZippedFunctionRows : public Operator {
  public:
   ZippedFunctionRows(const PlanNode& node, ExecContext& context, const Frame* outer)
       : Operator(node, context, outer) {
     for (const PlanPtr& child : node.children)
-      parts_.push_back(make_operator(*child, context, outer));
+      parts_.emplace_back().rows = make_operator(*child, context, outer);
   }
   runtime::Task<Status> open() override {
     ordinal_ = 0;
-    for (OperatorPtr& part : parts_) CO_RETURN_IF_ERROR(co_await part->open());
+    for (Part& part : parts_) {
+      part.next = part.batch.rows();
+      part.ended = false;
+      CO_RETURN_IF_ERROR(co_await part.rows->open());
+    }
     co_return Status();
   }
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    size_t slot = 0;
-    for (OperatorPtr& part : parts_) {
-      CO_RETURN_IF_ERROR(co_await part->next(&batch_));
-      while (out->rows() < batch_.rows()) out->add();
-      for (size_t r = 0; r < batch_.rows(); ++r)
-        for (size_t i = 0; i < batch_.width(); ++i) out->row(r)[slot + i] = batch_.row(r)[i].own();
-      slot += batch_.width();
+    while (!out->full()) {
+      for (Part& part : parts_) {
+        if (part.ended || part.next < part.batch.rows()) continue;
+        part.next = 0;
+        CO_RETURN_IF_ERROR(co_await part.rows->next(&part.batch));
+        part.ended = part.batch.rows() == 0;
+      }
+      if (std::ranges::all_of(parts_, &Part::ended)) break;
+      zip(out->add());
     }
-    for (size_t r = 0; node_.with_ordinality && r < out->rows(); ++r)
-      out->row(r)[slot] = Datum::of_int(++ordinal_);
     co_return Status();
   }
 
  private:
-  std::vector<OperatorPtr> parts_;
-  RowBatch batch_;
+  struct Part {
+    OperatorPtr rows;
+    RowBatch batch;
+    size_t next = 0;  // in the batch
+    bool ended = false;
+  };
+
+  void zip(std::span<Datum> row) {
+    size_t slot = 0;
+    for (Part& part : parts_) {
+      if (!part.ended) {
+        const std::span<Datum> from = part.batch.row(part.next++);
+        for (size_t i = 0; i < from.size(); ++i) row[slot + i] = from[i].own();
+      }
+      slot += part.batch.width();
+    }
+    if (node_.with_ordinality) row[slot] = Datum::of_int(++ordinal_);
+  }
+
+  std::vector<Part> parts_;
   int64_t ordinal_ = 0;
 };
 

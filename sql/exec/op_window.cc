@@ -142,7 +142,7 @@ class WindowOperator : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
-    for (size_t bytes = 0; !out->full() && bytes <= limits::kBatchBytesMax; ++row_) {
+    for (; !out->full(); ++row_) {
       if (row_ == peers_.rows) CO_RETURN_IF_ERROR(co_await read_partition());
       if (peers_.rows == 0) break;
       if (given_ == outgoing_.rows()) {
@@ -158,7 +158,6 @@ class WindowOperator : public Operator {
         CO_ASSIGN_OR_RETURN(to[input_width_ + i], calls_[i].value(row_, group_, &work));
         if (tired(work)) CO_RETURN_IF_ERROR(co_await breathe());
       }
-      for (const Datum& d : to) bytes += d.heap_bytes();
     }
     co_return Status();
   }

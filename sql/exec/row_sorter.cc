@@ -229,7 +229,9 @@ Task<Status> RowSorter::finish() {
   CO_RETURN_IF_ERROR(co_await write_part());
   rows_ = RowStore(width_);
   order_ = {};
-  const size_t block_bytes = TemporaryRows::block_bytes_of(share_);
+  // A merge holds a block of each part, and a block is at least one row.
+  size_t block_bytes = TemporaryRows::block_bytes_of(share_);
+  for (const auto& part : parts_) block_bytes = std::max(block_bytes, part->largest_block());
   const size_t at_a_time = std::clamp<size_t>(share_ / 2 / block_bytes, 2, kPartsAtOnceMax);
   while (parts_.size() > at_a_time) CO_RETURN_IF_ERROR(co_await merge_parts(at_a_time));
   held_.add(parts_.size() * block_bytes);
@@ -248,7 +250,7 @@ Task<Status> RowSorter::next(RowBatch* out) {
   for (; !merge_->done() && given_ < bound_ && !out->full(); ++given_) {
     std::span<const Datum> from = merge_->row();
     std::copy(from.begin(), from.end(), out->add().begin());
-    out->pin(merge_->block());
+    out->pin(merge_->block(), merge_->block()->size());
     if (!merge_->step()) CO_RETURN_IF_ERROR(co_await merge_->advance_first());
   }
   co_return Status();

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/large_values.h"
+#include "base/work_meter.h"
 #include "sql/exec/memory_budget.h"
 #include "values/types/value_encoding.h"
 
@@ -23,7 +25,7 @@ void put(const Datum& v, Bytes& out) {
   const size_t rep = v.holds_bool() ? 0 : v.holds_int() ? 1 : v.holds_double() ? 2 : 3;
   if (rep == 3) {
     put_varint(1 + (uint64_t{v.as_bytes().size()} << 2 | rep), out);
-    out.append(v.as_bytes());
+    append_counted(v.as_bytes(), &out);
     return;
   }
   const size_t head = out.size();
@@ -45,6 +47,18 @@ bool take(BytesView& in, Datum* out) {
   in.remove_prefix(size);
   return true;
 }
+
+// A block that was read. `large` of its bytes count as large values.
+struct HeldBlock {
+  HeldBlock(Bytes read, size_t large_bytes) : bytes(std::move(read)), large(large_bytes) {
+    large_values::add(large);
+  }
+  ~HeldBlock() { large_values::remove(large); }
+  HeldBlock(const HeldBlock&) = delete;
+
+  const Bytes bytes;
+  const size_t large;
+};
 
 }  // namespace
 
@@ -127,6 +141,7 @@ Task<Status> TemporaryRows::write() {
   if (!offset.ok()) co_return offset.status();
   blocks_.push_back({*offset, block.size(), rows_});
   bytes_ += block.size();
+  largest_block_ = std::max(largest_block_, block.size());
   co_return Status();
 }
 
@@ -169,10 +184,14 @@ Task<Status> TemporaryReader::load() {
   at_end_ = next_ == rows_->blocks_.size();
   if (at_end_) co_return Status();
   const TemporaryRows::Block block = rows_->blocks_[next_++];
+  // Only a large row makes a block so large.
+  const size_t large = block.bytes > 2 * limits::kTemporaryBlockBytes ? block.bytes : 0;
+  if (large > 0) CO_RETURN_IF_ERROR(large_values::check_room(large));
   Result<Bytes> read = co_await rows_->file_->read(block.offset, block.bytes);
   if (!read.ok()) co_return read.status();
   if (read->size() != block.bytes) co_return corruption("a temporary file is damaged");
-  block_ = std::make_shared<const Bytes>(std::move(*read));
+  const auto held = std::make_shared<const HeldBlock>(std::move(*read), large);
+  block_ = std::shared_ptr<const Bytes>(held, &held->bytes);
   rest_ = *block_;
   co_return Status();
 }

@@ -72,6 +72,7 @@ class TemporaryRows {
   runtime::Task<Status> write();
   uint64_t rows() const { return rows_; }
   uint64_t bytes() const { return bytes_; }  // written
+  size_t largest_block() const { return largest_block_; }
 
  private:
   friend class TemporaryReader;
@@ -81,7 +82,7 @@ class TemporaryRows {
     uint64_t end = 0;  // how many rows there are up to its end
   };
   FilePtr file_;
-  size_t block_bytes_;
+  size_t block_bytes_, largest_block_ = 0;
   std::vector<Block> blocks_;
   Bytes buffer_;
   uint64_t rows_ = 0, bytes_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/large_values.h"
 #include "base/memory.h"
 #include "base/work_meter.h"
 
@@ -10,8 +11,17 @@ namespace quorate::sql {
 
 Datum Datum::share(BytesView v) {
   CHECK(v.size() < UINT32_MAX);
+  const bool large = v.size() >= kLargeBlockBytes;
+  // Only code inside an AllocationLimit expects a refusal.
+  if (large && running_stack().allocation_room != SIZE_MAX) {
+    if (Status room = large_values::check_room(v.size()); !room.ok())
+      throw OutOfMemory(std::move(room));
+  }
   auto* block = static_cast<Shared*>(allocate_memory(sizeof(Shared) + v.size()));
-  if (v.size() >= kLargeBlockBytes) AllocationLimit::take(v.size());
+  if (large) {
+    AllocationLimit::take(v.size());
+    large_values::add(v.size());
+  }
   block->references = 1;
   Datum d(Kind::kShared);
   d.word_.body.size = static_cast<uint32_t>(v.size());
@@ -26,7 +36,10 @@ Datum Datum::share(BytesView v) {
 
 void Datum::release_shared() {
   if (--word_.body.shared->references != 0) return;
-  if (word_.body.size >= kLargeBlockBytes) AllocationLimit::give_back(word_.body.size);
+  if (word_.body.size >= kLargeBlockBytes) {
+    AllocationLimit::give_back(word_.body.size);
+    large_values::remove(word_.body.size);
+  }
   std::free(word_.body.shared);
 }
 

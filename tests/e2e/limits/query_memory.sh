@@ -1,5 +1,5 @@
 #!/bin/bash
-# A query keeps no memory for rows that it has passed over, and nested loops don't multiply what they keep.
+# Rows on their way through a query: those that were passed over are not kept, and large ones go few at a time.
 set -u
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
 cluster_start
@@ -41,4 +41,36 @@ check "one row of each inner scan" "Nested Loop" "SELECT sum(length(b.pad)) FROM
 step() { echo "LEFT JOIN LATERAL (SELECT $1.n + 1 AS n FROM few WHERE id = -1 OFFSET 0) $2 ON true"; }
 check "five loops" "Nested Loop" \
   "SELECT sum(f.n) FROM generate_series(1, 1000) a (n) $(step a b) $(step b c) $(step c d) $(step d e) $(step e f)" 505500
-echo "passed rows: passed"
+
+settings="SET work_mem = '4MB';"
+large="repeat(repeat('x', 1000), 1000) || g" series="generate_series(1, 256) g"
+bytes() { echo "SELECT sum(octet_length(b)) FROM ($1 OFFSET 0) s"; }
+all=256000660
+check "large values of a sub-query" SubPlan "$(bytes "SELECT (SELECT $large) AS b FROM $series")" $all
+check "large sorted rows" Sort "$(bytes "SELECT $large AS b FROM $series ORDER BY g DESC")" $all
+check "large groups" Aggregate "$(bytes "SELECT max($large) AS b FROM $series GROUP BY g")" $all
+check "large kept rows" CTE "WITH w AS MATERIALIZED (SELECT $large AS b FROM $series) $(bytes "SELECT w.b FROM w, (SELECT count(*) FROM w) c")" $all
+check "large inner rows" "Nested Loop" "$(bytes "SELECT b FROM $series, LATERAL (SELECT repeat($large, 8) AS b OFFSET 0) i WHERE g <= 32")" 256000440
+# Batches of the two functions end at different rows.
+expect "$(sql 1 "SELECT count(*), count(a), count(*) FILTER (WHERE ltrim(a, 'x') = b::text AND b = n)
+  FROM ROWS FROM (unnest(ARRAY(SELECT repeat('x', 10000) || g FROM generate_series(1, 300) g)), generate_series(1, 700))
+  WITH ORDINALITY r (a, b, n)")" "700|300|300" "ROWS FROM"
+
+# Values that no operator stores have a limit for the whole node: here 8 MB and a quarter of 4 GiB.
+if [ "$slower" -le 1 ]; then
+  node_kill 1
+  ulimit -Sv $((4 << 20))
+  node_flags="--sql-memory 8MB" node_start 1
+  ulimit -Sv unlimited
+  wait_sql 1
+  row() { # of so many values of 20 MB
+    local columns
+    columns=$(printf "repeat(repeat('x', 1000 + id * 0), 20000), %.0s" $(seq "$1"))
+    sql 1 "SELECT num_nulls(s) FROM (SELECT $columns generate_series(1, 1) FROM few WHERE id = -1 OFFSET 0) s"
+  }
+  for try in 1 2; do
+    [[ "$(row 100)" == *"out of memory"*"Large values on this node"* ]] || fail "a wide row, try $try"
+  done
+  expect "$(sql 1 "$(bytes "SELECT $large AS b FROM $series")")" $all "large values afterwards"
+fi
+echo "query memory: passed"
