@@ -169,10 +169,7 @@ Task<Status> fetch(CommandContext call, const FetchStatement* s) {
     const std::string moved = "MOVE " + std::to_string(p->sent - before);
     co_return co_await call.finish(moved);
   }
-  if (p->failed) {
-    co_return Status(StatusCode::kFailedPrecondition, sqlstate::kObjectNotInPrerequisiteState,
-                     "portal \"" + p->name + "\" cannot be run");
-  }
+  CO_RETURN_IF_ERROR(p->check_runnable());
   p->used_at = session.node.client.now();
   // A transaction that runs again would not find it where it was.
   if (p->from_earlier_transaction) ++session.statement.irreversible_calls;

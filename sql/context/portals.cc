@@ -36,6 +36,12 @@ Status no_cursor(const std::string& name) {
                 "cursor \"" + name + "\" does not exist");
 }
 
+Status Portal::check_runnable() const {
+  if (!failed) return Status();
+  return failed_precondition("portal \"" + name + "\" cannot be run",
+                             sqlstate::kObjectNotInPrerequisiteState);
+}
+
 // The unnamed portal always has room: a client needs it to close the others.
 Status Portals::check_room_for_portal(const Portal& added) const {
   if (portal_bytes(added) <= kAlwaysFitsBytes && open.size() < kPortalsMax) return Status();
@@ -54,6 +60,7 @@ Status Portals::check_room_for_portal(const Portal& added) const {
 // A portal with a row limit: it stays where it stopped, and its transaction with it.
 // Without a sink the rows are skipped; the portal must not be done then.
 Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink* sink) {
+  CO_RETURN_IF_ERROR(portal->check_runnable());
   const CachedStatement& statement = *portal->statement;
   if (portal->done && portal->execution == nullptr) {
     sink->complete(complete_tag(statement, 0));
@@ -151,27 +158,25 @@ Task<Status> Portals::settle_portals(const Plan* next) {
   if (next != nullptr && next->read_only && !next->calls_routines && !moves) co_return Status();
   for (auto& [name, portal] : open) {
     Portal* p = portal.get();
-    if (p->execution == nullptr || p->done || p->kept) continue;
+    if (p->execution == nullptr || p->done || p->kept || p->failed) continue;
+    // Until it has gone well: what fails in the middle nobody can go on with.
+    p->failed = true;
     // Its rows are locked later, unless the table may be replaced, or a LIMIT leaves few of them.
     if (next != nullptr &&
         locks_as_fetched(p->is_cursor ? *p->keyed : *p->statement->plan, false)) {
       p->exec.cancel = s_.cancel;
       s_.transaction.txn->set_cancel(s_.cancel);
-      // What fails in the middle nobody can go on with.
-      const bool failed = std::exchange(p->failed, true);
-      if (!failed) CO_RETURN_IF_ERROR(co_await p->execution->read_ahead());
-      p->failed = failed;
-      continue;
-    }
-    if (p->is_cursor) {
+      CO_RETURN_IF_ERROR(co_await p->execution->read_ahead());
+    } else if (p->is_cursor) {
       CO_RETURN_IF_ERROR(co_await cursor_fill(p, INT64_MAX));
-      continue;
+    } else {
+      p->execution->want(UINT64_MAX);
+      CO_RETURN_IF_ERROR(co_await keep_rest(&p->execution, &p->exec,
+                                            p->statement->plan->root->width, &p->batch, p->at));
+      p->at = 0;
+      p->kept = true;
     }
-    p->execution->want(UINT64_MAX);
-    CO_RETURN_IF_ERROR(co_await keep_rest(&p->execution, &p->exec, p->statement->plan->root->width,
-                                          &p->batch, p->at));
-    p->at = 0;
-    p->kept = true;
+    p->failed = false;
   }
   co_return Status();
 }

@@ -52,7 +52,9 @@ struct Portal {
   uint64_t made_at_mark = 0;   // savepoints since are older than it
   uint64_t vacated_mark = 0;   // of the transaction's VacatedKeys when it was opened
   Timestamp snapshot;          // then
-  bool failed = false;         // a FETCH of it did: it can only be closed
+  bool failed = false;         // while its rows were read: it can only be closed
+
+  Status check_runnable() const;
 };
 
 class Portals {

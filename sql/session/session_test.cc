@@ -104,6 +104,21 @@ TEST_F(SessionTest, cursor_survives_an_error_behind_a_later_savepoint) {
   EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
 }
 
+// A write first reads the rest of each open cursor.
+TEST_F(SessionTest, cursor_that_failed_before_a_write_gives_no_more_rows) {
+  s.set_up("CREATE TABLE beside (n int)");
+  (void)s.query("BEGIN");
+  (void)s.query("DECLARE c CURSOR FOR SELECT i, 1 / (i - 300) FROM generate_series(1, 600) i");
+  (void)s.query("MOVE 1 IN c");
+  (void)s.query("SAVEPOINT a");
+  EXPECT_TRUE(s.query("INSERT INTO beside VALUES (1)").starts_with("ERROR 22012"));
+  (void)s.query("ROLLBACK TO a");
+  EXPECT_EQ(s.query("MOVE ALL IN c"), "ERROR 55000: portal \"c\" cannot be run\n");
+  (void)s.query("ROLLBACK TO a");
+  EXPECT_EQ(s.query("INSERT INTO beside VALUES (1)"), "INSERT 0 1\n");
+  EXPECT_EQ(s.query("COMMIT"), "COMMIT\n");
+}
+
 TEST_F(SessionTest, row_of_a_cursor_can_be_changed) {
   (void)s.query(
       "CREATE TABLE t (a int, b text, n int, PRIMARY KEY (b, a)); INSERT INTO t VALUES "
