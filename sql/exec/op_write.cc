@@ -37,10 +37,10 @@ class WriteOperator : public Operator {
           for (size_t i = 0; i < values.size(); ++i)
             CO_RETURN_IF_ERROR(co_await evaluate(node_.returning_exprs[i], f, &values[i]));
           returned_.add(values);
+          if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         }
         to_return_.clear();
         if (one_of_several()) writer_.swap_keys(&context_.with->keys);
-        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
         CO_RETURN_IF_ERROR(co_await writer_.relieve());
         if (tired(kWriteCost * batch.rows())) CO_RETURN_IF_ERROR(co_await breathe());
       }
@@ -62,7 +62,7 @@ class WriteOperator : public Operator {
   virtual runtime::Task<Status> write(RowBatch& batch) = 0;
   bool one_of_several() const { return context_.with != nullptr && context_.with->writing; }
 
-  // RETURNING sees the table's row, then the row that led to it.
+  // RETURNING sees the table's row, then the row that led to it. Relieve returned_ after each row.
   Status give_back(std::span<const Datum> table_row, std::span<const Datum> input_row) {
     if (writer_.skipped()) return Status();
     if (node_.counted) ++context_.rows_written;
@@ -103,6 +103,7 @@ class WriteOperator : public Operator {
 
   OperatorPtr input_;
   RowWriter writer_;
+  KeptRows returned_;
 
  private:
   runtime::Task<Status> check_cursor(const RowBatch& found) {
@@ -126,7 +127,6 @@ class WriteOperator : public Operator {
   }
 
   std::vector<std::vector<Datum>> to_check_;  // of this batch: see TableWrite::view_checks
-  KeptRows returned_;
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
   bool at_cursor_ = !node_.cursor.keys.empty();  // and its row has not been checked
@@ -169,6 +169,7 @@ class Insert : public WriteOperator {
       if (node_.write->table->view) {
         CO_RETURN_IF_ERROR(writer_.write_view({}, rows[r].values));
         CO_RETURN_IF_ERROR(give_back(rows[r].values, inserted_));
+        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       } else {
         CO_RETURN_IF_ERROR(writer_.prepare(&rows[r]));
         if (node_.conflict != nullptr && !writer_.skipped())
@@ -182,6 +183,7 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(writer_.load(row));
         if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
         CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
+        if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
       }
       co_return Status();
     }
@@ -201,6 +203,7 @@ class Insert : public WriteOperator {
       }
       CO_RETURN_IF_ERROR(writer_.insert(row));
       CO_RETURN_IF_ERROR(give_back(row.values, inserted_));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
   }
@@ -296,6 +299,7 @@ class Insert : public WriteOperator {
     }
     CO_RETURN_IF_ERROR(co_await writer_.update(old, existing->ts(0), &updated));
     CO_RETURN_IF_ERROR(give_back(updated.values, updated_));
+    if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     co_return true;
   }
 };
@@ -340,6 +344,7 @@ class Update : public WriteOperator {
       CO_RETURN_IF_ERROR(co_await writer_.update(old, version, &updated));
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(updated.values, row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
   }
@@ -362,6 +367,7 @@ class Delete : public WriteOperator {
       CO_RETURN_IF_ERROR(co_await writer_.remove(old, version));
       if (writer_.has_many_entries()) CO_RETURN_IF_ERROR(co_await writer_.relieve_entries());
       CO_RETURN_IF_ERROR(give_back(old, row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
   }
@@ -386,6 +392,7 @@ class ViewWrite : public WriteOperator {
         CO_RETURN_IF_ERROR(co_await evaluate(e, f, &row[column]));
       CO_RETURN_IF_ERROR(writer_.write_view(old, row));
       CO_RETURN_IF_ERROR(give_back(update ? row : old, f.row));
+      if (returned_.full()) CO_RETURN_IF_ERROR(co_await returned_.relieve());
     }
     co_return Status();
   }

@@ -199,14 +199,28 @@ Task<Status> RowSorter::write_part() {
   co_return context_.cancel.status();
 }
 
-// Makes one part of each `at_a_time` that follow one another.
-Task<Status> RowSorter::merge_parts(size_t at_a_time) {
+// A merge holds a block of each part, and a block is at least one row. All but the largest block
+// must fit into half of the share.
+size_t RowSorter::parts_at_once(size_t from) const {
+  size_t count = 0, bytes = 0, largest = 0;
+  for (; from + count < parts_.size() && count < kPartsAtOnceMax; ++count) {
+    const size_t block = parts_[from + count]->largest_block();
+    bytes += block;
+    largest = std::max(largest, block);
+    if (count >= 2 && bytes - largest > share_ / 2) break;
+  }
+  return count;
+}
+
+// Makes one part of several that follow one another.
+Task<Status> RowSorter::merge_parts() {
   auto opened = co_await context_.files->open(context_.temporary_use);
   if (!opened.ok()) co_return opened.status();
   const size_t block_bytes = TemporaryRows::block_bytes_of(share_);
   std::vector<std::unique_ptr<TemporaryRows>> merged;
-  for (size_t from = 0; from < parts_.size(); from += at_a_time) {
-    const auto group = std::span(parts_).subspan(from, std::min(at_a_time, parts_.size() - from));
+  for (size_t from = 0; from < parts_.size();) {
+    const auto group = std::span(parts_).subspan(from, parts_at_once(from));
+    from += group.size();
     Merge merge(keys_, group, width_);
     CO_RETURN_IF_ERROR(co_await merge.start());
     auto part = std::make_unique<TemporaryRows>(*opened, block_bytes);
@@ -229,12 +243,8 @@ Task<Status> RowSorter::finish() {
   CO_RETURN_IF_ERROR(co_await write_part());
   rows_ = RowStore(width_);
   order_ = {};
-  // A merge holds a block of each part, and a block is at least one row.
-  size_t block_bytes = TemporaryRows::block_bytes_of(share_);
-  for (const auto& part : parts_) block_bytes = std::max(block_bytes, part->largest_block());
-  const size_t at_a_time = std::clamp<size_t>(share_ / 2 / block_bytes, 2, kPartsAtOnceMax);
-  while (parts_.size() > at_a_time) CO_RETURN_IF_ERROR(co_await merge_parts(at_a_time));
-  held_.add(parts_.size() * block_bytes);
+  while (parts_at_once(0) < parts_.size()) CO_RETURN_IF_ERROR(co_await merge_parts());
+  for (const auto& part : parts_) held_.add(part->largest_block());
   merge_ = std::make_unique<Merge>(keys_, parts_, width_);
   co_return co_await merge_->start();
 }

@@ -74,7 +74,8 @@ class RowSorter {
   runtime::Task<Status> sort();
   void keep_first();
   runtime::Task<Status> write_part();
-  runtime::Task<Status> merge_parts(size_t at_a_time);
+  size_t parts_at_once(size_t from) const;
+  runtime::Task<Status> merge_parts();
 
   ExecContext& context_;
   const std::vector<SortKey>& keys_;

@@ -183,7 +183,10 @@ Task<Status> TemporaryReader::load() {
   if (damaged_) co_return corruption("a temporary file is damaged");
   at_end_ = next_ == rows_->blocks_.size();
   if (at_end_) co_return Status();
-  const TemporaryRows::Block block = rows_->blocks_[next_++];
+  const TemporaryRows::Block block = rows_->blocks_[next_];
+  // After a failure, seek() must not take the old block for this one.
+  block_.reset();
+  rest_ = {};
   // Only a large row makes a block so large.
   const size_t large = block.bytes > 2 * limits::kTemporaryBlockBytes ? block.bytes : 0;
   if (large > 0) CO_RETURN_IF_ERROR(large_values::check_room(large));
@@ -193,6 +196,7 @@ Task<Status> TemporaryReader::load() {
   const auto held = std::make_shared<const HeldBlock>(std::move(*read), large);
   block_ = std::shared_ptr<const Bytes>(held, &held->bytes);
   rest_ = *block_;
+  ++next_;
   co_return Status();
 }
 

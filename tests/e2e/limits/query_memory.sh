@@ -51,6 +51,11 @@ check "large sorted rows" Sort "$(bytes "SELECT $large AS b FROM $series ORDER B
 check "large groups" Aggregate "$(bytes "SELECT max($large) AS b FROM $series GROUP BY g")" $all
 check "large kept rows" CTE "WITH w AS MATERIALIZED (SELECT $large AS b FROM $series) $(bytes "SELECT w.b FROM w, (SELECT count(*) FROM w) c")" $all
 check "large inner rows" "Nested Loop" "$(bytes "SELECT b FROM $series, LATERAL (SELECT repeat($large, 8) AS b OFFSET 0) i WHERE g <= 32")" 256000440
+check "large returned rows" Insert "WITH w AS (INSERT INTO many SELECT 1000 + g FROM generate_series(1, 512) g
+  RETURNING repeat(repeat('x', 1000), CASE WHEN id > 1256 THEN 1000 ELSE 50 END) AS b) $(bytes "SELECT b FROM w")" 268800000
+# A second pass would need twice the space.
+expect "$(sql 1 "$settings SET temp_file_limit = '90MB'; $(bytes "SELECT repeat(repeat('x', 200), CASE g WHEN 5 THEN 15000 ELSE 1 END) AS b
+  FROM generate_series(1, 300000) g ORDER BY -g")")" 62999800 "one large row among small sorted ones"
 # Batches of the two functions end at different rows.
 expect "$(sql 1 "SELECT count(*), count(a), count(*) FILTER (WHERE ltrim(a, 'x') = b::text AND b = n)
   FROM ROWS FROM (unnest(ARRAY(SELECT repeat('x', 10000) || g FROM generate_series(1, 300) g)), generate_series(1, 700))
