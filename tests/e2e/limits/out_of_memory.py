@@ -100,6 +100,8 @@ def large_values(cursor: Any) -> None:
 def full_process(cursor: Any) -> None:
     other = connect()
     run(other, "CREATE TABLE t (a int PRIMARY KEY); CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT 7'")
+    # ICU's work runs on a thread of its own. Without room to start that thread, the answer would be 53000.
+    assert run(cursor, f"SELECT length(upper(repeat({PIECE}, 30) COLLATE \"und-x-icu\"))") == 3_000_000
     leave_room(60 * MIB)
     hungry = [
         f"SELECT length(repeat({PIECE}, 4000))",
