@@ -5,6 +5,7 @@
 
 #include <random>
 
+#include "range/eval/records.h"
 #include "range/keys.h"
 #include "range/testing/local_ranges.h"
 #include "txn/node_client.h"
@@ -28,6 +29,7 @@ class BulkTest : public testing::Test {
     options.commit_rows_max = 5;
     options.run_bytes = 300;
     options.load_bytes_max = 3'000;
+    options.gate = gate_;
     return std::make_unique<NodeClient>(by != nullptr ? *by : ranges_, ranges_.clock(),
                                         ranges_.replica(0).env(), options);
   }
@@ -88,6 +90,7 @@ class BulkTest : public testing::Test {
   }
   size_t runs() { return ranges_.engine().plains(storage::Keyspace::kRun).size(); }
 
+  const VersionGate* gate_ = nullptr;  // of the next client; none: the newest version
   range::LocalRanges ranges_;
   HookedRouter hooked_{ranges_};
   std::unique_ptr<NodeClient> client_;
@@ -289,6 +292,102 @@ TEST_F(BulkTest, waits_for_a_row_that_another_has_locked) {
   run(t->rollback());
   settle();
   EXPECT_EQ(others_see(), "ux1 ");
+}
+
+// The waiter asked for the record where the lock said, found none, and dropped the runs.
+TEST_F(BulkTest, who_waits_for_a_lock_older_than_the_anchor_drops_no_row) {
+  // Time passes between the staging and the record's commit.
+  hooked_.hook = [&](const range::BatchRequest& sent, range::BatchResponse*) -> Task<void> {
+    if (std::holds_alternative<range::CommitRequest>(sent.requests.front()))
+      (void)co_await runtime::sleep_for(ranges_.executor(), std::chrono::seconds(3));
+  };
+  client_ = make_client(1, &hooked_);
+  auto t = client_->begin({});
+  t->begin_statement();
+  ReadOptions locking;
+  locking.lock = LockMode::kShared;  // chooses no anchor
+  ASSERT_TRUE(run(t->get({key_of(7)}, locking)).ok());
+  auto u = client_->begin({.isolation = Isolation::kReadCommitted});
+  u->begin_statement();
+  locking.lock = LockMode::kExclusive;
+  auto w = client_->begin({});
+  ASSERT_TRUE(write(*w, 7, 13, "w", std::nullopt).ok());
+  int ended = 0;
+  runtime::TaskScope scope(ranges_.executor());
+  const auto start = [&](auto task) {
+    scope.spawn([](decltype(task) waiting, int* count) -> Task<void> {
+      (void)co_await std::move(waiting);
+      ++*count;
+    }(std::move(task), &ended));
+    ranges_.world().run_for(std::chrono::milliseconds(100));
+  };
+  start(u->get({key_of(7)}, locking));  // the lock is waited for, so it stays as the run's
+  ASSERT_TRUE(load(*t, 0, 300, "a").ok());
+  start(w->commit());  // its run meets that lock
+  ASSERT_TRUE(run(t->commit()).ok());
+  ASSERT_TRUE(ranges_.world().run_until([&] { return ended == 1; }, std::chrono::minutes(1)));
+  run(u->rollback());
+  ASSERT_TRUE(ranges_.world().run_until([&] { return ended == 2; }, std::chrono::minutes(1)));
+  settle();
+  EXPECT_EQ(others_see(), "ax294 wx6 ");
+}
+
+// Snapshots and splits go by the record's key, which is longer than the anchor.
+TEST_F(BulkTest, its_record_lies_in_the_anchors_range_after_a_lock_on_a_prefix_of_a_split_key) {
+  const auto load_after = [&](auto lock) {
+    for (int n = 0; n < 10; ++n) {
+      auto t = client_->begin({});
+      t->begin_statement();
+      ASSERT_TRUE(run(lock(*t)).ok());
+      ASSERT_TRUE(load(*t, 0, 100, "a").ok());
+      run(t->rollback());
+      settle();
+    }
+  };
+  ReadOptions get;
+  ScanOptions scan;
+  get.lock = scan.lock = LockMode::kExclusive;
+  scan.span = {"k", "l"};
+  KeySpan rest;
+  load_after([&](Transaction& t) { return t.get({"k"}, get); });
+  load_after([&](Transaction& t) { return t.scan(scan, &rest); });
+  static const VersionGate kOld;
+  gate_ = &kOld;
+  client_ = make_client(1);
+  load_after([&](Transaction& t) { return t.scan(scan, &rest); });
+
+  const auto& records = ranges_.engine().plains(storage::Keyspace::kTxnRecord);
+  ASSERT_EQ(records.size(), 30u);
+  for (const auto& [key, record] : records) {
+    Bytes anchor;
+    TxnId txn;
+    ASSERT_TRUE(range::parse_txn_record_key(key, anchor, txn));
+    EXPECT_EQ(ranges_.index_of(key), ranges_.index_of(anchor)) << escape_bytes(key);
+  }
+}
+
+TEST_F(BulkTest, a_split_key_is_not_shortened_into_a_run) {
+  const Bytes prefix = "bb" + Bytes(5'000, '\0');  // too long for the directory
+  auto t = client_->begin({});
+  for (const Bytes& last : {prefix + "1", prefix + "2"}) {
+    t->begin_statement();
+    if (runs() == 0) {
+      ASSERT_TRUE(t->put("ba", "v", range::kAllColumns, Timestamp()).ok());
+    }
+    ASSERT_TRUE(t->put(last, "v", range::kAllColumns, Timestamp()).ok());
+    ASSERT_TRUE(run(t->relieve()).ok());
+  }
+  ASSERT_EQ(runs(), 2u);
+  std::vector<Bytes> split_at;
+  ranges_.replica(0).on_split = [&](range::SplitRequest split) { split_at.push_back(split.at); };
+  for (const Bytes& at : {prefix + "2", Bytes("c")}) {
+    range::BatchRequest batch;
+    batch.requests.emplace_back(range::SplitRequest{at, RangeId()});
+    (void)run(ranges_.serve(at, std::move(batch), {}));
+  }
+  EXPECT_EQ(split_at, std::vector<Bytes>{"c"});
+  run(t->rollback());
+  settle();
 }
 
 TEST_F(BulkTest, what_a_dead_coordinator_left_is_dropped_by_whoever_meets_it) {

@@ -3,6 +3,7 @@
 
 #include "base/mark.h"
 #include "base/memory.h"
+#include "base/ordered_encoding.h"
 #include "range/keys.h"
 #include "range/large_gets.h"
 #include "txn/interleaved_reads.h"
@@ -199,6 +200,19 @@ void TransactionImpl::note_lock_sent(RangeId range, const KeySpan& range_span, B
     if (known == range && span.contains(range_span)) return;
   }
   locked_ranges_.emplace_back(range, range_span);
+}
+
+// Below cluster version 4 runs keep the first lock's anchor. A scan's start may be a prefix of a
+// split key: the record's longer key would lie in another range (safety: true-anchor). With the id
+// behind it, it is the prefix of no key.
+void TransactionImpl::note_scan_lock_sent(RangeId range, const KeySpan& range_span, BytesView start,
+                                          LockMode lock) {
+  Bytes anchor;
+  if (is_exclusive(lock) && channel_.header.anchor.empty()) {
+    anchor.reserve(start.size() + sizeof(uint64_t));
+    put_ordered_u64(channel_.header.id.high, anchor.append(start));
+  }
+  note_lock_sent(range, range_span, anchor, lock);
 }
 
 Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOptions& options) {
@@ -595,7 +609,7 @@ Task<Result<RowSet>> TransactionImpl::scan_range(ScanOptions options, KeySpan* r
     if (!target.ok()) co_return target.status();
     KeySpan here = clip(options.span, target->span);
     if (options.lock != LockMode::kNone) {
-      note_lock_sent(target->id, target->span, here.start, options.lock);
+      note_scan_lock_sent(target->id, target->span, here.start, options.lock);
       log_lock(here);
     }
     Timestamp at = channel_.header.read_ts;
@@ -673,7 +687,8 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
     scan_.span.end = local.descriptor->span.end;
   }
   if (takes_lock(options)) {
-    note_lock_sent(local.descriptor->id, local.descriptor->span, scan_.span.start, options.lock);
+    note_scan_lock_sent(local.descriptor->id, local.descriptor->span, scan_.span.start,
+                        options.lock);
     log_lock(scan_.span);
   }
   scan_.reverse = options.reverse;

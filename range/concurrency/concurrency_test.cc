@@ -231,13 +231,38 @@ TEST(LockTable, a_lock_that_others_wait_for_stays_when_a_run_makes_it_good) {
   ASSERT_TRUE(w.locks.try_lock("a", txn(1), kX));
   ASSERT_TRUE(w.locks.try_lock("k", txn(1), kX));
   w.start("two", 2, kX);
-  w.locks.release_where("a", "k", txn(1).id, [](BytesView) { return true; });
+  w.locks.release_where("a", "k", txn(1), [](BytesView) { return true; });
   w.settle();
   EXPECT_EQ(w.locks.to_string(), "k: [T1 exclusive staged] <- T2 exclusive\n");
   w.locks.check_invariants();
   w.locks.release_all(txn(1).id, true);
   w.settle();
   EXPECT_EQ(w.done["two"], "ok");
+}
+
+TxnHeader anchored(uint64_t n, Bytes anchor) {
+  TxnHeader h = txn(n);
+  h.anchor = std::move(anchor);
+  return h;
+}
+
+TEST(LockTable, a_lock_that_a_run_makes_good_names_the_runs_anchor) {
+  LockWorld w;
+  ASSERT_TRUE(w.locks.try_lock("k", txn(1), kX));
+  w.start("two", 2, kX);
+  w.locks.release_where("a", "k", anchored(1, "a"), [](BytesView) { return true; });
+  EXPECT_EQ(w.locks.staged_holders("k", txn(2).id).at(0).anchor, "a");
+}
+
+TEST(LockTable, a_request_that_is_granted_late_leaves_a_staged_lock_its_anchor) {
+  LockWorld w;
+  ASSERT_TRUE(w.locks.try_lock("k", txn(2), kX));
+  w.start("one", 1, kX);
+  w.locks.add_staged("k", anchored(1, "a"));
+  w.locks.release("k", txn(2).id);
+  w.settle();
+  ASSERT_EQ(w.done["one"], "ok");
+  EXPECT_EQ(w.locks.staged_holders("k", txn(3).id).at(0).anchor, "a");
 }
 
 TEST(LockTable, a_deadlock_costs_its_youngest) {

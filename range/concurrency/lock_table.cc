@@ -121,8 +121,9 @@ LockTable::Lock& LockTable::make(BytesView key) {
 void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool staged) {
   if (Holder* own = lock.find(txn.id)) {
     own->modes.add(mode, txn.own.upto);
+    // A request from before the staging may name another anchor, or none (safety: true-anchor).
+    if (staged || !own->staged) own->txn = txn;
     own->staged |= staged;
-    own->txn = txn;
     return;
   }
   lock.holders.push_back({txn, HeldModes(mode, txn.own.upto), staged});
@@ -360,22 +361,23 @@ void LockTable::let_go(const std::vector<Lock*>& locks, const TxnId& txn) {
   }
 }
 
-void LockTable::release_where(BytesView first, BytesView last, const TxnId& txn,
+void LockTable::release_where(BytesView first, BytesView last, const TxnHeader& txn,
                               const std::function<bool(BytesView)>& gone) {
-  if (!held_.contains(txn)) return;
+  if (!held_.contains(txn.id)) return;
   std::vector<Lock*> dropped;
   for (auto it = locks_.lower_bound(first); it != locks_.end() && it->first <= last; ++it) {
     Lock& lock = it->second;
-    Holder* own = lock.find(txn);
+    Holder* own = lock.find(txn.id);
     if (own == nullptr || own->staged || !gone(lock.key)) continue;
     if (lock.queue.empty()) {
       dropped.push_back(&lock);
     } else {
       MARK("range: a lock that a run makes good is waited for");
       own->staged = true;
+      own->txn = txn;  // the lock may be older than the anchor (safety: true-anchor)
     }
   }
-  release_these(dropped, txn);
+  release_these(dropped, txn.id);
 }
 
 void LockTable::release_these(const std::vector<Lock*>& locks, const TxnId& txn) {

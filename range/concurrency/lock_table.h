@@ -55,7 +55,8 @@ class LockTable {
   const TxnHeader* blocker(BytesView key, const TxnId& txn, LockMode mode) const;
   // The mode in which the transaction writes the row: the one it has locked it in.
   LockMode write_mode(BytesView key, const TxnId& txn) const;
-  // The staged transactions among those that hold the key against `txn`.
+  // The staged transactions among those that hold the key against `txn`, each with its record's
+  // anchor.
   std::vector<TxnHeader> staged_holders(BytesView key, const TxnId& txn) const;
 
   // What a transaction that holds something here said of itself; nullptr: it holds nothing.
@@ -87,7 +88,7 @@ class LockTable {
   // What the transaction holds in [first, last] and `gone` names, since a run of its stands for it
   // now; not what stands for intents. Where others wait it stays, as the run's: they would be
   // granted it, and who holds a lock looks no further.
-  void release_where(BytesView first, BytesView last, const TxnId& txn,
+  void release_where(BytesView first, BytesView last, const TxnHeader& txn,
                      const std::function<bool(BytesView)>& gone);
   // The first key in [first, last] that somebody else holds and `wanted` names.
   std::optional<Bytes> held_by_others(BytesView first, BytesView last, const TxnId& txn,

@@ -22,6 +22,7 @@ constexpr size_t kSweepMax = 1'000, kSweptMax = 64;
 
 IntentResolver::Resolution& IntentResolver::start(const TxnId& txn, const Bytes& anchor,
                                                   const Bytes& key) {
+  CHECK_RULE("true-anchor", lease_.planted, !anchor.empty());
   auto [it, fresh] = resolutions_.try_emplace(txn, lease_.executor);
   Resolution& resolution = it->second;
   resolution.anchor = anchor;

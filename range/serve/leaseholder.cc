@@ -7,6 +7,7 @@
 #include "range/check_rule.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/runs.h"
+#include "range/keys.h"
 #include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
@@ -491,7 +492,7 @@ void LeaseholderImpl::take_runs_effect(ServedBatch& batch) {
     if (lay == nullptr) continue;
     auto body = storage::RunReader::open(lay->body);
     if (!body.ok()) continue;
-    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn.id,
+    lease_.state.locks.release_where(lay->first, lay->last, batch.request.txn,
                                      [&](BytesView key) { return body->find(key).has_value(); });
   }
   if (!effects.runs_ended) return;
@@ -508,6 +509,8 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
       lease_.context.engine().span_stats(span).bytes < lease_.state.runs.bytes();
   if (wanted.empty() && (at.empty() || mostly_runs || lease_.state.runs.crossed_by(at)))
     at = lease_.state.runs.middle(span);
+  // The replica would shorten it too, and perhaps into a run.
+  at = keys::split_point(std::move(at), lease_.context.key_bytes_max());
   return lease_.state.runs.crossed_by(at) ? Bytes() : at;
 }
 

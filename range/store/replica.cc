@@ -92,6 +92,10 @@ bool Replica::may_be_active(Version version) const {
   return store_.cluster().version().gate().may_be_active(version);
 }
 
+size_t Replica::key_bytes_max() const {
+  return keys::written_bytes_max(&store_.cluster().version().gate());
+}
+
 // A node of release 0.2 does not ask again, so it gets all that surely fits into a frame.
 size_t Replica::get_bytes_max() const {
   if (store_.cluster().version().gate().active(Version::kThirdRelease)) return limits().get_bytes;
@@ -500,8 +504,7 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   if (const BytesView prefix = keys::through_prefix(at);
       request.at.empty() && !prefix.empty() && prefix > before.span.start)
     at.resize(prefix.size());
-  at =
-      keys::split_point(std::move(at), keys::written_bytes_max(&store_.cluster().version().gate()));
+  at = keys::split_point(std::move(at), key_bytes_max());
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }

@@ -72,6 +72,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
   bool may_be_active(Version version) const override;
+  size_t key_bytes_max() const override;
   size_t get_bytes_max() const override;
   Status check_write_room(size_t bytes) const override;
   Timestamp gc_threshold() const override { return gc_.threshold; }

@@ -64,5 +64,29 @@ expect "$(insist 2 "DELETE FROM t WHERE n % 2 = 1 AND n < 99")" "" "delete"
 restart_all
 look "after deletes" 2
 expect "$(insist 1 "SELECT count(*) FROM child")" 24 "cascade"
+
+# A lock on a long key names no anchor. A load that met it took its holder, a large transaction, for aborted.
+awaits_lock() {
+  for _ in $(seq "$(within 300)"); do
+    [ "$(sql 1 "SELECT count(*) FROM pg_locks WHERE NOT granted")" -gt 0 ] && return
+    sleep 0.1
+  done
+  fail "the load does not wait"
+}
+large() { echo "SELECT '$1' || g, repeat('v', 1000) FROM generate_series(1, 20000) g"; }
+expect "$(insist 1 "CREATE TABLE met (k text PRIMARY KEY, v text); INSERT INTO met VALUES ($(key 1), 'old')")" "" "a row to wait for"
+coproc holder { psql -XqAt -h 127.0.0.1 -p "$(sql_port 1)" -U postgres 2>&1; }
+hold() { echo "$1; SELECT 'done';" >&"${holder[1]}" && read -r -u "${holder[0]}" said && expect "$said" "done" "${1:0:30}"; }
+hold "BEGIN; UPDATE met SET v = 'new' WHERE k = $(key 1)"
+sql 1 "COPY met FROM STDIN" < <(sql 2 "COPY ($(large z) UNION ALL SELECT $(key 1), 'v') TO STDOUT") >/dev/null &
+load=$!
+awaits_lock
+hold "INSERT INTO met $(large a)"
+# Until the load has asked again.
+hold "DO 'BEGIN PERFORM pg_sleep(12); END'; COMMIT"
+wait $load
+echo '\q' >&"${holder[1]}"
+expect "$(insist 2 "SELECT count(*), count(*) FILTER (WHERE v = 'new') FROM met")" "20001|1" "a large transaction that others waited for"
+
 grep "exceeds the maximum" "$cluster_dir"/n?.log && fail "a range is not in the directory"
 echo "long_keys: passed"
