@@ -5,7 +5,7 @@
 #   cmake --preset planted && ninja -C build/planted quorate
 #   tests/long/planted.sh --jobs 2
 # What is known stands in the results file: a run that was stopped goes on where it stopped. Ends with 1 where a plant
-# was not shown.
+# was not shown. A seed that fails without the plant too does not show it: that is a fault of the product.
 set -u
 usage() {
   echo "usage: planted.sh [--jobs N] [--results FILE] [--list FILE] [PLANT...]"
@@ -64,6 +64,11 @@ try() {
   esac
   runs=$(sed -nE 's/^([0-9]+) runs, .*/\1/p' "$out" | tail -1)
   [ -n "$seed" ] && [ -n "$runs" ] || { echo "$plant: the campaign's end is missing:"; tail -3 "$out"; return; }
+  # shellcheck disable=SC2086
+  if [ "$seed" != - ] && ! "$quorate" sim --seed "$seed" --scenario $workload --no-timeline >"$out" 2>&1; then
+    echo "$plant: --seed $seed --scenario $workload FAILS WITHOUT THE PLANT: $(seen_as "$out")"
+    return
+  fi
   printf '%s\t%s\t%s\t%s\t%s\n' "$plant" "$workload" "$seed" "$runs" "$kind" >>"$results"
   rm -f "$out"
 }
