@@ -140,8 +140,8 @@ Verdict meet_later_version(Evaluation& e, const GetView& request, BytesView key,
     return give_row(e, rows, key, (*seen)->value, (*seen)->ts);
   }
   if (e.txn.isolation == Isolation::kRepeatableRead) {
-    // Who locks the key with or without a row, and needs none of its values, takes a newer row too.
-    const bool any_row = request.scope == LockScope::kAll && request.free_slots == kAllColumns;
+    // Who expects no row of its snapshot there, and needs none of its values, takes a newer one too.
+    const bool any_row = request.scope != LockScope::kPresent && request.free_slots == kAllColumns;
     if (any_row && !newest.deleted) return Verdict::kDone;
     MARK("range: a locked row is newer than the snapshot");
     return e.fail_at(key, concurrent_update(key, newest.deleted ? "delete" : "update"));

@@ -126,7 +126,7 @@ class WriteOperator : public Operator {
     co_return Status();
   }
 
-  std::vector<std::vector<Datum>> to_check_;  // of this batch: see TableWrite::view_checks
+  std::vector<std::vector<Datum>> to_check_;   // of this batch: see TableWrite::view_checks
   std::vector<std::vector<Datum>> to_return_;  // of this batch, where RETURNING may have to wait
   uint64_t position_ = 0;
   bool at_cursor_ = !node_.cursor.keys.empty();  // and its row has not been checked
@@ -238,6 +238,12 @@ class Insert : public WriteOperator {
     return hit;
   }
 
+  // As in PostgreSQL, REPEATABLE READ does not skip a row for one that it can't see.
+  bool is_above_snapshot(const IndexEntry& taken) const {
+    return context_.txn->isolation() == txn::Isolation::kRepeatableRead &&
+           taken.base > context_.txn->read_timestamp();
+  }
+
   // True when the row met another one and ON CONFLICT has dealt with it.
   runtime::Task<Result<bool>> settle_conflict(NewRow& row) {
     const PlanNode::Conflict& on = *node_.conflict;
@@ -251,6 +257,7 @@ class Insert : public WriteOperator {
         CO_RETURN_IF_ERROR(co_await writer_.probe_row(&row));
         continue;
       }
+      if (on.do_nothing && is_above_snapshot(*hit)) break;
       if (on.do_nothing) co_return true;
       if (writer_.written_here(hit->key)) co_return affected_twice();
       // A secondary key counts only if it is found while its row is locked.

@@ -80,7 +80,8 @@ runtime::Task<Status> RowWriter::probe(std::vector<NewRow>* rows, txn::LockMode 
   } else if (has_fine_locks(context_)) {
     options.scope = txn::LockScope::kAbsent;
     options.stored = write_.codec->stored_columns();
-    options.columns = ~options.stored;  // only that the key exists
+    options.columns = ~options.stored;                      // only that the key exists
+    if (!updates) options.free_slots = range::kAllColumns;  // also in a row above the snapshot
   }
   CO_RETURN_IF_ERROR(co_await read_entries(&entries, options));
   if (updates || options.scope != txn::LockScope::kAbsent) co_return Status();

@@ -231,6 +231,30 @@ def taken_keys_wait_for_their_rows(a, b, c):
                 same(b("COMMIT"), "ROLLBACK" if answer == "23505" else "COMMIT")
 
 
+def key_taken_after_the_snapshot(a, b, c):
+    for statement, answer in (
+            ("INSERT INTO tag VALUES (8, 'z')", "23505"), ("INSERT INTO tag VALUES (9, 'q')", "23505"),
+            ("UPDATE tag SET name = 'q' WHERE id = 2", "23505"), ("UPDATE tag SET id = 8 WHERE id = 2", "23505"),
+            ("INSERT INTO day VALUES (12)", "23505"),
+            ("INSERT INTO tag VALUES (8, 'z') ON CONFLICT DO NOTHING", "40001"),
+            ("INSERT INTO tag VALUES (9, 'q') ON CONFLICT (name) DO UPDATE SET n = 1", "40001")):
+        run(observer, ROWS)
+        run(b, "BEGIN; SELECT FROM tag; SELECT FROM day; SAVEPOINT s")
+        run(a, "INSERT INTO tag VALUES (8, 'q'); INSERT INTO day VALUES (12)")
+        same((statement, b(statement)), (statement, answer))
+        run(b, "ROLLBACK TO s")
+        same(ids(b, "SELECT id FROM tag ORDER BY id"), "123")
+        same(b("COMMIT"), "COMMIT")
+    # The key is taken while the statement waits for another one.
+    run(observer, ROWS)
+    run(c, "BEGIN; INSERT INTO tag VALUES (9, 'z')")
+    run(b, "BEGIN; SELECT FROM tag")
+    waits(b, "INSERT INTO tag VALUES (9, 'q') ON CONFLICT (name) DO NOTHING")
+    run(a, "INSERT INTO tag VALUES (8, 'q')")
+    run(c, "ROLLBACK")
+    same(b.result(), "40001")
+
+
 def upsert_follows_its_key(a, b, c):
     run(a, "BEGIN; UPDATE tag SET name = 'z' WHERE id = 1; UPDATE tag SET name = 'a' WHERE id = 2")
     waits(b, "INSERT INTO tag VALUES (9, 'a') ON CONFLICT (name) DO UPDATE SET n = 8 RETURNING id")
@@ -407,6 +431,7 @@ def connect(number, level):
 
 CASES = {
     key_share_ignores_other_columns: LEVELS, key_share_sees_changed_keys: [RR], parent_may_change: [RC, RR],
+    key_taken_after_the_snapshot: [RR],
     later_rows_are_not_locked: [RR], missing_rows_are_not_locked: [RC], compatible_locks_pass_the_queue: [RC],
     upsert_lets_children_in: [RC], taken_keys_wait_for_their_rows: [RC], upsert_follows_its_key: [RC],
     key_of_a_waited_insert_is_not_locked: [RC], parent_waits_for_its_child: [RC], parent_in_another_partition: [RC],
