@@ -35,6 +35,10 @@ Status client_gone() {
                 "connection to client lost");
 }
 
+Status outcome_of_read(Status s, const CancelToken& token) {
+  return s.ok() || token.cancelled() ? std::move(s) : client_gone();
+}
+
 Status reserve_bytes(size_t size, Bytes* buffer) {
   return within_limits(AllocationLimit::kAnySize, [&] {
     buffer->reserve(size);
@@ -225,16 +229,16 @@ Task<Status> Connection::fill(CancelToken token) {
   }
   if (!ahead_error_.ok()) co_return ahead_error_;
   Status s = co_await stream_->read(in_, kReadBytes, token);
-  if (!s.ok() && !token.cancelled()) s = client_gone();
-  co_return s;
+  co_return outcome_of_read(std::move(s), token);
 }
 
 // Until something has come, once what the client waits for has left. False: the client is gone. One
-// that may not be idle for ever is told so (FATAL).
+// that may not be idle for ever is told so (FATAL). Each round trip passes here, so it awaits the
+// stream itself where it can: a coroutine in between costs a point read about 1 %.
 Task<Result<bool>> Connection::more_input() {
   if (flush_wanted_) {
-    Status s = co_await write_out();
-    if (!s.ok()) co_return false;
+    const Status s = co_await begin_write();
+    if (!end_write(s).ok()) co_return false;
   }
   if (ending_) co_return false;
   in_.erase(0, in_at_);
@@ -246,9 +250,15 @@ Task<Result<bool>> Connection::more_input() {
     timer = env_.executor->schedule_after(limit, [this] { leave_.cancel(session_->idle_error()); });
   }
   waiting_ = true;
-  Task<Status> input =
-      session_->is_listening() ? fill_listening(leave_.token()) : fill(leave_.token());
+  const CancelToken token = leave_.token();
+  const bool listens = session_->is_listening();
+  const bool direct =
+      !listens && !reading_ahead_ && ahead_.empty() && ahead_error_.ok() && in_.size() < kReadBytes;
+  Task<Status> input = direct    ? stream_->read(in_, kReadBytes, token)
+                       : listens ? fill_listening(token)
+                                 : fill(token);
   Status s = co_await input;
+  if (direct) s = outcome_of_read(std::move(s), token);
   waiting_ = false;
   if (in_.size() < kPipelineBytes) slices_.rested();
   if (timer != 0) env_.executor->cancel_timer(timer);
@@ -283,16 +293,22 @@ Task<Status> Connection::fill_listening(CancelToken token) {
 }
 
 Task<Status> Connection::write_out() {
+  const Status s = co_await begin_write();
+  co_return end_write(s);
+}
+
+Task<Status> Connection::begin_write() {
   flush_wanted_ = false;
-  Status s = co_await stream_->write(out_, CancelToken());
+  return stream_->write(out_, CancelToken());
+}
+
+Status Connection::end_write(const Status& outcome) {
   left_bytes_ += out_.size();
   out_.clear();
   if (out_.capacity() > kKeptBytesMax) out_.shrink_to_fit();
-  if (!s.ok()) {
-    ending_ = true;
-    co_return client_gone();
-  }
-  co_return Status();
+  if (outcome.ok()) return Status();
+  ending_ = true;
+  return client_gone();
 }
 
 // --- messages ---

@@ -119,6 +119,9 @@ class Connection final : private sql::ResultSink {
   runtime::Task<Status> fill(runtime::CancelToken token);
   runtime::Task<void> read_ahead();
   runtime::Task<Status> write_out();
+  // Its two halves.
+  runtime::Task<Status> begin_write();
+  Status end_write(const Status& outcome);
 
   // --- sql::ResultSink ---
   void describe(const sql::ResultShape& shape) override;

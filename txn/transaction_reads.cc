@@ -319,15 +319,18 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
   for (const Bytes& key : keys) {
     if (too_long(key, channel_.node().options.gate)) return false;
   }
-  if (buffer_.empty()) return try_get_in_range(keys, options, out);
+  const auto is_own = [this](const Bytes& key) {
+    return buffer_.find(key, buffer_.statement()) != nullptr;
+  };
+  if (buffer_.empty() || std::ranges::none_of(keys, is_own))
+    return try_get_in_range(keys, options, out);
   std::vector<Bytes> others;
   for (const Bytes& key : keys) {
-    if (buffer_.find(key, buffer_.statement()) == nullptr)
+    if (!is_own(key))
       others.push_back(key);
     else if (needs_stronger_lock(key, options))
       return false;
   }
-  if (others.size() == keys.size()) return try_get_in_range(keys, options, out);
   RowSet stored;
   if (!others.empty() && !try_get_in_range(others, options, &stored)) return false;
   out->clear();

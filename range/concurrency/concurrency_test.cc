@@ -341,6 +341,26 @@ TEST(TimestampCache, never_answers_below_a_read_that_counts) {
   }
 }
 
+// Spans are first compared by 8 bytes: keys end before, at and after that length.
+TEST(TimestampCache, a_span_pushes_exactly_its_keys) {
+  std::vector<Bytes> keys;
+  for (const size_t length : {0, 6, 7, 8})
+    for (const char fill : {'\0', 'k', '\xff'})
+      for (const Bytes& rest : {Bytes(), Bytes(1, '\0'), Bytes("a"), Bytes("\x80z"), Bytes("\xff")})
+        keys.push_back(Bytes(length, fill) + rest);
+  for (const Bytes& start : keys) {
+    for (const Bytes& end : keys) {
+      const KeySpan span{start, end};
+      TimestampCache cache(ts(1));
+      cache.add(span, ts(10), 1, txn(1).id);
+      for (const Bytes& key : keys) {
+        ASSERT_EQ(cache.floor(key, 1, txn(2).id), ts(span.contains(key) ? 10 : 1))
+            << escape_bytes(key) << " and " << span.to_string();
+      }
+    }
+  }
+}
+
 TEST(TimestampCache, own_reads_and_other_columns_do_not_push) {
   TimestampCache cache(ts(1));
   cache.add(BytesView("k"), ts(10), 1, txn(1).id);

@@ -11,8 +11,9 @@ struct Latches::Group {
   TxnId txn;
   NodeId coordinator;
   std::vector<Latch> latches;
-  std::vector<Group*> blockers;  // earlier ones that are waited for
-  std::vector<Group*> blocked;   // later ones that wait for this one
+  std::vector<std::set<Entry, PointOrder>::iterator> points;  // its entries in `points_`
+  std::vector<Group*> blockers;                               // earlier ones that are waited for
+  std::vector<Group*> blocked;                                // later ones that wait for this one
   runtime::WaitList wake;
   bool keep = false;
   bool listed = false;
@@ -158,9 +159,10 @@ Latches::Guard Latches::enqueue(std::vector<Latch> latches, TxnId txn, NodeId co
       e.group->blocked.push_back(group.get());
     });
   }
+  group->points.reserve(group->latches.size());
   for (const Latch& latch : group->latches) {
     if (latch.point)
-      points_.insert({&latch, group.get()});
+      group->points.push_back(points_.insert(points_.end(), {&latch, group.get()}));
     else
       spans_.push_back({&latch, group.get()});
   }
@@ -208,9 +210,8 @@ void Latches::raise(Guard& guard, Timestamp ts) {
 
 void Latches::remove(Group& group) {
   if (!group.listed) return;
-  for (const Latch& latch : group.latches) {
-    if (latch.point) CHECK(points_.erase({&latch, &group}) == 1);
-  }
+  for (const auto& entry : group.points) points_.erase(entry);
+  group.points.clear();
   std::erase_if(spans_, [&](const Entry& e) { return e.group == &group; });
   for (Group* blocker : group.blockers) erase_one(blocker->blocked, &group);
   group.blockers.clear();

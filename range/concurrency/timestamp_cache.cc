@@ -1,6 +1,7 @@
 #include "range/concurrency/timestamp_cache.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/limits.h"
 #include "base/mark.h"
@@ -9,7 +10,15 @@ namespace quorate::range {
 
 namespace {
 constexpr size_t kFirstSlots = 16;
+
+// Ordered as the keys are, or equal.
+uint64_t head_of(BytesView key) {
+  uint64_t head = 0;
+  for (size_t i = 0; i < 8; ++i)
+    head = head << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
+  return head;
 }
+}  // namespace
 
 TimestampCache::TimestampCache(Timestamp low_water) : low_water_(low_water), slots_(kFirstSlots) {}
 
@@ -73,6 +82,12 @@ void TimestampCache::add(const KeySpan& span, Timestamp ts, ColumnSet columns, c
   if (spans_.size() >= limits::kTimestampCacheSpansMax) merge_oldest_spans();
   Interval interval{span, {}};
   interval.mark.add(ts, columns, tag_of(txn));
+  add_interval(std::move(interval));
+}
+
+void TimestampCache::add_interval(Interval interval) {
+  const KeySpan& span = interval.span;
+  bounds_.push_back({head_of(span.start), span.end.empty() ? ~uint64_t{0} : head_of(span.end)});
   spans_.push_back(std::move(interval));
 }
 
@@ -80,12 +95,16 @@ Timestamp TimestampCache::floor(BytesView key, ColumnSet columns, const TxnId& t
   const uint64_t writer = tag_of(txn);
   Timestamp floor = low_water_;
   const Slot& slot = slots_[hash_of(key) & (slots_.size() - 1)];
-  for (const Mark& m : slot.marks) {
-    if ((m.columns & columns) != 0) floor.forward(m.floor(writer));
-  }
-  for (const Interval& i : spans_) {
+  __builtin_prefetch(&slot);  // seldom in the processor's cache: it comes while spans are looked at
+  const uint64_t head = head_of(key);
+  for (size_t at = 0; at < bounds_.size(); ++at) {
+    if (head < bounds_[at].low || head > bounds_[at].high) continue;
+    const Interval& i = spans_[at];
     if (i.mark.newest <= floor || (i.mark.columns & columns) == 0) continue;
     if (i.mark.floor(writer) > floor && i.span.contains(key)) floor = i.mark.floor(writer);
+  }
+  for (const Mark& m : slot.marks) {
+    if ((m.columns & columns) != 0) floor.forward(m.floor(writer));
   }
   return floor;
 }
@@ -130,8 +149,11 @@ void TimestampCache::merge_oldest_spans() {
     hull.mark.add(other.mark.newest, other.mark.columns, other.mark.tag);
     hull.mark.others.forward(other.mark.others);
   }
-  spans_.erase(spans_.begin(), spans_.begin() + static_cast<ptrdiff_t>(half));
-  spans_.push_back(std::move(hull));
+  std::vector<Interval> all = std::exchange(spans_, {});
+  spans_.reserve(all.size());
+  bounds_.clear();
+  for (size_t i = half; i < all.size(); ++i) add_interval(std::move(all[i]));
+  add_interval(std::move(hull));
 }
 
 }  // namespace quorate::range

@@ -53,15 +53,21 @@ class TimestampCache {
     KeySpan span;
     Mark mark;
   };
+  // The first 8 bytes of a span's ends, as numbers. They tell most keys of other indexes apart.
+  struct Bounds {
+    uint64_t low, high;
+  };
   static uint64_t tag_of(const TxnId& txn) { return txn.low; }
   static uint64_t hash_of(BytesView key);
   void grow();
+  void add_interval(Interval interval);
   void merge_oldest_spans();
 
   Timestamp low_water_;
   std::vector<Slot> slots_;  // a power of two
   size_t adds_since_growth_ = 0;
   std::vector<Interval> spans_;
+  std::vector<Bounds> bounds_;  // of each of them
 };
 
 }  // namespace quorate::range

@@ -226,6 +226,13 @@ Verdict passing_get(Evaluation& e, BytesView key, const GetView& request, RowSet
   return plain_get(e, key, request, rows);
 }
 
+// Rows that are asked for together are often of one size. Large answers grow as they go.
+void reserve_like_first(RowSet& rows, size_t count) {
+  constexpr size_t kReservedBytesMax = 16u << 10;
+  if (const size_t bytes = count * rows.bytes(); bytes <= kReservedBytesMax)
+    rows.reserve(count, bytes);
+}
+
 }  // namespace
 
 Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
@@ -233,6 +240,7 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out) {
   out.floor = Timestamp();
   for (size_t at = 0; at < request.keys.size(); ++at) {
     if (at > 0 && out.rows.bytes() > e.context.get_bytes_max()) return e.fail(get_too_large());
+    if (at == 1) reserve_like_first(out.rows, request.keys.size());
     const Bytes& key = request.keys[at];
     Verdict v = request.lock == LockMode::kNone     ? plain_get(e, key, request, out.rows)
                 : request.wait == WaitPolicy::kPass ? passing_get(e, key, request, out.rows)

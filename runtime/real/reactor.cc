@@ -164,6 +164,7 @@ void Reactor::adopt() {
 
 void Reactor::run() {
   adopt();
+  since_ = now();
   while (!stopping_.load(std::memory_order_acquire)) {
     turn();
     if (ready_.empty()) {
@@ -223,12 +224,12 @@ Duration Reactor::until_next_timer() {
 bool Reactor::poll(Duration timeout) {
   poller_->wait(timeout);
   sleeping_.store(false, std::memory_order_relaxed);
+  since_ = now();
   if (!poller_->has_events()) return false;
-  Instant since = now();
   hold();
   poller_->dispatch();
   let_go();
-  check_stall(since, "input from sockets");
+  check_stall("input from sockets");
   return true;
 }
 
@@ -243,9 +244,7 @@ void Reactor::take_remote() {
 }
 
 void Reactor::run_timers() {
-  if (heap_.empty()) return;
-  Instant since = now();
-  const Instant due = since;
+  const Instant due = since_;
   while (!heap_.empty() && heap_.front().when <= due) {
     TimerId id = heap_.front().id;
     std::pop_heap(heap_.begin(), heap_.end());
@@ -259,15 +258,14 @@ void Reactor::run_timers() {
     work = nullptr;
     let_go();
     steps_.add();
-    check_stall(since, "a timer");
+    check_stall("a timer");
   }
 }
 
 void Reactor::run_steps() {
   size_t steps = 0;
-  Instant since = now();
-  const Instant end = since + kTurnMax;
-  while (!ready_.empty() && steps < kStepsPerTurnMax && since < end &&
+  const Instant end = since_ + kTurnMax;
+  while (!ready_.empty() && steps < kStepsPerTurnMax && since_ < end &&
          !stopping_.load(std::memory_order_acquire)) {
     running_.swap(ready_);
     for (running_at_ = 0; running_at_ < running_.size();) {
@@ -281,7 +279,7 @@ void Reactor::run_steps() {
       }
       let_go();
       ++steps;
-      check_stall(since, "a step");
+      check_stall("a step");
     }
     running_.clear();
     running_at_ = 0;
@@ -290,10 +288,9 @@ void Reactor::run_steps() {
   steps_.add(steps);
 }
 
-void Reactor::check_stall(Instant& since, const char* what) {
-  Instant end = now();
-  Duration took = end - since;
-  since = end;
+void Reactor::check_stall(const char* what) {
+  const Instant end = now();
+  const Duration took = end - std::exchange(since_, end);
   Duration computed{0};
   if (end - cpu_read_at_ >= kCpuReadInterval) {
     const Duration before = std::exchange(cpu_read_, cpu_time_of_thread());

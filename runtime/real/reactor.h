@@ -98,7 +98,7 @@ class Reactor : public Executor, public LongWork {
   void take_remote();
   void run_timers();
   void run_steps();
-  void check_stall(Instant& since, const char* what);
+  void check_stall(const char* what);
   void wake();
   void hold();
   void let_go();
@@ -107,6 +107,7 @@ class Reactor : public Executor, public LongWork {
   Logger log_;
   const ReactorOptions options_;
   Counter &wakes_, &steps_, &stalls_, &remote_posts_, &allocations_, &long_steps_;
+  Instant since_;  // the end of the last poll, timer or step: the clock is read once between two
   Instant cpu_read_at_;
   Duration cpu_read_{0};  // of this thread
   uint64_t allocations_counted_ = 0;

@@ -62,6 +62,13 @@ struct IndexLayout {
   std::vector<bool> in_value;     // by row position: whether `extra` has it
   bool unique = false, nulls_distinct = true;
   std::string name;
+
+  // With room for columns of integers, so that most keys are allocated once.
+  void begin_key(Bytes* key) const {
+    key->clear();
+    key->reserve(prefix.size() + columns.size() * (1 + sizeof(int64_t)));
+    key->append(prefix);
+  }
 };
 
 struct Slot {
@@ -107,7 +114,7 @@ class RowCodecImpl final : public RowCodec {
   Status encode_primary(std::span<const Datum> row, Bytes* key, Bytes* value) const override {
     DCHECK(row.size() == row_width());
     const IndexLayout& primary = indexes_[0];
-    key->assign(primary.prefix);
+    primary.begin_key(key);
     append_key(primary, row, *key);
     RETURN_IF_ERROR(check_key_size(*key));
     encode_row(row, *value);
@@ -122,7 +129,7 @@ class RowCodecImpl final : public RowCodec {
                       Bytes* value) const override {
     DCHECK(index > 0 && row.size() == indexes_[index].ordinal.size());
     const IndexLayout& layout = indexes_[index];
-    key->assign(layout.prefix);
+    layout.begin_key(key);
     bool has_null = append_key(layout, row, *key);
     if (!layout.unique || (has_null && layout.nulls_distinct)) append_key(indexes_[0], row, *key);
     RETURN_IF_ERROR(check_key_size(*key));
@@ -146,7 +153,7 @@ class RowCodecImpl final : public RowCodec {
   Status encode_prefix(size_t index, std::span<const Datum> values, Bytes* key) const override {
     const IndexLayout& layout = indexes_[index];
     CHECK(values.size() <= layout.columns.size());
-    key->assign(layout.prefix);
+    layout.begin_key(key);
     for (size_t i = 0; i < values.size(); ++i) {
       const KeyColumn& c = layout.columns[i];
       encode_key(c.type, values[i], c.descending, c.nulls_first, *key);

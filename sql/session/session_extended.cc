@@ -269,22 +269,33 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
                 (rows_max == 0 || statement.plan == nullptr || statement.parsed.is_call());
   if (to_end) {
     // It runs once, out of the session's list: what it does may end the transaction.
-    std::unique_ptr<Portal> own = std::move(found->second);
-    s_.portals.open.erase(found);
+    Portals::Map::node_type node = s_.portals.open.extract(found);
+    Portal* const own = node.mapped().get();
     Invocation r{
         .statement = own->statement, .params = own->params, .formats = own->formats, .sink = sink};
     r.commits = implicit && commits;
     r.extended = true;
     Status s = co_await run(r);
-    if (s.ok() && !own->name.empty() && s_.transaction.in_block()) {
+    if (own->name.empty()) {
+      keep_as_spare(std::move(node));
+    } else if (s.ok() && s_.transaction.in_block()) {
       own->started = own->done = true;
-      s_.portals.open.emplace(own->name, std::move(own));
+      s_.portals.open.insert(std::move(node));
     }
     co_return s;
   }
   s_.meter.measure(portal->statement);
   s_.meter.cost.resumed = portal->started;
   co_return co_await s_.portals.execute_some(portal, rows_max, sink);
+}
+
+// Of a nameless portal that has never been started. Only its memory stays.
+void SessionImpl::keep_as_spare(Portals::Map::node_type node) {
+  Portal& portal = *node.mapped();
+  portal.prepared = nullptr;
+  portal.statement = nullptr;
+  portal.params.clear();
+  spare_portal_ = std::move(node);
 }
 
 void SessionImpl::close_statement(std::string_view name) {

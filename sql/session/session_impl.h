@@ -84,6 +84,7 @@ class SessionImpl final : public Session {
   runtime::Task<Result<Description>> describe();
   runtime::Task<Status> execute_portal(std::string name, uint64_t rows_max, bool commits,
                                        ResultSink* sink);
+  void keep_as_spare(Portals::Map::node_type node);
 
   // --- session_now.cc ---
   bool query_now(const CachedStatement& statement, const Portal& portal, bool commits,

@@ -1,5 +1,7 @@
 #include "sql/settings/settings.h"
 
+#include <absl/container/flat_hash_map.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -10,6 +12,17 @@ bool same_name(std::string_view a, std::string_view b) {
   auto low = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [&](char x, char y) { return low(x) == low(y); });
+}
+
+// Of the built-in settings, by their names as the table spells them.
+const absl::flat_hash_map<std::string_view, size_t>& places() {
+  static const auto* const kPlaces = [] {
+    auto* map = new absl::flat_hash_map<std::string_view, size_t>();
+    const std::span<const SettingInfo> table = all_settings();
+    for (size_t i = 0; i < table.size(); ++i) map->emplace(table[i].name, i);
+    return map;
+  }();
+  return *kPlaces;
 }
 
 // "class.name", each a word: what extensions and applications may set without being known.
@@ -72,6 +85,7 @@ Settings::Settings() {
 }
 
 std::optional<size_t> Settings::index(std::string_view name) const {
+  if (const auto found = places().find(name); found != places().end()) return found->second;
   // PostgreSQL's own shorthand of SET TIME ZONE and the grammar's names.
   if (same_name(name, "time zone")) name = "TimeZone";
   std::span<const SettingInfo> table = all_settings();
