@@ -134,7 +134,10 @@ runtime::Task<Admitted> Admission::enter(runtime::CancelToken token, BatchTrace*
   } else if (!queued_) {
     MARK("range: a write waits for a checkpoint");
     if (trace != nullptr) trace->stalled();
-    error_ = co_await first_.lease.context.engine().wait_for_room(token, deadline_);
+    storage::Engine& engine = first_.lease.context.engine();
+    error_ = co_await engine.wait_for_room(token, deadline_);
+    // A store that has stopped meanwhile serves no lease: the write goes to another replica.
+    if (!engine.health().ok()) co_return Admitted::kNoLease;
     if (!error_.ok()) co_return Admitted::kFailed;
     if (const Admitted now = check(); now != Admitted::kYes) co_return now;
     enqueue();
