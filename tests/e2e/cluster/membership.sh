@@ -3,6 +3,7 @@
 # back as a new one, another joins later by the address of any.
 set -u
 source "$(dirname "$0")/../fixture/cluster.bash"
+sync # what a build has just written would hold up the nodes' own syncs for up to a second
 cluster_start
 wait_replicated
 sql 1 "CREATE TABLE t (id int PRIMARY KEY, v int NOT NULL)" || fail "create"
