@@ -356,6 +356,8 @@ ALLOWED: dict[str, Rule] = {
         "FOR KEY SHARE" in q.step.sql and q.waited and p.end == q.end and not q.failed for p, q in d.pairs),
     "REINDEX keeps readers out": lambda d: d.sent("REINDEX") and all(
         p.end == d.now < q.end and q.step.sql.startswith("SELECT") for p, q in d.pairs),
+    "REINDEX of a partitioned table in a block is refused without a wait": lambda d: all(
+        q.step.sql.startswith("REINDEX") and p.answer == q.answer == "25001" and q.end < p.end for p, q in d.pairs),
     "a row that fails its second test may be left unlocked": lambda d: (
         d.only_postgres_waits() or all(p.answer == "55P03" for p, _ in d.pairs)) and any(
         e.waited and e.step.many_rows and e.end < d.now for e in d.open_events()),
