@@ -30,11 +30,16 @@ LEFT_OUT = re.compile("|".join([
     r""""width_bucket"\([^,]*, '-?[0-9]{20}""",  # see INSIDE_BOUNDS
     r"""^(?=.*( / |"cash_div)).*-92233720368547758\.08.*money.*'-1'::"int""",  # 22P01 in older PostgreSQL 15
     r'"inet".*-9223372036854775808',  # PostgreSQL negates this with an overflow
-    r''':(.*[:.])?\.[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
+    r''':((.*[:.])?\.|[^']*\./)[^']*'::"(inet|cidr)"$''',  # PostgreSQL reads a missing octet in IPv6 as 0
     r''':[^']*[^:]:(/[^']*)?'::"(inet|cidr)"$''',  # and passes over a colon at its end
+    r''':(?=[^':]*\.)([^':]*\.)?0[0-9][^':]*'::"(inet|cidr)"$''',  # a padded octet in IPv6: see docs/sql/types.md
 ]))
 # The value lies between the bounds. PostgreSQL rounds, and gives the bucket for values outside them.
 INSIDE_BOUNDS = "SELECT width_bucket(1.00, 12345678901234567890.123456789, -1.50, 2)"
+# The comma after a point may be missing.
+RUN_TOGETHER = [("(-5,-5-5,5)", "box"), ("1,+2+3,4", "lseg"), ("1,2.5.5,4", "line"), ("1,2+3", "circle"),
+                ("1,2-3", "circle"), ("1,1e1-3,4", "box"), ("1,2inf,4", "box"), ("1,1e999-3,4", "box"),
+                ("1,2x3,4", "box"), ("1,+-2,3,4", "box"), ("1-2", "point"), ("1,2-3,4,5", "polygon"), ("1,", "point")]
 # Distances to an edge are computed in another way, so the last digits differ.
 ROUNDED = re.compile(r"(?=.*(<->|dist)).*(polygon|box)")
 # PostgreSQL reads tid and macaddr with C functions that also accept signs and missing digits.
@@ -165,6 +170,8 @@ def main():
         return outcome != "different"
 
     same(INSIDE_BOUNDS, ([("2",)], 23), quorate.answer(INSIDE_BOUNDS))
+    for query in (f"SELECT {literal(text, name)}" for text, name in RUN_TOGETHER):
+        same(query, postgres.answer(query), quorate.answer(query))
     for name in VALUES:
         if args.pattern.search(name) and not name.startswith("_"):
             for expected, got in zip(postgres.stored(name), quorate.stored(name)):

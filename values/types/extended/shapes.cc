@@ -1,6 +1,7 @@
 #include "values/types/extended/shapes.h"
 
 #include <bit>
+#include <charconv>
 #include <numbers>
 
 #include "values/types/extended/casts.h"
@@ -48,9 +49,15 @@ class ShapeParser {
  private:
   bool number(double* out) {
     in_.skip_blanks();
-    const std::string_view word = in_.rest.substr(0, in_.rest.find_first_of(",()]>} \t\r\n"));
+    std::string_view word = in_.rest.substr(0, in_.rest.find_first_of(",()]>} \t\r\n"));
+    Result<Datum> v = float_input(oid::kFloat8, word);
+    if (!v.ok()) {
+      // The comma after a point may be missing: "1,2-3,4". Take the longest number.
+      const char* const digits = word.data() + (word.starts_with('+') ? 1 : 0);
+      word = {word.data(), std::from_chars(digits, word.data() + word.size(), *out).ptr};
+      v = float_input(oid::kFloat8, word);
+    }
     in_.rest.remove_prefix(word.size());
-    const Result<Datum> v = float_input(oid::kFloat8, word);
     if (v.ok()) *out = v->as_double();
     if (v.status().sqlstate() == sqlstate::kNumericValueOutOfRange) error_ = v.status();
     return v.ok();
