@@ -36,6 +36,9 @@ LEFT_OUT = re.compile("|".join([
 ]))
 # The value lies between the bounds. PostgreSQL rounds, and gives the bucket for values outside them.
 INSIDE_BOUNDS = "SELECT width_bucket(1.00, 12345678901234567890.123456789, -1.50, 2)"
+# What the three rules for IPv6 leave out, with our answer. None is 22P02.
+MALFORMED_IPV6 = {"::ffff:1.2.3.04": "::ffff:1.2.3.4", "::ffff:1.2..4": None, "::ffff:1.2.3./120": None,
+                  "1::2:/64": None}
 # The comma after a point may be missing.
 RUN_TOGETHER = [("(-5,-5-5,5)", "box"), ("1,+2+3,4", "lseg"), ("1,2.5.5,4", "line"), ("1,2+3", "circle"),
                 ("1,2-3", "circle"), ("1,1e1-3,4", "box"), ("1,2inf,4", "box"), ("1,1e999-3,4", "box"),
@@ -170,6 +173,9 @@ def main():
         return outcome != "different"
 
     same(INSIDE_BOUNDS, ([("2",)], 23), quorate.answer(INSIDE_BOUNDS))
+    for text, shown in MALFORMED_IPV6.items():
+        refusal = Failure("22P02", f'invalid input syntax for type inet: "{text}"')
+        same(text, ([(shown,)], 869) if shown else refusal, quorate.answer(f"SELECT {literal(text, 'inet')}"))
     for query in (f"SELECT {literal(text, name)}" for text, name in RUN_TOGETHER):
         same(query, postgres.answer(query), quorate.answer(query))
     for name in VALUES:
