@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cmath>
 #include <filesystem>
 #include <iostream>
 
@@ -85,6 +86,7 @@ struct StartFlags {
   uint64_t sql_memory = runtime::machine_memory() / 4;
   uint32_t cores = std::min(runtime::machine_cores(), runtime::kCoresMax);
   std::string spread = "auto";
+  double cpu_limit = 0;
 };
 
 LogLevel parse_level(const std::string& name) {
@@ -160,6 +162,9 @@ int start(const StartFlags& flags) {
   options.env.log = sink.get();
   options.env.log_least = parse_level(flags.log_level);
   options.env.cores = flags.cores;
+  options.env.cpu_limit = flags.cpu_limit;
+  if (flags.cpu_limit > 0)
+    options.env.cores = std::min(flags.cores, static_cast<uint32_t>(std::ceil(flags.cpu_limit)));
   if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
   if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
@@ -285,6 +290,16 @@ struct ClientCall {
     real->stop();
   }
 };
+
+void add_cpu_limit(CLI::App& command, double& cores) {
+  command
+      .add_option("--cpu-limit", cores,
+                  "for experiments: cores that a node may use, such as 0.15. Default: no limit")
+      ->check(CLI::Range(0.05, 1024.0))
+      ->check([](const std::string& text) {
+        return std::isnan(std::strtod(text.c_str(), nullptr)) ? "must be a number" : "";
+      });
+}
 
 void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
   start
@@ -478,6 +493,7 @@ int run_command_line(int argc, char** argv) {
       ->check(CLI::IsMember({"auto", "always", "shuffle"}))
       ->envname("QUORATE_SPREAD")
       ->capture_default_str();
+  add_cpu_limit(*start_command, flags.cpu_limit);
   start_command->add_option("--log-level", flags.log_level, "debug, info, warning or error")
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}))
       ->capture_default_str();
@@ -519,6 +535,7 @@ int run_command_line(int argc, char** argv) {
                    "us, asia, us-west, au")
       ->delimiter(',')
       ->allow_extra_args(false);
+  add_cpu_limit(*demo_command, demo_flags.cpu_limit);
   std::vector<std::string> demo_words;
   demo_command->add_option("command", demo_words, "for a running demo; see below");
   demo_command->footer(demo_commands_help());

@@ -99,6 +99,7 @@ void HelperPool::serve() {
     job->work();
     // What it holds goes before it counts as done: nothing of it outlives an awaiter that waited.
     job->work = nullptr;
+    job->reactor->charge_thread();
     // Before the job counts as done: whoever abandons it may then destroy the reactor.
     job->reactor->post([job] {
       if (auto awaiter = std::exchange(job->awaiter, nullptr)) awaiter.resume();

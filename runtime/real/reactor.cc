@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <ctime>
+#include <thread>
 
 #include "base/check.h"
 #include "base/work_meter.h"
@@ -20,12 +20,6 @@ thread_local Reactor* excluding = nullptr;
 uint64_t this_thread_mark() {
   static thread_local char mark;
   return reinterpret_cast<uintptr_t>(&mark);
-}
-
-Duration cpu_time_of_thread() {
-  timespec t{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-  return std::chrono::seconds(t.tv_sec) + Duration(t.tv_nsec);
 }
 
 }  // namespace
@@ -152,8 +146,13 @@ Task<Status> Reactor::next_turn(CancelToken token) {
 Status Reactor::compute(Callback work, Callback done) {
   return computers_.submit([this, work = std::move(work), done = std::move(done)]() mutable {
     std::exchange(work, nullptr)();
+    charge_thread();
     post(std::move(done));
   });
+}
+
+Duration Reactor::charge_thread() const {
+  return cpu_limit() != nullptr ? cpu_limit()->charge_thread(now()) : Duration::zero();
 }
 
 void Reactor::adopt() {
@@ -167,6 +166,7 @@ void Reactor::run() {
   since_ = now();
   while (!stopping_.load(std::memory_order_acquire)) {
     turn();
+    if (options_.cpu_limit != nullptr) std::this_thread::sleep_for(charge_thread());
     if (ready_.empty()) {
       wait_for_work();
     } else {

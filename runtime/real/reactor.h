@@ -22,6 +22,7 @@
 #include "runtime/executor.h"
 #include "runtime/long_work.h"
 #include "runtime/real/compute_pool.h"
+#include "runtime/real/cpu_limit.h"
 #include "runtime/real/poller.h"
 #include "runtime/real/reader_lock.h"
 #include "runtime/sync.h"
@@ -35,7 +36,8 @@ struct ReactorOptions {
   // How long to poll before sleeping. Waking an idle core costs 30 us, but a spinning thread takes
   // the core from others: 0 unless a measurement says otherwise.
   Duration spin{0};
-  bool portable_poller = false;  // also where the faster one exists: for tests
+  bool portable_poller = false;   // also where the faster one exists: for tests
+  CpuLimit* cpu_limit = nullptr;  // outlives the reactor
 };
 
 class Reactor : public Executor, public LongWork {
@@ -56,6 +58,10 @@ class Reactor : public Executor, public LongWork {
   void adopt();  // the calling thread becomes the owner, before run()
   void run();    // until stop(); adopts
   void stop();   // from any thread
+
+  CpuLimit* cpu_limit() const { return options_.cpu_limit; }
+  // For any thread that has worked for this reactor. Returns the pause that is due.
+  Duration charge_thread() const;
 
   std::unique_ptr<IoWatch> watch(int fd, IoHandler* handler) { return poller_->watch(fd, handler); }
   // Its handlers run on this reactor between two turns. They should only wake a waiter.

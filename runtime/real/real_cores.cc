@@ -46,7 +46,8 @@ struct RealCores::Thread {
         random(random_seed()),
         reactor(metrics, cores.env_.log,
                 {.stall_counted = cores.options_.stall_counted,
-                 .stall_logged = cores.options_.stall_logged}),
+                 .stall_logged = cores.options_.stall_logged,
+                 .cpu_limit = cores.store_.cpu_limit()}),
         files(reactor, cores.helpers_, cores.background_, metrics, cores.options_.data_directory) {
     env.executor = &reactor;
     env.clock = cores.env_.clock;

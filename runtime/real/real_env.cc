@@ -55,11 +55,13 @@ struct RealEnv::Parts {
       : lock(std::move(lock)),
         log(options.log, options.log_least, options.log_tag),
         random(random_seed()),
+        cpu_limit(options.cpu_limit),
         reactor(metrics, log,
                 {.stall_counted = options.stall_counted,
                  .stall_logged = options.stall_logged,
                  .spin = options.spin,
-                 .portable_poller = options.portable_poller}),
+                 .portable_poller = options.portable_poller,
+                 .cpu_limit = options.cpu_limit > 0 ? &cpu_limit : nullptr}),
         helpers(options.helper_threads, metrics),
         background(1, metrics, kBackgroundNice),
         network(reactor, metrics, log, random.fork("network"), options.certificates),
@@ -70,6 +72,7 @@ struct RealEnv::Parts {
   RealClock clock;
   Random random;
   EntropyPool entropy;
+  CpuLimit cpu_limit;
   Reactor reactor;
   HelperPool helpers, background;
   TcpNetwork network;

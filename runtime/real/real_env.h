@@ -40,7 +40,8 @@ struct RealEnvOptions {
   size_t helper_threads = 4;
   uint32_t cores = 1;  // threads that sessions may spread over; 1: the store's own
   SpreadMode spread = SpreadMode::kAuto;
-  Duration spin{0};  // how long the reactor polls before it sleeps
+  double cpu_limit = 0;  // in cores, for all its threads (runtime/real/cpu_limit.h); 0: none
+  Duration spin{0};      // how long the reactor polls before it sleeps
   Duration stall_counted = std::chrono::milliseconds(1);
   Duration stall_logged = std::chrono::milliseconds(100);
   bool portable_poller = false;                // runtime/real/poller.h; for tests

@@ -19,6 +19,7 @@ struct DemoFlags {
   int port = 26257;
   std::string data;
   std::vector<std::string> regions;
+  double cpu_limit = 0;
   bool no_psql = false, verbose = false, secure = false;
 };
 

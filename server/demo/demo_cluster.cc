@@ -151,6 +151,7 @@ Status DemoCluster::start(DemoNode& node) {
       {static_cast<size_t>(flags_.nodes), flags_.regions.size(), nodes().size(), node.slot() + 1});
   NodeThread::Options options;
   options.env.data_directory = directory(node.slot()).string();
+  options.env.cpu_limit = flags_.cpu_limit;
   options.env.log = sink_.get();
   options.env.log_least = LogLevel::kInfo;
   options.env.log_tag = fmt::format("n{}", node.slot() + 1);
