@@ -1,0 +1,105 @@
+// The allocator: from the state of the cluster to the next orders for replicas and leases.
+//
+//   1. moves under way   finish or cancel each learner                        (learners.cc)
+//   2. repair            lost replicas, nodes that leave, full disks          (repair.cc)
+//   3. spread            the number of voters, and their localities           (repair.cc)
+//   4. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
+//
+// A later step never undoes an earlier one. plan() has no clock, I/O or memory, so any node can take
+// over: a learner in a descriptor is the move. The constants are in decision 35.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace quorate::range::placement {
+
+// Snapshots that a store sends at once, and that it receives at once.
+inline constexpr int kSnapshotsMax = 2;
+// After a move, balance leaves a range alone for this long.
+inline constexpr std::chrono::seconds kRangeRest{30};
+
+// Processor time, in cores.
+struct Load {
+  double recent = 0;  // average over 10 s
+  double steady = 0;  // over 60 s
+};
+
+enum class NodeStatus : uint8_t {
+  kLive,
+  kReturned,  // live again for less than a minute
+  kDown,      // silent, but expected back
+  kDead,
+};
+
+struct NodeState {
+  NodeId id;
+  std::vector<std::string> locality;  // widest first: "region=eu", "zone=eu-1"; eight tiers count
+  NodeStatus status = NodeStatus::kLive;
+  bool leaving = false;
+  double cores = 1;  // above 0
+  // What no move takes away, such as SQL. The ranges' loads are added where they are now, so a move
+  // shows at once and not only as averages catch up.
+  Load own_load;
+  uint64_t disk_bytes = 0;   // 0: not known, and taken for the mean
+  uint64_t other_bytes = 0;  // used on that disk, but not by replicas
+};
+
+struct ReplicaState {
+  enum class Role : uint8_t { kVoter, kLearner, kLearnerCaughtUp };
+  NodeId node;  // one that is not in ClusterState::nodes is dead
+  Role role = Role::kVoter;
+  bool failed = false;  // damaged, or a learner that makes no progress
+};
+
+struct RangeState {
+  RangeId id;
+  uint64_t generation = 0;
+  bool system = false;
+  size_t voters_wanted = 3;
+  std::vector<ReplicaState> replicas;
+  NodeId leaseholder;  // none: the range gets no order
+  uint64_t bytes = 0;
+  Load replica_load;  // of each voter
+  Load lease_load;    // of the leaseholder, on top of that
+  NodeId gateway;     // the node that sent the most requests in the last seconds
+  double gateway_share = 0;
+  std::chrono::seconds since_move = kRangeRest;
+  // Nodes that failed to take a replica or the lease in the last minute. They are passed over.
+  std::vector<NodeId> failed_targets;
+};
+
+// For a range's leaseholder, which refuses it at another generation.
+struct Order {
+  enum class Kind : uint8_t {
+    kAddLearner,     // on `to`. It is meant to replace `from`, if that is set
+    kPromote,        // the learner on `to` votes; in the same joint change `from` leaves, if set
+    kRemove,         // the voter or learner on `from`
+    kTransferLease,  // to `to`
+  };
+  Kind kind{};
+  RangeId range;
+  uint64_t generation = 0;
+  NodeId from, to;
+  bool with_lease = false;  // `to` takes the lease when it votes
+  std::string reason;       // for users: "n1 is 92 % busy, n4 11 %"
+  friend bool operator==(const Order&, const Order&) = default;
+};
+
+struct ClusterState {
+  std::vector<NodeState> nodes;
+  std::vector<RangeState> ranges;
+  // Each range's last order, until it has failed or a report shows its result. They count as done.
+  // kAddLearner stays while there is a learner.
+  std::vector<Order> running;
+  bool balance_paused = false;
+  uint64_t seed = 0;  // picks the ranges to look at where a node has many; change it each round
+};
+
+// At most one order for a range, the most urgent first.
+std::vector<Order> plan(const ClusterState& state);
+
+}  // namespace quorate::range::placement

@@ -1,0 +1,14 @@
+// The steps of plan(), in their order.
+#pragma once
+
+#include "range/placement/cost.h"
+#include "range/placement/layout.h"
+
+namespace quorate::range::placement {
+
+void finish_learners(Layout& layout, const Cost& cost);
+// Returns whether a repair waits for a snapshot's turn. Balance then starts no snapshot.
+bool repair_and_spread(Layout& layout, const Cost& cost);
+void balance(Layout& layout, const Cost& cost, bool leases_only, uint64_t seed);
+
+}  // namespace quorate::range::placement
