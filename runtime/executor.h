@@ -23,7 +23,8 @@ struct Instant {
   static constexpr Instant never() { return {Duration::max()}; }
   friend constexpr auto operator<=>(const Instant&, const Instant&) = default;
   friend constexpr Instant operator+(Instant t, Duration d) {
-    return t.since_start >= Duration::max() - d ? never() : Instant{t.since_start + d};
+    const Duration forward = d > Duration::zero() ? d : Duration::zero();
+    return t.since_start >= Duration::max() - forward ? never() : Instant{t.since_start + d};
   }
   friend constexpr Duration operator-(Instant a, Instant b) {
     return a.since_start - b.since_start;

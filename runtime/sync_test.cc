@@ -69,6 +69,16 @@ TEST_F(Sync, cancel_just_behind_the_deadline_gives_its_own_reason) {
   EXPECT_EQ(log, std::vector<std::string>{"wait kCancelled"});
 }
 
+TEST_F(Sync, a_sleep_whose_time_has_passed_ends_at_once) {
+  TaskScope scope(executor);
+  run(milliseconds(10));
+  scope.spawn_now(note_status(sleep_for(executor, milliseconds(-5)), &log, "past"));
+  scope.spawn_now(note_status(sleep_for(executor, Duration::max()), &log, "endless"));
+  run();
+  EXPECT_EQ(log, std::vector<std::string>{"past ok"});
+  EXPECT_EQ(Instant::never() + milliseconds(-5), Instant::never());
+}
+
 TEST_F(Sync, every_wait_ends_when_it_is_satisfied) {
   Primitives p(executor);
   TaskScope scope(executor);

@@ -16,7 +16,7 @@ Duration CpuLimit::charge(Duration used, Instant now) {
   const auto to_earn = std::chrono::duration_cast<Duration>(used / cores_);
   const std::lock_guard lock(mutex_);
   const Duration owed = std::min(std::max(earned_at_ - now, -kSavedMax) + to_earn, kOwedMax);
-  earned_at_ = {now.since_start + owed};  // Instant's + takes no negative duration
+  earned_at_ = now + owed;
   if (owed < kPauseMin) return Duration::zero();
   return std::min(owed, std::clamp(2 * to_earn, kPauseUsual, kPauseMax));
 }
