@@ -145,7 +145,8 @@ runtime::Task<Result<RangeDescriptor>> RangeRouter::locate(Bytes key, runtime::C
   const runtime::Instant deadline = env_.executor->now() + kLocatePatience;
   while (env_.executor->now() < deadline) {
     if (token.cancelled()) co_return token.status();
-    CO_ASSIGN_OR_RETURN(RangeDescriptor found, co_await ask_directory(key, SystemKv::kPatienceMs));
+    CO_ASSIGN_OR_RETURN(RangeDescriptor found,
+                        co_await ask_directory(key, SystemKv::kPatienceMs, token));
     if (found.id && found.span.contains(key)) {
       learn(found);
       // Not kept: what is known of its left half is newer, and tells that it was split since.
@@ -158,9 +159,11 @@ runtime::Task<Result<RangeDescriptor>> RangeRouter::locate(Bytes key, runtime::C
   co_return unavailable("the directory has no range for key " + escape_bytes(key));
 }
 
-runtime::Task<Result<RangeDescriptor>> RangeRouter::ask_directory(Bytes key, uint64_t patience_ms) {
+runtime::Task<Result<RangeDescriptor>> RangeRouter::ask_directory(Bytes key, uint64_t patience_ms,
+                                                                  runtime::CancelToken token) {
   KeySpan span{keys::directory_key(""), key_successor(keys::directory_key(key))};
-  CO_ASSIGN_OR_RETURN(SystemKv::Entry entry, co_await system_.last(std::move(span), patience_ms));
+  CO_ASSIGN_OR_RETURN(SystemKv::Entry entry,
+                      co_await system_.last(std::move(span), patience_ms, token));
   RangeDescriptor found;
   if (!entry.value.empty()) CO_RETURN_IF_ERROR(decode(entry.value, found));
   co_return found;

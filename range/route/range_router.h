@@ -48,7 +48,8 @@ class RangeRouter : public Router {
   runtime::Task<BatchResponse> deliver(NodeId to, std::shared_ptr<const BatchRequest> request,
                                        runtime::Instant deadline, runtime::CancelToken token);
   // The newest descriptor at or before `key` that the directory has; behind by a split at times.
-  runtime::Task<Result<RangeDescriptor>> ask_directory(Bytes key, uint64_t patience_ms);
+  runtime::Task<Result<RangeDescriptor>> ask_directory(Bytes key, uint64_t patience_ms,
+                                                       runtime::CancelToken token = {});
   runtime::Task<void> look_up_anew(RangeId range);
   runtime::Task<void> watch_loop();
 

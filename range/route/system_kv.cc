@@ -8,15 +8,16 @@ namespace {
 constexpr int kTriesMax = 50;
 }
 
-runtime::Task<Result<BatchResponse>> SystemKv::send(Bytes key, BatchRequest request) {
+runtime::Task<Result<BatchResponse>> SystemKv::send(Bytes key, BatchRequest request,
+                                                    runtime::CancelToken token) {
   for (int attempt = 0; attempt < kTriesMax; ++attempt) {
-    CO_ASSIGN_OR_RETURN(RangeDescriptor descriptor, co_await router_.locate(key, {}));
+    CO_ASSIGN_OR_RETURN(RangeDescriptor descriptor, co_await router_.locate(key, token));
     BatchRequest copy = request;
     copy.range = descriptor.id;
     copy.generation = descriptor.generation;
     copy.now = clock_.now();
     copy.gateway = node_;
-    BatchResponse response = co_await router_.send(std::move(copy), {});
+    BatchResponse response = co_await router_.send(std::move(copy), token);
     switch (response.outcome) {
       case Outcome::kOk:
         co_return std::move(response);
@@ -46,7 +47,8 @@ runtime::Task<Result<SystemKv::Entry>> SystemKv::get(Bytes key) {
   co_return entry;
 }
 
-runtime::Task<Result<SystemKv::Entry>> SystemKv::last(KeySpan span, uint64_t patience_ms) {
+runtime::Task<Result<SystemKv::Entry>> SystemKv::last(KeySpan span, uint64_t patience_ms,
+                                                      runtime::CancelToken token) {
   BatchRequest request;
   request.patience_ms = patience_ms;
   ScanRequest scan;
@@ -54,7 +56,7 @@ runtime::Task<Result<SystemKv::Entry>> SystemKv::last(KeySpan span, uint64_t pat
   scan.reverse = true;
   scan.rows_max = 1;
   request.requests.push_back(std::move(scan));
-  CO_ASSIGN_OR_RETURN(BatchResponse response, co_await send(span.start, std::move(request)));
+  CO_ASSIGN_OR_RETURN(BatchResponse response, co_await send(span.start, std::move(request), token));
   const RowSet& rows = std::get<ScanResponse>(response.responses.at(0)).rows;
   if (rows.size() == 0) co_return Entry();
   co_return Entry{Bytes(rows.key(0)), Bytes(rows.value(0)), rows.ts(0)};

@@ -25,7 +25,8 @@ class SystemKv {
   // version).
   runtime::Task<Result<Entry>> get(Bytes key);
   // The last entry of `span` at or before its end; an empty key where there is none.
-  runtime::Task<Result<Entry>> last(KeySpan span, uint64_t patience_ms = kPatienceMs);
+  runtime::Task<Result<Entry>> last(KeySpan span, uint64_t patience_ms = kPatienceMs,
+                                    runtime::CancelToken token = {});
   runtime::Task<Result<std::vector<Entry>>> scan(KeySpan span);
   // kAborted when the newest version is not `version`; ambiguous outcomes are told.
   runtime::Task<Status> put(Bytes key, Bytes value, Timestamp version);
@@ -34,7 +35,8 @@ class SystemKv {
   runtime::Task<Result<uint64_t>> take(Bytes counter, uint64_t by, uint64_t first);
 
  private:
-  runtime::Task<Result<BatchResponse>> send(Bytes key, BatchRequest request);
+  runtime::Task<Result<BatchResponse>> send(Bytes key, BatchRequest request,
+                                            runtime::CancelToken token = {});
   runtime::Env& env_;
   runtime::Hlc& clock_;
   Router& router_;

@@ -22,6 +22,14 @@ struct Row {
   Timestamp holders_base;
 };
 
+std::unique_ptr<txn::Transaction> begin_sequence_txn(txn::Client& client,
+                                                     const runtime::CancelToken& cancel) {
+  auto txn = client.begin({});
+  txn->begin_statement();
+  txn->set_cancel(cancel);
+  return txn;
+}
+
 Task<Result<Row>> read_row(txn::Transaction* txn, Oid sequence,
                            txn::LockMode lock = txn::LockMode::kExclusive) {
   std::vector<Bytes> keys;
@@ -104,11 +112,11 @@ std::optional<int64_t> SequenceCache::next(const SequenceDescriptor& sequence,
 }
 
 Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence,
-                                                            uint64_t catalog_version) {
+                                                            uint64_t catalog_version,
+                                                            runtime::CancelToken cancel) {
   const uint64_t number = blocks_->lock()->of[sequence->oid].number;
   const runtime::Instant began = client_.env().executor->now();
-  const auto txn = client_.begin({});
-  txn->begin_statement();
+  const auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(const Row row,
                       co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
   const auto blocks = blocks_->lock();
@@ -126,10 +134,9 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
   co_return std::optional<int64_t>(b.pop());
 }
 
-Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Block* out) {
-  txn::TxnOptions options;
-  std::unique_ptr<txn::Transaction> txn = client_.begin(options);
-  txn->begin_statement();
+Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Block* out,
+                                      runtime::CancelToken cancel) {
+  const auto txn = begin_sequence_txn(client_, cancel);
   Result<Row> row = co_await read_row(txn.get(), sequence->oid);
   Status s = row.status();
   if (row.ok()) {
@@ -161,7 +168,8 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
   co_return s;
 }
 
-Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog_version) {
+Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog_version,
+                                          runtime::CancelToken cancel) {
   if (const auto blocks = blocks_->lock(); blocks->of.size() > kSequenceBlocksMax) {
     blocks->of.clear();
     ++blocks->forgotten;
@@ -172,7 +180,7 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
     const uint64_t forgotten = blocks_->lock()->forgotten;
     const Block known = blocks_->lock()->of[sequence->oid];
     if (known.usable(*sequence)) {
-      const auto value = co_await confirm(sequence, catalog_version);
+      const auto value = co_await confirm(sequence, catalog_version, cancel);
       if (value.ok() && *value) co_return **value;
       if (!value.ok() && value.status().code() != StatusCode::kAborted) co_return value.status();
       continue;
@@ -183,7 +191,7 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
     Block fresh;
     fresh.confirmed = executor.now();
     fresh.catalog_version = catalog_version;
-    Status s = co_await take_once(sequence, wanted, &fresh);
+    Status s = co_await take_once(sequence, wanted, &fresh, cancel);
     if (s.ok()) {
       const auto blocks = blocks_->lock();
       Block& now = blocks->of[sequence->oid];
@@ -206,9 +214,8 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
 }
 
 Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool is_called,
-                                     bool* contested) {
-  const auto txn = client_.begin({});
-  txn->begin_statement();
+                                     bool* contested, runtime::CancelToken cancel) {
+  const auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
   row.state.last_value = value;
   row.state.is_called = is_called;
@@ -223,11 +230,12 @@ Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool i
   co_return co_await txn->commit();
 }
 
-Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_called) {
+Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_called,
+                                runtime::CancelToken cancel) {
   CO_RETURN_IF_ERROR(check_sequence_bounds(*sequence, value));
   bool contested = false;
   for (int attempt = 0;; ++attempt) {
-    const Status s = co_await set_once(sequence, value, is_called, &contested);
+    const Status s = co_await set_once(sequence, value, is_called, &contested, cancel);
     const auto blocks = blocks_->lock();
     blocks->of.erase(sequence->oid);
     ++blocks->forgotten;
@@ -249,8 +257,7 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence) {
   }
   // As in PostgreSQL, what CACHE has reserved is lost.
   if (b.left == 0 || sequence->cache > 1) co_return Status();
-  const auto txn = client_.begin({});
-  txn->begin_statement();
+  const auto txn = begin_sequence_txn(client_, {});
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
   const int64_t last = b.next - b.increment;
   if (row.holders.epoch == b.epoch &&
@@ -263,9 +270,7 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence) {
 
 Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
                                                  runtime::CancelToken cancel) {
-  const auto txn = client_.begin({});
-  txn->begin_statement();
-  txn->set_cancel(cancel);
+  const auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
   // Where this node has the newest block, it knows how much of it is unused.
   const auto blocks = blocks_->lock();

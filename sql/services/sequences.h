@@ -43,8 +43,10 @@ class SequenceCache {
   std::optional<int64_t> next(const SequenceDescriptor& sequence, uint64_t catalog_version);
   // 2200H where the sequence has come to its end. kNotFound: it has no row (its transaction has
   // not committed).
-  runtime::Task<Result<int64_t>> take(SequencePtr sequence, uint64_t catalog_version);
-  runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called);
+  runtime::Task<Result<int64_t>> take(SequencePtr sequence, uint64_t catalog_version,
+                                      runtime::CancelToken cancel);
+  runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called,
+                            runtime::CancelToken cancel);
   // The sequence as a table shows it: no node has handed out a later value.
   runtime::Task<Result<SequenceState>> state(SequencePtr sequence, runtime::CancelToken cancel);
   // Drops this node's block. That leaves no gap if it was the last one taken.
@@ -74,10 +76,12 @@ class SequenceCache {
   };
   // The next value of the present block, if its epoch still holds and it is the latest.
   runtime::Task<Result<std::optional<int64_t>>> confirm(SequencePtr sequence,
-                                                        uint64_t catalog_version);
+                                                        uint64_t catalog_version,
+                                                        runtime::CancelToken cancel);
   runtime::Task<Status> set_once(SequencePtr sequence, int64_t value, bool is_called,
-                                 bool* contested);
-  runtime::Task<Status> take_once(SequencePtr sequence, int64_t wanted, Block* out);
+                                 bool* contested, runtime::CancelToken cancel);
+  runtime::Task<Status> take_once(SequencePtr sequence, int64_t wanted, Block* out,
+                                  runtime::CancelToken cancel);
 
   txn::Client& client_;
   const NodeId node_;

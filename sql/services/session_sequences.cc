@@ -89,7 +89,7 @@ Result<int64_t> SessionSequences::next_value(Oid oid) {
 
 Task<Result<Datum>> SessionSequences::take(SequencePtr s) {
   const uint64_t version = s_.present()->version();
-  CO_ASSIGN_OR_RETURN(const int64_t value, co_await node_.take(s, version));
+  CO_ASSIGN_OR_RETURN(const int64_t value, co_await node_.take(s, version, s_.cancel));
   co_return Datum::of_int(value);
 }
 
@@ -108,7 +108,7 @@ Result<int64_t> SessionSequences::setval(Oid oid, int64_t value, bool is_called)
 }
 
 Task<Result<Datum>> SessionSequences::set(SequencePtr s, int64_t value, bool is_called) {
-  CO_RETURN_IF_ERROR(co_await node_.set(s, value, is_called));
+  CO_RETURN_IF_ERROR(co_await node_.set(s, value, is_called, s_.cancel));
   co_return void_value();
 }
 
