@@ -38,6 +38,8 @@ class SystemTable {
   virtual std::string_view name() const = 0;
   virtual Oid oid() const = 0;
   virtual std::span<const SystemColumn> columns() const = 0;
+  // Whether its rows come from SystemTableContext::catalog, and not from other nodes.
+  virtual bool shows_catalog() const { return false; }
   // All rows, one Datum a column, each owned.
   virtual runtime::Task<Result<std::vector<std::vector<Datum>>>> rows(
       SystemTableContext context) const = 0;

@@ -40,6 +40,8 @@ void PlanRunner::fill_exec(ExecContext* exec, std::span<const Datum> params) {
   exec->system.eval = &s_.eval;
   exec->system.session = s_.lists;
   exec->system.cluster = s_.node.server->cluster();
+  exec->snapshot_catalog =
+      s_.transaction.shows_snapshot_catalog() ? &s_.transaction.snapshot_catalog : nullptr;
   exec->client = &s_.node.client;
   const Settings::Typed& settings = s_.settings.typed();
   exec->memory.use(&s_.node.memory);

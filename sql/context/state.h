@@ -16,6 +16,7 @@
 #include "sql/auth/session_roles.h"
 #include "sql/catalog/catalog_writer.h"
 #include "sql/catalog/locks/transaction_locks.h"
+#include "sql/catalog/snapshot_catalog.h"
 #include "sql/catalog/used_versions.h"
 #include "sql/context/awaited_calls.h"
 #include "sql/context/participant.h"
@@ -93,6 +94,10 @@ struct TransactionState {
   bool is_read_only() const {
     return modes.read_only.value_or(false) || (txn != nullptr && txn->read_only());
   }
+  bool shows_snapshot_catalog() const {
+    return by_locks && in_block() && is_read_only() && writer == nullptr && !modes.as_of &&
+           txn != nullptr && txn->isolation() != txn::Isolation::kReadCommitted;
+  }
   bool changes_schema() const { return writer != nullptr || (taken && !taken->empty()); }
   // Descriptors are written only at COMMIT.
   bool has_writes() const { return writer != nullptr || (txn != nullptr && txn->has_writes()); }
@@ -118,6 +123,7 @@ struct TransactionState {
   locks::TransactionLocks locks;
   bool locked_by_name = false;  // it has run LOCK TABLE
   UnseenChanges unseen;
+  SnapshotCatalog snapshot_catalog;
   // Before the switch:
   bool by_versions = false;            // it has had a catalog of that time
   UsedVersions used;                   // those before `catalog`

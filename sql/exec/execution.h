@@ -95,9 +95,10 @@ class RowBatch {
   std::vector<std::shared_ptr<const void>> pins_;
 };
 
-class DeferredChecks;  // sql/exec/deferred_checks.h
-class Routines;        // sql/exec/routines.h
-class TemporaryFiles;  // sql/exec/temporary_rows.h
+class DeferredChecks;   // sql/exec/deferred_checks.h
+class Routines;         // sql/exec/routines.h
+class SnapshotCatalog;  // sql/catalog/snapshot_catalog.h
+class TemporaryFiles;   // sql/exec/temporary_rows.h
 struct TemporaryUse;
 struct WithState;  // sql/exec/with_state.h
 
@@ -147,6 +148,7 @@ struct ExecContext {
   std::span<const Datum> params;
   runtime::CancelToken cancel;
   SystemTableContext system;
+  SnapshotCatalog* snapshot_catalog = nullptr;  // if set, system tables show this one
   txn::Client* client = nullptr;  // its clock, which never repeats, gives hidden row ids
   // Awaits what an expression found missing (a sequence's next values): see SessionFunctions.
   std::function<runtime::Task<Status>()> await_missing;

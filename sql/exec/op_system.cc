@@ -2,6 +2,7 @@
 // row of an outer query finds its rows in a hash table.
 #include <absl/container/flat_hash_map.h>
 
+#include "sql/catalog/snapshot_catalog.h"
 #include "sql/exec/operator.h"
 
 namespace quorate::sql {
@@ -19,6 +20,10 @@ class SystemRows : public Operator {
     }
     SystemTableContext system = context_.system;
     system.eval = context_.eval;
+    if (context_.snapshot_catalog != nullptr && node_.system_table->shows_catalog()) {
+      CO_ASSIGN_OR_RETURN(system.catalog,
+                          co_await context_.snapshot_catalog->read(context_.txn, system.catalog));
+    }
     CO_ASSIGN_OR_RETURN(const auto all, co_await node_.system_table->rows(system));
     rows_.emplace(node_.width);
     std::vector<Datum> used(node_.width);

@@ -25,6 +25,8 @@ class DataTable final : public ShapedTable {
     read_columns(relation.columns);
   }
 
+  bool shows_catalog() const override { return ask_ == nullptr && fill_ != nullptr; }
+
   runtime::Task<TableRows> rows(SystemTableContext context) const override {
     Rows out(columns_.size());
     if (ask_ != nullptr) {

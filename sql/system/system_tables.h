@@ -1,7 +1,7 @@
 // The system relations: pg_catalog and information_schema with PostgreSQL 15's columns, and
 // quorate.
 //
-// Their rows are computed from the statement's own version of the catalog, from the registry of
+// Their rows are computed from a version of the catalog (see SnapshotCatalog), from the registry of
 // types and functions, and (quorate) from the server's ClusterInfo. A relation of PostgreSQL's for
 // which there is nothing here (pg_trigger, pg_policy, ...) is an empty table.
 #pragma once

@@ -389,6 +389,52 @@ def a_read_only_snapshot_that_moves_twice_shows_one_state(a, b, c):
         do(b, "ROLLBACK")
 
 
+@case
+def a_read_only_block_sees_the_catalog_of_its_snapshot(a, b, c):
+    names = "SELECT relname FROM pg_class WHERE relnamespace = 'locks'::regnamespace ORDER BY 1"
+    before = [["t"], ["t_pkey"], ["u"], ["u_pkey"]]
+    for level in LEVELS[1:]:
+        for first in ("TABLE u", names):
+            do(b, f"BEGIN ISOLATION LEVEL {level} READ ONLY", first)
+            time.sleep(0.6)  # beyond what clocks may differ by
+            do(a, "CREATE TABLE x ()", "CREATE UNIQUE INDEX later ON t (n)")
+            same(b(names), before)
+            same(b("SELECT count(*) FROM information_schema.tables WHERE table_schema = 'locks'"), [["2"]])
+            same(b("SELECT count(*) FROM t"), [["2"]])
+            do(b, "SAVEPOINT s", "ROLLBACK TO s")
+            same(b(names), before)
+            do(b, "COMMIT")
+            same(len(b(names)), 6)
+            do(a, "DROP TABLE x", "DROP INDEX later")
+
+
+@own_case
+def a_snapshot_whose_catalog_was_read_does_not_move(a, b, c):
+    """Else a dump would have neither the table x nor the rows that went there."""
+    for level in LEVELS[1:]:
+        do(b, f"BEGIN ISOLATION LEVEL {level} READ ONLY", "SELECT count(*) FROM pg_class")
+        do(a, "BEGIN; CREATE TABLE x AS TABLE t; DELETE FROM t; REINDEX TABLE t; COMMIT")
+        same(b("TABLE t"), "40001")
+        do(b, "ROLLBACK")
+        do(a, "DROP TABLE x")
+
+
+@own_case
+def a_timeout_ends_a_wait_for_a_paused_leaseholder(a, b, c):
+    do(a, "ALTER TABLE t SPLIT AT VALUES (2)")
+    third = do(a, f"SELECT node_id FROM quorate.nodes WHERE sql_address LIKE '%:{PORTS[2]}'")[0][0]
+    move = f"SELECT quorate.transfer_lease(quorate.range_of('t', 2), {third})"
+    until(lambda: not isinstance(a(move, PATIENCE), Error))
+    do(a, "SET statement_timeout = 100")
+    os.kill(THIRD_NODE, signal.SIGSTOP)
+    try:
+        same(a("ALTER TABLE t SPLIT AT VALUES (5)", PATIENCE), "57014")
+    finally:
+        os.kill(THIRD_NODE, signal.SIGCONT)
+    do(a, "RESET statement_timeout", "ALTER TABLE t SPLIT AT VALUES (5)")
+    same(a("SELECT count(*) FROM t", PATIENCE), [["2"]])
+
+
 @own_case
 def a_lost_node_loses_its_locks(a, b, c):
     do(c, "BEGIN", "LOCK t", "INSERT INTO t VALUES (3, 3)")
