@@ -227,6 +227,7 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
   } unregister{calls_, registered};
   runtime::CancelHook forward;
   forward.hook(token, [](void* c) { static_cast<Call*>(c)->cancel.cancel(cancelled()); }, &call);
+  if (token.cancelled()) call.cancel.cancel(cancelled());  // the hook is for later ones only
   Bytes encoded = proto::encode(*request);
   auto answer =
       co_await rpc_.call(peer, Method::kBatch, std::move(encoded), deadline, call.cancel.token());
