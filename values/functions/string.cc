@@ -664,7 +664,7 @@ Result<Datum> format(EvalContext& ctx, Args a) {
     next = i + 1;
     if (out.size() + static_cast<size_t>(spec.width) >= kFormattedBytesMax)
       return resource_exhausted("out of memory", sqlstate::kProgramLimitExceeded);
-    count_work(kItemWork + static_cast<size_t>(spec.width));
+    count_work(kItemWork);
     Bytes value;
     if (!a[i].is_null()) output_text(ctx.arg_types[i], a[i], ctx.io, value);
     if (spec.type == 'I') {
@@ -677,8 +677,9 @@ Result<Datum> format(EvalContext& ctx, Args a) {
       value = a[i].is_null() ? "NULL" : quoted_literal(value);
     }
     auto length = static_cast<int64_t>(utf8_length(value));
-    Bytes padding(static_cast<size_t>(std::max<int64_t>(0, spec.width - length)), ' ');
-    out += spec.left ? value + padding : padding + value;
+    if (spec.left) append_counted(value, &out);
+    if (spec.width > length) append_repeated(" ", static_cast<size_t>(spec.width - length), &out);
+    if (!spec.left) append_counted(value, &out);
   }
   return Datum::of_bytes(out);
 }

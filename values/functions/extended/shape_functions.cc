@@ -54,7 +54,7 @@ Result<Datum> make_polygon(EvalContext&, Args a) {
 Result<Datum> make_line(const Shape& a, const Shape& b) {
   if (shapes_same(a, b))
     return invalid_argument("invalid line specification: must be two distinct points");
-  return Shape::line_through(a.points[0], b.points[0]).to_datum();
+  return Shape::checked_line(a.points[0], b.points[0]);
 }
 template <Oid kType>
 Datum joined(Shape a, const Shape& b) {

@@ -1,5 +1,6 @@
 #include "values/types/extended/shapes.h"
 
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <numbers>
@@ -43,7 +44,7 @@ class ShapeParser {
       return invalid_argument("invalid line specification: must be two distinct points",
                               sqlstate::kInvalidTextRepresentation);
     }
-    return Shape::line_through(shape_.points[0], shape_.points[1]).to_datum();
+    return Shape::checked_line(shape_.points[0], shape_.points[1]);
   }
 
  private:
@@ -186,6 +187,17 @@ Shape Shape::line_through(Point a, Point b) {
   if (nearly_equal(a.x, b.x) || std::isinf(slope)) return {oid::kLine, {{-1, 0}}, a.x};
   if (slope == 0) return {oid::kLine, {{0, -1}}, a.y};
   return {oid::kLine, {{slope, -1}}, a.y - slope * a.x + 0.0};  // never -0
+}
+
+Result<Datum> Shape::checked_line(Point a, Point b) {
+  const auto finite = [](std::initializer_list<double> numbers) {
+    return std::ranges::all_of(numbers, [](double d) { return std::isfinite(d); });
+  };
+  const Shape line = line_through(a, b);
+  if (finite({a.x, a.y, b.x, b.y}) && !nearly_equal(a.x, b.x) && !nearly_equal(a.y, b.y) &&
+      !finite({a.x - b.x, (a.y - b.y) / (a.x - b.x), line.scalar}))
+    return invalid_argument("value out of range: overflow", sqlstate::kNumericValueOutOfRange);
+  return line.to_datum();
 }
 
 Datum Shape::to_datum() const {

@@ -31,6 +31,8 @@ struct Shape {
   static Shape open(Oid type, const Datum& v);
   // The two points differ.
   static Shape line_through(Point a, Point b);
+  // The same as a value, or 22003 if finite points give numbers that are not.
+  static Result<Datum> checked_line(Point a, Point b);
   // Orders the corners of a box.
   Datum to_datum() const;
   // The smallest box around it.

@@ -19,6 +19,11 @@ SELECT array_fill(7, '{2,2}', '{0,3}'), array_dims('{{1},{2}}'::int[]), trim_arr
 SELECT '{{1}}'::int[] || '{{3,4}}';
 SELECT concat_ws('-', VARIADIC ARRAY[1, NULL, 2]), format('%s%s', VARIADIC '{a,b}'::text[]), json_build_object(VARIADIC '{a,b}'::text[]), num_nulls(VARIADIC NULL::int[]);
 SELECT format('%2$*1$s|%s', 3, 'a', 'b');
+SELECT md5(format('%*s|%*s|%1s', 70001, 'a', -5000, 'b', 'cd'));
+SELECT line(point(1e308, 1e308), point(-1e308, -1e308));
+SELECT line(point(1e300, 0), point(1.5e300, 1e308));
+SELECT '[(0,1e308),(0.01,0)]'::line;
+SELECT line(point(0, 1e308), point(0, -1e308)), line(point(1e308, 0), point(-1e308, 0)), '[(0,1e308),(1,0)]'::line;
 SELECT concat(VARIADIC 1);
 CREATE TABLE xy AS SELECT nullif(i % 4, 0) AS x, i * i AS y FROM generate_series(1, 9) i;
 SELECT array_agg(ARRAY[x, y] ORDER BY y), corr(y, x), covar_samp(y, x), regr_slope(y, x), regr_intercept(y, x), regr_r2(y, x), regr_count(y, x) FROM xy;
