@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -63,6 +64,11 @@ class WriteBatch {
   bool empty() const { return bytes_.empty(); }
   size_t count() const { return count_; }
   const Bytes& bytes() const { return bytes_; }
+  // Leaves the batch empty.
+  Bytes take_bytes() {
+    count_ = 0;
+    return std::exchange(bytes_, {});
+  }
   void clear() {
     bytes_.clear();
     count_ = 0;

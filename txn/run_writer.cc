@@ -183,7 +183,7 @@ Task<Status> RunWriter::cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cu
     if (builder.rows() > 0 && end - at > limits::kRunBytes) finish();
     if (builder.rows() == 0) {
       cut.first = row.key;
-      builder.reserve(0, std::min(whole, pile->rows.size()) + 1024);
+      builder.reserve(0, std::max(std::min(whole, pile->rows.size()), end - at) + 1024);
     }
     builder.add(BytesView(pile->rows).substr(at, end - at));
     last = row.key;
@@ -272,6 +272,7 @@ Task<Status> RunWriter::lay(Cut cut) {
       co_return co_await lay_parts(std::move(cut), &border);
     }
     LayRunRequest request{cut.sequence, cut.first, cut.last, cut.body};
+    if (cut.body.size() > kOwnStepBytes) co_await runtime::yield(sender.executor());
     std::vector<Request> requests;
     requests.emplace_back(std::move(request));
     BatchResponse response =

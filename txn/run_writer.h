@@ -21,6 +21,9 @@ namespace quorate::txn {
 
 class RunWriter {
  public:
+  // Each copy of more bytes than this gets a step of its own.
+  static constexpr size_t kOwnStepBytes = 4u << 20;
+
   explicit RunWriter(TxnChannel& channel) : channel_(channel) {}
   RunWriter(const RunWriter&) = delete;
 

@@ -75,9 +75,12 @@ Task<Status> TransactionImpl::spill() {
     locked_keys_.erase(locked);
   };
   uint64_t above = 0;
+  const bool large = buffer_.bytes() > RunWriter::kOwnStepBytes;
   for (uint64_t last : buffer_.parts()) {
+    if (large) co_await runtime::yield(executor);
     while ((above = buffer_.each_of_part(above, last, step, pile)) < last)
       co_await runtime::yield(executor);
+    if (large) co_await runtime::yield(executor);
     Status sent = co_await runs_.send(true, &buffer_, last);
     if (!sent.ok()) co_return sent;
   }

@@ -18,7 +18,7 @@ Command Proposer::command_of(Evaluation& e, Term term) {
   Command command;
   command.lease_term = term;
   command.trigger = std::move(e.trigger);
-  command.operations = e.writes.bytes();
+  command.operations = e.writes.take_bytes();
   return command;
 }
 

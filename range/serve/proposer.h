@@ -21,7 +21,7 @@ class Proposer {
 
   // An error if the writes do not fit an entry.
   static Status check_size(const Evaluation& e);
-  // Takes the trigger out of `e`. `term` is that of the lease under which it was evaluated.
+  // Takes the writes and the trigger out of `e`, which was evaluated under the lease of `term`.
   static Command command_of(Evaluation& e, Term term);
   // Gives the command its id, which a trace follows, and a clock at or above `write_ts`. The replica
   // stamps a command that comes without.

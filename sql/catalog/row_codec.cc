@@ -28,6 +28,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include "base/limits.h"
+#include "base/work_meter.h"
 #include "range/row_view.h"
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/index_keys.h"
@@ -333,6 +334,19 @@ class RowCodecImpl final : public RowCodec {
     out.append(inner);
   }
 
+  // The statement can pause while a large row is moved.
+  static void insert_zeros(size_t at, size_t count, Bytes& out) {
+    if (out.size() <= kCopyStepBytes) {
+      out.insert(at, count, '\0');
+      return;
+    }
+    Bytes wider;
+    wider.reserve(out.size() + count);
+    wider.append(out, 0, at).append(count, '\0');
+    append_counted(BytesView(out).substr(at), &wider);
+    out.swap(wider);
+  }
+
   // The header is laid out for one-byte offsets and widened where the row turns out longer.
   void encode_row(std::span<const Datum> row, Bytes& out) const {
     size_t n = stored_.size();
@@ -354,7 +368,7 @@ class RowCodecImpl final : public RowCodec {
     uint8_t code = width_code(out.size() - data_at);
     size_t width = size_t{1} << code;
     out[0] = static_cast<char>(kRowFormat + code);
-    if (width > 1) out.insert(data_at, n * (width - 1), '\0');
+    if (width > 1) insert_zeros(data_at, n * (width - 1), out);
     for (size_t slot = 0; slot < n; ++slot)
       store_offset(out.data() + offsets_at + slot * width, width, ends[slot]);
   }
