@@ -92,7 +92,8 @@ class Apply : public Operator {
     }
     out->pin_input(batch_);
     const size_t width = batch_.width();
-    while (next_ < batch_.rows() && !out->full()) {
+    const uint64_t effects_before = effects();
+    while (next_ < batch_.rows() && !out->full() && effects() == effects_before) {
       const size_t r = next_++;
       std::vector<Datum> values;
       if (tired(kRunCost * sides_.size())) CO_RETURN_IF_ERROR(co_await breathe());

@@ -49,7 +49,9 @@ class NestedLoop : public Operator {
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
     out->pin_input(batch_);
+    const uint64_t effects_before = effects();
     while (!out->full() && out->pinned_bytes() < batch_.pinned_bytes() + kInnerBytesMax) {
+      if (out->rows() > 0 && effects() != effects_before) break;
       if (!in_row_) {
         if (row_ >= batch_.rows()) {
           if (out->rows() > 0) break;

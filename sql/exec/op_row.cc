@@ -20,6 +20,7 @@ class Filter : public Operator {
 
   runtime::Task<Status> next(RowBatch* out) override {
     out->reset(node_.width);
+    const bool single = needs_single_rows(node_.exprs);
     while (out->rows() == 0) {
       if (next_ >= batch_.rows()) {
         next_ = 0;
@@ -34,15 +35,14 @@ class Filter : public Operator {
           CO_ASSIGN_OR_RETURN(const bool listed, is_listed(f));
           if (!listed) continue;
         }
-        const uint64_t waits = context_.eval->waits_in_place;
-        bool all = true, waited = false;
+        const uint64_t effects_before = effects();
+        bool all = true;
         for (const CompiledExpr& e : node_.exprs) {
           all = e.holds(f);
           if (!all && f.error.code() == StatusCode::kUnavailable) {
             Datum v;
             f.error = co_await evaluate(e, f, &v);
             all = f.error.ok() && !v.is_null() && v.as_bool();
-            waited = true;
           }
           if (!all) break;
         }
@@ -50,9 +50,7 @@ class Filter : public Operator {
         if (!all) continue;
         std::span<Datum> from = batch_.row(r), to = out->add();
         std::move(from.begin(), from.end(), to.begin());
-        // WHERE pg_try_advisory_lock(id) LIMIT 1 must not lock a whole batch.
-        waited |= context_.eval->waits_in_place != waits;
-        if (waited || needs_single_rows(node_.exprs)) break;
+        if (single || effects() != effects_before) break;
       }
     }
     co_return Status();
@@ -110,9 +108,11 @@ class Project : public Operator {
     }
     if (batch->rows() > 0) out->pin(batch, batch->value_bytes() + batch->pinned_bytes());
     const bool single = needs_single_rows(node_.exprs);
+    const uint64_t effects_before = effects();
     size_t bytes = 0;
     for (; next_ < batch->rows(); ++next_) {
-      if (bytes > limits::kBatchBytesMax || (single && out->rows() > 0)) {
+      const bool had_effects = single || effects() != effects_before;
+      if (bytes > limits::kBatchBytesMax || (had_effects && out->rows() > 0)) {
         rest_ = std::move(batch);
         break;
       }

@@ -23,6 +23,7 @@ runtime::Task<Status> Operator::evaluate(const CompiledExpr& e, Frame f, Datum* 
     }
     if (f.error.code() != StatusCode::kUnavailable || !context_.await_missing) co_return f.error;
     CO_RETURN_IF_ERROR(context_.cancel.status());
+    ++context_.effects_met;
     CO_RETURN_IF_ERROR(co_await context_.await_missing());
   }
 }

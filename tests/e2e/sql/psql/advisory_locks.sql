@@ -13,6 +13,15 @@ SELECT pg_advisory_unlock(5) FROM generate_series(1, 6);
 SELECT n FROM generate_series(10, 500) n WHERE pg_try_advisory_lock(n) LIMIT 2;
 EXECUTE held;
 SELECT pg_advisory_unlock(objid::bigint) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+SELECT n FROM generate_series(10, 500) n WHERE (SELECT pg_try_advisory_lock(n)) LIMIT 1;
+SELECT n FROM generate_series(20, 500) n WHERE EXISTS (SELECT WHERE pg_try_advisory_lock(n)) LIMIT 1;
+SELECT n FROM generate_series(30, 500) n, LATERAL (SELECT pg_try_advisory_lock(n) AS got) l WHERE got LIMIT 1;
+SELECT n FROM (SELECT n, pg_try_advisory_lock(n) AS got FROM generate_series(40, 500) n) l WHERE got LIMIT 1;
+CREATE FUNCTION take(n int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RAISE NOTICE ''%'', n; RETURN n > 1; END';
+SELECT n FROM generate_series(1, 9) n WHERE EXISTS (SELECT WHERE take(n)) LIMIT 1;
+SELECT n FROM generate_series(1, 9) n WHERE NOT EXISTS (SELECT WHERE take(n)) LIMIT 1;
+EXECUTE held;
+SELECT pg_advisory_unlock_all();
 -- a rollback releases the transaction's locks only
 BEGIN READ ONLY;
 SELECT pg_advisory_xact_lock(1), pg_advisory_xact_lock_shared(2), pg_advisory_unlock(1);
