@@ -23,7 +23,8 @@ runtime::Task<void> observe_clocks(TxnChannel* channel, KeySpan span) {
   std::vector<runtime::Task<Status>> asked;
   for (size_t n = 0; n < kRangesMax && !span.empty(); ++n) {
     const Result<Target> target = co_await sender.locate(span.start, channel->token);
-    if (!target.ok() || (n == 0 && target->span.contains(span))) break;
+    // A scan of one range observes by itself. A span without an end stands for later reads too.
+    if (!target.ok() || (n == 0 && !span.end.empty() && target->span.contains(span))) break;
     const NodeId node = sender.likely_leaseholder(target->id);
     if (sender.local(span.start).leaseholder != nullptr) {
       channel->observe_own_clock();

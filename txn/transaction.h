@@ -207,6 +207,9 @@ class Transaction {
   virtual Timestamp read_timestamp() const = 0;
   // Makes a read-only transaction go on as if its present read timestamp were its `as_of`.
   virtual void fix_read_timestamp() {}
+  // Before the first read of one that may go on to any table (txn/observe_clocks.h). The read
+  // timestamp may move. Does nothing after a read.
+  virtual runtime::Task<Status> observe_all_nodes() { co_return Status(); }
   virtual Timestamp commit_timestamp() const = 0;  // after a successful commit
   virtual TxnId id() const = 0;
   virtual TxnStats stats() const = 0;

@@ -271,6 +271,10 @@ Task<Status> TransactionImpl::restart() {
 Task<Status> TransactionImpl::advance(Timestamp to) {
   if (to <= channel_.header.read_ts) co_return Status();
   CO_RETURN_IF_ERROR(usable(false));
+  if (options_.as_of) {
+    co_return fail(aborted("could not serialize access because the snapshot is too old")
+                       .with_detail("It was exported, so it can't move."));
+  }
   (void)channel_.node().sender.clock().update(to);
   if (options_.isolation == Isolation::kReadCommitted) reads_.clear();
   co_return co_await raise(to);

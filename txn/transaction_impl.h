@@ -93,6 +93,7 @@ class TransactionImpl : public Transaction {
     CHECK(options_.read_only);
     options_.as_of = channel_.header.uncertainty = channel_.header.read_ts;
   }
+  runtime::Task<Status> observe_all_nodes() override;
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }
   bool has_locks() const override { return !locked_ranges_.empty(); }
@@ -139,6 +140,8 @@ class TransactionImpl : public Transaction {
                                   ReadOptions options, int n, size_t keys_max);
   runtime::Task<range::BatchResponse> send_get(Target target, std::vector<Bytes> keys,
                                                ReadOptions options);
+  bool may_observe() const;
+  runtime::Task<Status> observe(KeySpan span);
   // The keys whose leaseholders should be observed before this scan, if any. `first`: the range
   // of its first key, where known.
   std::optional<KeySpan> span_to_observe(const ScanOptions& options,

@@ -556,16 +556,35 @@ Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
   return scan_stored(std::move(options), rest);
 }
 
-// Only while nothing has been read, when the read timestamp moves without a refresh. A read-only
-// block that has answered can't be run again, and may go on to any table: pg_dump is one.
+static KeySpan all_tables() { return {Bytes(1, range::keys::kTablePrefix), Bytes()}; }
+
+// Only while nothing has been read, when the read timestamp moves without a refresh.
+bool TransactionImpl::may_observe() const {
+  return reads_.empty() && channel_.header.read_ts < channel_.header.uncertainty;
+}
+
+Task<Status> TransactionImpl::observe(KeySpan span) {
+  co_await observe_clocks(&channel_, std::move(span));
+  // Another read of the statement may have been answered meanwhile.
+  if (!reads_.empty()) co_return Status();
+  const Timestamp now = channel_.node().sender.clock().now();
+  co_return co_await raise_for_read(std::min(now, channel_.header.uncertainty));
+}
+
+Task<Status> TransactionImpl::observe_all_nodes() {
+  CO_RETURN_IF_ERROR(usable(false));
+  if (!may_observe()) co_return Status();
+  co_return co_await observe(all_tables());
+}
+
+// A read-only block that has answered can't be run again, and may go on to any table.
 std::optional<KeySpan> TransactionImpl::span_to_observe(const ScanOptions& options,
                                                         const range::RangeDescriptor* first) const {
-  if (!reads_.empty() || channel_.header.read_ts >= channel_.header.uncertainty ||
-      (options.rows_max != 0 && options.rows_max < limits::kScanYieldRows) ||
+  if (!may_observe() || (options.rows_max != 0 && options.rows_max < limits::kScanYieldRows) ||
       options.lock != LockMode::kNone || only_looks(options) || options.span.empty())
     return std::nullopt;
   if (options_.read_only && seen_ && options_.isolation != Isolation::kReadCommitted)
-    return KeySpan{Bytes(1, range::keys::kTablePrefix), Bytes()};
+    return all_tables();
   if (first != nullptr && first->span.contains(options.span)) return std::nullopt;
   return options.span;
 }
@@ -576,13 +595,8 @@ Task<Result<RowSet>> TransactionImpl::scan_stored(ScanOptions options, KeySpan* 
   if (!ready.ok()) co_return ready;
   shorten_bounds(&options.span, channel_.node().options.gate);
   RangeSender& sender = channel_.node().sender;
-  if (std::optional<KeySpan> span = span_to_observe(options, sender.cached(options.span.start))) {
-    co_await observe_clocks(&channel_, std::move(*span));
-    // Another read of the statement may have been answered meanwhile.
-    const Timestamp now = sender.clock().now();
-    if (reads_.empty())
-      CO_RETURN_IF_ERROR(co_await raise_for_read(std::min(now, channel_.header.uncertainty)));
-  }
+  if (std::optional<KeySpan> span = span_to_observe(options, sender.cached(options.span.start)))
+    CO_RETURN_IF_ERROR(co_await observe(std::move(*span)));
   while (true) {
     if (options.span.empty()) {
       *rest = KeySpan::nothing();

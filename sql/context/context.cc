@@ -120,6 +120,8 @@ std::vector<std::string> SessionContext::current_schemas(bool implicit) const {
 CatalogReader SessionContext::reader() const {
   CatalogFacts facts = catalog_facts(node, roles.current());
   if (transaction.in_past) facts.present = present();
+  if (transaction.shows_snapshot_catalog())
+    facts.snapshot = transaction.snapshot_catalog.last_read();
   return CatalogReader(transaction.visible, state.database, search_path(), std::move(facts));
 }
 

@@ -23,8 +23,11 @@ struct Row {
 };
 
 std::unique_ptr<txn::Transaction> begin_sequence_txn(txn::Client& client,
-                                                     const runtime::CancelToken& cancel) {
-  auto txn = client.begin({});
+                                                     const runtime::CancelToken& cancel,
+                                                     std::optional<Timestamp> as_of = {}) {
+  txn::TxnOptions options;
+  options.as_of = as_of;
+  auto txn = client.begin(options);
   txn->begin_statement();
   txn->set_cancel(cancel);
   return txn;
@@ -247,7 +250,7 @@ Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_cal
   co_return co_await runtime::sleep_for(*client_.env().executor, kBlockTrust + kBlockTrust / 10);
 }
 
-Task<Status> SequenceCache::give_back(SequencePtr sequence) {
+Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken cancel) {
   Block b;
   {
     const auto blocks = blocks_->lock();
@@ -269,9 +272,15 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence) {
 }
 
 Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,
+                                                 std::optional<Timestamp> as_of,
                                                  runtime::CancelToken cancel) {
   const auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid, txn::LockMode::kNone));
+  if (as_of && row.holders.epoch > *as_of) {
+    const auto past = begin_sequence_txn(client_, cancel, as_of);
+    CO_ASSIGN_OR_RETURN(row, co_await read_row(past.get(), sequence->oid, txn::LockMode::kNone));
+    co_return row.state;
+  }
   // Where this node has the newest block, it knows how much of it is unused.
   const auto blocks = blocks_->lock();
   if (auto it = blocks->of.find(sequence->oid); it != blocks->of.end() && sequence->cache == 1) {

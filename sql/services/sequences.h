@@ -48,9 +48,11 @@ class SequenceCache {
   runtime::Task<Status> set(SequencePtr sequence, int64_t value, bool is_called,
                             runtime::CancelToken cancel);
   // The sequence as a table shows it: no node has handed out a later value.
-  runtime::Task<Result<SequenceState>> state(SequencePtr sequence, runtime::CancelToken cancel);
+  // If it was set or restarted after `as_of`, as it was then: it must not be behind that time's rows.
+  runtime::Task<Result<SequenceState>> state(SequencePtr sequence, std::optional<Timestamp> as_of,
+                                             runtime::CancelToken cancel);
   // Drops this node's block. That leaves no gap if it was the last one taken.
-  runtime::Task<Status> give_back(SequencePtr sequence);
+  runtime::Task<Status> give_back(SequencePtr sequence, runtime::CancelToken cancel);
 
  private:
   struct Block {

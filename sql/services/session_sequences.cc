@@ -133,11 +133,20 @@ Result<int64_t> SessionSequences::lastval() const {
 
 Task<Result<SequenceState>> SessionSequences::sequence_state(SequencePtr s) {
   if (const SequenceState* const own = own_sequence(s->oid)) co_return *own;
-  co_return co_await node_.state(s, s_.cancel);
+  TransactionState& t = s_.transaction;
+  std::optional<Timestamp> as_of = t.modes.as_of;
+  // A dump. The sequence must not be behind the rows that it will read.
+  if (t.locked_by_name && t.shows_snapshot_catalog() && t.snapshot_catalog.last_read() != nullptr) {
+    CO_RETURN_IF_ERROR(
+        co_await t.snapshot_catalog.count_locked_tables(t.txn.get(), &t.locks.holder()));
+    as_of = t.txn->read_timestamp();
+  }
+  co_return co_await node_.state(s, as_of, s_.cancel);
 }
 
 Task<Result<int64_t>> SessionSequences::settle_sequence(SequencePtr s) {
-  if (own_sequence(s->oid) == nullptr) (void)co_await node_.give_back(s);  // a failure leaves a gap
+  // A failure leaves a gap.
+  if (own_sequence(s->oid) == nullptr) (void)co_await node_.give_back(s, s_.cancel);
   CO_ASSIGN_OR_RETURN(const SequenceState state, co_await sequence_state(s));
   co_return state.last_value;
 }

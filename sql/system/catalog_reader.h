@@ -12,8 +12,9 @@ struct CatalogFacts {
   Oid role = kPostgresRole;  // the current one
   // An estimate of the bytes that a table's index takes; pg_relation_size() and its family.
   std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
-  int64_t node_start = 0;   // a timestamp
-  CatalogPtr present = {};  // while the past is read: roles and privileges are this one's
+  int64_t node_start = 0;    // a timestamp
+  CatalogPtr present = {};   // while the past is read: roles and privileges are this one's
+  CatalogPtr snapshot = {};  // what pg_catalog shows instead (sql/catalog/snapshot_catalog.h)
 };
 
 class CatalogReader final : public CatalogNames {

@@ -16,7 +16,7 @@ Result<Datum> view_definition_of(const CatalogReader& r, Args a) {
   return relation ? view_definition(r.view(), *relation) : null();
 }
 
-Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
+Datum constraint_definition_in(const CatalogReader& r, Args a) {
   const Oid oid = oid_of(a[0]);
   const Style style = pretty(a, 1) ? Style::kPretty : Style::kPlain;
   if (const TablePtr t = r.view().table_of_part(oid)) {
@@ -35,6 +35,16 @@ Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
     for (const CheckDescriptor& c : t->checks)
       if (c.oid == oid) return text(check_definition(r.view(), c, style));
   return null();
+}
+
+// As in PostgreSQL, it agrees with what pg_constraint shows. pg_dump does not lock a domain.
+Result<Datum> constraint_definition(const CatalogReader& r, Args a) {
+  if (const CatalogPtr& snapshot = r.facts().snapshot) {
+    const CatalogReader then(snapshot, r.view().database(), r.view().path());
+    const CatalogTypeScope types(snapshot.get(), then.view().database(), then.view().path());
+    if (Datum found = constraint_definition_in(then, a); !found.is_null()) return found;
+  }
+  return constraint_definition_in(r, a);
 }
 
 Result<Datum> index_definition_of(const CatalogReader& r, Args a) {

@@ -61,6 +61,7 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
   }
 }
 
+constexpr bool kNoCatalog = false;
 constexpr SystemRelation kServerTables[] = {
     {kPgCatalog, 1213, "pg_tablespace", 'r',
      "oid oid!, spcname name!, spcowner oid!, spcacl _aclitem, spcoptions _text", fill_tablespace},
@@ -79,19 +80,20 @@ constexpr SystemRelation kServerTables[] = {
      "name text, setting text, unit text, category text, short_desc text, extra_desc text, "
      "context text, vartype text, source text, min_val text, max_val text, enumvals _text, "
      "boot_val text, reset_val text, sourcefile text, sourceline int4, pending_restart bool",
-     fill_settings},
+     fill_settings, nullptr, kNoCatalog},
     {kPgCatalog, 12019, "pg_prepared_statements", 'v',
      "name text, statement text, prepare_time timestamptz, parameter_types _regtype, "
      "from_sql bool, generic_plans int8, custom_plans int8",
-     fill_prepared_statements},
+     fill_prepared_statements, nullptr, kNoCatalog},
     {kPgCatalog, 12015, "pg_cursors", 'v',
      "name text, statement text, is_holdable bool, is_binary bool, is_scrollable bool, "
      "creation_time timestamptz",
-     fill_cursors},
+     fill_cursors, nullptr, kNoCatalog},
     {kPgCatalog, 12025, "pg_timezone_names", 'v',
-     "name text, abbrev text, utc_offset interval, is_dst bool", fill_timezone_names},
+     "name text, abbrev text, utc_offset interval, is_dst bool", fill_timezone_names, nullptr,
+     kNoCatalog},
     {kPgCatalog, 12024, "pg_timezone_abbrevs", 'v', "abbrev text, utc_offset interval, is_dst bool",
-     fill_timezone_abbrevs},
+     fill_timezone_abbrevs, nullptr, kNoCatalog},
 };
 
 }  // namespace

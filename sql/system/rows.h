@@ -75,6 +75,7 @@ struct SystemRelation {
   std::string_view columns;
   Fill fill = nullptr;
   Ask ask = nullptr;
+  bool fill_reads_catalog = true;
 };
 // Each file lists its relations below the functions that give their rows.
 std::span<const SystemRelation> activity_tables();            // activity_tables.cc

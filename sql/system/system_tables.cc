@@ -17,7 +17,9 @@ using TableRows = Result<std::vector<Row>>;
 class DataTable final : public ShapedTable {
  public:
   DataTable(std::string_view schema, const SystemRelation& relation)
-      : fill_(relation.fill), ask_(relation.ask) {
+      : fill_(relation.fill),
+        ask_(relation.ask),
+        shows_catalog_(ask_ == nullptr && fill_ != nullptr && relation.fill_reads_catalog) {
     schema_ = schema;
     name_ = relation.name;
     oid_ = relation.oid;
@@ -25,7 +27,7 @@ class DataTable final : public ShapedTable {
     read_columns(relation.columns);
   }
 
-  bool shows_catalog() const override { return ask_ == nullptr && fill_ != nullptr; }
+  bool shows_catalog() const override { return shows_catalog_; }
 
   runtime::Task<TableRows> rows(SystemTableContext context) const override {
     Rows out(columns_.size());
@@ -75,6 +77,7 @@ class DataTable final : public ShapedTable {
 
   Fill fill_;
   Ask ask_;
+  bool shows_catalog_;
 };
 
 struct SchemaOid {

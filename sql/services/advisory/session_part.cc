@@ -80,7 +80,12 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
     session.statement.lock_taken = true;
     // The last holder may have changed schemas through another node. Where this fails, the lock is
     // held all the same, and the node's next poll finds the change.
-    (void)co_await services->node.catalog.catch_up();
+    (void)co_await services->node.catalog.catch_up(session.cancel);
+    // The client is told of the cancel, and will not know to unlock.
+    if (session.cancel.cancelled() && !for_transaction) {
+      services->locks.unlock(request);
+      co_return session.cancel.status();
+    }
   }
   co_return options.waits ? void_value() : Datum::of_bool(granted);
 }

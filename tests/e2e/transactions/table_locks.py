@@ -408,6 +408,79 @@ def a_read_only_block_sees_the_catalog_of_its_snapshot(a, b, c):
             do(a, "DROP TABLE x", "DROP INDEX later")
 
 
+@case
+def a_read_only_block_sees_the_constraints_of_its_snapshot(a, b, c):
+    checks = "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'positive'"
+    for level in LEVELS[1:]:
+        do(a, "CREATE DOMAIN d AS int CONSTRAINT positive CHECK (VALUE > 0)")
+        do(b, f"BEGIN ISOLATION LEVEL {level} READ ONLY", checks)
+        do(a, "ALTER DOMAIN d DROP CONSTRAINT positive")
+        same(b(checks), [["CHECK ((VALUE > 0))"]])
+        do(b, "COMMIT")
+        same(b(checks), [])
+        do(a, "DROP DOMAIN d")
+
+
+@case
+def an_advisory_lock_that_times_out_is_not_kept(a, b, c):
+    """The timeout can also come just after the function has returned, but seldom does."""
+    failed = kept = 0
+    for key in range(300):
+        do(a, "SET statement_timeout = 1")
+        answer = a(f"SELECT pg_advisory_lock({key})")
+        until(lambda: a("RESET statement_timeout") == "RESET")
+        held = do(a, f"SELECT pg_advisory_unlock({key})") == [["t"]]
+        assert held or answer == "57014", answer
+        failed += answer == "57014"
+        kept += answer == "57014" and held
+    assert kept <= 3 + failed // 20, f"{kept} of {failed}"
+
+
+@own_case
+def an_exported_snapshot_stays_before_a_restart(a, b, c):
+    """Else a parallel dump would have the old rows, and a sequence that gives their ids again."""
+    do(a, "CREATE TABLE x (id serial PRIMARY KEY)", "INSERT INTO x SELECT FROM generate_series(1, 5)")
+    [[snapshot]] = do(b, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "TABLE t", "SELECT pg_export_snapshot()")
+    do(a, "TRUNCATE x RESTART IDENTITY")
+    do(b, "SELECT count(*) FROM pg_class", "LOCK x IN ACCESS SHARE MODE")
+    same(b("SELECT last_value >= 5, is_called FROM x_id_seq"), [["t", "t"]])
+    do(c, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", f"SET TRANSACTION SNAPSHOT '{snapshot}'")
+    same(c("SELECT max(id) FROM x"), [["5"]])
+    same(c("SELECT last_value >= 5, is_called FROM x_id_seq"), [["t", "t"]])
+    same(b("TABLE x"), "40001")
+    do(b, "ROLLBACK")
+    same(do(c, "COMMIT", "SELECT last_value, is_called FROM x_id_seq"), [["1", "f"]])
+
+
+@case
+def a_dump_has_no_row_beyond_its_sequence(a, b, c):
+    do(a, "CREATE TABLE x (id serial PRIMARY KEY)", "INSERT INTO x DEFAULT VALUES")
+    for dump, writer in (a, b), (b, a), (b, c), (c, b):
+        for writer_is_older in True, False:
+            do(writer, "BEGIN ISOLATION LEVEL REPEATABLE READ", "TABLE u" if writer_is_older else "SHOW port")
+            do(dump, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SELECT count(*) FROM pg_class")
+            [[last]] = do(dump, "LOCK x IN ACCESS SHARE MODE", "SELECT last_value FROM x_id_seq")
+            do(writer, "INSERT INTO x SELECT FROM generate_series(1, 100)", "COMMIT")
+            same(dump(f"SELECT count(*) FROM x WHERE id > {last}"), [["0"]])
+            do(dump, "COMMIT")
+
+
+@own_case
+def a_dump_asks_all_nodes_before_it_reads_the_catalog(a, b, c):
+    """Else the first row that it meets on another node would be uncertain, and move the snapshot past a change."""
+    do(a, "ALTER TABLE t SPLIT AT VALUES (0), (2)")
+    for key, port in (1, PORTS[1]), (2, PORTS[2]):
+        move = f"SELECT quorate.transfer_lease(quorate.range_of('t', {key}), node_id) FROM quorate.nodes WHERE sql_address LIKE '%:{port}'"
+        until(lambda: not isinstance(a(move, PATIENCE), Error))
+    for _ in range(3):
+        before = do(a, "SELECT n FROM t ORDER BY id")
+        do(a, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", "SELECT count(*) FROM pg_class")
+        same(a("SELECT n FROM t WHERE id = 1"), before[:1])
+        do(b, "UPDATE t SET n = n + 1")
+        same(a("SELECT n FROM t WHERE id = 2"), before[1:])
+        do(a, "COMMIT")
+
+
 @own_case
 def a_snapshot_whose_catalog_was_read_does_not_move(a, b, c):
     """Else a dump would have neither the table x nor the rows that went there."""
