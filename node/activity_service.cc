@@ -60,19 +60,22 @@ ActivityService::ActivityService(KvNode& node, sql::NodeServices& services)
                     [this](runtime::PeerId, Bytes r) { return on_signal(std::move(r)); });
 }
 
-Task<sql::Activity> ActivityService::gather(runtime::Executor& from, sql::ActivityRequest request) {
-  if (&from == &executor_) return of_cluster(std::move(request));
-  return inbox_.call(from, {},
-                     [this, request](runtime::CancelToken) { return of_cluster(request); });
+Task<sql::Activity> ActivityService::gather(runtime::Executor& from, sql::ActivityRequest request,
+                                            runtime::CancelToken token) {
+  if (&from == &executor_) return of_cluster(std::move(request), std::move(token));
+  return inbox_.call(from, std::move(token), [this, request](runtime::CancelToken t) {
+    return of_cluster(request, std::move(t));
+  });
 }
 
-Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request) {
+Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request,
+                                                runtime::CancelToken token) {
   std::vector<Task<sql::Activity>> asks;
   for (const auto& [id, info] : node_.cluster().nodes()) {
     if (id == node_.id())
       asks.push_back(of_this_node(request));
     else if (node_.cluster().alive(id) && node_.txn().active(Version::kFullCatalog))
-      asks.push_back(of_peer(id, proto::encode(request)));
+      asks.push_back(of_peer(id, proto::encode(request), token));
   }
   std::vector<sql::Activity> answers = co_await runtime::when_all(executor_, std::move(asks));
   sql::Activity all;
@@ -80,9 +83,10 @@ Task<sql::Activity> ActivityService::of_cluster(sql::ActivityRequest request) {
   co_return std::move(all);
 }
 
-Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request) {
-  auto call = node_.rpc().call(node_.cluster().peer(id), range::Method::kActivity,
-                               std::move(request), executor_.now() + kActivityPatience);
+Task<sql::Activity> ActivityService::of_peer(NodeId id, Bytes request, runtime::CancelToken token) {
+  auto call =
+      node_.rpc().call(node_.cluster().peer(id), range::Method::kActivity, std::move(request),
+                       executor_.now() + kActivityPatience, std::move(token));
   const Result<Bytes> answer = co_await call;
   sql::Activity out;
   if (!answer.ok() || !proto::decode(*answer, out).ok()) co_return sql::Activity();

@@ -16,16 +16,16 @@ class ActivityService final : public sql::ClusterActivity {
   ActivityService(KvNode& node, sql::NodeServices& services);
   void set_reactors(SessionReactors* reactors) { reactors_ = reactors; }
 
-  runtime::Task<sql::Activity> gather(runtime::Executor& from,
-                                      sql::ActivityRequest request) override;
+  runtime::Task<sql::Activity> gather(runtime::Executor& from, sql::ActivityRequest request,
+                                      runtime::CancelToken token) override;
   void signal(NodeId node, sql::SessionSignal signal) override;
   // For any reactor: see SessionReactors::stop_soon().
   void stop_elsewhere(int32_t pid, bool terminates);
   runtime::Task<sql::Activity> of_this_node(sql::ActivityRequest request);
 
  private:
-  runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request);
-  runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request);
+  runtime::Task<sql::Activity> of_cluster(sql::ActivityRequest request, runtime::CancelToken token);
+  runtime::Task<sql::Activity> of_peer(NodeId id, Bytes request, runtime::CancelToken token);
   void add_locks(const sql::ActivityRequest& request, sql::Activity* out);
   runtime::Task<void> send_signal(NodeId id, sql::SessionSignal signal);
   runtime::Task<Result<Bytes>> on_gather(Bytes request);

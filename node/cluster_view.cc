@@ -32,9 +32,7 @@ std::vector<sql::EventRow> own_events(KvNode& node) {
 
 }  // namespace
 
-ClusterView::ClusterView(KvNode& node,
-                         std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions)
-    : node_(node), sessions_(std::move(sessions)) {
+ClusterView::ClusterView(KvNode& node) : node_(node) {
   for (runtime::RpcMethod method :
        {range::Method::kRangeStatus, range::Method::kEvents, range::Method::kLockRows}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
@@ -249,10 +247,6 @@ runtime::Task<Result<std::vector<sql::ChecksumRow>>> ClusterView::replica_checks
     }
   }
   co_return std::move(rows);
-}
-
-runtime::Task<Result<std::vector<sql::SessionRow>>> ClusterView::sessions() {
-  co_return co_await sessions_();
 }
 
 runtime::Task<Status> ClusterView::transfer_lease(uint64_t range, uint64_t node) {

@@ -1,5 +1,6 @@
 // What the schema `quorate` shows of the cluster (sql/system/cluster_info.h), gathered from this
 // node and, by message, from the others; and what SQL may ask of it: splits and lease transfers.
+// A task of this class may be destroyed at any of its waits (cluster_view_port.h).
 #pragma once
 
 #include "node/kv_node.h"
@@ -9,19 +10,17 @@
 
 namespace quorate::node {
 
-class ClusterView : public sql::ClusterInfo {
+class ClusterView {
  public:
-  // `sessions`: those of this node.
-  ClusterView(KvNode& node, std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions);
+  explicit ClusterView(KvNode& node);
 
-  runtime::Task<Result<std::vector<sql::RangeRow>>> ranges() override;
-  runtime::Task<Result<std::vector<sql::NodeRow>>> nodes() override;
-  runtime::Task<Result<std::vector<sql::EventRow>>> events() override;
-  runtime::Task<Result<std::vector<sql::VersionRow>>> versions() override;
-  runtime::Task<Result<std::vector<sql::LockRow>>> locks() override;
-  runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums() override;
-  runtime::Task<Result<std::vector<sql::SessionRow>>> sessions() override;
-  runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node) override;
+  runtime::Task<Result<std::vector<sql::RangeRow>>> ranges();
+  runtime::Task<Result<std::vector<sql::NodeRow>>> nodes();
+  runtime::Task<Result<std::vector<sql::EventRow>>> events();
+  runtime::Task<Result<std::vector<sql::VersionRow>>> versions();
+  runtime::Task<Result<std::vector<sql::LockRow>>> locks();
+  runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums();
+  runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node);
 
   // Every node's replicas.
   runtime::Task<std::vector<range::RangeStatus>> statuses();
@@ -52,7 +51,6 @@ class ClusterView : public sql::ClusterInfo {
     runtime::Instant until;
   };
   KvNode& node_;
-  std::function<runtime::Task<std::vector<sql::SessionRow>>()> sessions_;
   Guarded<std::map<TableId, Estimate>> estimates_;
 };
 

@@ -1,43 +1,46 @@
-// The node's ClusterView as a session reactor sees it: each member is a call to the store reactor.
+// The node's ClusterView as SQL sees it. Each member runs on the store reactor, and a cancel ends it
+// wherever it waits.
 #pragma once
 
 #include "node/cluster_view.h"
 #include "runtime/inbox.h"
+#include "runtime/until_cancelled.h"
 
 namespace quorate::node {
 
 class ClusterViewPort final : public sql::ClusterInfo {
  public:
-  template <class Row>
-  using Rows = runtime::Task<Result<std::vector<Row>>>;
-
-  ClusterViewPort(runtime::Executor& executor, ClusterView& view, runtime::Inbox& store)
+  // `store` is null on the store reactor itself.
+  ClusterViewPort(runtime::Executor& executor, ClusterView& view, runtime::Inbox* store)
       : executor_(executor), view_(view), store_(store) {}
 
-  template <class Member, class... Args>
-  auto call(Member member, Args... args) {
-    return store_.call(executor_, {}, [view = &view_, member, args...](runtime::CancelToken) {
-      return (view->*member)(args...);
-    });
+  template <class T, class... Args>
+  runtime::Task<T> call(Token token, runtime::Task<T> (ClusterView::*member)(Args...),
+                        Args... args) {
+    runtime::Executor* there = store_ != nullptr ? &store_->executor() : &executor_;
+    auto work = [there, view = &view_, member, args...](Token t) {
+      return runtime::until_cancelled(*there, (view->*member)(args...), std::move(t));
+    };
+    if (store_ == nullptr) return work(std::move(token));
+    return store_->call(executor_, std::move(token), std::move(work));
   }
 
-  Rows<sql::RangeRow> ranges() override { return call(&ClusterView::ranges); }
-  Rows<sql::NodeRow> nodes() override { return call(&ClusterView::nodes); }
-  Rows<sql::EventRow> events() override { return call(&ClusterView::events); }
-  Rows<sql::VersionRow> versions() override { return call(&ClusterView::versions); }
-  Rows<sql::LockRow> locks() override { return call(&ClusterView::locks); }
-  Rows<sql::ChecksumRow> replica_checksums() override {
-    return call(&ClusterView::replica_checksums);
+  Rows<sql::RangeRow> ranges(Token t) override { return call(t, &ClusterView::ranges); }
+  Rows<sql::NodeRow> nodes(Token t) override { return call(t, &ClusterView::nodes); }
+  Rows<sql::EventRow> events(Token t) override { return call(t, &ClusterView::events); }
+  Rows<sql::VersionRow> versions(Token t) override { return call(t, &ClusterView::versions); }
+  Rows<sql::LockRow> locks(Token t) override { return call(t, &ClusterView::locks); }
+  Rows<sql::ChecksumRow> replica_checksums(Token t) override {
+    return call(t, &ClusterView::replica_checksums);
   }
-  Rows<sql::SessionRow> sessions() override { return call(&ClusterView::sessions); }
-  runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node) override {
-    return call(&ClusterView::transfer_lease, range, node);
+  runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node, Token t) override {
+    return call(t, &ClusterView::transfer_lease, range, node);
   }
 
  private:
   runtime::Executor& executor_;
   ClusterView& view_;
-  runtime::Inbox& store_;
+  runtime::Inbox* const store_;
 };
 
 }  // namespace quorate::node

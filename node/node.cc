@@ -90,7 +90,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), catalog);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
-  view_ = std::make_unique<ClusterView>(kv_, [this] { return sessions(); });
+  view_ = std::make_unique<ClusterView>(kv_);
   admin_ = std::make_unique<Admin>(kv_, *view_);
   admin_->leave = [this] { return leave(); };
   if (const sql::CatalogPtr now = catalog_->snapshot();
@@ -121,13 +121,6 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   activity_->set_reactors(reactors_.get());
   start_background_work(&scope_, services_.get());
   co_return Status();
-}
-
-runtime::Task<std::vector<sql::SessionRow>> Node::sessions() {
-  if (reactors_ != nullptr) co_return co_await reactors_->sessions();
-  std::vector<sql::SessionRow> rows;
-  for (const sql::SessionHandle* s : services_->sessions) rows.push_back(s->activity());
-  co_return std::move(rows);
 }
 
 runtime::Task<void> Node::wait_until_dispensable(runtime::Instant deadline) {

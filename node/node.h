@@ -68,7 +68,6 @@ class Node {
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
   runtime::Task<void> give_back_catalog();
   runtime::Task<Status> leave();
-  runtime::Task<std::vector<sql::SessionRow>> sessions();
 
   runtime::Env& env_;
   NodeOptions options_;

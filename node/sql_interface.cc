@@ -6,19 +6,16 @@
 namespace quorate::node {
 
 SqlInterface::SqlInterface(KvNode& node, Parts parts)
-    : parts_(std::move(parts)), consensus_(make_consensus_view(node, parts_.activity)) {}
+    : parts_(std::move(parts)),
+      consensus_(make_consensus_view(node, parts_.activity)),
+      port_(*node.env().executor, parts_.view, nullptr) {}
 
 SqlInterface::SqlInterface(const SqlInterface& first, runtime::Executor& executor,
                            runtime::Inbox& store, runtime::StoreLock& lock)
     : parts_(first.parts_),
       consensus_(make_consensus_port(executor, *first.consensus_, store)),
-      port_(std::in_place, executor, parts_.view, store),
+      port_(executor, parts_.view, &store),
       lock_(&lock) {}
-
-sql::ClusterInfo* SqlInterface::cluster() {
-  if (port_) return &*port_;
-  return &parts_.view;
-}
 
 sql::ClusterActivity* SqlInterface::activity() { return &parts_.activity; }
 
@@ -31,9 +28,8 @@ std::optional<int64_t> SqlInterface::index_bytes(const sql::TableDescriptor& tab
   return parts_.view.index_bytes(table, index, lock_);
 }
 
-runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys) {
-  if (port_) return port_->call(&ClusterView::split_at, std::move(keys));
-  return parts_.view.split_at(std::move(keys));
+runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys, runtime::CancelToken token) {
+  return port_.call(std::move(token), &ClusterView::split_at, std::move(keys));
 }
 
 void SqlInterface::stop_session(int32_t pid, bool terminates) {

@@ -29,7 +29,7 @@ class SqlInterface final : public sql::NodeInterface {
   SqlInterface(const SqlInterface& first, runtime::Executor& executor, runtime::Inbox& store,
                runtime::StoreLock& lock);
 
-  sql::ClusterInfo* cluster() override;
+  sql::ClusterInfo* cluster() override { return &port_; }
   sql::ClusterActivity* activity() override;
   sql::ConsensusInfo* consensus() override { return consensus_.get(); }
   sql::DemoControl* demo() override { return parts_.demo; }
@@ -37,7 +37,7 @@ class SqlInterface final : public sql::NodeInterface {
   double table_rows(const sql::TableDescriptor& table) override;
   std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
                                      const sql::IndexDescriptor& index) override;
-  runtime::Task<Status> split_at(std::vector<Bytes> keys) override;
+  runtime::Task<Status> split_at(std::vector<Bytes> keys, runtime::CancelToken token) override;
 
   void stop_session(int32_t pid, bool terminates) override;
   bool writes_spans() const override { return parts_.write_span != nullptr; }
@@ -46,9 +46,8 @@ class SqlInterface final : public sql::NodeInterface {
  private:
   const Parts parts_;
   const std::unique_ptr<sql::ConsensusInfo> consensus_;
-  // Only on a session reactor.
-  std::optional<ClusterViewPort> port_;
-  runtime::StoreLock* const lock_ = nullptr;
+  ClusterViewPort port_;
+  runtime::StoreLock* const lock_ = nullptr;  // only on a session reactor
 };
 
 }  // namespace quorate::node

@@ -7,6 +7,7 @@
 
 #include "runtime/sim/sim_executor.h"
 #include "runtime/sim/sim_world.h"
+#include "runtime/until_cancelled.h"
 
 namespace quorate::runtime {
 namespace {
@@ -77,6 +78,26 @@ TEST_F(Sync, a_sleep_whose_time_has_passed_ends_at_once) {
   run();
   EXPECT_EQ(log, std::vector<std::string>{"past ok"});
   EXPECT_EQ(Instant::never() + milliseconds(-5), Instant::never());
+}
+
+TEST_F(Sync, until_cancelled_gives_the_result_or_drops_the_work) {
+  CancelSource source;
+  TaskScope scope(executor);
+  WaitList finishing(executor), endless(executor);
+  const auto start = [&](WaitList* list, Instant deadline, std::string name) {
+    Task<Status> work = until_cancelled(executor, wait_in(list, {}, deadline), source.token());
+    scope.spawn_now(note_status(std::move(work), &log, std::move(name)));
+  };
+  start(&finishing, in(milliseconds(2)), "first");
+  start(&endless, Instant::never(), "second");
+  run(milliseconds(5));
+  ASSERT_FALSE(endless.empty());
+  source.cancel(cancelled());
+  run();
+  EXPECT_TRUE(endless.empty());
+  start(&endless, Instant::never(), "third");
+  EXPECT_EQ(log, (std::vector<std::string>{"first kDeadlineExceeded", "second kCancelled",
+                                           "third kCancelled"}));
 }
 
 TEST_F(Sync, every_wait_ends_when_it_is_satisfied) {

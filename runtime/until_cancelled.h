@@ -1,24 +1,30 @@
-// For work that takes no token, as on another thread.
+// For work that takes no token, and that may be dropped at any of its waits.
 #pragma once
+
+#include <optional>
 
 #include "runtime/sync.h"
 
 namespace quorate::runtime {
 
 // The task's result, or the token's reason. Then the task is destroyed where it waits.
-inline Task<Status> until_cancelled(Executor& executor, Task<Status> task, CancelToken token) {
+// T is a Status or a Result.
+template <class T>
+Task<T> until_cancelled(Executor& executor, Task<T> task, CancelToken token) {
   struct Run {
-    static Task<void> to_end(Task<Status> task, Status* result, Event* done) {
-      *result = co_await task;
+    static Task<void> to_end(Task<T> task, std::optional<T>* result, Event* done) {
+      T value = co_await task;
+      result->emplace(std::move(value));
       done->set();
     }
   };
-  Status result;
+  CO_RETURN_IF_ERROR(token.status());
+  std::optional<T> result;
   Event done(executor);
   TaskScope scope(executor);
   scope.spawn_now(Run::to_end(std::move(task), &result, &done));
   CO_RETURN_IF_ERROR(co_await done.wait(token));
-  co_return result;
+  co_return std::move(*result);
 }
 
 }  // namespace quorate::runtime

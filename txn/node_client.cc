@@ -1,12 +1,35 @@
 #include "txn/node_client.h"
 
+#include "runtime/shield.h"
+#include "runtime/until_cancelled.h"
 #include "txn/interleaved_reads.h"
 #include "txn/transaction_impl.h"
 
 namespace quorate::txn {
+namespace {
+
+runtime::Task<Status> commit_owned(std::unique_ptr<Transaction> txn) {
+  const Status s = co_await txn->commit();
+  // So that a further attempt does not meet its locks.
+  if (!s.ok() && s.code() != StatusCode::kAmbiguous) co_await txn->rollback();
+  co_return s;
+}
+
+runtime::Task<Status> commit_in(runtime::TaskScope* scope, std::unique_ptr<Transaction> txn) {
+  runtime::Shield<Status> shield(*scope, commit_owned(std::move(txn)));
+  co_return co_await shield;
+}
+
+}  // namespace
 
 std::unique_ptr<Transaction> NodeClient::begin(TxnOptions options) {
   return std::make_unique<TransactionImpl>(parts_, options);
+}
+
+runtime::Task<Status> NodeClient::commit_until_cancelled(std::unique_ptr<Transaction> txn,
+                                                         runtime::CancelToken token) {
+  return runtime::until_cancelled(*env_.executor, commit_in(&parts_.background, std::move(txn)),
+                                  std::move(token));
 }
 
 Timestamp NodeClient::oldest_read() const {

@@ -26,6 +26,8 @@ class NodeClient : public Client {
   void share() { parts_.admission.share(); }
 
   std::unique_ptr<Transaction> begin(TxnOptions options) override;
+  runtime::Task<Status> commit_until_cancelled(std::unique_ptr<Transaction> txn,
+                                               runtime::CancelToken token) override;
   bool try_get(std::span<const Bytes> keys, ColumnSet columns, range::RowSet* out) override;
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) override;
   runtime::Task<Result<KeySpan>> clear(KeySpan span, Timestamp dropped) override;

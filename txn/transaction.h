@@ -224,6 +224,12 @@ class Client {
   const VersionGate* gate = nullptr;  // the node's; null where there is no cluster
   bool active(Version version) const { return gate == nullptr || gate->active(version); }
   virtual std::unique_ptr<Transaction> begin(TxnOptions options) = 0;
+  // commit(), but a cancel ends the wait for it. The commit then goes on in the background, so the
+  // caller must take the token's reason like kAmbiguous. Not for a client's own transaction.
+  virtual runtime::Task<Status> commit_until_cancelled(std::unique_ptr<Transaction> txn,
+                                                       runtime::CancelToken) {
+    co_return co_await txn->commit();
+  }
   // A transaction of one plain read, in place, as Transaction::try_get() and try_scan(). False:
   // nothing is known, begin one.
   virtual bool try_get(std::span<const Bytes>, ColumnSet, range::RowSet*) { return false; }

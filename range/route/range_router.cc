@@ -170,11 +170,11 @@ runtime::Task<Result<RangeDescriptor>> RangeRouter::ask_directory(Bytes key, uin
 }
 
 // All whom the cached descriptor names were asked in vain: they may have been replaced.
-runtime::Task<void> RangeRouter::look_up_anew(RangeId range) {
+runtime::Task<void> RangeRouter::look_up_anew(RangeId range, runtime::CancelToken token) {
   const RangeDescriptor* known = by_id(range);
   if (known == nullptr || known->span.start.empty()) co_return;
   const Bytes start = known->span.start;
-  auto found = co_await ask_directory(start, kLookUpPatienceMs);
+  auto found = co_await ask_directory(start, kLookUpPatienceMs, token);
   if (found.ok() && found->id && found->span.contains(start)) learn(*found);
 }
 
@@ -353,7 +353,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     }
     if (env_.executor->now() - looked_up < kLookUpEvery) continue;
     MARK("range: a range that nobody serves is looked up anew");
-    co_await look_up_anew(range);
+    co_await look_up_anew(range, token);
     looked_up = env_.executor->now();
   }
 }

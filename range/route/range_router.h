@@ -50,7 +50,7 @@ class RangeRouter : public Router {
   // The newest descriptor at or before `key` that the directory has; behind by a split at times.
   runtime::Task<Result<RangeDescriptor>> ask_directory(Bytes key, uint64_t patience_ms,
                                                        runtime::CancelToken token = {});
-  runtime::Task<void> look_up_anew(RangeId range);
+  runtime::Task<void> look_up_anew(RangeId range, runtime::CancelToken token);
   runtime::Task<void> watch_loop();
 
   // Fault injection (runtime/fault_points.h): evicts cache entries, duplicates remote commits and

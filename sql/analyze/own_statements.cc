@@ -50,8 +50,9 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
       ASSIGN_OR_RETURN(ExprPtr e, a.expr_in(row.items[k], Place::kValues));
       ASSIGN_OR_RETURN(e, a.assign(std::move(e), type, c != nullptr ? c->name : "rowid"));
       if (!is_constant(*e) || e->value.is_null())
-        return a.fail(sqlstate::kSyntaxError, "SPLIT AT takes constants that are not null",
-                      e->location);
+        return a
+            .fail(sqlstate::kSyntaxError, "SPLIT AT takes constants that are not null", e->location)
+            .with_hint("Write a literal that fits the column's type.");
       values.push_back(e->value);
     }
   }

@@ -29,8 +29,9 @@ Task<Result<std::vector<NodeId>>> CatalogManager::nodes_before(uint64_t version,
   std::vector<NodeId> out;
   if (!switch_complete_) {
     // A node with a slow clock uses its lease for longer.
-    CO_ASSIGN_OR_RETURN(LeaseHolders::Found found,
-                        co_await holders_.older_than(version, options_.max_clock_offset_micros));
+    CO_ASSIGN_OR_RETURN(
+        LeaseHolders::Found found,
+        co_await holders_.older_than(version, token, options_.max_clock_offset_micros));
     out = std::move(found.nodes);
     if (out.empty() && uses_table_locks() && holders_.live().empty()) switch_complete_ = true;
   }
@@ -97,7 +98,7 @@ Task<Result<Timestamp>> CatalogManager::wait_for_leases(uint64_t version,
   }
   if (client_.planted.change_waits_for_nobody) co_return client_.now();
   for (int round = 0;; ++round) {
-    Result<LeaseHolders::Found> found = co_await holders_.older_than(version);
+    Result<LeaseHolders::Found> found = co_await holders_.older_than(version, token);
     if (found.ok() && found->nodes.empty()) co_return found->at;
     if (executor_.now() >= until) co_return Timestamp();
     MARK("sql: a schema change waits for old leases");

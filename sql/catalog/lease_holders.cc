@@ -15,11 +15,13 @@ LeaseHolders::LeaseHolders(txn::Client& client, NodeId self)
       scope_(*client.env().executor) {}
 
 Task<Result<LeaseHolders::Found>> LeaseHolders::older_than(uint64_t version,
+                                                           runtime::CancelToken token,
                                                            int64_t margin_micros) {
   txn::TxnOptions read_only;
   read_only.read_only = true;
   auto txn = client_.begin(read_only);
   txn->begin_statement();
+  txn->set_cancel(std::move(token));
   const Timestamp now = txn->read_timestamp();
   txn::ScanOptions options;
   options.span = catalog_store::leases_span();

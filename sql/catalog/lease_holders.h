@@ -27,7 +27,8 @@ class LeaseHolders {
     Timestamp at;
   };
   // Those with a lease on a version before `version` that is live, or was `margin_micros` ago.
-  runtime::Task<Result<Found>> older_than(uint64_t version, int64_t margin_micros = 0);
+  runtime::Task<Result<Found>> older_than(uint64_t version, runtime::CancelToken token,
+                                          int64_t margin_micros = 0);
 
   // In the background. A node that has yet to answer a notice gets no other.
   void notify(std::span<const NodeId> nodes, uint64_t version);

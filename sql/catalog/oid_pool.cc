@@ -31,7 +31,7 @@ struct NextOid {
 Task<Status> OidPool::reserve_once(txn::Client* client, Oid count, runtime::CancelToken cancel) {
   auto txn = client->begin({});
   txn->begin_statement();
-  txn->set_cancel(std::move(cancel));
+  txn->set_cancel(cancel);
   std::vector<Bytes> keys{catalog_store::head_key(), catalog_store::next_oid_key()};
   const txn::ReadOptions plain;
   CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
@@ -49,7 +49,7 @@ Task<Status> OidPool::reserve_once(txn::Client* client, Oid count, runtime::Canc
   const NextOid after{.oid = std::min(stored.oid + step, kObjectOidMax + 1)};
   CO_RETURN_IF_ERROR(
       txn->put(catalog_store::next_oid_key(), encode(after), range::kAllColumns, rows.ts(1)));
-  CO_RETURN_IF_ERROR(co_await txn->commit());
+  CO_RETURN_IF_ERROR(co_await client->commit_until_cancelled(std::move(txn), cancel));
   const auto s = state_.lock();
   if (after.oid < s->end) co_return Status();
   if (s->end != stored.oid) s->next = stored.oid;

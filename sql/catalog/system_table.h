@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/cancel.h"
 #include "runtime/task.h"
 #include "sql/catalog/catalog.h"
 #include "values/functions/eval_context.h"
@@ -29,6 +30,7 @@ struct SystemTableContext {
   EvalContext* eval = nullptr;  // the session behind it
   SessionLists* session = nullptr;
   ClusterInfo* cluster = nullptr;  // null where there is no server
+  runtime::CancelToken cancel;
 };
 
 class SystemTable {

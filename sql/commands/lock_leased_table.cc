@@ -45,7 +45,7 @@ Task<Result<bool>> wait_for_table_locks(SessionContext* session, const LockTable
     session->versions.give_back_catalog();
     CO_RETURN_IF_ERROR(co_await catalog_store::lock_table(session->transaction.txn.get(), oid, mode,
                                                           txn::WaitPolicy::kBlock));
-    CO_RETURN_IF_ERROR(co_await session->node.catalog.catch_up());
+    CO_RETURN_IF_ERROR(co_await session->node.catalog.catch_up(session->cancel));
     CO_RETURN_IF_ERROR(co_await session->transaction.txn->advance(
         session->node.client.now()));  // past the holder's commit
     co_return true;

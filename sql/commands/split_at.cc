@@ -1,6 +1,5 @@
 // ALTER TABLE and ALTER INDEX ... SPLIT AT.
 #include "range/interleaving.h"
-#include "runtime/until_cancelled.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/commands/handlers.h"
 
@@ -18,9 +17,7 @@ Task<Status> split_at(CommandContext call, const SplitAtStatement* s) {
     CO_RETURN_IF_ERROR(codec->encode_prefix(s->index, row, &key));
     keys.push_back(range::keys::stored_bound(key));
   }
-  Task<Status> split = session.node.server->split_at(std::move(keys));
-  CO_RETURN_IF_ERROR(co_await runtime::until_cancelled(*session.node.client.env().executor,
-                                                       std::move(split), session.cancel));
+  CO_RETURN_IF_ERROR(co_await session.node.server->split_at(std::move(keys), session.cancel));
   co_return co_await call.finish();
 }
 

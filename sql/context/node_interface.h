@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/cancel.h"
 #include "runtime/task.h"
 #include "sql/catalog/descriptor.h"
 
@@ -35,8 +36,8 @@ class NodeInterface {
   virtual std::optional<int64_t> index_bytes(const TableDescriptor&, const IndexDescriptor&) {
     return std::nullopt;
   }
-  // Ranges begin at these keys when it returns.
-  virtual runtime::Task<Status> split_at(std::vector<Bytes> /*keys*/) {
+  // Ranges begin at these keys when it returns. After a cancel, some of them may.
+  virtual runtime::Task<Status> split_at(std::vector<Bytes> /*keys*/, runtime::CancelToken) {
     co_return unimplemented("SPLIT AT on this server");
   }
 

@@ -20,6 +20,7 @@ class SystemRows : public Operator {
     }
     SystemTableContext system = context_.system;
     system.eval = context_.eval;
+    system.cancel = context_.cancel;
     if (context_.snapshot_catalog != nullptr && node_.system_table->shows_catalog()) {
       CO_ASSIGN_OR_RETURN(system.catalog,
                           co_await context_.snapshot_catalog->read(context_.txn, system.catalog));

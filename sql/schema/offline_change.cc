@@ -86,7 +86,7 @@ Task<void> wait_for_all(DdlContext* c, uint64_t version) {
 Task<Status> change_alone(const Ddl* ddl, DdlContext* c) {
   // Another node may just have made the table.
   if (std::holds_alternative<CreateIndex>(*ddl))
-    CO_RETURN_IF_ERROR(co_await c->manager->catch_up());
+    CO_RETURN_IF_ERROR(co_await c->manager->catch_up(c->cancel));
   const bool of_partitions =
       changes_partitions(static_cast<const CatalogData&>(*c->manager->last_known()), *c, *ddl);
   if (const auto* s = std::get_if<CreateIndex>(ddl); s != nullptr && !of_partitions)

@@ -52,7 +52,8 @@ Task<ActivityPtr> gather_activity(SessionServices* services, ActivityRequest req
   const NodeServices& node = services->node;
   const auto found = std::make_shared<Activity>();
   if (node.server->activity() != nullptr)
-    *found = co_await node.server->activity()->gather(*node.client.env().executor, request);
+    *found = co_await node.server->activity()->gather(*node.client.env().executor, request,
+                                                      session.cancel);
   if (!request.sessions) co_return found;
   add_row_blockers(found.get());
   add_table_blockers(found.get());

@@ -139,7 +139,7 @@ Task<Result<std::optional<int64_t>>> SequenceCache::confirm(SequencePtr sequence
 
 Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Block* out,
                                       runtime::CancelToken cancel) {
-  const auto txn = begin_sequence_txn(client_, cancel);
+  auto txn = begin_sequence_txn(client_, cancel);
   Result<Row> row = co_await read_row(txn.get(), sequence->oid);
   Status s = row.status();
   if (row.ok()) {
@@ -157,7 +157,7 @@ Task<Status> SequenceCache::take_once(SequencePtr sequence, int64_t wanted, Bloc
         row->holders.nodes.push_back(node_);
         s = write_holders(txn.get(), sequence->oid, *row);
       }
-      if (s.ok()) s = co_await txn->commit();
+      if (s.ok()) s = co_await client_.commit_until_cancelled(std::move(txn), cancel);
       // Not known whether these values are taken: then others are.
       if (s.code() == StatusCode::kAmbiguous) {
         MARK("sql: a block of a sequence may be lost");
@@ -218,7 +218,7 @@ Task<Result<int64_t>> SequenceCache::take(SequencePtr sequence, uint64_t catalog
 
 Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool is_called,
                                      bool* contested, runtime::CancelToken cancel) {
-  const auto txn = begin_sequence_txn(client_, cancel);
+  auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
   row.state.last_value = value;
   row.state.is_called = is_called;
@@ -230,7 +230,7 @@ Task<Status> SequenceCache::set_once(SequencePtr sequence, int64_t value, bool i
   *contested = holders.contested && holders.epoch < holders.contested.add_micros(kContestedMicros);
   CO_RETURN_IF_ERROR(write_row(txn.get(), sequence->oid, row));
   CO_RETURN_IF_ERROR(write_holders(txn.get(), sequence->oid, row));
-  co_return co_await txn->commit();
+  co_return co_await client_.commit_until_cancelled(std::move(txn), cancel);
 }
 
 Task<Status> SequenceCache::set(SequencePtr sequence, int64_t value, bool is_called,
@@ -260,7 +260,7 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken
   }
   // As in PostgreSQL, what CACHE has reserved is lost.
   if (b.left == 0 || sequence->cache > 1) co_return Status();
-  const auto txn = begin_sequence_txn(client_, {});
+  auto txn = begin_sequence_txn(client_, cancel);
   CO_ASSIGN_OR_RETURN(Row row, co_await read_row(txn.get(), sequence->oid));
   const int64_t last = b.next - b.increment;
   if (row.holders.epoch == b.epoch &&
@@ -268,7 +268,7 @@ Task<Status> SequenceCache::give_back(SequencePtr sequence, runtime::CancelToken
     row.state.last_value = last;
     CO_RETURN_IF_ERROR(write_row(txn.get(), sequence->oid, row));
   }
-  co_return co_await txn->commit();
+  co_return co_await client_.commit_until_cancelled(std::move(txn), cancel);
 }
 
 Task<Result<SequenceState>> SequenceCache::state(SequencePtr sequence,

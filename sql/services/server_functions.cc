@@ -35,8 +35,9 @@ Result<Datum> pg_sleep_for(SessionServices& services, Args args) {
   return services.session.await({"pg_sleep"}, sleep_seconds(&services.session, seconds));
 }
 
-Task<Result<Datum>> move_lease(ClusterInfo* cluster, uint64_t range, uint64_t to) {
-  CO_RETURN_IF_ERROR(co_await cluster->transfer_lease(range, to));
+Task<Result<Datum>> move_lease(SessionContext* session, uint64_t range, uint64_t to) {
+  ClusterInfo* cluster = session->node.server->cluster();
+  CO_RETURN_IF_ERROR(co_await cluster->transfer_lease(range, to, session->cancel));
   co_return Datum::of_bool(true);
 }
 
@@ -48,8 +49,8 @@ Result<Datum> transfer_lease(SessionServices& services, Args args) {
     return unimplemented("quorate.transfer_lease() on this server");
   if (range <= 0 || to <= 0) return invalid_argument("range and node IDs must be positive");
   return services.session.await(
-      {"transfer_lease"}, move_lease(services.node.server->cluster(), static_cast<uint64_t>(range),
-                                     static_cast<uint64_t>(to)));
+      {"transfer_lease"},
+      move_lease(&services.session, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
 }
 
 Result<Datum> reload_conf(SessionServices& services, Args) {

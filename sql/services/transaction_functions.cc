@@ -55,16 +55,16 @@ Result<Datum> current_xid(SessionServices& services, Args) {
   return session.await({"txid_current"}, take_xid(&session));
 }
 
-Task<Result<Datum>> read_xact_status(txn::Client* client, uint64_t xid) {
-  CO_ASSIGN_OR_RETURN(const std::string status, co_await txn_status(client, xid));
+Task<Result<Datum>> read_xact_status(SessionContext* session, uint64_t xid) {
+  CO_ASSIGN_OR_RETURN(const std::string status,
+                      co_await txn_status(&session->node.client, xid, session->cancel));
   co_return status.empty() ? Datum::null() : Datum::of_bytes(status).own();
 }
 
 Result<Datum> xact_status(SessionServices& services, Args args) {
   const auto xid = static_cast<uint64_t>(args[0].as_int());
   if (own_xid(services.session) == xid) return Datum::of_bytes("in progress");
-  return services.session.await({"pg_xact_status", xid},
-                                read_xact_status(&services.node.client, xid));
+  return services.session.await({"pg_xact_status", xid}, read_xact_status(&services.session, xid));
 }
 
 // A snapshot's identifier is its timestamp. The exporting transaction keeps its versions alive.

@@ -27,9 +27,11 @@ Task<Result<range::RowSet>> locked_row(txn::Transaction* txn, uint64_t xid) {
   co_return co_await txn->get(std::move(keys), options);
 }
 
-Task<Result<std::string>> status_once(txn::Client* client, uint64_t xid) {
+Task<Result<std::string>> status_once(txn::Client* client, uint64_t xid,
+                                      runtime::CancelToken cancel) {
   auto txn = client->begin({});
   txn->begin_statement();
+  txn->set_cancel(cancel);
   Result<range::RowSet> row = co_await locked_row(txn.get(), xid);
   if (!row.ok()) {
     co_await txn->rollback();
@@ -44,11 +46,7 @@ Task<Result<std::string>> status_once(txn::Client* client, uint64_t xid) {
   }
   CO_RETURN_IF_ERROR(txn->put(catalog_store::status_key(xid), value_of(TxnOutcome::kAborted),
                               range::kAllColumns, row->ts(0)));
-  Status s = co_await txn->commit();
-  if (!s.ok()) {
-    if (s.code() != StatusCode::kAmbiguous) co_await txn->rollback();
-    co_return s;
-  }
+  CO_RETURN_IF_ERROR(co_await client->commit_until_cancelled(std::move(txn), cancel));
   co_return std::string("aborted");
 }
 
@@ -70,12 +68,13 @@ Status record_commit(txn::Transaction* txn, uint64_t xid) {
                   range::kAllColumns, Timestamp());
 }
 
-Task<Result<std::string>> txn_status(txn::Client* client, uint64_t xid) {
+Task<Result<std::string>> txn_status(txn::Client* client, uint64_t xid,
+                                     runtime::CancelToken cancel) {
   if (xid > client->now().packed)
     co_return invalid_argument("transaction ID " + std::to_string(xid) + " is in the future");
   if (xid < oldest_kept(*client)) co_return std::string();
   for (int attempt = 1;; ++attempt) {
-    Result<std::string> status = co_await status_once(client, xid);
+    Result<std::string> status = co_await status_once(client, xid, cancel);
     const bool again = !status.ok() && (status.status().code() == StatusCode::kAborted ||
                                         status.status().code() == StatusCode::kAmbiguous);
     if (!again || attempt == kStatusAttemptsMax) co_return status;

@@ -22,7 +22,8 @@ runtime::Task<Result<uint64_t>> take_txn_number(txn::Client* client, txn::Transa
 // Before the commit of a transaction that has a number.
 Status record_commit(txn::Transaction* txn, uint64_t xid);
 // "committed", "aborted", "in progress", or empty: too old. 22023 for one of the future.
-runtime::Task<Result<std::string>> txn_status(txn::Client* client, uint64_t xid);
+runtime::Task<Result<std::string>> txn_status(txn::Client* client, uint64_t xid,
+                                              runtime::CancelToken cancel);
 // Removes some old rows; false where there are no more.
 runtime::Task<Result<bool>> remove_old_statuses(txn::Client* client);
 

@@ -30,7 +30,7 @@ TEST_F(TxnStatusTest, a_number_that_another_transaction_holds_is_passed_over) {
   EXPECT_GT(*xid, last);
   ASSERT_TRUE(record_commit(ours.get(), *xid).ok());
   ASSERT_TRUE(run(ours->commit()).ok());
-  EXPECT_EQ(*run(txn_status(client_.get(), *xid)), "committed");
+  EXPECT_EQ(*run(txn_status(client_.get(), *xid, {})), "committed");
   run(other->rollback());
   settle();
 }

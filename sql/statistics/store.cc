@@ -62,11 +62,11 @@ Status add(txn::Transaction* txn, const TableStatistics& statistics) {
 
 Task<Status> publish(txn::Client* client, StatisticsCache* cache, StatisticsPtr statistics,
                      runtime::CancelToken cancel) {
-  const auto txn = client->begin({});
+  auto txn = client->begin({});
   txn->set_cancel(cancel);
   txn->begin_statement();
   CO_RETURN_IF_ERROR(add(txn.get(), *statistics));
-  CO_RETURN_IF_ERROR(co_await txn->commit());
+  CO_RETURN_IF_ERROR(co_await client->commit_until_cancelled(std::move(txn), cancel));
   cache->put(std::move(statistics));
   co_return Status();
 }

@@ -125,8 +125,9 @@ struct SessionSignal {
 class ClusterActivity {
  public:
   virtual ~ClusterActivity() = default;
-  // Of all nodes that answer within a second. `from` is the caller's executor.
-  virtual runtime::Task<Activity> gather(runtime::Executor& from, ActivityRequest request) = 0;
+  // Of all nodes that answer within a second, or before the cancel. `from` is the caller's executor.
+  virtual runtime::Task<Activity> gather(runtime::Executor& from, ActivityRequest request,
+                                         runtime::CancelToken token) = 0;
   // Sends it once and does not wait.
   virtual void signal(NodeId node, SessionSignal signal) = 0;
 };

@@ -13,6 +13,7 @@
 #include "base/proto.h"
 #include "base/span.h"
 #include "base/status.h"
+#include "runtime/cancel.h"
 #include "runtime/task.h"
 #include "runtime/tls_details.h"
 
@@ -123,25 +124,27 @@ struct SessionRow {
   }
 };
 
+// A cancelled token ends each call at once, with its reason.
 class ClusterInfo {
  public:
+  template <class Row>
+  using Rows = runtime::Task<Result<std::vector<Row>>>;
+  using Token = runtime::CancelToken;
+
   virtual ~ClusterInfo() = default;
-  virtual runtime::Task<Result<std::vector<RangeRow>>> ranges() = 0;
-  virtual runtime::Task<Result<std::vector<NodeRow>>> nodes() = 0;
+  virtual Rows<RangeRow> ranges(Token) = 0;
+  virtual Rows<NodeRow> nodes(Token) = 0;
   // Of all nodes that answer, oldest first.
-  virtual runtime::Task<Result<std::vector<EventRow>>> events() = 0;
+  virtual Rows<EventRow> events(Token) = 0;
   // Every node whose promise a new cluster version needs.
-  virtual runtime::Task<Result<std::vector<VersionRow>>> versions() {
-    co_return std::vector<VersionRow>();
-  }
+  virtual Rows<VersionRow> versions(Token) = 0;
   // Of all nodes that answer, by range and key; who holds before who waits.
-  virtual runtime::Task<Result<std::vector<LockRow>>> locks() = 0;
+  virtual Rows<LockRow> locks(Token) = 0;
   // Of every replica on nodes that live, by range and node. Reads everything: slow.
-  virtual runtime::Task<Result<std::vector<ChecksumRow>>> replica_checksums() = 0;
-  // The sessions of this node.
-  virtual runtime::Task<Result<std::vector<SessionRow>>> sessions() = 0;
+  virtual Rows<ChecksumRow> replica_checksums(Token) = 0;
   // quorate.transfer_lease(): returns when the lease has moved, or 55000 with the reason.
-  virtual runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node) = 0;
+  // After a cancel it may still move.
+  virtual runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node, Token) = 0;
 };
 
 }  // namespace quorate::sql

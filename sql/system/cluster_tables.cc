@@ -8,7 +8,7 @@ namespace quorate::sql::system {
 namespace {
 
 runtime::Task<Status> fill_ranges(SystemTableContext context, Rows* out) {
-  auto ranges = co_await context.cluster->ranges();
+  auto ranges = co_await context.cluster->ranges(context.cancel);
   if (!ranges.ok()) co_return ranges.status();
   const KeyText names(*context.catalog, context.database);
   for (const RangeRow& r : *ranges)
@@ -22,7 +22,7 @@ runtime::Task<Status> fill_ranges(SystemTableContext context, Rows* out) {
 }
 
 runtime::Task<Status> fill_nodes(SystemTableContext context, Rows* out) {
-  auto nodes = co_await context.cluster->nodes();
+  auto nodes = co_await context.cluster->nodes(context.cancel);
   if (!nodes.ok()) co_return nodes.status();
   for (const NodeRow& n : *nodes)
     out->add({num(static_cast<int64_t>(n.id)), text(n.address), text(n.sql_address),
@@ -33,7 +33,7 @@ runtime::Task<Status> fill_nodes(SystemTableContext context, Rows* out) {
 }
 
 runtime::Task<Status> fill_events(SystemTableContext context, Rows* out) {
-  auto events = co_await context.cluster->events();
+  auto events = co_await context.cluster->events(context.cancel);
   if (!events.ok()) co_return events.status();
   for (const EventRow& e : *events)
     out->add({num(e.time), num(static_cast<int64_t>(e.node_id)),
@@ -43,7 +43,7 @@ runtime::Task<Status> fill_events(SystemTableContext context, Rows* out) {
 }
 
 runtime::Task<Status> fill_versions(SystemTableContext context, Rows* out) {
-  auto nodes = co_await context.cluster->versions();
+  auto nodes = co_await context.cluster->versions(context.cancel);
   if (!nodes.ok()) co_return nodes.status();
   const auto known = [](int64_t version) { return version == 0 ? null() : num(version); };
   for (const VersionRow& n : *nodes)
@@ -54,7 +54,7 @@ runtime::Task<Status> fill_versions(SystemTableContext context, Rows* out) {
 }
 
 runtime::Task<Status> fill_locks(SystemTableContext context, Rows* out) {
-  auto locks = co_await context.cluster->locks();
+  auto locks = co_await context.cluster->locks(context.cancel);
   if (!locks.ok()) co_return locks.status();
   const KeyText names(*context.catalog, context.database);
   for (const LockRow& l : *locks)
@@ -65,7 +65,7 @@ runtime::Task<Status> fill_locks(SystemTableContext context, Rows* out) {
 }
 
 runtime::Task<Status> fill_checksums(SystemTableContext context, Rows* out) {
-  auto checksums = co_await context.cluster->replica_checksums();
+  auto checksums = co_await context.cluster->replica_checksums(context.cancel);
   if (!checksums.ok()) co_return checksums.status();
   for (const ChecksumRow& c : *checksums) {
     const bool known = !c.checksum.empty();

@@ -19,7 +19,7 @@ struct TestServer final : NodeInterface {
   double table_rows(const TableDescriptor& table) override {
     return rows.contains(table.name) ? rows.at(table.name) : NodeInterface::table_rows(table);
   }
-  runtime::Task<Status> split_at(std::vector<Bytes> keys) override {
+  runtime::Task<Status> split_at(std::vector<Bytes> keys, runtime::CancelToken) override {
     splits.insert(splits.end(), keys.begin(), keys.end());
     co_return Status();
   }

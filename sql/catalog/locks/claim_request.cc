@@ -100,7 +100,8 @@ Task<Status> ClaimRequest::put_once(bool closes, bool at_end) {
   if (!written.ok()) co_return written.status();
   // Who ends the lease must find the claim.
   txn->set_deadline({load_shared(holder_.term->expiry), nullptr});
-  CO_RETURN_IF_ERROR(co_await txn->commit());
+  // A withdrawal writes the row too, so a commit that is left behind can't follow it.
+  CO_RETURN_IF_ERROR(co_await client_.commit_until_cancelled(std::move(txn), wait_.token()));
   entry().order = 2 * claim_.number;
   entry().closes = closes;
   if (!at_end) catalog_.node_locks().tell_all(executor_, written->sequence);

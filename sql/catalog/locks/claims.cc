@@ -73,7 +73,7 @@ Task<Result<bool>> end_lease(txn::Client* client, LeaseId lease, Timestamp expir
   deadline.after = client->now();
   auto txn = client->begin({});
   txn->begin_statement();
-  txn->set_cancel(std::move(cancel));
+  txn->set_cancel(cancel);
   const Bytes key = lease_key(lease);
   CO_ASSIGN_OR_RETURN(const range::RowSet row,
                       co_await catalog_store::get_row(txn.get(), key, txn::LockMode::kNone));
@@ -90,7 +90,7 @@ Task<Result<bool>> end_lease(txn::Client* client, LeaseId lease, Timestamp expir
   const Result<Claims> left = co_await update_claims(txn.get(), std::move(drop));
   if (!left.ok()) co_return left.status();
   txn->set_deadline(std::move(deadline));
-  CO_RETURN_IF_ERROR(co_await txn->commit());
+  CO_RETURN_IF_ERROR(co_await client->commit_until_cancelled(std::move(txn), cancel));
   co_return true;
 }
 

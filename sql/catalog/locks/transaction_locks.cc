@@ -11,7 +11,8 @@ using runtime::Task;
 namespace {
 // So many lists are kept as they come. Later ones only if they add a lock.
 constexpr size_t kPlainEntries = 32;
-constexpr runtime::Duration kWithdrawalWait = std::chrono::seconds(1);
+// Less than the second within which a cancel takes effect.
+constexpr runtime::Duration kWithdrawalWait = std::chrono::milliseconds(500);
 }  // namespace
 
 bool TransactionLocks::holds(const TableUsesPtr& tables) const {

@@ -81,7 +81,7 @@ Task<Result<bool>> NodeLocks::run_step(TicketPtr ticket, Step step, CancelToken 
     ticket->written = true;
     CO_RETURN_IF_ERROR(write_queue(txn.get(), ticket->name, row));
   }
-  CO_RETURN_IF_ERROR(co_await txn->commit());
+  CO_RETURN_IF_ERROR(co_await client_.commit_until_cancelled(std::move(txn), cancel));
   for (const Claim& c : queue) {
     if (!c.granted || c.lease != own.lease) continue;
     if (auto it = tickets_.find(c.number); it != tickets_.end()) it->second->granted.set();

@@ -69,8 +69,9 @@ Task<Result<Datum>> lock_for(SessionServices* services, SessionLocks::Request re
   options.before_wait = session.statement.before_lock_wait;
   options.holds_others = session.transaction.txn != nullptr && session.transaction.holds_rows();
   if (services->node.server->activity() != nullptr)
-    options.gather_waits = [node = &services->node] {
-      return node->server->activity()->gather(*node->client.env().executor, {.sessions = true});
+    options.gather_waits = [node = &services->node, cancel = session.cancel] {
+      return node->server->activity()->gather(*node->client.env().executor, {.sessions = true},
+                                              cancel);
     };
   const WaitScope wait(session.statement.waiting, wait_event::kAdvisoryLock);
   CO_ASSIGN_OR_RETURN(
