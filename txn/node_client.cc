@@ -1,5 +1,6 @@
 #include "txn/node_client.h"
 
+#include "base/mark.h"
 #include "runtime/shield.h"
 #include "runtime/until_cancelled.h"
 #include "txn/interleaved_reads.h"
@@ -8,15 +9,17 @@
 namespace quorate::txn {
 namespace {
 
-runtime::Task<Status> commit_owned(std::unique_ptr<Transaction> txn) {
+runtime::Task<Status> commit_owned(std::unique_ptr<Transaction> txn, runtime::CancelToken token) {
   const Status s = co_await txn->commit();
+  MARK_IF(s.ok() && token.cancelled(), "txn: a commit takes effect after its caller was cancelled");
   // So that a further attempt does not meet its locks.
   if (!s.ok() && s.code() != StatusCode::kAmbiguous) co_await txn->rollback();
   co_return s;
 }
 
-runtime::Task<Status> commit_in(runtime::TaskScope* scope, std::unique_ptr<Transaction> txn) {
-  runtime::Shield<Status> shield(*scope, commit_owned(std::move(txn)));
+runtime::Task<Status> commit_in(runtime::TaskScope* scope, std::unique_ptr<Transaction> txn,
+                                runtime::CancelToken token) {
+  runtime::Shield<Status> shield(*scope, commit_owned(std::move(txn), std::move(token)));
   co_return co_await shield;
 }
 
@@ -28,8 +31,8 @@ std::unique_ptr<Transaction> NodeClient::begin(TxnOptions options) {
 
 runtime::Task<Status> NodeClient::commit_until_cancelled(std::unique_ptr<Transaction> txn,
                                                          runtime::CancelToken token) {
-  return runtime::until_cancelled(*env_.executor, commit_in(&parts_.background, std::move(txn)),
-                                  std::move(token));
+  runtime::Task<Status> commit = commit_in(&parts_.background, std::move(txn), token);
+  return runtime::until_cancelled(*env_.executor, std::move(commit), std::move(token));
 }
 
 Timestamp NodeClient::oldest_read() const {

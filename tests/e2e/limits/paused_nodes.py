@@ -22,8 +22,9 @@ STATEMENTS = [
 # A running leaseholder answers these, or comes to their commit, which a timeout does not end.
 if LEASEHOLDER_PORT != PORT:
     STATEMENTS += [
-        "SELECT * FROM {t}", "UPDATE {t} SET n = 2", "CREATE INDEX ON {t} (n)", "CREATE TABLE {t}_new (n int)", "ANALYZE {t}",
-        "SELECT * FROM quorate.verify('{t}')", "SELECT quorate.transfer_lease(1, 1)", "TABLE quorate.versions"]
+        "SELECT * FROM {t}", "UPDATE {t} SET n = 2", "CREATE INDEX ON {t} (n)", "CREATE TABLE {t}_new (n int)",
+        "ANALYZE {t}", "SELECT * FROM quorate.verify('{t}')", "SELECT quorate.transfer_lease(1, 1)",
+        "TABLE quorate.versions"]
 
 
 def insist(session, text):

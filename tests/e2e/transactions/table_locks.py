@@ -470,7 +470,8 @@ def a_dump_asks_all_nodes_before_it_reads_the_catalog(a, b, c):
     """Else the first row that it meets on another node would be uncertain, and move the snapshot past a change."""
     do(a, "ALTER TABLE t SPLIT AT VALUES (0), (2)")
     for key, port in (1, PORTS[1]), (2, PORTS[2]):
-        move = f"SELECT quorate.transfer_lease(quorate.range_of('t', {key}), node_id) FROM quorate.nodes WHERE sql_address LIKE '%:{port}'"
+        move = (f"SELECT quorate.transfer_lease(quorate.range_of('t', {key}), node_id) FROM quorate.nodes "
+                f"WHERE sql_address LIKE '%:{port}'")
         until(lambda: not isinstance(a(move, PATIENCE), Error))
     for _ in range(3):
         before = do(a, "SELECT n FROM t ORDER BY id")
