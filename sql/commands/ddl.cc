@@ -146,12 +146,15 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   if (alone) {
     s = co_await ddl_alone(call, d, &c);
   } else {
-    CO_RETURN_IF_ERROR(check_none_deferred(session, *d, call.statement->tag));
+    const Status in_use = check_none_deferred(session, *d, call.statement->tag);
+    // As in PostgreSQL, DROP tells of dependent objects first.
+    if (!std::holds_alternative<DropObjects>(*d)) CO_RETURN_IF_ERROR(in_use);
     if (triggered.empty())
       s = co_await ddl_in_block(call, d, &c);
     else
       s = truncate_firing(call, *d, triggered, &c);
     tell_notices(call, &c);
+    if (s.ok()) s = in_use;
     if (s.ok() && has_elements) s = co_await create_schema_elements(call, schema);
   }
   tell_notices(call, &c);
