@@ -66,6 +66,10 @@ class Backfiller {
     for (const auto& key : job_->foreign_keys) {
       ASSIGN_OR_RETURN(parents_.emplace_back(),
                        referenced_codec(job_->catalog, key.second, RowCodec::create));
+      if (!job_->detached) continue;
+      const CatalogPtr& before = job_->before_detach;
+      ASSIGN_OR_RETURN(former_parents_.emplace_back(),
+                       referenced_codec(before, before->table(key.second->oid), RowCodec::create));
     }
     return {};
   }
@@ -272,7 +276,7 @@ class Backfiller {
       for (ColumnId id : key.columns) positions.push_back(position_of(t, id));
       bool has_null = false;
       for (uint32_t p : positions) has_null |= row[p].is_null();
-      if (key.match_full)
+      if (key.match_full && !job_->detached)
         RETURN_IF_ERROR(check_match_full(t, job_->schema, key.name, positions, row));
       if (has_null) continue;
       size_t index = 0;
@@ -286,10 +290,19 @@ class Backfiller {
         while (key.referenced_columns[k] != c.column) ++k;
         const KeyConversion types(t.columns[positions[k]].type, parent->column(c.column)->type);
         const std::optional<Datum> value = types.to_parent(row[positions[k]], context()->io);
-        if (!value) return missing(r);
-        values.push_back(*value);
+        if (value) values.push_back(*value);
+      }
+      if (values.size() < parent->indexes[index].columns.size()) {  // no parent can have it
+        if (job_->detached) continue;
+        return missing(r);
       }
       RETURN_IF_ERROR(parents_[i]->encode_search(index, values, &r.key));
+      if (job_->detached) {
+        Bytes former;
+        RETURN_IF_ERROR(former_parents_[i]->encode_search(index, values, &former));
+        if (former == r.key) continue;  // it lies in a partition that stays
+        r.key = std::move(former);
+      }
       out->push_back(std::move(r));
     }
     return {};
@@ -333,8 +346,9 @@ class Backfiller {
     auto rows = co_await txn->get(std::move(keys), {});
     if (!rows.ok()) co_return rows.status();
     size_t i = 0;
+    const bool must_exist = !job_->detached;
     for (const auto& [key, reference] : distinct)
-      if (!rows->present(i++)) co_return missing(*reference);
+      if (rows->present(i++) != must_exist) co_return missing(*reference);
     co_return Status();
   }
 
@@ -406,7 +420,8 @@ class Backfiller {
   std::shared_ptr<const BackfillJob> job_;
   std::shared_ptr<const RowCodec> from_, to_;
   std::vector<std::shared_ptr<const RowCodec>> parents_;
-  Routines* routines_ = nullptr;  // where an index has expressions
+  std::vector<std::shared_ptr<const RowCodec>> former_parents_;  // before a DETACH
+  Routines* routines_ = nullptr;                                 // where an index has expressions
   KeySpan rest_;
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;

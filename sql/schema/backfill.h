@@ -43,7 +43,9 @@ struct BackfillJob {
   // Foreign keys of `to` to be proved (23503), with the tables they refer to.
   std::vector<std::pair<ForeignKeyDescriptor, TablePtr>> foreign_keys;
   CatalogPtr catalog;  // has their partitions
-  TablePtr detached;   // the partition whose removal they are proved for
+  // If set, the keys are not checked as a whole: no row may refer to a row of this partition.
+  TablePtr detached;
+  CatalogPtr before_detach;                          // where it is still a partition
   std::shared_ptr<const PartitionConstraint> bound;  // fails with `violation`
   // Of an online index build: where to begin, and where progress is recorded.
   IndexBuild* build = nullptr;

@@ -153,11 +153,12 @@ Status attach_partition(CatalogWriter& w, DdlContext& c, const TablePtr& parent,
 
 // No row may be left that refers to one of the detached partition.
 void prove_references(CatalogWriter& w, DdlContext& c, Oid parent, const TablePtr& detached,
-                      Change* all) {
+                      const CatalogPtr& before, Change* all) {
   for (const TablePtr& referenced : with_ancestors(w.data(), w.data().table(parent))) {
     for (Oid oid : referenced->referenced_by) {
       const auto job = reading_job(w, c, w.data().table(oid));
       job->detached = detached;
+      job->before_detach = before;
       for (const ForeignKeyDescriptor& key : job->to->foreign_keys)
         if (key.referenced_table == referenced->oid)
           job->foreign_keys.emplace_back(key, referenced);
@@ -179,6 +180,7 @@ Status detach_partition(CatalogWriter& w, DdlContext& c, TableDescriptor parent,
     return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
                      "cannot complete detaching partition \"" + t.name + "\"")
         .with_detail("There's no pending concurrent detach.");
+  const CatalogPtr before = w.snapshot();
   std::erase(parent.partitions, t.oid);
   t.partition_of = 0;
   t.bound = {};
@@ -187,7 +189,7 @@ Status detach_partition(CatalogWriter& w, DdlContext& c, TableDescriptor parent,
   std::erase_if(t.triggers, [](const TriggerDescriptor& trigger) { return trigger.parent != 0; });
   RETURN_IF_ERROR(w.put(parent));
   RETURN_IF_ERROR(w.put(t));
-  prove_references(w, c, parent.oid, w.data().table(t.oid), all);
+  prove_references(w, c, parent.oid, w.data().table(t.oid), before, all);
   return update_trigger_copies(w, t.oid, false);
 }
 
