@@ -651,10 +651,11 @@ Result<Datum> format(EvalContext& ctx, Args a) {
       if (spec.width_position > 0) next = static_cast<size_t>(spec.width_position);
       if (next >= a.size()) return invalid_argument("too few arguments for format()");
       if (!a[next].is_null()) {
-        if (!a[next].holds_int())
-          return unimplemented("format() with a width that is not an integer");
-        spec.width = a[next].as_int();
-        if (spec.width > INT32_MAX || spec.width < -INT32_MAX) return format_number_out_of_range();
+        Bytes text;
+        output_text(ctx.arg_types[next], a[next], ctx.io, text);
+        ASSIGN_OR_RETURN(const Datum width, input_text(Type{oid::kInt4}, text, ctx.io));
+        spec.width = width.as_int();
+        if (spec.width == INT32_MIN) return format_number_out_of_range();
         if (spec.width < 0) spec.left = true, spec.width = -spec.width;
       }
       ++next;
