@@ -66,7 +66,8 @@ bool KeyConversion::reversible() const {
 std::optional<Datum> KeyConversion::to_parent(const Datum& v, const IoContext& io) const {
   if (!needed_) return v;
   std::optional<Datum> out = cast_key(child_.oid, parent_.oid, v, io);
-  if (!out || !same_family(child_.oid, parent_.oid)) return out;
+  // A local time is compared as the instant that it names, even if the clocks skip it.
+  if (!out || !same_family(child_.oid, parent_.oid) || parent_.oid == oid::kTimestamptz) return out;
   const std::optional<Datum> back = cast_key(parent_.oid, child_.oid, *out, io);
   return back && equal(child_.oid, *back, v) ? out : std::nullopt;
 }
@@ -78,6 +79,10 @@ std::optional<Datum> KeyConversion::to_child(const Datum& v, const IoContext& io
 }
 
 bool KeyConversion::matches(const Datum& child, const Datum& parent, const IoContext& io) const {
+  if (needed_ && child_.oid == oid::kTimestamptz) {
+    const std::optional<Datum> instant = cast_key(parent_.oid, child_.oid, parent, io);
+    return instant && equal(child_.oid, *instant, child);
+  }
   const std::optional<Datum> converted = to_parent(child, io);
   return converted && equal(parent_.oid, *converted, parent);
 }
