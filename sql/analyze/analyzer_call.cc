@@ -110,6 +110,10 @@ Status Analyzer::check_window_place(Place place, int32_t location) const {
 
 Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
                                bool variadic) {
+  if (variadic && !args.empty() && is_domain(args.back()->type.oid)) {
+    const Type base = base_type(args.back()->type);
+    ASSIGN_OR_RETURN(args.back(), explicit_cast(std::move(args.back()), base, location));
+  }
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);
   auto f = resolve_function(name, types, variadic);

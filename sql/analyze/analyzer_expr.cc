@@ -494,29 +494,27 @@ Result<ExprPtr> Analyzer::array_expr(const Node* n, Oid element, int32_t typmod)
   bool nested = false;
   for (size_t i = 0; i < a.n_elements; ++i) {
     bool inner = a.elements[i]->node_case == PG_QUERY__NODE__NODE_A_ARRAY_EXPR;
-    nested |= inner;
-    Result<ExprPtr> e = inner ? array_expr(a.elements[i], element, typmod) : expr(a.elements[i]);
-    if (!e.ok()) return e.status();
-    out->args.push_back(std::move(e).value());
+    ASSIGN_OR_RETURN(ExprPtr e,
+                     inner ? array_expr(a.elements[i], element, typmod) : expr(a.elements[i]));
+    // A domain over an array is an element like any other: it has an array type of its own.
+    nested |= element_type(e->type.oid) != 0 && array_type(e->type.oid) == 0;
+    out->args.push_back(std::move(e));
   }
-  if (element != 0 && !nested) {
+  if (element != 0) {
     for (auto& e : out->args) {
       // The fields of an interval tell how its text is read.
-      const Type type{element, element == oid::kInterval ? typmod : -1};
-      ASSIGN_OR_RETURN(e, explicit_cast(std::move(e), type, a.location));
+      const Type type = nested ? Type{array_type(element), -1}
+                               : Type{element, element == oid::kInterval ? typmod : -1};
+      const int32_t location = e->location;
+      ASSIGN_OR_RETURN(e, explicit_cast(std::move(e), type, location));
     }
     out->type = Type{array_type(element), -1};
     return out;
   }
-  if (out->args.empty()) {
-    if (element != 0) {
-      out->type = Type{array_type(element), -1};
-      return out;
-    }
+  if (out->args.empty())
     return fail(sqlstate::kIndeterminateDatatype, "cannot determine type of empty array",
                 a.location)
         .with_hint("Explicitly cast to the desired type, for example ARRAY[]::integer[].");
-  }
   std::vector<ExprPtr*> list;
   for (auto& e : out->args) list.push_back(&e);
   ASSIGN_OR_RETURN(Type common, unify("ARRAY", std::move(list)));

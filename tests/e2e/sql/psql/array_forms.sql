@@ -1,0 +1,21 @@
+-- ARRAY[] of arrays has one more dimension. A domain over an array is an element, but VARIADIC spreads it.
+CREATE DOMAIN ints AS int[];
+SELECT ARRAY[x, x], ARRAY[x, '{3,4}'], ARRAY[x, ARRAY[1.5, 2]], pg_typeof(ARRAY[x]) FROM (VALUES ('{1,2}'::int[])) v(x);
+SELECT ARRAY[x]::text[], ARRAY[x, '{3,4}']::numeric(3, 1)[], ARRAY[[x], [x]]::bigint[] FROM (VALUES ('{1,2}'::int[])) v(x);
+SELECT ARRAY[x, x], ARRAY[x, '{}'] FROM (VALUES (NULL::int[])) v(x);
+SELECT ARRAY[x, NULL] FROM (VALUES ('{1}'::int[])) v(x);
+SELECT ARRAY[x, '{1,2}'] FROM (VALUES ('{1}'::int[])) v(x);
+SELECT ARRAY[x, 1] FROM (VALUES ('{1}'::int[])) v(x);
+SELECT ARRAY[x, 1]::int[] FROM (VALUES ('{1}'::int[])) v(x);
+SELECT ARRAY[x, x], ARRAY[x]::text[] FROM (VALUES ('{1,2}'::ints)) v(x);
+SELECT ARRAY[[], []]::int[], ARRAY[['1', '2']]::interval minute[], ARRAY[['abc']]::varchar(2)[];
+SELECT format('%*s|', VARIADIC ARRAY[5, 1]::ints), concat(VARIADIC '{1,2}'::ints), num_nulls(VARIADIC '{1,NULL}'::ints);
+DROP DOMAIN ints;
+CREATE TYPE mood AS ENUM ('a', 'b');
+CREATE TYPE pair AS (a int, b text);
+CREATE DOMAIN small AS int CHECK (VALUE < 9);
+SELECT ARRAY[x, x], ARRAY[ARRAY['a'::mood]], ARRAY[['b']]::mood[] FROM (VALUES ('{a}'::mood[])) v(x);
+SELECT ARRAY[ARRAY[(1, 'x')::pair]], ARRAY[[(1, 'x')]]::pair[], ARRAY[ARRAY[ROW(1, 2)]];
+SELECT ARRAY[ARRAY[1::small]], ARRAY[[1], [2]]::small[], ARRAY[x, x] FROM (VALUES ('{1}'::small[])) v(x);
+SELECT ARRAY[x]::small[] FROM (VALUES ('{10}'::int[])) v(x);
+DROP TYPE mood, pair, small;
