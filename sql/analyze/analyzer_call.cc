@@ -112,7 +112,7 @@ Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args,
                                bool variadic) {
   if (variadic && !args.empty() && is_domain(args.back()->type.oid)) {
     const Type base = base_type(args.back()->type);
-    ASSIGN_OR_RETURN(args.back(), explicit_cast(std::move(args.back()), base, location));
+    ASSIGN_OR_RETURN(args.back(), coerce(std::move(args.back()), base, CastContext::kImplicit));
   }
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);

@@ -19,3 +19,9 @@ SELECT ARRAY[ARRAY[(1, 'x')::pair]], ARRAY[[(1, 'x')]]::pair[], ARRAY[ARRAY[ROW(
 SELECT ARRAY[ARRAY[1::small]], ARRAY[[1], [2]]::small[], ARRAY[x, x] FROM (VALUES ('{1}'::small[])) v(x);
 SELECT ARRAY[x]::small[] FROM (VALUES ('{10}'::int[])) v(x);
 DROP TYPE mood, pair, small;
+CREATE DOMAIN words AS text[];
+CREATE TABLE phrases (w words CONSTRAINT whole CHECK (num_nulls(VARIADIC w) = 0));
+INSERT INTO phrases VALUES ('{a,NULL}');
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'whole';
+DROP TABLE phrases;
+DROP DOMAIN words;
