@@ -691,6 +691,20 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* wri
   co_return Status();
 }
 
+// Whether a check of the child's `row` would look up the parent's key `values`. A cascade may round
+// that key to the child's type.
+static bool finds_parent(const TableDescriptor& parent, const ChildStep& step,
+                         const std::vector<Datum>& row, const std::vector<Datum>& values,
+                         const IoContext& io) {
+  for (size_t c = 0; c < step.columns.size(); ++c) {
+    const Type type = parent.columns[step.parent_columns[c]].type;
+    const KeyConversion types(step.child->columns[step.columns[c]].type, type);
+    const std::optional<Datum> value = types.to_parent(row[step.columns[c]], io);
+    if (!value || !equal(type.oid, *value, values[c])) return false;
+  }
+  return true;
+}
+
 runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWriter* writer,
                                             std::vector<Datum> row,
                                             std::optional<Timestamp> version, const Bytes* origin) {
@@ -718,8 +732,10 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
     const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
     CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
   }
-  if (action == ForeignKeyAction::kSetDefault &&
-      refers(step, updated.values, pending->values, context_.eval->io))
+  // A key that stays as it is gets no check of its own.
+  if (refers(step, updated.values, pending->values, context_.eval->io) &&
+      (action != ForeignKeyAction::kCascade ||
+       !finds_parent(*write_.table, step, updated.values, pending->updated, context_.eval->io)))
     co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);
   co_return co_await writer->update_image(row, version, &updated, origin);
 }

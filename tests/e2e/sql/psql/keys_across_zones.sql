@@ -34,3 +34,22 @@ SET timezone = 'America/New_York';
 DELETE FROM locals WHERE at > '2020-02-01';
 DELETE FROM locals WHERE at < '2020-02-01';
 DROP TABLE instants, locals;
+
+-- A cascade that leaves the child's value as it is. PostgreSQL accepts the first, and breaks the key in the last two.
+CREATE TABLE locals (at timestamp PRIMARY KEY);
+CREATE TABLE instants (at timestamptz REFERENCES locals ON UPDATE CASCADE);
+INSERT INTO locals VALUES ('2020-03-08 03:30');
+INSERT INTO instants SELECT * FROM locals;
+UPDATE locals SET at = '2020-03-08 02:30';
+DROP TABLE instants, locals;
+CREATE TABLE exact (k numeric PRIMARY KEY);
+CREATE TABLE whole (k int REFERENCES exact ON UPDATE CASCADE);
+CREATE TABLE tenths (k numeric(3, 1) REFERENCES exact ON UPDATE CASCADE);
+INSERT INTO exact VALUES (1), (2);
+INSERT INTO whole VALUES (1);
+INSERT INTO tenths VALUES (2);
+UPDATE exact SET k = k * 1.00;
+UPDATE exact SET k = 1.4 WHERE k = 1;
+UPDATE exact SET k = 2.01 WHERE k = 2;
+SELECT count(*) AS broken FROM (TABLE whole UNION ALL TABLE tenths) c WHERE k NOT IN (TABLE exact);
+DROP TABLE whole, tenths, exact;
