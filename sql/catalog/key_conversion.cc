@@ -1,8 +1,12 @@
 #include "sql/catalog/key_conversion.h"
 
+#include <set>
+
 #include "values/types/cast.h"
 #include "values/types/compare.h"
+#include "values/types/date_time.h"
 #include "values/types/extended/type_ops.h"
+#include "values/types/time_zone.h"
 #include "values/types/user_type.h"
 
 namespace quorate::sql {
@@ -42,6 +46,28 @@ std::optional<Datum> cast_key(Oid from, Oid to, const Datum& v, const IoContext&
   return out->own();
 }
 
+// The instant as a local time, by each offset that the session's zone has around it. A POSIX zone
+// can be a week away from UTC.
+std::vector<Datum> local_times_near(const Datum& instant, const IoContext& io) {
+  constexpr int64_t kDays = 8;
+  const int64_t micros = instant.as_int();
+  if (is_infinite_timestamp(micros)) return {instant};
+  std::set<int32_t> offsets;
+  for (int64_t day = -kDays; day <= kDays; ++day) {
+    int64_t at = 0;
+    if (!__builtin_add_overflow(micros, day * kMicrosPerDay, &at))
+      offsets.insert(zone_offset_at_utc(io.time_zone, at).seconds_east);
+  }
+  std::vector<Datum> out;
+  for (const int32_t east : offsets) {
+    int64_t local = 0;
+    if (!__builtin_add_overflow(micros, east * kMicrosPerSecond, &local) &&
+        timestamp_in_range(local))
+      out.push_back(Datum::of_int(local));
+  }
+  return out;
+}
+
 }  // namespace
 
 KeyConversion::KeyConversion(Type child, Type parent)
@@ -63,7 +89,27 @@ bool KeyConversion::reversible() const {
          (child_.oid == oid::kBpchar && parent_.oid != oid::kName);
 }
 
-std::optional<Datum> KeyConversion::to_parent(const Datum& v, const IoContext& io) const {
+bool KeyConversion::ambiguous() const {
+  return needed_ && child_.oid == oid::kTimestamptz && key_family(parent_.oid) == KeyFamily::kTime;
+}
+
+std::vector<Datum> KeyConversion::to_parent(const Datum& v, const IoContext& io) const {
+  if (!needed_) return {v};
+  std::vector<Datum> out;
+  if (ambiguous()) {
+    for (const Datum& local : local_times_near(v, io)) {
+      const std::optional<Datum> value = cast_key(oid::kTimestamp, parent_.oid, local, io);
+      const auto known = [&](const Datum& d) { return equal(parent_.oid, d, *value); };
+      if (value && matches(v, *value, io) && std::ranges::none_of(out, known))
+        out.push_back(*value);
+    }
+  } else if (const std::optional<Datum> value = only_parent(v, io)) {
+    out.push_back(*value);
+  }
+  return out;
+}
+
+std::optional<Datum> KeyConversion::only_parent(const Datum& v, const IoContext& io) const {
   if (!needed_) return v;
   std::optional<Datum> out = cast_key(child_.oid, parent_.oid, v, io);
   // A local time is compared as the instant that it names, even if the clocks skip it.
@@ -79,11 +125,11 @@ std::optional<Datum> KeyConversion::to_child(const Datum& v, const IoContext& io
 }
 
 bool KeyConversion::matches(const Datum& child, const Datum& parent, const IoContext& io) const {
-  if (needed_ && child_.oid == oid::kTimestamptz) {
+  if (ambiguous()) {
     const std::optional<Datum> instant = cast_key(parent_.oid, child_.oid, parent, io);
     return instant && equal(child_.oid, *instant, child);
   }
-  const std::optional<Datum> converted = to_parent(child, io);
+  const std::optional<Datum> converted = only_parent(child, io);
   return converted && equal(parent_.oid, *converted, parent);
 }
 
@@ -94,6 +140,23 @@ Result<Datum> KeyConversion::assign(const Datum& parent, const IoContext& io) co
                          format_type(child_.oid));
   ASSIGN_OR_RETURN(const Datum out, cast_value(io, parent_, child_, false, parent));
   return out.own();
+}
+
+Result<std::vector<std::vector<Datum>>> equal_parent_keys(
+    std::span<const KeyConversion> conversions, std::span<const Datum> values,
+    const IoContext& io) {
+  constexpr size_t kKeysMax = 256;
+  std::vector<std::vector<Datum>> keys(1);
+  for (size_t i = 0; i < values.size(); ++i) {
+    std::vector<std::vector<Datum>> longer;
+    for (const Datum& value : conversions[i].to_parent(values[i], io))
+      for (const std::vector<Datum>& key : keys) longer.emplace_back(key).push_back(value);
+    keys = std::move(longer);
+    if (keys.size() > kKeysMax)
+      return invalid_argument("too many columns of a foreign key match a skipped local time",
+                              sqlstate::kProgramLimitExceeded);
+  }
+  return keys;
 }
 
 }  // namespace quorate::sql

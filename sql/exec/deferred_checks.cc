@@ -1,6 +1,5 @@
 #include "sql/exec/deferred_checks.h"
 
-#include "base/work_meter.h"
 #include "runtime/sync.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
@@ -193,7 +192,8 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
   ChildStep among_children = down;  // for values of the child's types
   among_children.conversions.clear();
 
-  std::vector<Bytes> keys;
+  std::vector<ParentKeys> keys;
+  std::vector<Bytes> wanted;
   std::vector<size_t> keyed;
   for (size_t i : *group) {
     if (checks_[i].side == Side::kNulls) {
@@ -203,23 +203,19 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
     keyed.push_back(i);
     CO_ASSIGN_OR_RETURN(const auto values,
                         deferred_values(checks_[i].key, order, up.parent_columns));
+    ParentKeys& own = keys.emplace_back();
     if (checks_[i].side == Side::kChild)
-      CO_RETURN_IF_ERROR(parent_key(up, values, context->eval->io, &keys.emplace_back()));
+      CO_RETURN_IF_ERROR(parent_keys(up, values, context->eval->io, &own));
     else
-      CO_RETURN_IF_ERROR(up.codec->encode_search(up.index, values, &keys.emplace_back()));
+      CO_RETURN_IF_ERROR(up.codec->encode_search(up.index, values, &own.emplace_back()));
+    wanted.insert(wanted.end(), own.begin(), own.end());
   }
-  if (keys.empty()) co_return Status();
-  std::vector<Bytes> distinct = keys;
-  std::ranges::sort(distinct, CountedLess());
-  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
-  std::vector<Bytes> wanted = distinct;
-  CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                      co_await read_parents(context, &up, std::move(wanted)));
+  CO_ASSIGN_OR_RETURN(const std::vector<Bytes> found,
+                      co_await find_parents(context, &up, std::move(wanted)));
 
+  const auto exists = [&](const Bytes& key) { return std::ranges::binary_search(found, key); };
   for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i) {
-    if (found.present(
-            static_cast<size_t>(std::ranges::lower_bound(distinct, keys[i]) - distinct.begin())))
-      continue;
+    if (std::ranges::any_of(keys[i], exists)) continue;
     const Check& check = checks_[keyed[i]];
     CO_ASSIGN_OR_RETURN(auto values, deferred_values(check.key, order, down.parent_columns));
     std::vector<Bytes> children;

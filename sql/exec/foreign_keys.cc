@@ -1,5 +1,6 @@
 #include "sql/exec/foreign_keys.h"
 
+#include "base/work_meter.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/index_span.h"
 #include "sql/exec/moved_rows.h"
@@ -92,8 +93,6 @@ std::vector<range::ColumnTest> child_tests(const ExecContext& context, const Chi
   return tests;
 }
 
-}  // namespace
-
 runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys) {
   if (step->index == 0) co_return co_await lock_parents(context, step, std::move(keys));
@@ -104,6 +103,23 @@ runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const Pa
     CO_RETURN_IF_ERROR(co_await lock_rows_of_entries(context, step, std::move(entries)));
   }
   co_return co_await get_or_wait(context, std::move(keys), options);
+}
+
+}  // namespace
+
+runtime::Task<Result<std::vector<Bytes>>> find_parents(ExecContext* context, const ParentStep* step,
+                                                       std::vector<Bytes> keys) {
+  if (keys.empty()) co_return std::move(keys);
+  std::ranges::sort(keys, CountedLess());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::vector<Bytes> wanted = keys;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                      co_await read_parents(context, step, std::move(wanted)));
+  size_t kept = 0;
+  for (size_t i = 0; i < keys.size(); ++i)
+    if (found.present(i)) keys[kept++].swap(keys[i]);
+  keys.resize(kept);
+  co_return std::move(keys);
 }
 
 bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector<Datum>& values,
@@ -119,16 +135,14 @@ bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector
   return true;
 }
 
-Status parent_key(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
-                  Bytes* key) {
-  if (step.conversions.empty()) return step.codec->encode_search(step.index, values, key);
-  std::vector<Datum> converted;
-  for (size_t i = 0; i < values.size(); ++i) {
-    const std::optional<Datum> value = step.conversions[i].to_parent(values[i], io);
-    if (!value) break;
-    converted.push_back(*value);
-  }
-  return step.codec->encode_search(step.index, converted, key);
+Status parent_keys(const ParentStep& step, std::span<const Datum> values, const IoContext& io,
+                   ParentKeys* keys) {
+  if (step.conversions.empty())
+    return step.codec->encode_search(step.index, values, &keys->emplace_back());
+  ASSIGN_OR_RETURN(const auto converted, equal_parent_keys(step.conversions, values, io));
+  for (const std::vector<Datum>& key : converted)
+    RETURN_IF_ERROR(step.codec->encode_search(step.index, key, &keys->emplace_back()));
+  return {};
 }
 
 Status check_match_full(const TableDescriptor& child, const std::string& schema,

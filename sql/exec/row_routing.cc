@@ -213,18 +213,18 @@ Status RowWriter::insert_moved(std::span<const Datum> old, const NewRow& row, co
   const size_t inherited = router_->write_.table->foreign_keys.size();
   const bool same_keys =
       write_.parents.size() == inherited && to->write_.parents.size() == inherited;
-  std::vector<Bytes> trusted;
+  std::vector<ParentKeys> trusted;
   for (const ParentStep& step : write_.parents) {
     std::vector<Datum> values;
     for (uint32_t c : step.columns) values.push_back(old[c]);
     if (!same_keys || is_deferred(step.deferral) || std::ranges::any_of(values, &Datum::is_null))
       continue;
-    Bytes parent;
-    RETURN_IF_ERROR(parent_key(step, values, context_.eval->io, &parent));
+    ParentKeys parent;
+    RETURN_IF_ERROR(parent_keys(step, values, context_.eval->io, &parent));
     if (to->known_parents_.insert(parent).second) trusted.push_back(std::move(parent));
   }
   RETURN_IF_ERROR(router_->insert(row));
-  for (const Bytes& parent : trusted) to->known_parents_.erase(parent);
+  for (const ParentKeys& parent : trusted) to->known_parents_.erase(parent);
   if (triggers_) return {};  // reads see the newest rows
 
   IndexEntry first;

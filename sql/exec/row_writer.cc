@@ -503,6 +503,17 @@ Status RowWriter::note_nulls(const ParentStep& step, std::span<const Datum> row)
                                     std::move(primary.key));
 }
 
+// A check with an `error` of its own is never deferred.
+Status RowWriter::note_parent(const ParentStep& step, std::span<const Datum> row, Status error) {
+  if (error.ok() && is_deferred(step.deferral))
+    return context_.deferred->add(step.deferral, DeferredChecks::Side::kChild, *write_.table, row);
+  PendingParent pending{&step, {}, {}, std::move(error)};
+  for (uint32_t c : step.columns) pending.values.push_back(row[c].own());
+  RETURN_IF_ERROR(parent_keys(step, pending.values, context_.eval->io, &pending.keys));
+  if (known_parents_.insert(pending.keys).second) parents_.push_back(std::move(pending));
+  return {};
+}
+
 // `old`: empty for a row that is new.
 Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum> old) {
   for (const ParentStep& step : write_.parents) {
@@ -512,16 +523,7 @@ Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum
       changed = changed || !same(c, row[c], old[c]);
     }
     if (null && step.match_full) RETURN_IF_ERROR(note_nulls(step, row));
-    if (null || !changed) continue;
-    if (is_deferred(step.deferral)) {
-      RETURN_IF_ERROR(
-          context_.deferred->add(step.deferral, DeferredChecks::Side::kChild, *write_.table, row));
-      continue;
-    }
-    PendingParent pending{&step, {}, {}};
-    for (uint32_t c : step.columns) pending.values.push_back(row[c].own());
-    RETURN_IF_ERROR(parent_key(step, pending.values, context_.eval->io, &pending.key));
-    if (known_parents_.insert(pending.key).second) parents_.push_back(std::move(pending));
+    if (!null && changed) RETURN_IF_ERROR(note_parent(step, row));
   }
   return Status();
 }
@@ -562,24 +564,26 @@ Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Da
 
 runtime::Task<Status> RowWriter::check_parents() {
   const NewestRows newest = see_newest();
-  std::map<Bytes, const PendingParent*> wanted;
-  std::map<const ParentStep*, std::vector<const PendingParent*>> by_step;
-  for (const PendingParent& p : parents_) {
-    if (top().written_.contains(p.key)) continue;  // written by this very statement
-    if (wanted.emplace(p.key, &p).second) by_step[p.step].push_back(&p);
-  }
+  const auto written = [&](const Bytes& key) { return written_here(key); };
   // In the order of the constraints, so that the error is always the same one.
   for (const ParentStep& step : write_.parents) {
-    auto group = by_step.find(&step);
-    if (group == by_step.end()) continue;
+    std::vector<const PendingParent*> group;
     std::vector<Bytes> keys;
-    for (const PendingParent* p : group->second) keys.push_back(p->key);
-    CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                        co_await read_parents(&context_, &step, std::move(keys)));
-    for (size_t i = 0; i < group->second.size(); ++i) {
-      const PendingParent& p = *group->second[i];
-      if (found.present(i) && !top().removed_.contains(p.key)) continue;
-      co_return parent_missing(*write_.table, write_.schema, step, p.values, context_.eval->io);
+    for (const PendingParent& p : parents_) {
+      if (p.step != &step || std::ranges::any_of(p.keys, written)) continue;
+      group.push_back(&p);
+      keys.insert(keys.end(), p.keys.begin(), p.keys.end());
+    }
+    if (group.empty()) continue;
+    CO_ASSIGN_OR_RETURN(const std::vector<Bytes> found,
+                        co_await find_parents(&context_, &step, std::move(keys)));
+    const auto stays = [&](const Bytes& key) {
+      return std::ranges::binary_search(found, key) && !top().removed_.contains(key);
+    };
+    for (const PendingParent* p : group) {
+      if (std::ranges::any_of(p->keys, stays)) continue;
+      if (!p->error.ok()) co_return p->error;
+      co_return parent_missing(*write_.table, write_.schema, step, p->values, context_.eval->io);
     }
   }
   co_return Status();
@@ -648,6 +652,15 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
     if (!top().removed_.contains(key)) left.push_back(std::move(key));
   }
   if (left.empty()) co_return Status();
+  // A statement that calls routines remembers no keys; its reads tell.
+  if (action == ForeignKeyAction::kNoAction && triggers_) {
+    std::vector<Bytes> entries = parent_entries(write_, step, pending.values);
+    const txn::ReadOptions options;
+    CO_ASSIGN_OR_RETURN(const range::RowSet found,
+                        co_await context_.txn->get(std::move(entries), options));
+    for (size_t i = 0; i < found.size(); ++i)
+      if (found.present(i)) co_return Status();
+  }
   if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) {
     CO_RETURN_IF_ERROR(co_await wait_for_child(&context_, &step, &pending.values, left.front()));
     co_return still_referenced(*write_.table, step, pending.values, context_.eval->io);
@@ -691,20 +704,6 @@ runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* wri
   co_return Status();
 }
 
-// Whether a check of the child's `row` would look up the parent's key `values`. A cascade may round
-// that key to the child's type.
-static bool finds_parent(const TableDescriptor& parent, const ChildStep& step,
-                         const std::vector<Datum>& row, const std::vector<Datum>& values,
-                         const IoContext& io) {
-  for (size_t c = 0; c < step.columns.size(); ++c) {
-    const Type type = parent.columns[step.parent_columns[c]].type;
-    const KeyConversion types(step.child->columns[step.columns[c]].type, type);
-    const std::optional<Datum> value = types.to_parent(row[step.columns[c]], io);
-    if (!value || !equal(type.oid, *value, values[c])) return false;
-  }
-  return true;
-}
-
 runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWriter* writer,
                                             std::vector<Datum> row,
                                             std::optional<Timestamp> version, const Bytes* origin) {
@@ -732,12 +731,21 @@ runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWrit
     const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
     CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
   }
-  // A key that stays as it is gets no check of its own.
-  if (refers(step, updated.values, pending->values, context_.eval->io) &&
-      (action != ForeignKeyAction::kCascade ||
-       !finds_parent(*write_.table, step, updated.values, pending->updated, context_.eval->io)))
-    co_return still_referenced(*write_.table, step, pending->values, context_.eval->io);
-  co_return co_await writer->update_image(row, version, &updated, origin);
+  const IoContext& io = context_.eval->io;
+  const bool by_default = action == ForeignKeyAction::kSetDefault;
+  // The default may be the old key, and the child's type may round the new key to the old one.
+  const bool may_stay = by_default || refers(step, updated.values, pending->values, io);
+  CO_RETURN_IF_ERROR(co_await writer->update_image(row, version, &updated, origin));
+  const std::vector<Datum>& now = writer->skipped_ ? row : updated.values;
+  if (!may_stay || !refers(step, now, pending->values, io)) co_return Status();
+  // The update has noted no check for a key that it did not change.
+  const auto of_step = [&](const ParentStep& p) {
+    return p.deferral.constraint == step.deferral.constraint;
+  };
+  const auto up = std::ranges::find_if(writer->write_.parents, of_step);
+  Status error = by_default ? still_referenced(*write_.table, step, pending->values, io) : Status();
+  if (up == writer->write_.parents.end()) co_return error;  // the child's checks are disabled
+  co_return writer->note_parent(*up, now, std::move(error));
 }
 
 // An action's own consequences come into the same lists.

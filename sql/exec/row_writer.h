@@ -11,6 +11,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include "sql/exec/execution.h"
+#include "sql/exec/foreign_keys.h"
 #include "sql/exec/triggers.h"
 
 namespace quorate::sql {
@@ -126,7 +127,8 @@ class RowWriter {
   struct PendingParent {
     const ParentStep* step;
     std::vector<Datum> values;
-    Bytes key;
+    ParentKeys keys;
+    Status error;  // if none is there; ok: the usual one
   };
   struct PendingChild {
     const ChildStep* step;
@@ -185,6 +187,7 @@ class RowWriter {
   Status note_deferrable_keys(std::span<const Datum> row, std::span<const Datum> old);
   runtime::Task<Status> check_deferrable_keys();
   Status note_nulls(const ParentStep& step, std::span<const Datum> row);
+  Status note_parent(const ParentStep& step, std::span<const Datum> row, Status error = {});
   Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
@@ -244,9 +247,9 @@ class RowWriter {
   bool moving_ = false;       // a row is on its way between two of this table's leaves
   KeySet written_, removed_;  // by this statement
   KeySet touched_;
-  absl::flat_hash_set<Bytes> known_parents_;  // keys in parents_
-  std::map<Bytes, Image> images_;             // where write_.remembers_rows
-  size_t gin_entries_ = 0;                    // since relieve_entries()
+  absl::flat_hash_set<ParentKeys> known_parents_;  // keys in parents_
+  std::map<Bytes, Image> images_;                  // where write_.remembers_rows
+  size_t gin_entries_ = 0;                         // since relieve_entries()
   bool shares_keys_ = false;
   bool finishing_ = false;
   bool skipped_ = false;

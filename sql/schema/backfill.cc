@@ -5,12 +5,10 @@
 #include "range/keys.h"
 #include "runtime/sync.h"
 #include "sql/catalog/index_keys.h"
-#include "sql/catalog/key_conversion.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/exec/deferrable_keys.h"
-#include "sql/exec/foreign_keys.h"
 #include "sql/exec/routines.h"
-#include "values/types/text_io.h"
+#include "sql/schema/reference_proof.h"
 
 namespace quorate::sql {
 
@@ -25,28 +23,6 @@ constexpr size_t kChunkEntries = 20000;
 constexpr int kPieceChunks = 32;
 // Rows between two records of an index build's progress.
 constexpr uint64_t kCheckpointRows = 8000;
-
-std::string column_list(const TableDescriptor& t, const std::vector<uint32_t>& positions) {
-  std::string out;
-  for (uint32_t p : positions) out += (out.empty() ? "" : ", ") + t.columns[p].name;
-  return out;
-}
-
-std::string value_list(const TableDescriptor& t, const std::vector<uint32_t>& positions,
-                       std::span<const Datum> row, const IoContext& io) {
-  std::string out;
-  for (uint32_t p : positions) {
-    if (!out.empty()) out += ", ";
-    out += row[p].is_null() ? "null" : to_text(t.columns[p].type, row[p], io);
-  }
-  return out;
-}
-
-uint32_t position_of(const TableDescriptor& t, ColumnId id) {
-  for (uint32_t i = 0; i < t.columns.size(); ++i)
-    if (t.columns[i].id == id) return i;
-  return static_cast<uint32_t>(t.columns.size());
-}
 
 // One chunk's state: codecs are made once a job.
 class Backfiller {
@@ -63,14 +39,7 @@ class Backfiller {
   }
 
   Status open() {
-    for (const auto& key : job_->foreign_keys) {
-      ASSIGN_OR_RETURN(parents_.emplace_back(),
-                       referenced_codec(job_->catalog, key.second, RowCodec::create));
-      if (!job_->detached) continue;
-      const CatalogPtr& before = job_->before_detach;
-      ASSIGN_OR_RETURN(former_parents_.emplace_back(),
-                       referenced_codec(before, before->table(key.second->oid), RowCodec::create));
-    }
+    ASSIGN_OR_RETURN(references_, ReferenceProof::create(job_.get(), &context()->io));
     return {};
   }
 
@@ -85,7 +54,7 @@ class Backfiller {
     auto rows = co_await txn->scan(options, rest);
     if (!rows.ok()) co_return rows.status();
     std::vector<Entry> entries;
-    std::vector<Reference> references;
+    std::vector<ReferenceProof::Reference> references;
     std::vector<Datum> row(std::max(from_->row_width(), to_->row_width()));
     chunk_rows_ = rows->size();
     for (size_t i = skips_a_row_ ? 1 : 0; i < rows->size(); ++i) {
@@ -98,9 +67,9 @@ class Backfiller {
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
       CO_RETURN_IF_ERROR(prove(row));
       CO_RETURN_IF_ERROR(collect_as_owner(row, &entries));
-      CO_RETURN_IF_ERROR(collect_references(row, &references));
+      CO_RETURN_IF_ERROR(references_->collect(row, &references));
     }
-    CO_RETURN_IF_ERROR(co_await check_references(txn, std::move(references)));
+    CO_RETURN_IF_ERROR(co_await references_->check(txn, std::move(references)));
     if (loads) co_return co_await load(txn, std::move(entries));
     co_return co_await write(txn, std::move(entries));
   }
@@ -155,11 +124,6 @@ class Backfiller {
   struct Entry {
     Bytes key, value;
     bool unique = false;
-  };
-  struct Reference {
-    Bytes key;
-    size_t constraint;          // of the job's foreign keys
-    std::vector<Datum> values;  // of its columns, for the message
   };
 
   EvalContext* context() const { return job_->eval != nullptr ? job_->eval : &plain_context_; }
@@ -268,90 +232,6 @@ class Backfiller {
     return {};
   }
 
-  Status collect_references(std::span<const Datum> row, std::vector<Reference>* out) const {
-    const TableDescriptor& t = *job_->to;
-    for (size_t i = 0; i < job_->foreign_keys.size(); ++i) {
-      const auto& [key, parent] = job_->foreign_keys[i];
-      std::vector<uint32_t> positions;
-      for (ColumnId id : key.columns) positions.push_back(position_of(t, id));
-      bool has_null = false;
-      for (uint32_t p : positions) has_null |= row[p].is_null();
-      if (key.match_full && !job_->detached)
-        RETURN_IF_ERROR(check_match_full(t, job_->schema, key.name, positions, row));
-      if (has_null) continue;
-      size_t index = 0;
-      while (parent->indexes[index].id != key.referenced_index) ++index;
-      Reference r;
-      r.constraint = i;
-      for (uint32_t p : positions) r.values.push_back(row[p].own());
-      std::vector<Datum> values;
-      for (const auto& c : parent->indexes[index].columns) {
-        size_t k = 0;
-        while (key.referenced_columns[k] != c.column) ++k;
-        const KeyConversion types(t.columns[positions[k]].type, parent->column(c.column)->type);
-        const std::optional<Datum> value = types.to_parent(row[positions[k]], context()->io);
-        if (value) values.push_back(*value);
-      }
-      if (values.size() < parent->indexes[index].columns.size()) {  // no parent can have it
-        if (job_->detached) continue;
-        return missing(r);
-      }
-      RETURN_IF_ERROR(parents_[i]->encode_search(index, values, &r.key));
-      if (job_->detached) {
-        Bytes former;
-        RETURN_IF_ERROR(former_parents_[i]->encode_search(index, values, &former));
-        if (former == r.key) continue;  // it lies in a partition that stays
-        r.key = std::move(former);
-      }
-      out->push_back(std::move(r));
-    }
-    return {};
-  }
-
-  Status missing(const Reference& r) const {
-    const TableDescriptor& t = *job_->to;
-    const auto& [key, parent] = job_->foreign_keys[r.constraint];
-    std::vector<uint32_t> positions;
-    std::vector<Datum> row(t.columns.size());
-    for (size_t k = 0; k < key.columns.size(); ++k) {
-      positions.push_back(position_of(t, key.columns[k]));
-      row[positions[k]] = r.values[k];
-    }
-    if (job_->detached)
-      return failed_precondition("removing partition \"" + job_->detached->name +
-                                     "\" violates foreign key constraint \"" + key.name + "\"",
-                                 sqlstate::kForeignKeyViolation)
-          .with_detail("Key (" + column_list(t, positions) + ")=(" +
-                       value_list(t, positions, row, context()->io) +
-                       ") is still referenced from table \"" + t.name + "\".")
-          .with_table(job_->schema, t.name)
-          .with_constraint(key.name);
-    return Status(StatusCode::kFailedPrecondition, sqlstate::kForeignKeyViolation,
-                  "insert or update on table \"" + t.name +
-                      "\" violates foreign key constraint \"" + key.name + "\"")
-        .with_detail("Key (" + column_list(t, positions) + ")=(" +
-                     value_list(t, positions, row, context()->io) + ") is not present in table \"" +
-                     parent->name + "\".")
-        .with_table(job_->schema, t.name)
-        .with_constraint(key.name);
-  }
-
-  Task<Status> check_references(txn::Transaction* txn, std::vector<Reference> references) {
-    if (references.empty()) co_return Status();
-    // Several rows often refer to one parent.
-    std::map<BytesView, const Reference*> distinct;
-    for (const auto& r : references) distinct.emplace(r.key, &r);
-    std::vector<Bytes> keys;
-    for (const auto& [key, reference] : distinct) keys.emplace_back(key);
-    auto rows = co_await txn->get(std::move(keys), {});
-    if (!rows.ok()) co_return rows.status();
-    size_t i = 0;
-    const bool must_exist = !job_->detached;
-    for (const auto& [key, reference] : distinct)
-      if (rows->present(i++) != must_exist) co_return missing(*reference);
-    co_return Status();
-  }
-
   Task<Status> load(txn::Transaction* txn, std::vector<Entry> entries) {
     for (const Entry& e : entries)
       CO_RETURN_IF_ERROR(naming_index(txn->load(e.key, e.value, e.unique), e.key));
@@ -419,9 +299,8 @@ class Backfiller {
 
   std::shared_ptr<const BackfillJob> job_;
   std::shared_ptr<const RowCodec> from_, to_;
-  std::vector<std::shared_ptr<const RowCodec>> parents_;
-  std::vector<std::shared_ptr<const RowCodec>> former_parents_;  // before a DETACH
-  Routines* routines_ = nullptr;                                 // where an index has expressions
+  std::unique_ptr<const ReferenceProof> references_;
+  Routines* routines_ = nullptr;  // where an index has expressions
   KeySpan rest_;
   std::vector<uint32_t> wanted_;
   uint64_t done_ = 0, chunk_rows_ = 0;

@@ -28,7 +28,18 @@ class ReferenceCheck::OrphanPass final : public Pass {
   }
 
  private:
-  Status add_parent(std::span<const Datum> row) {
+  Status add_parent(std::span<const Datum> stored) {
+    // Of the values that equal one of the child, parent_for() gives the first.
+    std::vector<Datum> row(stored.begin(), stored.end());
+    const IoContext& io = v_.eval()->io;
+    for (const Column& c : check_.columns_) {
+      Datum& value = row[c.of_parent];
+      if (!c.conversion.ambiguous() || value.is_null()) continue;
+      const std::optional<Datum> child = c.conversion.to_child(value, io);
+      if (!child) return {};
+      const std::vector<Datum> values = c.conversion.to_parent(*child, io);
+      if (!values.empty()) value = values.front();
+    }
     Bytes key;
     if (!check_.parent_->encode_prefix(check_.index_, row, &key).ok()) return {};
     return sorted_.add(key, {});
@@ -74,6 +85,7 @@ Status ReferenceCheck::compile() {
     positions_.push_back(child_.position_of(from->id));
     columns_.push_back(
         {positions_.back(), parent_->position_of(to->id), KeyConversion(from->type, to->type)});
+    in_doubt_ |= columns_.back().conversion.ambiguous();
   }
   if (parent->partition_key) {
     ASSIGN_OR_RETURN(tree_, v_.tree(parent));
@@ -90,9 +102,9 @@ bool ReferenceCheck::parent_for(std::span<const Datum> child, std::vector<Datum>
                                 Bytes* key) const {
   row->resize(parent_->codec->row_width());
   for (const Column& c : columns_) {
-    std::optional<Datum> value = c.conversion.to_parent(child[c.of_child], v_.eval()->io);
-    if (!value) return false;
-    (*row)[c.of_parent] = std::move(*value);
+    const std::vector<Datum> values = c.conversion.to_parent(child[c.of_child], v_.eval()->io);
+    if (values.empty()) return false;
+    (*row)[c.of_parent] = values.front();
   }
   return parent_->encode_prefix(index_, *row, key).ok();
 }

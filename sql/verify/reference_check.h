@@ -2,7 +2,8 @@
 //
 // A row's parent is looked up by key, through the referenced index to the row itself. Only a lookup
 // in a primary index proves that there is none: an index may lack the entry, and a partition may
-// hold a row of another. Then the keys of both tables are sorted and compared.
+// hold a row of another. Then the keys of both tables are sorted and compared. So they are where
+// several keys of the parent can equal one of the child.
 #pragma once
 
 #include "sql/catalog/key_conversion.h"
@@ -49,7 +50,7 @@ class ReferenceCheck {
   std::vector<uint32_t> positions_;  // in the child
   std::map<Bytes, Probe> probes_;
   size_t waiting_ = 0;     // children in probes_
-  bool in_doubt_ = false;  // a lookup has failed that proves nothing
+  bool in_doubt_ = false;  // lookups prove nothing
 };
 
 }  // namespace quorate::sql::verify

@@ -184,6 +184,18 @@ TEST_F(VerifyTest, checks_validated_foreign_keys_of_each_form) {
           "(id)=(7)|Key (b, a)=(2020-01-01, 99) is not present in table p."));
 }
 
+TEST_F(VerifyTest, finds_the_skipped_local_time_that_an_instant_refers_to) {
+  session_.set_up(R"(
+    SET timezone = 'EST5EDT,M3.2.0,M11.1.0';
+    CREATE TABLE p (at timestamp PRIMARY KEY);
+    INSERT INTO p VALUES ('2020-03-08 02:10'), ('2020-03-08 03:20');
+    CREATE TABLE c (id int PRIMARY KEY, at timestamptz);
+    INSERT INTO c VALUES (1, '2020-03-08 03:10'), (2, '2020-03-08 03:20'), (3, '2020-03-08 03:30');
+    ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (at) REFERENCES p NOT VALID)");
+  redefine("c", [](TableDescriptor& t) { t.foreign_keys[0].validated = true; });
+  EXPECT_THAT(rows("SELECT key FROM quorate.verify()"), ElementsAre("(id)=(3)"));
+}
+
 TEST_F(VerifyTest, checks_rows_against_constraints_domains_and_bounds) {
   session_.set_up(R"(
     CREATE FUNCTION f(a int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';

@@ -1,0 +1,32 @@
+-- NO ACTION is content if another row takes the old key, also where the statement calls routines.
+\set VERBOSITY sqlstate
+CREATE TABLE holder (id int PRIMARY KEY, k int UNIQUE);
+CREATE TABLE by_key (k int REFERENCES holder (k));
+CREATE TABLE by_id (id int REFERENCES holder);
+CREATE TABLE strict (k int REFERENCES holder (k) ON UPDATE RESTRICT);
+CREATE FUNCTION same(n int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN n; END';
+CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN coalesce(new, old); END';
+INSERT INTO holder VALUES (1, 1), (3, 3);
+INSERT INTO by_key VALUES (1);
+INSERT INTO by_id VALUES (1);
+BEGIN;
+UPDATE holder SET k = same(CASE id WHEN 1 THEN 8 ELSE 1 END);
+ROLLBACK;
+CREATE TRIGGER pass BEFORE UPDATE OR DELETE ON holder FOR EACH ROW EXECUTE FUNCTION pass();
+BEGIN ISOLATION LEVEL READ COMMITTED;
+SAVEPOINT s;
+UPDATE holder SET k = 8 WHERE id = 1;
+ROLLBACK TO s;
+UPDATE holder SET id = 8 WHERE id = 1;
+ROLLBACK TO s;
+DELETE FROM holder;
+ROLLBACK TO s;
+INSERT INTO strict VALUES (1);
+UPDATE holder SET k = CASE id WHEN 1 THEN 8 ELSE 1 END;
+ROLLBACK TO s;
+UPDATE holder SET k = CASE id WHEN 1 THEN 8 ELSE 1 END, id = CASE id WHEN 1 THEN 9 ELSE 1 END;
+COMMIT;
+DELETE FROM holder WHERE id = 1;
+SELECT * FROM holder ORDER BY id;
+DROP TABLE by_key, by_id, strict, holder;
+DROP FUNCTION same, pass;
