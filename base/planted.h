@@ -168,10 +168,17 @@ struct PlantedBugs {
   QUORATE_PLANTED(moved_row_skipped);          // changed-row: a row whose key changed is skipped
   QUORATE_PLANTED(older_locks_released);  // savepoint-locks: a rollback releases earlier locks too
   QUORATE_PLANTED(taken_key_unchecked);   // taken-key: DO NOTHING does not remember the row it met
-  QUORATE_PLANTED(row_waits_unseen);      // an advisory waiter misses cycles through row locks
-  QUORATE_PLANTED(answer_before_known);   // known-before-answer: DDL waits for no other node
-  QUORATE_PLANTED(drop_unlisted);         // whole-change-list: a dropped object is not listed
-  QUORATE_PLANTED(closed_table_used);     // answer-stands: statements ignore the claims
+  QUORATE_PLANTED(changed_key_passed);  // key-share: a row whose key has changed is given as it was
+  QUORATE_PLANTED(lock_gap_unchecked);  // locks-save-work: a lock counts that was lost for a while
+  QUORATE_PLANTED(row_waits_unseen);    // an advisory waiter misses cycles through row locks
+  QUORATE_PLANTED(answer_before_known);  // known-before-answer: DDL waits for no other node
+  QUORATE_PLANTED(drop_unlisted);        // whole-change-list: a dropped object is not listed
+  QUORATE_PLANTED(new_lease_unasked);  // claim-or-lease: a claim goes by the leases of a while ago
+  QUORATE_PLANTED(new_partition_unseen);  // partitions-read: a snapshot moves past an ATTACH
+  QUORATE_PLANTED(
+      old_partitions_trusted);  // partitions-read: an ATTACH below the snapshot is missed
+  QUORATE_PLANTED(released_table_unseen);  // released-reads: ROLLBACK TO forgets what was read
+  QUORATE_PLANTED(closed_table_used);      // answer-stands: statements ignore the claims
   QUORATE_PLANTED(stale_answer);       // answer-stands: a node clears a claim that it has not read
   QUORATE_PLANTED(stale_plan_locked);  // lock-before-use: a plan is not made again after its wait
   QUORATE_PLANTED(locks_released_in_doubt);  // doubt-holds: an unknown outcome releases the locks

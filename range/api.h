@@ -309,9 +309,12 @@ struct RowWrite {
   // The version this write was made from (zero: none existed). The newest version must still be it.
   // nullopt: a blind write, which only bulk loads into rows that nobody can see make.
   std::optional<Timestamp> base;
+  // At READ COMMITTED, if a later snapshot may have relied on the row's lock: the read timestamp at
+  // which it was taken. It must have been held since (safety: locks-save-work).
+  Timestamp locked_at;
   template <class A>
   void serialize(A& a) {
-    a(key, deleted, value, changed, base);
+    a(key, deleted, value, changed, base, proto::since(Version::kThirdRelease, locked_at));
   }
 };
 
@@ -325,6 +328,15 @@ enum class TxnStatus : uint8_t {
 
 // --- bulk writes ---
 
+struct HeldLock {
+  Bytes key;
+  Timestamp locked_at;  // as RowWrite::locked_at
+  template <class A>
+  void serialize(A& a) {
+    a(key, locked_at);
+  }
+};
+
 // Rows of a transaction that is too large for intents, in their final form (storage/run_body.h):
 // kept by the range, seen by nobody else, and locked against everyone else, until the transaction
 // ends. Sent again it changes nothing.
@@ -332,9 +344,10 @@ struct LayRunRequest {
   uint64_t sequence = 0;  // of the transaction's writes; later ones replace earlier ones
   Bytes first, last;      // its keys
   Bytes body;
+  std::vector<HeldLock> locks;  // of its rows
   template <class A>
   void serialize(A& a) {
-    a(sequence, first, last, body);
+    a(sequence, first, last, body, proto::since(Version::kThirdRelease, locks));
   }
 };
 struct LayRunResponse {
@@ -395,6 +408,12 @@ struct CommitRows {
   std::vector<ReadSpan> refresh;  // reads that must hold up to the commit timestamp
   // Below SERIALIZABLE: keys locked and not written; see safety: locks-save-work.
   std::vector<Bytes> locked_reads;
+  // For each of them, or empty: as RowWrite::locked_at, packed.
+  std::vector<uint64_t> reads_locked_at;
+
+  Timestamp read_locked_at(size_t i) const {
+    return Timestamp(i < reads_locked_at.size() ? reads_locked_at[i] : 0);
+  }
 };
 
 // Of a colocated commit (range/serve/colocated_commit.h), in a range other than the anchor's.
@@ -402,7 +421,7 @@ struct CommitPart : CommitRows {
   RangeId range;
   template <class A>
   void serialize(A& a) {
-    a(range, writes, refresh, locked_reads);
+    a(range, writes, refresh, locked_reads, proto::since(Version::kThirdRelease, reads_locked_at));
   }
 };
 
@@ -429,7 +448,8 @@ struct CommitRequest : CommitRows {
   template <class A>
   void serialize(A& a) {
     a(kind, attempt, first_attempt, writes, all_keys, refresh, runs, locked_reads, commit_ts,
-      deadline, proto::since(Version::kFullCatalog, others));
+      deadline, proto::since(Version::kFullCatalog, others),
+      proto::since(Version::kThirdRelease, reads_locked_at));
   }
   Timestamp earliest_attempt() const { return first_attempt ? first_attempt : attempt; }
 };

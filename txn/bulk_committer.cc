@@ -77,10 +77,10 @@ Task<Result<std::vector<BulkCommitter::Part>>> BulkCommitter::group() {
     if (!target.ok()) co_return target.status();
     part_at(*target).request.runs.push_back(run);
   }
-  for (const Bytes& key : work_.locked_reads) {
-    Result<Target> target = co_await sender.locate(key, {});
+  for (size_t i = 0; i < work_.locked_reads.size(); ++i) {
+    Result<Target> target = co_await sender.locate(work_.locked_reads[i], {});
     if (!target.ok()) co_return target.status();
-    part_at(*target).request.locked_reads.push_back(key);
+    work_.add_locked_read(i, &part_at(*target).request);
   }
   co_return std::move(parts);
 }

@@ -20,11 +20,17 @@ struct CommitDeadline {
 };
 
 struct CommitWork {
-  std::vector<range::RowWrite> writes;  // by key, at least one
-  std::vector<Bytes> locked_reads;      // sorted, none of them written
-  std::vector<range::ReadSpan> reads;   // sorted; must hold at the commit timestamp
+  std::vector<range::RowWrite> writes;    // by key, at least one
+  std::vector<Bytes> locked_reads;        // sorted, none of them written
+  std::vector<uint64_t> reads_locked_at;  // see range::CommitRows
+  std::vector<range::ReadSpan> reads;     // sorted; must hold at the commit timestamp
   Timestamp floor;  // of what was locked: a commit in several ranges is tried above it
   CommitDeadline deadline;
+
+  void add_locked_read(size_t i, range::CommitRows* to) const {
+    to->locked_reads.push_back(locked_reads[i]);
+    if (!reads_locked_at.empty()) to->reads_locked_at.push_back(reads_locked_at[i]);
+  }
 };
 
 }  // namespace quorate::txn

@@ -131,7 +131,7 @@ Task<Status> Committer::group(std::vector<Part>* parts) {
   Result<std::vector<KeyGroup>> groups = co_await channel_.node().sender.group_keys(&views, {});
   if (!groups.ok()) co_return groups.status();
   auto write = work_.writes.begin();
-  auto locked = work_.locked_reads.begin();
+  size_t locked = 0;
   for (KeyGroup& g : *groups) {
     Part part;
     part.target = std::move(g.target);
@@ -142,12 +142,13 @@ Task<Status> Committer::group(std::vector<Part>* parts) {
     for (; write != work_.writes.end() && span.contains(write->key); ++write) {
       part.request.writes.push_back(*write);
     }
-    for (; locked != work_.locked_reads.end() && span.contains(*locked); ++locked) {
-      part.request.locked_reads.push_back(*locked);
+    for (; locked < work_.locked_reads.size() && span.contains(work_.locked_reads[locked]);
+         ++locked) {
+      work_.add_locked_read(locked, &part.request);
     }
     parts->push_back(std::move(part));
   }
-  CHECK(write == work_.writes.end() && locked == work_.locked_reads.end());
+  CHECK(write == work_.writes.end() && locked == work_.locked_reads.size());
   co_return Status();
 }
 

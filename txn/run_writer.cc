@@ -105,6 +105,7 @@ void RunWriter::add(const RunRow& row) {
 
 void RunWriter::clear() {
   piles_.clear();
+  locks_.clear();
   last_pile_ = nullptr;
   piled_ = 0;
   sorted_full_ = false;
@@ -233,6 +234,7 @@ Task<Status> RunWriter::send(bool all, WriteBuffer* numbers, uint64_t fixed) {
       }
     }
   }
+  locks_.clear();
   co_return Status();
 }
 
@@ -271,7 +273,9 @@ Task<Status> RunWriter::lay(Cut cut) {
       const KeySpan border = target->span;
       co_return co_await lay_parts(std::move(cut), &border);
     }
-    LayRunRequest request{cut.sequence, cut.first, cut.last, cut.body};
+    LayRunRequest request{cut.sequence, cut.first, cut.last, cut.body, {}};
+    for (auto at = locks_.lower_bound(cut.first); at != locks_.end() && at->first <= cut.last; ++at)
+      request.locks.push_back({at->first, at->second});
     if (cut.body.size() > kOwnStepBytes) co_await runtime::yield(sender.executor());
     std::vector<Request> requests;
     requests.emplace_back(std::move(request));

@@ -36,6 +36,8 @@ class RunWriter {
 
   // Later rows of a key replace earlier ones, but where one must be absent.
   void add(const storage::RunRow& row);
+  // Of a row that was added, for the next send() of all: see range::RowWrite::locked_at.
+  void add_lock(const Bytes& key, Timestamp locked_at) { locks_.emplace(key, locked_at); }
   // Forgets what was not sent.
   void clear();
   bool sent_after(uint64_t sequence) const;
@@ -87,6 +89,7 @@ class RunWriter {
 
   TxnChannel& channel_;
   std::map<Bytes, Pile, std::less<>> piles_;
+  std::map<Bytes, Timestamp> locks_;
   Pile* last_pile_ = nullptr;
   Bytes last_prefix_;
   size_t piled_ = 0;

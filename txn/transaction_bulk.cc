@@ -70,6 +70,8 @@ Task<Status> TransactionImpl::spill() {
       base = locked->second.version;
     runs_.add({key, v.value, v.deleted, false, base});
     if (locked == locked_keys_.end()) return;
+    const Timestamp locked_at = relied_on_since(locked->second);
+    if (locked_at && locked->second.mode() != LockMode::kKeyShared) runs_.add_lock(key, locked_at);
     // The run is the lock from now on.
     locked_bytes_ -= key.size() + 64;
     locked_keys_.erase(locked);

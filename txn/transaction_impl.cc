@@ -366,6 +366,15 @@ Task<void> TransactionImpl::unlock_since(uint64_t mark) {
   co_await wait_at_most(kSavepointUnlockTimeout, std::move(unlocking));
 }
 
+// What a later snapshot has read may rest on the lock, as a sum of a locked parent's children does.
+Timestamp TransactionImpl::relied_on_since(const Locked& locked) const {
+  const VersionGate* gate = channel_.node().options.gate;
+  const bool relied_on = options_.isolation == Isolation::kReadCommitted &&
+                         locked.read_ts < std::max(channel_.header.read_ts, inner_read_ts_) &&
+                         (gate == nullptr || gate->active(Version::kThirdRelease));
+  return relied_on ? locked.read_ts : Timestamp();
+}
+
 CommitWork TransactionImpl::commit_work() {
   CommitWork work;
   work.writes = buffer_.writes();
@@ -382,14 +391,19 @@ CommitWork TransactionImpl::commit_work() {
   bool serializable = options_.isolation == Isolation::kSerializable;
   work.reads = (serializable ? reads_ : checks_).reads(written);
   for (const auto& [key, locked] : locked_keys_) {
+    const Timestamp locked_at = relied_on_since(locked);
     // What was written comes from the row as it was locked, whatever a later statement has seen,
     // or whether it looked. A key is one or the other: both would be staged, one over the other.
     RowWrite* write = write_of(key);
-    if (write == nullptr)
+    if (write == nullptr) {
       work.locked_reads.push_back(key);
-    else if (locked.mode() != LockMode::kKeyShared && !channel_.node().options.bugs.half_row)
+      work.reads_locked_at.push_back(locked_at.packed);
+    } else if (locked.mode() != LockMode::kKeyShared && !channel_.node().options.bugs.half_row) {
       write->base = locked.version;
+      write->locked_at = locked_at;
+    }
   }
+  if (std::ranges::all_of(work.reads_locked_at, std::logical_not<>())) work.reads_locked_at.clear();
   work.floor = floor_;
   work.deadline = deadline_;
   return work;

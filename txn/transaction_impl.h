@@ -106,6 +106,7 @@ class TransactionImpl : public Transaction {
     range::HeldModes modes;
     uint64_t sequence;  // of the write buffer then
     bool present;       // false: `version` is that of a tombstone, or zero
+    Timestamp read_ts;  // when it was first locked
     LockMode mode() const { return modes.strongest(); }
   };
   struct Slot;  // of a get over several ranges
@@ -116,6 +117,7 @@ class TransactionImpl : public Transaction {
   Status fail(Status status);
   runtime::Task<Status> raise(Timestamp need);
   runtime::Task<Status> raise_for_read(Timestamp need);
+  Timestamp relied_on_since(const Locked& locked) const;  // see range::RowWrite::locked_at
   CommitWork commit_work();
   TxnEnd end_of(Timestamp commit_ts, Timestamp attempt, std::vector<Bytes> keys) const;
   runtime::Task<void> end_behind(runtime::Task<void> task);

@@ -250,8 +250,12 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     return resource_exhausted("transaction holds too many row locks", sqlstate::kOutOfMemory);
   }
   locked_bytes_ += key.size() + 64;
-  locked_keys_.emplace_hint(
-      at, key, Locked{version, {mode, buffer_.statement()}, buffer_.sequence(), rows.present(row)});
+  locked_keys_.emplace_hint(at, key,
+                            Locked{version,
+                                   {mode, buffer_.statement()},
+                                   buffer_.sequence(),
+                                   rows.present(row),
+                                   channel_.header.read_ts});
   return Status();
 }
 

@@ -122,7 +122,9 @@ void LockTable::hold(Lock& lock, const TxnHeader& txn, LockMode mode, bool stage
   if (Holder* own = lock.find(txn.id)) {
     own->modes.add(mode, txn.own.upto);
     // A request from before the staging may name another anchor, or none (safety: true-anchor).
+    const Timestamp since = std::min(own->txn.read_ts, txn.read_ts);
     if (staged || !own->staged) own->txn = txn;
+    own->txn.read_ts = since;
     own->staged |= staged;
     return;
   }
@@ -146,6 +148,7 @@ bool LockTable::try_lock(BytesView key, const TxnHeader& txn, LockMode mode) {
   }
   if (own != nullptr && own->mode() >= mode) {
     own->modes.add(mode, txn.own.upto);
+    own->txn.read_ts = std::min(own->txn.read_ts, txn.read_ts);
     return true;
   }
   // A holder that wants more always passes the queue, which may be waiting for it.
@@ -158,6 +161,12 @@ bool LockTable::holds(BytesView key, const TxnId& txn, LockMode mode) const {
   const Lock* lock = find(key);
   const Holder* own = lock == nullptr ? nullptr : lock->find(txn);
   return own != nullptr && own->mode() >= mode;
+}
+
+bool LockTable::holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const {
+  const Lock* lock = find(key);
+  const Holder* own = lock == nullptr ? nullptr : lock->find(txn);
+  return own != nullptr && own->txn.read_ts <= read_ts;
 }
 
 bool LockTable::blocked(BytesView key, const TxnId& txn, LockMode mode) const {

@@ -49,6 +49,8 @@ class LockTable {
   bool try_lock(BytesView key, const TxnHeader& txn, LockMode mode);
   // The transaction holds it at least so, granted here and not lost since.
   bool holds(BytesView key, const TxnId& txn, LockMode mode) const;
+  // It holds it, and has without a gap since it read at that time.
+  bool holds_since(BytesView key, const TxnId& txn, Timestamp read_ts) const;
   // Somebody else's lock is in the way, and nothing is taken where not.
   bool blocked(BytesView key, const TxnId& txn, LockMode mode) const;
   // Another holder of the key: one that conflicts with `mode`, if any does. Null: there is none.
@@ -123,7 +125,7 @@ class LockTable {
 
  private:
   struct Holder {
-    TxnHeader txn;
+    TxnHeader txn;  // with the read timestamp of its first request
     HeldModes modes;
     bool staged = false;
     LockMode mode() const { return modes.strongest(); }

@@ -52,8 +52,9 @@ Verdict check_rows(Evaluation& e, const CommitRows& rows, Timestamp* lowest) {
   for (const RowWrite& w : rows.writes) {
     if (Verdict v = check_write(e, w, lowest); v != Verdict::kDone) return v;
   }
-  for (const Bytes& key : rows.locked_reads) {
-    if (Verdict v = check_locked_read(e, key, lowest); v != Verdict::kDone) return v;
+  for (size_t i = 0; i < rows.locked_reads.size(); ++i) {
+    const Verdict v = check_locked_read(e, rows.locked_reads[i], rows.read_locked_at(i), lowest);
+    if (v != Verdict::kDone) return v;
   }
   return Verdict::kDone;
 }

@@ -123,7 +123,7 @@ Result<std::optional<storage::Version>> with_same_keys(Evaluation& e, const GetV
     return none;
   ASSIGN_OR_RETURN(const std::optional<storage::Version> seen, e.view->get(key, e.read_ts));
   if (!is_row(seen)) return none;
-  const bool same = request.free_slots == kAllColumns ||
+  const bool same = request.free_slots == kAllColumns || e.planted.changed_key_passed ||
                     same_columns(seen->value, newest.value, ~request.free_slots, kAllColumns);
   return same ? seen : none;
 }

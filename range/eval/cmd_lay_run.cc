@@ -107,8 +107,19 @@ Verdict check_row(Lay& l, const RunRow& row, const std::optional<storage::Versio
                      concurrent_update(row.key, newest && newest->deleted ? "delete" : "update"));
 }
 
+Verdict check_locks(Lay& l) {
+  for (const HeldLock& lock : l.request.locks) {
+    // An earlier send, from before a split, has taken the lock's place.
+    const auto has_it = [&](const EarlierRun& own) { return own.run.find(lock.key).has_value(); };
+    if (lock_has_gap(l.e, lock.key, lock.locked_at) && std::ranges::none_of(l.own, has_it))
+      return l.e.fail_at(lock.key, concurrent_update(lock.key));
+  }
+  return Verdict::kDone;
+}
+
 Verdict check_rows(Lay& l) {
   Evaluation& e = l.e;
+  if (Verdict v = check_locks(l); v != Verdict::kDone) return v;
   storage::RowIteratorOptions options;
   options.span = {l.request.first, key_successor(l.request.last)};
   options.ts = Timestamp::max();

@@ -94,8 +94,9 @@ Result<bool> in_own_run(Evaluation& e, BytesView key) {
   return false;
 }
 
-Verdict stage_locked_read(Evaluation& e, const CommitRequest& request, const Bytes& key,
+Verdict stage_locked_read(Evaluation& e, const CommitRequest& request, size_t at,
                           Timestamp* lowest) {
+  const Bytes& key = request.locked_reads[at];
   if (e.effects.staged.contains(key)) return Verdict::kDone;  // written, which is more
   const Result<bool> in_run = in_own_run(e, key);
   if (!in_run.ok()) return e.fail(in_run.status());
@@ -106,7 +107,8 @@ Verdict stage_locked_read(Evaluation& e, const CommitRequest& request, const Byt
   if (!foreign.ok()) return e.fail(foreign.status());
   if (*foreign) return e.block_on_intent(key, **foreign);
   if (!own.present) {
-    if (Verdict v = check_locked_read(e, key, lowest); v != Verdict::kDone) return v;
+    const Verdict v = check_locked_read(e, key, request.read_locked_at(at), lowest);
+    if (v != Verdict::kDone) return v;
   }
   // So that a recovery can prevent it like a write.
   lowest->forward(e.state.reads.floor(key, kAllColumns, e.txn.id).next());
@@ -205,8 +207,8 @@ Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& 
   // Only where something is not staged yet: what was is never refused, or its attempt could be
   // committed by others after all. Once, since there may be thousands of rows.
   if (!e.effects.staged.empty()) lowest.forward(raise_perhaps(e, request));
-  for (const Bytes& key : request.locked_reads) {
-    if (v = stage_locked_read(e, request, key, &lowest); v != Verdict::kDone) return v;
+  for (size_t at = 0; at < request.locked_reads.size(); ++at) {
+    if (v = stage_locked_read(e, request, at, &lowest); v != Verdict::kDone) return v;
   }
   for (const RunRef& run : request.runs) {
     if (v = stage_run(e, request, run, &lowest); v != Verdict::kDone) return v;

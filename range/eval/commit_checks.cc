@@ -33,6 +33,13 @@ Status check_space(Evaluation& e, bool grows) {
           "Check free disk space and the maximum store size, which each node logs at startup.");
 }
 
+bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {
+  if (!locked_at || e.planted.ignore_lost_locks || e.planted.lock_gap_unchecked) return false;
+  if (e.state.locks.holds_since(key, e.txn.id, locked_at)) return false;
+  MARK("range: a lock that a later statement relied on was lost");
+  return true;
+}
+
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged) {
   auto intent = e.foreign_intent(write.key);
   if (!intent.ok()) return e.fail(intent.status());
@@ -55,6 +62,8 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
     MARK("range: a write meets another's lock");
     return e.block_on_lock(write.key, mode);
   }
+  if (!staged && lock_has_gap(e, write.key, write.locked_at))
+    return e.fail_at(write.key, concurrent_update(write.key));
   auto newest = e.view->newest_again(write.key, write.base.value_or(Timestamp()));
   if (!newest.ok()) return e.fail(newest.status());
   if (write.base && !base_holds(e, *write.base, *newest)) {
@@ -71,11 +80,12 @@ Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, boo
   return Verdict::kDone;
 }
 
-Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest) {
+Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp locked_at, Timestamp* lowest) {
   if (!e.planted.ignore_lost_locks && !e.state.locks.holds(key, e.txn.id, LockMode::kKeyShared)) {
     MARK("range: a lock that a commit rests on is gone");
     return e.fail_at(key, concurrent_update(key));
   }
+  if (lock_has_gap(e, key, locked_at)) return e.fail_at(key, concurrent_update(key));
   auto newest = e.view->newest_again(key, e.read_ts);
   if (!newest.ok()) return e.fail(newest.status());
   // At READ COMMITTED the lock may have shown a version above the statement's timestamp.

@@ -5,12 +5,15 @@
 
 namespace quorate::range {
 
+// Of a lock taken at `locked_at` (zero: nothing rests on it). Another may have held it in between, and
+// left no trace in the row.
+bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at);
 // The write may be made from what it was made from, nobody stands in its way, and *lowest is raised
 // to the least timestamp at which it may land. `staged`: an earlier attempt's intent is there.
 Verdict check_write(Evaluation& e, const RowWrite& write, Timestamp* lowest, bool staged = false);
 // Below SERIALIZABLE: the lock that the commit relies on is held, without a gap; *lowest is raised
 // above the version that it was taken on.
-Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp* lowest);
+Verdict check_locked_read(Evaluation& e, const Bytes& key, Timestamp locked_at, Timestamp* lowest);
 // Whoever takes the locks next commits above `ts`, at which the transaction relied on them: in the
 // order of timestamps, too, the row was there when it was needed (a parent, and its child).
 void keep_locked_reads(Evaluation& e, const std::vector<Bytes>& keys, Timestamp ts);
