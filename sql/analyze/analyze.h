@@ -67,6 +67,9 @@ Result<std::unique_ptr<Query>> analyze(const ParsedStatement& statement, Analyze
 // Any statement.
 Result<Statement> analyze_statement(const ParsedStatement& statement, AnalyzeContext& context);
 
+// CREATE TABLE ... AS: its query alone.
+Result<std::unique_ptr<Query>> analyze_create_table_as_query(
+    const CreateTableAsStatement& statement, AnalyzeContext& context);
 // CREATE TABLE ... AS: the INSERT that fills the table; `context` must see it.
 Result<std::unique_ptr<Query>> analyze_create_table_as_rows(const CreateTableAsStatement& statement,
                                                             AnalyzeContext& context);

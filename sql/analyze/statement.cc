@@ -379,6 +379,7 @@ class CopyBuilder {
     } else {
       ParsedStatement inner = parsed.inner(s_.query);
       if (!inner.is_query()) return unimplemented("COPY of this statement");
+      out_.body = std::move(inner);
       ASSIGN_OR_RETURN(out_.query, analyzer_.query(s_.query));
       RETURN_IF_ERROR(analyzer_.finish_params(out_.query.get()));
       if (out_.query->command == Command::kMerge)

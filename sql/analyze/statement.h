@@ -97,6 +97,7 @@ struct CopyStatement {
   // COPY FROM: an INSERT without source: insert_columns, defaults and checks as for INSERT.
   // COPY TO: the SELECT whose rows go out.
   std::unique_ptr<Query> query;
+  std::optional<ParsedStatement> body;  // of COPY (query) TO
 };
 
 struct CreateTableAsStatement {

@@ -2,7 +2,7 @@
 //
 // FROM goes the way of INSERT without its plan: fields are read into the columns' types, rows get
 // their defaults, and RowWriter checks and writes them a batch at a time. What the client has sent
-// cannot be asked for again, so a COPY is never run again inside.
+// cannot be asked for again, so it is never run again inside.
 #include "base/work_meter.h"
 #include "sql/commands/copy_format.h"
 #include "sql/commands/handlers.h"
@@ -259,50 +259,53 @@ Task<Status> copy_rows(CommandContext call, const CopyStatement* s, const Plan* 
   co_return co_await writer.finish();
 }
 
-}  // namespace
+// Sends the rows of COPY TO.
+class RowSender final : public PlanReader {
+ public:
+  RowSender(const CommandContext& call, const CopyOptions& options)
+      : session_(call.session), sink_(call.sink), options_(options) {}
+  Task<Status> read(const PlanRef* plan, Execution* execution) override;
 
-Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
-  SessionContext& session = call.session;
-  Result<PlanRef> made = plan(*s->query, session.preparer.plan_context());
-  if (!made.ok()) co_return made.status();
-  PlanRef plan = *made;
-  CO_RETURN_IF_ERROR(co_await session.block.need_txn());
-  if (!session.portals.open.empty())
-    CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(plan.get()));
-  session.block.begin_statement();
-  ExecContext exec;
-  CO_ASSIGN_OR_RETURN(std::unique_ptr<Execution> execution,
-                      session.runner.start(plan, &exec, call.params));
-  const bool binary = s->options.format == CopyOptions::Format::kBinary;
-  const size_t width = plan->columns.size();
-  CO_ASSIGN_OR_RETURN(std::optional<EncodingConverter> encoder, converter_of(s->options));
-  CopyWriter writer(s->options, width);
-  call.sink->copy_out_begin(binary, width);
+  uint64_t rows = 0;
+
+ private:
+  SessionContext& session_;
+  ResultSink* const sink_;
+  const CopyOptions& options_;
+};
+
+Task<Status> RowSender::read(const PlanRef* plan, Execution* execution) {
+  const std::vector<PlanColumn>& columns = (*plan)->columns;
+  const bool binary = options_.format == CopyOptions::Format::kBinary;
+  const size_t width = columns.size();
+  CO_ASSIGN_OR_RETURN(std::optional<EncodingConverter> encoder, converter_of(options_));
+  CopyWriter writer(options_, width);
+  sink_->copy_out_begin(binary, width);
   Bytes row, value, encoded;
   const auto send = [&]() -> Status {
     if (!encoder) {
-      call.sink->copy_out_data(row);
+      sink_->copy_out_data(row);
       return Status();
     }
     encoded.clear();
     RETURN_IF_ERROR(encoder->encode(row, encoded));
-    call.sink->copy_out_data(encoded);
+    sink_->copy_out_data(encoded);
     return Status();
   };
   // The signature leaves with the first row, as from PostgreSQL.
   Bytes signature;
   if (binary) {
     writer.begin(signature);
-  } else if (s->options.header) {
+  } else if (options_.header) {
     std::vector<std::string> names;
-    for (const PlanColumn& c : plan->columns) names.push_back(c.name);
+    for (const PlanColumn& c : columns) names.push_back(c.name);
     writer.header(names, row);
     CO_RETURN_IF_ERROR(send());
   }
-  uint64_t rows = 0;
+  rows = 0;
   for (RowBatch batch;;) {
     CO_RETURN_IF_ERROR(co_await execution->next(&batch));
-    CO_RETURN_IF_ERROR(session.versions.check_locks(*plan));
+    CO_RETURN_IF_ERROR(session_.versions.check_locks(**plan));
     if (batch.rows() == 0) break;
     for (size_t i = 0; i < batch.rows(); ++i) {
       std::span<const Datum> from = batch.row(i);
@@ -315,28 +318,41 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
         }
         value.clear();
         CO_RETURN_IF_ERROR(
-            copied_value(plan->columns[c].type, from[c], binary, session.eval.io, &value));
+            copied_value(columns[c].type, from[c], binary, session_.eval.io, &value));
         writer.field(c, value, row);
       }
       writer.end_row(row);
       CO_RETURN_IF_ERROR(send());
     }
     rows += batch.rows();
-    if (call.sink->should_flush()) {
-      session.transaction.txn->note_results_seen();
-      CO_RETURN_IF_ERROR(co_await call.sink->flush());
-    }
+    if (sink_->should_flush()) CO_RETURN_IF_ERROR(co_await session_.runner.send_output(sink_));
   }
   if (binary) {
     row = std::exchange(signature, Bytes());
     writer.end(row);
-    call.sink->copy_out_data(row);
+    sink_->copy_out_data(row);
   }
-  call.sink->copy_out_end();
-  session.block.end_statement();
-  execution.reset();
-  session.meter.cost.rows = rows;
-  co_return co_await call.finish("COPY " + std::to_string(rows));
+  sink_->copy_out_end();
+  co_return Status();
+}
+
+}  // namespace
+
+Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
+  SessionContext& session = call.session;
+  const auto query = std::make_shared<CachedStatement>();
+  query->parsed = s->body.value_or(call.statement->parsed);
+  query->params = call.statement->params;
+  query->catalog_version = session.transaction.catalog->version();
+  CO_ASSIGN_OR_RETURN(query->plan, plan(*s->query, session.preparer.plan_context()));
+  const bool commits = call.ends_transaction();
+  RowSender sender(call, s->options);
+  Invocation run{.statement = query, .params = call.params, .sink = call.sink, .commits = commits};
+  CO_RETURN_IF_ERROR(co_await session.runner.run_plan(std::move(run), &sender));
+  session.meter.cost.rows = sender.rows;
+  if (commits) co_await session.block.end_transaction(true);
+  call.sink->complete("COPY " + std::to_string(sender.rows));
+  co_return Status();
 }
 
 Task<Status> copy_from(CommandContext call, const CopyStatement* s) {

@@ -6,6 +6,17 @@ namespace quorate::sql::commands {
 
 using runtime::Task;
 
+// False also if the query has an error, which the statement then meets itself.
+static bool only_reads(SessionContext& session, const CreateTableAsStatement& s,
+                       const std::vector<Type>& params) {
+  AnalyzeContext context = session.preparer.analyze_context();
+  context.params = params;
+  const Result<std::unique_ptr<Query>> query = analyze_create_table_as_query(s, context);
+  if (!query.ok()) return false;
+  const Result<PlanRef> made = plan(**query, session.preparer.plan_context());
+  return made.ok() && (*made)->read_only && !(*made)->calls_routines;
+}
+
 Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* analyzed) {
   CreateTableAsStatement s = *analyzed;
   SessionContext& session = call.session;
@@ -22,6 +33,11 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
     context.params = types = target->params;
     CO_RETURN_IF_ERROR(analyze_create_table_as_prepared(&s, context));
   }
+  // By itself it copies one snapshot, so that writers of its tables can't make it fail. Nobody can
+  // have read the new table, so there is nothing to prove at the commit.
+  if (s.with_data && call.ends_transaction() && session.transaction.txn == nullptr &&
+      only_reads(session, s, types))
+    session.transaction.modes.isolation = range::Isolation::kReadCommitted;
   Ddl table = s.table;
   call.services.temporary.claim(table);
   DdlContext c = session.ddl_context();

@@ -30,6 +30,31 @@ Task<void> add_consensus(SessionContext* session, const ExplainStatement* s, boo
     lines->push_back(story.substr(at, story.find('\n', at) - at));
 }
 
+// Runs a plan for its counters.
+class Measurement final : public PlanReader {
+ public:
+  explicit Measurement(runtime::Executor& executor) : executor_(executor) {}
+  bool counts_nodes() const override { return true; }
+  Task<Status> read(const PlanRef* run, Execution* execution) override {
+    for (RowBatch batch;;) {
+      CO_RETURN_IF_ERROR(co_await execution->next(&batch));
+      if (batch.rows() == 0) break;
+    }
+    plan = *run;
+    counters = execution->counters();
+    ended = executor_.now();
+    co_return Status();
+  }
+
+  // Of the last attempt.
+  PlanRef plan;
+  std::map<const PlanNode*, NodeCounters> counters;
+  runtime::Instant ended;
+
+ private:
+  runtime::Executor& executor_;
+};
+
 }  // namespace
 
 Task<Status> explain(CommandContext call, const ExplainStatement* s) {
@@ -64,40 +89,25 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
                          .summary = s->summary,
                          .json = json};
   runtime::Executor& executor = *session.node.client.env().executor;
-  const std::map<const PlanNode*, NodeCounters>* counters = nullptr;
-  std::unique_ptr<Execution> execution;
-  ExecContext exec;
-  runtime::Instant begun = executor.now();
+  Measurement measured(executor);
+  const runtime::Instant begun = executor.now();
   options.planning_time = begun - asked;
   if (s->analyze) {
-    CO_RETURN_IF_ERROR(co_await session.block.need_txn());
-    if (!session.portals.open.empty())
-      CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(target->plan.get()));
-    session.block.begin_statement();
-    exec.instrument = true;
-    CO_ASSIGN_OR_RETURN(execution, session.runner.start(target->plan, &exec, params));
-    for (RowBatch batch;;) {
-      CO_RETURN_IF_ERROR(co_await execution->next(&batch));
-      if (batch.rows() == 0) break;
-    }
-    ++session.transaction.statements;
-    counters = &execution->counters();
-    options.execution_time = executor.now() - begun;
     // What it costs to commit belongs to a statement that is a transaction by itself.
-    if (call.ends_transaction()) {
-      const runtime::Instant ended = executor.now();
-      CO_RETURN_IF_ERROR(co_await session.block.commit_txn());
-      options.commit_time = executor.now() - ended;
-    }
+    const bool commits = call.ends_transaction();
+    Invocation run{.statement = target, .params = params, .sink = call.sink, .commits = commits};
+    CO_RETURN_IF_ERROR(co_await session.runner.run_plan(std::move(run), &measured));
+    options.execution_time = measured.ended - begun;
+    if (commits) options.commit_time = executor.now() - measured.ended;
     options.stats = session.transaction.txn->stats();
   }
   std::vector<std::vector<Datum>> rows;
-  std::vector<std::string> lines = explain_plan(*target->plan, options, counters);
+  std::vector<std::string> lines = explain_plan(s->analyze ? *measured.plan : *target->plan,
+                                                options, s->analyze ? &measured.counters : nullptr);
   if (s->consensus) co_await add_consensus(&session, s, options.commit_time.has_value(), &lines);
   for (const std::string& line : lines) rows.push_back({Datum::of_bytes(line)});
   std::vector<PlanColumn> columns{plan_column(*s)};
   CO_RETURN_IF_ERROR(call.tell_rows(columns, rows));
-  execution.reset();
   if (options.commit_time) {
     co_await session.block.end_transaction(true);
     call.sink->complete(call.statement->tag);
@@ -106,7 +116,7 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
   co_return co_await call.finish();
 }
 
-// Retries as the statement would without EXPLAIN. One that fails tells its story in a notice.
+// A statement that fails tells its story in a notice.
 Task<Status> explain_consensus(CommandContext call, const ExplainStatement* s) {
   SessionContext& session = call.session;
   CO_RETURN_IF_ERROR(check_traceable(session.node));
@@ -114,26 +124,7 @@ Task<Status> explain_consensus(CommandContext call, const ExplainStatement* s) {
     session.transaction.tracing = std::make_shared<Tracing>(session.node, false);
   const auto own = std::make_shared<Tracing>(session.node, true);
   const auto outer = std::exchange(session.transaction.tracing, own);
-  const uint64_t statements = session.transaction.statements;
-  const size_t settings_mark = session.settings.mark();
-  const Participants::Marks marks = session.transaction.participants.mark();
-  const uint64_t irreversible_calls = session.statement.irreversible_calls;
-  Status outcome;
-  for (int attempt = 0; outcome.ok(); ++attempt) {
-    outcome = co_await explain(call, s);
-    if (outcome.ok() || session.transaction.txn == nullptr || session.in_routine()) break;
-    session.transaction.statements = statements;
-    if (!session.runner.may_retry(outcome, attempt) ||
-        !session.transaction.txn->can_restart(outcome) ||
-        session.statement.irreversible_calls != irreversible_calls)
-      break;
-    session.tracer.trace_retry(outcome);
-    session.statement.awaited.clear();
-    session.transaction.participants.undo_statement(marks);
-    session.undo_settings(settings_mark);
-    session.transaction.deferred.forget_checks();
-    outcome = co_await session.transaction.txn->restart();
-  }
+  const Status outcome = co_await explain(call, s);
   if (session.transaction.tracing == nullptr) co_return outcome;  // the transaction has ended
   if (!outcome.ok()) co_await session.tracer.notify_trace(false);
   session.transaction.tracing =

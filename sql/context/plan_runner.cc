@@ -13,7 +13,8 @@ using runtime::Task;
 
 namespace {
 constexpr int kAttemptsMax = 30;
-}
+constexpr uint64_t kHeldOutputMax = 16u << 20;
+}  // namespace
 
 ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats) {
   return {.columns = s.plan->columns, .formats = formats, .description = s.description};
@@ -66,10 +67,11 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
   RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
-  if (scans_.counted && plan->lock == range::LockMode::kNone && !exec->read_only &&
+  if (scans_.counted && !plan->avoids_waits && !exec->read_only &&
       exec->txn->isolation() == txn::Isolation::kSerializable) {
     exec->scan_locks = &scans_.locks;
     scans_.writes |= !plan->read_only;
+    scans_.locks.for_update |= range::is_exclusive(plan->lock);
   }
   return Execution::create(plan, *exec);
 }
@@ -89,7 +91,7 @@ Task<Result<uint64_t>> PlanRunner::run_to_end(PlanRef plan, std::span<const Datu
 
 // --- the client's statements ---
 
-Task<Status> PlanRunner::run_plan(Invocation r) {
+Task<Status> PlanRunner::run_plan(Invocation r, PlanReader* reader) {
   const uint64_t mark = r.sink->mark();
   const size_t settings_mark = s_.settings.mark();
   const Participants::Marks marks = s_.transaction.participants.mark();
@@ -97,7 +99,10 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   holds_notices = holds_notices && s_.in_routine();
   const auto forget = [](OwnScans* scans) { *scans = {}; };
   const std::unique_ptr<OwnScans, decltype(forget)> scans(r.commits ? &scans_ : nullptr);
-  if (scans) scans->counted = true;
+  if (scans) {
+    scans->counted = true;
+    scans->output_from = mark;
+  }
   for (int attempt = 0;; ++attempt) {
     if (scans && scans->writes) scans->locks.start_over();
     s_.statement.warnings.clear();
@@ -105,7 +110,7 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
     s_.statement.lock_taken = false;
     uint64_t rows = 0;
     bool from_commit = false;
-    Status s = co_await run_plan_once(&r, &rows);
+    Status s = co_await run_plan_once(&r, reader, &rows);
     if (s.ok()) s = s_.versions.check_locks(*r.statement->plan);
     if (s.ok() && !r.commits && s_.statement.lock_taken)
       CO_RETURN_IF_ERROR(co_await s_.block.renew_snapshot());
@@ -117,12 +122,12 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
     if (s.ok()) {
       ++s_.transaction.statements;
       s_.meter.cost.rows = rows;
-      if (r.commits)
-        co_await s_.block.end_transaction(true);
-      else
+      if (!r.commits)
         s_.transaction.txn->note_results_seen();
+      else if (reader == nullptr)
+        co_await s_.block.end_transaction(true);
       for (const Status& w : s_.statement.warnings) s_.notice(r.sink, "WARNING", w);
-      r.sink->complete(complete_tag(*r.statement, rows));
+      if (reader == nullptr) r.sink->complete(complete_tag(*r.statement, rows));
       co_return Status();
     }
     if (s_.transaction.modes.as_of) co_return past_error(s_, std::move(s));
@@ -147,7 +152,7 @@ Task<Status> PlanRunner::run_plan(Invocation r) {
   }
 }
 
-Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
+Task<Status> PlanRunner::run_plan_once(const Invocation* r, PlanReader* reader, uint64_t* rows) {
   // A read of the past holds no version of the catalog, which schema changes would wait for.
   if (r->statement->only_verifies && r->commits && s_.transaction.txn == nullptr &&
       !s_.transaction.modes.as_of) {
@@ -164,10 +169,16 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
         r->statement->parsed.is_call() &&
         (r->extended ? !s_.transaction.in_block() : s_.transaction.block == Block::kNone);
   ExecContext exec;
+  exec.instrument = reader != nullptr && reader->counts_nodes();
 
   const CachedStatement& statement = *r->statement;
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Execution> execution,
                       start(statement.plan, &exec, r->params));
+  if (reader != nullptr) {
+    CO_RETURN_IF_ERROR(co_await reader->read(&statement.plan, execution.get()));
+    *rows = execution->rows_affected();
+    co_return Status();
+  }
   ResultShape shape = shape_of(statement, r->formats);
   const bool gives_rows = statement.gives_rows();
   if (gives_rows && r->describe) r->sink->describe(shape);
@@ -180,15 +191,34 @@ Task<Status> PlanRunner::run_plan_once(const Invocation* r, uint64_t* rows) {
       const size_t end = gives_rows ? batch.piece_end(at) : batch.rows();
       if (gives_rows) CO_RETURN_IF_ERROR(r->sink->add_rows(shape, batch, at, end, s_.eval.io));
       at = end;
-      if (r->sink->should_flush()) {
-        s_.transaction.txn->note_results_seen();
-        const WaitScope wait(s_.statement.waiting, wait_event::kClientWrite);
-        CO_RETURN_IF_ERROR(co_await r->sink->flush());
-      }
+      if (r->sink->should_flush()) CO_RETURN_IF_ERROR(co_await send_output(r->sink));
     }
   }
   *rows = execution->rows_affected();
   co_return Status();
+}
+
+// The commit of a statement that writes at SERIALIZABLE may fail. It can run again only if none of
+// its rows has left.
+bool PlanRunner::holds_output(const ResultSink& sink) {
+  if (!scans_.writes || !scans_.output_from || s_.in_routine()) return false;
+  if (scans_.output == nullptr) {
+    scans_.output = std::make_unique<StatementMemory>();
+    scans_.output->use(&s_.node.memory);
+  }
+  const uint64_t bytes = sink.mark() - *scans_.output_from;
+  if (bytes > scans_.output->used()) scans_.output->add(bytes - scans_.output->used());
+  if (bytes <= kHeldOutputMax && !scans_.output->is_short()) return true;
+  scans_.output_from.reset();
+  scans_.output.reset();
+  return false;
+}
+
+Task<Status> PlanRunner::send_output(ResultSink* sink) {
+  if (holds_output(*sink)) co_return Status();
+  s_.transaction.txn->note_results_seen();
+  const WaitScope wait(s_.statement.waiting, wait_event::kClientWrite);
+  co_return co_await sink->flush();
 }
 
 // What the client has not seen can be done again: the statement is alone in its transaction.
@@ -241,6 +271,7 @@ Task<Status> PlanRunner::start_over(Status failure, int attempt, Invocation* r) 
     Result<StatementRef> made =
         co_await s_.preparer.make_statement(r->statement->parsed, std::move(params), false);
     if (!made.ok()) co_return made.status();
+    if ((*made)->plan == nullptr) co_return failure;  // COPY of a table has no query
     r->statement = *made;
   }
   co_return Status();

@@ -9,6 +9,16 @@ namespace quorate::sql {
 
 class SessionContext;
 
+// Takes a plan's rows in place of the client. Each attempt of the statement calls it anew.
+class PlanReader {
+ public:
+  virtual bool counts_nodes() const { return false; }  // see ExecContext::instrument
+  virtual runtime::Task<Status> read(const PlanRef* plan, Execution* execution) = 0;
+
+ protected:
+  ~PlanReader() = default;
+};
+
 // One statement to be run.
 struct Invocation {
   StatementRef statement;
@@ -29,7 +39,10 @@ class PlanRunner final : public SessionEffects {
   PlanRunner(const PlanRunner&) = delete;
 
   // Runs a statement that has a plan, again where that is unseen, and tells its completion.
-  runtime::Task<Status> run_plan(Invocation r);
+  // With a reader it stops after the commit: the caller ends the transaction, and tells.
+  runtime::Task<Status> run_plan(Invocation r, PlanReader* reader = nullptr);
+  // When the sink should be flushed.
+  runtime::Task<Status> send_output(ResultSink* sink);
 
   // kIgnored is for what a commit does on behalf of earlier statements.
   enum class ReadOnly : uint8_t { kChecked, kIgnored };
@@ -66,7 +79,8 @@ class PlanRunner final : public SessionEffects {
   RowBatch batch;              // of the statement that runs to its end; kept for its memory
 
  private:
-  runtime::Task<Status> run_plan_once(const Invocation* r, uint64_t* rows);
+  runtime::Task<Status> run_plan_once(const Invocation* r, PlanReader* reader, uint64_t* rows);
+  bool holds_output(const ResultSink& sink);
   runtime::Task<Status> start_over(Status failure, int attempt, Invocation* r);
   runtime::Task<Status> run_deferred_triggers(const std::vector<Oid>* constraints);
 
@@ -75,6 +89,8 @@ class PlanRunner final : public SessionEffects {
   struct OwnScans {
     ScanLocks locks;
     bool counted = false, writes = false;
+    std::optional<uint64_t> output_from;  // the sink's mark, while none of the output has left
+    std::unique_ptr<StatementMemory> output;
   } scans_;
   TemporaryUse temporary_use_;  // by all statements and portals
 };

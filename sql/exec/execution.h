@@ -130,7 +130,7 @@ class SessionEffects {
   virtual runtime::Task<Status> send_notices() = 0;
 };
 
-// Of all attempts of one statement that writes at SERIALIZABLE. A long one beside other writers would
+// Of all attempts of one statement that writes or locks at SERIALIZABLE. A long one beside writers would
 // always find a row changed that it has read. So its next attempts lock rows as they scan them.
 struct ScanLocks {
   static constexpr uint64_t kLongRows = 1000;
@@ -138,6 +138,7 @@ struct ScanLocks {
   static constexpr uint64_t kUnwrittenRowsMax = 500'000;
   uint64_t rows_scanned = 0;  // by this attempt
   bool wanted = false;
+  bool for_update = false;  // it has such a clause, so any row may be locked exclusively later
   void start_over() { wanted |= std::exchange(rows_scanned, 0) > kLongRows; }
 };
 

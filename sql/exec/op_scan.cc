@@ -110,7 +110,8 @@ class TableScan : public Operator {
         locks->rows_scanned > context_.rows_written + ScanLocks::kUnwrittenRowsMax)
       return range::LockMode::kNone;
     MARK("sql: a long statement locks rows as it scans them");
-    return node_.with_version ? range::LockMode::kNoKeyExclusive : range::LockMode::kShared;
+    return node_.with_version || locks->for_update ? range::LockMode::kNoKeyExclusive
+                                                   : range::LockMode::kShared;
   }
 
   void count_scanned(uint64_t rows) {

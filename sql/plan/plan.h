@@ -404,6 +404,7 @@ struct Plan {
   std::vector<Type> params;
   bool read_only = true;                          // writes nothing and locks nothing
   range::LockMode lock = range::LockMode::kNone;  // of a FOR UPDATE clause or its like
+  bool avoids_waits = false;                      // one has NOWAIT or SKIP LOCKED
   uint32_t shared_ctes = 0;
   size_t partitions = 0;  // of the tables that it uses: its size grows with them
   bool writes_in_with = false;

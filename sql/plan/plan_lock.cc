@@ -122,6 +122,7 @@ Status QueryPlanner::lock_rows(Planned* p) {
   std::set<uint32_t> nullable;
   if (query_.from) nullable_relations(*query_.from, false, &nullable);
   for (const RowLock& lock : query_.locks) {
+    state_.avoids_waits |= lock.wait != range::WaitPolicy::kBlock;
     for (uint32_t relation : lock.relations) {
       if (query_.relations[relation].subquery) return unimplemented("a row lock on this sub-query");
       if (!nullable.contains(relation)) continue;

@@ -676,7 +676,8 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   const bool reads = query.command == Command::kSelect || query.command == Command::kValues;
   ASSIGN_OR_RETURN(out->root, planner.plan_select());
   out->shared_ctes = static_cast<uint32_t>(state.ctes.size());
-  for (const auto& [table, tree] : state.partition_trees) out->partitions += tree->leaves().size();
+  for (const auto& [table, tree] : state.partition_trees)
+    out->partitions += std::max<size_t>(1, tree->leaves().size());
   for (const auto& [table, codec] : state.referenced_codecs)
     out->partitions += codec->table().partitions.size();
   if (out->partitions > 0 && out->root->write)
@@ -688,6 +689,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   out->init_plans = std::move(state.init_plans);
   out->read_only = reads && state.read_only;
   out->lock = state.lock;
+  out->avoids_waits = state.avoids_waits;
   out->calls_routines = compiled_so_far().routine_calls != before.routine_calls ||
                         (compiled_so_far().user_type_values != before.user_type_values &&
                          a_domain_calls_routines(*context.catalog));

@@ -47,6 +47,7 @@ struct PlanState {
   std::map<const TableDescriptor*, PartitionTreePtr> partition_trees = {};
   std::map<Oid, std::shared_ptr<const RowCodec>> referenced_codecs = {};
   range::LockMode lock = range::LockMode::kNone;  // see Plan
+  bool avoids_waits = false;
   uint32_t recheck_depth = 0, nested_rechecks = 0;
 };
 

@@ -265,8 +265,9 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
   if (s_.transaction.block == Block::kFailed && statement.utility == nullptr)
     co_return in_failed_block();
 
-  bool to_end = !portal->started &&
-                (rows_max == 0 || statement.plan == nullptr || statement.parsed.is_call());
+  // JDBC sends a row limit with each executeUpdate().
+  bool to_end =
+      !portal->started && (rows_max == 0 || !statement.gives_rows() || statement.parsed.is_call());
   if (to_end) {
     // It runs once, out of the session's list: what it does may end the transaction.
     Portals::Map::node_type node = s_.portals.open.extract(found);

@@ -94,6 +94,13 @@ Status analyze_create_table_as_prepared(CreateTableAsStatement* statement,
                            *statement);
 }
 
+Result<std::unique_ptr<Query>> analyze_create_table_as_query(
+    const CreateTableAsStatement& statement, AnalyzeContext& context) {
+  if (statement.execute) return analyze(statement.prepared, context);
+  const TableAsTree tree(*statement.parsed.node());
+  return analyze(statement.parsed.inner(tree.statement().query), context);
+}
+
 // The tree of INSERT INTO name query, around the statement's own parts.
 Result<std::unique_ptr<Query>> analyze_create_table_as_rows(const CreateTableAsStatement& statement,
                                                             AnalyzeContext& context) {

@@ -404,6 +404,16 @@ def notices_come_before_a_wait(a, b, c):
             wire.query("COMMIT")
 
 
+def beside_updates(a, b, statement, rows):
+    """Its answer, and how many single rows were updated meanwhile."""
+    updates = 0
+    a.send(statement)
+    while not a.ready(0):
+        updates += 1
+        run(b, f"UPDATE job SET n = n + 1 WHERE id = {updates * 1994 % rows + 1}")
+    return a.result(), updates
+
+
 def long_statements_end(a, b, c):
     rows = 6000
     run(observer, f"INSERT INTO job SELECT generate_series(7, {rows}), 0")
@@ -414,12 +424,70 @@ def long_statements_end(a, b, c):
     for statement, answer in (("UPDATE job SET n = n + 1000000", f"UPDATE {rows}"),
                               ("DO 'BEGIN UPDATE job SET n = n + 0; END'", "DO"), ("SELECT touch()", [["1"]]),
                               ("DELETE FROM job WHERE n < 0 OR id % 2 = 0", f"DELETE {rows // 2}")):
-        a.send(statement)
-        while not a.ready(0):
-            updates += 1
-            run(b, f"UPDATE job SET n = n + 1 WHERE id = {updates * 1994 % rows + 1}")
-        same(a.result(), answer)
+        got, more = beside_updates(a, b, statement, rows)
+        updates += more
+        same(got, answer)
     same(run(b, "SELECT sum(n) FROM job"), [[str(rows // 2 * 1000000 + updates)]])
+
+
+def long_commands_end(a, b, c):
+    rows = 6000
+    run(observer, f"INSERT INTO job SELECT generate_series(7, {rows}), 0")
+    run(b, "SET default_transaction_isolation = 'read committed'")
+    run(a, "SET statement_timeout = '60s'")
+    # Half of the rows are only read, and the output is more than one buffer.
+    change, wide = "UPDATE job SET n = n + 1000000 WHERE id % 2 = 0 AND n >= 0", "repeat('x', 200)"
+    updates, wrong = 0, []
+    for statement, wanted in (
+            (f"{change} RETURNING {wide}", rows // 2),
+            (f"COPY ({change} RETURNING {wide}) TO STDOUT", f"COPY {rows // 2}"),
+            (f"EXPLAIN (ANALYZE, FORMAT JSON) {change}", 1),
+            (f"SELECT {wide} FROM job WHERE id % 2 = 0 AND n >= 0 FOR UPDATE", rows // 2),
+            (f"SELECT {wide} FROM job WHERE n >= 0 FOR SHARE", rows),
+            ("CREATE TABLE copied AS SELECT *, current_setting('transaction_isolation') AS level FROM job",
+             f"SELECT {rows}")):
+        answer, more = beside_updates(a, b, statement, rows)
+        updates += more
+        if (len(answer) if isinstance(answer, list) else answer) != wanted:
+            wrong.append((statement, answer))
+    same(wrong, [])
+    same(run(b, "SELECT sum(n) FROM job"), [[str(3 * rows // 2 * 1000000 + updates)]])
+    same(run(b, "SELECT DISTINCT level FROM copied"), [["serializable"]])
+
+
+def new_table_of_a_write_is_serializable(a, b, c):
+    run(b, "BEGIN; SELECT FROM job WHERE id = 1 FOR UPDATE")
+    waits(a, "CREATE TABLE skewed AS WITH w AS (UPDATE job SET n = 1 WHERE id = 1) SELECT n FROM job WHERE id = 2")
+    run(b, "SELECT n FROM job WHERE id = 1; UPDATE job SET n = 1 WHERE id = 2; COMMIT")
+    answer = a.result()
+    if isinstance(answer, Error):
+        same(answer.state, "40001")
+    else:
+        same(run(c, "TABLE skewed"), [["1"]])
+
+
+def copy_runs_again_after_a_schema_change(a, b, c):
+    run(b, "BEGIN; UPDATE job SET n = n + 1")
+    waits(a, "COPY (UPDATE job SET n = n + 1 RETURNING *) TO STDOUT")
+    run(c, "CREATE TABLE unrelated ()")
+    run(b, "COMMIT")
+    same(a.result(), "COPY 6")
+    same(run(c, "SELECT sum(n) FROM job"), [["12"]])
+
+
+def write_with_a_row_limit_runs_again(a, b, c):
+    """As executeUpdate() of JDBC sends it."""
+    run(b, "BEGIN; UPDATE job SET n = n + 1")
+    with Wire(PORTS[0]) as wire:
+        pid = wire.query("SELECT pg_backend_pid()")
+        wire.send(b"P", b"\0UPDATE job SET n = n + 1\0\0\0")
+        wire.send(b"B", b"\0\0" + bytes(6))
+        wire.send(b"E", b"\0" + struct.pack("!i", 1))
+        wire.send(b"S")
+        until(lambda: observer(f"SELECT pg_blocking_pids({pid}) <> '{{}}'") == [["t"]])
+        run(b, "COMMIT")
+        wire.until(b"Z")
+    same(run(c, "SELECT sum(n) FROM job"), [["12"]])
 
 
 def connect(number, level):
@@ -439,9 +507,12 @@ CASES = {
     cursor_locks_what_it_fetched: LEVELS, cursor_tests_rows_again: [RC], cursors_share_a_queue: [RC, RR],
     portal_locks_what_it_gave: LEVELS, limit_locks_no_more: [RC], current_of_hits_no_other_row: [RC],
     current_of_a_changed_row: [RC], notices_come_before_a_wait: [RC], long_statements_end: [SERIALIZABLE],
+    long_commands_end: [SERIALIZABLE], new_table_of_a_write_is_serializable: [SERIALIZABLE],
+    copy_runs_again_after_a_schema_change: [SERIALIZABLE], write_with_a_row_limit_runs_again: [RC],
     later_partitioned_parent_counts: [RR], snapshot_stays: [RR]}
 # PostgreSQL makes the delete wait, follows the cursor's row, and gives 40001.
-ONLY_HERE = [own_child_is_a_conflict, current_of_hits_no_other_row, long_statements_end]
+ONLY_HERE = [own_child_is_a_conflict, current_of_hits_no_other_row, long_statements_end, long_commands_end,
+             copy_runs_again_after_a_schema_change]
 
 observer = connect(0, RC)
 is_quorate = isinstance(observer("SELECT FROM quorate.nodes"), list)
