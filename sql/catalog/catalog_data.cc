@@ -164,7 +164,8 @@ void CatalogData::keep_dates(const TableDescriptor& before, Timestamp stored_bef
   if (now == nullptr || now->storage != before.storage) return;
   const bool same_shape = now->name == before.name && now->schema == before.schema &&
                           now->next_column == before.next_column &&
-                          now->partitions == before.partitions;
+                          now->partitions == before.partitions &&
+                          now->partition_of == before.partition_of;
   Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}};
   for (const IndexDescriptor& index : before.indexes)
     if (index.state == SchemaState::kPublic)

@@ -118,7 +118,7 @@ class CatalogManager {
   locks::NodeLocks& node_locks() { return *first_.node_locks_; }
   locks::ReactorLocks& table_locks() { return table_locks_; }
 
-  txn::Client& client() { return client_; }
+  txn::Client& client() const { return client_; }
   NodeId node() const { return node_; }
   // Later than whatever an earlier life of this node has done.
   Timestamp began() const { return began_; }

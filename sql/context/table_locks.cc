@@ -168,8 +168,13 @@ Status TableLocks::check_start(const Plan& plan) const {
   if (plan.tables == nullptr) return {};
   // safety: lock-before-use
   CHECK(t_.locks.holds(plan.tables) || t_.locks.missing(*plan.tables).empty());
-  if (!t_.savepoints.empty() && t_.txn->isolation() != txn::Isolation::kReadCommitted)
+  if (!t_.savepoints.empty() && t_.txn->isolation() != txn::Isolation::kReadCommitted &&
+      !s_.node.client.planted.released_table_unseen)
     t_.unseen.note_use_in_savepoint(*plan.tables);
+  if (plan.partitions > 0 && t_.txn->isolation() != txn::Isolation::kReadCommitted) {
+    RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, t_.txn->read_timestamp()));
+    t_.unseen.note_parents(*t_.catalog, *plan.tables);
+  }
   return fit_of(*plan.tables, nullptr) == Fit::kFits ? Status() : concurrent_schema_change();
 }
 

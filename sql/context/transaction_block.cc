@@ -231,6 +231,12 @@ Task<Status> TransactionBlock::rollback_to_savepoint(size_t index) {
 
 // Writes the schema changes, and gives the times between which the commit must lie.
 Task<Status> TransactionBlock::seal(txn::CommitDeadline* deadline) {
+  if (t_.unseen.has_parents()) {
+    const Timestamp snapshot = t_.txn->read_timestamp();
+    if (t_.unseen.may_lack_partition(s_.node.catalog, t_.locks.holder()))
+      CO_RETURN_IF_ERROR(co_await s_.node.catalog.catch_up(s_.cancel, snapshot));
+    CO_RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, snapshot));
+  }
   if (t_.writer != nullptr) {
     t_.txn->set_cancel(s_.cancel);
     CO_RETURN_IF_ERROR(co_await t_.writer->prepare_commit());
@@ -325,6 +331,7 @@ Task<void> TransactionBlock::rollback_all() {
 bool TransactionBlock::commit_in_place() {
   if (t_.block != Block::kExplicit || t_.changes_schema() || t_.locks.has_claims()) return false;
   if (!t_.participants.empty() && t_.participants.have_work()) return false;
+  if (t_.unseen.has_parents()) return false;
   return t_.txn == nullptr || t_.txn->try_commit();
 }
 

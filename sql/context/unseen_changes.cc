@@ -1,5 +1,6 @@
 #include "sql/context/unseen_changes.h"
 
+#include "base/mark.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/used_versions.h"
 
@@ -12,7 +13,43 @@ bool has_newer_partitions(const CatalogData& data, Oid oid, Timestamp snapshot) 
   return table != nullptr && table->partition_key && data.dates(oid).shape > snapshot;
 }
 
+Status partition_attached() {
+  return concurrent_schema_change().with_detail(
+      "A partition was attached to a table that the transaction has used.");
+}
+
 }  // namespace
+
+void UnseenChanges::note_parents(const CatalogSnapshot& catalog, const TableUses& tables) {
+  for (const TableUse& use : tables)
+    if (const TablePtr table = catalog.table(use.table); table != nullptr && table->partition_key)
+      parents_.try_emplace(use.table, catalog.published_at());
+}
+
+// Each node has read the claim on a partitioned table before it is granted (ClaimRequest).
+bool UnseenChanges::may_lack_partition(const CatalogManager& catalog,
+                                       const locks::Holder& holder) const {
+  const auto is_parent = [this](const TableUse& use) { return parents_.contains(use.table); };
+  return std::ranges::any_of(catalog.claims()->list, [&](const locks::Claim& claim) {
+    return claim.owner != holder.owner && std::ranges::any_of(claim.tables, is_parent);
+  });
+}
+
+Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp snapshot) const {
+  const CatalogData& newest = *catalog.newest();
+  for (const auto& [parent, known] : parents_) {
+    if (!has_newer_partitions(newest, parent, known) ||
+        catalog.client().planted.old_partitions_trusted)
+      continue;
+    for (const Oid partition : newest.table(parent)->partitions) {
+      const Timestamp attached = newest.dates(partition).shape;
+      if (attached <= known || attached > snapshot) continue;
+      MARK("sql: a snapshot has a partition that its statement lacked");
+      return partition_attached();
+    }
+  }
+  return {};
+}
 
 void UnseenChanges::note_use_in_savepoint(const TableUses& tables) {
   for (const TableUse& use : tables) used_.try_emplace(use.table);
@@ -41,9 +78,9 @@ Status UnseenChanges::check(const CatalogManager& catalog, const locks::Holder& 
   for (size_t i = 0; newest.published_at() > snapshot && i < std::min(mark, holder.entries.size());
        ++i)
     for (const TableUse& use : *holder.entries[i].tables)
-      if (is_weak(use.mode) && has_newer_partitions(newest, use.table, snapshot))
-        return concurrent_schema_change().with_detail(
-            "A partition was attached to a table that the transaction has used.");
+      if (is_weak(use.mode) && has_newer_partitions(newest, use.table, snapshot) &&
+          !catalog.client().planted.new_partition_unseen)
+        return partition_attached();
   if (used_.empty()) return {};
   const TableUses tables = released();
   const auto has_changed = [&](const TableUse& use) {

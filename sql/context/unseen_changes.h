@@ -1,7 +1,8 @@
 // Schema changes that no lock keeps out, and that a refresh of the transaction's reads would not notice.
 //
 // ATTACH PARTITION does not wait for who reads the parent, whose reads cover none of the new keys
-// (safety: partitions-read). After ROLLBACK TO, a table that was read can get other storage or lose an
+// (safety: partitions-read). Its commit may even lie below a snapshot whose node has not heard of it yet.
+// After ROLLBACK TO, a table that was read can get other storage or lose an
 // index, and nobody writes the old keys any more (safety: released-reads).
 #pragma once
 
@@ -12,10 +13,19 @@
 namespace quorate::sql {
 
 class CatalogManager;
+class CatalogSnapshot;
 
 // Of one transaction above READ COMMITTED. Each check gives 40001.
 class UnseenChanges {
  public:
+  // Before a statement that `catalog` has planned.
+  void note_parents(const CatalogSnapshot& catalog, const TableUses& tables);
+  bool has_parents() const { return !parents_.empty(); }
+  // Whether another transaction may have attached a partition that the node has not heard of.
+  bool may_lack_partition(const CatalogManager& catalog, const locks::Holder& holder) const;
+  // For a partition that the snapshot has, and that an earlier statement has left out.
+  Status check_parents(const CatalogManager& catalog, Timestamp snapshot) const;
+
   void note_use_in_savepoint(const TableUses& tables);
   // Before the locks from `mark` on are released.
   void note_release(const CatalogManager& catalog, const locks::Holder& holder, size_t mark);
@@ -32,6 +42,8 @@ class UnseenChanges {
 
   // With the time of its descriptor when it was first released; none while it has not been.
   std::map<Oid, std::optional<Timestamp>> used_;
+  // Partitioned tables, with the time of the catalog by which they were first used.
+  std::map<Oid, Timestamp> parents_;
 };
 
 }  // namespace quorate::sql

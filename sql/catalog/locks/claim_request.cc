@@ -146,8 +146,13 @@ Task<Status> ClaimRequest::look_at_leases(bool first) {
   while (rows.status().code() == StatusCode::kAborted)
     rows = co_await read_leases(&client_, wait_.token());
   if (!rows.ok()) co_return rows.status();
-  for (const LeaseRow& row : *rows)
-    if (first) asked_[row.answer.lease].heard = executor_.now();
+  for (const LeaseRow& row : *rows) {
+    const LeaseId& lease = row.answer.lease;
+    if (client_.planted.new_lease_unasked &&
+        Timestamp(lease.began).add_micros(5'000'000) > client_.now())
+      continue;
+    if (first) asked_[lease].heard = executor_.now();
+  }
   for (auto& [lease, asked] : asked_) {
     const auto is_it = [id = lease](const LeaseRow& row) { return row.answer.lease == id; };
     const auto row = std::ranges::find_if(*rows, is_it);
@@ -164,9 +169,12 @@ Task<Status> ClaimRequest::look_at_leases(bool first) {
 Task<Result<ClaimRequest::Outcome>> ClaimRequest::wait_until_clear() {
   const Instant began = executor_.now();
   const std::chrono::milliseconds limit(wait_.options().queue_timeout_ms);
-  // It conflicts with no weak lock, so no node need answer.
-  const bool asks_nodes = std::ranges::any_of(
-      claim_.tables, [](const TableUse& u) { return conflict(u.mode, TableMode::kRowExclusive); });
+  // No node need answer a claim that conflicts with no weak lock. But who uses a partitioned table
+  // must know that a partition may be attached (safety: partitions-read).
+  const bool asks_nodes = std::ranges::any_of(claim_.tables, [this](const TableUse& use) {
+    const TablePtr table = catalog_.newest()->table(use.table);
+    return conflict(use.mode, TableMode::kRowExclusive) || (table && table->partition_key);
+  });
   asked_.clear();
   runtime::TaskScope questions(executor_);
   if (asks_nodes) CO_RETURN_IF_ERROR(co_await look_at_leases(true));
