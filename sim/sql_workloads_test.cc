@@ -48,6 +48,11 @@ TEST(SqlGuard, a_late_update_does_not_bring_a_deleted_row_back) {
   EXPECT_EQ(violation_of("sql-guard", 979648090), "");
 }
 
+// In about a third of the seeds a snapshot is taken while an ATTACH PARTITION commits.
+TEST(SqlSnapshots, a_snapshot_has_all_or_nothing_of_an_attached_partition) {
+  for (uint64_t seed = 3; seed <= 10; ++seed) EXPECT_EQ(violation_of("sql-snapshots", seed), "");
+}
+
 TEST(SqlCatalog, schema_change_does_not_spin_on_a_node_whose_clock_is_wrong) {
   EXPECT_EQ(violation_of("sql-catalog", 10), "");
 }

@@ -16,6 +16,7 @@
 #include "check/workloads/sql_random.h"
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_skew.h"
+#include "check/workloads/sql_snapshots.h"
 #include "check/workloads/sql_tables.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
@@ -24,16 +25,26 @@ namespace quorate::check {
 
 std::span<const WorkloadKind> sql_workload_kinds() {
   static constexpr WorkloadKind kKinds[] = {
-      {"sql-append", make_workload<SqlAppend>},       {"sql-bank", make_workload<SqlBank>},
-      {"sql-copy", make_workload<SqlCopy>},           {"sql-counter", make_workload<SqlCounter>},
-      {"sql-keys", make_workload<SqlKeys>},           {"sql-queue", make_workload<SqlQueue>},
-      {"sql-random", make_workload<SqlRandom>},       {"sql-schema", make_workload<SqlSchema>},
-      {"sql-skew", make_workload<SqlSkew>},           {"sql-tpcc", make_workload<SqlTpcc>},
-      {"sql-advisory", make_workload<SqlAdvisory>},   {"sql-notify", make_workload<SqlNotify>},
-      {"sql-partition", make_workload<SqlPartition>}, {"sql-ternary", make_workload<SqlTernary>},
-      {"sql-migrate", make_workload<SqlMigrate>},     {"sql-guard", make_workload<SqlGuard>},
-      {"sql-locks", make_workload<SqlLocks>},         {"sql-catalog", make_workload<SqlCatalog>},
+      {"sql-append", make_workload<SqlAppend>},
+      {"sql-bank", make_workload<SqlBank>},
+      {"sql-copy", make_workload<SqlCopy>},
+      {"sql-counter", make_workload<SqlCounter>},
+      {"sql-keys", make_workload<SqlKeys>},
+      {"sql-queue", make_workload<SqlQueue>},
+      {"sql-random", make_workload<SqlRandom>},
+      {"sql-schema", make_workload<SqlSchema>},
+      {"sql-skew", make_workload<SqlSkew>},
+      {"sql-tpcc", make_workload<SqlTpcc>},
+      {"sql-advisory", make_workload<SqlAdvisory>},
+      {"sql-notify", make_workload<SqlNotify>},
+      {"sql-partition", make_workload<SqlPartition>},
+      {"sql-ternary", make_workload<SqlTernary>},
+      {"sql-migrate", make_workload<SqlMigrate>},
+      {"sql-guard", make_workload<SqlGuard>},
+      {"sql-locks", make_workload<SqlLocks>},
+      {"sql-catalog", make_workload<SqlCatalog>},
       {"sql-tables", make_workload<SqlTables>},
+      {"sql-snapshots", make_workload<SqlSnapshots>},
   };
   return kKinds;
 }
