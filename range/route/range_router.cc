@@ -23,6 +23,8 @@ constexpr uint64_t kLookUpPatienceMs = 500;
 // end tells that it waited in vain; and for telling the client that nobody serves. At most an
 // eighth of it.
 constexpr runtime::Duration kAnswerTime = std::chrono::milliseconds(500);
+// Longer than a silent node takes to count as down, and than a failover takes.
+constexpr runtime::Duration kFailoverTime = std::chrono::seconds(5);
 
 bool has_effects(const BatchRequest& request) {
   for (const Request& r : request.requests) {
@@ -32,6 +34,16 @@ bool has_effects(const BatchRequest& request) {
     }
   }
   return false;
+}
+
+// Only such a request waits at its leaseholder for as long as another transaction lasts.
+bool locks_rows(const BatchRequest& request) {
+  return std::ranges::any_of(request.requests, [](const Request& r) {
+    const auto* get = std::get_if<GetRequest>(&r);
+    const auto* scan = std::get_if<ScanRequest>(&r);
+    return (get != nullptr && get->lock != LockMode::kNone) ||
+           (scan != nullptr && scan->lock != LockMode::kNone);
+  });
 }
 
 bool commits(const BatchRequest& request) {
@@ -246,13 +258,13 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
 runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::CancelToken token) {
   CHECK(runtime::on_store_core());
   auto request = std::make_shared<BatchRequest>(std::move(batch));
-  const runtime::Instant deadline =
+  runtime::Instant deadline =
       env_.executor->now() + std::chrono::milliseconds(request->patience_ms);
   const runtime::Duration patience = std::chrono::milliseconds(request->patience_ms);
   const runtime::Duration way_back = std::min(kAnswerTime, patience / 8);
   const bool writes = has_effects(*request);
   const RangeId range = request->range;
-  bool sent_away = false;
+  bool sent_away = false, prolonged = false;
   runtime::Instant looked_up = env_.executor->now();
   std::string last_reason;
   DeliveryTrace trace(*request, *env_.executor);
@@ -295,6 +307,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
       note_leaves_node(*request);
     }
     trace.sends();
+    const runtime::Instant sent = env_.executor->now();
     response = co_await deliver_with_faults(to, request, deadline, token);
     response.resent = sent_away;
     trace.answered(to, response);
@@ -335,6 +348,12 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
       }
     }
     leaseholders_.erase(range);
+    if (const runtime::Instant now = env_.executor->now(); now - sent >= kFailoverTime &&
+                                                           now < deadline && locks_rows(*request) &&
+                                                           !std::exchange(prolonged, true)) {
+      MARK("range: a wait for a lock loses its leaseholder");
+      deadline = std::max(deadline, now + kFailoverTime);
+    }
     if (env_.executor->now() + kRetryPause + way_back >= deadline) {
       MARK_IF(writes && sent_away, "range: a router does not know what became of a write");
       const std::string what = "range " + range.to_string() + " is not available: " + last_reason;
