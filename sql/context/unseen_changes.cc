@@ -36,11 +36,12 @@ bool UnseenChanges::may_lack_partition(const CatalogManager& catalog,
 }
 
 Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp snapshot) const {
+  // It would also find a partition that the snapshot has moved past.
+  const PlantedBugs& planted = catalog.client().planted;
+  if (planted.old_partitions_trusted || planted.new_partition_unseen) return {};
   const CatalogData& newest = *catalog.newest();
   for (const auto& [parent, known] : parents_) {
-    if (!has_newer_partitions(newest, parent, known) ||
-        catalog.client().planted.old_partitions_trusted)
-      continue;
+    if (!has_newer_partitions(newest, parent, known)) continue;
     for (const Oid partition : newest.table(parent)->partitions) {
       const Timestamp attached = newest.dates(partition).shape;
       if (attached <= known || attached > snapshot) continue;
