@@ -2,6 +2,7 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -25,7 +26,7 @@ class Alteration {
  public:
   Alteration(CatalogWriter& w, DdlContext& c, TablePtr old)
       : w_(w), c_(c), old_(std::move(old)), t_(*old_) {
-    context_.catalog = w_.snapshot();
+    context_.catalog = before_ = w_.snapshot();
     context_.database = c_.database;
     context_.database_name = c_.database_name;
     context_.search_path = c_.search_path;
@@ -174,7 +175,12 @@ class Alteration {
   }
 
   Status run(const AlterNothing&) { return {}; }
-  Status run(const SetHint& a) { return set_hint(w_, c_, a, &t_); }
+  Status run(const SetHint& a) {
+    // As in PostgreSQL, a key counts that the same statement drops.
+    if (a.kind == SetHint::Kind::kUnlogged && !is_temporary_schema(*before_, old_->schema))
+      RETURN_IF_ERROR(check_logged_references(*before_, *old_, a.value != 0));
+    return set_hint(w_, c_, a, &t_);
+  }
   Status run(const RebuildTable&) {
     if (t_.partition_key) return {};
     if (t_.hidden_rowid && t_.indexes.size() == 1) {
@@ -578,6 +584,7 @@ class Alteration {
   DdlContext& c_;
   TablePtr old_;
   TableDescriptor t_;
+  CatalogPtr before_;  // the statement
   AnalyzeContext context_;
   const CatalogTypeScope types_{&w_.data(), c_.database, c_.search_path};
   std::vector<size_t> not_null_;

@@ -71,6 +71,9 @@ Result<std::vector<std::string>> generated_from(CatalogWriter& w, const TableDes
                                                 size_t column);
 
 // --- hints.cc ---
+// For SET LOGGED or UNLOGGED: a logged table may not refer to an unlogged one. 42P16.
+Status check_logged_references(const CatalogSnapshot& catalog, const TableDescriptor& t,
+                               bool unlogged);
 Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t);
 
 // --- set_schema.cc ---

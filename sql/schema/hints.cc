@@ -13,24 +13,7 @@ Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescrip
   if (is_temporary_schema(w.data(), t->schema))
     return ddl_error(sqlstate::kInvalidTableDefinition, "cannot change logged status of table \"" +
                                                             t->name + "\" because it is temporary");
-  // A logged table may not refer to an unlogged one.
-  std::vector<Oid> parents;
-  for (const auto& key : t->foreign_keys) parents.push_back(key.referenced_table);
-  for (Oid oid : unlogged ? t->referenced_by : parents) {
-    const TablePtr other = w.data().table(oid);
-    if (!other || oid == t->oid || other->hints.unlogged == unlogged) continue;
-    const auto& keys = unlogged ? other->foreign_keys : t->foreign_keys;
-    const auto key =
-        std::ranges::find(keys, unlogged ? t->oid : oid, &ForeignKeyDescriptor::referenced_table);
-    if (key == keys.end()) continue;
-    return ddl_error(sqlstate::kInvalidTableDefinition,
-                     "could not change table \"" + t->name + "\" to " +
-                         (unlogged ? "unlogged because it references logged"
-                                   : "logged because it references unlogged") +
-                         " table \"" + other->name + "\"")
-        .with_table(w.data().schema(t->schema)->name, t->name)
-        .with_constraint(key->name);
-  }
+  RETURN_IF_ERROR(check_logged_references(w.data(), *t, unlogged));
   t->hints.unlogged = unlogged;
   for (const SequencePtr& sequence : w.data().sequences(c.database)) {
     if (sequence->owner_table != t->oid) continue;
@@ -112,6 +95,28 @@ Status set_index_hint(const SetHint& s, TableDescriptor* t) {
 }
 
 }  // namespace
+
+Status check_logged_references(const CatalogSnapshot& catalog, const TableDescriptor& t,
+                               bool unlogged) {
+  std::vector<Oid> parents;
+  for (const auto& key : t.foreign_keys) parents.push_back(key.referenced_table);
+  for (Oid oid : unlogged ? t.referenced_by : parents) {
+    const TablePtr other = catalog.table(oid);
+    if (!other || oid == t.oid || other->hints.unlogged == unlogged) continue;
+    const auto& keys = unlogged ? other->foreign_keys : t.foreign_keys;
+    const auto key =
+        std::ranges::find(keys, unlogged ? t.oid : oid, &ForeignKeyDescriptor::referenced_table);
+    if (key == keys.end()) continue;
+    return ddl_error(sqlstate::kInvalidTableDefinition,
+                     "could not change table \"" + t.name + "\" to " +
+                         (unlogged ? "unlogged because it references logged"
+                                   : "logged because it references unlogged") +
+                         " table \"" + other->name + "\"")
+        .with_table(catalog.schema(t.schema)->name, t.name)
+        .with_constraint(key->name);
+  }
+  return {};
+}
 
 Status set_hint(CatalogWriter& w, DdlContext& c, const SetHint& s, TableDescriptor* t) {
   using Kind = SetHint::Kind;
