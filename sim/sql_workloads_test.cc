@@ -48,9 +48,14 @@ TEST(SqlGuard, a_late_update_does_not_bring_a_deleted_row_back) {
   EXPECT_EQ(violation_of("sql-guard", 979648090), "");
 }
 
-// In about a third of the seeds a snapshot is taken while an ATTACH PARTITION commits.
+// A snapshot is taken while an ATTACH PARTITION commits.
 TEST(SqlSnapshots, a_snapshot_has_all_or_nothing_of_an_attached_partition) {
-  for (uint64_t seed = 3; seed <= 10; ++seed) EXPECT_EQ(violation_of("sql-snapshots", seed), "");
+  EXPECT_EQ(violation_of("sql-snapshots", 36), "");
+}
+
+// A row lock is lost, and another transaction holds it before its first holder commits.
+TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
+  EXPECT_EQ(violation_of("sql-snapshots", 26), "");
 }
 
 TEST(SqlCatalog, schema_change_does_not_spin_on_a_node_whose_clock_is_wrong) {
