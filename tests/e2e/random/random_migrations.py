@@ -7,7 +7,6 @@ with 0A000 is counted, and fails on PostgreSQL too. Schema changes mostly wait, 
 
 import argparse
 import itertools
-import os
 import queue
 import re
 import sys
@@ -22,11 +21,10 @@ from sessions import Error, Session
 from shrink import shrink
 
 Source = Union[int, list[str]]  # a seed, or the statements themselves
-HANG_SECONDS = 60  # of one core; the slowest statements are cascades over a key without an index
+HANG_SECONDS = 180
 VERIFY = "SELECT * FROM quorate.verify()"
 WRITES = ("INSERT", "UPDATE", "DELETE", "SAVEPOINT", "RELEASE", "BEGIN")
 databases = itertools.count()
-nodes_per_core = 1.0
 
 
 @dataclass
@@ -49,7 +47,7 @@ class Outcome:
 def answer(session: Session, statement: str) -> Any:
     """Rows in sorted order, a tag, or an Error."""
     try:
-        result = session(statement, round(HANG_SECONDS * max(3.0, nodes_per_core)))
+        result = session(statement, HANG_SECONDS)
     except RuntimeError as error:
         print(f"{time.strftime('%T')} port {session.port}, {error}: {statement}", flush=True)
         raise Difference("no answer", statement, "an answer", error) from error
@@ -304,8 +302,6 @@ def main() -> int:
     parser.add_argument("--shrink", type=int, default=1, help="how many kinds of failure to shrink")
     parser.add_argument("--shrink-seconds", type=float, default=120, help="for each of them")
     options = parser.parse_args()
-    global nodes_per_core
-    nodes_per_core = len(options.ports) / len(os.sched_getaffinity(0))
     postgres = Session(options.postgres)
     for port in options.ports:
         must(postgres, f"CREATE DATABASE node{port}")
