@@ -77,10 +77,23 @@ void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   });
 }
 
+// Whether a foreign key that stays must fit its parent anew.
+bool is_checked_again(const ForeignKeyDescriptor& key, const TableDescriptor& before,
+                      const TableDescriptor& after) {
+  const auto retyped = [&](ColumnId id) {
+    return before.column(id) == nullptr ||
+           before.column(id)->type.oid != after.column(id)->type.oid;
+  };
+  return (before.hints.unlogged && !after.hints.unlogged) ||
+         std::ranges::any_of(key.columns, retyped);
+}
+
 }  // namespace
 
 TableMode mode_of_change(const TableDescriptor& before, const TableDescriptor& after) {
-  if (before.columns.size() != after.columns.size()) return TableMode::kAccessExclusive;
+  if (before.columns.size() != after.columns.size() ||
+      before.hints.unlogged != after.hints.unlogged)
+    return TableMode::kAccessExclusive;
   const Bytes wanted = encode(after);
   TableDescriptor t = before;
   t.format = after.format;
@@ -186,6 +199,10 @@ Footprint::Footprint(Oid oid, const Outline& before, const Outline& after) {
     tables.push_back({oid, mode});
     breaks = mode == TableMode::kAccessExclusive;
   }
+  if (before.table != nullptr && after.table != nullptr)
+    for (const ForeignKeyDescriptor& key : after.table->foreign_keys)
+      if (is_checked_again(key, *before.table, *after.table))
+        add(key.referenced_table, LockMode::kKeyShared);
   add(oid, breaks ? LockMode::kExclusive : LockMode::kNoKeyExclusive);
   std::ranges::set_difference(after.names, before.names, std::inserter(names, names.end()));
   for (const auto& reference : after.references)

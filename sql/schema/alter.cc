@@ -176,6 +176,8 @@ class Alteration {
 
   Status run(const AlterNothing&) { return {}; }
   Status run(const SetHint& a) {
+    if (a.kind == SetHint::Kind::kUnlogged && t_.hints.unlogged != old_->hints.unlogged)
+      return ddl_error(sqlstate::kFeatureNotSupported, "cannot change persistence setting twice");
     // As in PostgreSQL, a key counts that the same statement drops.
     if (a.kind == SetHint::Kind::kUnlogged && !is_temporary_schema(*before_, old_->schema))
       RETURN_IF_ERROR(check_logged_references(*before_, *old_, a.value != 0));

@@ -13,6 +13,7 @@ Status set_unlogged(CatalogWriter& w, DdlContext& c, bool unlogged, TableDescrip
   if (is_temporary_schema(w.data(), t->schema))
     return ddl_error(sqlstate::kInvalidTableDefinition, "cannot change logged status of table \"" +
                                                             t->name + "\" because it is temporary");
+  if (t->hints.unlogged == unlogged) return {};
   RETURN_IF_ERROR(check_logged_references(w.data(), *t, unlogged));
   t->hints.unlogged = unlogged;
   for (const SequencePtr& sequence : w.data().sequences(c.database)) {

@@ -23,6 +23,31 @@ TableMode mode_of_action(const AlterAction& action) {
   return kAccessExclusive;
 }
 
+// The other ends of the foreign keys that the action is checked against.
+std::vector<Oid> key_partners(const CatalogData& data, const TableDescriptor& t,
+                              const AlterAction& action) {
+  const auto* hint = std::get_if<SetHint>(&action);
+  const auto* retype = std::get_if<SetColumnType>(&action);
+  const bool persistence = hint != nullptr && hint->kind == SetHint::Kind::kUnlogged;
+  const bool logs = persistence && hint->value == 0 && t.hints.unlogged;
+  const bool unlogs = persistence && hint->value != 0 && !t.hints.unlogged;
+  const ColumnDescriptor* column = retype ? t.column(std::string_view(retype->column)) : nullptr;
+  const auto retypes = [&](const std::vector<ColumnId>& columns) {
+    return column != nullptr && std::ranges::count(columns, column->id) > 0;
+  };
+  std::vector<Oid> out;
+  for (const ForeignKeyDescriptor& key : t.foreign_keys)
+    if (logs || retypes(key.columns)) out.push_back(key.referenced_table);
+  for (const Oid oid : t.referenced_by) {
+    const TablePtr child = data.table(oid);
+    if (child == nullptr) continue;
+    for (const ForeignKeyDescriptor& key : child->foreign_keys)
+      if (key.referenced_table == t.oid && (unlogs || retypes(key.referenced_columns)))
+        out.push_back(oid);
+  }
+  return out;
+}
+
 // Of the tables that tables_of() gives.
 TableMode usual_mode(const Ddl& ddl) {
   if (const auto* s = std::get_if<AlterType>(&ddl); s != nullptr && !is_composite(s->type))
@@ -97,8 +122,13 @@ void LockPlan::add_alter(const AlterTable& s) {
   }
   const TablePtr table = lookup_table(w_.data(), c_, s.name);
   if (s.partition) return add_partition_command(table, *s.partition);
-  for (const AlterAction& action : s.actions)
-    add_tree(s.only && table ? without_partitions(table) : table, mode_of_action(action));
+  for (const AlterAction& action : s.actions) {
+    const TablePtr altered = s.only && table ? without_partitions(table) : table;
+    add_tree(altered, mode_of_action(action));
+    for (const TablePtr& t : with_partitions(w_.data(), altered))
+      for (const Oid other : key_partners(w_.data(), *t, action))
+        add(other, TableMode::kAccessShare);
+  }
   // All writers obey the constraint already. At SERIALIZABLE each of them would fail the scan.
   validates_beside_writers_ = w_.txn()->isolation() != txn::Isolation::kSerializable &&
                               std::ranges::all_of(s.actions, [](const AlterAction& a) {

@@ -190,15 +190,18 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
 Result<Ddl> DdlAnalyzer::alter_relation(const PgQuery__AlterTableStmt& s) {
   const ObjectName name = name_of(*s.relation);
   const bool table = find_table(a_.context(), name.schema, name.name) != nullptr;
-  const bool sequence = find_sequence(a_.context(), name.schema, name.name) != nullptr;
+  const SequencePtr sequence = find_sequence(a_.context(), name.schema, name.name);
   const bool any = s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TABLE && !table;
   if (s.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE || (any && sequence)) {
     AlterSequence out{name, s.missing_ok != 0, {}};
     for (const Node* n : std::span(s.cmds, s.n_cmds)) {
       const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
+      const bool changed = sequence && out.options.unlogged == !sequence->unlogged;
       out.options.unlogged = c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged;
       if (!*out.options.unlogged && c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged)
         return wrong_action(c, name.name, "sequences");
+      if (changed)
+        return a_.fail(sqlstate::kFeatureNotSupported, "cannot change persistence setting twice");
     }
     return Ddl(std::move(out));
   }

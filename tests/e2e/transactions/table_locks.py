@@ -117,6 +117,27 @@ def changes_leave_other_tables_and_changes_alone(a, b, c):
 
 
 @case
+def changes_at_both_ends_of_a_foreign_key_take_turns(a, b, c):
+    do(c, "CREATE TABLE p (k numeric PRIMARY KEY); CREATE UNLOGGED TABLE r (k int)",
+       "ALTER TABLE r ADD FOREIGN KEY (k) REFERENCES p NOT VALID")
+    for one, other, state in [("p SET UNLOGGED", "r SET LOGGED", "42P16"),
+                              ("p ALTER k TYPE bigint", "r ALTER k TYPE numeric", "42804")]:
+        for first, second in [(one, other), (other, one)]:
+            do(a, "BEGIN", f"ALTER TABLE {first}")
+            waits_for(b, a, f"ALTER TABLE {second}")
+            do(a, "COMMIT")
+            same((second, done(b)), (second, state))
+            do(c, "ALTER TABLE p SET LOGGED; ALTER TABLE r SET UNLOGGED",
+               "ALTER TABLE r ALTER k TYPE int; ALTER TABLE p ALTER k TYPE numeric")
+    # What the second one lacks, the first one brings.
+    do(c, "ALTER TABLE r SET LOGGED")
+    do(a, "BEGIN", "ALTER TABLE r SET UNLOGGED")
+    waits_for(b, a, "ALTER TABLE p SET UNLOGGED")
+    do(a, "COMMIT")
+    same(done(b), "ALTER TABLE")
+
+
+@case
 def a_waiting_statement_goes_by_the_new_definition(a, b, c):
     for number, level in enumerate(LEVELS):
         do(b, f"PREPARE p{number} AS INSERT INTO t (id) VALUES ($1)", f"EXECUTE p{number} ({10 + number})",

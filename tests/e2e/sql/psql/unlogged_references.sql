@@ -9,4 +9,13 @@ ALTER TABLE up SET UNLOGGED;
 ALTER TABLE down DROP CONSTRAINT down_id_fkey, SET LOGGED;
 ALTER TABLE down DROP CONSTRAINT down_id_fkey;
 ALTER TABLE down SET LOGGED;
+-- A statement changes the setting once. What changes nothing leaves the table's sequences alone.
+ALTER TABLE down SET UNLOGGED, SET LOGGED;
+ALTER TABLE down SET UNLOGGED, SET UNLOGGED;
+ALTER TABLE down SET LOGGED, SET UNLOGGED;
+ALTER TABLE down ADD n serial;
+ALTER SEQUENCE down_n_seq SET LOGGED, SET UNLOGGED;
+ALTER SEQUENCE down_n_seq SET UNLOGGED, SET LOGGED;
+ALTER TABLE down SET UNLOGGED;
+SELECT relname, relpersistence FROM pg_class WHERE relname IN ('down', 'down_n_seq') ORDER BY 1;
 DROP TABLE down, up;
