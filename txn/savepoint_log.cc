@@ -10,6 +10,15 @@ void SavepointLog::add_lock(uint64_t sequence, KeySpan span) {
 }
 
 void SavepointLog::add_check(uint64_t sequence, range::ReadSpan read) {
+  // The next chunk of a scan. Its tests may be large.
+  if (!checks_.empty() && checks_.back().first == sequence && !read.tests.empty()) {
+    range::ReadSpan& last = checks_.back().second;
+    if (!last.span.end.empty() && last.span.end == read.span.start && last.from == read.from &&
+        last.columns == read.columns && last.stored == read.stored && last.tests == read.tests) {
+      last.span.end = std::move(read.span.end);
+      return;
+    }
+  }
   if (checks_.size() >= limits::kTxnSavepointLogMax) flush();
   checks_.emplace_back(sequence, std::move(read));
 }

@@ -47,19 +47,21 @@ SqlKeys::SqlKeys(Random random)
       cascade_(random.chance(0.5)),
       split_(random.chance(0.5)) {
   if (random.chance(0.35)) deferral_ = random.chance(0.7) ? " INITIALLY DEFERRED" : " DEFERRABLE";
+  indexed_ = random.chance(0.65);
 }
 
 std::vector<std::string> SqlKeys::tables() const {
-  return {
+  std::vector<std::string> texts{
       "CREATE TABLE parents (id int PRIMARY KEY, name text)",
       fmt::format("CREATE TABLE children (id int PRIMARY KEY, parent int NOT NULL REFERENCES "
                   "parents{}, tag int UNIQUE{})",
                   cascade_ ? " ON DELETE CASCADE" : "", deferral_),
-      "CREATE INDEX ON children (parent)",
       fmt::format("INSERT INTO parents SELECT i, 'p' FROM generate_series(0, {}) i", parents_ - 1),
       "CREATE TABLE ledgers (id int PRIMARY KEY, open int NOT NULL)",
       "CREATE TABLE entries (n int PRIMARY KEY, ledger int NOT NULL, period int NOT NULL)",
       fmt::format("INSERT INTO ledgers SELECT i, 0 FROM generate_series(0, {}) i", ledgers_ - 1)};
+  if (indexed_) texts.insert(texts.begin() + 2, "CREATE INDEX ON children (parent)");
+  return texts;
 }
 
 std::vector<std::string> SqlKeys::splits() const {
@@ -75,7 +77,9 @@ std::string SqlKeys::draw_statement(Random& random, uint64_t child) const {
     case 0:
       return fmt::format("INSERT INTO parents VALUES ({}, 'p') ON CONFLICT DO NOTHING", parent);
     case 1:
-      return fmt::format("DELETE FROM parents WHERE id = {}", parent);
+      if (indexed_) return fmt::format("DELETE FROM parents WHERE id = {}", parent);
+      return fmt::format("DELETE FROM parents WHERE id BETWEEN {} AND {}", parent,
+                         parent + tag % 3);
     case 2:
       return fmt::format("UPDATE children SET tag = {} WHERE id = {}", tag, old);
     case 3:

@@ -36,6 +36,7 @@ class SqlKeys : public SqlWorkload {
 
   uint64_t parents_, tags_, ledgers_;
   bool cascade_;
+  bool indexed_ = true;  // else one scan of the children serves several parents
   bool split_;
   std::string_view deferral_;  // of the constraint on tags
   uint64_t next_child_ = 0, next_entry_ = 0;

@@ -3,6 +3,7 @@
 #include "runtime/sync.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/referring_rows.h"
 #include "sql/exec/routines.h"
 #include "values/types/record.h"
 #include "values/types/value_encoding.h"
@@ -214,21 +215,37 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
                       co_await find_parents(context, &up, std::move(wanted)));
 
   const auto exists = [&](const Bytes& key) { return std::ranges::binary_search(found, key); };
-  for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i) {
-    if (std::ranges::any_of(keys[i], exists)) continue;
-    const Check& check = checks_[keyed[i]];
-    CO_ASSIGN_OR_RETURN(auto values, deferred_values(check.key, order, down.parent_columns));
-    std::vector<Bytes> children;
-    const ChildStep* search = check.side == Side::kChild ? &among_children : &down;
-    CO_RETURN_IF_ERROR(co_await referring_rows(context, search, &values, 1, &children));
-    if (children.empty()) continue;
-    failure->check = keyed[i];
+  std::vector<size_t> without_parent;
+  for (size_t i = 0; i < keys.size() && keyed[i] < failure->check; ++i)
+    if (std::ranges::none_of(keys[i], exists)) without_parent.push_back(keyed[i]);
+  const auto search_of = [&](size_t i) {
+    const bool converts = checks_[i].side == Side::kParent && !down.conversions.empty();
+    return converts ? &down : &among_children;
+  };
+  for (std::span<const size_t> rest = without_parent; !rest.empty();) {
+    const ChildStep* const search = search_of(rest[0]);
+    std::vector<KeyValues> sought;
+    for (const size_t i : rest.first(std::min(rest.size(), keys_per_search(*search)))) {
+      if (search_of(i) != search) break;
+      CO_ASSIGN_OR_RETURN(sought.emplace_back(),
+                          deferred_values(checks_[i].key, order, down.parent_columns));
+    }
+    CO_ASSIGN_OR_RETURN(const std::vector<PrimaryKeys> children,
+                        co_await referring_rows(context, search, &sought, 1));
+    size_t first = 0;
+    while (first < children.size() && children[first].empty()) ++first;
+    rest = rest.subspan(first);
+    if (first == children.size()) continue;
+    failure->check = rest[0];
+    const Check& check = checks_[rest[0]];
     if (check.side == Side::kParent) {
-      failure->error = still_referenced(*parent, down, values, context->eval->io);
+      failure->error = still_referenced(*parent, down, sought[first], context->eval->io);
     } else {
-      CO_ASSIGN_OR_RETURN(values, deferred_values(check.key, order, up.parent_columns));
+      CO_ASSIGN_OR_RETURN(const KeyValues values,
+                          deferred_values(check.key, order, up.parent_columns));
       failure->error = parent_missing(*child, down.schema, up, values, context->eval->io);
     }
+    break;
   }
   co_return Status();
 }

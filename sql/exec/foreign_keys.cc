@@ -2,12 +2,10 @@
 
 #include "base/work_meter.h"
 #include "sql/catalog/privileges.h"
-#include "sql/exec/index_span.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_locks.h"
-#include "sql/plan/pushdown.h"
+#include "values/types/compare.h"
 #include "values/types/text_io.h"
-#include "values/types/value_encoding.h"
 
 namespace quorate::sql {
 namespace {
@@ -75,24 +73,6 @@ runtime::Task<Status> lock_rows_of_entries(ExecContext* context, const ParentSte
   co_return locked.status();
 }
 
-// Without an index all rows are read. These tests tell a proof of that read which rows can't refer to
-// `values`. A column of the child's primary key has none, since it is not in the row's value.
-std::vector<range::ColumnTest> child_tests(const ExecContext& context, const ChildStep& step,
-                                           const std::vector<Datum>& values) {
-  std::vector<range::ColumnTest> tests;
-  if (step.index || !has_fine_locks(context)) return tests;
-  for (size_t i = 0; i < step.columns.size(); ++i) {
-    if (!step.conversions.empty() && step.conversions[i].needed()) continue;
-    const ColumnDescriptor& column = step.child->columns[step.columns[i]];
-    const std::optional<uint32_t> slot = stored_slot(*step.codec, column.id);
-    const std::optional<range::ValueForm> form = stored_form(column.type.oid);
-    if (!slot || !form) continue;
-    tests.push_back({*slot, *form, range::ColumnTest::kEqual, {}});
-    encode_value(column.type.oid, values[i], tests.back().values.emplace_back());
-  }
-  return tests;
-}
-
 runtime::Task<Result<range::RowSet>> read_parents(ExecContext* context, const ParentStep* step,
                                                   std::vector<Bytes> keys) {
   if (step->index == 0) co_return co_await lock_parents(context, step, std::move(keys));
@@ -156,58 +136,6 @@ Status check_match_full(const TableDescriptor& child, const std::string& schema,
       .with_detail("MATCH FULL does not allow mixing of null and nonnull key values.")
       .with_table(schema, child.name)
       .with_constraint(constraint);
-}
-
-runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
-                                     const std::vector<Datum>* values, size_t enough,
-                                     std::vector<Bytes>* keys) {
-  KeySpan rest;
-  const size_t index = step->index.value_or(0);
-  if (step->index) {
-    std::vector<Datum> converted;
-    for (size_t i = 0; i < step->conversions.size(); ++i) {
-      const std::optional<Datum> value =
-          step->conversions[i].to_child((*values)[i], context->eval->io);
-      if (!value) co_return Status();
-      converted.push_back(*value);
-    }
-    Bytes prefix;
-    CO_RETURN_IF_ERROR(
-        step->codec->encode_search(index, converted.empty() ? *values : converted, &prefix));
-    if (prefix.size() > limits::kKeyBytesMax) co_return Status();
-    rest = KeySpan::prefix(prefix);
-  } else {
-    rest = whole_index(*step->child, 0);
-  }
-  const std::vector<range::ColumnTest> tests = child_tests(*context, *step, *values);
-  std::vector<Datum> row(step->codec->row_width());
-  while (!rest.empty() && keys->size() < enough) {
-    CO_RETURN_IF_ERROR(context->cancel.status());
-    txn::ScanOptions options;
-    options.span = rest;
-    options.check = true;
-    options.tests = &tests;
-    if (index == 0) {
-      options.stored = step->codec->stored_columns();
-      options.columns = 0;
-      for (uint32_t c : step->columns) options.columns |= range::column_bit(c);
-    }
-    auto found = co_await context->txn->scan(std::move(options), &rest);
-    if (!found.ok()) co_return found.status();
-    for (size_t i = 0; i < found->size(); ++i) {
-      Bytes primary(found->key(i));
-      if (step->index && index != 0) {
-        CO_RETURN_IF_ERROR(
-            step->codec->primary_key_of(index, found->key(i), found->value(i), &primary));
-      } else if (!step->index) {
-        CO_RETURN_IF_ERROR(
-            step->codec->decode_primary(found->key(i), found->value(i), step->columns, row));
-        if (!refers(*step, row, *values, context->eval->io)) continue;
-      }
-      keys->push_back(std::move(primary));
-    }
-  }
-  co_return Status();
 }
 
 runtime::Task<Status> wait_for_child(ExecContext* context, const ChildStep* step,

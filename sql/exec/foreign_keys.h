@@ -21,10 +21,6 @@ bool refers(const ChildStep& step, std::span<const Datum> row, const std::vector
 Status check_match_full(const TableDescriptor& child, const std::string& schema,
                         const std::string& constraint, const std::vector<uint32_t>& columns,
                         std::span<const Datum> row);
-// Primary keys of the rows that refer to `values`. May stop once it has `enough`.
-runtime::Task<Status> referring_rows(ExecContext* context, const ChildStep* step,
-                                     const std::vector<Datum>* values, size_t enough,
-                                     std::vector<Bytes>* keys);
 
 // Waits for who may delete this row, which refers to `values`. Ok: it still does. Otherwise the
 // statement starts over.

@@ -618,8 +618,9 @@ static std::vector<Bytes> parent_entries(const TableWrite& write, const ChildSte
   return out;
 }
 
-runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
+runtime::Task<Status> RowWriter::check_child(size_t at) {
   if (stack_room() < kStackMarginBytes) co_return too_deep();  // a cascade through many tables
+  PendingChild pending = std::move(children_[at]);
   const NewestRows newest = see_newest();
   // Whoever held the parent's lock before may have added children.
   const NewSnapshot snapshot(context_.txn);
@@ -629,8 +630,11 @@ runtime::Task<Status> RowWriter::check_child(PendingChild pending) {
   if (action == ForeignKeyAction::kNoAction && !top().written_.empty())
     for (const Bytes& entry : parent_entries(write_, step, pending.values))
       if (top().written_.contains(entry)) co_return Status();
-  std::vector<Bytes> keys, left;
-  CO_RETURN_IF_ERROR(co_await referring_rows(&context_, &step, &pending.values, SIZE_MAX, &keys));
+  // A routine may give a later parent new children.
+  const std::span<PendingChild> later =
+      std::span(children_).subspan(triggers_ ? children_.size() : at + 1);
+  CO_ASSIGN_OR_RETURN(PrimaryKeys keys, co_await children_of(&context_, &pending, later));
+  PrimaryKeys left;
   RowWriter* writer = writer_of(step);
   if (triggers_ && action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict) {
     const RunsAsOwner as_owner(context_.routines, *step.declared_on);
@@ -764,8 +768,7 @@ runtime::Task<Status> RowWriter::finish() {
       parents_.clear();
       known_parents_.clear();
     } else {
-      PendingChild pending = children_[next++];
-      s = co_await check_child(std::move(pending));
+      s = co_await check_child(next++);
       if (s.ok() && !partition_writers_.empty()) s = co_await finish_partitions();
     }
   }

@@ -12,6 +12,7 @@
 
 #include "sql/exec/execution.h"
 #include "sql/exec/foreign_keys.h"
+#include "sql/exec/referring_rows.h"
 #include "sql/exec/triggers.h"
 
 namespace quorate::sql {
@@ -130,12 +131,6 @@ class RowWriter {
     ParentKeys keys;
     Status error;  // if none is there; ok: the usual one
   };
-  struct PendingChild {
-    const ChildStep* step;
-    std::vector<Datum> values;   // of the referenced key
-    std::vector<Datum> updated;  // what it has become; empty: deleted
-    bool deleted;
-  };
   // What has become of a row in this statement.
   struct Image {
     std::vector<Datum> row;
@@ -191,7 +186,7 @@ class RowWriter {
   Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
-  runtime::Task<Status> check_child(PendingChild pending);
+  runtime::Task<Status> check_child(size_t at);  // in children_
   bool same(size_t column, const Datum& a, const Datum& b) const;
 
   // --- gin_writes.cc ---

@@ -360,6 +360,30 @@ def skip_locked() -> None:
             second("ROLLBACK")
 
 
+def children_of_later_parents() -> None:
+    """One scan has found the children of both owners when the first one's cascade waits."""
+    for change, left in [("UPDATE pet SET owner = 3 WHERE id = 2", "2|3|0"), ("UPDATE pet SET id = 5 WHERE id = 2", ""),
+                         ("DELETE FROM pet WHERE id = 2", ""), ("UPDATE pet SET note = 1 WHERE id = 2", "")]:
+        check("rows", watcher(f"{ROWS}; INSERT INTO owner VALUES (3); INSERT INTO pet VALUES (2, 2, 0)"), "INSERT 0 1")
+        first("BEGIN; SELECT FROM pet WHERE id = 1 FOR UPDATE")
+        second("BEGIN")
+        start_waiting(change, second, "DELETE FROM owner WHERE id < 3")
+        check(change, watcher(f"BEGIN; {change}; COMMIT", 60), "COMMIT")
+        first("COMMIT")
+        check(f"{change}: the parents", second.result(60), "DELETE 2")
+        check(f"{change}: their commit", second("COMMIT", 60), "COMMIT")
+        check(f"{change}: afterwards", second("TABLE pet"), left)
+
+
+def one_scan_serves_many_parents() -> None:
+    if not is_quorate:
+        return
+    first("CREATE TABLE tree (id int PRIMARY KEY, up int REFERENCES tree); INSERT INTO tree SELECT id FROM many")
+    plan = text(first("EXPLAIN ANALYZE DELETE FROM tree", 120))
+    requests = int(plan.split("requests=")[1].split()[0])
+    check(f"{requests} requests for 2,500 parents", requests < 100, "True")
+
+
 def large_transactions() -> None:
     """Rows that have left the write buffer are locked, checked and undone."""
     wide = "INSERT INTO owner SELECT g, NULL, 0 FROM generate_series(100, 4700) g"
@@ -397,7 +421,7 @@ for name, case in CASES.items():
     if CHOSEN in name and (is_quorate or name not in AS_IF_LATER + CANNOT_START_OVER):
         run_case(name, case)
 for test in (own_row_waits, same_key_waits_for_nobody, prepare_is_not_repeated, skip_locked, ids_ascend,
-             same_values_conflict, large_transactions):
+             same_values_conflict, children_of_later_parents, one_scan_serves_many_parents, large_transactions):
     if CHOSEN in test.__name__:
         test()
 sys.exit(1 if failures else 0)
