@@ -5,6 +5,7 @@
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
+#include "sql/catalog/selected_fields.h"
 #include "sql/catalog/temporary_schema.h"
 #include "values/types/user_oid.h"
 
@@ -174,11 +175,13 @@ void Outline::add_table(const CatalogData& data) {
   for (const ColumnDescriptor& column : table->columns)
     for (const Grant& grant : column.acl) add_reference(data, grant.grantee, 0);
   for (const Dependency& d : dependencies_of(data, *table)) add_reference(data, d.on, d.column);
+  references.merge(selected_fields(data, *table));
 }
 
 void Outline::add_object(const CatalogData& data, const ObjectPtr& object) {
   add_common(data, object->parent, object->name, object->ownership);
   for (const Dependency& d : dependencies_of(data, object)) add_reference(data, d.on, d.column);
+  references.merge(selected_fields(data, object));
   const RolePtr role = object_as<RoleDescriptor>(object);
   only_named = role != nullptr;
   if (role == nullptr) return;

@@ -4,8 +4,8 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/dependency_graph.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/selected_fields.h"
 #include "sql/schema/types.h"
-#include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {
@@ -66,10 +66,8 @@ Status type_is_stored(const std::string& name, const StoredColumn& column) {
 // Whether a stored text may select the field by its name.
 bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor& row,
                     const ColumnDescriptor& field) {
-  const NestedTypes around(data, database, row_type_of(row.oid), NestedTypes::kAround);
-  const std::string selection = ")." + quoted_identifier(field.name);
   bool named = false;
-  const auto look = [&](const std::string& sql) { named |= sql.find(selection) != sql.npos; };
+  std::set<Oid> seen;
   for (const Dependency& d : all_dependencies(data, database)) {
     const TablePtr t = data.table(d.dependent.object);
     const RoutinePtr r = find_routine(data, d.dependent.object);
@@ -80,14 +78,10 @@ bool field_is_named(const CatalogData& data, Oid database, const TableDescriptor
           names->sources, [&](const auto& s) { return s.second.oid == row.oid; });
       named |= d.on == row.oid && d.column == field.id && !in_from;
     }
-    if (!around.contains(d.on)) continue;
-    if (const TypePtr domain = type_descriptor(data, d.dependent.object))
-      for (const CheckDescriptor& c : domain->checks) look(c.expression_sql);
-    if (!t) continue;
-    for (const CheckDescriptor& c : t->checks) look(c.expression_sql);
-    for (const ColumnDescriptor& c : t->columns) look(c.generated_sql + c.default_sql);
-    for (const IndexDescriptor& i : t->indexes)
-      for (const IndexColumn& c : i.columns) look(c.expression_sql + i.predicate_sql);
+    if (!seen.insert(d.dependent.object).second) continue;
+    if (t) named |= selected_fields(data, *t).contains({row.oid, field.id});
+    if (const ObjectPtr object = data.object(d.dependent.object))
+      named |= selected_fields(data, object).contains({row.oid, field.id});
   }
   return named;
 }

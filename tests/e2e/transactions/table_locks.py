@@ -137,6 +137,23 @@ def changes_at_both_ends_of_a_foreign_key_take_turns(a, b, c):
     same(done(b), "ALTER TABLE")
 
 
+@own_case
+def a_field_is_not_renamed_beside_its_first_use(a, b, c):
+    do(c, "CREATE TYPE pair AS (x int, y int); ALTER TABLE t ADD p pair",
+       "CREATE FUNCTION pair_of(int) RETURNS pair IMMUTABLE LANGUAGE sql AS 'SELECT $1, $1'")
+    for use in ("t ADD CONSTRAINT k CHECK ((p).y > 0)", "u ADD CONSTRAINT k CHECK ((pair_of(n)).y > 0)"):
+        do(a, "BEGIN", f"ALTER TABLE {use}")
+        waits_for(b, a, "ALTER TYPE pair RENAME ATTRIBUTE y TO z")
+        do(a, "COMMIT")
+        same(done(b), "0A000")
+        do(c, f"ALTER TABLE {use[0]} DROP CONSTRAINT k")
+        do(a, "BEGIN", "ALTER TYPE pair RENAME ATTRIBUTE y TO z")
+        waits_for(b, a, f"ALTER TABLE {use}")
+        do(a, "COMMIT")
+        same(done(b), "42703")
+        do(c, "ALTER TYPE pair RENAME ATTRIBUTE z TO y")
+
+
 @case
 def a_waiting_statement_goes_by_the_new_definition(a, b, c):
     for number, level in enumerate(LEVELS):

@@ -1,0 +1,33 @@
+-- A field keeps its name while a stored expression selects it, however that comes by the row.
+\set VERBOSITY sqlstate
+CREATE TYPE pair AS (a int, b int, c int, d int, e int, f int, g int, unused int);
+CREATE TYPE holder AS (pairs pair[]);
+CREATE TYPE other AS (b int);
+CREATE FUNCTION pair_of(int) RETURNS pair IMMUTABLE LANGUAGE sql AS 'SELECT $1, -$1, $1, $1, $1, $1, $1, $1';
+CREATE FUNCTION holder_of(int) RETURNS holder IMMUTABLE LANGUAGE sql AS 'SELECT ROW(ARRAY[pair_of($1)])::holder';
+CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN new; END';
+CREATE TABLE t (i int CHECK ((pair_of(i)).a > 0));
+CREATE UNIQUE INDEX ON t (((pair_of(i)).b));
+CREATE TRIGGER w BEFORE INSERT ON t FOR EACH ROW WHEN ((pair_of(new.i)).c > 0) EXECUTE FUNCTION fire();
+CREATE TABLE parts (i int) PARTITION BY LIST (((pair_of(i)).d));
+CREATE DOMAIN one AS int DEFAULT (pair_of(1)).e;
+CREATE FUNCTION twice(n int DEFAULT (pair_of(2)).f) RETURNS int LANGUAGE sql AS 'SELECT 2 * n';
+CREATE TABLE nested (i int DEFAULT ((holder_of(3)).pairs[1]).g, j one);
+ALTER TYPE pair RENAME ATTRIBUTE a TO a2;
+ALTER TYPE pair RENAME ATTRIBUTE b TO b2;
+ALTER TYPE pair RENAME ATTRIBUTE c TO c2;
+ALTER TYPE pair RENAME ATTRIBUTE d TO d2;
+ALTER TYPE pair RENAME ATTRIBUTE e TO e2;
+ALTER TYPE pair RENAME ATTRIBUTE f TO f2;
+ALTER TYPE pair RENAME ATTRIBUTE g TO g2;
+ALTER TYPE pair RENAME ATTRIBUTE unused TO h;
+ALTER TYPE other RENAME ATTRIBUTE b TO b2;
+INSERT INTO t VALUES (twice());
+INSERT INTO t VALUES (4);
+INSERT INTO nested DEFAULT VALUES RETURNING *;
+SELECT count(*) FROM t, parts;
+DROP TABLE t, parts, nested;
+DROP FUNCTION twice, fire;
+DROP DOMAIN one;
+DROP FUNCTION holder_of, pair_of;
+DROP TYPE holder, pair, other;
