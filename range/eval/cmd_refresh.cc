@@ -18,6 +18,20 @@ namespace quorate::range {
 
 namespace {
 
+// A read, and others of the same columns in its span, with other tests or at other times. A
+// transaction may have thousands, so one walk serves them all. An oldest one has the whole span.
+using Rereads = std::span<const ReadSpan>;
+
+Rereads with_rereads(Rereads reads) {
+  const ReadSpan& first = reads[0];
+  const auto other = std::find_if(reads.begin() + 1, reads.end(), [&](const ReadSpan& read) {
+    const bool inside =
+        !read.tests.empty() && read.from >= first.from && first.span.contains(read.span);
+    return read.columns != first.columns || (!inside && read.span != first.span);
+  });
+  return {reads.begin(), other};
+}
+
 Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
   if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
   if (!e.look_for_intents() || e.planted.refresh_past_intents) return Verdict::kDone;
@@ -36,6 +50,8 @@ Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
 
 // Rows that one request compares for reads with tests, which expect many changes in their spans.
 constexpr size_t kTestedComparesMax = 8192;
+// How often one request compares a row again for another read. A commit's proof can't yield.
+constexpr size_t kRepeatedComparesMax = 32 * kTestedComparesMax;
 
 bool is_relevant(const ReadSpan& read, const std::optional<storage::Version>& version) {
   return version && !version->deleted && !fails_a_test(read.tests, version->value);
@@ -83,16 +99,23 @@ Verdict walk_commits(Evaluation& e, const ReadSpan& read, Timestamp to, Progress
   return Verdict::kDone;
 }
 
-// kYield: `progress.rest` is still to be walked.
-Verdict walk_versions(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& progress,
-                      std::optional<Bytes>* conflict) {
+// kYield: `progress.rest` is still to be walked. `rows`: those of all walks since the last yield.
+Verdict walk_versions(Evaluation& e, Rereads reads, Timestamp from, Timestamp to,
+                      Progress& progress, size_t& rows, std::optional<Bytes>* conflict) {
   storage::RowIteratorOptions options;
   options.span = progress.rest;
   options.ts = to;
   options.with_deleted = true;
   auto it = e.view->rows(options);
-  for (size_t rows = 0; it->valid(); it->next()) {
-    if (it->ts() > read.from && !e.state.recent.wrote(e.txn.id, it->key(), it->ts())) {
+  for (; it->valid(); it->next()) {
+    const bool newer = it->ts() > from && !e.state.recent.wrote(e.txn.id, it->key(), it->ts());
+    for (const ReadSpan& read : newer ? reads : Rereads()) {
+      if (&read != reads.data() && ++progress.rows > kRepeatedComparesMax) {
+        *conflict = Bytes(it->key());
+        return Verdict::kDone;
+      }
+      if (it->ts() <= read.from || !read.span.contains(it->key())) continue;
+      ++rows;
       Result<bool> same = unchanged(e, read, to, it->key());
       if (!same.ok()) return e.fail(same.status());
       if (!*same) {
@@ -112,8 +135,9 @@ Verdict walk_versions(Evaluation& e, const ReadSpan& read, Timestamp to, Progres
   return Verdict::kDone;
 }
 
-Verdict prove_one(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& progress,
-                  std::optional<Bytes>* conflict) {
+Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progress, size_t& rows,
+                   std::optional<Bytes>* conflict) {
+  const ReadSpan& read = *std::ranges::min_element(reads, {}, &ReadSpan::from);
   // Added first: nothing can land at or below `to` while a long walk lets others run.
   if (!e.planted.refresh_unnoted) e.remember_read(read.span, to, read.columns);
   if (read.from >= to || e.planted.skip_refresh) return Verdict::kDone;
@@ -125,24 +149,30 @@ Verdict prove_one(Evaluation& e, const ReadSpan& read, Timestamp to, Progress& p
   if (Verdict v = wait_for_intents(e, read.span, to); v != Verdict::kDone) return v;
   if (runtime::fires(e.context.env().faults, runtime::FaultPoint::kForgetCommits))
     e.state.recent.forget_below(to);
-  if (e.state.recent.covers(read.from)) return walk_commits(e, read, to, progress, conflict);
+  if (e.state.recent.covers(read.from)) {
+    Verdict v = Verdict::kDone;
+    for (size_t i = 0; i < reads.size() && v == Verdict::kDone && !conflict->has_value(); ++i)
+      if (reads[i].from < to) v = walk_commits(e, reads[i], to, progress, conflict);
+    return v;
+  }
   if (!progress.begun) {
     MARK("range: a proof walks over versions");
     progress.begun = true;
     progress.rest = read.span;
   }
-  Verdict v = walk_versions(e, read, to, progress, conflict);
-  if (v == Verdict::kDone) progress.begun = false;
-  return v;
+  return walk_versions(e, reads, read.from, to, progress, rows, conflict);
 }
 
 }  // namespace
 
 Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Timestamp to,
                         Progress& progress, std::optional<Bytes>* conflict) {
-  for (; progress.index < reads.size(); ++progress.index) {
-    Verdict v = prove_one(e, reads[progress.index], to, progress, conflict);
+  for (size_t rows = 0; progress.index < reads.size();) {
+    const Rereads alike = with_rereads(Rereads(reads).subspan(progress.index));
+    const Verdict v = prove_span(e, alike, to, progress, rows, conflict);
     if (v != Verdict::kDone || conflict->has_value()) return v;
+    progress.index += alike.size();
+    progress.begun = false;
   }
   return Verdict::kDone;
 }
