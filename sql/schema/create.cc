@@ -62,6 +62,24 @@ Result<SequenceDescriptor> describe_sequence(const SequenceOptions& o, Oid type)
   return d;
 }
 
+// OWNED BY. A new sequence goes to the owner of the table.
+Status link_sequence(const CatalogData& data, DdlContext& c, const SequenceOptions& o,
+                     SequenceDescriptor* d) {
+  if (!o.owned_by_table) return {};
+  ASSIGN_OR_RETURN(const TablePtr t, require_table(data, c, *o.owned_by_table));
+  if (data.sequence(d->oid) && t->ownership.owner != d->ownership.owner)
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
+                     "sequence must have same owner as table it is linked to");
+  const ColumnDescriptor* column = t->column(std::string_view(o.owned_by_column));
+  if (column == nullptr)
+    return ddl_error(
+        sqlstate::kUndefinedColumn,
+        "column \"" + o.owned_by_column + "\" of relation \"" + t->name + "\" does not exist");
+  d->owner_table = t->oid;
+  d->owner_column = column->id;
+  return {};
+}
+
 }  // namespace
 
 Status own_sequence(CatalogWriter& w, const TableDescriptor& t, const SequenceOptions& options,
@@ -431,16 +449,7 @@ Status create_sequence(CatalogWriter& w, DdlContext& c, const CreateSequence& s)
   ASSIGN_OR_RETURN(SequenceDescriptor d, describe_sequence(s.options, oid::kInt8));
   d.schema = schema->oid;
   d.name = s.name.name;
-  if (s.options.owned_by_table) {
-    ASSIGN_OR_RETURN(TablePtr t, require_table(w.data(), c, *s.options.owned_by_table));
-    const ColumnDescriptor* column = t->column(std::string_view(s.options.owned_by_column));
-    if (column == nullptr)
-      return ddl_error(sqlstate::kUndefinedColumn, "column \"" + s.options.owned_by_column +
-                                                       "\" of relation \"" + t->name +
-                                                       "\" does not exist");
-    d.owner_table = t->oid;
-    d.owner_column = column->id;
-  }
+  RETURN_IF_ERROR(link_sequence(w.data(), c, s.options, &d));
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   return w.restart(d, s.options.restart.value_or(d.start));
 }
@@ -475,16 +484,7 @@ Status alter_sequence(CatalogWriter& w, DdlContext& c, const AlterSequence& s) {
   d.ownership = old->ownership;
   d.owner_table = o.owned_by_none ? 0 : old->owner_table;
   d.owner_column = o.owned_by_none ? 0 : old->owner_column;
-  if (o.owned_by_table) {
-    ASSIGN_OR_RETURN(TablePtr t, require_table(w.data(), c, *o.owned_by_table));
-    const ColumnDescriptor* column = t->column(std::string_view(o.owned_by_column));
-    if (column == nullptr)
-      return ddl_error(
-          sqlstate::kUndefinedColumn,
-          "column \"" + o.owned_by_column + "\" of relation \"" + t->name + "\" does not exist");
-    d.owner_table = t->oid;
-    d.owner_column = column->id;
-  }
+  RETURN_IF_ERROR(link_sequence(w.data(), c, o, &d));
   if (o.restart || o.restart_at_start) return w.restart(d, o.restart.value_or(d.start));
   o.restart = c.sequence_value;  // PostgreSQL's messages call the current value so
   RETURN_IF_ERROR(describe_sequence(o, old->type));

@@ -3,6 +3,7 @@
 #include "sql/catalog/gin.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/key_partners.h"
 
 namespace quorate::sql {
 namespace {
@@ -99,22 +100,17 @@ Status set_index_hint(const SetHint& s, TableDescriptor* t) {
 
 Status check_logged_references(const CatalogSnapshot& catalog, const TableDescriptor& t,
                                bool unlogged) {
-  std::vector<Oid> parents;
-  for (const auto& key : t.foreign_keys) parents.push_back(key.referenced_table);
-  for (Oid oid : unlogged ? t.referenced_by : parents) {
-    const TablePtr other = catalog.table(oid);
-    if (!other || oid == t.oid || other->hints.unlogged == unlogged) continue;
-    const auto& keys = unlogged ? other->foreign_keys : t.foreign_keys;
-    const auto key =
-        std::ranges::find(keys, unlogged ? t.oid : oid, &ForeignKeyDescriptor::referenced_table);
-    if (key == keys.end()) continue;
+  for (const KeyPartner& partner : key_partners(catalog, t)) {
+    const TableDescriptor& other = *partner.table;
+    if (partner.is_child != unlogged || other.oid == t.oid || other.hints.unlogged == unlogged)
+      continue;
     return ddl_error(sqlstate::kInvalidTableDefinition,
                      "could not change table \"" + t.name + "\" to " +
                          (unlogged ? "unlogged because it references logged"
                                    : "logged because it references unlogged") +
-                         " table \"" + other->name + "\"")
+                         " table \"" + other.name + "\"")
         .with_table(catalog.schema(t.schema)->name, t.name)
-        .with_constraint(key->name);
+        .with_constraint(partner.key);
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include "sql/catalog/partition.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
+#include "sql/schema/key_partners.h"
 #include "sql/schema/names.h"
 #include "values/types/user_oid.h"
 
@@ -24,27 +25,19 @@ TableMode mode_of_action(const AlterAction& action) {
 }
 
 // The other ends of the foreign keys that the action is checked against.
-std::vector<Oid> key_partners(const CatalogData& data, const TableDescriptor& t,
-                              const AlterAction& action) {
+std::vector<Oid> checked_partners(const CatalogData& data, const TableDescriptor& t,
+                                  const AlterAction& action) {
   const auto* hint = std::get_if<SetHint>(&action);
+  const bool turns = hint != nullptr && hint->kind == SetHint::Kind::kUnlogged &&
+                     (hint->value != 0) != t.hints.unlogged;
   const auto* retype = std::get_if<SetColumnType>(&action);
-  const bool persistence = hint != nullptr && hint->kind == SetHint::Kind::kUnlogged;
-  const bool logs = persistence && hint->value == 0 && t.hints.unlogged;
-  const bool unlogs = persistence && hint->value != 0 && !t.hints.unlogged;
   const ColumnDescriptor* column = retype ? t.column(std::string_view(retype->column)) : nullptr;
-  const auto retypes = [&](const std::vector<ColumnId>& columns) {
-    return column != nullptr && std::ranges::count(columns, column->id) > 0;
-  };
+  if (!turns && column == nullptr) return {};
   std::vector<Oid> out;
-  for (const ForeignKeyDescriptor& key : t.foreign_keys)
-    if (logs || retypes(key.columns)) out.push_back(key.referenced_table);
-  for (const Oid oid : t.referenced_by) {
-    const TablePtr child = data.table(oid);
-    if (child == nullptr) continue;
-    for (const ForeignKeyDescriptor& key : child->foreign_keys)
-      if (key.referenced_table == t.oid && (unlogs || retypes(key.referenced_columns)))
-        out.push_back(oid);
-  }
+  for (const KeyPartner& partner : key_partners(data, t))
+    if (turns ? partner.is_child != t.hints.unlogged
+              : std::ranges::count(partner.columns, column->id) > 0)
+      out.push_back(partner.table->oid);
   return out;
 }
 
@@ -126,7 +119,7 @@ void LockPlan::add_alter(const AlterTable& s) {
     const TablePtr altered = s.only && table ? without_partitions(table) : table;
     add_tree(altered, mode_of_action(action));
     for (const TablePtr& t : with_partitions(w_.data(), altered))
-      for (const Oid other : key_partners(w_.data(), *t, action))
+      for (const Oid other : checked_partners(w_.data(), *t, action))
         add(other, TableMode::kAccessShare);
   }
   // All writers obey the constraint already. At SERIALIZABLE each of them would fail the scan.

@@ -19,3 +19,12 @@ ALTER SEQUENCE down_n_seq SET UNLOGGED, SET LOGGED;
 ALTER TABLE down SET UNLOGGED;
 SELECT relname, relpersistence FROM pg_class WHERE relname IN ('down', 'down_n_seq') ORDER BY 1;
 DROP TABLE down, up;
+-- A key also refers to the partitions of its parent.
+CREATE TABLE up (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE up1 PARTITION OF up DEFAULT;
+CREATE TABLE down (id int REFERENCES up);
+ALTER TABLE up1 SET UNLOGGED;
+ALTER TABLE down SET UNLOGGED;
+ALTER TABLE up1 SET UNLOGGED;
+ALTER TABLE down SET LOGGED;
+DROP TABLE down, up;
