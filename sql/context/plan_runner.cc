@@ -418,7 +418,17 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
   ExecContext exec;
   fill_exec(&exec, {});
   const PlanContext tables = s_.preparer.plan_context();
-  co_return co_await s_.transaction.deferred.run(std::move(constraints), &tables, &exec);
+  DeferredChecks& deferred = s_.transaction.deferred;
+  const DeferredChecks::Mark before = deferred.mark();
+  for (;;) {
+    std::vector<Oid> named = constraints;
+    const Status done = co_await deferred.run(std::move(named), &tables, &exec);
+    // A child has left while its check waited for it.
+    if (!std::exchange(exec.run_again, false) || !exec.txn->can_retry_statement(Status()))
+      co_return done;
+    exec.txn->retry_statement();
+    deferred.rollback_to(before);
+  }
 }
 
 Task<Status> PlanRunner::run_deferred_triggers(const std::vector<Oid>* constraints) {

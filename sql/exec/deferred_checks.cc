@@ -230,8 +230,9 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
       CO_ASSIGN_OR_RETURN(sought.emplace_back(),
                           deferred_values(checks_[i].key, order, down.parent_columns));
     }
+    std::vector<KeyValues> copy = sought;
     CO_ASSIGN_OR_RETURN(const std::vector<PrimaryKeys> children,
-                        co_await referring_rows(context, search, &sought, 1));
+                        co_await referring_rows(context, search, std::move(copy), 1));
     size_t first = 0;
     while (first < children.size() && children[first].empty()) ++first;
     rest = rest.subspan(first);
@@ -239,6 +240,8 @@ runtime::Task<Status> DeferredChecks::run_group(const std::vector<size_t>* group
     failure->check = rest[0];
     const Check& check = checks_[rest[0]];
     if (check.side == Side::kParent) {
+      CO_RETURN_IF_ERROR(
+          co_await wait_for_child(context, search, &sought[first], children[first].front()));
       failure->error = still_referenced(*parent, down, sought[first], context->eval->io);
     } else {
       CO_ASSIGN_OR_RETURN(const KeyValues values,

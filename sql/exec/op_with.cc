@@ -89,7 +89,6 @@ class WritingWith : public Operator {
     for (RowWriter* writer : context_.with->unfinished) {
       // Foreign keys see what all parts, and the actions of earlier ones, have written.
       const NewestRows newest(context_.txn);
-      writer->forget_rows();
       CO_RETURN_IF_ERROR(co_await writer->finish());
     }
     co_return Status();

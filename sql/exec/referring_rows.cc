@@ -1,5 +1,7 @@
 #include "sql/exec/referring_rows.h"
 
+#include <absl/container/btree_set.h>
+
 #include <numeric>
 
 #include "base/work_meter.h"
@@ -10,25 +12,24 @@
 #include "values/types/value_encoding.h"
 
 namespace quorate::sql {
-namespace {
 
 using runtime::Task;
 
 // The keys of a scan go with its proof to each range.
 constexpr size_t kKeysPerScan = 256, kKeyBytesPerScan = 16u << 10;
-constexpr size_t kFoundBytesMax = 4u << 20;  // unless all belong to the first key
+constexpr size_t kFoundBytesMax = 4u << 20;
 
-// The keys that a scan looks for, and what it has found.
+// The keys that a scan looks for, and the rows that refer to each.
 class SoughtKeys {
  public:
-  SoughtKeys(const ChildStep& step, std::span<const KeyValues> keys, size_t enough)
-      : step_(step), enough_(enough) {
+  SoughtKeys(const ChildStep& step, std::vector<KeyValues> keys, const IoContext& io)
+      : step_(step), io_(io), keys_(std::move(keys)) {
     size_t count = 0;
-    for (size_t bytes = 0; count < std::min(keys.size(), keys_per_search(step)); ++count) {
-      for (const Datum& d : keys[count]) bytes += sizeof d + d.heap_bytes();
+    for (size_t bytes = 0; count < std::min(keys_.size(), keys_per_search(step)); ++count) {
+      for (const Datum& d : keys_[count]) bytes += sizeof d + d.heap_bytes();
       if (count > 0 && bytes > kKeyBytesPerScan) break;
     }
-    keys_ = keys.first(count);
+    keys_.resize(count);
     found_.resize(count);
     sorted_.resize(count);
     std::iota(sorted_.begin(), sorted_.end(), 0);
@@ -52,30 +53,30 @@ class SoughtKeys {
     return tests;
   }
 
-  void offer(BytesView primary, std::span<const Datum> row, const IoContext& io) {
-    if (keys_.size() == 1) {
-      if (refers(step_, row, keys_[0], io)) add(0, primary);
-      return;
-    }
-    offered_.clear();
-    for (const uint32_t c : step_.columns) {
-      if (row[c].is_null()) return;
-      offered_.push_back(row[c]);
-    }
-    auto at = std::ranges::partition_point(sorted_,
-                                           [&](size_t i) { return order(keys_[i], offered_) < 0; });
-    for (; at != sorted_.end() && order(keys_[*at], offered_) == 0; ++at) add(*at, primary);
+  void add(BytesView primary, std::span<const Datum> row) {
+    for (const size_t key : keys_of(row))
+      if (is_open(key) && found_[key].emplace(primary).second) bytes_ += bytes_of(primary);
+  }
+  void remove(BytesView primary, std::span<const Datum> row) {
+    for (const size_t key : keys_of(row))
+      if (is_open(key) && found_[key].erase(Bytes(primary)) > 0) bytes_ -= bytes_of(primary);
+  }
+  // Gives up the last keys, but never the first.
+  void shrink_to(size_t bytes) {
+    for (; (bytes_ > bytes || bytes == 0) && found_.size() > 1; found_.pop_back())
+      for (const Bytes& primary : found_.back()) bytes_ -= bytes_of(primary);
   }
 
-  bool first_has_enough() const { return found_[0].size() >= enough_; }
-  // `whole`: all rows were offered.
-  std::vector<PrimaryKeys> take(bool whole) {
-    if (!whole) found_.resize(1);
-    return std::move(found_);
+  size_t rows_of_next() const { return found_[next_].size(); }
+  PrimaryKeys take_next() {
+    const absl::btree_set<Bytes> rows = std::move(found_[next_++]);
+    return {rows.begin(), rows.end()};
   }
+  bool done() const { return next_ == found_.size(); }
 
  private:
   static size_t bytes_of(BytesView primary) { return sizeof(Bytes) + primary.size(); }
+  bool is_open(size_t key) const { return key >= next_ && key < found_.size(); }
 
   int order(const KeyValues& a, const KeyValues& b) const {
     for (size_t i = 0; i < a.size(); ++i) {
@@ -86,23 +87,30 @@ class SoughtKeys {
     return 0;
   }
 
-  // The last keys give way when memory is short.
-  void add(size_t key, BytesView primary) {
-    if (key >= found_.size() || found_[key].size() >= enough_) return;
-    found_[key].emplace_back(primary);
-    found_bytes_ += bytes_of(primary);
-    for (; found_bytes_ > kFoundBytesMax && found_.size() > 1; found_.pop_back())
-      for (const Bytes& dropped : found_.back()) found_bytes_ -= bytes_of(dropped);
+  std::span<const size_t> keys_of(std::span<const Datum> row) {
+    if (keys_.size() == 1) return std::span(sorted_).first(refers(step_, row, keys_[0], io_));
+    of_row_.clear();
+    for (const uint32_t c : step_.columns) {
+      if (row[c].is_null()) return {};
+      of_row_.push_back(row[c]);
+    }
+    const auto first = std::ranges::partition_point(
+        sorted_, [&](size_t key) { return order(keys_[key], of_row_) < 0; });
+    auto end = first;
+    while (end != sorted_.end() && order(keys_[*end], of_row_) == 0) ++end;
+    return {first, end};
   }
 
   const ChildStep& step_;
-  const size_t enough_;
-  std::span<const KeyValues> keys_;
-  std::vector<size_t> sorted_;      // positions in keys_
-  std::vector<PrimaryKeys> found_;  // of the first ones in keys_
-  size_t found_bytes_ = 0;
-  KeyValues offered_;
+  const IoContext& io_;
+  std::vector<KeyValues> keys_;
+  std::vector<size_t> sorted_;                 // positions in keys_
+  std::vector<absl::btree_set<Bytes>> found_;  // of the first ones in keys_
+  size_t next_ = 0, bytes_ = 0;
+  KeyValues of_row_;
 };
+
+namespace {
 
 txn::ScanOptions child_scan(const ChildStep& step, KeySpan span) {
   txn::ScanOptions options;
@@ -143,14 +151,35 @@ Task<Status> search_index(ExecContext* context, const ChildStep* step, const Key
   co_return Status();
 }
 
+// Ends early, and serves no other key, once the first one has `enough`.
+Task<Status> search_table(ExecContext* context, const ChildStep* step, SoughtKeys* sought,
+                          size_t enough, size_t bytes_max) {
+  std::vector<range::ColumnTest> tests;
+  if (has_fine_locks(*context)) tests = sought->tests();
+  std::vector<Datum> row(step->codec->row_width());
+  KeySpan rest = whole_index(*step->child, 0);
+  while (!rest.empty() && sought->rows_of_next() < enough) {
+    CO_RETURN_IF_ERROR(context->cancel.status());
+    txn::ScanOptions options = child_scan(*step, rest);
+    options.tests = &tests;
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows,
+                        co_await context->txn->scan(std::move(options), &rest));
+    for (size_t i = 0; i < rows.size(); ++i) {
+      CO_RETURN_IF_ERROR(
+          step->codec->decode_primary(rows.key(i), rows.value(i), step->columns, row));
+      sought->add(rows.key(i), row);
+    }
+    sought->shrink_to(bytes_max);
+  }
+  if (!rest.empty()) sought->shrink_to(0);
+  co_return Status();
+}
+
 // At READ COMMITTED each parent has a snapshot of its own. Its lock keeps new children out, but those
 // that were found may have left since, or moved to another key (safety: changed-row).
-Task<Status> confirm_found(ExecContext* context, const PendingChild* parent) {
-  if (parent->found->empty() || context->txn->isolation() != txn::Isolation::kReadCommitted)
-    co_return Status();
+Task<Status> confirm_found(ExecContext* context, const PendingChild* parent, PrimaryKeys keys) {
   const ChildStep& step = *parent->step;
   const txn::ReadOptions options;
-  PrimaryKeys keys = *parent->found;
   CO_ASSIGN_OR_RETURN(const range::RowSet rows,
                       co_await context->txn->get(std::move(keys), options));
   std::vector<Datum> row(step.codec->row_width());
@@ -170,51 +199,62 @@ size_t keys_per_search(const ChildStep& step) {
 }
 
 Task<Result<std::vector<PrimaryKeys>>> referring_rows(ExecContext* context, const ChildStep* step,
-                                                      const std::vector<KeyValues>* keys,
-                                                      size_t enough) {
+                                                      std::vector<KeyValues> keys, size_t enough) {
+  std::vector<PrimaryKeys> found;
   if (step->index) {
-    std::vector<PrimaryKeys> found(1);
-    CO_RETURN_IF_ERROR(co_await search_index(context, step, &keys->front(), enough, &found[0]));
+    CO_RETURN_IF_ERROR(
+        co_await search_index(context, step, &keys.front(), enough, &found.emplace_back()));
     co_return std::move(found);
   }
-  SoughtKeys sought(*step, *keys, enough);
-  std::vector<range::ColumnTest> tests;
-  if (has_fine_locks(*context)) tests = sought.tests();
-  std::vector<Datum> row(step->codec->row_width());
-  KeySpan rest = whole_index(*step->child, 0);
-  while (!rest.empty() && !sought.first_has_enough()) {
-    CO_RETURN_IF_ERROR(context->cancel.status());
-    txn::ScanOptions options = child_scan(*step, rest);
-    options.tests = &tests;
-    CO_ASSIGN_OR_RETURN(const range::RowSet rows,
-                        co_await context->txn->scan(std::move(options), &rest));
-    for (size_t i = 0; i < rows.size(); ++i) {
-      CO_RETURN_IF_ERROR(
-          step->codec->decode_primary(rows.key(i), rows.value(i), step->columns, row));
-      sought.offer(rows.key(i), row, context->eval->io);
-    }
-  }
-  co_return sought.take(rest.empty());
+  SoughtKeys sought(*step, std::move(keys), context->eval->io);
+  CO_RETURN_IF_ERROR(co_await search_table(context, step, &sought, enough, kFoundBytesMax));
+  while (!sought.done()) found.push_back(sought.take_next());
+  co_return std::move(found);
 }
 
-Task<Result<PrimaryKeys>> children_of(ExecContext* context, PendingChild* parent,
-                                      std::span<PendingChild> later) {
-  if (parent->found) {
-    CO_RETURN_IF_ERROR(co_await confirm_found(context, parent));
-    co_return std::move(*parent->found);
+ChildSearch::ChildSearch(ExecContext* context) : context_(context) {}
+ChildSearch::~ChildSearch() = default;
+
+Task<Result<PrimaryKeys>> ChildSearch::children_of(const PendingChild* parent,
+                                                   std::span<const PendingChild> later) {
+  const ChildStep* const step = parent->step;
+  const size_t enough = parent->writes() ? SIZE_MAX : 1;
+  PrimaryKeys found;
+  if (step->index) {
+    CO_RETURN_IF_ERROR(co_await search_index(context_, step, &parent->values, enough, &found));
+    co_return std::move(found);
   }
-  std::vector<PendingChild*> served(1, parent);
-  std::vector<KeyValues> keys(1, parent->values);
-  for (size_t i = 0; i < later.size() && keys.size() < keys_per_search(*parent->step); ++i) {
-    count_work(kByteWork);
-    if (later[i].step != parent->step) continue;
-    served.push_back(&later[i]);
-    keys.push_back(later[i].values);
+  auto& of_child = scans_[step->child->oid];
+  const bool scanned = of_child.contains(step);
+  if (!scanned) {
+    std::vector<KeyValues> keys(1, parent->values);
+    for (size_t i = 0; i < later.size() && keys.size() < keys_per_search(*step); ++i) {
+      count_work(kByteWork);
+      if (later[i].step == step) keys.push_back(later[i].values);
+    }
+    auto sought = std::make_unique<SoughtKeys>(*step, std::move(keys), context_->eval->io);
+    // The more scans are kept, the less each may hold.
+    const size_t bytes_max = kFoundBytesMax / ++scans_kept_;
+    CO_RETURN_IF_ERROR(co_await search_table(context_, step, sought.get(), enough, bytes_max));
+    of_child[step] = std::move(sought);
   }
-  CO_ASSIGN_OR_RETURN(std::vector<PrimaryKeys> found,
-                      co_await referring_rows(context, parent->step, &keys, SIZE_MAX));
-  for (size_t i = 1; i < found.size(); ++i) served[i]->found = std::move(found[i]);
-  co_return std::move(found[0]);
+  found = of_child[step]->take_next();
+  if (of_child[step]->done()) scans_kept_ -= of_child.erase(step);
+  if (scanned && !found.empty() && context_->txn->isolation() == txn::Isolation::kReadCommitted) {
+    PrimaryKeys keys = found;
+    CO_RETURN_IF_ERROR(co_await confirm_found(context_, parent, std::move(keys)));
+  }
+  co_return std::move(found);
+}
+
+void ChildSearch::note_removed(Oid table, BytesView primary, std::span<const Datum> row) {
+  if (const auto at = scans_.find(table); at != scans_.end())
+    for (const auto& [step, sought] : at->second) sought->remove(primary, row);
+}
+
+void ChildSearch::note_written(Oid table, BytesView primary, std::span<const Datum> row) {
+  if (const auto at = scans_.find(table); at != scans_.end())
+    for (const auto& [step, sought] : at->second) sought->add(primary, row);
 }
 
 }  // namespace quorate::sql

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sql/catalog/privileges.h"
-#include "sql/exec/foreign_keys.h"
 #include "sql/exec/row_writer.h"
 #include "sql/plan/partition_tree.h"
 #include "values/types/text_io.h"
@@ -41,14 +40,6 @@ Status no_partition(const PartitionLevel& level, std::span<const Datum> row, Exe
       .with_table(schema != nullptr ? schema->name : "", table.name);
 }
 
-// Leaves the hidden row id of `out` as it is.
-void copy_by_name(const TableDescriptor& from, std::span<const Datum> row,
-                  const TableDescriptor& to, std::span<Datum> out) {
-  for (size_t i = 0; i < from.columns.size(); ++i)
-    if (const ColumnDescriptor* c = to.column(std::string_view(from.columns[i].name)))
-      out[static_cast<size_t>(c - to.columns.data())] = row[i].own();
-}
-
 Status check_movable(const TableWrite& leaf, const PartitionTree& tree) {
   const TableDescriptor& top = *tree.top();
   for (const ChildStep& step : leaf.children) {
@@ -73,7 +64,7 @@ RowWriter* RowWriter::writer_for(const TableWrite* write) {
   auto& writer = all.others_[write];
   if (writer == nullptr) {
     writer.reset(new RowWriter(*write, context_, &all));
-    if (write->bound) all.partition_writers_.push_back(writer.get());
+    all.writers_.push_back(writer.get());
   }
   return writer.get();
 }
@@ -149,7 +140,7 @@ runtime::Task<Status> RowWriter::update_routed(std::span<const Datum> old,
   NewRow stored;
   stored.values = leaf.to_leaf(updated->values);
   stored.may_move = updated->may_move;
-  CO_RETURN_IF_ERROR(co_await writer->update_image(before, version, &stored, nullptr));
+  CO_RETURN_IF_ERROR(co_await writer->update_row(before, version, &stored));
   skipped_ = writer->skipped_;
   if (skipped_) co_return Status();
   updated->values = leaf.from_leaf(stored.values);
@@ -163,7 +154,7 @@ runtime::Task<Status> RowWriter::remove_routed(std::span<const Datum> old,
                                                std::optional<Timestamp> version) {
   RowWriter* const writer = holder_of(old);
   const std::vector<Datum> before = writer->leaf_->to_leaf(old);
-  CO_RETURN_IF_ERROR(co_await writer->remove_image(before, version, nullptr));
+  CO_RETURN_IF_ERROR(co_await writer->remove_row(before, version));
   skipped_ = writer->skipped_;
   co_return Status();
 }
@@ -171,8 +162,7 @@ runtime::Task<Status> RowWriter::remove_routed(std::span<const Datum> old,
 // The leaves see a DELETE and an INSERT. The partitioned table, with its transition tables and the
 // foreign keys that reference it, sees an UPDATE.
 runtime::Task<Status> RowWriter::move_row(std::span<const Datum> old,
-                                          std::optional<Timestamp> version, NewRow* updated,
-                                          const Bytes* origin) {
+                                          std::optional<Timestamp> version, NewRow* updated) {
   if (!updated->may_move)
     co_return invalid_argument("invalid ON UPDATE specification", sqlstate::kFeatureNotSupported)
         .with_detail(
@@ -180,7 +170,7 @@ runtime::Task<Status> RowWriter::move_row(std::span<const Datum> old,
   if (router_ == nullptr) co_return check_bound(updated->values);
   CO_RETURN_IF_ERROR(check_movable(write_, *router_->write_.partitions));
   router_->moving_ = true;
-  const Status moved = co_await reinsert(old, version, updated, origin);
+  const Status moved = co_await reinsert(old, version, updated);
   router_->moving_ = false;
   if (!moved.ok() || skipped_ || !triggers_) co_return moved;
   co_return router_->triggers_->after(TriggerEvent::kUpdate, leaf_->from_leaf(old),
@@ -188,9 +178,8 @@ runtime::Task<Status> RowWriter::move_row(std::span<const Datum> old,
 }
 
 runtime::Task<Status> RowWriter::reinsert(std::span<const Datum> old,
-                                          std::optional<Timestamp> version, NewRow* updated,
-                                          const Bytes* origin) {
-  CO_RETURN_IF_ERROR(co_await remove_image(old, version, origin));
+                                          std::optional<Timestamp> version, NewRow* updated) {
+  CO_RETURN_IF_ERROR(co_await remove_row(old, version));
   if (skipped_) co_return Status();
   std::vector<NewRow> rows(1);
   NewRow& row = rows[0];
@@ -199,56 +188,11 @@ runtime::Task<Status> RowWriter::reinsert(std::span<const Datum> old,
   skipped_ = router_->skipped_;
   if (skipped_) co_return note_children(old, nullptr);
   CO_RETURN_IF_ERROR(co_await router_->probe(&rows));
-  CO_RETURN_IF_ERROR(write_.remembers_rows ? insert_moved(old, row, origin) : router_->insert(row));
+  CO_RETURN_IF_ERROR(router_->insert(row));
   row.values.back() = Datum::null();
   updated->values = leaf_->to_leaf(row.values);
   updated->entries = std::move(row.entries);
   co_return note_children(old, &updated->values);
-}
-
-// An action of this statement may still be due for the row. So what it referred to before is not
-// checked again, and its image says where it is now.
-Status RowWriter::insert_moved(std::span<const Datum> old, const NewRow& row, const Bytes* origin) {
-  RowWriter* const to = router_->holder_of(row.values);
-  const size_t inherited = router_->write_.table->foreign_keys.size();
-  const bool same_keys =
-      write_.parents.size() == inherited && to->write_.parents.size() == inherited;
-  std::vector<ParentKeys> trusted;
-  for (const ParentStep& step : write_.parents) {
-    std::vector<Datum> values;
-    for (uint32_t c : step.columns) values.push_back(old[c]);
-    if (!same_keys || is_deferred(step.deferral) || std::ranges::any_of(values, &Datum::is_null))
-      continue;
-    ParentKeys parent;
-    RETURN_IF_ERROR(parent_keys(step, values, context_.eval->io, &parent));
-    if (to->known_parents_.insert(parent).second) trusted.push_back(std::move(parent));
-  }
-  RETURN_IF_ERROR(router_->insert(row));
-  for (const ParentKeys& parent : trusted) to->known_parents_.erase(parent);
-  if (triggers_) return {};  // reads see the newest rows
-
-  IndexEntry first;
-  RETURN_IF_ERROR(make_primary(old, true, &first));
-  const Bytes& key = origin != nullptr ? *origin : first.key;
-  Image& there = to->images_[key] = {to->leaf_->to_leaf(row.values), false, nullptr};
-  for (Datum& d : there.row) d = d.own();
-  Image& here = images_[key] = {std::vector<Datum>(old.size()), false, to};
-  copy_by_name(*to->write_.table, there.row, *write_.table, here.row);
-  return {};
-}
-
-runtime::Task<Status> RowWriter::follow_moved(const Bytes* origin, NewRow* updated) {
-  Image& image = images_.at(*origin);
-  RowWriter* const to = image.moved_to;
-  const std::vector<Datum> old = to->images_.at(*origin).row;
-  image.removed = updated == nullptr;
-  if (image.removed) co_return co_await to->remove_image(old, std::nullopt, origin);
-  NewRow row;
-  row.values = old;
-  copy_by_name(*write_.table, updated->values, *to->write_.table, row.values);
-  CO_RETURN_IF_ERROR(co_await to->update_image(old, std::nullopt, &row, origin));
-  copy_by_name(*to->write_.table, row.values, *write_.table, image.row);
-  co_return Status();
 }
 
 Status RowWriter::begin_action(TriggerEvent event, const std::vector<uint32_t>& assigned) {
@@ -258,20 +202,6 @@ Status RowWriter::begin_action(TriggerEvent event, const std::vector<uint32_t>& 
   for (uint32_t c = 0; c < leaf_->columns.size(); ++c)
     if (std::ranges::count(assigned, leaf_->columns[c]) > 0) above.push_back(c);
   return router_->triggers_->begin(static_cast<uint8_t>(event), above);
-}
-
-// The actions of one partition's foreign keys may move rows into another.
-runtime::Task<Status> RowWriter::finish_partitions() {
-  for (bool again = true; again;) {
-    again = false;
-    for (size_t i = 0; i < partition_writers_.size(); ++i) {
-      RowWriter* const writer = partition_writers_[i];
-      if (!writer->has_pending_checks()) continue;
-      again = true;
-      CO_RETURN_IF_ERROR(co_await writer->finish());
-    }
-  }
-  co_return Status();
 }
 
 }  // namespace quorate::sql

@@ -3,13 +3,11 @@
 #include <absl/container/inlined_vector.h>
 
 #include "base/memory.h"
-#include "base/stack.h"
 #include "range/keys.h"
 #include "sql/catalog/key_limit.h"
 #include "sql/catalog/privileges.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/deferred_checks.h"
-#include "sql/exec/foreign_keys.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_locks.h"
 #include "sql/plan/partition_tree.h"
@@ -232,7 +230,7 @@ Status RowWriter::insert(const NewRow& row) {
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}));
   if (triggers_) RETURN_IF_ERROR(after_row(TriggerEvent::kInsert, {}, row.values));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
-  return note_parents(row.values, {});
+  return note_references({}, {row.entries[0].key, row.values});
 }
 
 Status RowWriter::load(const NewRow& row) {
@@ -243,7 +241,7 @@ Status RowWriter::load(const NewRow& row) {
   }
   RETURN_IF_ERROR(write_gin({}, {row.entries[0].key, row.values}, nullptr, true));
   RETURN_IF_ERROR(note_deferrable_keys(row.values, {}));
-  return note_parents(row.values, {});
+  return note_references({}, {row.entries[0].key, row.values});
 }
 
 Status RowWriter::taken_error() const {
@@ -268,16 +266,9 @@ runtime::Task<Status> RowWriter::relieve() {
   Status s = co_await context_.txn->relieve();
   if (s.code() == StatusCode::kAlreadyExists) co_return taken_error();
   size_t pending = parents_.size();
-  for (const RowWriter* writer : partition_writers_) pending += writer->parents_.size();
+  for (const RowWriter* writer : writers_) pending += writer->parents_.size();
   if (!s.ok() || pending < kParentsMax || !may_load()) co_return s;
-  for (RowWriter* writer : partition_writers_) {
-    CO_RETURN_IF_ERROR(co_await writer->check_parents());
-    writer->parents_.clear();
-    writer->known_parents_.clear();
-  }
-  s = co_await check_parents();
-  parents_.clear();
-  known_parents_.clear();
+  for (size_t i = 0; s.ok() && i <= writers_.size(); ++i) s = co_await writer_at(i).check_parents();
   co_return s;
 }
 
@@ -337,10 +328,8 @@ static runtime::Task<Status> lock_exclusively(ExecContext* context, Bytes key) {
   co_return locked.status();
 }
 
-runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
-                                              std::optional<Timestamp> version, NewRow* updated,
-                                              const Bytes* origin) {
-  if (has_moved(origin)) co_return co_await follow_moved(origin, updated);
+runtime::Task<Status> RowWriter::update_row(std::span<const Datum> old,
+                                            std::optional<Timestamp> version, NewRow* updated) {
   if (triggers_) CO_RETURN_IF_ERROR(before_row(TriggerEvent::kUpdate, old, updated->values));
   if (skipped_) co_return Status();
   CO_RETURN_IF_ERROR(write_.expressions.generate(updated->values, context_.eval));
@@ -350,7 +339,7 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
       IndexEntry primary;
       CO_RETURN_IF_ERROR(make_primary(old, true, &primary));
       CO_RETURN_IF_ERROR(co_await lock_exclusively(&context_, std::move(primary.key)));
-      co_return co_await move_row(old, version, updated, origin);
+      co_return co_await move_row(old, version, updated);
     }
   }
   range::ColumnSet changed = 0;
@@ -418,20 +407,14 @@ runtime::Task<Status> RowWriter::update_image(std::span<const Datum> old,
   }
   CO_RETURN_IF_ERROR(
       write_gin({before[0].key, old}, {updated->entries[0].key, updated->values}, &differs));
-  if (write_.remembers_rows && !triggers_) {
-    Image& image = images_[origin != nullptr ? *origin : before[0].key];
-    image.row.clear();
-    for (const Datum& d : updated->values) image.row.push_back(d.own());
-  }
   CO_RETURN_IF_ERROR(note_deferrable_keys(updated->values, old));
-  CO_RETURN_IF_ERROR(note_parents(updated->values, old));
+  CO_RETURN_IF_ERROR(
+      note_references({before[0].key, old}, {updated->entries[0].key, updated->values}));
   co_return note_children(old, &updated->values);
 }
 
-runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
-                                              std::optional<Timestamp> version,
-                                              const Bytes* origin) {
-  if (has_moved(origin)) co_return co_await follow_moved(origin, nullptr);
+runtime::Task<Status> RowWriter::remove_row(std::span<const Datum> old,
+                                            std::optional<Timestamp> version) {
   if (triggers_) {
     CO_RETURN_IF_ERROR(before_row(TriggerEvent::kDelete, old, {}));
     if (skipped_) co_return Status();
@@ -449,8 +432,7 @@ runtime::Task<Status> RowWriter::remove_image(std::span<const Datum> old,
   }
   if (moving()) CO_RETURN_IF_ERROR(mark_move(context_, entries[0].key, RowMove::kOtherPartition));
   CO_RETURN_IF_ERROR(write_gin({entries[0].key, old}, {}));
-  if (write_.remembers_rows && !triggers_)
-    images_[origin != nullptr ? *origin : entries[0].key].removed = true;
+  CO_RETURN_IF_ERROR(note_references({entries[0].key, old}, {}));
   co_return moving() ? Status() : note_children(old, nullptr);
 }
 
@@ -493,292 +475,20 @@ runtime::Task<Status> RowWriter::check_deferrable_keys() {
   co_return Status();
 }
 
-// MATCH FULL, for a row with a null in the key.
-Status RowWriter::note_nulls(const ParentStep& step, std::span<const Datum> row) {
-  Status whole = check_match_full(*write_.table, write_.schema, step.name, step.columns, row);
-  if (whole.ok() || !is_deferred(step.deferral)) return whole;
-  IndexEntry primary;
-  RETURN_IF_ERROR(make_primary(row, true, &primary));
-  return context_.deferred->add_key(step.deferral, DeferredChecks::Side::kNulls, write_.table->oid,
-                                    std::move(primary.key));
-}
-
-// A check with an `error` of its own is never deferred.
-Status RowWriter::note_parent(const ParentStep& step, std::span<const Datum> row, Status error) {
-  if (error.ok() && is_deferred(step.deferral))
-    return context_.deferred->add(step.deferral, DeferredChecks::Side::kChild, *write_.table, row);
-  PendingParent pending{&step, {}, {}, std::move(error)};
-  for (uint32_t c : step.columns) pending.values.push_back(row[c].own());
-  RETURN_IF_ERROR(parent_keys(step, pending.values, context_.eval->io, &pending.keys));
-  if (known_parents_.insert(pending.keys).second) parents_.push_back(std::move(pending));
-  return {};
-}
-
-// `old`: empty for a row that is new.
-Status RowWriter::note_parents(std::span<const Datum> row, std::span<const Datum> old) {
-  for (const ParentStep& step : write_.parents) {
-    bool null = false, changed = old.empty();
-    for (uint32_t c : step.columns) {
-      null |= row[c].is_null();
-      changed = changed || !same(c, row[c], old[c]);
-    }
-    if (null && step.match_full) RETURN_IF_ERROR(note_nulls(step, row));
-    if (!null && changed) RETURN_IF_ERROR(note_parent(step, row));
-  }
-  return Status();
-}
-
-Status RowWriter::note_children(std::span<const Datum> old, const std::vector<Datum>* row) {
-  for (const ChildStep& step : write_.children) {
-    // For a key to the partition itself, a row that moves away is deleted.
-    const std::vector<Datum>* const updated = moving() && step.ancestor == 0 ? nullptr : row;
-    bool null = false, changed = updated == nullptr;
-    for (uint32_t c : step.parent_columns) {
-      null |= old[c].is_null();
-      changed = changed || !same(c, old[c], (*updated)[c]);
-    }
-    if (null || !changed) continue;
-    // RESTRICT and the actions that write are never deferred.
-    const ForeignKeyAction action = updated == nullptr ? step.on_delete : step.on_update;
-    const auto stays_equal = [&](uint32_t c) {
-      return !(*updated)[c].is_null() &&
-             equal(write_.table->columns[c].type.oid, old[c], (*updated)[c]);
-    };
-    if (action == ForeignKeyAction::kNoAction && updated != nullptr && !moving() &&
-        std::ranges::all_of(step.parent_columns, stays_equal))
-      continue;
-    if (action == ForeignKeyAction::kNoAction && is_deferred(step.deferral)) {
-      RETURN_IF_ERROR(
-          context_.deferred->add(step.deferral, DeferredChecks::Side::kParent, *write_.table, old));
-      continue;
-    }
-    PendingChild pending{&step, {}, {}, updated == nullptr};
-    for (uint32_t c : step.parent_columns) {
-      pending.values.push_back(old[c].own());
-      if (updated != nullptr) pending.updated.push_back((*updated)[c].own());
-    }
-    children_.push_back(std::move(pending));
-  }
-  return Status();
-}
-
-runtime::Task<Status> RowWriter::check_parents() {
-  const NewestRows newest = see_newest();
-  const auto written = [&](const Bytes& key) { return written_here(key); };
-  // In the order of the constraints, so that the error is always the same one.
-  for (const ParentStep& step : write_.parents) {
-    std::vector<const PendingParent*> group;
-    std::vector<Bytes> keys;
-    for (const PendingParent& p : parents_) {
-      if (p.step != &step || std::ranges::any_of(p.keys, written)) continue;
-      group.push_back(&p);
-      keys.insert(keys.end(), p.keys.begin(), p.keys.end());
-    }
-    if (group.empty()) continue;
-    CO_ASSIGN_OR_RETURN(const std::vector<Bytes> found,
-                        co_await find_parents(&context_, &step, std::move(keys)));
-    const auto stays = [&](const Bytes& key) {
-      return std::ranges::binary_search(found, key) && !top().removed_.contains(key);
-    };
-    for (const PendingParent* p : group) {
-      if (std::ranges::any_of(p->keys, stays)) continue;
-      if (!p->error.ok()) co_return p->error;
-      co_return parent_missing(*write_.table, write_.schema, step, p->values, context_.eval->io);
-    }
-  }
-  co_return Status();
-}
-
-RowWriter* RowWriter::writer_of(const ChildStep& step) {
-  if (step.through != nullptr)
-    return writer_for(step.through)
-        ->leaf_writer(step.through->partitions->leaf_of(step.child->oid));
-  if (step.child->oid == top().write_.table->oid) return &top();
-  return step.write != nullptr ? writer_for(step.write) : nullptr;
-}
-
-// The entries that a parent with these values has in the unique indexes on just the key's columns.
-static std::vector<Bytes> parent_entries(const TableWrite& write, const ChildStep& step,
-                                         const std::vector<Datum>& values) {
-  std::vector<Bytes> out;
-  for (size_t i = 0; i < write.table->indexes.size(); ++i) {
-    const IndexDescriptor& index = write.table->indexes[i];
-    if (!index.unique || index.partial() || index.columns.size() != values.size()) continue;
-    std::vector<Datum> ordered;
-    for (const IndexColumn& c : index.columns) {
-      const auto at =
-          std::ranges::find(step.parent_columns, column_position(*write.table, c.column));
-      if (at != step.parent_columns.end())
-        ordered.push_back(values[at - step.parent_columns.begin()]);
-    }
-    if (Bytes key;
-        ordered.size() == values.size() && write.codec->encode_search(i, ordered, &key).ok())
-      out.push_back(std::move(key));
-  }
-  return out;
-}
-
-runtime::Task<Status> RowWriter::check_child(size_t at) {
-  if (stack_room() < kStackMarginBytes) co_return too_deep();  // a cascade through many tables
-  PendingChild pending = std::move(children_[at]);
-  const NewestRows newest = see_newest();
-  // Whoever held the parent's lock before may have added children.
-  const NewSnapshot snapshot(context_.txn);
-  const ChildStep& step = *pending.step;
-  const ForeignKeyAction action = pending.deleted ? step.on_delete : step.on_update;
-  // NO ACTION is content if the statement has given the key to another row.
-  if (action == ForeignKeyAction::kNoAction && !top().written_.empty())
-    for (const Bytes& entry : parent_entries(write_, step, pending.values))
-      if (top().written_.contains(entry)) co_return Status();
-  // A routine may give a later parent new children.
-  const std::span<PendingChild> later =
-      std::span(children_).subspan(triggers_ ? children_.size() : at + 1);
-  CO_ASSIGN_OR_RETURN(PrimaryKeys keys, co_await children_of(&context_, &pending, later));
-  PrimaryKeys left;
-  RowWriter* writer = writer_of(step);
-  if (triggers_ && action != ForeignKeyAction::kNoAction && action != ForeignKeyAction::kRestrict) {
-    const RunsAsOwner as_owner(context_.routines, *step.declared_on);
-    const bool removes = pending.deleted && action == ForeignKeyAction::kCascade;
-    CO_RETURN_IF_ERROR(writer->begin_action(removes ? TriggerEvent::kDelete : TriggerEvent::kUpdate,
-                                            pending.deleted ? step.set_on_delete : step.columns));
-  }
-  // What the statement read may be what it has changed since.
-  for (Bytes& key : keys) {
-    if (writer != nullptr) {
-      auto image = writer->images_.find(key);
-      if (image != writer->images_.end()) {
-        if (!image->second.removed &&
-            refers(step, image->second.row, pending.values, context_.eval->io))
-          left.push_back(std::move(key));
-        continue;
-      }
-    }
-    if (!top().removed_.contains(key)) left.push_back(std::move(key));
-  }
-  if (left.empty()) co_return Status();
-  // A statement that calls routines remembers no keys; its reads tell.
-  if (action == ForeignKeyAction::kNoAction && triggers_) {
-    std::vector<Bytes> entries = parent_entries(write_, step, pending.values);
-    const txn::ReadOptions options;
-    CO_ASSIGN_OR_RETURN(const range::RowSet found,
-                        co_await context_.txn->get(std::move(entries), options));
-    for (size_t i = 0; i < found.size(); ++i)
-      if (found.present(i)) co_return Status();
-  }
-  if (action == ForeignKeyAction::kNoAction || action == ForeignKeyAction::kRestrict) {
-    CO_RETURN_IF_ERROR(co_await wait_for_child(&context_, &step, &pending.values, left.front()));
-    co_return still_referenced(*write_.table, step, pending.values, context_.eval->io);
-  }
-  CO_RETURN_IF_ERROR(co_await act(&pending, writer, std::move(left)));
-  if (writer == this) co_return Status();
-  co_return co_await writer->finish();
-}
-
-// CASCADE, SET NULL, SET DEFAULT.
-runtime::Task<Status> RowWriter::act(const PendingChild* pending, RowWriter* writer,
-                                     std::vector<Bytes> keys) {
-  CHECK(writer != nullptr);
-  const RunsAsOwner as_owner(context_.routines, *pending->step->declared_on);
-  const RowCodec& codec = *pending->step->codec;
-  txn::ReadOptions options;
-  options.lock = txn::LockMode::kExclusive;
-  std::vector<Bytes> wanted = keys;
-  auto rows = co_await get_or_wait(&context_, std::move(wanted), options);
-  if (!rows.ok()) co_return rows.status();
-  std::vector<uint32_t> all(codec.row_width());
-  for (uint32_t i = 0; i < all.size(); ++i) all[i] = i;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    std::vector<Datum> row(codec.row_width());
-    std::optional<Timestamp> version;
-    auto image = writer->images_.find(keys[i]);
-    if (image != writer->images_.end()) {
-      row = image->second.row;
-    } else {
-      if (rows->present(i))
-        CO_RETURN_IF_ERROR(codec.decode_primary(rows->key(i), rows->value(i), all, row));
-      // It has left its parent, or its key, since it was found (safety: changed-row).
-      if (rows->ts(i) > context_.txn->read_timestamp() &&
-          !refers(*pending->step, row, pending->values, context_.eval->io))
-        co_return run_statement_again(context_);
-      if (!rows->present(i)) continue;
-      version = rows->ts(i);
-    }
-    CO_RETURN_IF_ERROR(co_await act_on_row(pending, writer, std::move(row), version, &keys[i]));
-  }
-  co_return Status();
-}
-
-runtime::Task<Status> RowWriter::act_on_row(const PendingChild* pending, RowWriter* writer,
-                                            std::vector<Datum> row,
-                                            std::optional<Timestamp> version, const Bytes* origin) {
-  const ChildStep& step = *pending->step;
-  const ForeignKeyAction action = pending->deleted ? step.on_delete : step.on_update;
-  if (action == ForeignKeyAction::kCascade && pending->deleted)
-    co_return co_await writer->remove_image(row, version, origin);
-  NewRow updated;
-  for (const Datum& d : row) updated.values.push_back(d.own());
-  for (size_t c = 0; c < step.columns.size(); ++c) {
-    if (pending->deleted && std::ranges::count(step.set_on_delete, step.columns[c]) == 0) continue;
-    Datum& value = updated.values[step.columns[c]];
-    if (action == ForeignKeyAction::kCascade) {
-      const KeyConversion types(step.child->columns[step.columns[c]].type,
-                                write_.table->columns[step.parent_columns[c]].type);
-      CO_ASSIGN_OR_RETURN(value, types.assign(pending->updated[c], context_.eval->io));
-    } else if (action == ForeignKeyAction::kSetDefault && step.defaults[c].valid()) {
-      Frame f;
-      f.context = context_.eval;
-      if (!step.defaults[c].eval(f, &value)) co_return f.error;
-      value = value.own();
-    } else {
-      value = Datum::null();
-    }
-    const Oid type = writer->write_.table->columns[step.columns[c]].type.oid;
-    CO_RETURN_IF_ERROR(check_domain(type, value, context_.eval->io));
-  }
-  const IoContext& io = context_.eval->io;
-  const bool by_default = action == ForeignKeyAction::kSetDefault;
-  // The default may be the old key, and the child's type may round the new key to the old one.
-  const bool may_stay = by_default || refers(step, updated.values, pending->values, io);
-  CO_RETURN_IF_ERROR(co_await writer->update_image(row, version, &updated, origin));
-  const std::vector<Datum>& now = writer->skipped_ ? row : updated.values;
-  if (!may_stay || !refers(step, now, pending->values, io)) co_return Status();
-  // The update has noted no check for a key that it did not change.
-  const auto of_step = [&](const ParentStep& p) {
-    return p.deferral.constraint == step.deferral.constraint;
-  };
-  const auto up = std::ranges::find_if(writer->write_.parents, of_step);
-  Status error = by_default ? still_referenced(*write_.table, step, pending->values, io) : Status();
-  if (up == writer->write_.parents.end()) co_return error;  // the child's checks are disabled
-  co_return writer->note_parent(*up, now, std::move(error));
-}
-
-// An action's own consequences come into the same lists.
 runtime::Task<Status> RowWriter::finish() {
-  if (finishing_) co_return Status();
   finishing_ = true;
-  Status s;
-  if (top_ == nullptr) {
-    s = co_await context_.txn->settle();
-    if (s.code() == StatusCode::kAlreadyExists) s = taken_error();
-  }
-  if (s.ok() && !partition_writers_.empty()) s = co_await finish_partitions();
-  for (size_t next = 0; s.ok() && (!parents_.empty() || next < children_.size());) {
-    if (!parents_.empty()) {
-      s = co_await check_parents();
-      parents_.clear();
-      known_parents_.clear();
-    } else {
-      s = co_await check_child(next++);
-      if (s.ok() && !partition_writers_.empty()) s = co_await finish_partitions();
-    }
-  }
-  parents_.clear();
-  known_parents_.clear();
-  children_.clear();
-  if (s.ok() && !unique_prefixes_.empty()) s = co_await check_deferrable_keys();
+  const Status settled = co_await context_.txn->settle();
+  CO_RETURN_IF_ERROR(settled.code() == StatusCode::kAlreadyExists ? taken_error() : settled);
+  // An action may still mend a row whose parent is missing.
+  if (children_.empty() || !write_.remembers_rows)
+    for (size_t i = 0; i <= writers_.size(); ++i)
+      if (!writer_at(i).parents_.empty()) CO_RETURN_IF_ERROR(co_await writer_at(i).check_parents());
+  if (!children_.empty()) CO_RETURN_IF_ERROR(co_await run_actions());
+  for (size_t i = 0; i <= writers_.size(); ++i)
+    if (!writer_at(i).unique_prefixes_.empty())
+      CO_RETURN_IF_ERROR(co_await writer_at(i).check_deferrable_keys());
   finishing_ = false;
-  if (s.ok() && triggers_ && top_ == nullptr) s = finish_triggers();
-  co_return s;
+  co_return triggers_ ? finish_triggers() : Status();
 }
 
 }  // namespace quorate::sql

@@ -94,11 +94,11 @@ class RowWriter {
   runtime::Task<Status> update(std::span<const Datum> old, std::optional<Timestamp> version,
                                NewRow* updated) {
     if (write_.partitions) return update_routed(old, version, updated);
-    return update_image(old, version, updated, nullptr);
+    return update_row(old, version, updated);
   }
   runtime::Task<Status> remove(std::span<const Datum> old, std::optional<Timestamp> version) {
     if (write_.partitions) return remove_routed(old, version);
-    return remove_image(old, version, nullptr);
+    return remove_row(old, version);
   }
   // False when this statement has written or removed the row already.
   bool first_touch(std::span<const Datum> row);
@@ -115,32 +115,26 @@ class RowWriter {
     removed_.swap(keys->removed);
     touched_.swap(keys->touched);
   }
-  // Before a finish() whose reads see the statement's writes.
-  void forget_rows() {
-    images_.clear();
-    for (RowWriter* writer : partition_writers_) writer->images_.clear();
-  }
 
   // The end of the statement: foreign keys are checked, their actions carried out.
   runtime::Task<Status> finish();
 
  private:
   struct PendingParent {
-    const ParentStep* step;
+    const ParentStep* step;  // null: withdrawn
     std::vector<Datum> values;
     ParentKeys keys;
     Status error;  // if none is there; ok: the usual one
   };
-  // What has become of a row in this statement.
-  struct Image {
-    std::vector<Datum> row;
-    bool removed = false;
-    RowWriter* moved_to = nullptr;  // another partition, which has an image under the same key
+  struct KeyedRow {
+    BytesView key;  // the primary one; empty: no row
+    std::span<const Datum> values;
   };
   RowWriter(const TableWrite& write, ExecContext& context, RowWriter* top);
   // Routines may write between any two steps of a statement that calls them (triggers.cc).
   NewestRows see_newest() { return NewestRows(triggers_ ? forget_keys() : nullptr); }
   txn::Transaction* forget_keys();
+  bool written_by_routine() const;
   Status check_unchanged(TriggerEvent event, std::span<const Datum> old);
   Status before_row(TriggerEvent event, std::span<const Datum> old, std::span<Datum> row);
   Status after_row(TriggerEvent event, std::span<const Datum> old, std::span<const Datum> row);
@@ -148,13 +142,11 @@ class RowWriter {
 
   RowWriter& top() { return top_ != nullptr ? *top_ : *this; }
   const RowWriter& top() const { return top_ != nullptr ? *top_ : *this; }
-  // The writer of a child's table; null where no action writes it.
-  RowWriter* writer_of(const ChildStep& step);
-  // `origin`: the key under which the statement's reads find the row; null: the key of `old`.
-  runtime::Task<Status> update_image(std::span<const Datum> old, std::optional<Timestamp> version,
-                                     NewRow* updated, const Bytes* origin);
-  runtime::Task<Status> remove_image(std::span<const Datum> old, std::optional<Timestamp> version,
-                                     const Bytes* origin);
+  // 0 to writers_.size(): this one, then those.
+  RowWriter& writer_at(size_t i) { return i == 0 ? *this : *writers_[i - 1]; }
+  runtime::Task<Status> update_row(std::span<const Datum> old, std::optional<Timestamp> version,
+                                   NewRow* updated);
+  runtime::Task<Status> remove_row(std::span<const Datum> old, std::optional<Timestamp> version);
   // While a unique index is built, rows with the same key may exist: drops those entries from a list of removals that belong to another row.
   runtime::Task<Status> keep_own_entries(std::vector<IndexEntry>* removals);
   runtime::Task<Status> read_entries(const std::vector<IndexEntry*>* entries,
@@ -165,11 +157,6 @@ class RowWriter {
     return e.probed && write_.table->indexes[e.index].state != SchemaState::kPublic;
   }
   bool is_deferred(const Deferral& deferral) const;
-  runtime::Task<Status> act(const PendingChild* pending, RowWriter* writer,
-                            std::vector<Bytes> keys);
-  runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
-                                   std::vector<Datum> row, std::optional<Timestamp> version,
-                                   const Bytes* origin);
   // 23505 for a loaded row whose key is taken.
   Status taken_error() const;
   Status unique_violation(size_t index, BytesView key, BytesView value) const;
@@ -181,20 +168,25 @@ class RowWriter {
                       const std::vector<bool>* differs, std::vector<IndexEntry>* entries) const;
   Status note_deferrable_keys(std::span<const Datum> row, std::span<const Datum> old);
   runtime::Task<Status> check_deferrable_keys();
+  bool same(size_t column, const Datum& a, const Datum& b) const;
+
+  // --- key_actions.cc ---
   Status note_nulls(const ParentStep& step, std::span<const Datum> row);
-  Status note_parent(const ParentStep& step, std::span<const Datum> row, Status error = {});
-  Status note_parents(std::span<const Datum> row, std::span<const Datum> old);
+  Status note_parent(const ParentStep& step, KeyedRow row, Status error = {});
+  bool withdraw_check(const ParentStep& step, BytesView key);
+  Status note_references(KeyedRow old, KeyedRow row);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
-  runtime::Task<Status> check_child(size_t at);  // in children_
-  bool same(size_t column, const Datum& a, const Datum& b) const;
+  runtime::Task<Status> run_actions();
+  RowWriter* writer_of(const ChildStep& step);
+  runtime::Task<Status> check_child(const PendingChild* pending,
+                                    std::span<const PendingChild> later);
+  runtime::Task<Status> act(const PendingChild* pending, PrimaryKeys keys);
+  runtime::Task<Status> act_on_row(const PendingChild* pending, RowWriter* writer,
+                                   std::vector<Datum> row, Timestamp version);
 
   // --- gin_writes.cc ---
   static constexpr size_t kGinEntriesPerRelief = 16384;
-  struct KeyedRow {
-    BytesView key;  // the primary one; empty: no row
-    std::span<const Datum> values;
-  };
   // Writes the entries of GIN indexes in which the two differ. They are not in NewRow::entries.
   Status write_gin(KeyedRow old, KeyedRow row, const std::vector<bool>* differs = nullptr,
                    bool loads = false);
@@ -211,23 +203,12 @@ class RowWriter {
   runtime::Task<Status> remove_routed(std::span<const Datum> old, std::optional<Timestamp> version);
   Status check_bound(std::span<const Datum> row) const;
   runtime::Task<Status> move_row(std::span<const Datum> old, std::optional<Timestamp> version,
-                                 NewRow* updated, const Bytes* origin);
+                                 NewRow* updated);
   runtime::Task<Status> reinsert(std::span<const Datum> old, std::optional<Timestamp> version,
-                                 NewRow* updated, const Bytes* origin);
-  Status insert_moved(std::span<const Datum> old, const NewRow& row, const Bytes* origin);
-  bool has_moved(const Bytes* origin) const {
-    return origin != nullptr && write_.bound && images_.contains(*origin) &&
-           images_.at(*origin).moved_to != nullptr;
-  }
-  // An action on a row that has. `updated` is null for a delete.
-  runtime::Task<Status> follow_moved(const Bytes* origin, NewRow* updated);
+                                 NewRow* updated);
   bool moving() const { return router_ != nullptr && router_->moving_; }
   // Fires BEFORE STATEMENT for the action of a foreign key.
   Status begin_action(TriggerEvent event, const std::vector<uint32_t>& assigned);
-  bool has_pending_checks() const {
-    return !parents_.empty() || !children_.empty() || !unique_prefixes_.empty();
-  }
-  runtime::Task<Status> finish_partitions();
 
   const TableWrite& write_;
   ExecContext& context_;
@@ -235,7 +216,7 @@ class RowWriter {
   // statement has written.
   RowWriter* top_;
   std::map<const TableWrite*, std::unique_ptr<RowWriter>> others_;
-  std::vector<RowWriter*> partition_writers_;  // among others_, oldest first
+  std::vector<RowWriter*> writers_;  // those of others_, oldest first
   // Of a partition: the writer that its rows come through, and what it is to that one.
   RowWriter* router_ = nullptr;
   const PartitionLeaf* leaf_ = nullptr;
@@ -243,7 +224,6 @@ class RowWriter {
   KeySet written_, removed_;  // by this statement
   KeySet touched_;
   absl::flat_hash_set<ParentKeys> known_parents_;  // keys in parents_
-  std::map<Bytes, Image> images_;                  // where write_.remembers_rows
   size_t gin_entries_ = 0;                         // since relieve_entries()
   bool shares_keys_ = false;
   bool finishing_ = false;
@@ -252,7 +232,10 @@ class RowWriter {
   uint64_t writers_seen_ = 0;                             // see Routines::writers
   std::map<size_t, std::vector<Bytes>> unique_prefixes_;  // to be checked, by index
   std::vector<PendingParent> parents_;
-  std::vector<PendingChild> children_;
+  // By primary key, their places in parents_. Only where an action may write them again.
+  std::map<std::pair<const ParentStep*, Bytes>, size_t> checked_rows_;
+  std::vector<PendingChild> children_;  // of all the statement's writers
+  ChildSearch* search_ = nullptr;       // during run_actions()
 };
 
 }  // namespace quorate::sql

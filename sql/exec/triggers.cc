@@ -195,11 +195,14 @@ txn::Transaction* RowWriter::forget_keys() {
   return context_.txn;
 }
 
+// Since the statement began.
+bool RowWriter::written_by_routine() const {
+  return context_.routines->writers[counted_as(write_)] != writers_seen_;
+}
+
 // Index entries are removed by the old row's values, so these must still be the row's.
 Status RowWriter::check_unchanged(TriggerEvent event, std::span<const Datum> old) {
-  if (event == TriggerEvent::kInsert ||
-      context_.routines->writers[counted_as(write_)] == writers_seen_)
-    return {};
+  if (event == TriggerEvent::kInsert || !written_by_routine()) return {};
   const NewestRows newest(context_.txn);
   IndexEntry primary;
   RETURN_IF_ERROR(make_primary(old, true, &primary));

@@ -225,6 +225,11 @@ Status QueryPlanner::add_foreign_keys(TableWrite* write, TableWrite* root) {
   }
   for (const TablePtr& referenced : with_ancestors(*state_.context.catalog, table))
     RETURN_IF_ERROR(add_referencing_keys(*referenced, write, root));
+  // As in PostgreSQL, older keys act first.
+  std::ranges::stable_sort(write->children, {}, [](const ChildStep& step) {
+    const auto& declared = step.declared_on->foreign_keys;
+    return std::ranges::find(declared, step.name, &ForeignKeyDescriptor::name)->oid;
+  });
   return Status();
 }
 

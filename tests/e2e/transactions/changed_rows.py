@@ -375,6 +375,18 @@ def children_of_later_parents() -> None:
         check(f"{change}: afterwards", second("TABLE pet"), left)
 
 
+def deferred_check_of_parents() -> None:
+    first("CREATE TABLE tag (owner int REFERENCES owner INITIALLY DEFERRED)")
+    for end, wanted in [("COMMIT", "COMMIT"), ("ROLLBACK", "23503")]:
+        check("rows", watcher(f"DELETE FROM tag; {ROWS}; INSERT INTO tag VALUES (2)"), "INSERT 0 1")
+        first("BEGIN; DELETE FROM tag")
+        second("BEGIN; DELETE FROM owner WHERE id = 2")
+        start_waiting(end, second, "COMMIT")
+        first(end)
+        check(f"a parent's check after its child's {end}", second.result(60), wanted)
+    first("DROP TABLE tag", 60)
+
+
 def one_scan_serves_many_parents() -> None:
     if not is_quorate:
         return
@@ -421,7 +433,8 @@ for name, case in CASES.items():
     if CHOSEN in name and (is_quorate or name not in AS_IF_LATER + CANNOT_START_OVER):
         run_case(name, case)
 for test in (own_row_waits, same_key_waits_for_nobody, prepare_is_not_repeated, skip_locked, ids_ascend,
-             same_values_conflict, children_of_later_parents, one_scan_serves_many_parents, large_transactions):
+             same_values_conflict, children_of_later_parents, deferred_check_of_parents, one_scan_serves_many_parents,
+             large_transactions):
     if CHOSEN in test.__name__:
         test()
 sys.exit(1 if failures else 0)
