@@ -1,7 +1,7 @@
 // The foreign keys of a statement's rows: their checks, and their actions.
 //
 // As in PostgreSQL, all deleted and changed parents stand in one queue, to which the actions add. So
-// they run level by level, and each sees what was written before it.
+// they run level by level, also across the parts of a WITH, and each sees what was written before it.
 #include "sql/exec/deferred_checks.h"
 #include "sql/exec/row_locks.h"
 #include "sql/exec/row_writer.h"
@@ -31,18 +31,21 @@ Status RowWriter::note_parent(const ParentStep& step, KeyedRow row, Status error
   const bool may_change =
       write_.remembers_rows && top().write_.events != static_cast<uint8_t>(TriggerEvent::kInsert);
   if (!may_change && !known_parents_.insert(pending.keys).second) return {};
-  if (may_change && !row.key.empty()) checked_rows_[{&step, Bytes(row.key)}] = parents_.size();
+  if (may_change && !row.key.empty())
+    (*top().checked_rows_)[{step.deferral.constraint, Bytes(row.key)}] = {this, parents_.size()};
   parents_.push_back(std::move(pending));
   return {};
 }
 
 // A row that the statement writes again is checked as it is then.
 bool RowWriter::withdraw_check(const ParentStep& step, BytesView key) {
-  if (checked_rows_.empty()) return false;
-  const auto row = checked_rows_.extract({&step, Bytes(key)});
+  CheckedRows& rows = *top().checked_rows_;
+  if (rows.empty()) return false;
+  const auto row = rows.extract({step.deferral.constraint, Bytes(key)});
   if (row.empty()) return false;
+  const auto [writer, at] = row.mapped();
   // A routine may have given the key to another row.
-  if (!triggers_ || !written_by_routine()) parents_[row.mapped()].step = nullptr;
+  if (!triggers_ || !writer->written_by_routine()) writer->parents_[at].step = nullptr;
   return true;
 }
 
@@ -124,25 +127,21 @@ runtime::Task<Status> RowWriter::check_parents() {
   }
   parents_.clear();
   known_parents_.clear();
-  checked_rows_.clear();
   co_return Status();
 }
 
-runtime::Task<Status> RowWriter::run_actions() {
+runtime::Task<Status> RowWriter::run_level() {
+  const std::vector<PendingChild> level = std::exchange(children_, {});
   ChildSearch search(&context_);
   search_ = &search;
   Status s;
-  for (size_t i = 0; s.ok() && i < children_.size(); ++i) {
-    PendingChild pending = std::move(children_[i]);
+  for (size_t i = 0; s.ok() && i < level.size(); ++i) {
     // The search does not learn what a routine writes.
-    const auto later = std::span(children_).subspan(triggers_ ? children_.size() : i + 1);
-    RowWriter* const parent = writer_for(pending.parent);
-    s = co_await parent->check_child(&pending, later);
+    const auto later = std::span(level).subspan(triggers_ ? level.size() : i + 1);
+    RowWriter* const parent = writer_for(level[i].parent);
+    s = co_await parent->check_child(&level[i], later);
   }
   search_ = nullptr;
-  children_.clear();
-  const NewestRows newest(forget_keys());
-  for (size_t i = 0; s.ok() && i <= writers_.size(); ++i) s = co_await writer_at(i).check_parents();
   co_return s;
 }
 
@@ -174,7 +173,6 @@ static std::vector<Bytes> parent_entries(const TableWrite& write, const ChildSte
   return out;
 }
 
-// `later` is valid until the first write.
 runtime::Task<Status> RowWriter::check_child(const PendingChild* pending,
                                              std::span<const PendingChild> later) {
   const NewestRows newest(forget_keys());

@@ -86,12 +86,10 @@ class WritingWith : public Operator {
       CO_RETURN_IF_ERROR(co_await part->next(&batch));
     }
     context_.with->writing = false;
-    for (RowWriter* writer : context_.with->unfinished) {
-      // Foreign keys see what all parts, and the actions of earlier ones, have written.
-      const NewestRows newest(context_.txn);
-      CO_RETURN_IF_ERROR(co_await writer->finish());
-    }
-    co_return Status();
+    const std::span<RowWriter* const> writers = context_.with->unfinished;
+    if (writers.empty()) co_return Status();
+    const NewestRows newest(context_.txn);  // foreign keys see what all parts have written
+    co_return co_await writers[0]->finish(writers.subspan(1));
   }
 
   runtime::Task<Status> next(RowBatch* out) override {

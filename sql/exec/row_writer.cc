@@ -475,20 +475,40 @@ runtime::Task<Status> RowWriter::check_deferrable_keys() {
   co_return Status();
 }
 
-runtime::Task<Status> RowWriter::finish() {
-  finishing_ = true;
+runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts) {
   const Status settled = co_await context_.txn->settle();
   CO_RETURN_IF_ERROR(settled.code() == StatusCode::kAlreadyExists ? taken_error() : settled);
-  // An action may still mend a row whose parent is missing.
-  if (children_.empty() || !write_.remembers_rows)
-    for (size_t i = 0; i <= writers_.size(); ++i)
-      if (!writer_at(i).parents_.empty()) CO_RETURN_IF_ERROR(co_await writer_at(i).check_parents());
-  if (!children_.empty()) CO_RETURN_IF_ERROR(co_await run_actions());
-  for (size_t i = 0; i <= writers_.size(); ++i)
-    if (!writer_at(i).unique_prefixes_.empty())
-      CO_RETURN_IF_ERROR(co_await writer_at(i).check_deferrable_keys());
-  finishing_ = false;
-  co_return triggers_ ? finish_triggers() : Status();
+  absl::InlinedVector<RowWriter*, 1> parts(1, this);
+  parts.insert(parts.end(), later_parts.begin(), later_parts.end());
+  const auto has_actions = [](const RowWriter* part) { return !part->children_.empty(); };
+  const bool acts = std::ranges::any_of(parts, has_actions);
+  for (RowWriter* part : parts) part->finishing_ = true;
+  for (bool first = true; first || std::ranges::any_of(parts, has_actions); first = false) {
+    for (RowWriter* part : parts) {
+      const NewestRows newest(acts ? part->forget_keys() : nullptr);
+      // An action may still mend a row whose parent is missing.
+      const bool checks = first && !(acts && part->write_.remembers_rows);
+      for (size_t i = 0; checks && i <= part->writers_.size(); ++i)
+        if (RowWriter& w = part->writer_at(i); !w.parents_.empty())
+          CO_RETURN_IF_ERROR(co_await w.check_parents());
+      if (has_actions(part)) CO_RETURN_IF_ERROR(co_await part->run_level());
+    }
+  }
+  checked_rows_->clear();
+  for (RowWriter* part : parts) {
+    const NewestRows newest(acts ? part->forget_keys() : nullptr);
+    for (size_t i = 0; i <= part->writers_.size(); ++i) {
+      RowWriter& w = part->writer_at(i);
+      if (!w.parents_.empty()) CO_RETURN_IF_ERROR(co_await w.check_parents());
+      if (!w.unique_prefixes_.empty()) CO_RETURN_IF_ERROR(co_await w.check_deferrable_keys());
+    }
+    part->finishing_ = false;
+  }
+  for (RowWriter* part : parts) {
+    const NewestRows newest(parts.size() > 1 ? context_.txn : nullptr);
+    if (part->triggers_) CO_RETURN_IF_ERROR(part->finish_triggers());
+  }
+  co_return Status();
 }
 
 }  // namespace quorate::sql

@@ -105,19 +105,24 @@ class RowWriter {
   // Whether the statement itself has written the primary key of the row.
   bool written_here(const Bytes& key) const { return top().written_.contains(key); }
 
+  // By constraint and primary key, the places in parents_ of rows that an action may write again.
+  using CheckedRows = std::map<std::pair<Oid, Bytes>, std::pair<RowWriter*, size_t>>;
   // Where a statement has several writers (WITH), the one that writes holds the keys of all.
   struct Keys {
     KeySet written, removed, touched;
+    CheckedRows checked;
   };
   void swap_keys(Keys* keys) {
     shares_keys_ = true;
+    checked_rows_ = &keys->checked;
     written_.swap(keys->written);
     removed_.swap(keys->removed);
     touched_.swap(keys->touched);
   }
 
   // The end of the statement: foreign keys are checked, their actions carried out.
-  runtime::Task<Status> finish();
+  // `later_parts`: the other writers of its WITH.
+  runtime::Task<Status> finish(std::span<RowWriter* const> later_parts = {});
 
  private:
   struct PendingParent {
@@ -177,7 +182,7 @@ class RowWriter {
   Status note_references(KeyedRow old, KeyedRow row);
   Status note_children(std::span<const Datum> old, const std::vector<Datum>* updated);
   runtime::Task<Status> check_parents();
-  runtime::Task<Status> run_actions();
+  runtime::Task<Status> run_level();
   RowWriter* writer_of(const ChildStep& step);
   runtime::Task<Status> check_child(const PendingChild* pending,
                                     std::span<const PendingChild> later);
@@ -232,10 +237,10 @@ class RowWriter {
   uint64_t writers_seen_ = 0;                             // see Routines::writers
   std::map<size_t, std::vector<Bytes>> unique_prefixes_;  // to be checked, by index
   std::vector<PendingParent> parents_;
-  // By primary key, their places in parents_. Only where an action may write them again.
-  std::map<std::pair<const ParentStep*, Bytes>, size_t> checked_rows_;
+  CheckedRows own_checked_rows_;
+  CheckedRows* checked_rows_ = &own_checked_rows_;
   std::vector<PendingChild> children_;  // of all the statement's writers
-  ChildSearch* search_ = nullptr;       // during run_actions()
+  ChildSearch* search_ = nullptr;       // during run_level()
 };
 
 }  // namespace quorate::sql

@@ -14,6 +14,21 @@ DELETE FROM org;
 SELECT count(*), count(id) FROM note;
 DROP TABLE org, member, doc, note;
 
+-- The parts of a WITH take turns.
+CREATE TABLE org (id int PRIMARY KEY);
+CREATE TABLE project (id int PRIMARY KEY, org int);
+CREATE TABLE member (id int PRIMARY KEY, org int REFERENCES org ON DELETE CASCADE);
+CREATE TABLE doc (project int REFERENCES project ON DELETE CASCADE, author int REFERENCES member);
+CREATE TABLE note (id int REFERENCES member ON DELETE CASCADE REFERENCES project ON DELETE SET NULL);
+INSERT INTO org VALUES (1);
+INSERT INTO project VALUES (1, 1);
+INSERT INTO member VALUES (1, 1);
+INSERT INTO doc VALUES (1, 1);
+INSERT INTO note VALUES (1);
+WITH gone AS (DELETE FROM org RETURNING id) DELETE FROM project WHERE org IN (TABLE gone);
+SELECT count(*), count(id) FROM note;
+DROP TABLE org, project, member, doc, note;
+
 -- The order of the keys counts, not that of their tables.
 CREATE TABLE p (id int PRIMARY KEY);
 CREATE TABLE c (a int, b int);
@@ -41,8 +56,9 @@ COMMIT;
 DROP TABLE shop, sale, item;
 
 -- A row that an action gives to a parent that goes later.
+CREATE TABLE c (id int PRIMARY KEY, p int DEFAULT 0);
 CREATE TABLE p (id int PRIMARY KEY, up int);
-CREATE TABLE c (id int PRIMARY KEY, p int DEFAULT 0 REFERENCES p ON DELETE SET DEFAULT);
+ALTER TABLE c ADD FOREIGN KEY (p) REFERENCES p ON DELETE SET DEFAULT;
 ALTER TABLE p ADD FOREIGN KEY (up) REFERENCES p ON DELETE CASCADE;
 INSERT INTO p VALUES (1, NULL), (0, 1);
 INSERT INTO c VALUES (1, 1);
