@@ -20,6 +20,11 @@ Status RowWriter::note_nulls(const ParentStep& step, std::span<const Datum> row)
                                     std::move(primary.key));
 }
 
+// Whether an action may write rows that the statement has written.
+bool RowWriter::rows_may_change() const {
+  return write_.remembers_rows && write_.events != static_cast<uint8_t>(TriggerEvent::kInsert);
+}
+
 // A check with an `error` of its own is never deferred. One without the row's key is never withdrawn.
 Status RowWriter::note_parent(const ParentStep& step, KeyedRow row, Status error) {
   if (error.ok() && is_deferred(step.deferral))
@@ -28,8 +33,7 @@ Status RowWriter::note_parent(const ParentStep& step, KeyedRow row, Status error
   PendingParent pending{&step, {}, {}, std::move(error)};
   for (uint32_t c : step.columns) pending.values.push_back(row.values[c].own());
   RETURN_IF_ERROR(parent_keys(step, pending.values, context_.eval->io, &pending.keys));
-  const bool may_change =
-      write_.remembers_rows && top().write_.events != static_cast<uint8_t>(TriggerEvent::kInsert);
+  const bool may_change = top().rows_may_change();
   if (!may_change && !known_parents_.insert(pending.keys).second) return {};
   if (may_change && !row.key.empty())
     (*top().checked_rows_)[{step.deferral.constraint, Bytes(row.key)}] = {this, parents_.size()};

@@ -482,12 +482,16 @@ runtime::Task<Status> RowWriter::finish(std::span<RowWriter* const> later_parts)
   parts.insert(parts.end(), later_parts.begin(), later_parts.end());
   const auto has_actions = [](const RowWriter* part) { return !part->children_.empty(); };
   const bool acts = std::ranges::any_of(parts, has_actions);
-  for (RowWriter* part : parts) part->finishing_ = true;
+  bool writes = false;
+  for (RowWriter* part : parts) {
+    part->finishing_ = true;
+    writes = writes || std::ranges::any_of(part->children_, &PendingChild::writes);
+  }
   for (bool first = true; first || std::ranges::any_of(parts, has_actions); first = false) {
     for (RowWriter* part : parts) {
       const NewestRows newest(acts ? part->forget_keys() : nullptr);
       // An action may still mend a row whose parent is missing.
-      const bool checks = first && !(acts && part->write_.remembers_rows);
+      const bool checks = first && !(writes && part->rows_may_change());
       for (size_t i = 0; checks && i <= part->writers_.size(); ++i)
         if (RowWriter& w = part->writer_at(i); !w.parents_.empty())
           CO_RETURN_IF_ERROR(co_await w.check_parents());

@@ -177,6 +177,7 @@ class RowWriter {
 
   // --- key_actions.cc ---
   Status note_nulls(const ParentStep& step, std::span<const Datum> row);
+  bool rows_may_change() const;
   Status note_parent(const ParentStep& step, KeyedRow row, Status error = {});
   bool withdraw_check(const ParentStep& step, BytesView key);
   Status note_references(KeyedRow old, KeyedRow row);
