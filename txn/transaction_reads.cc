@@ -237,6 +237,7 @@ Status TransactionImpl::note_locked(const RowSet& rows, size_t row, const ReadOp
     if (locked.version == version || (!locked.present && version == Timestamp())) return Status();
     if (channel_.node().options.bugs.write_past_lost_lock) {
       locked.version = version;
+      locked.read_ts = channel_.header.read_ts;  // or the commit would notice the gap
       return Status();
     }
     MARK("txn: a lock was lost and its row has changed");
