@@ -1,6 +1,7 @@
 #include "txn/bulk_committer.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/mark.h"
 #include "txn/ender.h"
@@ -60,10 +61,10 @@ Task<Status> BulkCommitter::prove() {
 Task<Result<std::vector<BulkCommitter::Part>>> BulkCommitter::group() {
   std::vector<Part> parts;
   RangeSender& sender = channel_.node().sender;
+  std::map<RangeId, size_t> places;
   auto part_at = [&](const Target& target) -> Part& {
-    for (Part& p : parts) {
-      if (p.target.id == target.id) return p;
-    }
+    const auto [place, fresh] = places.emplace(target.id, parts.size());
+    if (!fresh) return parts[place->second];
     Part& p = parts.emplace_back();
     p.target = target;
     p.request.kind = CommitKind::kStage;

@@ -95,13 +95,17 @@ Task<void> resolve_round(NodeParts& node, TxnEnd* end, TxnStatus status, std::ve
     sends.push_back(node.resolutions.resolve(g.target, std::move(resolve)));
   }
   std::vector<bool> done = co_await runtime::when_all(node.sender.executor(), std::move(sends));
+  std::erase_if(end->locked, [&](const KeySpan& locked) {
+    const auto next = std::ranges::upper_bound(
+        *groups, locked.start, {},
+        [](const KeyGroup& g) -> const Bytes& { return g.target.span.start; });
+    const auto after = static_cast<size_t>(next - groups->begin());
+    return after > 0 && done[after - 1] && std::prev(next)->target.span.contains(locked);
+  });
   std::vector<Bytes> left;
   for (size_t i = 0; i < done.size(); ++i) {
+    if (done[i]) continue;
     const KeyGroup& g = (*groups)[i];
-    if (done[i]) {
-      std::erase_if(end->locked, [&](const KeySpan& s) { return g.target.span.contains(s); });
-      continue;
-    }
     MARK("txn: intents of an ended transaction are left");
     left.insert(left.end(), keys->begin() + g.begin, keys->begin() + g.end);
   }

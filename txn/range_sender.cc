@@ -198,17 +198,21 @@ Task<Result<std::vector<KeyGroup>>> RangeSender::group_keys(const std::vector<By
 Task<Result<std::vector<SpanGroup>>> RangeSender::group_spans(std::vector<ReadSpan> reads,
                                                               CancelToken token) {
   std::vector<SpanGroup> groups;
+  absl::InlinedVector<size_t, 8> by_start;  // places in `groups`
+  const auto start_of = [&](size_t i) -> const Bytes& { return groups[i].target.span.start; };
+  const auto after = [&](const Bytes& key) {
+    return std::ranges::upper_bound(by_start, key, {}, start_of);
+  };
   for (ReadSpan& read : reads) {
-    // Spans may overlap earlier ones, so the range is looked for among those found, from the last.
+    // Spans may overlap earlier ones, so the range is looked for among those found.
     while (!read.span.empty()) {
-      SpanGroup* group = nullptr;
-      for (auto g = groups.rbegin(); g != groups.rend() && group == nullptr; ++g) {
-        if (g->target.span.contains(read.span.start)) group = &*g;
-      }
-      if (group == nullptr) {
+      const auto next = after(read.span.start);
+      SpanGroup* group = next == by_start.begin() ? nullptr : &groups[*std::prev(next)];
+      if (group == nullptr || !group->target.span.contains(read.span.start)) {
         Result<Target> target = co_await locate(read.span.start, token);
         if (!target.ok()) co_return target.status();
         CHECK(target->span.contains(read.span.start));
+        by_start.insert(after(target->span.start), groups.size());
         group = &groups.emplace_back(SpanGroup{std::move(*target), {}});
       }
       const Bytes& border = group->target.span.end;

@@ -270,8 +270,7 @@ Task<Status> RunWriter::lay(Cut cut) {
         return r.sequence == cut.sequence && r.first == cut.first;
       });
       MARK("txn: a run reaches over its range's end");
-      const KeySpan border = target->span;
-      co_return co_await lay_parts(std::move(cut), &border);
+      co_return co_await lay_parts(std::move(cut), target->span);
     }
     LayRunRequest request{cut.sequence, cut.first, cut.last, cut.body, {}};
     for (auto at = locks_.lower_bound(cut.first); at != locks_.end() && at->first <= cut.last; ++at)
@@ -320,33 +319,35 @@ Task<Status> RunWriter::lay(Cut cut) {
   }
 }
 
-// A run that reaches over its range's end: its part there, and the rest.
-Task<Status> RunWriter::lay_parts(Cut cut, const KeySpan* border) {
+// A run that reaches over its range's end: its part there, and then that of each further range.
+Task<Status> RunWriter::lay_parts(Cut cut, KeySpan range) {
   Result<storage::RunReader> run = storage::RunReader::open(cut.body);
   CHECK(run.ok());
-  const Bytes end = border->end;
-  Cut parts[2];
-  storage::RunBuilder builders[2];
+  storage::RunBuilder builder;
   Bytes encoded;
-  for (size_t i = 0; i < run->rows(); ++i) {
-    const RunRow row = run->row(i);
-    const size_t part = row.key < end ? 0 : 1;
-    if (builders[part].rows() == 0) parts[part].first = row.key;
-    parts[part].last.assign(row.key);
-    encoded.clear();
-    storage::append_run_row(row, encoded);
-    builders[part].add(encoded);
+  for (size_t i = 0; i < run->rows();) {
+    Cut part;
+    part.sequence = cut.sequence;
+    part.first = run->row(i).key;
+    if (i > 0) {
+      CO_ASSIGN_OR_RETURN(Target target,
+                          co_await channel_.node().sender.locate(part.first, channel_.token));
+      range = std::move(target.span);
+    }
+    for (; i < run->rows(); ++i) {
+      const RunRow row = run->row(i);
+      if (!range.contains(row.key)) break;
+      part.last.assign(row.key);
+      encoded.clear();
+      storage::append_run_row(row, encoded);
+      builder.add(encoded);
+    }
+    part.rows = builder.rows();
+    CHECK(part.rows > 0);
+    part.body = builder.finish();
+    CO_RETURN_IF_ERROR(co_await lay(std::move(part)));
   }
-  for (size_t p = 0; p < 2; ++p) {
-    parts[p].rows = builders[p].rows();
-    parts[p].body = builders[p].finish();
-    parts[p].sequence = cut.sequence;
-  }
-  cut.body.clear();
-  CHECK(parts[0].rows > 0 && parts[1].rows > 0);
-  Status s = co_await lay(std::move(parts[0]));
-  if (!s.ok()) co_return s;
-  co_return co_await lay(std::move(parts[1]));
+  co_return Status();
 }
 
 std::vector<RunRef> RunWriter::laid() const {

@@ -85,7 +85,7 @@ class RunWriter {
   runtime::Task<Status> cut_pile(Pile* pile, size_t prefix_bytes, std::vector<Cut>* out,
                                  WriteBuffer* numbers, uint64_t fixed);
   runtime::Task<Status> lay(Cut cut);
-  runtime::Task<Status> lay_parts(Cut cut, const KeySpan* border);
+  runtime::Task<Status> lay_parts(Cut cut, KeySpan range);
 
   TxnChannel& channel_;
   std::map<Bytes, Pile, std::less<>> piles_;
