@@ -30,6 +30,16 @@ std::vector<sql::EventRow> own_events(KvNode& node) {
   return rows;
 }
 
+range::BatchRequest batch_to(KvNode& node, const range::RangeDescriptor& range,
+                             range::Request request) {
+  range::BatchRequest batch;
+  batch.range = range.id;
+  batch.generation = range.generation;
+  batch.gateway = node.id();
+  batch.requests.push_back(std::move(request));
+  return batch;
+}
+
 }  // namespace
 
 ClusterView::ClusterView(KvNode& node) : node_(node) {
@@ -258,11 +268,8 @@ runtime::Task<Status> ClusterView::transfer_lease(uint64_t range, uint64_t node)
   if (!descriptor.id)
     co_return invalid_argument("range " + std::to_string(range) + " does not exist");
   node_.router().learn(descriptor);
-  range::BatchRequest batch;
-  batch.range = descriptor.id;
-  batch.generation = descriptor.generation;
-  batch.gateway = node_.id();
-  batch.requests.push_back(range::TransferLeaseRequest{NodeId(node)});
+  range::BatchRequest batch =
+      batch_to(node_, descriptor, range::TransferLeaseRequest{NodeId(node)});
   range::BatchResponse response = co_await node_.router().send(std::move(batch), {});
   if (response.outcome == range::Outcome::kError) co_return response.error;
   if (response.outcome != range::Outcome::kOk)
@@ -296,37 +303,61 @@ std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& tabl
   return static_cast<int64_t>(index_size(node_.store().engine(), prefix).bytes);
 }
 
+// From the greatest key down: the left half keeps its leaseholder, so no split waits for the one
+// before it to reach the followers. Range ids still rise with the keys.
 runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
-  constexpr int kTries = 20;
-  for (Bytes& key : keys) {
-    key =
-        range::keys::split_point(std::move(key), range::keys::written_bytes_max(node_.txn().gate));
-    for (int attempt = 0;; ++attempt) {
-      CO_ASSIGN_OR_RETURN(range::RangeDescriptor descriptor,
-                          co_await node_.router().locate(key, {}));
-      if (descriptor.span.start == key) break;
-      CO_ASSIGN_OR_RETURN(
-          uint64_t id, co_await node_.system().take(range::keys::system_key("next_range"), 1, 100));
-      range::BatchRequest batch;
-      batch.range = descriptor.id;
-      batch.generation = descriptor.generation;
-      batch.gateway = node_.id();
-      batch.requests.push_back(range::SplitRequest{key, RangeId(id)});
-      range::BatchResponse response = co_await node_.router().send(std::move(batch), {});
-      if (response.outcome == range::Outcome::kOk) {
-        // Whoever asks next finds it.
-        CO_RETURN_IF_ERROR((co_await node_.router().locate(key, {})).status());
-        break;
-      }
-      if (attempt == kTries) {
-        co_return response.outcome == range::Outcome::kError ? response.error
-                                                             : unavailable("range split failed");
-      }
-      CO_RETURN_IF_ERROR(
-          co_await runtime::sleep_for(*node_.env().executor, std::chrono::milliseconds(100)));
+  const size_t key_bytes_max = range::keys::written_bytes_max(node_.txn().gate);
+  for (Bytes& key : keys) key = range::keys::split_point(std::move(key), key_bytes_max);
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  uint64_t first_id = 0;
+  std::vector<Bytes> borders;  // the new ones
+  for (size_t i = keys.size(); i-- > 0;) {
+    CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now,
+                        co_await node_.router().locate(keys[i], {}));
+    if (now.span.start == keys[i]) continue;
+    if (first_id == 0) {
+      CO_ASSIGN_OR_RETURN(first_id, co_await take_range_ids(i + 1));
     }
+    CO_RETURN_IF_ERROR(co_await split_once(keys[i], RangeId(first_id + i)));
+    borders.push_back(std::move(keys[i]));
   }
+  for (Bytes& border : borders) CO_RETURN_IF_ERROR(co_await wait_until_served(std::move(border)));
   co_return Status();
+}
+
+// So that whoever asks next finds the range and its leaseholder.
+runtime::Task<Status> ClusterView::wait_until_served(Bytes key) {
+  CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now,
+                      co_await node_.router().locate(std::move(key), {}));
+  range::BatchRequest reads_nothing = batch_to(node_, now, range::GetRequest());
+  const range::BatchResponse response = co_await node_.router().send(std::move(reads_nothing), {});
+  co_return response.error;
+}
+
+runtime::Task<Result<uint64_t>> ClusterView::take_range_ids(uint64_t count) {
+  return node_.system().take(range::keys::system_key("next_range"), count, 100);
+}
+
+runtime::Task<Status> ClusterView::split_once(Bytes key, RangeId id) {
+  constexpr int kTries = 20;
+  constexpr auto kSplitPause = std::chrono::milliseconds(100);
+  for (int attempt = 0;; ++attempt) {
+    CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now, co_await node_.router().locate(key, {}));
+    if (now.span.start == key) co_return Status();
+    if (attempt > 0) {
+      // The earlier attempt may still be applied.
+      CO_ASSIGN_OR_RETURN(id.value, co_await take_range_ids(1));
+    }
+    range::BatchRequest batch = batch_to(node_, now, range::SplitRequest{key, id});
+    const range::BatchResponse response = co_await node_.router().send(std::move(batch), {});
+    if (response.outcome == range::Outcome::kOk) co_return Status();
+    const bool failed = response.outcome == range::Outcome::kError;
+    if (attempt == kTries) co_return failed ? response.error : unavailable("range split failed");
+    // Else the answer has told how the range has changed.
+    if (failed || attempt > 0)
+      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*node_.env().executor, kSplitPause));
+  }
 }
 
 }  // namespace quorate::node

@@ -43,6 +43,9 @@ class ClusterView {
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> own(runtime::RpcMethod method);
   std::vector<sql::LockRow> own_locks();
+  runtime::Task<Result<uint64_t>> take_range_ids(uint64_t count);  // gives the first
+  runtime::Task<Status> split_once(Bytes key, RangeId id);
+  runtime::Task<Status> wait_until_served(Bytes key);
   runtime::Task<Result<Bytes>> on_checksum(Bytes request);
   runtime::Task<Result<range::ReplicaChecksum>> ask_checksum(NodeId node, RangeId range);
 

@@ -1,11 +1,13 @@
 #include "node/health_report.h"
 
+#include "range/store/replica_round.h"
 #include "runtime/sync.h"
 
 namespace quorate::node {
 namespace {
 
 constexpr runtime::Duration kHealthInterval = std::chrono::milliseconds(500);
+constexpr size_t kRangesAnUpdate = 1000;
 
 }  // namespace
 
@@ -20,6 +22,10 @@ class HealthReport {
   }
 
  private:
+  struct RangeCounts {
+    uint64_t replicas = 0, leases = 0, degraded = 0, stuck = 0;
+  };
+
   Counter& gauge(const char* name, const char* help) {
     return node_.env().metrics->counter(name, help);
   }
@@ -43,38 +49,47 @@ class HealthReport {
   }
 
   void update_ranges() {
-    uint64_t replicas = 0, leases = 0, degraded = 0, stuck = 0;
-    for (const auto& [id, replica] : node_.store().replicas()) {
-      if (!replica->started() || replica->descriptor().replicas.empty()) continue;
-      ++replicas;
-      if (!node_.cluster().has_quorum(replica->descriptor(), NodeId())) ++stuck;
-      const NodeId leader = replica->leader_node();
-      if (leader && std::exchange(leaders_[id], leader) != leader && leader != node_.id())
-        node_.env().log.info("r{}: n{} leads in term {}", id.value, leader.value,
-                             replica->group().core().term().value);
-      if (replica->leaseholder() == nullptr) continue;
-      ++leases;
-      uint64_t voters = 0;
-      for (const range::ReplicaDescriptor& r : replica->descriptor().replicas)
-        if (r.role != range::ReplicaRole::kLearner && is_up(r.node)) ++voters;
-      if (voters < (nodes_.value() >= 3 ? 3u : 1u)) ++degraded;
-    }
+    const range::ReplicaRound::Piece piece = round_.next(node_.store(), kRangesAnUpdate);
+    for (RangeId id : piece.ranges) count(*node_.store().find(id));
+    if (piece.ends_round) publish(std::exchange(counts_, RangeCounts()));
+  }
+
+  void count(const range::Replica& replica) {
+    if (!replica.started() || replica.descriptor().replicas.empty()) return;
+    ++counts_.replicas;
+    if (!node_.cluster().has_quorum(replica.descriptor(), NodeId())) ++counts_.stuck;
+    const RangeId id = replica.range();
+    const NodeId leader = replica.leader_node();
+    if (leader && std::exchange(leaders_[id], leader) != leader && leader != node_.id())
+      node_.env().log.info("r{}: n{} leads in term {}", id.value, leader.value,
+                           replica.group().core().term().value);
+    if (replica.leaseholder() == nullptr) return;
+    ++counts_.leases;
+    uint64_t voters = 0;
+    for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
+      if (r.role != range::ReplicaRole::kLearner && is_up(r.node)) ++voters;
+    if (voters < (nodes_.value() >= 3 ? 3u : 1u)) ++counts_.degraded;
+  }
+
+  void publish(const RangeCounts& counts) {
     std::erase_if(leaders_,
                   [this](const auto& l) { return node_.store().find(l.first) == nullptr; });
-    if (stuck > 0 && stuck != without_quorum_.value())
+    if (counts.stuck > 0 && counts.stuck != without_quorum_.value())
       node_.env().log.warning("{} of this node's {} ranges have no quorum: {} of {} nodes are up",
-                              stuck, replicas, live_nodes_.value(), nodes_.value());
-    if (stuck == 0 && without_quorum_.value() > 0)
+                              counts.stuck, counts.replicas, live_nodes_.value(), nodes_.value());
+    if (counts.stuck == 0 && without_quorum_.value() > 0)
       node_.env().log.info("all of this node's ranges have a quorum again");
-    replicas_.set(replicas);
-    leases_.set(leases);
-    under_replicated_.set(degraded);
-    without_quorum_.set(stuck);
+    replicas_.set(counts.replicas);
+    leases_.set(counts.leases);
+    under_replicated_.set(counts.degraded);
+    without_quorum_.set(counts.stuck);
   }
 
   KvNode& node_;
   std::map<NodeId, bool> was_up_;
   std::map<RangeId, NodeId> leaders_;
+  range::ReplicaRound round_;
+  RangeCounts counts_;  // of the round so far
   Counter& nodes_ = gauge("quorate_nodes", "Nodes of the cluster that this node knows");
   Counter& live_nodes_ = gauge("quorate_nodes_live", "Nodes that this node reaches, with itself");
   Counter& replicas_ = gauge("quorate_replicas", "Ranges with a replica on this node");

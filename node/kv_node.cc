@@ -299,9 +299,7 @@ Task<void> KvNode::stop_soon() {
 std::vector<LockInfo> KvNode::local_locks() {
   std::vector<LockInfo> out;
   if (store_ == nullptr) return out;
-  for (const auto& [range, replica] : store_->replicas()) {
-    auto leaseholder = replica->leaseholder();
-    if (leaseholder == nullptr) continue;
+  for (const auto& [range, leaseholder] : store_->contended()) {
     for (LockInfo& lock : leaseholder->contended_locks()) out.push_back(std::move(lock));
   }
   return out;
@@ -333,9 +331,8 @@ Task<void> KvNode::detect_deadlocks() {
     std::vector<LockInfo> locks = co_await collect_locks();
     for (const range::Deadlock& deadlock : range::find_deadlocks(locks)) {
       const Status error = deadlock.error();
-      for (const auto& [range, replica] : store_->replicas()) {
-        auto leaseholder = replica->leaseholder();
-        if (leaseholder != nullptr && leaseholder->abort_waits(deadlock.victim(), error))
+      for (const auto& [range, leaseholder] : store_->contended()) {
+        if (leaseholder->abort_waits(deadlock.victim(), error))
           env_.log.info("r{}: {}", range.value, deadlock.for_log());
       }
     }

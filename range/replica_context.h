@@ -50,6 +50,8 @@ class ReplicaContext {
   virtual runtime::Task<Status> propose_now(Command command) = 0;
   // The command with this `id_low` is traced (range/tracing/proposal_watch.h).
   virtual void watch_proposal(uint64_t) {}
+  // A request begins to wait for a lock: the search for deadlocks has to look here.
+  virtual void note_lock_wait() {}
   // What a quorum of its stores has, as far as is known (range/store/full_stores.h).
   virtual storage::Space space() const = 0;
   // What the range's applied commands say (safety: gc-threshold, record-mark): reads from below the

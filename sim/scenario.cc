@@ -131,6 +131,8 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
     n.newest = Upgrader::old_version(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
+  Random idle = copy.fork("idle");
+  if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
   return o;
 }
 

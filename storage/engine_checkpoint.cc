@@ -62,7 +62,8 @@ runtime::Task<void> EngineImpl::age_loop() {
     (void)co_await runtime::sleep_for(*env_.executor, std::min(left, kAgeWithoutSpace));
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;
     due = env_.executor->now() + options_.memtable_age;
-    if (!active_->applied.empty() || !thresholds_.due_sweeps().empty()) start_checkpoint();
+    const bool changed = !active_->applied.empty() || !thresholds_.due_sweeps().empty();
+    if (changed || space() != Space::kPlenty) start_checkpoint();
   }
 }
 

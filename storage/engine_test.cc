@@ -236,6 +236,9 @@ TEST(Engine, low_space_is_told_and_ends_when_there_is_room) {
   s.world.run_for(std::chrono::seconds(1));
   EXPECT_EQ(s.engine->space(), Space::kLow);
   EXPECT_TRUE(s.engine->view()->get(key_of(3), at(9)).ok());
+  const uint64_t writes = s.checkpoint_disk->writes;
+  s.world.run_for(std::chrono::seconds(5));
+  EXPECT_GE(s.checkpoint_disk->writes, writes + 2) << "freed pages wait for further checkpoints";
   s.checkpoint_disk->capacity = 64u << 20;
   s.world.run_for(std::chrono::seconds(1));
   EXPECT_EQ(s.engine->space(), Space::kPlenty);

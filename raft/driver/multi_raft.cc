@@ -91,7 +91,7 @@ Group::Group(MultiRaft& owner, const Config& config, const Start& start, GroupCl
 Group::~Group() = default;
 
 void Group::wake() {
-  quiet_ = false;
+  if (std::exchange(quiet_, false)) owner_.awake_.emplace(core_->config().range, this);
   owner_.mark(*this);
 }
 
@@ -169,7 +169,10 @@ Group& MultiRaft::add(Config config, const Start& start, GroupClient& client) {
   return added;
 }
 
-void MultiRaft::remove(RangeId range) { groups_.erase(range); }
+void MultiRaft::remove(RangeId range) {
+  awake_.erase(range);
+  groups_.erase(range);
+}
 
 Group* MultiRaft::find(RangeId range) {
   auto it = groups_.find(range);
@@ -330,7 +333,8 @@ void MultiRaft::apply_committed(Group& group, Ready& ready) {
     if (find(range) != &group) return;
     group.core_->on_applied(entry.index);
     // Who has not heard that a change is committed may not campaign, should we die now.
-    if (entry.type == EntryType::kConfChange) group.core_->flush_commit();
+    if (std::exchange(group.tells_commit_, false) || entry.type == EntryType::kConfChange)
+      group.core_->flush_commit();
   }
   if (ready.committed.empty()) return;
   if (counters_ != nullptr) counters_->applied.add(ready.committed.size());
@@ -466,9 +470,9 @@ runtime::Task<void> MultiRaft::tick_loop() {
     Status slept = co_await runtime::sleep_for(*env_.executor, options_.tick);
     if (!slept.ok()) co_return;
     const Timestamp now = clock_.peek();
-    for (auto& [range, entry] : groups_) {
-      Group& group = *entry.group;
-      if (group.quiet_ || group.installing_) continue;
+    for (auto& [range, awake] : awake_) {
+      Group& group = *awake;
+      if (group.installing_) continue;
       // Who may not serve does not campaign.
       if (!clock_.trusted() && !group.core_->leads()) continue;
       group.core_->tick(now);
@@ -479,6 +483,7 @@ runtime::Task<void> MultiRaft::tick_loop() {
         group.log_->forget();
       }
     }
+    std::erase_if(awake_, [](const auto& entry) { return entry.second->quiet_; });
   }
 }
 

@@ -76,6 +76,8 @@ class Group {
   void hold_back(std::set<ReplicaId> followers);
   // The proposals so far go to all followers in this round.
   void hurry() { hurried_ = true; }
+  // From GroupClient::apply: followers learn in this round that the entry is committed.
+  void tell_commit() { tells_commit_ = true; }
   void step(Message message);
   // Where a replica lives when the configuration does not say (yet).
   void learn_store(ReplicaId replica, StoreId store) { stores_[replica] = store; }
@@ -96,10 +98,11 @@ class Group {
   std::unique_ptr<Raft> core_;
   std::map<ReplicaId, StoreId> stores_;
   bool dirty_ = false;
-  bool quiet_ = false;       // not ticked
+  bool quiet_ = true;        // not ticked
   bool installing_ = false;  // a snapshot is being installed: no round until then
   bool fetching_ = false;
   bool hurried_ = false;
+  bool tells_commit_ = false;
 };
 
 class MultiRaft {
@@ -139,6 +142,8 @@ class MultiRaft {
   void wake_all();
   bool failed() const { return failed_; }
   size_t groups() const { return groups_.size(); }
+  // The groups that are ticked, since they have something to do or had a moment ago.
+  const std::map<RangeId, Group*>& awake() const { return awake_; }
 
  private:
   friend class Group;
@@ -177,6 +182,7 @@ class MultiRaft {
   Send send_;
   std::function<void(Status)> on_failure_;
   std::map<RangeId, Slot> groups_;
+  std::map<RangeId, Group*> awake_;
   uint64_t next_incarnation_ = 1;
   std::vector<RangeId> dirty_;
   std::map<StoreId, std::vector<Message>> outbox_;

@@ -336,6 +336,9 @@ TEST(TimestampCache, never_answers_below_a_read_that_counts) {
           least.forward(q.at);
       }
       ASSERT_GE(cache.floor(written, changed, writer), least) << "seed " << seed;
+      const TimestampCache part = cache.part({std::min(written, key), {}});
+      ASSERT_GE(part.floor(written, changed, writer), least) << "seed " << seed;
+      ASSERT_EQ(part.slots(), 16u);
     }
     EXPECT_GT(cache.slots(), 16u);
   }
@@ -385,6 +388,17 @@ TEST(RecentCommits, a_failed_commit_does_not_own_the_version_that_took_its_times
   recent.add_unlisted(ts(5));
   EXPECT_FALSE(recent.wrote(failed, "b", ts(5)));
   EXPECT_TRUE(recent.wrote(failed, "a", ts(6)));
+}
+
+TEST(RecentCommits, each_half_of_a_split_keeps_its_own) {
+  RecentCommits left(ts(1), 3);
+  for (const char* key : {"forgotten", "m", "a", "z"}) left.add(key, ts(5), kAllColumns, txn(1).id);
+  const RecentCommits right = left.split_off("m");
+  EXPECT_EQ(left.size(), 1u);
+  EXPECT_TRUE(left.replaced("a", ts(4)));
+  EXPECT_EQ(right.size(), 2u);
+  EXPECT_TRUE(right.replaced("m", ts(4)) && right.replaced("z", ts(4)));
+  EXPECT_FALSE(right.covers(ts(4)));
 }
 
 TEST(RecentCommits, agrees_with_brute_force_and_says_when_it_is_too_short) {

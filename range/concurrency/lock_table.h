@@ -99,6 +99,7 @@ class LockTable {
   // Everyone who waits for a key of `span` tries again.
   void wake_all(const KeySpan& span = KeySpan::all());
   bool is_waiting(const TxnId& txn) const { return waits_.contains(txn); }
+  bool has_waiters() const { return !waits_.empty(); }
   // False where it waits for nothing here.
   bool abort_waits(const TxnId& txn, const Status& reason);
   // Moves what lies at or above `at` to `right`, whose waiters are woken here first.

@@ -34,6 +34,15 @@ void RecentCommits::add_unlisted(Timestamp ts) {
   }
 }
 
+// An entry's `greatest` stays an upper bound.
+RecentCommits RecentCommits::split_off(BytesView at) {
+  RecentCommits right(complete_from_, size_max_);
+  const auto moves = [at](const Entry& e) { return BytesView(e.key) >= at; };
+  std::ranges::copy_if(entries_, std::back_inserter(right.entries_), moves);
+  std::erase_if(entries_, moves);
+  return right;
+}
+
 void RecentCommits::disown(const TxnId& txn) {
   for (Entry& e : entries_) {
     if (e.txn == txn) e.txn = TxnId();

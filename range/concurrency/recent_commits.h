@@ -49,6 +49,8 @@ class RecentCommits {
   // Who else last changed one of these columns since `reader` began, and its coordinator; or zeros.
   std::pair<TxnId, NodeId> last_writer(BytesView key, ColumnSet columns,
                                        const TxnHeader& reader) const;
+  // Moves the commits of keys from `at` on into the result.
+  RecentCommits split_off(BytesView at);
   size_t size() const { return entries_.size(); }
 
  private:

@@ -122,6 +122,22 @@ Timestamp TimestampCache::floor(const KeySpan& span, const TxnId& txn) const {
   return floor;
 }
 
+TimestampCache TimestampCache::part(const KeySpan& span) const {
+  TimestampCache out(low_water_);
+  if (slots_.size() == kFirstSlots) {
+    out.slots_ = slots_;
+  } else {
+    MARK("range: a split's child knows single reads by its low-water mark");
+    for (const Slot& slot : slots_) {
+      for (const Mark& m : slot.marks) out.raise_low_water(m.newest);
+    }
+  }
+  for (const Interval& i : spans_) {
+    if (i.mark.newest > out.low_water_ && i.span.overlaps(span)) out.add_interval(i);
+  }
+  return out;
+}
+
 // A key's slot number gains one bit: what the old slot knew holds for both of its heirs.
 void TimestampCache::grow() {
   MARK("range: the timestamp cache grows");

@@ -29,6 +29,10 @@ class TimestampCache {
   // The same for every key of the span: a write of all columns, anywhere in it.
   Timestamp floor(const KeySpan& span, const TxnId& txn) const;
 
+  // What a range that takes over the span must know. It starts small: a table that has grown goes
+  // into the low-water mark.
+  TimestampCache part(const KeySpan& span) const;
+
   Timestamp low_water() const { return low_water_; }
   // Everything was read at `ts`: the start of a lease that began later, an absorbed range.
   void raise_low_water(Timestamp ts) { low_water_.forward(ts); }

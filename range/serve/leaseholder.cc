@@ -82,6 +82,7 @@ class LeaseholderImpl final : public Leaseholder {
   Status import_locks(BytesView blob) override;
   std::vector<LockInfo> locks() const override { return lease_.state.locks.list(); }
   std::vector<LockInfo> contended_locks() const override { return lease_.state.locks.list(true); }
+  bool has_lock_waiters() const override { return lease_.state.locks.has_waiters(); }
   std::vector<LockUse> lock_uses(const LockQuery& q) const override {
     return lease_.state.locks.uses(q);
   }
@@ -94,6 +95,7 @@ class LeaseholderImpl final : public Leaseholder {
   }
   void drop_locks(TxnId txn) override { lease_.state.locks.release_all(txn, false); }
   bool collecting() const override { return !lease_.state.collect_from.empty(); }
+  bool has_leftovers() const override;
   RangeLoad take_load() override {
     requests_taken_ += load_.requests;
     return std::exchange(load_, RangeLoad());
@@ -411,6 +413,7 @@ Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
     for (const TxnHeader& holder :
          lease_.state.locks.staged_holders(blocked.key, batch.request.txn.id))
       intents_.meet(holder.id, holder.anchor, blocked.key);
+    lease_.context.note_lock_wait();
     Status s = co_await lease_.state.locks.wait(
         blocked.key, batch.request.txn, blocked.mode, token, batch.admission.deadline(),
         std::chrono::milliseconds(batch.request.lock_timeout_ms), blocked.passes);
@@ -592,13 +595,23 @@ void LeaseholderImpl::count_intents() {
   if (!lease_.state.runs.load(*view, lease_.context.descriptor().span).ok()) runs_uncertain_ = true;
 }
 
+bool LeaseholderImpl::has_leftovers() const {
+  const RangeState& state = lease_.state;
+  if (state.intents > 0 || state.intents_uncertain || !state.runs.empty() || runs_uncertain_)
+    return true;
+  const auto records = lease_.context.engine().view_now().plains(storage::Keyspace::kTxnRecord,
+                                                                 lease_.context.descriptor().span);
+  return records->valid() || !records->status().ok();
+}
+
 std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, Bytes at) {
   CHECK_RULE("child-lease", lease_.planted,
              lease_.context.descriptor().span.end == at && right.descriptor().span.start == at);
   auto child = std::make_unique<LeaseholderImpl>(right, resolver_, lease_.state.reads.low_water(),
                                                  lease_.planted);
-  if (!lease_.planted.child_forgets_reads) child->lease_.state.reads = lease_.state.reads;
-  child->lease_.state.recent = lease_.state.recent;
+  if (!lease_.planted.child_forgets_reads)
+    child->lease_.state.reads = lease_.state.reads.part(right.descriptor().span);
+  child->lease_.state.recent = lease_.state.recent.split_off(at);
   child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
   child->runs_uncertain_ |= runs_uncertain_;
   lease_.state.runs.cut(at);

@@ -99,6 +99,7 @@ class Leaseholder {
 
   virtual std::vector<LockInfo> locks() const = 0;
   virtual std::vector<LockInfo> contended_locks() const = 0;  // those that somebody waits for
+  virtual bool has_lock_waiters() const = 0;
   virtual std::vector<LockUse> lock_uses(const LockQuery& query) const = 0;
   // Ends the waits of a deadlock's victim in this range with 40P01; false where it has none.
   virtual bool abort_waits(TxnId victim, Status reason) = 0;
@@ -107,6 +108,8 @@ class Leaseholder {
   virtual void drop_locks(TxnId txn) = 0;
   // Whether the last garbage collection stopped before the end and the next one goes on there.
   virtual bool collecting() const = 0;
+  // Whether transactions have left records, intents or runs here; true where that is not known.
+  virtual bool has_leftovers() const = 0;
   virtual RangeLoad take_load() = 0;  // since the last call
   // Served under this lease.
   virtual uint64_t requests() const = 0;

@@ -120,6 +120,12 @@ void Replica::start(const raft::Start& start) {
   config.planted = store_.options().planted;
   changed_at_ = start.applied;
   group_ = &store_.raft().add(config, start, *this);
+  store_.replica_changed(range());
+}
+
+bool Replica::awaits_first_lease() const {
+  if (adopted_ == nullptr) return false;
+  return group_ == nullptr || (group_->core().leads() && group_->core().term() == kBirthTerm);
 }
 
 void Replica::load_records() {
@@ -270,6 +276,8 @@ runtime::Task<Status> Replica::propose_now(Command command) {
   return wait_applied(proposed);
 }
 
+void Replica::note_lock_wait() { store_.lock_awaited(range()); }
+
 void Replica::watch_proposal(uint64_t id) {
   if (watch_ == nullptr) watch_ = std::make_unique<ProposalWatch>(*env().executor);
   watch_->expect(id);
@@ -368,7 +376,7 @@ void Replica::apply(const raft::Entry& entry) {
     auto conf = group_->apply_conf_change(entry);
     CHECK_MSG(conf.ok(), conf.status().message());
     apply_command(entry, payload, encoded, &*conf);
-    store_.replica_changed();
+    store_.replica_changed(range());
   }
 }
 
@@ -383,6 +391,8 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
     CHECK_MSG(viewed.ok(), "an applied command is damaged or needs a newer release");
     v = std::move(*viewed);
     clock().forward(v.command.clock);
+    if (!std::holds_alternative<GcTrigger>(v.command.trigger))
+      last_written_.forward(v.command.clock);
     if (v.command.lease_term != entry.term && conf == nullptr) {
       MARK("range: a command of an earlier lease changes nothing");
       engine().apply(range(), entry.index, payload, {});
@@ -415,6 +425,7 @@ void Replica::apply_trigger(const Command& command, LogIndex index) {
     if (leaseholder_ != nullptr)
       record_event("split", lease_term_, "split off range " + split->right.id.to_string());
     store_.split_applied(*this, *split, index);
+    group_->tell_commit();  // the child has no quorum until followers have applied this
   } else if (const auto* replicas = std::get_if<ReplicasTrigger>(&command.trigger)) {
     descriptor_ = replicas->descriptor;
     if (leaseholder_ != nullptr) record_event("replicas", lease_term_, members_text(descriptor_));
@@ -456,6 +467,7 @@ void Replica::take_lease_if_due() {
   if (adopted_ != nullptr && lease_term_ == kBirthTerm) {
     MARK("range: a split's child begins with its parent's locks");
     leaseholder_ = std::move(adopted_);
+    store_.child_leased();
   } else {
     leaseholder_ =
         Leaseholder::create(*this, store_.resolver(), lease_start_, store_.options().planted);
@@ -627,6 +639,7 @@ runtime::Task<Status> Replica::install_snapshot(raft::SnapshotMeta meta) {
   if (!record->has_value()) co_return corruption("a snapshot without its range's descriptor");
   CO_RETURN_IF_ERROR(decode(**record, descriptor_));
   changed_at_ = meta.index;
+  store_.replica_changed(range());
   load_records();
   settle(meta.index, Term(), Status());
   co_return Status();

@@ -33,6 +33,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   // A split's child on the leaseholder's store: serves from its first moment on with its share of
   // the parent's locks and timestamp cache.
   void adopt(std::unique_ptr<Leaseholder> leaseholder) { adopted_ = std::move(leaseholder); }
+  // Such a child, while its first lease is on the way.
+  bool awaits_first_lease() const;
   bool started() const { return group_ != nullptr; }
   // Ends its part in the group; whoever still waits for a proposal of it learns that its fate is
   // unknown. Only to be destroyed from then on, when nobody can hold on to it any more.
@@ -46,6 +48,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   NodeId leader_node() const;
   // The entry that last changed span or members; what this life began with counts as one.
   LogIndex changed_at() const { return changed_at_; }
+  // For the leaseholder: no row here was written much later than this, by the clocks' bound.
+  Timestamp last_written() const { return std::max(last_written_, lease_start_); }
   const raft::Group& group() const { return *group_; }
   raft::Group& group() { return *group_; }
   const raft::ConfState& conf() const { return group_->core().conf(); }
@@ -68,6 +72,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   bool may_propose(const Command& command) override;
   runtime::Task<Status> propose_now(Command command) override;
   void watch_proposal(uint64_t id) override;
+  void note_lock_wait() override;
   storage::Space space() const override;
   bool coordinator_alive(NodeId node, uint64_t incarnation) const override;
   const RangeLimits& limits() const override;
@@ -135,6 +140,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index
   LogIndex change_index_;
+  Timestamp last_written_;  // the clock of the newest applied command that was no collection
   Timestamp lease_start_;
   Term lease_term_;
   bool handing_over_ = false;

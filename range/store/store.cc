@@ -21,11 +21,38 @@ constexpr auto kRoomPause = std::chrono::seconds(1);
 constexpr runtime::Duration kSnapshotRest = std::chrono::milliseconds(50);
 constexpr runtime::Duration kSnapshotRestMax = std::chrono::seconds(2);
 constexpr size_t kSnapshotsFailedMax = 1000;
+constexpr size_t kTransfersBeside = 64;
+constexpr auto kChildLeasePatience = std::chrono::milliseconds(100);
 
-runtime::Task<BatchResponse> serve_by(std::shared_ptr<Leaseholder> leaseholder,
-                                      std::shared_ptr<const BatchRequest> request,
-                                      runtime::CancelToken token) {
-  co_return co_await leaseholder->serve(std::move(request), std::move(token));
+template <class R>
+const R* sole_request(const BatchRequest& batch) {
+  return batch.requests.size() == 1 ? std::get_if<R>(&batch.requests.front()) : nullptr;
+}
+
+// What a follower of a split's child says at its start. It confirms nothing, but the leader sends
+// again what came too early.
+raft::Message greeting_of_child(RangeId range, ReplicaId self, ReplicaId leader) {
+  raft::Message greeting;
+  greeting.type = raft::MessageType::kHeartbeatResp;
+  greeting.range = range;
+  greeting.from = self;
+  greeting.to = leader;
+  greeting.term = kBirthTerm;
+  return greeting;
+}
+
+// Who gets the lease of a node that drains; zero: nobody can.
+NodeId lease_taker(const Cluster& cluster, const Replica& replica) {
+  std::vector<NodeId> takers;
+  for (const auto& r : replica.descriptor().replicas) {
+    const NodeInfo* node = cluster.find(r.node);
+    const bool usable = r.node != replica.node() && r.role == ReplicaRole::kVoter &&
+                        cluster.alive(r.node) && cluster.reachable(r.node);
+    if (usable && node != nullptr && !node->draining) takers.push_back(r.node);
+  }
+  const auto full = [&](NodeId n) { return space_at(cluster, n) != storage::Space::kPlenty; };
+  if (!std::all_of(takers.begin(), takers.end(), full)) std::erase_if(takers, full);
+  return takers.empty() ? NodeId() : takers[replica.range().value % takers.size()];
 }
 
 raft::ConfState conf_of(const RangeDescriptor& descriptor) {
@@ -54,6 +81,7 @@ Store::Store(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& rpc, Cluster&
       rpc_(rpc),
       cluster_(cluster),
       options_(std::move(options)),
+      child_leases_(*env.executor),
       scope_(*env.executor) {
   env_.network->receive(runtime::Channel::kRaft, [this](runtime::PeerId, BytesView frame) {
     if (raft_ != nullptr) raft_->receive(frame);
@@ -131,6 +159,7 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   storage::EngineOptions engine_options = options_.engine;
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));
+  births_ = std::make_unique<Births>(engine_->log());
   Liveness::Options liveness_options = options_.liveness;
   liveness_options.store = options_.id;
   liveness_options.planted = options_.planted;
@@ -163,7 +192,6 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   raft_->unknown = [this](StoreId from, raft::Message m) { on_stray(from, std::move(m)); };
   CO_RETURN_IF_ERROR(co_await finish_removals());
   for (RangeId range : engine_->log().ranges()) CO_RETURN_IF_ERROR(co_await start_replica(range));
-  replica_changed();
   raft_->start();
   co_return Status();
 }
@@ -180,9 +208,7 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
   storage::LogStore& log = engine_->log();
   const ReplicaId id = log.replica(range);
   if (!id) co_return Status();  // a tombstone
-  BirthRecord birth;
-  if (Bytes kept = log.local(birth_key(range)); !kept.empty())
-    CO_RETURN_IF_ERROR(decode(kept, birth));
+  CO_ASSIGN_OR_RETURN(const BirthRecord birth, births_->of(range));
   if (Status records = check_records(range); records.code() == StatusCode::kCorruption) {
     env_.log.error("r{}: {}", range.value, records.message());
     log.set_damaged(range);
@@ -240,13 +266,8 @@ runtime::Task<Status> Store::start_replica(RangeId range) {
     CO_RETURN_IF_ERROR(decode(kept, start.hard_state));
   start.applied = engine_->applied_index(range);
   // What a child of ours was born from is committed, whatever this replica still knew of it.
-  for (RangeId other : log.ranges()) {
-    BirthRecord child;
-    Bytes kept = log.local(birth_key(other));
-    if (kept.empty() || !decode(kept, child).ok() || child.parent != range) continue;
-    if (child.parent_index == kNeverBorn) continue;  // an orphan's: it proves nothing
+  for (const auto& [other, child] : births_->children_of(range))
     start.hard_state.commit = std::max(start.hard_state.commit, child.parent_index);
-  }
   start.hard_state.commit =
       std::max(std::min(start.hard_state.commit, log.last_index(range)), start.applied);
   if (options_.planted.replay_all) start.hard_state.commit = log.last_index(range);
@@ -266,6 +287,7 @@ Replica& Store::add_replica(ReplicaId id, RangeDescriptor descriptor, raft::Conf
   auto replica = std::make_unique<Replica>(*this, id, std::move(descriptor), std::move(conf));
   Replica& added = *replica;
   CHECK(replicas_.emplace(range, std::move(replica)).second);
+  replica_changed(range);
   return added;
 }
 
@@ -292,14 +314,13 @@ runtime::Task<Status> Store::bootstrap() {
     hard.term = kBirthTerm;
     hard.commit = kBirthIndex;
     engine_->log().set_hard_state(d.id, ReplicaId(1), encode(hard));
-    engine_->log().put_local(birth_key(d.id), encode(birth));
+    births_->put(d.id, birth);
   }
   CO_RETURN_IF_ERROR(co_await engine_->log().sync());
   for (uint64_t range = 1; range < next; ++range) {
     CO_RETURN_IF_ERROR(co_await start_replica(RangeId(range)));
     find(RangeId(range))->group().campaign();
   }
-  replica_changed();
   co_return Status();
 }
 
@@ -315,6 +336,16 @@ Replica* Store::find_by_key(BytesView key) {
   return replica != nullptr && replica->descriptor().span.contains(key) ? replica : nullptr;
 }
 
+std::map<RangeId, std::shared_ptr<Leaseholder>> Store::contended() {
+  std::erase_if(contended_, [this](RangeId range) {
+    const Leaseholder* leaseholder = local_leaseholder(range);
+    return leaseholder == nullptr || !leaseholder->has_lock_waiters();
+  });
+  std::map<RangeId, std::shared_ptr<Leaseholder>> out;
+  for (RangeId range : contended_) out.emplace(range, find(range)->leaseholder());
+  return out;
+}
+
 Leaseholder* Store::local_leaseholder(RangeId range) {
   Replica* replica = find(range);
   return replica == nullptr ? nullptr : replica->leaseholder().get();
@@ -325,6 +356,13 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
   const RangeId range = request->range;
   BatchResponse response;
   Replica* replica = find(range);
+  if (replica != nullptr && replica->awaits_first_lease()) {
+    // The wait ends with the store, whoever the caller is.
+    runtime::Shield<Status> waiting(scope_, wait_for_child_lease(range, token));
+    (void)co_await waiting;
+    replica = find(range);
+  }
+  const bool splits = sole_request<SplitRequest>(*request) != nullptr;
   std::shared_ptr<Leaseholder> leaseholder = replica == nullptr ? nullptr : replica->leaseholder();
   if (leaseholder == nullptr) {
     response.outcome = Outcome::kNotLeaseholder;
@@ -347,14 +385,14 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
   } else if (may_write(*request)) {
     // A write that went with its caller would never release its latches (safety: write-ends).
     runtime::Shield<BatchResponse> write(
-        scope_, serve_by(leaseholder, std::move(request), std::move(token)));
+        scope_, serve_write(leaseholder, std::move(request), std::move(token)));
     response = co_await write;
   } else {
     response = co_await leaseholder->serve(std::move(request), std::move(token));
   }
   if (response.outcome == Outcome::kError && response.error.code() == StatusCode::kCorruption)
     suspects_.insert(range);
-  if (response.outcome == Outcome::kRangeMismatch) {
+  if (response.outcome == Outcome::kRangeMismatch || (splits && response.outcome == Outcome::kOk)) {
     // Most often the range has split here: tell of the other half too.
     replica = find(range);
     if (replica != nullptr) {
@@ -366,6 +404,14 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     }
   }
   co_return response;
+}
+
+runtime::Task<BatchResponse> Store::serve_write(std::shared_ptr<Leaseholder> leaseholder,
+                                                std::shared_ptr<const BatchRequest> request,
+                                                runtime::CancelToken token) {
+  if (const auto* clear = sole_request<ClearRequest>(*request); clear && raise_gc_threshold)
+    co_await raise_gc_threshold(request->range, clear->dropped);
+  co_return co_await leaseholder->serve(std::move(request), std::move(token));
 }
 
 std::vector<RangeStatus> Store::status() {
@@ -398,25 +444,20 @@ runtime::Task<Status> Store::drain(runtime::Instant deadline) {
     }
     if (held.empty()) co_return Status();
     bool nobody = true;
-    for (RangeId range : held) {
-      Replica* replica = find(range);
-      if (replica == nullptr || replica->leaseholder() == nullptr) continue;
-      std::vector<NodeId> takers;
-      for (const auto& r : replica->descriptor().replicas) {
-        const NodeInfo* node = cluster_.find(r.node);
-        const bool usable = r.node != options_.node && r.role == ReplicaRole::kVoter &&
-                            cluster_.alive(r.node) && cluster_.reachable(r.node);
-        if (usable && node != nullptr && !node->draining) takers.push_back(r.node);
+    for (auto next = held.begin(); next != held.end();) {
+      std::vector<runtime::Task<Status>> transfers;
+      for (; next != held.end() && transfers.size() < kTransfersBeside; ++next) {
+        Replica* replica = find(*next);
+        if (replica == nullptr || replica->leaseholder() == nullptr) continue;
+        if (const NodeId to = lease_taker(cluster_, *replica))
+          transfers.push_back(replica->transfer_lease(to));
       }
-      const auto full = [this](NodeId n) {
-        return space_at(cluster_, n) != storage::Space::kPlenty;
-      };
-      if (!std::all_of(takers.begin(), takers.end(), full)) std::erase_if(takers, full);
-      if (takers.empty()) continue;
-      const NodeId to = takers[range.value % takers.size()];
-      nobody = false;
-      Status moved = co_await replica->transfer_lease(to);
-      if (!moved.ok()) env_.log.info("drain: {}", moved.message());
+      nobody &= transfers.empty();
+      const std::vector<Status> outcomes =
+          co_await runtime::when_all(*env_.executor, std::move(transfers));
+      for (const Status& moved : outcomes) {
+        if (!moved.ok()) env_.log.info("drain: {}", moved.message());
+      }
     }
     if (nobody) {
       MARK("range: nobody can take a draining node's leases");
@@ -467,7 +508,7 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
   storage::LogStore& log = engine_->log();
   log.reset(child_range, id, kBirthIndex, kBirthTerm);
   log.set_hard_state(child_range, id, encode(hard));
-  log.put_local(birth_key(child_range), encode(birth));
+  births_->put(child_range, birth);
   Replica& child = add_replica(id, trigger.right, birth.conf);
   if (lead) child.adopt(parent.leaseholder()->split_off(child, trigger.right.span.start));
   scope_.spawn_now(start_child(child_range, hard, role));
@@ -476,7 +517,6 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
 runtime::Task<void> Store::start_recovered_child(RangeId range) {
   Status started = co_await start_replica(range);
   if (!started.ok() && on_failure) on_failure(started);
-  replica_changed();
 }
 
 runtime::Task<void> Store::start_child(RangeId range, raft::HardState hard_state,
@@ -490,7 +530,19 @@ runtime::Task<void> Store::start_child(RangeId range, raft::HardState hard_state
   start.applied = engine_->applied_index(range);
   start.birth = birth;
   child->start(start);
-  replica_changed();
+  if (const raft::LeaderBinding& first = hard_state.binding;
+      birth == raft::Birth::kFollower && first.store != options_.id)
+    raft_->send_stray(first.store, greeting_of_child(range, child->id(), first.leader));
+}
+
+// That takes a sync and one round of Raft: less than the sender would pause before it asks again.
+runtime::Task<Status> Store::wait_for_child_lease(RangeId range, runtime::CancelToken token) {
+  MARK("range: a request waits for the lease of a split's child");
+  const runtime::Instant deadline = env_.executor->now() + kChildLeasePatience;
+  for (const Replica* child = find(range); child != nullptr && child->awaits_first_lease();
+       child = find(range))
+    CO_RETURN_IF_ERROR(co_await child_leases_.wait(token, deadline));
+  co_return Status();
 }
 
 // --- snapshots ---
@@ -742,7 +794,6 @@ runtime::Task<Status> Store::install_snapshot(Replica& replica, raft::SnapshotMe
   CO_RETURN_IF_ERROR(installed);
   env_.log.info("r{}: snapshot at index {} installed", range.value, meta.index.value);
   by_start_[incoming->descriptor.span.start] = range;
-  replica_changed();
   co_return Status();
 }
 
@@ -767,14 +818,15 @@ runtime::Task<void> Store::reap_retired() {
   reaping_ = false;
 }
 
-void Store::replica_changed() {
-  std::set<StoreId> peers;
-  for (const auto& [range, replica] : replicas_) {
-    for (const auto& r : replica->descriptor().replicas) peers.insert(r.store);
-    if (!replica->started()) continue;
-    for (const auto& [id, store] : replica->conf().stores) peers.insert(store);
+void Store::replica_changed(RangeId range) {
+  std::set<StoreId> named;
+  if (const Replica* replica = find(range)) {
+    for (const auto& r : replica->descriptor().replicas) named.insert(r.store);
+    if (replica->started())
+      for (const auto& [id, store] : replica->conf().stores) named.insert(store);
   }
-  liveness_->set_peers(std::move(peers));
+  peers_.set(range, named);
+  liveness_->set_peers(peers_.all());
 }
 
 }  // namespace quorate::range

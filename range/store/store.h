@@ -14,30 +14,12 @@
 #include "raft/driver/multi_raft.h"
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
+#include "range/store/births.h"
+#include "range/store/peer_stores.h"
 #include "range/store/replica.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
-
-// How a replica came to be here, kept in the log beside its hard state until the engine knows it.
-struct BirthRecord {
-  uint8_t format = 1;
-  RangeDescriptor descriptor;
-  raft::ConfState conf;
-  LogIndex index;  // the log begins after it
-  Term term;
-  RangeId parent;         // zero: born with the cluster
-  LogIndex parent_index;  // the split's entry in the parent's log
-  template <class A>
-  void serialize(A& a) {
-    a(format, descriptor, conf, index, term, parent, parent_index);
-  }
-};
-
-inline constexpr LogIndex kBirthIndex{10};
-inline constexpr Term kBirthTerm{5};
-// A parent index that no parent reaches: an orphan's.
-inline constexpr LogIndex kNeverBorn{UINT64_MAX};
 
 struct RangeStatus {
   RangeDescriptor descriptor;
@@ -89,6 +71,8 @@ class Store {
   const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
   Replica* find(RangeId range);
   Replica* find_by_key(BytesView key);
+  // The leaseholders at which a request waits for a lock.
+  std::map<RangeId, std::shared_ptr<Leaseholder>> contended();
   // Whose row, record or state lies at a key of the checkpoint; none where no replica here has it.
   RangeId range_of_stored(BytesView stored_key);
   std::vector<RangeStatus> status();
@@ -103,6 +87,9 @@ class Store {
   // Called with a descriptor that this store's replica has just taken over as leaseholder, or
   // changed.
   std::function<void(RangeId)> on_descriptor_changed;
+  // Awaited before a range clears rows that were dropped above its GC threshold, which stands still
+  // while the range is not written.
+  std::function<runtime::Task<void>(RangeId, Timestamp dropped)> raise_gc_threshold;
 
   runtime::Env& env() { return env_; }
   runtime::Hlc& clock() { return clock_; }
@@ -142,7 +129,10 @@ class Store {
   runtime::Task<Status> install_snapshot(Replica& replica, raft::SnapshotMeta meta);
   void split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex index);
   void lease_dropped(std::shared_ptr<Leaseholder> leaseholder);
-  void replica_changed();  // replicas or their stores changed: liveness learns whom to ask
+  void child_leased() { child_leases_.wake_all(); }
+  void lock_awaited(RangeId range) { contended_.insert(range); }
+  // The replica has come or gone, or its members have changed: liveness learns whom to ask.
+  void replica_changed(RangeId range);
 
  private:
   struct IncomingSnapshot;
@@ -151,6 +141,10 @@ class Store {
   runtime::Task<void> stop_damaged(Status why);
   runtime::Task<void> start_recovered_child(RangeId range);
   runtime::Task<void> start_child(RangeId range, raft::HardState hard_state, raft::Birth birth);
+  runtime::Task<Status> wait_for_child_lease(RangeId range, runtime::CancelToken token);
+  runtime::Task<BatchResponse> serve_write(std::shared_ptr<Leaseholder> leaseholder,
+                                           std::shared_ptr<const BatchRequest> request,
+                                           runtime::CancelToken token);
   runtime::Task<void> stream_snapshot(RangeId range, raft::Message message);
   runtime::Task<void> rest_after_snapshot(std::pair<RangeId, ReplicaId> what);
   runtime::Task<Result<Bytes>> on_batch(Bytes request);
@@ -179,7 +173,9 @@ class Store {
   const Options options_;
   ConflictResolver* resolver_ = nullptr;
   std::unique_ptr<storage::Engine> engine_;
+  std::unique_ptr<Births> births_;
   std::unique_ptr<Liveness> liveness_;
+  PeerStores peers_;
   std::unique_ptr<raft::MultiRaft> raft_;
   std::map<RangeId, std::unique_ptr<Replica>> replicas_;
   std::map<Bytes, RangeId> by_start_;
@@ -192,6 +188,8 @@ class Store {
   std::set<std::pair<RangeId, ReplicaId>> streaming_;
   std::map<std::pair<RangeId, ReplicaId>, uint32_t> snapshots_failed_;  // since one arrived
   std::set<RangeId> suspects_;
+  std::set<RangeId> contended_;  // a request has waited for a lock there, and perhaps still does
+  runtime::WaitList child_leases_;
   uint64_t scrubs_ = 0;
   std::map<RangeId, KeySpan> damaged_spans_;    // whose log is damaged: what their rows are of
   std::map<RangeId, KeySpan> clearing_;         // removed, and their data is on its way out

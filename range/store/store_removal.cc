@@ -11,19 +11,6 @@ namespace {
 constexpr auto kBurialPause = std::chrono::seconds(60);
 constexpr auto kClearPause = std::chrono::seconds(1);  // after a full disk
 
-// Those that wait for it, or that nobody has told yet that they need not. Orphans wait no more.
-std::vector<std::pair<RangeId, BirthRecord>> children_of(storage::LogStore& log, RangeId range) {
-  std::vector<std::pair<RangeId, BirthRecord>> out;
-  for (RangeId other : log.ranges()) {
-    BirthRecord birth;
-    const Bytes kept = log.local(birth_key(other));
-    if (!kept.empty() && decode(kept, birth).ok() && birth.parent == range &&
-        birth.parent_index != kNeverBorn)
-      out.emplace_back(other, std::move(birth));
-  }
-  return out;
-}
-
 }  // namespace
 
 ReplicaId Store::replica_id(RangeId range) const { return engine_->log().replica(range); }
@@ -97,11 +84,11 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   }
   // What its children were born with may lie in this replica's log alone, and after a restart they
   // would wait for it (safety: child-birth).
-  if (replicas_.contains(range) && !children_of(engine_->log(), range).empty()) {
+  if (replicas_.contains(range) && !births_->children_of(range).empty()) {
     MARK("range: a removal waits for what its children are born from");
     CO_RETURN_IF_ERROR(co_await engine_->checkpoint_now());
   }
-  const std::vector<std::pair<RangeId, BirthRecord>> children = children_of(engine_->log(), range);
+  const std::vector<std::pair<RangeId, BirthRecord>> children = births_->children_of(range);
   for (const auto& [child, birth] : children) {
     if (replicas_.contains(range) &&
         (unborn_.contains(child) || engine_->checkpointed_index(range) < birth.parent_index)) {
@@ -147,11 +134,11 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
       continue;
     }
     birth.parent = RangeId();
-    engine_->log().put_local(birth_key(child), encode(birth));
+    births_->put(child, birth);
   }
   engine_->log().remove(range, options_.planted.forget_tombstone ? ReplicaId() : least);
-  engine_->log().put_local(birth_key(range), "");
-  replica_changed();
+  births_->remove(range);
+  replica_changed(range);
   CO_RETURN_IF_ERROR(co_await engine_->log().sync());
   while (descriptor.id) {
     const Status cleared = co_await engine_->clear_replica(range, descriptor.span);
@@ -172,7 +159,7 @@ void Store::orphan(RangeId child, BirthRecord birth) {
   env_.log.error("r{}: parent replica was removed before the split; this replica must be replaced",
                  child.value);
   birth.parent_index = kNeverBorn;
-  engine_->log().put_local(birth_key(child), encode(birth));
+  births_->put(child, birth);
   orphans_[child] = replica_id(child);
   unborn_.erase(child);
 }

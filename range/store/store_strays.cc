@@ -131,7 +131,6 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
   replica.group().learn_store(asked.from, asker);
   if (const raft::LeaderBinding& bound = start.hard_state.binding; bound.leader)
     replica.group().learn_store(bound.leader, bound.store);
-  replica_changed();
 }
 
 }  // namespace quorate::range

@@ -140,11 +140,14 @@ runtime::Task<Status> Retirement::end_if_removed(RangeDescriptor now) {
   co_return co_await store_.remove_replica(now.id, own.next());
 }
 
-// In turn: one that has been without a leader too long, or was not asked about for long.
-RangeId Retirement::next_to_ask() {
+// One that has been without a leader too long, or was not asked about for long: the one that has
+// waited longest.
+RangeId Retirement::next_to_ask(const std::vector<Replica*>& replicas) {
   const runtime::Instant now = env_.executor->now();
   RangeId chosen;
-  for (const auto& [range, replica] : store_.replicas()) {
+  runtime::Instant oldest = runtime::Instant::never();
+  for (const Replica* replica : replicas) {
+    const RangeId range = replica->range();
     if (!replica->started()) continue;
     if (replica->leaseholder() != nullptr || replica->leader_node()) {
       leaderless_.erase(range);
@@ -158,7 +161,9 @@ RangeId Retirement::next_to_ask() {
     const bool due = now - last >= (lonely ? runtime::Duration(kLeaderlessPatience) : kAskEvery);
     if (!due) continue;
     MARK_IF(lonely, "range: a replica without a leader asks whether it is one");
-    if (!chosen || (chosen <= asked_ && range > asked_)) chosen = range;
+    if (last >= oldest) continue;
+    chosen = range;
+    oldest = last;
   }
   return chosen;
 }
@@ -169,23 +174,25 @@ bool Retirement::applied_own_removal(const Replica& replica) const {
          d.find(store_.options().id) == nullptr;
 }
 
-void Retirement::step() {
+void Retirement::step(const std::vector<Replica*>& replicas) {
   removals_.next_step();
   questions_.next_step();
-  for (const auto& [range, replica] : store_.replicas()) {
-    if (applied_own_removal(*replica)) removals_.add(range);
+  for (const Replica* replica : replicas) {
+    if (applied_own_removal(*replica)) removals_.add(replica->range());
   }
-  if (const RangeId range = next_to_ask()) {
-    asked_ = range;
+  if (const RangeId range = next_to_ask(replicas)) {
     looked_at_[range] = env_.executor->now();
     questions_.add(range);
   }
-  std::erase_if(leaderless_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
-  std::erase_if(looked_at_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
   if (reports_.size() == 0 && env_.executor->now() >= next_report_) {
     next_report_ = env_.executor->now() + kReportEvery;
     reports_.spawn(report_damaged());
   }
+}
+
+void Retirement::forget_removed() {
+  std::erase_if(leaderless_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
+  std::erase_if(looked_at_, [&](const auto& e) { return store_.find(e.first) == nullptr; });
 }
 
 runtime::Task<void> Retirement::end_after_own_removal(RangeId range) {

@@ -31,9 +31,10 @@ class Retirement {
   // Takes its methods of the store's Rpc; all outlive it.
   Retirement(runtime::Env& env, Cluster& cluster, Store& store);
 
-  // Never waits. Queues the replicas that have applied their removal, and one to ask about; reports
-  // the damaged ones.
-  void step();
+  // Never waits. Queues those of `replicas` that have applied their removal, and one to ask about;
+  // reports the damaged ones.
+  void step(const std::vector<Replica*>& replicas);
+  void forget_removed();
   // After a removal was applied here: tells the one that it concerns, which may be away.
   runtime::Task<void> tell(NodeId node, RangeDescriptor after);
   // What its own store says of it.
@@ -52,12 +53,11 @@ class Retirement {
   bool removes(const RangeDescriptor& now, ReplicaId own) const;
   runtime::Task<bool> is_known(RangeDescriptor now, ReplicaId own);
   runtime::Task<Status> end_if_removed(RangeDescriptor now);
-  RangeId next_to_ask();
+  RangeId next_to_ask(const std::vector<Replica*>& replicas);
 
   runtime::Env& env_;
   Cluster& cluster_;
   Store& store_;
-  RangeId asked_;  // the last one, in turn
   runtime::Instant next_report_;
   std::map<RangeId, runtime::Instant> leaderless_;  // since when
   std::map<RangeId, runtime::Instant> looked_at_;

@@ -35,6 +35,7 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       scrubber_(env, store, options.scrub),
       scope_(*env.executor) {
   retirement_.on_damage_reported = [this](RangeId range) { replicas_.add(range); };
+  store_.raise_gc_threshold = std::bind_front(&Upkeep::collect_for_clear, this);
 }
 
 void Upkeep::start() {
@@ -85,35 +86,63 @@ runtime::Task<void> Upkeep::scrub_loop() {
 void Upkeep::step() {
   for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &leases_, &collections_})
     queue->next_step();
-  std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
-  uint64_t leases = 0;
-  for (const auto& [range, replica] : store_.replicas()) {
-    if (range == kDirectoryRange) cluster_.learn_root(replica->descriptor());
-    if (replica->leaseholder() == nullptr) continue;
-    ++leases;
-    look_at(*replica);
+  ReplicaRound::Piece piece = round_.next(store_, options_.idle_ranges_a_step);
+  MARK_IF(!piece.ends_round, "range: upkeep leaves idle ranges to a later step");
+  const std::vector<Replica*> replicas = to_look_at(std::move(piece.ranges));
+  busy_.clear();
+  for (Replica* replica : replicas) {
+    if (replica->leaseholder() == nullptr)
+      states_.erase(replica->range());
+    else if (look_at(*replica))
+      busy_.push_back(replica->range());
   }
+  if (piece.ends_round) {
+    std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
+    retirement_.forget_removed();
+  }
+  if (const Replica* root = store_.find(kDirectoryRange)) cluster_.learn_root(root->descriptor());
   cluster_.mutable_self().ranges = store_.replicas().size();
-  cluster_.mutable_self().leases = leases;
+  cluster_.mutable_self().leases = states_.size();
   write_room_.step(cluster_);
   balance_leases();
-  retirement_.step();
-  truncate_logs();
+  retirement_.step(replicas);
+  for (const Replica* replica : replicas) truncate_log(*replica);
 }
 
-void Upkeep::look_at(Replica& replica) {
+std::vector<Replica*> Upkeep::to_look_at(std::vector<RangeId> in_turn) {
+  std::vector<RangeId> ranges = std::move(in_turn);
+  ranges.insert(ranges.end(), busy_.begin(), busy_.end());
+  for (const auto& [range, group] : store_.raft().awake()) ranges.push_back(range);
+  std::ranges::sort(ranges);
+  ranges.erase(std::unique(ranges.begin(), ranges.end()), ranges.end());
+  std::vector<Replica*> replicas;
+  for (RangeId range : ranges) {
+    if (Replica* replica = store_.find(range)) replicas.push_back(replica);
+  }
+  return replicas;
+}
+
+// True if the next step must look again.
+bool Upkeep::look_at(Replica& replica) {
   const RangeId range = replica.range();
   RangeState& state = states_[range];
-  if (!is_published(replica, state)) directory_.add(range);
+  bool busy = replica.leaseholder()->run_bytes() > 0;
+  const auto queue_if = [&](bool due, RangeQueue& queue) {
+    if (due) queue.add(range);
+    busy |= due;
+  };
+  queue_if(!is_published(replica, state), directory_);
   replica.leaseholder()->sweep_runs();
   if (store_.engine().space() != storage::Space::kPlenty) leases_.add(range);
-  if (replicator_.has_work(replica)) replicas_.add(range);
-  if (too_large(replica)) splits_.add(range);
+  queue_if(replicator_.has_work(replica), replicas_);
+  queue_if(has_grown_too_large(replica, state), splits_);
   follow_traffic(replica, state);
   const runtime::Instant now = env_.executor->now();
-  if (state.next_collection && now < *state.next_collection) return;
-  if (state.next_collection) collections_.add(range);
-  state.next_collection = now + options_.collect_every;
+  if (!state.next_collection || now >= *state.next_collection) {
+    if (state.next_collection && needs_collection(replica, state)) collections_.add(range);
+    state.next_collection = now + options_.collect_every;
+  }
+  return busy || state.rates.total() > 0;
 }
 
 bool Upkeep::is_published(const Replica& replica, const RangeState& state) {
@@ -168,6 +197,15 @@ bool Upkeep::too_large(const Replica& replica) {
   return stored + replica.leaseholder()->run_bytes() >= options_.split_bytes;
 }
 
+// The estimate may walk rows. It changes only with an entry, and when a checkpoint takes that.
+bool Upkeep::has_grown_too_large(const Replica& replica, RangeState& state) {
+  const std::pair now{replica.applied(), store_.engine().checkpointed_index(replica.range())};
+  if (now == state.small_at) return false;
+  if (too_large(replica)) return true;
+  state.small_at = now;
+  return false;
+}
+
 runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
   Replica* replica = led(range);
   if (!too_large(*replica)) co_return Status();
@@ -204,16 +242,45 @@ Timestamp Upkeep::history_threshold() const {
   return std::max(threshold, before(now, options_.history_most));
 }
 
+// Changes when a node of the range restarts.
+uint64_t Upkeep::lives(const Replica& replica) const {
+  uint64_t sum = 0;
+  for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
+    if (const NodeInfo* node = cluster_.find(r.node)) sum += node->incarnation;
+  }
+  return sum;
+}
+
+// Without a write there is no new garbage, and the range's log stands still. A restarted follower
+// gets one entry, too: it may have lost its last batch unawares, which only an append shows.
+bool Upkeep::needs_collection(const Replica& replica, const RangeState& state) const {
+  const bool needs =
+      replica.gc_threshold() <= replica.last_written().add_micros(clock_.max_offset_micros()) ||
+      state.collected_in != lives(replica) || replica.leaseholder()->has_leftovers();
+  MARK_IF(!needs, "range: an unwritten range is not collected");
+  return needs;
+}
+
+runtime::Task<void> Upkeep::collect_for_clear(RangeId range, Timestamp dropped) {
+  const Replica* replica = led(range);
+  if (replica == nullptr || replica->gc_threshold() > dropped || history_threshold() <= dropped)
+    co_return;
+  MARK("range: a range is collected for a dropped table");
+  co_await run(&Upkeep::collect, range);
+}
+
 runtime::Task<Status> Upkeep::collect(RangeId range) {
   const GcRequest gc{history_threshold(), before(clock_.peek(), options_.records)};
   for (int piece = 0; piece < kPiecesAStep; ++piece) {
     Replica* replica = led(range);
     if (replica == nullptr) co_return Status();
     std::shared_ptr<Leaseholder> leaseholder = replica->leaseholder();
+    const uint64_t lives_before = lives(*replica);
     BatchRequest batch = request_to(replica->descriptor(), gc);
     BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
     if (response.outcome == Outcome::kError) co_return response.error;
     if (response.outcome != Outcome::kOk) co_return Status();
+    states_[range].collected_in = lives_before;
     leaseholder->sweep(gc.records_before);
     if (!leaseholder->collecting()) co_return Status();
     co_await runtime::yield(*env_.executor);
@@ -318,7 +385,8 @@ std::vector<LeaseMove> Upkeep::plan_balance() {
   const runtime::Instant now = env_.executor->now();
   double own = 0;
   std::vector<MovableLease> leases;
-  for (const auto& [range, state] : states_) {
+  for (RangeId range : busy_) {
+    const RangeState& state = states_.at(range);
     const double load = state.rates.total();
     own += load;
     if (load > 0 && now >= state.movable_from)
@@ -348,32 +416,31 @@ void Upkeep::balance_leases() {
 }
 
 // What the checkpoint holds need not stay in the log, but for followers that are not far behind.
-void Upkeep::truncate_logs() {
+void Upkeep::truncate_log(const Replica& replica) {
+  if (!replica.started()) return;
   storage::LogStore& log = store_.engine().log();
-  for (const auto& [range, replica] : store_.replicas()) {
-    if (!replica->started()) continue;
-    LogIndex upto = store_.options().planted.truncate_applied
-                        ? replica->applied()
-                        : store_.engine().checkpointed_index(range);
-    const raft::Raft& core = replica->group().core();
-    if (core.leads()) {
-      for (const auto& [id, progress] : core.progress()) {
-        if (progress.match.value + options_.log_entries_kept > log.last_index(range).value) {
-          upto = std::min(upto, progress.match);
-        }
+  const RangeId range = replica.range();
+  LogIndex upto = store_.options().planted.truncate_applied
+                      ? replica.applied()
+                      : store_.engine().checkpointed_index(range);
+  const raft::Raft& core = replica.group().core();
+  if (core.leads()) {
+    for (const auto& [id, progress] : core.progress()) {
+      if (progress.match.value + options_.log_entries_kept > log.last_index(range).value) {
+        upto = std::min(upto, progress.match);
       }
-    } else if (upto.value > options_.log_entries_kept) {
-      // A follower may have to lead and then to serve those behind it.
-      upto = std::min(upto,
-                      LogIndex(log.last_index(range).value -
-                               std::min(log.last_index(range).value, options_.log_entries_kept)));
-    } else {
-      continue;
     }
-    if (upto < log.first_index(range)) continue;
-    Term term = log.term(range, upto);
-    if (term) log.truncate_prefix(range, upto, term);
+  } else if (upto.value > options_.log_entries_kept) {
+    // A follower may have to lead and then to serve those behind it.
+    upto =
+        std::min(upto, LogIndex(log.last_index(range).value -
+                                std::min(log.last_index(range).value, options_.log_entries_kept)));
+  } else {
+    return;
   }
+  if (upto < log.first_index(range)) return;
+  Term term = log.term(range, upto);
+  if (term) log.truncate_prefix(range, upto, term);
 }
 
 }  // namespace quorate::range

@@ -7,12 +7,15 @@
 //   replicas     adds and removes replicas       a new lease, reported damage   a replica is missing, lost or ready
 //   splits       splits a large range            a new lease or descriptor      it has grown
 //   leases       hands the lease over                                           traffic, load or space say so
-//   collections  collects versions and records                                  its period is over
+//   collections  collects versions and records   a request to clear rows        it may have garbage
 //
-// A step never waits. It finds what only time brings, measures load and truncates the logs.
+// A step never waits. It finds what only time brings, measures load and truncates the logs. It looks
+// at the ranges that are awake in Raft or had something to do at the last step, and at a piece of the
+// others, in turn (docs/decisions/0036).
 #pragma once
 
 #include "range/route/range_router.h"
+#include "range/store/replica_round.h"
 #include "range/store/store.h"
 #include "range/store/write_room.h"
 #include "range/upkeep/lease_balance.h"
@@ -31,6 +34,7 @@ class Upkeep {
     runtime::Duration replace_after = std::chrono::minutes(5);
     uint64_t split_bytes = 512u << 20;  // docs/decisions/0013
     runtime::Duration step = std::chrono::milliseconds(500);
+    size_t idle_ranges_a_step = 256;
     runtime::Duration history = std::chrono::seconds(30);    // versions kept for readers
     runtime::Duration history_most = std::chrono::hours(1);  // the same, for open transactions
     runtime::Duration records = std::chrono::seconds(60);    // commit records kept for resends
@@ -58,6 +62,8 @@ class Upkeep {
     Term published_in;
     Term lease_term;  // at the last range_changed()
     std::optional<runtime::Instant> next_collection;
+    uint64_t collected_in = 0;               // lives() at the last collection
+    std::pair<LogIndex, LogIndex> small_at;  // applied and checkpointed, when it was found small
     runtime::Instant lease_moved;
     NodeId favourite;
     int favoured = 0;
@@ -75,14 +81,19 @@ class Upkeep {
   runtime::Task<void> loop();
   runtime::Task<void> scrub_loop();
   void step();
-  void look_at(Replica& replica);
+  std::vector<Replica*> to_look_at(std::vector<RangeId> in_turn);
+  bool look_at(Replica& replica);
 
   static bool is_published(const Replica& replica, const RangeState& state);
   runtime::Task<Status> update_directory(RangeId range);
   runtime::Task<Status> publish(RangeDescriptor descriptor);
   runtime::Task<Status> replicate(RangeId range);
   bool too_large(const Replica& replica);
+  bool has_grown_too_large(const Replica& replica, RangeState& state);
   runtime::Task<Status> split_if_large(RangeId range);
+  uint64_t lives(const Replica& replica) const;
+  bool needs_collection(const Replica& replica, const RangeState& state) const;
+  runtime::Task<void> collect_for_clear(RangeId range, Timestamp dropped);
   runtime::Task<Status> collect(RangeId range);
   Timestamp history_threshold() const;
   runtime::Task<Status> move_lease(RangeId range);
@@ -93,7 +104,7 @@ class Upkeep {
   std::vector<NodeId> lease_targets(const Replica& replica) const;
   std::vector<LeaseMove> plan_balance();
   void balance_leases();
-  void truncate_logs();
+  void truncate_log(const Replica& replica);
   BatchRequest request_to(const RangeDescriptor& descriptor, Request request);
   Replica* led(RangeId range);
 
@@ -108,6 +119,8 @@ class Upkeep {
   Replicator replicator_;
   Scrubber scrubber_;
   std::map<RangeId, RangeState> states_;
+  ReplicaRound round_;
+  std::vector<RangeId> busy_;  // led here, and had load or work at the last step
   std::optional<runtime::Instant> unbalanced_since_;
   // Last, so that their tasks are destroyed first.
   RangeQueue directory_ = queue_for(&Upkeep::update_directory);
