@@ -102,6 +102,15 @@ class Postgres:
         must(self.session, "ROLLBACK TO trial; RELEASE trial" if inside else "ROLLBACK")
         return result.state if isinstance(result, Error) else None
 
+    def has_lost_check(self, foreign_key: str) -> bool:
+        """Its deferred checks pass, yet its rows break a valid key: DDL that makes a key anew drops those checks."""
+        check = "SET CONSTRAINTS ALL IMMEDIATE"
+        add_again = f"""DO $$ DECLARE command text; BEGIN
+            FOR command IN SELECT format('ALTER TABLE %s ADD %s', conrelid::regclass, pg_get_constraintdef(oid))
+                FROM pg_constraint WHERE conname = '{foreign_key}' AND contype = 'f' AND convalidated
+            LOOP EXECUTE command; END LOOP; END $$"""
+        return not self.would_fail(check) and self.would_fail(f"{check}; {add_again}") == "23503"
+
     def close(self) -> None:
         # A session that ends drops its temporary tables later, beside the next history.
         answer(self.session, "ROLLBACK")
@@ -159,6 +168,11 @@ class Run:
             if not postgres.would_fail(statement):
                 self.outcome.refused[re.sub(r'"[^"]*"', '"..."', got.message)] += 1
             postgres.run("SELECT 1 / 0")
+            return
+        if (brief(got) == "23503" and statement.startswith(("COMMIT", "SET CONSTRAINTS"))
+                and postgres.has_lost_check(re.findall(r'constraint "([^"]*)"', got.message)[0])):
+            self.outcome.counts["broken foreign keys that only PostgreSQL would commit"] += 1
+            postgres.run("ROLLBACK" if statement.startswith("COMMIT") else "SELECT 1 / 0")
             return
         # PostgreSQL computes an upsert's constants before it looks for the key, so it is asked about the key alone.
         lacks_key = brief(got) == "42P10" and postgres.would_fail(
