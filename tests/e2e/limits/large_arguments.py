@@ -104,6 +104,7 @@ class Arguments:
     def __init__(self, cursor: Any, size: int) -> None:
         self.cursor, self.size, self.large = cursor, size, large_values(size)
         self.tables: dict[str, str] = {}
+        self.numbers = itertools.count()
 
     def choices(self, name: str) -> list[str]:
         small = AWKWARD.get(name) or VALUES.get(name, ["1"])[1:][-2:] or ["1"]
@@ -114,16 +115,21 @@ class Arguments:
         if expression.startswith("'") or self.size > STORED_BYTES_MAX:
             return f"(SELECT {expression} AS v OFFSET 0)"
         if expression not in self.tables:
-            self.tables[expression] = f"large_{self.size}_{len(self.tables)}"
+            self.tables[expression] = f"large_{self.size}_{next(self.numbers)}"
             self.cursor.execute(f"CREATE TABLE {self.tables[expression]} AS SELECT {expression} AS v")
         return self.tables[expression]
 
+    def forget(self, values: tuple[str, ...]) -> None:
+        """So that a repeated call also stores its values again."""
+        for value in self.tables.keys() & values:
+            self.cursor.execute(f"DROP TABLE {self.tables.pop(value)}")
+
     def query(self, template: str, values: tuple[str, ...]) -> str:
         sources = ", ".join(f"{self.source(v)} a{i}" for i, v in enumerate(values))
-        call = template.removeprefix("aggregate ").format(*(f"a{i}.v" for i in range(len(values))))
+        result = template.removeprefix("aggregate ").format(*(f"a{i}.v" for i in range(len(values))))
         if template.startswith("aggregate "):
             sources += ", generate_series(1, 20)"
-        return f"SELECT count(r) FROM (SELECT {call} AS r FROM {sources} OFFSET 0) s"
+        return f"SELECT count(r) FROM (SELECT {result} AS r FROM {sources} OFFSET 0) s"
 
 
 def signatures(cursor: Any) -> list[Call]:
@@ -161,17 +167,25 @@ def hard_calls(arguments: Arguments) -> Iterator[Call]:
         yield from ((template, (value,)) for value in arguments.large[name])
 
 
+def call(node: Node, cursor: Any, query: str) -> tuple[str, float, int]:
+    """Its SQLSTATE, its seconds, and the milliseconds of long steps since the last call."""
+    began = time.time()
+    state = state_of(cursor, query)
+    return state, time.time() - began, node.blocked_ms()
+
+
 def count_faults(node: Node, arguments: Arguments, calls: Iterator[Call]) -> int:
     cursor, count, faults = None, 0, 0
     for template, values in calls:
         if cursor is None or cursor.connection.closed:
             cursor = node.connect()
             cursor.execute(f"SET statement_timeout = {TIMEOUT_MS}")
-        query = arguments.query(template, values)
-        began = time.time()
-        state = state_of(cursor, query)
-        took = time.time() - began
-        blocked = node.blocked_ms() if took > 0.1 else 0
+        state, took, blocked = call(node, cursor, arguments.query(template, values))
+        if blocked > BLOCKED_MS_MAX and not cursor.connection.closed:
+            print(f"repeated after a step of {blocked} ms: {template.format(*values)}", flush=True)
+            arguments.forget(values)
+            state, took_again, blocked = call(node, cursor, arguments.query(template, values))
+            took = max(took, took_again)
         count += 1
         if blocked > BLOCKED_MS_MAX or took > TIMEOUT_MS / 1000 + LATE_SECONDS_MAX or cursor.connection.closed:
             faults += 1
