@@ -334,6 +334,8 @@ void Raft::report_snapshot(ReplicaId to, bool received) {
     pr.pending_snapshot = LogIndex();
   }
   pr.become_probe();
+  // A split may have made the replica meanwhile, with the log's start.
+  if (!received && !pr.match) pr.next = std::max(pr.next, log_.first_index());
   // The next heartbeat's answer sends on: the receiver's own answer is under way, or it needs a
   // rest.
   pr.probe_sent = true;
