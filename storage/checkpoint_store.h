@@ -65,6 +65,8 @@ class CheckpointStore {
   virtual std::unique_ptr<CheckpointReader> read() = 0;
   virtual uint64_t used_bytes() const = 0;
   virtual uint64_t free_bytes() const = 0;  // left in the map and on the disk, the lesser
+  // Whether the next writes would give disk space back to the file system.
+  virtual bool has_space_to_return() const { return false; }
 };
 
 }  // namespace quorate::storage

@@ -219,6 +219,7 @@ class ChainStore final : public CheckpointStore {
   }
   uint64_t used_bytes() const override { return pieces_->used_bytes(); }
   uint64_t free_bytes() const override { return pieces_->free_bytes(); }
+  bool has_space_to_return() const override { return pieces_->has_space_to_return(); }
 
  private:
   const std::unique_ptr<CheckpointStore> pieces_;

@@ -7,12 +7,15 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <charconv>
+#include <cstring>
 #include <filesystem>
 #include <vector>
 
 #include "runtime/memory_pressure.h"
 #include "storage/lmdb_free_pages.h"
 #include "storage/lmdb_guard.h"
+#include "storage/lmdb_holes.h"
 
 namespace quorate::storage {
 namespace {
@@ -25,6 +28,9 @@ constexpr uint64_t kShortWriteBytes = 16u << 20;
 constexpr uint64_t kScatteredBytesMax = 128u << 20, kLargestValuesOnTheWay = 4;
 // With more room than this at the file's end, it does not matter how the free pages lie.
 constexpr uint64_t kAmpleBytes = uint64_t{1} << 30;
+
+// So much goes back to the file system after one write, at most.
+constexpr uint64_t kPunchedBytesMax = 256u << 20;
 
 // Maps of files that may grow.
 constexpr uint64_t kMapLeast = uint64_t{1} << 30;
@@ -85,6 +91,52 @@ BytesView read_ahead(BytesView value) {
   return value;
 }
 
+// Database 0 is LMDB's own list of free pages, by the transaction that freed them.
+template <class Visit>
+void visit_free_list(MDB_txn* txn, Visit visit) {
+  MDB_cursor* c = nullptr;
+  if (mdb_cursor_open(txn, 0, &c) != 0) return;
+  for (MDB_val key, list; mdb_cursor_get(c, &key, &list, MDB_NEXT) == 0;)
+    visit(FreePages::number_at(to_view(key), 0), to_view(list));
+  mdb_cursor_close(c);
+}
+
+// The oldest transaction that a reader of any process sees, the caller's own included.
+size_t oldest_read(MDB_env* mdb) {
+  size_t oldest = SIZE_MAX;
+  // "pid thread txnid", with "-" for the id of an idle reader.
+  const auto note = [](const char* line, void* out) {
+    const std::string_view last =
+        std::string_view(line).substr(std::string_view(line).rfind(' ') + 1);
+    size_t id = 0;
+    if (std::from_chars(last.data(), last.data() + last.size(), id).ec == std::errc())
+      *static_cast<size_t*>(out) = std::min(*static_cast<size_t*>(out), id);
+    return 0;
+  };
+  return mdb_reader_list(mdb, note, &oldest) < 0 || oldest == SIZE_MAX ? 0 : oldest;
+}
+
+// The same for a walk through pages that follow each other in the file.
+class WalkAhead {
+ public:
+  void at(const char* place) {
+    const uintptr_t block = reinterpret_cast<uintptr_t>(place) / kBlockBytes;
+    if (block == block_) return;
+    streak_ = block == block_ + 1 ? streak_ + 1 : 0;
+    block_ = block;
+    if (streak_ % 2 != 0 || streak_ == 0) return;
+    // Every second block asks for two; the first time also for the two that come at once.
+    char* const here = const_cast<char*>(place) - reinterpret_cast<uintptr_t>(place) % kBlockBytes;
+    if (streak_ == 2) ::madvise(here, 2 * kBlockBytes, MADV_WILLNEED);
+    ::madvise(here + 2 * kBlockBytes, 2 * kBlockBytes, MADV_WILLNEED);
+  }
+
+ private:
+  static constexpr uintptr_t kBlockBytes = 64u << 10;
+  uintptr_t block_ = 0;
+  uint64_t streak_ = 0;
+};
+
 class LmdbEnv;
 
 // A transaction to read, with the cursors that were opened in it and are idle.
@@ -134,7 +186,11 @@ class LmdbCursor : public CheckpointCursor {
   }
   bool seek(BytesView key) override { return check(walk_.seek(key)); }
   bool seek_before(BytesView key) override { return check(walk_.seek_before(key)); }
-  bool next() override { return check(walk_.move(MDB_NEXT)); }
+  bool next() override {
+    if (!check(walk_.move(MDB_NEXT))) return false;
+    ahead_.at(walk_.key().data());
+    return true;
+  }
   bool prev() override { return check(walk_.move(MDB_PREV)); }
   bool valid() const override { return walk_.rc() == 0; }
   BytesView key() const override { return walk_.key(); }
@@ -146,6 +202,7 @@ class LmdbCursor : public CheckpointCursor {
   Walk walk_;
   std::vector<MDB_cursor*>* idle_;
   Status* status_;
+  WalkAhead ahead_;
 };
 
 // What stands in for a cursor that could not be opened.
@@ -246,6 +303,7 @@ class LmdbEnv : public CheckpointStore {
   std::unique_ptr<CheckpointReader> read() override;
   uint64_t used_bytes() const override { return room_.used_bytes - room_.free_list_bytes; }
   uint64_t free_bytes() const override;
+  bool has_space_to_return() const override { return returnable_bytes(room_) > 0; }
   MDB_dbi dbi() const { return dbi_; }
   void give_back(ReadTxn txn);
   // What `rc` means. A damaged tree is written down: the store is of no use any more.
@@ -257,22 +315,33 @@ class LmdbEnv : public CheckpointStore {
     uint64_t used_bytes = 0, free_list_bytes = 0;
     uint64_t largest_value = 0;  // that was written or tried since the start
     uint64_t usable_bytes = 0;   // of the free list, for such values
+    uint64_t hole_bytes = 0;     // of the free list too
+    uint64_t stuck_bytes = 0;    // free, and found in no run that could be punched
+    int punch_error = 0;
+    uint64_t spare_bytes() const { return free_list_bytes - std::min(free_list_bytes, hole_bytes); }
+    // LMDB may fill all holes before it comes to the other free pages. It makes small ones itself.
+    bool can_fill_holes(uint64_t device_bytes) const {
+      return hole_bytes <= device_bytes + kShortWriteBytes;
+    }
   };
   // On the helper: what it finds of the room goes to the executor's room_ with its result.
   Status write_blocking(const std::function<Status(CheckpointWriter&)>& fill, Room& room);
   void measure(Room& room) const;
+  uint64_t returnable_bytes(const Room& room) const;
+  void return_space(Room& room) const;
   uint64_t room_at_end(const Room& room) const;
   int open_map(const std::string& path, uint64_t bytes);
 
   runtime::Env& env_;
   const LmdbOptions options_;
   MDB_env* mdb_ = nullptr;
+  int fd_ = -1;
   MDB_dbi dbi_ = 0;
   uint64_t map_bytes_ = 0;
   LmdbGuard guard_;
   std::vector<ReadTxn> pool_;
   Room room_;  // as of the last write
-  bool writing_ = false;
+  bool writing_ = false, told_of_holes_ = false;
 };
 
 void close_txn(ReadTxn& read) {
@@ -358,6 +427,7 @@ Status LmdbEnv::open(const std::string& path, const std::string& damage_file) {
   MDB_envinfo info;
   mdb_env_info(mdb_, &info);
   map_bytes_ = info.me_mapsize;
+  mdb_env_get_fd(mdb_, &fd_);
   if (options_.map_bytes == 0)
     env_.log.info("the store in \"{}\" can grow to {} GiB, disk space permitting", path,
                   map_bytes_ >> 30);
@@ -405,6 +475,7 @@ Status LmdbEnv::write_blocking(const std::function<Status(CheckpointWriter&)>& f
   if (!committed.ok()) return committed;
   // What it freed is in the list only now.
   measure(room);
+  return_space(room);
   return Status();
 }
 
@@ -419,16 +490,48 @@ void LmdbEnv::measure(Room& room) const {
   const uint64_t value_pages = room.largest_value / stat.ms_psize + 1;
   const bool by_runs = value_pages > 1 && room_at_end(room) < kAmpleBytes;
   FreePages free(info.me_last_pgno + 1, by_runs ? value_pages : 1);
-  // Database 0 is LMDB's own list of free pages.
-  MDB_cursor* c = nullptr;
-  if (mdb_cursor_open(txn, 0, &c) != 0) return;
-  for (MDB_val key, list; mdb_cursor_get(c, &key, &list, MDB_NEXT) == 0;) free.add(to_view(list));
-  mdb_cursor_close(c);
+  visit_free_list(txn, [&free](size_t, BytesView list) { free.add(list); });
   room.free_list_bytes = std::min(room.used_bytes, free.all() * stat.ms_psize);
+  if (options_.free_bytes_kept)
+    room.hole_bytes = std::min(room.free_list_bytes, hole_bytes(fd_, room.used_bytes));
+  room.stuck_bytes = std::min(room.stuck_bytes, room.spare_bytes());
   const uint64_t scattered =
       kScatteredBytesMax -
       std::min(kScatteredBytesMax, kLargestValuesOnTheWay * room.largest_value);
   room.usable_bytes = std::min(room.free_list_bytes, free.in_runs() * stat.ms_psize + scattered);
+}
+
+// Zero unless it is worth a look at all free pages.
+uint64_t LmdbEnv::returnable_bytes(const Room& room) const {
+  if (!options_.free_bytes_kept) return 0;
+  const uint64_t worthwhile = std::max(*options_.free_bytes_kept / 8, room.used_bytes / 1024);
+  if (room.punch_error != 0 || room.spare_bytes() <= room.stuck_bytes + worthwhile) return 0;
+  const uint64_t kept =
+      room.can_fill_holes(env_.disk->free_bytes()) ? *options_.free_bytes_kept : 0;
+  return room.spare_bytes() > kept + worthwhile ? room.spare_bytes() - kept : 0;
+}
+
+// Only pages that LMDB itself may write over: freed before the oldest reader's transaction. The
+// reader here has the newest, so neither meta page reaches them (safety: punch-unreachable).
+void LmdbEnv::return_space(Room& room) const {
+  const uint64_t wanted = room.hole_bytes + std::min(returnable_bytes(room), kPunchedBytesMax);
+  MDB_txn* txn = nullptr;
+  if (wanted == room.hole_bytes || mdb_txn_begin(mdb_, nullptr, MDB_RDONLY, &txn) != 0) return;
+  const absl::Cleanup end = [txn] { mdb_txn_abort(txn); };
+  MDB_stat stat;
+  if (mdb_stat(txn, dbi_, &stat) != 0) return;
+  HolePuncher puncher(fd_, room.used_bytes / stat.ms_psize, stat.ms_psize);
+  uint64_t reached_bytes = 0;
+  visit_free_list(txn, [&, oldest = oldest_read(mdb_)](size_t freed_by, BytesView list) {
+    if (freed_by < oldest)
+      puncher.add(list);
+    else
+      reached_bytes += FreePages::count_of(list) * stat.ms_psize;
+  });
+  room.punch_error = puncher.punch(wanted);
+  room.hole_bytes = std::min(room.free_list_bytes, hole_bytes(fd_, room.used_bytes));
+  if (room.hole_bytes < wanted)
+    room.stuck_bytes = room.spare_bytes() - std::min(room.spare_bytes(), reached_bytes);
 }
 
 runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fill) {
@@ -447,6 +550,13 @@ runtime::Task<Status> LmdbEnv::write(std::function<Status(CheckpointWriter&)> fi
   co_await env_.disk->run_blocking(std::move(work));
   writing_ = false;
   room_ = outcome->room;
+  if (room_.punch_error != 0 && !std::exchange(told_of_holes_, true))
+    env_.log.warning("could not return free space to the file system: {}",
+                     std::strerror(room_.punch_error));
+  if (room_.punch_error != EOPNOTSUPP && room_.punch_error != ENOSYS && room_.punch_error != 0) {
+    room_.punch_error = 0;
+    room_.stuck_bytes = room_.spare_bytes();  // again when more is free
+  }
   co_return outcome->status;
 }
 
@@ -478,7 +588,14 @@ uint64_t LmdbEnv::room_at_end(const Room& room) const {
   return std::min(in_map, env_.disk->free_bytes());
 }
 
-uint64_t LmdbEnv::free_bytes() const { return room_at_end(room_) + room_.usable_bytes; }
+// A hole is room of the device, and counts once.
+uint64_t LmdbEnv::free_bytes() const {
+  const uint64_t in_map = map_bytes_ - std::min(map_bytes_, room_.used_bytes);
+  const uint64_t device = env_.disk->free_bytes();
+  const uint64_t in_file = room_.usable_bytes - std::min(room_.usable_bytes, room_.hole_bytes);
+  return std::min(in_map + room_.usable_bytes,
+                  device + (room_.can_fill_holes(device) ? in_file : 0));
+}
 
 }  // namespace
 

@@ -6,6 +6,8 @@
 // kResourceExhausted 53100; MDB_CORRUPTED and its like are kCorruption, and the store stops; a page
 // that can't be read ends the process (storage/lmdb_guard.h).
 //
+// Free pages beyond `free_bytes_kept` go back to the file system after a write (storage/lmdb_holes.h).
+//
 // Readers are pooled: making one renews a transaction and allocates no pages. All readers and
 // cursors must be gone before the store is. An environment is opened once in a process at a time.
 #pragma once
@@ -19,6 +21,7 @@ struct LmdbOptions {
   // The most that the store can grow to. Zero: by the device, as the log then says.
   uint64_t map_bytes = 0;
   uint32_t readers_max = 256;
+  std::optional<uint64_t> free_bytes_kept = 256u << 20;  // nullopt: all
   // For the simulator, whose power cuts are not the host's.
   bool sync = true;
   std::string host_directory;  // where the file is, if not in the node's data directory

@@ -17,7 +17,7 @@ class FreePages {
 
   // One record of the free list: a count, and so many page numbers.
   void add(BytesView list) {
-    const size_t count = std::min(number_at(list, 0), list.size() / sizeof(size_t));
+    const size_t count = count_of(list);
     all_ += count;
     for (size_t i = 1; i <= count && !is_free_.empty(); ++i)
       if (const size_t page = number_at(list, i); page < is_free_.size()) is_free_[page] = true;
@@ -35,7 +35,11 @@ class FreePages {
     return runs * run_pages_;
   }
 
- private:
+  static size_t count_of(BytesView list) {
+    return list.size() < sizeof(size_t)
+               ? 0
+               : std::min(number_at(list, 0), list.size() / sizeof(size_t) - 1);
+  }
   static size_t number_at(BytesView list, size_t i) {
     size_t number = 0;
     if ((i + 1) * sizeof number <= list.size())
@@ -43,6 +47,7 @@ class FreePages {
     return number;
   }
 
+ private:
   const uint64_t run_pages_;
   std::vector<bool> is_free_;
   uint64_t all_ = 0;

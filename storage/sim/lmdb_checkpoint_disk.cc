@@ -72,6 +72,7 @@ runtime::Task<Result<std::unique_ptr<CheckpointStore>>> LmdbCheckpointDisk::open
   options.map_bytes = uint64_t{4} << 30;
   options.host_directory = disk->path_;
   options.sync = false;
+  options.free_bytes_kept.reset();  // a run must not depend on the host's file system
   auto opened = co_await open_lmdb(*env, "store/lmdb", options);
   if (!opened.ok()) co_return opened.status();
   std::unique_ptr<CheckpointStore> store =
