@@ -47,6 +47,9 @@ struct PlantedBugs {
   QUORATE_PLANTED(install_keeps_rows);   // install-snapshot: what the span held before stays
   QUORATE_PLANTED(
       install_over_memtable);            // install-snapshot: what was applied is not flushed first
+  QUORATE_PLANTED(in_place_unmarked);    // snapshot-in-place: a crash leaves half a snapshot
+  QUORATE_PLANTED(in_place_unreserved);  // snapshot-in-place: rows go where a replica has some
+  QUORATE_PLANTED(in_place_swept);       // snapshot-in-place: an old threshold sweeps half of it
   QUORATE_PLANTED(own_entries_dropped);  // own-acks-stay: entries not applied go with a segment
   QUORATE_PLANTED(sync_error_ignored);   // sync-failed: the store goes on as if it had succeeded
   QUORATE_PLANTED(collect_beyond_threshold);  // gc-threshold: checkpoints leave out more than that
@@ -110,9 +113,11 @@ struct PlantedBugs {
   QUORATE_PLANTED(forget_locked_reads);    // locks-save-work: nor does a commit for what it locked
   QUORATE_PLANTED(orphan_locks_stay);      // orphan-locks: a dead coordinator's locks stay
   QUORATE_PLANTED(resolve_as_aborted);     // prevent-then-abort: intents that are met always go
-  QUORATE_PLANTED(never_sweep);      // prevent-then-abort: nobody looks for what is left behind
-  QUORATE_PLANTED(intents_stay);     // prevent-then-abort: intents that are met are left
-  QUORATE_PLANTED(damaged_goes_on);  // damaged-replica: one whose log is damaged speaks again
+  QUORATE_PLANTED(never_sweep);         // prevent-then-abort: nobody looks for what is left behind
+  QUORATE_PLANTED(intents_stay);        // prevent-then-abort: intents that are met are left
+  QUORATE_PLANTED(idle_unvisited);      // upkeep looks at no range that is idle
+  QUORATE_PLANTED(removal_unfinished);  // replica-id: a start leaves a removed replica's records
+  QUORATE_PLANTED(damaged_goes_on);     // damaged-replica: one whose log is damaged speaks again
 
   // txn
   QUORATE_PLANTED(refresh_skipped);       // refresh: reads are taken for unchanged without asking

@@ -322,6 +322,7 @@ runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
     CO_RETURN_IF_ERROR(co_await split_once(keys[i], RangeId(first_id + i)));
     borders.push_back(std::move(keys[i]));
   }
+  if (!node_.txn().active(Version::kThirdRelease)) co_return Status();
   for (Bytes& border : borders) CO_RETURN_IF_ERROR(co_await wait_until_served(std::move(border)));
   co_return Status();
 }

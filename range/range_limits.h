@@ -21,6 +21,8 @@ struct RangeLimits {
   size_t cleared_rows = limits::kClearedRowsMax;
   size_t entry_bytes = 8u << 20;  // a larger command goes in pieces (range/store/replica_pieces.cc)
   size_t get_bytes = 4u << 20;    // of a get's answer, without its last row (range/large_gets.h)
+  size_t snapshot_rate = 64u << 20;        // bytes a second that a store sends, and receives
+  size_t large_snapshot_bytes = 8u << 20;  // a store sends only two of these at a time
 };
 
 }  // namespace quorate::range

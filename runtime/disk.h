@@ -46,6 +46,10 @@ class File {
   // Writes all and makes it durable (fdatasync). After an error the file's contents are unknown and
   // the file must not be used again (safety: sync-failed).
   virtual Task<Status> write_and_sync(uint64_t offset, BytesView bytes, SyncPlace place) = 0;
+  // The same for what need not outlive a crash.
+  virtual Task<Status> write_unsynced(uint64_t offset, BytesView bytes) {
+    return write_and_sync(offset, bytes, SyncPlace::kHelper);
+  }
   // Makes [0, size) allocated and the size durable. kResourceExhausted with 53100 when space is
   // short.
   virtual Task<Status> allocate(uint64_t size) = 0;

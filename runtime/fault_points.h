@@ -21,16 +21,16 @@ enum class FaultPoint : uint8_t {
   kRaiseCommit,     // range/eval: a commit is asked for a later timestamp
   kRefuseProposal,  // range/store/replica: too much waits already
   kLateApplied,     // range/store/replica: who proposed hears of it late
-  kCutSnapshot,     // range/store/store: the stream of a snapshot breaks off
+  kCutSnapshot,     // range/store: the stream of a snapshot breaks off
   kRefuseRefresh,   // txn/refresher: what was read counts as changed
   kLoseResolution,  // txn/resolve_queue: the answer to a batch is lost
   kManyEnds,        // txn/transaction: an end is not left to the background
   kForgetPlan,      // sql/context: a plan is not in the cache
-  kLateSnapshot,    // range/store/store: a snapshot waits long for another checkpoint's end
+  kLateSnapshot,    // range/store: a snapshot waits long for another checkpoint's end
   kLoseAnswer,      // range/route/range_router: a commit's answer is lost, and it is sent again
   kRepeatCommit,    // range/route/range_router: a copy of a commit comes when it has ended
   kForgetLock,      // range/eval: a lock that is in the way was lost
-  kHoldSnapshot,    // range/store/store: a snapshot is not made for seconds
+  kHoldSnapshot,    // range/store: a snapshot is not made for seconds
   kFailCheck,       // sql/context: a check of a statement fails
   kLoseAppends,     // raft/driver: the entries of one group reach no follower at first
   kEndSlice,        // sql/session: a statement has computed for long, and pauses

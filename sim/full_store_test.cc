@@ -22,6 +22,7 @@ class FullStoreTest : public ClusterFixture {
     options.node.engine.log_retained_bytes = 1u << 20;
     options.node.engine.segment_bytes = size_t{256} << 10;
     options.node.upkeep.log_entries_kept = 50;
+    options.node.engine.log_held_bytes = 0;
     ClusterFixture::form(seed, std::move(options));
   }
   // Its checkpoint has `left` to grow.

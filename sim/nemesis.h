@@ -195,6 +195,7 @@ class Nemesis {
   void hand_to_slow();
   void hand_to_deaf(const Bytes& key, size_t to, runtime::Random own);
   void move_replicas();
+  void crash_in_move(RangeId range, bool leaver, int looks);
   void crash_when_left(RangeId range, int looks);
   void wipe_when_left(size_t host, RangeId range, int looks);
   std::optional<size_t> keep_from_change(size_t leader, const range::RangeDescriptor& after,

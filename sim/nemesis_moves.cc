@@ -236,7 +236,29 @@ void Nemesis::move_replicas() {
   }
   if (to.empty()) return;
   note("move");
+  if (Random own = own_draw("crash in move"); started_ && own.chance(profile_.trouble))
+    crash_in_move(replica->range(), own.chance(0.5), 3'000);
   cluster_.spawn(i, run_move(this, i, key, std::move(to)));
+}
+
+// A store that has half of the range's rows: they are coming, or going with the `leaver`.
+void Nemesis::crash_in_move(RangeId range, bool leaver, int looks) {
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    KvNode* node = cluster_.node(i);
+    if (node == nullptr) continue;
+    storage::Engine& engine = node->store().engine();
+    const bool halfway = leaver
+                             ? !engine.log().replica(range) && engine.applied_index(range)
+                             : std::ranges::count(engine.reservations(KeySpan::all()), range) > 0;
+    if (!halfway) continue;
+    return later(draw_any_length(std::chrono::milliseconds(leaver ? 20 : 200)), [this, i] {
+      if (!cluster_.up(i)) return;
+      note("move, crash " + cluster_.host(i));
+      kill(i, SimCrash::kPower, 0);
+    });
+  }
+  if (looks > 0)
+    later(std::chrono::milliseconds(1), [=, this] { crash_in_move(range, leaver, looks - 1); });
 }
 
 namespace {

@@ -566,6 +566,7 @@ TEST_F(ReplacementTest, a_voter_without_rows_votes_when_the_last_leader_is_damag
   const RangeId child(500);
   SimCluster::Options options;
   options.node.upkeep.log_entries_kept = 1;
+  options.node.engine.log_held_bytes = 0;
   options.node.engine.segment_bytes = size_t{64} << 10;
   ClusterFixture::form(27, std::move(options));
   put(0, "before");

@@ -131,6 +131,12 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
     n.newest = Upgrader::old_version(copy.fork("release"));
     n.finalize_after = ms(random.below(10'000));
   }
+  Random snapshots = copy.fork("snapshots");
+  // Mostly none, or hardly a snapshot would be sent.
+  n.engine.log_held_bytes = snapshots.chance(0.3) ? n.engine.log_retained_bytes * 2 : 0;
+  if (snapshots.chance(0.6)) n.engine.snapshot_chunk_bytes = size_t{512} << snapshots.below(6);
+  if (snapshots.chance(0.3)) n.limits.snapshot_rate = size_t{512} << (10 + snapshots.below(4));
+  if (snapshots.chance(0.3)) n.limits.large_snapshot_bytes = snapshots.below(10'000);
   Random idle = copy.fork("idle");
   if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
   return o;

@@ -138,6 +138,7 @@ TEST_F(ClusterTest, a_killed_leaseholder_is_followed_within_seconds) {
 TEST_F(ClusterTest, a_node_that_was_down_long_catches_up_by_snapshot) {
   SimCluster::Options options;
   options.node.upkeep.log_entries_kept = 20;
+  options.node.engine.log_held_bytes = 0;
   options.node.engine.memtable_age = std::chrono::seconds(1);
   form(4, options);
   ASSERT_TRUE(put(0, 1, "first").ok());

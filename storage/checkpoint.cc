@@ -25,7 +25,7 @@ class RowWriter {
   RowWriter(const CheckpointInput& input, CheckpointWriter& writer, BucketEditor& buckets,
             CheckpointOutput& output)
       : writer_(writer),
-        thresholds_(input.thresholds),
+        thresholds_(*input.thresholds),
         hides_damage_(input.planted.hide_damage),
         buckets_(buckets),
         output_(output) {}
@@ -249,7 +249,7 @@ Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
     RETURN_IF_ERROR(rows.write(*r));
   if (input.seal) RETURN_IF_ERROR(write_seal(input, writer));
   size_t budget = input.sweep_entries;
-  for (GcThresholds::Sweep& sweep : input.thresholds.due_sweeps()) {
+  for (GcThresholds::Sweep& sweep : input.thresholds->due_sweeps(budget)) {
     if (budget == 0) break;
     RETURN_IF_ERROR(sweep_history(sweep, budget, writer, output));
     output.sweeps.push_back(std::move(sweep));
@@ -263,7 +263,7 @@ Status load_checkpoint(CheckpointReader& reader, CheckpointState& state) {
   std::optional<BytesView> format = reader.get(kMetaFormat);
   RETURN_IF_ERROR(reader.status());
   state.fresh = !format.has_value();
-  if (state.fresh) return Status();
+  if (state.fresh) return load_buckets(reader, state.buckets);
   uint64_t number = 0;
   RETURN_IF_ERROR(decode(*format, number));
   if (number > kStoreFormat) {

@@ -24,14 +24,14 @@ struct CheckpointInput {
   std::shared_ptr<const Memtable> memtable;  // frozen
   const MemRow *rows_from = nullptr, *rows_until = nullptr;
   std::optional<DurableLog::Changes> seal;
-  size_t sweep_entries = 0;  // of history, to look at
-  GcThresholds thresholds;
-  std::shared_ptr<const Buckets> buckets;
+  size_t sweep_entries = 0;                  // of history, to look at
+  const GcThresholds* thresholds = nullptr;  // these two do not change while it runs
+  const Buckets* buckets = nullptr;
   PlantedBugs planted;
 };
 
 struct CheckpointOutput {
-  Buckets buckets;
+  BucketChanges buckets;
   size_t history_written = 0;  // entries
   std::vector<GcThresholds::Sweep> sweeps;
   std::vector<Bytes> damaged;  // stored rows that were; not all of very many

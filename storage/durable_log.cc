@@ -289,8 +289,17 @@ void DurableLog::remove(RangeId range, ReplicaId least_replica) {
   group.meta.tombstone = tombstone;
   dirty_groups_.insert(range);
   forget_damage(range);
+  held_after_.erase(range);
   LogRecord record{.type = RecordType::kRemove, .range = range, .replica = tombstone};
   stage(std::move(record));
+}
+
+void DurableLog::hold(RangeId range, std::optional<LogIndex> after) {
+  if (after)
+    held_after_[range] = *after;
+  else
+    held_after_.erase(range);
+  if (range == holder_) start_reclaim();
 }
 
 void DurableLog::put_local(BytesView key, BytesView value) {

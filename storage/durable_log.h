@@ -10,7 +10,8 @@
 //
 // A segment goes, oldest first, when no group has an entry in it and a checkpoint holds the hard
 // states of its time. Above `retained_bytes` what only others need is dropped (they get a snapshot)
-// and what this store has yet to apply is copied forward (safety: own-acks-stay).
+// and what this store has yet to apply is copied forward (safety: own-acks-stay). What is held for
+// a peer stays up to `held_bytes`, while the disk and memory have room.
 //
 // Bounds: staged bytes are the callers' own limits together; cached payloads `cache_bytes`; per
 // entry kept some 64 bytes of index.
@@ -30,6 +31,9 @@ struct LogOptions {
   uint64_t segment_bytes = 16u << 20;
   uint64_t batch_bytes = 4u << 20;  // more than this is cut into several syncs
   uint64_t retained_bytes = 64u << 20;
+  uint64_t held_bytes = 1u << 30;
+  uint64_t held_entries = 4'000'000;
+  uint64_t held_free_bytes = 0;  // that the disk must have left for them
   size_t cache_bytes = 32u << 20;
   runtime::Duration closing_delay = std::chrono::milliseconds(50);
   // Syncs in place that take longer on the average tell that the disk is slow: helpers do it for a
@@ -53,6 +57,7 @@ class DurableLog : public LogStore {
   void truncate_prefix(RangeId range, LogIndex index, Term term) override;
   void reset(RangeId range, ReplicaId replica, LogIndex index, Term term) override;
   void remove(RangeId range, ReplicaId least_replica) override;
+  void hold(RangeId range, std::optional<LogIndex> after) override;
   void put_local(BytesView key, BytesView value) override;
   runtime::Task<Status> sync() override;
 
@@ -68,6 +73,7 @@ class DurableLog : public LogStore {
   ReplicaId tombstone(RangeId range) const override;
   Bytes local(BytesView key) const override;
   std::vector<RangeId> ranges() const override;
+  std::vector<RangeId> removed_ranges() const override;
   LogIndex durable_index(RangeId range) const override;
   std::vector<DamagedReplica> damaged() const override;
   void set_damaged(RangeId range) override;
@@ -128,7 +134,9 @@ class DurableLog : public LogStore {
   runtime::Task<void> reclaim();
   runtime::Task<Status> reclaim_oldest(bool* progress);
   runtime::Task<bool> evacuate(uint32_t slot);
+  std::vector<std::pair<RangeId, LogIndex>> entries_in(uint32_t slot);
   bool over_limit() const;
+  bool is_held(uint32_t slot);
 
   runtime::Env& env_;
   const LogOptions options_;
@@ -142,6 +150,8 @@ class DurableLog : public LogStore {
   std::map<RangeId, DamagedReplica> damaged_;
   std::set<RangeId> dirty_groups_;  // since the last changes_for_checkpoint()
   std::set<Bytes> dirty_locals_;
+  std::map<RangeId, LogIndex> held_after_;
+  RangeId holder_;  // for which the oldest segment last stayed
 
   LogSegments segments_;
   BatchEncoder encoder_;

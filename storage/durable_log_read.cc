@@ -63,6 +63,14 @@ std::vector<RangeId> DurableLog::ranges() const {
   return out;
 }
 
+std::vector<RangeId> DurableLog::removed_ranges() const {
+  std::vector<RangeId> out;
+  for (const auto& [range, group] : groups_) {
+    if (!group.meta.replica && group.meta.tombstone) out.push_back(range);
+  }
+  return out;
+}
+
 LogIndex DurableLog::durable_index(RangeId range) const {
   const LogGroup* group = find(range);
   return group == nullptr ? LogIndex() : std::max(group->durable, group->meta.truncated);

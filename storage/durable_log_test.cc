@@ -269,6 +269,46 @@ bool flip_payload(LogWorld& w, const Bytes& text, size_t delta = 0) {
   return false;
 }
 
+// Entries [from, to] of range 1, 4 KiB on disk each, applied and checkpointed.
+void grow_log(LogWorld& w, uint64_t from, uint64_t to) {
+  for (uint64_t i = from; i <= to; ++i) {
+    w.append(1, entry(1, i, Bytes(2000, 'x')));
+    ASSERT_TRUE(w.sync().ok());
+    if (i % 20 == 0) w.take_checkpoint({{RangeId(1), LogIndex(i)}});
+  }
+  w.world.run_for(std::chrono::seconds(1));
+}
+
+TEST(DurableLog, held_entries_stay_beyond_the_usual_size_and_their_files_go_afterwards) {
+  LogWorld w(6);
+  ASSERT_TRUE(w.open().ok());
+  w.log->hold(RangeId(1), LogIndex(100));
+  grow_log(w, 1, 600);
+  EXPECT_GT(w.log->first_index(RangeId(1)), LogIndex(80));
+  EXPECT_LE(w.log->first_index(RangeId(1)), LogIndex(101));
+  w.crash();
+  ASSERT_TRUE(w.open().ok());
+  w.log->hold(RangeId(1), LogIndex(100));
+  EXPECT_GE(w.read(1).size(), 500u);
+  w.log->hold(RangeId(1), std::nullopt);
+  grow_log(w, 601, 620);
+  EXPECT_LE(w.log->stats().segments, 10u);
+}
+
+TEST(DurableLog, a_hold_ends_for_good_at_each_of_its_limits) {
+  const std::function<void(LogOptions&)> limits[] = {
+      [](LogOptions& o) { o.held_bytes = 1u << 20; }, [](LogOptions& o) { o.held_entries = 200; },
+      [](LogOptions& o) { o.held_free_bytes = UINT64_MAX; }};
+  for (const auto& limit : limits) {
+    LogWorld w(6);
+    limit(w.options);
+    ASSERT_TRUE(w.open().ok());
+    w.log->hold(RangeId(1), LogIndex(100));
+    grow_log(w, 1, 600);
+    EXPECT_GT(w.log->first_index(RangeId(1)), LogIndex(500));
+  }
+}
+
 TEST(DurableLog, a_damaged_middle_is_reported_and_never_taken_for_a_torn_tail) {
   LogWorld w(7);
   ASSERT_TRUE(w.open().ok());

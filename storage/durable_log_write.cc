@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/mark.h"
+#include "runtime/memory_pressure.h"
 #include "storage/durable_log.h"
 
 namespace quorate::storage {
@@ -44,6 +45,7 @@ runtime::Task<void> DurableLog::write_loop() {
   if (!failed_.ok()) co_return;
   arm_closing();
   if (over_limit()) start_reclaim();
+  co_await segments_.remove_spare(options_.retained_bytes, synced_batch_);
   LogSegment& active = segments_.active();
   if (active.used > active.size / 2) {
     Status prepared = co_await segments_.prepare(synced_batch_);
@@ -190,6 +192,43 @@ void DurableLog::arm_closing() {
 
 bool DurableLog::over_limit() const { return segments_.live_bytes() > options_.retained_bytes; }
 
+// Whether the segment has the first entry that a peer lacks, and there is room to keep it.
+bool DurableLog::is_held(uint32_t slot) {
+  const auto begins_there = [&](const std::pair<const RangeId, LogIndex>& held) {
+    const LogGroup* group = find(held.first);
+    const LogIndex first = held.second.next();
+    return group != nullptr && group->holds(first) && group->at(first).segment == slot;
+  };
+  auto held = held_after_.find(std::exchange(holder_, RangeId()));
+  if (segments_.live_bytes() > options_.held_bytes ||
+      segments_.live_entries() > options_.held_entries || runtime::memory_is_short())
+    return false;
+  if (held == held_after_.end() || !begins_there(*held))
+    held = std::ranges::find_if(held_after_, begins_there);
+  if (held == held_after_.end() || env_.disk->free_bytes() < options_.held_free_bytes) return false;
+  MARK("storage: a segment stays for a peer");
+  holder_ = held->first;
+  return true;
+}
+
+// By range and index. Those of the oldest segment lead their groups, unless some were copied out.
+std::vector<std::pair<RangeId, LogIndex>> DurableLog::entries_in(uint32_t slot) {
+  std::vector<std::pair<RangeId, LogIndex>> out;
+  for (const bool leading : {true, false}) {
+    out.clear();
+    for (const auto& [range, group] : groups_) {
+      for (LogIndex i = group.meta.truncated.next(); i <= group.last(); i = i.next()) {
+        if (group.at(i).segment == slot)
+          out.emplace_back(range, i);
+        else if (leading)
+          break;
+      }
+    }
+    if (out.size() == segments_.at(slot)->entries) break;
+  }
+  return out;
+}
+
 void DurableLog::start_reclaim() {
   reclaim_again_ = true;
   if (reclaiming_ || !failed_.ok()) return;
@@ -220,7 +259,7 @@ runtime::Task<Status> DurableLog::reclaim_oldest(bool* progress) {
     co_return Status();
   }
   if (segments_.oldest().entries > 0) {
-    if (!over_limit()) co_return Status();
+    if (!over_limit() || is_held(slot)) co_return Status();
     if (!(co_await evacuate(slot))) co_return Status();
   }
   // The truncations and copies that emptied it must not be lost before it is.
@@ -237,22 +276,19 @@ runtime::Task<Status> DurableLog::reclaim_oldest(bool* progress) {
 runtime::Task<bool> DurableLog::evacuate(uint32_t slot) {
   std::vector<std::pair<RangeId, LogIndex>> keep;
   uint64_t keep_bytes = 0;
-  for (auto& [range, group] : groups_) {
-    LogIndex drop_to;
-    for (LogIndex i = group.meta.truncated.next(); i <= group.last(); i = i.next()) {
-      const LogSlot& s = group.at(i);
-      if (s.segment != slot) continue;
-      if (i <= group.checkpointed || options_.planted.own_entries_dropped) {
-        drop_to = i;
-      } else {
-        keep.emplace_back(range, i);
-        keep_bytes += s.place.bytes;
-      }
+  std::map<RangeId, LogIndex> drop_to;
+  for (auto [range, index] : entries_in(slot)) {
+    const LogGroup& group = groups_.at(range);
+    if (index <= group.checkpointed || options_.planted.own_entries_dropped) {
+      drop_to[range] = index;
+    } else {
+      keep.emplace_back(range, index);
+      keep_bytes += group.at(index).place.bytes;
     }
-    if (drop_to) {
-      MARK("storage: entries that others may need are dropped for room");
-      truncate_prefix(range, drop_to, group.at(drop_to).term);
-    }
+  }
+  for (auto [range, index] : drop_to) {
+    MARK("storage: entries that others may need are dropped for room");
+    truncate_prefix(range, index, term(range, index));
   }
   if (keep_bytes > options_.segment_bytes / 2) {
     MARK("storage: too much of the oldest segment is still needed");

@@ -92,8 +92,10 @@ struct EngineOptions {
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
   runtime::Duration memtable_age = std::chrono::seconds(60);
-  size_t checkpoint_rows = 8192;          // in one of its transactions (storage/checkpoint.h)
-  size_t log_retained_bytes = 64u << 20;  // kept for lagging followers at most
+  size_t checkpoint_rows = 8192;           // in one of its transactions (storage/checkpoint.h)
+  size_t log_retained_bytes = 64u << 20;   // the log's usual size
+  size_t log_held_bytes = 1u << 30;        // its size while a peer lacks entries (LogStore::hold)
+  size_t snapshot_chunk_bytes = 1u << 20;  // about
   size_t entry_cache_bytes = 32u << 20;
   uint64_t disk_reserve_bytes = 256u << 20;  // less is Space::kLow, less than half of it kOut
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
@@ -161,12 +163,12 @@ class Engine {
   // crash interrupts is finished by the next open(). Nothing is applied to the span meanwhile.
   virtual runtime::Task<Status> clear_replica(RangeId range, KeySpan span) = 0;
 
-  // Snapshots: an encoded copy of the range at its applied index, in chunks, from a spool file so
-  // that a slow receiver pins nothing.
+  // Snapshots: an encoded copy of the range at its applied index, in chunks. A slow receiver pins
+  // pages for half of `memtable_age`; then the rest goes into a spool file.
   struct SnapshotInfo {
     LogIndex index;
     Term term;
-    uint64_t bytes = 0;
+    uint64_t bytes = 0;  // about
   };
   class SnapshotReader {
    public:
@@ -187,7 +189,14 @@ class Engine {
     virtual runtime::Task<Status> install(RangeId range, KeySpan span, LogIndex index,
                                           Term term) = 0;
   };
+  // Stages the chunks and copies them at the installation, so that a replica can go on meanwhile.
   virtual runtime::Task<Result<std::unique_ptr<SnapshotWriter>>> receive_snapshot() = 0;
+  // Writes the rows once, in their place (safety: snapshot-in-place). No replica here may hold a
+  // key of the span, nor may one be reserved. It stays reserved until the snapshot is installed, or
+  // until what came is cleared after the writer's end.
+  virtual std::unique_ptr<SnapshotWriter> receive_in_place(RangeId range, KeySpan span) = 0;
+  // The ranges for which a key of the span is reserved.
+  virtual std::vector<RangeId> reservations(const KeySpan& span) const = 0;
 
   // Compares what the checkpoint holds of a replica with its checksums, on a helper: from the
   // stored key `from` on (empty: from the first) until about `bytes_max` are read, or the end.

@@ -60,16 +60,29 @@ runtime::Task<void> EngineImpl::age_loop() {
   while (failed_.ok()) {
     const runtime::Duration left = due - env_.executor->now();
     (void)co_await runtime::sleep_for(*env_.executor, std::min(left, kAgeWithoutSpace));
+    if (checkpoint_->has_space_to_return()) co_await return_space();
     if (env_.executor->now() < due && space() == Space::kPlenty) continue;
     due = env_.executor->now() + options_.memtable_age;
-    const bool changed = !active_->applied.empty() || !thresholds_.due_sweeps().empty();
+    const bool changed = !active_->applied.empty() || thresholds_.is_sweep_due();
     if (changed || space() != Space::kPlenty) start_checkpoint();
   }
+}
+
+// Any write does it.
+runtime::Task<void> EngineImpl::return_space() {
+  if (!turn_.try_acquire(1)) co_return;
+  Turn turn(turn_);
+  auto nothing = [](CheckpointWriter&, BucketEditor&) { return Status(); };
+  (void)co_await write_extra(nothing, {}, {});
 }
 
 runtime::Task<Status> EngineImpl::checkpoint_now() {
   CO_RETURN_IF_ERROR(co_await turn_.acquire(1));
   Turn turn(turn_);
+  co_return co_await flush_all();
+}
+
+runtime::Task<Status> EngineImpl::flush_all() {
   // First the one that an earlier failure left frozen, then what is active now.
   if (frozen_ != nullptr) CO_RETURN_IF_ERROR(co_await flush());
   co_return co_await flush();
@@ -135,7 +148,7 @@ runtime::Task<Status> EngineImpl::flush() {
   // A hundred thousand small frees: not on the executor.
   runtime::Callback free = [memtable = std::move(memtable)]() mutable { memtable.reset(); };
   co_await env_.disk->run_blocking(std::move(free));
-  while (sweep_left > 0 && !thresholds_.due_sweeps().empty()) {
+  while (sweep_left > 0 && thresholds_.is_sweep_due()) {
     auto part = std::make_shared<CheckpointInput>();
     part->sweep_entries = std::min(sweep_left, part_sweep);
     sweep_left -= part->sweep_entries;
@@ -148,12 +161,15 @@ runtime::Task<Status> EngineImpl::flush() {
 
 // Gives the number of history entries that it wrote.
 runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointInput> input) {
-  input->thresholds = thresholds_;
-  input->buckets = buckets_;
+  input->thresholds = &thresholds_;
+  input->buckets = &buckets_;
   input->planted = options_.planted;
   auto output = std::make_shared<CheckpointOutput>();
   auto fill = [input, output](CheckpointWriter& w) { return write_checkpoint(*input, w, *output); };
+  raises_.emplace();
   Status written = co_await checkpoint_->write(std::move(fill));
+  for (const auto& [span, threshold] : *raises_) thresholds_.raise(span, threshold);
+  raises_.reset();
   if (!written.ok()) {
     if (input->seal) log_->checkpoint_failed(*input->seal);
     // A full disk passes; anything else is for good.
@@ -161,7 +177,7 @@ runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointI
     co_return note_failure(written.with_context("the checkpoint"));
   }
   renew_readers();
-  buckets_ = std::make_shared<const Buckets>(std::move(output->buckets));
+  apply_changes(output->buckets, buckets_);
   if (damaged_.empty()) damaged_ = std::move(output->damaged);
   for (const auto& sweep : output->sweeps) thresholds_.swept(sweep);
   if (input->seal) {
@@ -177,7 +193,7 @@ runtime::Task<Status> EngineImpl::write_extra(
     std::map<RangeId, LogIndex> applied, std::map<RangeId, LogGroupMeta> metas) {
   auto changes = std::make_shared<DurableLog::Changes>(log_->changes_for_checkpoint());
   for (auto& [range, meta] : metas) changes->groups[range] = std::move(meta);
-  auto editor = std::make_shared<BucketEditor>(*buckets_);
+  auto editor = std::make_shared<BucketEditor>(buckets_);
   auto work = [changes, editor, fill = std::move(fill), applied](CheckpointWriter& w) {
     RETURN_IF_ERROR(fill(w, *editor));
     for (auto [range, index] : applied) {
@@ -196,7 +212,7 @@ runtime::Task<Status> EngineImpl::write_extra(
     co_return note_failure(written.with_context("the checkpoint"));
   }
   renew_readers();
-  buckets_ = std::make_shared<const Buckets>(editor->take());
+  apply_changes(editor->take(), buckets_);
   for (auto [range, index] : applied) checkpointed_[range] = index;
   log_->checkpointed(*changes, applied);
   co_return Status();

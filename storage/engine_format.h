@@ -21,6 +21,7 @@ inline constexpr uint64_t kStoreFormat = 1;
 
 inline constexpr char kHistory = 'h';
 inline constexpr char kMeta = 'm';
+inline constexpr char kStaging = 'x';  // stored keys of snapshots under way, by receiver
 inline constexpr size_t kHistorySuffix = 8;
 
 // A stored key, made on the stack unless it is long.
@@ -90,9 +91,10 @@ inline constexpr BytesView kMetaGroups = "mg", kMetaApplied = "ma", kMetaLocals 
 bool parse_meta_range(BytesView stored, RangeId& range);
 
 // The stored spans of a range: rows, their history, intents and transaction records of the span,
-// and the range's own records.
+// and last the range's own records.
 struct StoredSpan {
   Bytes start, end;
+  bool contains(BytesView key) const { return key >= start && (end.empty() || key < end); }
 };
 std::vector<StoredSpan> stored_spans(RangeId range, const KeySpan& span);
 

@@ -59,11 +59,13 @@ runtime::Task<Status> EngineImpl::open() {
   renew_readers();
   CO_RETURN_IF_ERROR(load_checkpoint(*reader_, state));
   applied_ = checkpointed_ = state.log.applied;
-  buckets_ = std::make_shared<const Buckets>(std::move(state.buckets));
+  buckets_ = std::move(state.buckets);
   LogOptions log_options;
   log_options.directory = options_.directory + "/log";
   log_options.segment_bytes = options_.segment_bytes;
   log_options.retained_bytes = options_.log_retained_bytes;
+  log_options.held_bytes = options_.log_held_bytes;
+  log_options.held_free_bytes = 2 * options_.disk_reserve_bytes;
   log_options.cache_bytes = options_.entry_cache_bytes;
   log_options.wants_checkpoint = [this] { start_checkpoint(); };
   log_options.planted = options_.planted;
@@ -252,7 +254,10 @@ void EngineImpl::renew_readers() {
 
 void EngineImpl::set_gc_threshold(const KeySpan& span, Timestamp threshold) {
   if (options_.planted.collect_beyond_threshold) threshold = threshold.add_micros(2'000'000);
-  thresholds_.raise(span, threshold);
+  if (raises_)
+    raises_->emplace_back(span, threshold);
+  else
+    thresholds_.raise(span, threshold);
 }
 
 // Also while the checkpoint that will freeze it waits for its turn.
@@ -304,8 +309,8 @@ std::optional<SpanStats> count_rows(ReadView& view, const KeySpan& span) {
 }  // namespace
 
 SpanStats EngineImpl::span_stats(const KeySpan& span) {
-  Bucket stored = sum_buckets(*buckets_, span);
-  if (stored.bytes <= kBucketBytes) {
+  Bucket stored = sum_buckets(buckets_, span);
+  if (stored.bytes <= bucket_bytes(buckets_)) {
     if (auto counted = count_rows(view_now(), span)) return *counted;
   }
   SpanStats out{stored.bytes, stored.rows};
@@ -356,8 +361,8 @@ Bytes middle_row(ReadView& view, const KeySpan& span) {
 }  // namespace
 
 Bytes EngineImpl::middle_key(const KeySpan& span) {
-  Bytes border = middle_bucket(*buckets_, span);
-  Bucket stored = sum_buckets(*buckets_, span);
+  Bytes border = middle_bucket(buckets_, span);
+  Bucket stored = sum_buckets(buckets_, span);
   if (!border.empty() && stored.bytes >= 4 * kBucketBytes) return border;
   std::unique_ptr<ReadView> now = view();
   return middle_row(*now, span);

@@ -2,7 +2,8 @@
 //
 //   engine_impl.cc        opening, applying, views, space
 //   engine_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
-//   engine_snapshot.cc    ranges copied out, taken in and cleared
+//   engine_snapshot.cc    ranges copied out, verified and cleared
+//   engine_receive.cc     ranges taken in
 #pragma once
 
 #include "runtime/sync.h"
@@ -35,6 +36,8 @@ class EngineImpl : public Engine {
   runtime::Task<Result<std::unique_ptr<SnapshotReader>>> make_snapshot(RangeId range,
                                                                        KeySpan span) override;
   runtime::Task<Result<std::unique_ptr<SnapshotWriter>>> receive_snapshot() override;
+  std::unique_ptr<SnapshotWriter> receive_in_place(RangeId range, KeySpan span) override;
+  std::vector<RangeId> reservations(const KeySpan& span) const override;
   runtime::Task<Result<Verified>> verify(RangeId range, KeySpan span, Bytes from,
                                          uint64_t bytes_max) override;
   Bytes damaged_key() const override { return damaged_key_; }
@@ -46,7 +49,7 @@ class EngineImpl : public Engine {
   runtime::Task<Status> checkpoint_now() override;
 
  private:
-  class Spooled;
+  class Outgoing;
   class Receiver;
 
   // store.cc
@@ -64,7 +67,9 @@ class EngineImpl : public Engine {
   void start_checkpoint();
   runtime::Task<void> checkpoint_loop();
   runtime::Task<void> age_loop();
-  runtime::Task<Status> flush();  // with the turn
+  runtime::Task<Status> flush();      // with the turn
+  runtime::Task<Status> flush_all();  // the same, of both memtables
+  runtime::Task<void> return_space();
   runtime::Task<Result<size_t>> write_part(std::shared_ptr<CheckpointInput> input);
   runtime::Task<Status> wait_for_log(std::shared_ptr<const Memtable> memtable);
   bool log_covers(const Memtable& memtable) const;
@@ -76,8 +81,12 @@ class EngineImpl : public Engine {
   Status note_failure(Status why);
 
   // engine_snapshot.cc
-  runtime::Task<Status> clear_span(RangeId range, KeySpan span);
+  runtime::Task<Status> mark_for_clearing(RangeId range, KeySpan span);
+  runtime::Task<Status> clear_span(RangeId range, KeySpan span, bool keep_mark = false);
   runtime::Task<void> remove_spool_file(std::string path);
+
+  // engine_receive.cc
+  runtime::Task<Status> drop_staged(Bytes prefix);
 
   runtime::Env& env_;
   const EngineOptions options_;
@@ -102,7 +111,10 @@ class EngineImpl : public Engine {
   uint64_t sequence_ = 0;
   std::map<RangeId, LogIndex> applied_, checkpointed_;
   GcThresholds thresholds_;
-  std::shared_ptr<const Buckets> buckets_;
+  // While a part of a checkpoint reads thresholds_: what is to be raised after it.
+  std::optional<std::vector<std::pair<KeySpan, Timestamp>>> raises_;
+  Buckets buckets_;                      // changed between writes
+  std::map<RangeId, KeySpan> reserved_;  // for snapshots in place
 
   runtime::Semaphore turn_;  // one write to the checkpoint at a time
   bool checkpointing_ = false;

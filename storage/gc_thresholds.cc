@@ -2,6 +2,13 @@
 
 namespace quorate::storage {
 
+void GcThresholds::note(const Bytes& start, const Part& part) {
+  if (part.swept < part.threshold)
+    due_.insert(start);
+  else
+    due_.erase(start);
+}
+
 // Makes `key` a border, where a part holds it.
 void GcThresholds::cut(const Bytes& key) {
   auto it = parts_.upper_bound(key);
@@ -16,6 +23,8 @@ void GcThresholds::cut(const Bytes& key) {
     part.swept = part.begun;
     part.swept_until.clear();
   }
+  note(it->first, part);
+  note(key, right);
   parts_.emplace(key, std::move(right));
 }
 
@@ -31,16 +40,27 @@ void GcThresholds::raise(const KeySpan& span, Timestamp threshold) {
     if (it != parts_.end() && it->first == at) {
       Part& part = it->second;
       part.threshold.forward(threshold);
+      note(at, part);
       if (part.end.empty()) return;
       at = part.end;
       ++it;
     } else {
       Bytes end = it != parts_.end() && inside(it->first) ? it->first : span.end;
       it = std::next(parts_.emplace(at, Part{end, threshold}).first);
+      due_.insert(at);
       if (end.empty()) return;
       at = end;
     }
     if (!inside(at)) return;
+  }
+}
+
+void GcThresholds::forget(const KeySpan& span) {
+  cut(span.start);
+  if (!span.end.empty()) cut(span.end);
+  for (auto it = parts_.lower_bound(span.start); it != parts_.end() && span.contains(it->first);) {
+    due_.erase(it->first);
+    it = parts_.erase(it);
   }
 }
 
@@ -52,14 +72,12 @@ Timestamp GcThresholds::at(BytesView key) const {
   return inside ? it->second.threshold : Timestamp();
 }
 
-std::vector<GcThresholds::Sweep> GcThresholds::due_sweeps() const {
+std::vector<GcThresholds::Sweep> GcThresholds::due_sweeps(size_t most) const {
   std::vector<Sweep> due;
-  auto it = parts_.lower_bound(turn_);
-  for (size_t i = 0; i < parts_.size(); ++i, ++it) {
-    if (it == parts_.end()) it = parts_.begin();
-    const auto& [start, part] = *it;
-    if (part.swept < part.threshold)
-      due.push_back({{std::max(start, part.swept_until), part.end}, part.threshold});
+  for (auto start = due_.lower_bound(turn_); due.size() < std::min(most, due_.size()); ++start) {
+    if (start == due_.end()) start = due_.begin();
+    const Part& part = parts_.find(*start)->second;
+    due.push_back({{std::max(*start, part.swept_until), part.end}, part.threshold});
   }
   return due;
 }
@@ -73,6 +91,7 @@ void GcThresholds::swept(const Sweep& sweep) {
   if (part.swept_until.empty()) part.begun = sweep.threshold;
   part.swept_until = sweep.until;
   if (sweep.until.empty()) part.swept = part.begun;
+  note(start, part);
   turn_ = sweep.until.empty() ? part.end : start;
 }
 

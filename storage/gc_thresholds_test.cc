@@ -48,5 +48,17 @@ TEST(Sweep, goes_on_where_it_stopped_when_the_threshold_rises) {
   EXPECT_EQ(starts, (std::vector<Bytes>{"f", "m", "a"}));
 }
 
+TEST(Sweep, a_forgotten_span_has_no_threshold_and_is_not_swept) {
+  GcThresholds thresholds;
+  thresholds.raise({"a", "z"}, Timestamp(5));
+  thresholds.forget({"f", "m"});
+  EXPECT_EQ(thresholds.at("e"), Timestamp(5));
+  EXPECT_EQ(thresholds.at("f"), Timestamp());
+  EXPECT_EQ(thresholds.at("m"), Timestamp(5));
+  std::vector<KeySpan> spans;
+  for (const auto& sweep : thresholds.due_sweeps()) spans.push_back(sweep.span);
+  EXPECT_EQ(spans, (std::vector<KeySpan>{{"a", "f"}, {"m", "z"}}));
+}
+
 }  // namespace
 }  // namespace quorate::storage

@@ -120,6 +120,7 @@ class Replay {
 
   const uint64_t checkpoint_batch_;
   const size_t payload_bytes_max_;
+  size_t applied_bytes_ = 0;  // of the payloads met that the checkpoint holds
   std::map<RangeId, Replayed> groups_;
   RecoveredLog out_;
 };
@@ -139,6 +140,9 @@ void Replay::apply_entry(const LogRecord& r, uint32_t segment, RecordPlace place
   MARK_IF(g.other_history, "storage: replay meets a log that a snapshot has replaced");
   if (r.index <= g.meta.truncated || g.other_history) return;
   LogSlot slot{r.term, r.kind, segment, place, r.payload};
+  // A long log is mostly what peers lack. It is read again when they ask.
+  if (r.index <= g.applied && (applied_bytes_ += r.payload->size()) > 2 * payload_bytes_max_)
+    slot.payload.reset();
   if (r.type == RecordType::kEntry) {
     g.entries.insert_or_assign(r.index, std::move(slot));
   } else {

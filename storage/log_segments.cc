@@ -44,6 +44,12 @@ uint64_t LogSegments::live_bytes() const {
   return bytes;
 }
 
+uint64_t LogSegments::live_entries() const {
+  uint64_t entries = 0;
+  for (uint32_t slot : live_) entries += segments_.at(slot).entries;
+  return entries;
+}
+
 runtime::Task<Status> LogSegments::open() {
   CO_RETURN_IF_ERROR(co_await env_.disk->make_directory(directory_));
   CO_ASSIGN_OR_RETURN(std::vector<std::string> names, co_await env_.disk->list(directory_));
@@ -103,13 +109,29 @@ runtime::Task<Result<uint32_t>> LogSegments::create(uint64_t bytes) {
   co_return slot;
 }
 
-runtime::Task<Result<uint32_t>> LogSegments::take(uint64_t bytes, uint64_t synced_batch) {
-  CO_RETURN_IF_ERROR(co_await changing_.acquire(1));
-  Release release(changing_);
+void LogSegments::free_waiting(uint64_t synced_batch) {
   while (!waiting_.empty() && at(waiting_.front())->retired_at_batch <= synced_batch) {
     free_.push_back(waiting_.front());
     waiting_.pop_front();
   }
+}
+
+runtime::Task<void> LogSegments::remove_spare(uint64_t bytes_kept, uint64_t synced_batch) {
+  free_waiting(synced_batch);
+  while (free_.size() > std::max<uint64_t>(1, bytes_kept / segment_bytes_)) {
+    MARK("storage: a spare segment is removed");
+    const uint32_t slot = free_.back();
+    free_.pop_back();
+    segments_.erase(slot);
+    // One that stays is found again at the next start.
+    (void)co_await env_.disk->remove(path(slot));
+  }
+}
+
+runtime::Task<Result<uint32_t>> LogSegments::take(uint64_t bytes, uint64_t synced_batch) {
+  CO_RETURN_IF_ERROR(co_await changing_.acquire(1));
+  Release release(changing_);
+  free_waiting(synced_batch);
   while (!free_.empty()) {
     uint32_t slot = free_.front();
     free_.pop_front();

@@ -47,6 +47,9 @@ class LogSegments {
   // Keeps one free file at hand, so that a roll need not wait for an allocation.
   runtime::Task<Status> prepare(uint64_t synced_batch);
 
+  // Removes files that are not in use, beyond so many bytes of them.
+  runtime::Task<void> remove_spare(uint64_t bytes_kept, uint64_t synced_batch);
+
   LogSegment& active() { return *at(live_.back()); }
   LogSegment& oldest() { return *at(live_.front()); }
   LogSegment& second() { return *at(live_[1]); }
@@ -54,12 +57,14 @@ class LogSegments {
   size_t live_count() const { return live_.size(); }
   size_t count() const { return segments_.size(); }
   uint64_t live_bytes() const;
+  uint64_t live_entries() const;
   // The oldest is needed no longer, which batch `batch` will be the first to say.
   void retire_oldest(uint64_t batch);
 
  private:
   runtime::Task<Result<uint32_t>> take(uint64_t bytes, uint64_t synced_batch);
   runtime::Task<Result<uint32_t>> create(uint64_t bytes);
+  void free_waiting(uint64_t synced_batch);
   std::string path(uint32_t slot) const;
 
   runtime::Env& env_;

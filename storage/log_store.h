@@ -47,6 +47,9 @@ class LogStore {
   // The replica is gone; `least_replica` is the smallest replica id acceptable here from now on (0:
   // none).
   virtual void remove(RangeId range, ReplicaId least_replica) = 0;
+  // A peer lacks the entries after this index; nullopt: none does. They are kept beyond the log's
+  // usual size, within a larger one. Void once one of them is gone. Not stored.
+  virtual void hold(RangeId range, std::optional<LogIndex> after) = 0;
   // One of the store's own records (epoch, clock bound, promises); an empty value deletes it.
   virtual void put_local(BytesView key, BytesView value) = 0;
 
@@ -70,9 +73,10 @@ class LogStore {
                                                              LogIndex high, size_t bytes_max) = 0;
   virtual Bytes hard_state(RangeId range) const = 0;  // empty: none
   virtual ReplicaId replica(RangeId range) const = 0;
-  virtual ReplicaId tombstone(RangeId range) const = 0;  // least acceptable replica id; 0: none
-  virtual Bytes local(BytesView key) const = 0;          // empty: none
-  virtual std::vector<RangeId> ranges() const = 0;       // sorted
+  virtual ReplicaId tombstone(RangeId range) const = 0;     // least acceptable replica id; 0: none
+  virtual Bytes local(BytesView key) const = 0;             // empty: none
+  virtual std::vector<RangeId> ranges() const = 0;          // sorted
+  virtual std::vector<RangeId> removed_ranges() const = 0;  // a tombstone and no replica; sorted
 
   // The last index of the range's log that is synced and not replaced since.
   virtual LogIndex durable_index(RangeId range) const = 0;

@@ -22,8 +22,6 @@ struct SnapshotChunk {
   }
 };
 
-inline constexpr size_t kSnapshotChunkBytes = 1u << 20;  // about
-
 inline Bytes encode_chunk(const SnapshotChunk& chunk) {
   Bytes out(4, '\0');
   encode_to(chunk, out);

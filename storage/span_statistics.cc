@@ -4,87 +4,133 @@
 #include "storage/engine_format.h"
 
 namespace quorate::storage {
+namespace {
 
+// With so many more buckets, new ones hold another kBucketBytes.
+constexpr uint64_t kBucketsAStep = 65'536, kBucketStepsMax = 16;
+
+// What a stored record counts for; 0 unless it is a row that is not deleted.
+uint64_t counted_bytes(BytesView stored_key, BytesView value) {
+  Timestamp ts;
+  bool deleted = false;
+  const bool counts = stored_key.starts_with(static_cast<char>(Keyspace::kRow)) &&
+                      peek_version(value, ts, deleted) && !deleted;
+  return counts ? stored_key.size() - 1 + value.size() : 0;
+}
+
+}  // namespace
+
+void apply_changes(const BucketChanges& changes, Buckets& buckets) {
+  for (const auto& [start, bucket] : changes) {
+    if (bucket)
+      buckets[start] = *bucket;
+    else
+      buckets.erase(start);
+  }
+}
+
+uint64_t bucket_bytes(const Buckets& buckets) {
+  return kBucketBytes * std::min<uint64_t>(1 + buckets.size() / kBucketsAStep, kBucketStepsMax);
+}
+
+// Borders change only in finish().
 void BucketEditor::change(BytesView key, uint64_t old_bytes, uint64_t new_bytes) {
   if (old_bytes == 0 && new_bytes == 0) return;
-  if (buckets_.empty()) buckets_.emplace(Bytes(), Bucket());
-  auto it = std::prev(buckets_.upper_bound(key));
-  Bucket& b = it->second;
+  Bucket& b = edit(std::prev(before_.upper_bound(key))->first);
   b.bytes -= std::min(b.bytes, old_bytes);
   b.bytes += new_bytes;
   if (old_bytes == 0) ++b.rows;
   if (new_bytes == 0 && b.rows > 0) --b.rows;
-  changed_.insert(it->first);
 }
 
-Bytes BucketEditor::end_of(const Bytes& start) const {
-  auto next = buckets_.upper_bound(start);
-  return next == buckets_.end() ? Bytes() : next->first;
+void BucketEditor::add(BytesView stored_key, BytesView value) {
+  change(stored_key.substr(1), 0, counted_bytes(stored_key, value));
+}
+
+void BucketEditor::remove(BytesView stored_key, BytesView value) {
+  change(stored_key.substr(1), counted_bytes(stored_key, value), 0);
+}
+
+Bucket& BucketEditor::edit(BytesView start) {
+  if (const auto changed = changes_.find(start); changed != changes_.end()) return *changed->second;
+  const auto old = before_.find(start);
+  return *changes_.emplace(start, old == before_.end() ? Bucket() : old->second).first->second;
+}
+
+bool BucketEditor::is_gone(BytesView start) const {
+  const auto changed = changes_.find(start);
+  return changed != changes_.end() && !changed->second;
+}
+
+Bytes BucketEditor::start_before(BytesView key) const {
+  auto old = std::make_reverse_iterator(before_.lower_bound(key));
+  while (old != before_.rend() && is_gone(old->first)) ++old;
+  const BytesView kept = old == before_.rend() ? BytesView() : old->first;
+  for (auto changed = std::make_reverse_iterator(changes_.lower_bound(key));
+       changed != changes_.rend() && changed->first > kept; ++changed) {
+    if (changed->second) return changed->first;
+  }
+  return Bytes(kept);
+}
+
+Bytes BucketEditor::start_from(BytesView key) const {
+  auto old = before_.lower_bound(key);
+  while (old != before_.end() && is_gone(old->first)) ++old;
+  for (auto changed = changes_.lower_bound(key);
+       changed != changes_.end() && (old == before_.end() || changed->first < old->first);
+       ++changed) {
+    if (changed->second) return changed->first;
+  }
+  return old == before_.end() ? Bytes() : old->first;
 }
 
 // Replaces the buckets from `start` (a border) to `end` (one too, or empty) by counted ones.
-Status BucketEditor::count(CheckpointWriter& writer, const Bytes& start, const Bytes& end) {
-  auto last = end.empty() ? buckets_.end() : buckets_.lower_bound(end);
-  for (auto it = buckets_.lower_bound(start); it != last; it = buckets_.erase(it)) {
-    changed_.insert(it->first);
-  }
-  Bucket* bucket = &buckets_[start];
-  changed_.insert(start);
+void BucketEditor::count(CheckpointWriter& writer, const Bytes& start, const Bytes& end) {
+  const auto inside = [&end](BytesView key) { return end.empty() || key < end; };
+  for (auto it = changes_.lower_bound(start); it != changes_.end() && inside(it->first); ++it)
+    it->second.reset();
+  for (auto it = before_.lower_bound(start); it != before_.end() && inside(it->first); ++it)
+    changes_[it->first].reset();
+  Bucket* bucket = &changes_[start].emplace();
   std::unique_ptr<CheckpointCursor> cursor = writer.cursor();
   const Bytes prefix(1, static_cast<char>(Keyspace::kRow));
   for (bool more = cursor->seek(prefix + start); more; more = cursor->next()) {
-    BytesView stored = cursor->key();
-    if (!stored.starts_with(prefix)) break;
-    BytesView key = stored.substr(1);
-    if (!end.empty() && key >= end) break;
-    Timestamp ts;
-    bool deleted = false;
-    if (!peek_version(cursor->value(), ts, deleted) || deleted) continue;
-    if (bucket->bytes >= kBucketBytes) {
-      bucket = &buckets_[Bytes(key)];
-      changed_.insert(Bytes(key));
-    }
-    bucket->bytes += key.size() + cursor->value().size();
+    const BytesView stored = cursor->key();
+    if (!stored.starts_with(prefix) || !inside(stored.substr(1))) break;
+    const uint64_t bytes = counted_bytes(stored, cursor->value());
+    if (bytes == 0) continue;
+    if (bucket->bytes >= size_) bucket = &changes_[Bytes(stored.substr(1))].emplace();
+    bucket->bytes += bytes;
     ++bucket->rows;
   }
-  return Status();
+}
+
+// What has shrunk to little joins its left neighbour.
+void BucketEditor::join_small() {
+  for (auto it = changes_.end(); it != changes_.begin();) {
+    auto& [start, bucket] = *--it;
+    if (start.empty() || !bucket || bucket->bytes > size_ / 8) continue;
+    Bucket& left = edit(start_before(start));
+    left.bytes += bucket->bytes;
+    left.rows += bucket->rows;
+    bucket.reset();
+  }
 }
 
 Status BucketEditor::finish(CheckpointWriter& writer) {
-  if (buckets_.empty()) buckets_.emplace(Bytes(), Bucket());
   for (const KeySpan& span : recounts_) {
-    Bytes start = std::prev(buckets_.upper_bound(span.start))->first;
-    Bytes end;
-    if (!span.end.empty()) {
-      auto it = buckets_.lower_bound(span.end);
-      if (it != buckets_.end()) end = it->first;
-    }
-    RETURN_IF_ERROR(count(writer, start, end));
+    count(writer, start_before(key_successor(span.start)),
+          span.end.empty() ? Bytes() : start_from(span.end));
   }
   std::vector<Bytes> grown;
-  for (const Bytes& start : changed_) {
-    auto it = buckets_.find(start);
-    if (it != buckets_.end() && it->second.bytes > 2 * kBucketBytes) grown.push_back(start);
+  for (const auto& [start, bucket] : changes_) {
+    if (bucket && bucket->bytes > 2 * size_) grown.push_back(start);
   }
-  for (const Bytes& start : grown) RETURN_IF_ERROR(count(writer, start, end_of(start)));
-  // What has shrunk to little joins its left neighbour.
-  for (const Bytes& start : std::vector<Bytes>(changed_.begin(), changed_.end())) {
-    auto it = buckets_.find(start);
-    if (start.empty() || it == buckets_.end() || it->second.bytes > kBucketBytes / 8) continue;
-    auto left = std::prev(it);
-    left->second.bytes += it->second.bytes;
-    left->second.rows += it->second.rows;
-    changed_.insert(left->first);
-    buckets_.erase(it);
-  }
-  for (const Bytes& start : changed_) {
-    auto it = buckets_.find(start);
-    Bytes key = meta_bucket_key(start);
-    if (it == buckets_.end()) {
-      RETURN_IF_ERROR(writer.remove(key));
-    } else {
-      RETURN_IF_ERROR(writer.put(key, encode(it->second)));
-    }
+  for (const Bytes& start : grown) count(writer, start, start_from(key_successor(start)));
+  join_small();
+  for (const auto& [start, bucket] : changes_) {
+    const Bytes key = meta_bucket_key(start);
+    RETURN_IF_ERROR(bucket ? writer.put(key, encode(*bucket)) : writer.remove(key));
   }
   return Status();
 }
@@ -95,8 +141,9 @@ Status load_buckets(CheckpointReader& reader, Buckets& out) {
     if (!cursor->key().starts_with(kMetaBuckets)) break;
     Bucket bucket;
     RETURN_IF_ERROR(decode(cursor->value(), bucket));
-    out.emplace(cursor->key().substr(kMetaBuckets.size()), bucket);
+    out.emplace_hint(out.end(), cursor->key().substr(kMetaBuckets.size()), bucket);
   }
+  out.try_emplace(Bytes());  // an empty one may not be stored
   return reader.status();
 }
 

@@ -1,12 +1,12 @@
-// How many rows and bytes lie where, in the checkpoint: counts for buckets of about half a MiB that
+// How many rows and bytes lie where, in the checkpoint: counts for buckets of 0.5 to 8 MiB that
 // together are the whole key space. Kept up to date by checkpoints, in their transaction; read from
 // a copy in memory. So a span's size, and the key that halves it, cost a walk over buckets and are
 // off by a bucket at each end at most.
 #pragma once
 
 #include <map>
-#include <memory>
-#include <set>
+#include <optional>
+#include <vector>
 
 #include "base/span.h"
 #include "storage/checkpoint_store.h"
@@ -26,26 +26,43 @@ struct Bucket {
 // By start key; the first starts at the empty key; each ends where the next starts.
 using Buckets = std::map<Bytes, Bucket, std::less<>>;
 
-// The counts while one transaction changes rows. Starts from the counts of the last checkpoint.
+// By start key; nullopt: the bucket is gone.
+using BucketChanges = std::map<Bytes, std::optional<Bucket>, std::less<>>;
+void apply_changes(const BucketChanges& changes, Buckets& buckets);
+
+// What a new bucket should hold: more where there are very many, to bound their memory.
+uint64_t bucket_bytes(const Buckets& buckets);
+
+// The counts while one transaction changes rows. It keeps only what differs from `before`, which
+// must not change meanwhile.
 class BucketEditor {
  public:
-  explicit BucketEditor(const Buckets& buckets) : buckets_(buckets) {}
+  explicit BucketEditor(const Buckets& before) : before_(before), size_(bucket_bytes(before)) {}
 
   // The current version of a row goes from `old_bytes` to `new_bytes` (0: there is none).
   void change(BytesView key, uint64_t old_bytes, uint64_t new_bytes);
+  // The same for a stored record of any keyspace that is new, or goes.
+  void add(BytesView stored_key, BytesView value);
+  void remove(BytesView stored_key, BytesView value);
   // The rows of the span are no longer what they were: count anew what it touches.
   void recount(const KeySpan& span) { recounts_.push_back(span); }
-  // Divides what has grown, counts anew, and writes what changed.
+  // Divides what has grown, counts anew, and writes what changed. No change may follow.
   Status finish(CheckpointWriter& writer);
 
-  Buckets take() { return std::move(buckets_); }
+  BucketChanges take() { return std::move(changes_); }
 
  private:
-  Status count(CheckpointWriter& writer, const Bytes& start, const Bytes& end);
-  Bytes end_of(const Bytes& start) const;
+  void count(CheckpointWriter& writer, const Bytes& start, const Bytes& end);
+  void join_small();
+  Bucket& edit(BytesView start);
+  bool is_gone(BytesView start) const;
+  // Of the buckets as they are now. Empty: the first one, or none.
+  Bytes start_before(BytesView key) const;
+  Bytes start_from(BytesView key) const;
 
-  Buckets buckets_;
-  std::set<Bytes> changed_;
+  const Buckets& before_;
+  const uint64_t size_;
+  BucketChanges changes_;
   std::vector<KeySpan> recounts_;
 };
 

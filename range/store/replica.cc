@@ -627,7 +627,7 @@ raft::SnapshotMeta Replica::snapshot_meta() const {
 }
 
 void Replica::send_snapshot(const raft::Message& message) {
-  store_.send_snapshot(range(), message);
+  store_.snapshot_sender().send(range(), message);
 }
 
 runtime::Task<Status> Replica::install_snapshot(raft::SnapshotMeta meta) {

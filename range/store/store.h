@@ -15,8 +15,10 @@
 #include "range/cluster/cluster.h"
 #include "range/cluster/liveness.h"
 #include "range/store/births.h"
+#include "range/store/incoming_snapshots.h"
 #include "range/store/peer_stores.h"
 #include "range/store/replica.h"
+#include "range/store/snapshot_sender.h"
 #include "runtime/rpc.h"
 
 namespace quorate::range {
@@ -34,8 +36,6 @@ struct RangeStatus {
     a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node);
   }
 };
-
-struct SnapshotChunk;
 
 class Store {
  public:
@@ -125,7 +125,7 @@ class Store {
   runtime::Task<void> give_up_damaged();
 
   // --- for Replica ---
-  void send_snapshot(RangeId range, raft::Message message);
+  SnapshotSender& snapshot_sender() { return sender_; }
   runtime::Task<Status> install_snapshot(Replica& replica, raft::SnapshotMeta meta);
   void split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex index);
   void lease_dropped(std::shared_ptr<Leaseholder> leaseholder);
@@ -135,36 +135,40 @@ class Store {
   void replica_changed(RangeId range);
 
  private:
-  struct IncomingSnapshot;
   runtime::Task<Status> start_replica(RangeId range);
   Status check_records(RangeId range);
   runtime::Task<void> stop_damaged(Status why);
-  runtime::Task<void> start_recovered_child(RangeId range);
-  runtime::Task<void> start_child(RangeId range, raft::HardState hard_state, raft::Birth birth);
-  runtime::Task<Status> wait_for_child_lease(RangeId range, runtime::CancelToken token);
   runtime::Task<BatchResponse> serve_write(std::shared_ptr<Leaseholder> leaseholder,
                                            std::shared_ptr<const BatchRequest> request,
                                            runtime::CancelToken token);
-  runtime::Task<void> stream_snapshot(RangeId range, raft::Message message);
-  runtime::Task<void> rest_after_snapshot(std::pair<RangeId, ReplicaId> what);
   runtime::Task<Result<Bytes>> on_batch(Bytes request);
   bool serve_in_place(const BatchRequest& request, BatchResponse* response);
-  runtime::Task<Result<Bytes>> on_snapshot_chunk(runtime::PeerId from, Bytes request);
+  Replica& add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf);
+  runtime::Task<void> reap_retired();
+  void send_to_store(StoreId to, runtime::Channel channel, Bytes frame);
+  // store_splits.cc
+  runtime::Task<void> start_recovered_child(RangeId range);
+  runtime::Task<void> start_child(RangeId range, raft::HardState hard_state, raft::Birth birth);
+  runtime::Task<Status> wait_for_child_lease(RangeId range, runtime::CancelToken token);
+  // store_snapshots.cc
+  runtime::Task<Result<Bytes>> on_snapshot_chunk(Bytes request);
+  runtime::Task<Status> begin_snapshot(const SnapshotChunk* chunk);
+  Status end_snapshot(SnapshotChunk& chunk);
+  Status span_free(RangeId range, const KeySpan& span) const;
+  Status snapshot_welcome(const SnapshotChunk& chunk) const;
+  Result<Replica*> snapshot_receiver(const SnapshotChunk& chunk);
   // store_strays.cc
   void on_stray(StoreId from, raft::Message message);
   runtime::Task<Result<Bytes>> on_voter_query(Bytes request);
   runtime::Task<void> become_voter(StoreId asker, raft::Message asked);
+  // store_removal.cc
   runtime::Task<void> make_way(RangeId range, ReplicaId newer);
   void orphan(RangeId child, BirthRecord birth);
-  runtime::Task<Status> finish_removals();
+  void finish_removals();
+  runtime::Task<Status> clear_removed(RangeId range);
+  runtime::Task<void> finish_removal(RangeId range);
   runtime::Task<void> bury(std::unique_ptr<Replica> replica);
   Result<std::optional<RangeDescriptor>> stored_descriptor(RangeId range);
-  Status span_free(RangeId range, const KeySpan& span) const;
-  Status snapshot_welcome(const SnapshotChunk& chunk) const;
-  Result<Replica*> snapshot_receiver(const SnapshotChunk& chunk);
-  Replica& add_replica(ReplicaId id, RangeDescriptor descriptor, raft::ConfState conf);
-  runtime::Task<void> reap_retired();
-  void send_to_store(StoreId to, runtime::Channel channel, Bytes frame);
 
   runtime::Env& env_;
   runtime::Hlc& clock_;
@@ -184,9 +188,8 @@ class Store {
   // Children whose parent was removed from here before it came to the split: what they began with
   // is gone, and what they have acknowledged is worth nothing.
   std::map<RangeId, ReplicaId> orphans_;
-  std::map<RangeId, std::shared_ptr<IncomingSnapshot>> incoming_;
-  std::set<std::pair<RangeId, ReplicaId>> streaming_;
-  std::map<std::pair<RangeId, ReplicaId>, uint32_t> snapshots_failed_;  // since one arrived
+  SnapshotSender sender_;
+  IncomingSnapshots incoming_;
   std::set<RangeId> suspects_;
   std::set<RangeId> contended_;  // a request has waited for a lock there, and perhaps still does
   runtime::WaitList child_leases_;

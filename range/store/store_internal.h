@@ -5,18 +5,21 @@
 
 namespace quorate::range {
 
+// A range that is spoken to for so long, and is not here, is answered that it needs a snapshot.
+inline constexpr auto kStrayPatience = std::chrono::milliseconds(500);
+
 inline ReplicaId own_replica(const RangeDescriptor& descriptor, StoreId store) {
   const ReplicaDescriptor* own = descriptor.find(store);
   return own == nullptr ? ReplicaId() : own->replica;
 }
 
-struct Store::IncomingSnapshot {
-  uint64_t stream = 0;
-  uint64_t next = 0;
-  LogIndex index;
-  RangeDescriptor descriptor;
-  std::unique_ptr<storage::Engine::SnapshotWriter> writer;
-  bool complete = false;
-};
+inline raft::ConfState conf_of(const RangeDescriptor& descriptor) {
+  raft::ConfState conf;
+  for (const auto& r : descriptor.replicas) {
+    (r.role == ReplicaRole::kLearner ? conf.learners : conf.voters).insert(r.replica);
+    conf.stores[r.replica] = r.store;
+  }
+  return conf;
+}
 
 }  // namespace quorate::range

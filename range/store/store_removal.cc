@@ -100,8 +100,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
     MARK("range: a removal is under way already");
     co_return Status();
   }
-  auto incoming = incoming_.find(range);
-  if (incoming != incoming_.end() && incoming->second->complete) {
+  if (incoming_.complete(range) != nullptr) {
     MARK("range: a removal waits for a snapshot");
     co_return unavailable("a snapshot is being installed");
   }
@@ -121,7 +120,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
       start != by_start_.end() && start->second == range) {
     by_start_.erase(start);
   }
-  incoming_.erase(range);
+  incoming_.drop(range);
   strays_.erase(range);
   orphans_.erase(range);
   damaged_spans_.erase(range);
@@ -140,14 +139,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   births_->remove(range);
   replica_changed(range);
   CO_RETURN_IF_ERROR(co_await engine_->log().sync());
-  while (descriptor.id) {
-    const Status cleared = co_await engine_->clear_replica(range, descriptor.span);
-    if (cleared.ok()) break;
-    // A full disk does not stop the store, and nobody would begin this removal again.
-    if (cleared.code() != StatusCode::kResourceExhausted) co_return cleared;
-    MARK("range: a removal waits for room on the device");
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kClearPause));
-  }
+  if (descriptor.id) co_return co_await clear_removed(range);
   clearing_.erase(range);
   co_return Status();
 }
@@ -175,16 +167,36 @@ runtime::Task<void> Store::make_way(RangeId range, ReplicaId newer) {
   if (!removed.ok()) env_.log.info("r{}: {}", range.value, removed.message());
 }
 
-// Removals that a crash stopped between the tombstone and the data.
-runtime::Task<Status> Store::finish_removals() {
-  for (RangeId range : engine_->log().ranges()) {
-    if (engine_->log().replica(range)) continue;
-    CO_ASSIGN_OR_RETURN(auto stored, stored_descriptor(range));
-    if (!stored) continue;
+// Removals that a crash stopped between the tombstone and the data. Release 0.2 never went on with
+// them, so the span may be another range's by now: then only the range's own records go.
+void Store::finish_removals() {
+  if (options_.planted.removal_unfinished) return;
+  for (RangeId range : engine_->log().removed_ranges()) {
+    const Result<std::optional<RangeDescriptor>> stored = stored_descriptor(range);
+    if (stored.ok() && !stored->has_value()) continue;
     MARK("range: a start goes on with a removal");
     env_.log.info("r{}: deleting the remaining data of a removed replica", range.value);
-    CO_RETURN_IF_ERROR(co_await engine_->clear_replica(range, stored->span));
+    const bool unowned = stored.ok() && span_free(range, (*stored)->span).ok();
+    clearing_[range] = unowned ? (*stored)->span : KeySpan::point("");
+    scope_.spawn(finish_removal(range));
   }
+}
+
+runtime::Task<void> Store::finish_removal(RangeId range) {
+  const Status cleared = co_await clear_removed(range);
+  if (!cleared.ok()) env_.log.error("r{}: {}", range.value, cleared.message());
+}
+
+runtime::Task<Status> Store::clear_removed(RangeId range) {
+  for (;;) {
+    const Status cleared = co_await engine_->clear_replica(range, clearing_.at(range));
+    if (cleared.ok()) break;
+    // A full disk does not stop the store, and nobody would begin this removal again.
+    if (cleared.code() != StatusCode::kResourceExhausted) co_return cleared;
+    MARK("range: a removal waits for room on the device");
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env_.executor, kClearPause));
+  }
+  clearing_.erase(range);
   co_return Status();
 }
 

@@ -8,7 +8,6 @@
 namespace quorate::range {
 namespace {
 
-constexpr auto kStrayPatience = std::chrono::milliseconds(500);
 constexpr size_t kStraysMax = 1000;
 constexpr auto kStrayAskPatience = std::chrono::seconds(2);
 constexpr size_t kBecomingMax = 16;
@@ -101,8 +100,7 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
     MARK("range: another range's rows keep a voter away");
     co_return;
   }
-  for (const auto& [other, incoming] : incoming_)
-    if (incoming->descriptor.span.overlaps(known.descriptor.span)) co_return;
+  if (incoming_.overlaps(known.descriptor.span)) co_return;
 
   raft::Start start;
   if (Bytes kept = log.hard_state(range);

@@ -48,6 +48,8 @@ class MemoryEngine : public storage::Engine {
   runtime::Task<Status> clear_replica(RangeId, KeySpan) override;
   runtime::Task<Result<std::unique_ptr<SnapshotReader>>> make_snapshot(RangeId, KeySpan) override;
   runtime::Task<Result<std::unique_ptr<SnapshotWriter>>> receive_snapshot() override;
+  std::unique_ptr<SnapshotWriter> receive_in_place(RangeId, KeySpan) override { return nullptr; }
+  std::vector<RangeId> reservations(const KeySpan&) const override { return {}; }
   // Memory does not rot.
   runtime::Task<Result<Verified>> verify(RangeId, KeySpan, Bytes, uint64_t) override {
     co_return Verified{};

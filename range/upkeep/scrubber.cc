@@ -17,6 +17,15 @@ void Scrubber::ask_engine() {
   }
 }
 
+// The share of the store that is due since the last step. A long pause is not made up for.
+uint64_t Scrubber::bytes_of_step() {
+  const runtime::Instant now = env_.executor->now();
+  const std::chrono::duration<double> since =
+      std::min<runtime::Duration>(now - std::exchange(last_step_, now), kLookEvery);
+  const double due = static_cast<double>(stored_bytes_) * (since / options_.round_most);
+  return std::max(options_.bytes, static_cast<uint64_t>(due));
+}
+
 runtime::Task<void> Scrubber::step() {
   ask_engine();
   if (!store_.suspects().empty()) {
@@ -36,8 +45,11 @@ runtime::Task<void> Scrubber::step() {
     }
   }
   if (env_.executor->now() < next_round_) co_return;
-  if (!range_) next_round_ = env_.executor->now();
-  for (uint64_t bytes = 0; bytes < options_.bytes;) {
+  if (!range_) {
+    next_round_ = last_step_ = env_.executor->now();
+    stored_bytes_ = store_.engine().span_stats(KeySpan::all()).bytes;
+  }
+  for (uint64_t bytes = 0, most = bytes_of_step(); bytes < most;) {
     auto it = store_.replicas().lower_bound(range_);
     if (it == store_.replicas().end()) {
       if (clean_) store_.note_scrubbed();
@@ -54,7 +66,8 @@ runtime::Task<void> Scrubber::step() {
       continue;
     }
     const KeySpan span = it->second->descriptor().span;
-    auto piece = co_await store_.engine().verify(range, span, from_, options_.bytes - bytes);
+    auto piece =
+        co_await store_.engine().verify(range, span, from_, std::min(options_.bytes, most - bytes));
     if (!piece.ok()) {
       clean_ = false;
       range_ = range.next();

@@ -16,8 +16,9 @@ namespace quorate::range {
 class Scrubber {
  public:
   struct Options {
-    runtime::Duration every = std::chrono::hours(1);  // from the begin of a round to the next
-    uint64_t bytes = 1u << 20;                        // looked at in a step
+    runtime::Duration every = std::chrono::hours(1);      // from the begin of a round to the next
+    uint64_t bytes = 1u << 20;                            // looked at in a step, at least
+    runtime::Duration round_most = std::chrono::days(7);  // a large store has larger steps
   };
   Scrubber(runtime::Env& env, Store& store, Options options)
       : env_(env), store_(store), options_(options) {}
@@ -29,6 +30,7 @@ class Scrubber {
   runtime::Task<void> found(RangeId range, Status why);
   runtime::Task<void> give_up(RangeId range);
   void ask_engine();
+  uint64_t bytes_of_step();
 
   runtime::Env& env_;
   Store& store_;
@@ -37,6 +39,8 @@ class Scrubber {
   RangeId range_;  // where the round stands: the next one is this or a greater one
   Bytes from_;     // and in it
   bool clean_ = true;
+  uint64_t stored_bytes_ = 0;            // when the round began
+  runtime::Instant last_step_;           // of the round
   std::map<RangeId, ReplicaId> needed_;  // damaged, and the others were no quorum
   runtime::Instant next_look_;           // at those
 };

@@ -33,6 +33,7 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       replicator_(env, clock, cluster, store, retirement_,
                   {options.replicas, options.replace_after}),
       scrubber_(env, store, options.scrub),
+      logs_(store, options.log_entries_kept),
       scope_(*env.executor) {
   retirement_.on_damage_reported = [this](RangeId range) { replicas_.add(range); };
   store_.raise_gc_threshold = std::bind_front(&Upkeep::collect_for_clear, this);
@@ -99,6 +100,7 @@ void Upkeep::step() {
   if (piece.ends_round) {
     std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
     retirement_.forget_removed();
+    logs_.forget_removed();
   }
   if (const Replica* root = store_.find(kDirectoryRange)) cluster_.learn_root(root->descriptor());
   cluster_.mutable_self().ranges = store_.replicas().size();
@@ -106,11 +108,12 @@ void Upkeep::step() {
   write_room_.step(cluster_);
   balance_leases();
   retirement_.step(replicas);
-  for (const Replica* replica : replicas) truncate_log(*replica);
+  for (const Replica* replica : replicas) logs_.truncate(*replica);
 }
 
 std::vector<Replica*> Upkeep::to_look_at(std::vector<RangeId> in_turn) {
   std::vector<RangeId> ranges = std::move(in_turn);
+  if (store_.options().planted.idle_unvisited) ranges.clear();
   ranges.insert(ranges.end(), busy_.begin(), busy_.end());
   for (const auto& [range, group] : store_.raft().awake()) ranges.push_back(range);
   std::ranges::sort(ranges);
@@ -413,34 +416,6 @@ void Upkeep::balance_leases() {
   if (now - *unbalanced_since_ < options_.balance_after) return;
   unbalanced_since_.reset();
   for (const LeaseMove& move : moves) queue_move(move.range, move.to, MoveReason::kLoad);
-}
-
-// What the checkpoint holds need not stay in the log, but for followers that are not far behind.
-void Upkeep::truncate_log(const Replica& replica) {
-  if (!replica.started()) return;
-  storage::LogStore& log = store_.engine().log();
-  const RangeId range = replica.range();
-  LogIndex upto = store_.options().planted.truncate_applied
-                      ? replica.applied()
-                      : store_.engine().checkpointed_index(range);
-  const raft::Raft& core = replica.group().core();
-  if (core.leads()) {
-    for (const auto& [id, progress] : core.progress()) {
-      if (progress.match.value + options_.log_entries_kept > log.last_index(range).value) {
-        upto = std::min(upto, progress.match);
-      }
-    }
-  } else if (upto.value > options_.log_entries_kept) {
-    // A follower may have to lead and then to serve those behind it.
-    upto =
-        std::min(upto, LogIndex(log.last_index(range).value -
-                                std::min(log.last_index(range).value, options_.log_entries_kept)));
-  } else {
-    return;
-  }
-  if (upto < log.first_index(range)) return;
-  Term term = log.term(range, upto);
-  if (term) log.truncate_prefix(range, upto, term);
 }
 
 }  // namespace quorate::range

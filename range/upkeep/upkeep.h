@@ -19,6 +19,7 @@
 #include "range/store/store.h"
 #include "range/store/write_room.h"
 #include "range/upkeep/lease_balance.h"
+#include "range/upkeep/log_keeper.h"
 #include "range/upkeep/range_queue.h"
 #include "range/upkeep/replicator.h"
 #include "range/upkeep/retirement.h"
@@ -104,7 +105,6 @@ class Upkeep {
   std::vector<NodeId> lease_targets(const Replica& replica) const;
   std::vector<LeaseMove> plan_balance();
   void balance_leases();
-  void truncate_log(const Replica& replica);
   BatchRequest request_to(const RangeDescriptor& descriptor, Request request);
   Replica* led(RangeId range);
 
@@ -118,6 +118,7 @@ class Upkeep {
   WriteRoom write_room_;
   Replicator replicator_;
   Scrubber scrubber_;
+  LogKeeper logs_;
   std::map<RangeId, RangeState> states_;
   ReplicaRound round_;
   std::vector<RangeId> busy_;  // led here, and had load or work at the last step

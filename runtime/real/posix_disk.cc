@@ -284,6 +284,12 @@ class PosixFile : public File {
     Task<Status> done = disk_.on_helper<Status>(std::move(operation));
     co_return co_await done;
   }
+  Task<Status> write_unsynced(uint64_t offset, BytesView bytes) override {
+    absl::AnyInvocable<Status()> operation = [this, offset, bytes] {
+      return write_all(opened_.fd.get(), offset, bytes, path_);
+    };
+    return disk_.on_helper<Status>(std::move(operation));
+  }
   Task<Status> allocate(uint64_t size) override {
     absl::AnyInvocable<Status()> operation = [this, size] {
       return allocate_file(opened_.fd.get(), size, path_);

@@ -13,6 +13,22 @@
 #include "range/keys.h"
 
 namespace quorate::sim {
+namespace {
+
+// Of a removed replica, or of half a snapshot.
+std::string unowned_rows(range::Store& store) {
+  if (!store.engine().reservations(KeySpan::all()).empty()) return "a span reserved for a snapshot";
+  storage::RowIteratorOptions options;
+  options.ts = Timestamp::max();
+  const auto view = store.engine().view();
+  for (auto it = view->rows(options); it->valid(); it->next()) {
+    if (store.find_by_key(it->key()) == nullptr)
+      return "a row of no replica at " + escape_bytes(it->key());
+  }
+  return {};
+}
+
+}  // namespace
 
 void Watch::report(std::string what) {
   if (violation_.empty()) violation_ = std::move(what);
@@ -23,6 +39,7 @@ void Watch::look() {
   for (size_t i = 0; i < cluster_.size(); ++i) {
     node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
+    look_at_start(node->store(), i);
     look_at_clock(*node, i);
     for (const auto& [id, replica] : node->store().replicas()) {
       if (replica->started()) look_at(*replica, i);
@@ -57,6 +74,17 @@ void Watch::look_for_damage(bool rotten) {
                            damaged.replica.value, cluster_.host(i)));
     }
   }
+}
+
+// A start has cleared what was half received. Damaged and removed replicas go later.
+void Watch::look_at_start(range::Store& store, size_t host) {
+  const uint64_t incarnation = cluster_.incarnation(host);
+  if (std::exchange(started_[host], incarnation) == incarnation) return;
+  if (!store.damaged_replicas().empty() || !store.engine().log().removed_ranges().empty() ||
+      !store.engine().reservations(KeySpan::all()).empty())
+    return;
+  if (const std::string rows = unowned_rows(store); !rows.empty())
+    report(cluster_.host(host) + " starts with " + rows);
 }
 
 void Watch::follow_clocks() {
@@ -241,6 +269,8 @@ std::string left_behind(SimCluster& cluster) {
   for (size_t i = 0; i < cluster.size(); ++i) {
     node::KvNode* node = cluster.node(i);
     if (node == nullptr) continue;
+    if (const std::string rows = unowned_rows(node->store()); !rows.empty())
+      return cluster.host(i) + " keeps " + rows;
     for (const auto& [id, replica] : node->store().replicas()) {
       const KeySpan span = replica->descriptor().span;
       auto view = replica->engine().view();

@@ -64,6 +64,7 @@ class Watch {
   void look_at_owners();
   void look_at_clock(node::KvNode& node, size_t host);
   // What a node could have given out, but has not, before its clock was set back does not count.
+  void look_at_start(range::Store& store, size_t host);
   void follow_clocks();
   void look_at_log(RangeSeen& seen, range::Replica& replica, size_t node);
   void look_at_command(RangeSeen& seen, RangeId range, LogIndex index, BytesView payload);
@@ -87,6 +88,7 @@ class Watch {
   std::map<std::tuple<size_t, uint64_t, RangeId>, runtime::Instant> damaged_;
   // By node, its life and range: what was compared already.
   std::map<std::tuple<size_t, uint64_t, RangeId>, LogIndex> compared_;
+  std::map<size_t, uint64_t> started_;  // by host: the incarnation that was looked at
   std::string violation_;
 };
 
@@ -94,7 +96,7 @@ class Watch {
 // rows, intents and records. Empty, or the difference.
 std::string judge_agreement(SimCluster& cluster);
 // What transactions of dead coordinators have left, in a cluster where nobody runs any: an intent,
-// a run, or a record that lists keys. Empty: nothing.
+// a run, or a record that lists keys. Or rows that no replica of their store owns. Empty: nothing.
 std::string left_behind(SimCluster& cluster);
 
 }  // namespace quorate::sim

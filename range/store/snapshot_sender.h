@@ -1,0 +1,43 @@
+// Copies ranges to the replicas that the log cannot bring up to date (docs/decisions/0037).
+//
+// Large and small snapshots wait in a queue each, so that a small range never waits for a large
+// one. All share one rate.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "raft/core/types.h"
+#include "range/store/byte_rate.h"
+#include "runtime/env.h"
+
+namespace quorate::range {
+
+class Store;
+struct SnapshotChunk;
+
+class SnapshotSender {
+ public:
+  // Runs its tasks in the store's scope.
+  SnapshotSender(runtime::Env& env, Store& store, uint64_t bytes_per_second);
+  // `message` is Raft's request. Raft is told the outcome.
+  void send(RangeId range, raft::Message message);
+
+ private:
+  using Target = std::pair<RangeId, ReplicaId>;
+  runtime::Task<void> run(RangeId range, raft::Message message);
+  runtime::Task<Status> send_in_turn(RangeId range, raft::Message message);
+  runtime::Task<Status> copy_and_send(RangeId range, raft::Message message);
+  runtime::Task<Status> send_chunk(const SnapshotChunk* chunk, bool resumes);
+  runtime::Task<void> rest(Target target);
+
+  runtime::Env& env_;
+  Store& store_;
+  ByteRate rate_;
+  runtime::Semaphore large_, small_;
+  std::set<Target> under_way_;
+  std::map<Target, uint32_t> failures_;  // since one arrived
+  Counter& sent_bytes_;
+};
+
+}  // namespace quorate::range

@@ -1,0 +1,172 @@
+// How a replica is brought up to date: by the log where that is held for it, else by snapshots that
+// are paced and resumed (docs/decisions/0037).
+#include <gtest/gtest.h>
+
+#include "node/cluster_view.h"
+#include "sim/checkers/watch.h"
+#include "sim/testing/cluster_fixture.h"
+
+namespace quorate::sim {
+namespace {
+
+using std::chrono::seconds;
+
+class CatchUpTest : public ClusterFixture {
+ protected:
+  static constexpr uint64_t kRowCount = 200, kRowBytes = 10'000, kAllBytes = kRowCount * kRowBytes;
+  static constexpr RangeId kTable{3};
+
+  static SimCluster::Options small_log() {
+    SimCluster::Options options;
+    options.node.engine.segment_bytes = 64u << 10;
+    options.node.engine.log_retained_bytes = 256u << 10;
+    options.node.engine.memtable_bytes = 128u << 10;
+    options.node.engine.snapshot_chunk_bytes = 20'000;
+    options.node.limits.large_snapshot_bytes = 100'000;
+    options.node.upkeep.log_entries_kept = 10;
+    return options;
+  }
+  void write_all(size_t node) {
+    ASSERT_TRUE(write_rows(node, 0, kRowCount, Bytes(kRowBytes, 'v')).ok());
+    ASSERT_TRUE(cluster->run(node, store(node).engine().checkpoint_now()).ok());
+  }
+  // Gives a node that has lost its disks, and has just begun to get large snapshots.
+  size_t wipe_a_follower() {
+    size_t host = 0;
+    EXPECT_NE(leader(kTable, &host), nullptr);
+    const size_t wiped = (host + 1) % 3;
+    cluster->wipe(wiped);
+    cluster->start(wiped);
+    EXPECT_TRUE(world->run_until(
+        [&] { return cluster->node(wiped) != nullptr && received(wiped) > kAllBytes / 10; },
+        seconds(60)));
+    return wiped;
+  }
+  void miss_splits(uint64_t seed);
+  range::Store& store(size_t node) { return cluster->node(node)->store(); }
+  uint64_t received(size_t node) {
+    return store(node).env().metrics->counter("quorate_snapshot_received_bytes_total").value();
+  }
+  void expect_healthy() {
+    EXPECT_EQ(cluster->wait_healthy(seconds(120)), "");
+    EXPECT_EQ(judge_agreement(*cluster), "");
+  }
+};
+
+TEST_F(CatchUpTest, a_node_that_was_away_needs_no_snapshot_though_the_lease_has_moved) {
+  form(1, small_log());
+  size_t away = 0, host = 0;
+  ASSERT_NE(leader(kTable, &away), nullptr);
+  cluster->kill(away, runtime::SimCrash::kProcess);
+  world->run_for(seconds(10));
+  ASSERT_NE(leader(kTable, &host), nullptr);
+  write_all(host);
+  world->run_for(seconds(5));
+  const NodeId third = cluster->node(3 - away - host)->id();
+  ASSERT_TRUE(cluster->run(host, store(host).find(kTable)->transfer_lease(third)).ok());
+  world->run_for(seconds(5));
+  cluster->start(away);
+  expect_healthy();
+  EXPECT_EQ(received(away), 0u);
+  world->run_for(seconds(10));
+  for (size_t i = 0; i < 3; ++i) EXPECT_LE(store(i).engine().log().stats().segments, 11u) << i;
+}
+
+void CatchUpTest::miss_splits(uint64_t seed) {
+  SimCluster::Options options = small_log();
+  options.node.append_bytes = 10'000;
+  form(seed, std::move(options));
+  size_t host = 0;
+  ASSERT_NE(leader(kTable, &host), nullptr);
+  const size_t away = (host + 1) % 3;
+  const uint64_t ranges = store(host).replicas().size();
+  cluster->kill(away, runtime::SimCrash::kProcess);
+  node::ClusterView view(*cluster->node(host));
+  for (const uint64_t at : {50, 100}) {
+    write_all(host);
+    ASSERT_TRUE(cluster->run(host, view.split_at({row(at)})).ok());
+  }
+  write_all(host);
+  // So that the children's leaders offer snapshots before the parent has come to its split.
+  cluster->machine(away).disk().faults().blocking_min = std::chrono::milliseconds(100);
+  cluster->machine(away).disk().faults().blocking_max = std::chrono::milliseconds(200);
+  // And so that an offer is long on its way.
+  cluster->machine(host).disk().faults().blocking_min = std::chrono::milliseconds(500);
+  cluster->machine(host).disk().faults().blocking_max = std::chrono::milliseconds(900);
+  cluster->start(away);
+  expect_healthy();
+  EXPECT_EQ(store(away).replicas().size(), ranges + 2);
+  EXPECT_EQ(received(away), 0u) << seed;
+}
+
+TEST_F(CatchUpTest, nor_do_the_ranges_that_were_split_off_meanwhile) {
+  for (uint64_t seed = 1; seed <= 5; ++seed) miss_splits(seed);
+}
+
+TEST_F(CatchUpTest, snapshots_keep_to_the_rate_and_two_large_ones_at_a_time) {
+  SimCluster::Options options = small_log();
+  options.node.limits.snapshot_rate = kAllBytes / 10;
+  form(2, std::move(options));
+  write_all(0);
+  node::ClusterView view(*cluster->node(0));
+  ASSERT_TRUE(cluster->run(0, view.split_at({row(40), row(80), row(120), row(160)})).ok());
+  const size_t wiped = wipe_a_follower();
+  const uint64_t before = received(wiped);
+  size_t most = 0;
+  const auto count = [&] {
+    most = std::max(most, store(wiped).engine().reservations({row(0), Bytes()}).size());
+    return false;
+  };
+  world->run_until(count, seconds(5));
+  EXPECT_NEAR(received(wiped) - before, kAllBytes / 2, kAllBytes / 20);
+  EXPECT_EQ(most, 2u);
+  expect_healthy();
+}
+
+TEST_F(CatchUpTest, a_snapshot_whose_sender_dies_is_cleared_and_sent_by_another) {
+  SimCluster::Options options = small_log();
+  options.node.limits.snapshot_rate = kAllBytes / 10;
+  form(4, std::move(options));
+  write_all(0);
+  const size_t wiped = wipe_a_follower();
+  size_t host = 0;
+  ASSERT_NE(leader(kTable, &host), nullptr);
+  cluster->kill(host, runtime::SimCrash::kProcess);
+  EXPECT_NE(left_behind(*cluster), "");
+  world->run_for(seconds(15));
+  EXPECT_EQ(left_behind(*cluster), "");
+  cluster->start(host);
+  expect_healthy();
+  EXPECT_GT(received(wiped), kAllBytes);
+}
+
+TEST_F(CatchUpTest, a_start_goes_on_with_a_removal) {
+  SimCluster::Options options = small_log();
+  options.nodes = 4;
+  options.node.upkeep.replace_after = seconds(8);
+  form(3, std::move(options));
+  size_t gone = 0;
+  while (store(gone).find(kTable) == nullptr) ++gone;
+  write_all(gone);
+  cluster->kill(gone, runtime::SimCrash::kProcess);
+  world->run_for(seconds(40));
+  cluster->start(gone);
+  // Nothing reaches its checkpoint, so the removal stops after its tombstone.
+  Status& failure = cluster->checkpoint(gone).fail_next_write;
+  ASSERT_TRUE(world->run_until([&] { return cluster->node(gone) != nullptr; }, seconds(20)));
+  const auto removed = [&] {
+    failure = resource_exhausted("full", sqlstate::kDiskFull);
+    return !store(gone).replica_id(kTable);
+  };
+  ASSERT_TRUE(world->run_until(removed, seconds(60)));
+  world->run_until([&] { return !removed(); }, seconds(1));
+  cluster->kill(gone, runtime::SimCrash::kPower);
+  failure = Status();
+  cluster->start(gone);
+  world->run_for(seconds(20));
+  expect_healthy();
+  EXPECT_EQ(left_behind(*cluster), "");
+}
+
+}  // namespace
+}  // namespace quorate::sim
