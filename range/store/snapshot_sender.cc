@@ -103,11 +103,14 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
   // A small one is made again sooner than it is resumed.
   const bool resumes = info.bytes >= store_.options().limits.large_snapshot_bytes &&
                        store_.cluster().version().gate().active(Version::kThirdRelease);
+  std::optional<uint64_t> cut_at;  // once a stream, or one of many chunks would never arrive
+  if (runtime::fires(env_.faults, runtime::FaultPoint::kCutSnapshot))
+    cut_at = env_.random->below(2 + 2 * info.bytes / store_.options().engine.snapshot_chunk_bytes);
   for (;; ++chunk.number) {
     Result<Bytes> next = co_await (*made)->next_chunk();
     if (next.status().code() == StatusCode::kCorruption) store_.suspects().insert(range);
     CO_ASSIGN_OR_RETURN(chunk.bytes, std::move(next));
-    if (runtime::fires(env_.faults, runtime::FaultPoint::kCutSnapshot))
+    if (cut_at && (chunk.number == *cut_at || chunk.bytes.empty()))
       co_return unavailable("snapshot stream was interrupted");
     if (chunk.bytes.empty()) break;
     // A store that refuses the first chunk may soon need no snapshot.
