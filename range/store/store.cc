@@ -70,7 +70,14 @@ runtime::Task<Result<Bytes>> Store::on_batch(Bytes encoded) {
   CO_RETURN_IF_ERROR(proto::decode(encoded, *request));
   if (raft_ == nullptr) co_return unavailable("the store is not open yet");
   BatchResponse response;
-  if (!serve_in_place(*request, &response)) response = co_await serve(std::move(request), {});
+  const std::optional<RefusedCommits::Attempt> commit = RefusedCommits::attempt_of(*request);
+  if (const BatchResponse* refusal = commit ? refused_.find(*commit) : nullptr) {
+    MARK("range: a copy of a refused commit comes");
+    response = *refusal;
+  } else if (!serve_in_place(*request, &response)) {
+    response = co_await serve(std::move(request), {});
+    if (commit) refused_.note(*commit, response);
+  }
   if (!cluster_.version().gate().active(Version::kFullCatalog)) response.trace.clear();
   co_return proto::encode(response);
 }

@@ -17,6 +17,7 @@
 #include "range/store/births.h"
 #include "range/store/incoming_snapshots.h"
 #include "range/store/peer_stores.h"
+#include "range/store/refused_commits.h"
 #include "range/store/replica.h"
 #include "range/store/snapshot_sender.h"
 #include "runtime/rpc.h"
@@ -190,6 +191,7 @@ class Store {
   std::map<RangeId, ReplicaId> orphans_;
   SnapshotSender sender_;
   IncomingSnapshots incoming_;
+  RefusedCommits refused_;
   std::set<RangeId> suspects_;
   std::set<RangeId> contended_;  // a request has waited for a lock there, and perhaps still does
   runtime::WaitList child_leases_;
