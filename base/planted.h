@@ -181,7 +181,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(new_lease_unasked);  // claim-or-lease: a claim goes by the leases of a while ago
   QUORATE_PLANTED(new_partition_unseen);  // partitions-read: a snapshot moves past an ATTACH
   QUORATE_PLANTED(
-      old_partitions_trusted);  // partitions-read: an ATTACH below the snapshot is missed
+      old_partitions_trusted);           // partitions-read: an ATTACH below the snapshot is missed
+  QUORATE_PLANTED(plan_dated_at_start);  // partitions-read: a plan that has waited counts as new
   QUORATE_PLANTED(released_table_unseen);  // released-reads: ROLLBACK TO forgets what was read
   QUORATE_PLANTED(closed_table_used);      // answer-stands: statements ignore the claims
   QUORATE_PLANTED(stale_answer);       // answer-stands: a node clears a claim that it has not read

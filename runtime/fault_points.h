@@ -34,6 +34,7 @@ enum class FaultPoint : uint8_t {
   kFailCheck,       // sql/context: a check of a statement fails
   kLoseAppends,     // raft/driver: the entries of one group reach no follower at first
   kEndSlice,        // sql/session: a statement has computed for long, and pauses
+  kLateAdmission,   // txn/transaction: a block waits its turn
   kCount,
 };
 

@@ -178,6 +178,7 @@ constexpr PlantedName kPlanted[] = {
     {"new_partition_unseen", &PlantedBugs::new_partition_unseen},
     {"released_table_unseen", &PlantedBugs::released_table_unseen},
     {"lock_gap_unchecked", &PlantedBugs::lock_gap_unchecked},
+    {"plan_dated_at_start", &PlantedBugs::plan_dated_at_start},
     {"old_partitions_trusted", &PlantedBugs::old_partitions_trusted},
     {"newer_storage_read", &PlantedBugs::newer_storage_read},
     {"changes_overlap", &PlantedBugs::changes_overlap},

@@ -123,8 +123,13 @@ Task<Status> TransactionImpl::admit(CancelToken token) {
   if (options_.read_only || options_.isolation == Isolation::kReadCommitted) co_return Status();
   NodeParts& node = channel_.node();
   bool waited = false;
-  Status s =
-      co_await node.admission.enter(&ticket_, std::move(token), &waited, &node.sender.executor());
+  Status s = co_await node.admission.enter(&ticket_, token, &waited, &node.sender.executor());
+  runtime::Env& env = node.sender.env();
+  if (s.ok() && runtime::fires(env.faults, runtime::FaultPoint::kLateAdmission)) {
+    const runtime::Duration turn = std::chrono::milliseconds(env.random->below(500));
+    s = co_await runtime::sleep_for(node.sender.executor(), turn, token);
+    waited = true;
+  }
   if (!s.ok() || !waited) co_return s;
   if (channel_.trace) channel_.trace->admitted();
   // Nothing has been read yet.

@@ -8,6 +8,8 @@ constexpr double kNoneChance = 0.33;  // of a seed
 constexpr double kPointChance = 0.5;  // of each point, in the other seeds
 // Those behind draw from a stream of their own, so that the first ones' draws stay what they were.
 constexpr size_t kFirstPoints = 12;
+// Those behind share no stream, so a new point changes only the runs in which it fires.
+constexpr size_t kSharingPoints = 19;
 
 constexpr FaultPointInfo kInfos[] = {
     {FaultPoint::kForgetRange, "point-forget-range",
@@ -42,6 +44,8 @@ constexpr FaultPointInfo kInfos[] = {
      "the messages of one range are lost while those of other ranges arrive", 0.05},
     {FaultPoint::kEndSlice, "point-end-slice", "a statement pauses in the middle of a computation",
      0.5},
+    {FaultPoint::kLateAdmission, "point-late-admission",
+     "a block waits between planning and running its first statement", 0.3},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 
@@ -52,11 +56,14 @@ std::span<const FaultPointInfo> fault_point_infos() { return kInfos; }
 SimFaultPoints::SimFaultPoints(uint64_t seed) : random_(seed), later_(random_) {
   random_ = random_.fork("fault points");
   later_ = later_.fork("later fault points");
-  for (const FaultPointInfo& info : kInfos)
+  for (const FaultPointInfo& info : kInfos) {
+    of(info.point).random = Random(seed);
     of(info.point).random = stream_of(info.point).fork(info.name);
+  }
 }
 
 Random& SimFaultPoints::stream_of(FaultPoint point) {
+  if (static_cast<size_t>(point) >= kSharingPoints) return of(point).random;
   return static_cast<size_t>(point) < kFirstPoints ? random_ : later_;
 }
 

@@ -154,24 +154,30 @@ std::vector<Oid> CatalogData::changed_since(const CatalogData& earlier) const {
 
 CatalogData::Dates CatalogData::dates(Oid table) const {
   const auto known = dates_.find(table);
-  return known != dates_.end() ? *known->second : Dates{stored_at(table), stored_at(table), {}};
+  return known != dates_.end() ? *known->second : Dates{stored_at(table), stored_at(table), {}, {}};
 }
 
 void CatalogData::keep_dates(const TableDescriptor& before, Timestamp stored_before) {
   const auto known = dates_.extract(before.oid);
-  const Dates old = known.empty() ? Dates{stored_before, stored_before, {}} : *known.mapped();
+  const Dates old = known.empty() ? Dates{stored_before, stored_before, {}, {}} : *known.mapped();
   const TablePtr now = table(before.oid);
   if (now == nullptr || now->storage != before.storage) return;
   const bool same_shape = now->name == before.name && now->schema == before.schema &&
                           now->next_column == before.next_column &&
                           now->partitions == before.partitions &&
                           now->partition_of == before.partition_of;
-  Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}};
+  Dates kept{old.storage, same_shape ? old.shape : stored_at(before.oid), {}, old.attached_from};
   for (const IndexDescriptor& index : before.indexes)
     if (index.state == SchemaState::kPublic)
       kept.indexes[index.oid] =
           old.indexes.contains(index.oid) ? old.indexes.at(index.oid) : stored_before;
   dates_[before.oid] = std::make_shared<const Dates>(std::move(kept));
+}
+
+void CatalogData::set_attached_from(Oid partition, Timestamp earliest) {
+  Dates known = dates(partition);
+  known.attached_from = earliest;
+  dates_[partition] = std::make_shared<const Dates>(std::move(known));
 }
 
 void CatalogData::set_published(uint64_t version, Timestamp at, bool table_locks) {

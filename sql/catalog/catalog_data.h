@@ -64,12 +64,14 @@ class CatalogData final : public CatalogSnapshot {
     Timestamp storage;
     Timestamp shape;                   // also its name, columns and partitions
     std::map<Oid, Timestamp> indexes;  // those that are older than the descriptor
+    Timestamp attached_from;           // to its parent, at the earliest; zero if unknown
   };
   Dates dates(Oid table) const;
 
   // --- building ---
   // After the table's new descriptor was put: what it shares with the one before keeps its date.
   void keep_dates(const TableDescriptor& before, Timestamp stored_before);
+  void set_attached_from(Oid partition, Timestamp earliest);
   void set_stored_at(Oid oid, Timestamp at);
   // After all descriptors of a stored version have been put.
   void set_published(uint64_t version, Timestamp at, bool table_locks = false);

@@ -134,6 +134,28 @@ Status add_descriptors(const range::RowSet& rows, CatalogData* data) {
   return {};
 }
 
+// Objects that some versions have changed, each with the time of its first change.
+using Changed = std::map<Oid, Timestamp>;
+
+Status replace_descriptors(const Changed& changed, const range::RowSet& rows, CatalogData* data) {
+  std::map<Oid, std::pair<TablePtr, Timestamp>> before;
+  // All go first, since one may have taken the name of another.
+  for (const auto& [oid, first] : changed) {
+    before[oid] = {data->table(oid), data->stored_at(oid)};
+    data->remove(oid);
+  }
+  RETURN_IF_ERROR(add_descriptors(rows, data));
+  for (const auto& [oid, first] : changed) {
+    const auto& [old, stored_at] = before[oid];
+    if (old != nullptr) data->keep_dates(*old, stored_at);
+    const TablePtr now = data->table(oid);
+    if (now == nullptr || (old != nullptr && old->partition_of == now->partition_of)) continue;
+    if (const auto parent = changed.find(now->partition_of); parent != changed.end())
+      data->set_attached_from(oid, std::max(first, parent->second));
+  }
+  return {};
+}
+
 // Brings the descriptors up to that version. False, with nothing changed, if the lists don't tell how.
 runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t version,
                                           CatalogData* data) {
@@ -142,25 +164,18 @@ runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t versio
   std::vector<Bytes> list_keys, keys;
   for (uint64_t v = data->version() + 1; v <= version; ++v) list_keys.push_back(change_list_key(v));
   CO_ASSIGN_OR_RETURN(const range::RowSet lists, co_await txn->get(std::move(list_keys), plain));
-  std::set<Oid> changed;
+  Changed changed;
   for (size_t i = 0; i < lists.size(); ++i) {
     ChangeList list;
     if (lists.present(i)) CO_RETURN_IF_ERROR(decode(lists.value(i), list));
-    changed.insert(list.objects.begin(), list.objects.end());
+    for (const Oid oid : list.objects) changed.try_emplace(oid, lists.ts(i));
     if (list.version != data->version() + 1 + i || changed.size() > kChangesReadMax)
       co_return false;
   }
   MARK_IF(lists.size() > 1, "sql: a node reads the changes of several versions");
-  for (const Oid oid : changed) keys.push_back(descriptor_key(oid));
+  for (const auto& change : changed) keys.push_back(descriptor_key(change.first));
   CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
-  std::vector<std::pair<TablePtr, Timestamp>> before;
-  // All go first, since one may have taken the name of another.
-  for (const Oid oid : changed) {
-    if (TablePtr t = data->table(oid)) before.emplace_back(std::move(t), data->stored_at(oid));
-    data->remove(oid);
-  }
-  CO_RETURN_IF_ERROR(add_descriptors(rows, data));
-  for (const auto& [table, stored_at] : before) data->keep_dates(*table, stored_at);
+  CO_RETURN_IF_ERROR(replace_descriptors(changed, rows, data));
   co_return true;
 }
 

@@ -172,8 +172,11 @@ Status TableLocks::check_start(const Plan& plan) const {
       !s_.node.client.planted.released_table_unseen)
     t_.unseen.note_use_in_savepoint(*plan.tables);
   if (plan.partitions > 0 && t_.txn->isolation() != txn::Isolation::kReadCommitted) {
+    // The transaction may have got a newer catalog since the plan was made.
+    const Timestamp known = s_.node.client.planted.plan_dated_at_start ? t_.catalog->published_at()
+                                                                       : plan.partitions_as_of;
+    t_.unseen.note_parents(*t_.catalog, *plan.tables, known);
     RETURN_IF_ERROR(t_.unseen.check_parents(s_.node.catalog, t_.txn->read_timestamp()));
-    t_.unseen.note_parents(*t_.catalog, *plan.tables);
   }
   return fit_of(*plan.tables, nullptr) == Fit::kFits ? Status() : concurrent_schema_change();
 }

@@ -20,10 +20,14 @@ Status partition_attached() {
 
 }  // namespace
 
-void UnseenChanges::note_parents(const CatalogSnapshot& catalog, const TableUses& tables) {
-  for (const TableUse& use : tables)
-    if (const TablePtr table = catalog.table(use.table); table != nullptr && table->partition_key)
-      parents_.try_emplace(use.table, catalog.published_at());
+void UnseenChanges::note_parents(const CatalogSnapshot& catalog, const TableUses& tables,
+                                 Timestamp known) {
+  for (const TableUse& use : tables) {
+    const TablePtr table = catalog.table(use.table);
+    if (table == nullptr || !table->partition_key) continue;
+    Timestamp& oldest = parents_.try_emplace(use.table, known).first->second;
+    oldest = std::min(oldest, known);
+  }
 }
 
 // Each node has read the claim on a partitioned table before it is granted (ClaimRequest).
@@ -41,10 +45,10 @@ Status UnseenChanges::check_parents(const CatalogManager& catalog, Timestamp sna
   if (planted.old_partitions_trusted || planted.new_partition_unseen) return {};
   const CatalogData& newest = *catalog.newest();
   for (const auto& [parent, known] : parents_) {
-    if (!has_newer_partitions(newest, parent, known)) continue;
+    if (snapshot <= known || !has_newer_partitions(newest, parent, known)) continue;
     for (const Oid partition : newest.table(parent)->partitions) {
-      const Timestamp attached = newest.dates(partition).shape;
-      if (attached <= known || attached > snapshot) continue;
+      const CatalogData::Dates dates = newest.dates(partition);
+      if (dates.shape <= known || dates.attached_from > snapshot) continue;
       MARK("sql: a snapshot has a partition that its statement lacked");
       return partition_attached();
     }

@@ -18,12 +18,12 @@ class CatalogSnapshot;
 // Of one transaction above READ COMMITTED. Each check gives 40001.
 class UnseenChanges {
  public:
-  // Before a statement that `catalog` has planned.
-  void note_parents(const CatalogSnapshot& catalog, const TableUses& tables);
+  // Before a statement that has the partitions of the time `known`.
+  void note_parents(const CatalogSnapshot& catalog, const TableUses& tables, Timestamp known);
   bool has_parents() const { return !parents_.empty(); }
   // Whether another transaction may have attached a partition that the node has not heard of.
   bool may_lack_partition(const CatalogManager& catalog, const locks::Holder& holder) const;
-  // For a partition that the snapshot has, and that an earlier statement has left out.
+  // For a partition that the snapshot has, and that a statement has left out.
   Status check_parents(const CatalogManager& catalog, Timestamp snapshot) const;
 
   void note_use_in_savepoint(const TableUses& tables);
@@ -42,7 +42,7 @@ class UnseenChanges {
 
   // With the time of its descriptor when it was first released; none while it has not been.
   std::map<Oid, std::optional<Timestamp>> used_;
-  // Partitioned tables, with the time of the catalog by which they were first used.
+  // Partitioned tables, with the time of the oldest catalog by which they were used.
   std::map<Oid, Timestamp> parents_;
 };
 

@@ -683,6 +683,7 @@ static Result<PlanRef> make_plan(const Query& written, const PlanContext& contex
   if (out->partitions > 0 && out->root->write)
     for (const auto& other : out->root->write->others)
       out->partitions += other->children.size() / 4;  // a step is smaller than a scan
+  if (out->partitions > 0) out->partitions_as_of = context.catalog->published_at();
   out->writes_in_with = state.writes_in_with;
   out->at_most_one_row = at_most_one_row(*out->root);
   out->command = query.command;
