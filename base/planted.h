@@ -190,8 +190,9 @@ struct PlantedBugs {
   QUORATE_PLANTED(locks_released_in_doubt);  // doubt-holds: an unknown outcome releases the locks
   QUORATE_PLANTED(ended_lease_renewed);      // lease-fence: a lease goes on that others have ended
   QUORATE_PLANTED(newer_storage_read);       // scan-after-grant: an old snapshot reads new storage
-  QUORATE_PLANTED(changes_overlap);     // side-by-side: blocks change one object without a lock
-  QUORATE_PLANTED(table_waits_unseen);  // a table waiter misses cycles through row locks
+  QUORATE_PLANTED(changes_overlap);       // side-by-side: blocks change one object without a lock
+  QUORATE_PLANTED(table_waits_unseen);    // a table waiter misses cycles through row locks
+  QUORATE_PLANTED(temporary_plans_kept);  // plans outlive a change of their temporary tables
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications

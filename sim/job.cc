@@ -131,6 +131,7 @@ constexpr PlantedName kPlanted[] = {
     {"index_without_write_only", &PlantedBugs::index_without_write_only},
     {"backfill_too_early", &PlantedBugs::backfill_too_early},
     {"use_offline_tables", &PlantedBugs::use_offline_tables},
+    {"temporary_plans_kept", &PlantedBugs::temporary_plans_kept},
     {"stale_plans", &PlantedBugs::stale_plans},
     {"past_by_present", &PlantedBugs::past_by_present},
     {"use_failed_block", &PlantedBugs::use_failed_block},

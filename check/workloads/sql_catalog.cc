@@ -25,6 +25,19 @@ constexpr TenantChange kTenantChanges[] = {
     {"DROP TABLE a_{0}", "b.x b.z"},
     {"DROP TABLE b_{0}; INSERT INTO tenants VALUES ({0})", ""}};
 
+struct HidingChange {
+  const char* sql;
+  const char* row;  // of `sign` afterwards
+};
+constexpr HidingChange kHidingChanges[] = {
+    {"CREATE TEMPORARY TABLE spare AS SELECT 1 AS x", "(0)"},
+    {"ALTER TABLE spare RENAME TO sign", "(1)"},
+    {"ALTER TABLE pg_temp.sign ADD y int DEFAULT 2", "(1,2)"},
+    {"TRUNCATE pg_temp.sign; INSERT INTO pg_temp.sign VALUES (3)", "(3,2)"},
+    {"DROP TABLE pg_temp.sign", "(0)"},
+    {"CREATE TEMPORARY VIEW sign AS SELECT 4 AS x", "(4)"},
+    {"DISCARD TEMP", "(0)"}};
+
 // By a query that can't fail for a name: that would make the node look for a newer catalog.
 std::string columns_of_tenant(uint64_t tenant) {
   return fmt::format(
@@ -36,13 +49,32 @@ std::string columns_of_tenant(uint64_t tenant) {
 
 }  // namespace
 
-// Those whose tables are gone again.
+// `tenants` has those whose tables are gone again.
 std::vector<std::string> SqlCatalog::tables() const {
-  return {"CREATE TABLE tenants (id int PRIMARY KEY)"};
+  return {"CREATE TABLE tenants (id int PRIMARY KEY)", "CREATE TABLE sign (x int PRIMARY KEY)",
+          "INSERT INTO sign VALUES (0)"};
 }
 
 Task<void> SqlCatalog::step(SqlClient* client, Random* random) {
-  (void)co_await migrate(client, random);
+  Task<Status> work = random->chance(0.5) ? migrate(client, random) : hide_table(random);
+  (void)co_await work;
+}
+
+Task<Status> SqlCatalog::hide_table(Random* random) {
+  SqlClient owner(env(), login());
+  std::string address = addresses()[random->below(addresses().size())];
+  CO_RETURN_IF_ERROR(co_await owner.connect(std::move(address), kChangeTimeout));
+  const std::string look = "SELECT s::text FROM sign s";
+  for (const HidingChange& change : kHidingChanges) {
+    if (stopped()) break;
+    const std::string sql = change.sql;
+    CO_RETURN_IF_ERROR(co_await owner.query(sql, kChangeTimeout));
+    CO_ASSIGN_OR_RETURN(const SqlAnswer seen, co_await owner.query(look, kChangeTimeout));
+    const std::string row = seen.rows.size() == 1 ? seen.rows[0].at(0).value_or("") : "";
+    if (row != change.row && real_time())
+      violated(fmt::format("after {}, its session reads \"{}\"", sql, row));
+  }
+  co_return Status();
 }
 
 Task<Status> SqlCatalog::migrate(SqlClient* observer, Random* random) {

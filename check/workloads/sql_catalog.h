@@ -1,5 +1,6 @@
 // Tables are made, renamed and dropped through one node, and looked up through another as soon as the
-// change is acknowledged (safety: known-before-answer, whole-change-list).
+// change is acknowledged (safety: known-before-answer, whole-change-list). Between them, sessions hide
+// a table behind temporary ones, and one query must always read the table that its name means.
 #pragma once
 
 #include "check/sql_workload.h"
@@ -19,6 +20,7 @@ class SqlCatalog : public SqlWorkload {
 
  private:
   runtime::Task<Status> migrate(SqlClient* observer, runtime::Random* random);
+  runtime::Task<Status> hide_table(runtime::Random* random);
 
   uint64_t tenants_ = 0;
 };

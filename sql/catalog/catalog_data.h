@@ -10,6 +10,7 @@
 #include <string>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/last_changes.h"
 #include "sql/catalog/locks/lease_term.h"
 
 namespace quorate::sql {
@@ -67,8 +68,10 @@ class CatalogData final : public CatalogSnapshot {
     Timestamp attached_from;           // to its parent, at the earliest; zero if unknown
   };
   Dates dates(Oid table) const;
+  const LastChanges& last_changes() const { return last_changes_; }
 
   // --- building ---
+  LastChanges& last_changes() { return last_changes_; }
   // After the table's new descriptor was put: what it shares with the one before keeps its date.
   void keep_dates(const TableDescriptor& before, Timestamp stored_before);
   void set_attached_from(Oid partition, Timestamp earliest);
@@ -101,6 +104,7 @@ class CatalogData final : public CatalogSnapshot {
   Timestamp published_at_;
   std::vector<std::pair<Oid, Timestamp>> stored_at_;  // sorted
   std::set<TableId> shared_storage_;                  // as published
+  LastChanges last_changes_;
   LeaseTermPtr lease_;
   bool table_locks_ = false;
   std::map<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change

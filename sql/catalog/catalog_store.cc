@@ -175,7 +175,9 @@ runtime::Task<Result<bool>> apply_changes(txn::Transaction* txn, uint64_t versio
   MARK_IF(lists.size() > 1, "sql: a node reads the changes of several versions");
   for (const auto& change : changed) keys.push_back(descriptor_key(change.first));
   CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(std::move(keys), plain));
+  for (const auto& change : changed) data->last_changes().note(*data, change.first, version);
   CO_RETURN_IF_ERROR(replace_descriptors(changed, rows, data));
+  for (const auto& change : changed) data->last_changes().note(*data, change.first, version);
   co_return true;
 }
 
@@ -190,6 +192,8 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Cat
   }
   CatalogData data;
   if (complete) data = std::move(*earlier);
+  // Before the switch to table locks, a plan is bound to the version that was leased for it.
+  if (!complete || !data.uses_table_locks()) data.last_changes().note_for_all(head.head.version);
   txn::ScanOptions options;
   options.span = descriptors_span();
   while (!complete) {

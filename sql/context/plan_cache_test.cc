@@ -156,6 +156,33 @@ TEST(PlanCache, statement_answers_as_on_a_fresh_node_whatever_ran_before) {
   EXPECT_GT(used.services.plans.hits(), 1000u);
 }
 
+TEST(PlanCache, temporary_tables_end_only_the_plans_of_their_session) {
+  SessionNode node;
+  ClientSession plain(node), hider(node), changer(node);
+  (void)plain.query("CREATE TABLE t AS SELECT 0 AS a");
+  (void)hider.query("CREATE TEMP TABLE t AS SELECT 9 AS a");
+  const auto row = [](int a) { return "a:23\n" + std::to_string(a) + "\nSELECT 1\n"; };
+  for (ClientSession* s : {&plain, &hider, &changer}) (void)s->query("TABLE t");
+  for (const auto& [change, a] :
+       {std::pair{"CREATE TEMP TABLE u (a serial PRIMARY KEY); INSERT INTO u DEFAULT VALUES", 0},
+        std::pair{"ALTER TABLE u RENAME TO t", 1},
+        std::pair{"TRUNCATE t; INSERT INTO t DEFAULT VALUES", 2},
+        std::pair{"CREATE INDEX ON t (a)", 2}, std::pair{"DROP TABLE t", 0},
+        std::pair{"CREATE TEMP VIEW t AS SELECT 3 AS a", 3}, std::pair{"DISCARD TEMP", 0}}) {
+    SCOPED_TRACE(change);
+    ASSERT_EQ(changer.query(change).find("ERROR"), std::string::npos);
+    EXPECT_EQ(changer.query("TABLE t"), row(a));
+    const uint64_t hits = node.services.plans.hits();
+    EXPECT_EQ(plain.query("TABLE t"), row(0));
+    EXPECT_EQ(hider.query("TABLE t"), row(9));
+    EXPECT_EQ(node.services.plans.hits(), hits + 2);
+  }
+  (void)hider.query("TABLE public.t");
+  (void)changer.query("CREATE TEMP TABLE u (); TRUNCATE t; INSERT INTO t VALUES (5)");
+  EXPECT_EQ(plain.query("TABLE t"), row(5));
+  EXPECT_EQ(hider.query("TABLE public.t"), row(5));
+}
+
 TEST(PlanCache, class_of_a_literal_is_its_type) {
   SessionNode node;
   ClientSession s(node);

@@ -54,7 +54,14 @@ const std::string& Preparer::cache_prefix() {
     who += std::to_string(statistics);
     uint32_t number = s_.node.plans.intern(who);
     prefix_.assign(reinterpret_cast<const char*>(&number), sizeof number);
-    prefix_.append(reinterpret_cast<const char*>(&prefix_version_), sizeof prefix_version_);
+    if (const auto& data = static_cast<const CatalogData&>(*s_.transaction.catalog);
+        version == data.version()) {
+      const std::string_view own = s_.node.client.planted.temporary_plans_kept
+                                       ? std::string_view()
+                                       : s_.state.temporary_schema;
+      version = data.last_changes().seen_by(data, s_.state.database, own);
+    }
+    prefix_.append(reinterpret_cast<const char*>(&version), sizeof version);
   }
   return prefix_;
 }

@@ -22,6 +22,8 @@ class Host {
   virtual AnalyzeContext analyze_context() = 0;
   // Plans stay valid as long as this and the catalog are the same.
   virtual const std::string& plan_key() = 0;
+  // Whether that key alone tells: the catalog is the node's, without changes of the transaction.
+  virtual bool key_tells_catalog() const = 0;
   virtual std::optional<std::string> setting(std::string_view name) const = 0;
   // Brings eval() up to date with the settings, which any expression may have changed.
   virtual void follow_settings() = 0;

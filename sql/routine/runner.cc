@@ -36,6 +36,9 @@ uint64_t Runner::generation() {
   const CatalogPtr& now = host.catalog();
   if (catalog_.owner_before(now) || now.owner_before(catalog_)) {
     catalog_ = now;
+    std::string key = host.key_tells_catalog() ? host.plan_key() : std::string();
+    if (!key.empty() && key == catalog_key_) return generation_;
+    catalog_key_ = std::move(key);
     programs_.clear();
     conversions_.clear();
     ++generation_;

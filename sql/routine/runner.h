@@ -25,7 +25,7 @@ class Runner final : public Routines {
     return host.restricted(owner, work);
   }
 
-  // Changes with the catalog.
+  // Changes with what the session can name in the catalog.
   uint64_t generation();
   // For each statement, round of a loop and call: lets others run now and then.
   Status tick() { return ++ticks_ % 512 == 0 ? rest() : Status(); }
@@ -62,6 +62,7 @@ class Runner final : public Routines {
                                            Oid trigger);
 
   std::weak_ptr<const CatalogSnapshot> catalog_;  // weak: schema changes wait for its owners
+  std::string catalog_key_;                       // empty where the key does not tell
   uint64_t generation_ = 0, ticks_ = 0;
   std::map<std::tuple<Oid, Oid, std::vector<Oid>>, std::shared_ptr<Program>> programs_;
   std::map<std::tuple<Oid, Oid, int32_t>, CompiledExpr> conversions_;
