@@ -10,6 +10,7 @@
 
 #include "sql/analyze/ddl.h"
 #include "sql/analyze/query.h"
+#include "sql/catalog/locks/modes.h"
 #include "sql/parse/own_statements.h"
 #include "sql/parse/parse.h"
 #include "values/types/text_encoding.h"
@@ -98,6 +99,7 @@ struct CopyStatement {
   // COPY TO: the SELECT whose rows go out.
   std::unique_ptr<Query> query;
   std::optional<ParsedStatement> body;  // of COPY (query) TO
+  TableUses tables;                     // all that it reaches; set by who locks them
 };
 
 struct CreateTableAsStatement {

@@ -344,7 +344,7 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
   query->parsed = s->body.value_or(call.statement->parsed);
   query->params = call.statement->params;
   query->catalog_version = session.transaction.catalog->version();
-  CO_ASSIGN_OR_RETURN(query->plan, plan(*s->query, session.preparer.plan_context()));
+  CO_ASSIGN_OR_RETURN(query->plan, plan(*s->query, session.preparer.plan_context(s->tables)));
   const bool commits = call.ends_transaction();
   RowSender sender(call, s->options);
   Invocation run{.statement = query, .params = call.params, .sink = call.sink, .commits = commits};
@@ -357,7 +357,7 @@ Task<Status> copy_to(CommandContext call, const CopyStatement* s) {
 
 Task<Status> copy_from(CommandContext call, const CopyStatement* s) {
   SessionContext& session = call.session;
-  Result<PlanRef> made = plan(*s->query, session.preparer.plan_context());
+  Result<PlanRef> made = plan(*s->query, session.preparer.plan_context(s->tables));
   if (!made.ok()) co_return made.status();
   PlanRef plan = *made;
   CHECK(plan->root->kind == NodeKind::kInsert);
@@ -365,6 +365,7 @@ Task<Status> copy_from(CommandContext call, const CopyStatement* s) {
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
   session.block.begin_statement();
+  CO_RETURN_IF_ERROR(session.versions.check_snapshot(*plan));
 
   const bool binary = s->options.format == CopyOptions::Format::kBinary;
   CO_RETURN_IF_ERROR(co_await call.sink->copy_in_begin(binary, s->query->insert_columns.size()));

@@ -130,6 +130,8 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
         .with_detail(s->hold ? "Holdable cursors must be READ ONLY."
                              : "Scrollable cursors must be READ ONLY.");
   }
+  // By the catalog that its tables were locked for: the transaction may begin with a newer one.
+  CO_ASSIGN_OR_RETURN(const PlanRef keyed, session.portals.plan_with_keys(**made));
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals((*made)->plan.get()));
@@ -142,7 +144,7 @@ Task<Status> declare(CommandContext call, const DeclareStatement* s) {
   portal->text = call.statement->parsed.source();
   portal->scroll = !s->no_scroll && !locks;
   portal->hold = s->hold;
-  CO_ASSIGN_OR_RETURN(portal->keyed, session.portals.plan_with_keys(**made));
+  portal->keyed = keyed;
   CO_RETURN_IF_ERROR(co_await session.portals.start_cursor(portal.get()));
   session.portals.open[s->name] = std::move(portal);
   co_return co_await call.finish();

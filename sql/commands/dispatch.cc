@@ -42,8 +42,10 @@ Task<Result<Statement>> analyze_command(CommandContext call) {
          std::holds_alternative<ExplainStatement>(bound->body) ||
          (session.transaction.by_locks &&
           std::holds_alternative<CreateTableAsStatement>(bound->body)))) {
-      if (const auto* copy = std::get_if<CopyStatement>(&bound->body))
+      if (auto* copy = std::get_if<CopyStatement>(&bound->body)) {
         CO_RETURN_IF_ERROR(add_reached_tables(*session.transaction.catalog, *copy->query, &used));
+        copy->tables = used;
+      }
       CO_ASSIGN_OR_RETURN(const bool waited, co_await session.versions.use_tables(std::move(used)));
       if (!waited) break;
       CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());

@@ -5,6 +5,7 @@
 
 #include "base/mark.h"
 #include "base/work_meter.h"
+#include "sql/analyze/reached_tables.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/locked_change.h"
 #include "sql/schema/names.h"
@@ -173,14 +174,17 @@ Task<Result<uint64_t>> insert_rows(SessionContext* session, InsertAnalysis analy
     AnalyzeContext context = session->preparer.analyze_context();
     CO_ASSIGN_OR_RETURN(const std::unique_ptr<Query> insert, analyze_insert(context));
     context.catalog = nullptr;
+    TableUses& used = context.used_tables;
     bool again = false;
     if (session->transaction.by_locks) {
-      CO_ASSIGN_OR_RETURN(again, co_await session->versions.use_tables(context.used_tables));
+      for (const auto& write : insert->writing_ctes)
+        CO_RETURN_IF_ERROR(add_reached_tables(*session->transaction.catalog, *write, &used));
+      CO_ASSIGN_OR_RETURN(again, co_await session->versions.use_tables(used));
     }
     if (again) {
       CO_RETURN_IF_ERROR(co_await session->versions.need_catalog());
     } else {
-      CO_ASSIGN_OR_RETURN(rows, plan(*insert, session->preparer.plan_context()));
+      CO_ASSIGN_OR_RETURN(rows, plan(*insert, session->preparer.plan_context(used)));
     }
   }
   CO_ASSIGN_OR_RETURN(const uint64_t count, co_await session->runner.run_to_end(rows, params));

@@ -209,6 +209,7 @@ Result<PlanRef> Portals::plan_with_keys(const CachedStatement& statement) {
   }
   PlanContext tables = s_.preparer.plan_context();
   tables.for_cursor = true;
+  tables.tables = statement.plan->tables;
   return plan(*q, tables);
 }
 

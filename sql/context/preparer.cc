@@ -90,8 +90,12 @@ AnalyzeContext Preparer::analyze_context() {
   return c;
 }
 
-PlanContext Preparer::plan_context() {
+PlanContext Preparer::plan_context(TableUses used) {
   PlanContext c;
+  if (s_.transaction.by_locks && !used.empty()) {
+    normalize(&used);
+    c.tables = std::make_shared<const TableUses>(std::move(used));
+  }
   c.catalog = s_.transaction.catalog;
   NodeContext* node = &s_.node;
   c.codec = [node](const TablePtr& t) { return node->codecs.codec(t); };
@@ -151,11 +155,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
   s_.perhaps_fail_check();
   const TypeScope types(s_.eval.io);
   const CompiledCounts before = compiled_so_far();
-  PlanContext planning = plan_context();
-  if (s_.transaction.by_locks && !used->empty()) {
-    normalize(used);
-    planning.tables = std::make_shared<const TableUses>(*used);
-  }
+  const PlanContext planning = plan_context(*used);
   // Constants are computed here.
   ASSIGN_OR_RETURN(out->plan,
                    within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));

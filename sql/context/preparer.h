@@ -17,7 +17,8 @@ class Preparer {
 
   // Of the catalog at hand, for the current role and settings.
   AnalyzeContext analyze_context();
-  PlanContext plan_context();
+  // `used`: for Plan::tables.
+  PlanContext plan_context(TableUses used = {});
   // What all keys into the plan cache begin with. Plans hold as long as it is the same.
   const std::string& cache_prefix();
   // After a change of the temporary schema.

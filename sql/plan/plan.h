@@ -417,7 +417,7 @@ struct Plan {
   // Those for which statistics could only give an average.
   std::set<uint32_t> estimated_params;
   bool costly = false;         // planning it again costs little beside running it
-  TableUsesPtr tables;         // to be locked before it runs. Null: none, or its maker sees to that
+  TableUsesPtr tables;         // to be locked before it runs. Null: none that others can use
   Timestamp partitions_as_of;  // those that were attached later are not in it
 };
 using PlanRef = std::shared_ptr<const Plan>;
