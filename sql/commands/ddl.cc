@@ -1,11 +1,8 @@
 // DDL, alone or in a block (sql/schema does it).
-#include <deque>
-
 #include "sql/catalog/partition.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
-#include "sql/exec/triggers.h"
-#include "sql/schema/access/access.h"
+#include "sql/commands/truncate_triggers.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
 #include "values/functions/quote.h"
@@ -43,57 +40,21 @@ Status check_none_deferred(SessionContext& session, const Ddl& ddl, std::string_
   return {};
 }
 
-// --- TRUNCATE of tables with triggers, on a fiber ---
-
-std::vector<TablePtr> truncated_with_triggers(const SessionContext& session, const Ddl& ddl,
-                                              const DdlContext& c) {
-  std::vector<TablePtr> out;
-  if (!std::holds_alternative<Truncate>(ddl)) return out;
-  const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
-  if (!authorize_ddl(data, c, ddl).ok()) return out;
-  for (Oid oid : truncated_tables(data, c, std::get<Truncate>(ddl)))
-    if (std::ranges::any_of(data.table(oid)->triggers, [](const TriggerDescriptor& t) {
-          return t.fires_on(TriggerEvent::kTruncate);
-        }))
-      out.push_back(data.table(oid));
-  return out;
-}
-
-Status truncate_firing(const CommandContext& call, const Ddl& ddl,
-                       const std::vector<TablePtr>& tables, DdlContext* c) {
-  using runtime::Fiber;
-  SessionContext& session = call.session;
-  RETURN_IF_ERROR(Fiber::wait(session.block.need_txn()));
-  RETURN_IF_ERROR(Fiber::wait(session.portals.settle_portals(nullptr)));
-  session.block.begin_statement();
-  ExecContext exec;
-  session.runner.fill_exec(&exec, {});
-  exec.system.catalog = nullptr;
-  std::deque<TableWrite> writes;
-  std::deque<TableTriggers> triggers;
-  for (const TablePtr& table : tables) {
-    writes.emplace_back().table = table;
-    RETURN_IF_ERROR(add_triggers(session.preparer.plan_context(),
-                                 static_cast<uint8_t>(TriggerEvent::kTruncate), &writes.back()));
-    RETURN_IF_ERROR(triggers.emplace_back(writes.back(), exec)
-                        .begin(static_cast<uint8_t>(TriggerEvent::kTruncate), {}));
-  }
-  ++session.transaction.statements;
-  RETURN_IF_ERROR(Fiber::wait(ddl_in_block(call, &ddl, c)));
-  for (TableTriggers& t : triggers) RETURN_IF_ERROR(t.finish());
-  return {};
-}
-
 // --- CREATE SCHEMA with statements within it: all in one transaction ---
 
 Task<Status> create_schema_element(CommandContext call, const std::string* sql) {
   SessionContext& session = call.session;
   CO_ASSIGN_OR_RETURN(const ParsedStatement parsed, parse_one(*sql, nullptr));
   AnalyzeContext context = session.preparer.analyze_context();
-  CO_ASSIGN_OR_RETURN(const Statement bound, analyze_statement(parsed, context));
+  CO_ASSIGN_OR_RETURN(Statement bound, analyze_statement(parsed, context));
   context.catalog = nullptr;
   DdlContext c = session.ddl_context();
-  const Status done = co_await ddl_in_block(call, &std::get<Ddl>(bound.body), &c);
+  const auto element = std::make_shared<CachedStatement>(*call.statement);
+  element->parsed = parsed;
+  call.statement = element;
+  Ddl* const d = &std::get<Ddl>(bound.body);
+  follow_catalog(call, &c, d);
+  const Status done = co_await ddl_in_block(call, d, &c);
   tell_notices(call, &c);
   co_return done;
 }
@@ -129,10 +90,12 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   follow_catalog(call, &c, d);
   const auto* table = std::get_if<CreateTable>(d);
   const bool dropped_at_commit = table != nullptr && table->on_commit == OnCommit::kDrop;
-  const std::vector<TablePtr> triggered = truncated_with_triggers(session, *d, c);
+  const bool fires = fires_truncate_triggers(*session.transaction.catalog, *d, c);
+  bool met_trigger = false;
+  if (!fires && session.transaction.by_locks) stop_at_new_trigger(d, &c, &met_trigger);
   const auto* schema = std::get_if<CreateSchema>(d);
   const bool has_elements = schema != nullptr && !schema->elements.empty();
-  const bool alone = call.commits && !has_elements && triggered.empty() && !dropped_at_commit &&
+  const bool alone = call.commits && !has_elements && !fires && !dropped_at_commit &&
                      !session.transaction.in_block() && session.transaction.txn == nullptr &&
                      session.transaction.writer == nullptr;
   Status s;
@@ -149,13 +112,15 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
     const Status in_use = check_none_deferred(session, *d, call.statement->tag);
     // As in PostgreSQL, DROP tells of dependent objects first.
     if (!std::holds_alternative<DropObjects>(*d)) CO_RETURN_IF_ERROR(in_use);
-    if (triggered.empty())
-      s = co_await ddl_in_block(call, d, &c);
-    else
-      s = truncate_firing(call, *d, triggered, &c);
+    Task<Status> change = fires ? truncate_with_triggers(call, d, &c) : ddl_in_block(call, d, &c);
+    s = co_await change;
     tell_notices(call, &c);
     if (s.ok()) s = in_use;
     if (s.ok() && has_elements) s = co_await create_schema_elements(call, schema);
+  }
+  if (met_trigger) {
+    CO_RETURN_IF_ERROR(co_await session.versions.need_catalog());
+    co_return co_await ddl(call, d);
   }
   tell_notices(call, &c);
   CO_RETURN_IF_ERROR(s);

@@ -326,7 +326,7 @@ def a_key_that_is_assigned_itself_is_not_locked(a, b, c):
 def no_action_accepts_a_key_that_is_still_there(a, b, c):
     do(a, "CREATE TABLE p (n numeric PRIMARY KEY, k int UNIQUE)", "INSERT INTO p VALUES (1.0, 1), (2, 2)",
        "CREATE TABLE child (n numeric REFERENCES p, k int REFERENCES p (k))", "INSERT INTO child VALUES (1, 1)",
-       "UPDATE p SET n = 1.00 WHERE k = 1", "UPDATE p SET n = n - 1", "UPDATE p SET k = k - 1")
+       "UPDATE p SET n = n * 1.00", "UPDATE p SET n = n - 1", "UPDATE p SET k = k - 1")
     same(a("UPDATE p SET n = n - 1"), "23503")
     same(a("UPDATE p SET k = k - 1"), "23503")
 
@@ -345,14 +345,17 @@ def indexes_of_partitions_are_attached_in_turn(a, b, c):
 @own_case
 def a_read_counts_after_its_lock_was_released(a, b, c):
     reads = ("SAVEPOINT s; SELECT n FROM t WHERE n > 0; ROLLBACK TO s",
-             "DO 'BEGIN PERFORM 1 / (n - n) FROM t WHERE n > 0; EXCEPTION WHEN others THEN END'")
+             "DO 'BEGIN PERFORM 1 / (n - n) FROM t WHERE n > 0; EXCEPTION WHEN others THEN END'",
+             "SAVEPOINT s; COPY (SELECT n FROM t WHERE n > 0) TO STDOUT; ROLLBACK TO s",
+             "SAVEPOINT s; DECLARE k CURSOR FOR SELECT n FROM t WHERE n > 0; FETCH k; ROLLBACK TO s",
+             "SAVEPOINT s; CREATE TABLE x AS SELECT n FROM t WHERE n > 0; TABLE x; ROLLBACK TO s")
     for read in reads:
         for change in "REINDEX TABLE t", "ALTER TABLE t ALTER n TYPE bigint USING n + 1", "DROP INDEX by_n":
             for rest in "UPDATE t SET n = 101; COMMIT", "UPDATE u SET n = 5; COMMIT":
                 do(a, "CREATE INDEX IF NOT EXISTS by_n ON t (n)")
                 do(b, "SET enable_seqscan = off", "BEGIN ISOLATION LEVEL SERIALIZABLE", read)
                 do(a, "BEGIN", change, "UPDATE t SET n = n + 50", "COMMIT")
-                same(b(rest), "40001")
+                same((read, b(rest)), (read, "40001"))
                 do(b, "ROLLBACK")
     do(b, "BEGIN ISOLATION LEVEL SERIALIZABLE", reads[0], "SAVEPOINT l; LOCK u; ROLLBACK TO l")
     do(a, "BEGIN", "LOCK u")
@@ -372,6 +375,86 @@ def an_attached_partition_is_no_phantom(a, b, c):
            f"ALTER TABLE p ATTACH PARTITION p{i} FOR VALUES IN ({i})")
         same(b(second), answer)
         do(b, "ROLLBACK")
+
+
+def attach_and_tally(session, k):
+    do(session, f"""CREATE TABLE p{k} AS SELECT {k} AS id; ALTER TABLE p ATTACH PARTITION p{k} FOR VALUES IN ({k});
+                    UPDATE u SET n = n + 1""")
+
+
+@own_case
+def a_plan_that_has_waited_lacks_no_partition(a, b, c):
+    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id)", "UPDATE u SET n = 0")
+    do(b, "PREPARE q (text) AS SELECT n - (SELECT count(*) FROM p) FROM u")
+    steps = [(f"BEGIN ISOLATION LEVEL {level}", "40001") for level in LEVELS[1:]]
+    for k, (before, answer) in enumerate([*steps, ("SET default_transaction_isolation = serializable", [["0"]])]):
+        do(c, f"SELECT pg_advisory_lock({k})")
+        do(b, before)
+        waits_for(b, c, f"EXECUTE q (pg_advisory_lock({k})::text)")
+        attach_and_tally(a, k)
+        do(c, f"SELECT pg_advisory_unlock({k})")
+        same(done(b), answer)
+        do(b, "ROLLBACK")
+
+
+@own_case
+def a_partition_keeps_the_date_of_its_attach(a, b, c):
+    """A lock renews the snapshot of a transaction that has met no row yet."""
+    for read in "TABLE p", "COPY (TABLE p) TO STDOUT", "DECLARE k CURSOR FOR TABLE p; FETCH k; CLOSE k":
+        for later in "ALTER TABLE p1 RENAME TO other", "TRUNCATE p1", "SELECT":
+            do(a, "DROP TABLE IF EXISTS p", "CREATE TABLE p (id int) PARTITION BY LIST (id)")
+            do(b, "BEGIN ISOLATION LEVEL SERIALIZABLE", read)
+            attach_and_tally(a, 1)
+            same(do(b, "SELECT pg_advisory_xact_lock(1)", "TABLE u"), do(a, "TABLE u"))
+            do(a, later)
+            same((read, later, b("COMMIT")), (read, later, "40001"))
+    do(b, "BEGIN ISOLATION LEVEL SERIALIZABLE", "TABLE p")
+    attach_and_tally(a, 2)
+    do(a, "ALTER TABLE p2 RENAME TO other")
+    same(b("COMMIT"), "COMMIT")
+
+
+@case
+def a_new_table_of_a_write_locks_what_cascades(a, b, c):
+    do(a, "ALTER TABLE u ADD FOREIGN KEY (n) REFERENCES t ON UPDATE CASCADE", "BEGIN", "CREATE INDEX ON u (n)")
+    waits_for(b, a, "CREATE TABLE x AS WITH w AS (UPDATE t SET id = 7 WHERE id = 1 RETURNING id) TABLE w")
+    do(a, "COMMIT")
+    same(done(b), "SELECT 1")
+    same(do(c, "SET enable_seqscan = off", "SELECT id FROM u WHERE n = 7"), [["1"]])
+
+
+ARCHIVE = """CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+               AS 'BEGIN INSERT INTO archive TABLE t; RETURN NULL; END';
+             CREATE TRIGGER keep BEFORE TRUNCATE ON t EXECUTE FUNCTION keep()"""
+
+
+@case
+def a_truncate_trigger_sees_the_writers_that_were_waited_for(a, b, c):
+    do(a, "CREATE TABLE archive (LIKE t)", ARCHIVE, "BEGIN", "INSERT INTO t VALUES (3, 3)")
+    waits_for(b, a, "TRUNCATE t")
+    do(a, "COMMIT")
+    same((done(b), c("SELECT count(*) FROM archive")), ("TRUNCATE TABLE", [["3"]]))
+
+
+@case
+def a_truncate_fires_the_triggers_that_it_finds_after_its_wait(a, b, c):
+    do(a, "CREATE TABLE archive (LIKE t)", "DELETE FROM t")
+    for truncate in "TRUNCATE t", "BEGIN; UPDATE u SET n = 5; TRUNCATE t; COMMIT":
+        for change, kept in (ARCHIVE, "1"), ("DROP FUNCTION keep CASCADE", "0"):
+            do(a, "INSERT INTO t VALUES (1, 1); DELETE FROM archive", "BEGIN", change)
+            waits_for(b, a, truncate)
+            do(a, "COMMIT")
+            assert done(b) in ("TRUNCATE TABLE", "COMMIT")
+            same(c("SELECT count(*), (SELECT count(*) FROM t) FROM archive"), [[kept, "0"]])
+
+
+@case
+def a_view_within_a_new_schema_is_analyzed_after_its_wait(a, b, c):
+    do(a, "DROP SCHEMA IF EXISTS shown CASCADE", "BEGIN", "ALTER TABLE t DROP n")
+    waits_for(b, a, "CREATE SCHEMA shown CREATE VIEW v AS SELECT * FROM t")
+    do(a, "COMMIT")
+    same((done(b), c("TABLE shown.v ORDER BY 1")), ("CREATE SCHEMA", [["1"], ["2"]]))
+    do(a, "DROP SCHEMA shown CASCADE")
 
 
 @own_case
