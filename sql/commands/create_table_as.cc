@@ -1,6 +1,7 @@
 // CREATE TABLE ... AS: the table and its rows in one transaction.
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
+#include "sql/schema/names.h"
 
 namespace quorate::sql::commands {
 
@@ -15,6 +16,17 @@ static bool only_reads(SessionContext& session, const CreateTableAsStatement& s,
   if (!query.ok()) return false;
   const Result<PlanRef> made = plan(**query, session.preparer.plan_context());
   return made.ok() && (*made)->read_only && !(*made)->calls_routines;
+}
+
+// After a wait the query's names may mean other tables than those that gave the columns.
+static Status check_same_columns(const CreateTableAsStatement& s, AnalyzeContext& context) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Query> query, analyze_create_table_as_query(s, context));
+  std::erase_if(query->targets, [](const Target& t) { return t.hidden; });
+  const auto fits = [](const Target& t, const ColumnDefinition& column) {
+    return t.expr->type == column.type || t.expr->type.oid == oid::kUnknown;
+  };
+  return std::ranges::equal(query->targets, s.table.columns, fits) ? Status()
+                                                                   : changed_since_analysis();
 }
 
 Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* analyzed) {
@@ -59,9 +71,14 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   CO_RETURN_IF_ERROR(created);
   if (existed || !s.with_data) co_return co_await call.finish();
 
-  InsertAnalysis insert = [&](AnalyzeContext& context) {
+  Oid filled = 0;
+  InsertAnalysis insert = [&](AnalyzeContext& context) -> Result<std::unique_ptr<Query>> {
     if (s.execute) context.params = types;
-    return analyze_create_table_as_rows(s, context);
+    Result<std::unique_ptr<Query>> rows = analyze_create_table_as_rows(s, context);
+    const Oid before = std::exchange(filled, context.new_table);
+    if (!rows.ok() || before == 0) return rows;
+    RETURN_IF_ERROR(before == filled ? check_same_columns(s, context) : changed_since_analysis());
+    return rows;
   };
   CO_ASSIGN_OR_RETURN(const uint64_t count, co_await insert_rows(&session, insert, call.params));
   co_return co_await call.finish("SELECT " + std::to_string(count));

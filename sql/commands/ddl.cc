@@ -14,7 +14,8 @@ using runtime::Task;
 namespace {
 
 // 55006 for a change of a table whose writes have left deferred checks.
-Status check_none_deferred(SessionContext& session, const Ddl& ddl, std::string_view tag) {
+Status check_none_deferred(const SessionContext& session, const CatalogData& data, const Ddl& ddl,
+                           const DdlContext& c, std::string_view tag) {
   if (session.transaction.deferred.empty()) return {};
   std::vector<ObjectName> names;
   // A check names its partition, so it outlasts ATTACH and DETACH.
@@ -27,9 +28,7 @@ Status check_none_deferred(SessionContext& session, const Ddl& ddl, std::string_
     tag = "TRUNCATE";
   }
   for (const ObjectName& name : names) {
-    for (const TablePtr& t :
-         with_partitions(*session.transaction.catalog,
-                         find_table(session.preparer.analyze_context(), name.schema, name.name))) {
+    for (const TablePtr& t : with_partitions(data, lookup_table(data, c, name))) {
       if (!session.transaction.deferred.pending_on(t->oid)) continue;
       // It moves the rows, which deferred checks know by their keys. PostgreSQL allows it.
       if (tag == "REINDEX") return unimplemented("REINDEX of a table with pending trigger events");
@@ -109,9 +108,14 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   if (alone) {
     s = co_await ddl_alone(call, d, &c);
   } else {
-    const Status in_use = check_none_deferred(session, *d, call.statement->tag);
-    // As in PostgreSQL, DROP tells of dependent objects first.
-    if (!std::holds_alternative<DropObjects>(*d)) CO_RETURN_IF_ERROR(in_use);
+    Status in_use;
+    const auto check = [&](const CatalogData& data) {
+      in_use = check_none_deferred(session, data, *d, c, call.statement->tag);
+      // As in PostgreSQL, DROP tells of dependent objects first.
+      return std::holds_alternative<DropObjects>(*d) ? Status() : in_use;
+    };
+    CO_RETURN_IF_ERROR(check(static_cast<const CatalogData&>(*session.transaction.catalog)));
+    check_each_attempt(&c, check);
     Task<Status> change = fires ? truncate_with_triggers(call, d, &c) : ddl_in_block(call, d, &c);
     s = co_await change;
     tell_notices(call, &c);

@@ -67,9 +67,9 @@ Task<Status> remove_all_entries(txn::Transaction* txn, TableId storage) {
   co_return Status();
 }
 
-Task<Status> empty_concurrently(SessionContext* session, const Ddl* d) {
+Task<Status> empty_concurrently(SessionContext* session, const Ddl* d, TablePtr* emptied) {
   const DdlContext c = session->ddl_context();
-  TablePtr view;
+  TablePtr& view = *emptied;
   for (;;) {
     CO_RETURN_IF_ERROR(
         authorize_ddl(static_cast<const CatalogData&>(*session->transaction.catalog), c, *d));
@@ -101,8 +101,7 @@ Task<Status> empty_concurrently(SessionContext* session, const Ddl* d) {
 }
 
 // The query runs as the view's owner, and leaves no setting changed.
-Task<Result<uint64_t>> fill_materialized_view(SessionContext* session, const ObjectName* name) {
-  const TablePtr view = find_table(session->preparer.analyze_context(), name->schema, name->name);
+Task<Result<uint64_t>> fill_materialized_view(SessionContext* session, TablePtr view) {
   const SessionRoles::Restriction as_owner(session->roles, view->ownership.owner);
   const size_t mark = session->settings.mark();
   const DeferredChecks::Mark deferred = session->transaction.deferred.mark();
@@ -134,15 +133,20 @@ Task<Status> materialize(CommandContext call, const Ddl* analyzed) {
   session.block.begin_implicit();
   DdlContext c = session.ddl_context();
   follow_catalog(call, &c, d);
-  Task<Status> empty = refresh != nullptr && refresh->concurrently ? empty_concurrently(&session, d)
-                                                                   : ddl_in_block(call, d, &c);
+  TablePtr view;
+  Task<Status> empty = refresh != nullptr && refresh->concurrently
+                           ? empty_concurrently(&session, d, &view)
+                           : ddl_in_block(call, d, &c);
   CO_RETURN_IF_ERROR(co_await empty);
   const bool existed = c.skipped_existing();
   tell_notices(call, &c);
   std::string tag(call.statement->tag);
   if (create != nullptr ? create->with_data && !existed : refresh->with_data) {
     const ObjectName* name = create != nullptr ? &create->name : &refresh->name;
-    CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await fill_materialized_view(&session, name));
+    if (view == nullptr)
+      view = find_table(session.preparer.analyze_context(), name->schema, name->name);
+    CHECK(view != nullptr);
+    CO_ASSIGN_OR_RETURN(const uint64_t rows, co_await fill_materialized_view(&session, view));
     if (create != nullptr) tag = "SELECT " + std::to_string(rows);
   }
   co_return co_await call.finish(std::move(tag));

@@ -56,7 +56,9 @@ Task<Result<StatementRef>> execute_target(SessionContext* session, const Execute
     CO_RETURN_IF_ERROR(co_await session->runner.evaluate(&*compiled, no_row, &v));
     params->push_back(v.own());
   }
-  co_return target;
+  if (args->empty()) co_return target;
+  // An argument may have changed the schema, or waited while another session did.
+  co_return co_await session->preparer.current(prepared.get());
 }
 
 Task<Status> execute(CommandContext call, const ExecuteStatement* s) {

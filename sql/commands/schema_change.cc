@@ -6,6 +6,7 @@
 #include "base/mark.h"
 #include "base/work_meter.h"
 #include "sql/analyze/reached_tables.h"
+#include "sql/catalog/partition.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/locked_change.h"
 #include "sql/schema/names.h"
@@ -19,11 +20,8 @@ using runtime::Task;
 namespace {
 
 // 55006 if a statement around it uses one of its tables.
-Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const DdlContext& c) {
-  if (session.statement.in_schema_change)
-    return unimplemented("a schema change inside another one");
-  if (!session.in_routine()) return {};
-  const auto& data = static_cast<const CatalogData&>(*session.transaction.catalog);
+Status check_inside_routine(const SessionContext& session, const CatalogData& data, const Ddl& ddl,
+                            const DdlContext& c) {
   std::vector<Oid> tables = tables_of(data, c, ddl);
   std::vector<ObjectName> names;
   if (const auto* s = std::get_if<CreateIndex>(&ddl)) names = {s->table};
@@ -32,6 +30,14 @@ Status check_inside_routine(const SessionContext& session, const Ddl& ddl, const
   for (const ObjectName& name : names)
     if (const TablePtr t = lookup_table(data, c, name)) tables.push_back(t->oid);
   const auto* create = std::get_if<CreateTable>(&ddl);
+  // A new partition narrows the bound of the default one.
+  TablePtr parent;
+  if (create != nullptr && create->partition_of) parent = data.table(create->partition_of->parent);
+  if (const auto* s = std::get_if<AlterTable>(&ddl); s && s->partition)
+    parent = lookup_table(data, c, s->name);
+  if (parent != nullptr)
+    for (const TablePtr& t : with_partitions(data, default_partition(data, *parent)))
+      tables.push_back(t->oid);
   for (Oid oid : tables)
     if ((create == nullptr || create->partition_of) && session.routines->uses_table(oid))
       return ddl_error(
@@ -75,6 +81,14 @@ void follow_catalog(const CommandContext& call, DdlContext* c, Ddl* d) {
   });
 }
 
+void check_each_attempt(DdlContext* c, std::function<Status(const CatalogData&)> check) {
+  c->analyze_again = [analyze = std::move(c->analyze_again),
+                      check = std::move(check)](CatalogWriter& w) {
+    const Status analyzed = analyze(w);
+    return analyzed.ok() ? check(w.data()) : analyzed;
+  };
+}
+
 void join_block(const CommandContext& call, DdlContext* c) {
   c->taken = &call.session.block.taken();
   c->blocks_older_transaction = [services = &call.services](Timestamp t) {
@@ -102,7 +116,10 @@ Task<Status> ddl_under_locks(SessionContext* session, const Ddl* d, DdlContext* 
   if (t.txn->read_timestamp() > snapshot)
     CO_RETURN_IF_ERROR(session->tables.check_move(snapshot, mark));
   session->block.end_statement();
-  co_return co_await session->versions.need_catalog();
+  t.writer->pinned = true;
+  const Status taken = co_await session->versions.need_catalog();
+  t.writer->pinned = false;
+  co_return taken;
 }
 
 static Task<Status> ddl_taking_tables(CommandContext call, const Ddl* d, DdlContext* c) {
@@ -162,7 +179,15 @@ Task<Status> ddl_in_block(CommandContext call, const Ddl* d, DdlContext* c) {
   CO_RETURN_IF_ERROR(co_await session.block.need_txn());
   if (!session.portals.open.empty())
     CO_RETURN_IF_ERROR(co_await session.portals.settle_portals(nullptr));
-  CO_RETURN_IF_ERROR(check_inside_routine(session, *d, *c));
+  if (session.statement.in_schema_change)
+    co_return unimplemented("a schema change inside another one");
+  if (session.in_routine()) {
+    const auto check = [&session, d, c](const CatalogData& data) {
+      return check_inside_routine(session, data, *d, *c);
+    };
+    CO_RETURN_IF_ERROR(check(static_cast<const CatalogData&>(*session.transaction.catalog)));
+    check_each_attempt(c, check);
+  }
   if (session.transaction.by_locks) co_return co_await ddl_under_locks(&session, d, c);
   co_return co_await ddl_taking_tables(call, d, c);
 }

@@ -7,6 +7,7 @@
 #include "sql/exec/triggers.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
+#include "sql/schema/names.h"
 
 namespace quorate::sql::commands {
 
@@ -49,6 +50,14 @@ Status truncate_firing(const CommandContext& call, const Ddl& ddl, DdlContext* c
   SessionContext& session = call.session;
   RETURN_IF_ERROR(lock_emptied_tables(session, ddl, *c));
   std::vector<TablePtr> tables = emptied_tables(*session.transaction.catalog, ddl, *c);
+  // A trigger may rename a table, or wait while another session hides one.
+  check_each_attempt(c, [&ddl, c, tables](const CatalogData& data) {
+    constexpr auto kOid = &TableDescriptor::oid;
+    RETURN_IF_ERROR(authorize_ddl(data, *c, ddl));
+    if (std::ranges::equal(emptied_tables(data, ddl, *c), tables, {}, kOid, kOid)) return Status();
+    return ddl_error(sqlstate::kObjectInUse,
+                     "the tables of TRUNCATE have changed while its triggers ran");
+  });
   std::erase_if(tables, std::not_fn(has_truncate_trigger));
   RETURN_IF_ERROR(Fiber::wait(session.block.need_txn()));
   RETURN_IF_ERROR(Fiber::wait(session.portals.settle_portals(nullptr)));
@@ -82,10 +91,10 @@ bool fires_truncate_triggers(const CatalogSnapshot& catalog, const Ddl& ddl, con
 }
 
 void stop_at_new_trigger(const Ddl* ddl, DdlContext* c, bool* met) {
-  c->analyze_again = [=, analyze = std::move(c->analyze_again)](CatalogWriter& w) {
-    *met = fires_truncate_triggers(w.data(), *ddl, *c);
-    return *met ? failed_precondition("a table to be truncated has got a trigger") : analyze(w);
-  };
+  check_each_attempt(c, [=](const CatalogData& data) {
+    *met = fires_truncate_triggers(data, *ddl, *c);
+    return *met ? failed_precondition("a table to be truncated has got a trigger") : Status();
+  });
 }
 
 Task<Status> truncate_with_triggers(CommandContext call, const Ddl* ddl, DdlContext* c) {

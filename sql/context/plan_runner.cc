@@ -414,6 +414,12 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
     Task<Status> triggers = on_fiber(run_deferred_triggers(&constraints));
     CO_RETURN_IF_ERROR(co_await triggers);
   }
+  // A partition may have been attached since the writes (safety: lock-before-use).
+  for (bool again = s_.transaction.by_locks; again;) {
+    TableUses read = s_.transaction.deferred.tables_read(*s_.transaction.catalog);
+    CO_ASSIGN_OR_RETURN(again, co_await s_.versions.use_tables(std::move(read)));
+    if (again) CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+  }
   s_.block.begin_statement();
   ExecContext exec;
   fill_exec(&exec, {});

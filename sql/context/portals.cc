@@ -20,6 +20,12 @@ size_t portal_bytes(const Portal& portal) {
   return bytes;
 }
 
+uint64_t present_mark(txn::Transaction& txn) {
+  const uint64_t mark = txn.savepoint();
+  txn.release(mark);
+  return mark;
+}
+
 // Whether the rows that the plan gives of the table are locked.
 bool locks_table(const PlanNode& root, Oid table) {
   const PlanNode* node = &root;
@@ -72,6 +78,9 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
     if (open.size() > 1) CO_RETURN_IF_ERROR(co_await settle_portals(statement.plan.get()));
     s_.block.begin_statement();
     portal->started = true;
+    // It ends with the savepoint that has its table locks.
+    if (!s_.transaction.savepoints.empty())
+      portal->made_at_mark = present_mark(*s_.transaction.txn);
     CO_ASSIGN_OR_RETURN(portal->execution,
                         s_.runner.start(statement.plan, &portal->exec, portal->params));
     if (locks_as_fetched(*statement.plan, true)) {
@@ -221,8 +230,7 @@ Task<Status> Portals::start_cursor(Portal* portal) {
   portal->used_at = s_.node.client.now();
   portal->made = s_.eval.statement_micros;
   portal->started = true;
-  portal->made_at_mark = s_.transaction.txn->savepoint();
-  s_.transaction.txn->release(portal->made_at_mark);
+  portal->made_at_mark = present_mark(*s_.transaction.txn);
   CO_ASSIGN_OR_RETURN(portal->execution,
                       s_.runner.start(portal->keyed, &portal->exec, portal->params));
   portal->rows = std::make_unique<KeptRows>(portal->exec, portal->keyed->root->width);

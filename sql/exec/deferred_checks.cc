@@ -1,6 +1,7 @@
 #include "sql/exec/deferred_checks.h"
 
 #include "runtime/sync.h"
+#include "sql/catalog/partition.h"
 #include "sql/exec/deferrable_keys.h"
 #include "sql/exec/foreign_keys.h"
 #include "sql/exec/referring_rows.h"
@@ -132,6 +133,25 @@ bool DeferredChecks::pending_on(Oid table) const {
   return std::ranges::any_of(checks_, [&](const Check& c) {
     return c.written == table && c.side != Side::kUnique && c.passed_in == 0;
   });
+}
+
+TableUses DeferredChecks::tables_read(const CatalogSnapshot& catalog) const {
+  TableUses out;
+  absl::flat_hash_set<Oid> constraints, tables;
+  for (const Check& c : checks_) {
+    if (c.passed_in != 0 || !constraints.insert(c.constraint).second) continue;
+    const TablePtr child = catalog.table(c.child);
+    if (child == nullptr) continue;
+    const auto fk =
+        std::ranges::find(child->foreign_keys, c.constraint, &ForeignKeyDescriptor::oid);
+    if (fk == child->foreign_keys.end()) continue;
+    for (const Oid end : {child->oid, fk->referenced_table})
+      if (tables.insert(end).second)
+        for (const TablePtr& t : with_partitions(catalog, catalog.table(end)))
+          out.push_back({t->oid, TableMode::kRowShare});
+  }
+  normalize(&out);
+  return out;
 }
 
 runtime::Task<Status> DeferredChecks::run(std::vector<Oid> constraints, const PlanContext* tables,

@@ -50,6 +50,8 @@ class DeferredChecks {
   bool empty() const { return checks_.empty(); }
   // Whether a write to the table has left a check.
   bool pending_on(Oid table) const;
+  // Both ends of the foreign keys whose checks are pending, with their partitions. Sorted.
+  TableUses tables_read(const CatalogSnapshot& catalog) const;
   // Runs the checks of `constraints` (empty: all), as a statement of its own. 23503, 23505.
   runtime::Task<Status> run(std::vector<Oid> constraints, const PlanContext* tables,
                             ExecContext* context);

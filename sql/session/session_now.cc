@@ -57,7 +57,10 @@ bool SessionImpl::query_now(const CachedStatement& statement, const Portal& port
     return false;
   Running running(*this);
   s_.meter.note_query(portal.prepared->text);
-  if (!alone) s_.block.begin_statement();
+  if (!alone) {
+    s_.block.begin_statement();
+    if (!s_.versions.check_snapshot(*statement.plan).ok()) return false;
+  }
   const uint64_t mark = sink->mark();
   uint64_t rows = 0;
   if (!read_now(statement, portal, sink, &rows)) {

@@ -386,15 +386,13 @@ def attach_and_tally(session, k):
 def a_plan_that_has_waited_lacks_no_partition(a, b, c):
     do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id)", "UPDATE u SET n = 0")
     do(b, "PREPARE q (text) AS SELECT n - (SELECT count(*) FROM p) FROM u")
-    steps = [(f"BEGIN ISOLATION LEVEL {level}", "40001") for level in LEVELS[1:]]
-    for k, (before, answer) in enumerate([*steps, ("SET default_transaction_isolation = serializable", [["0"]])]):
+    for k, level in enumerate(LEVELS):
         do(c, f"SELECT pg_advisory_lock({k})")
-        do(b, before)
+        do(b, f"BEGIN ISOLATION LEVEL {level}")
         waits_for(b, c, f"EXECUTE q (pg_advisory_lock({k})::text)")
         attach_and_tally(a, k)
         do(c, f"SELECT pg_advisory_unlock({k})")
-        same(done(b), answer)
-        do(b, "ROLLBACK")
+        same((done(b), b("COMMIT")), ([["0"]], "COMMIT"))
 
 
 @own_case
@@ -455,6 +453,104 @@ def a_view_within_a_new_schema_is_analyzed_after_its_wait(a, b, c):
     do(a, "COMMIT")
     same((done(b), c("TABLE shown.v ORDER BY 1")), ("CREATE SCHEMA", [["1"], ["2"]]))
     do(a, "DROP SCHEMA shown CASCADE")
+
+
+@case
+def a_read_in_place_counts_after_its_lock_was_released(a, b, c):
+    for session in a, b, c:  # one is at the leaseholder
+        do(session, "BEGIN ISOLATION LEVEL SERIALIZABLE; SAVEPOINT s")
+        session.send_extended("SELECT n FROM t WHERE id = 1")
+        n = int(done(session)[0][0])
+        do(session, "ROLLBACK TO s")
+        do(observer, "REINDEX TABLE t", "UPDATE t SET n = n + 10")
+        same(session(f"UPDATE t SET n = {n + 1} WHERE id = 1; COMMIT"), "40001")
+        do(session, "ROLLBACK")
+
+
+@own_case
+def a_deferred_check_locks_a_new_partition(a, b, c):
+    do(a, "CREATE TABLE p (id int PRIMARY KEY, n int) PARTITION BY LIST (id)",
+       "CREATE TABLE k (i int REFERENCES p INITIALLY DEFERRED)", "BEGIN; INSERT INTO k VALUES (1)")
+    do(b, "ALTER TABLE p ATTACH PARTITION u FOR VALUES IN (1)")
+    do(a, "SET CONSTRAINTS ALL IMMEDIATE")
+    waits_for(b, a, "REINDEX TABLE u")
+    do(a, "COMMIT")
+    same((done(b), b("DELETE FROM u")), ("REINDEX", "23503"))
+
+
+@case
+def a_suspended_portal_ends_with_its_savepoint(a, b, c):
+    def next_row(portal):
+        return a.exchange(b"E" + portal + b"\0\0\0\0\1")
+
+    do(a, "BEGIN")
+    for portal in b"older", b"newer":
+        do(a, "SAVEPOINT s")
+        a.exchange(b"P\0TABLE t\0\0\0", b"B" + portal + bytes(8))
+        same(next_row(portal)[:1], b"D")
+    do(a, "ROLLBACK TO s")
+    same((next_row(b"older")[:1], b"C34000" in next_row(b"newer")), (b"D", True))
+
+
+def routine(result, body):
+    return f"CREATE OR REPLACE FUNCTION f() RETURNS {result} LANGUAGE plpgsql AS 'BEGIN {body}; END'"
+
+
+SECOND_SCHEMA = "DROP SCHEMA IF EXISTS m CASCADE; CREATE SCHEMA m; SET search_path = locks, m"
+
+
+@case
+def execute_plans_after_its_arguments(a, b, c):
+    do(a, routine("int", "TRUNCATE t; RETURN 7"), "PREPARE p (int) AS INSERT INTO t VALUES ($1, $1)", "EXECUTE p (f())")
+    same(a("TABLE t"), [["7", "7"]])
+
+
+@case
+def a_table_in_use_is_found_after_the_wait(a, b, c):
+    do(b, SECOND_SCHEMA, "CREATE TABLE m.t (i int)", routine("int", "TRUNCATE t; RETURN 7"))
+    do(a, "BEGIN; DROP TABLE t")
+    waits_for(b, a, "INSERT INTO m.t SELECT f()")
+    do(a, "COMMIT")
+    same(done(b), "55006")
+
+
+@case
+def pending_events_are_found_after_the_wait(a, b, c):
+    do(b, SECOND_SCHEMA, "CREATE TABLE m.t (i int)", routine("trigger", "RETURN NULL"),
+       "CREATE CONSTRAINT TRIGGER g AFTER INSERT ON m.t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION f()",
+       "BEGIN; INSERT INTO m.t VALUES (1)")
+    do(a, "BEGIN; DROP TABLE t")
+    waits_for(b, a, "ALTER TABLE t ADD z int")
+    do(a, "COMMIT")
+    same(done(b), "55006")
+
+
+@own_case
+def a_default_partition_in_use_keeps_its_bound(a, b, c):
+    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id); CREATE TABLE rest PARTITION OF p DEFAULT",
+       "CREATE TABLE loose (id int)")
+    for change in "CREATE TABLE p7 PARTITION OF p", "ALTER TABLE p ATTACH PARTITION loose":
+        do(a, routine("int", f"{change} FOR VALUES IN (7); RETURN 7"))
+        same(a("INSERT INTO rest VALUES (f())"), "55006")
+
+
+@own_case
+def a_truncate_empties_no_table_that_has_hidden_its_own(a, b, c):
+    do(b, SECOND_SCHEMA, "CREATE TABLE m.k AS SELECT 1 i", routine("trigger", "DELETE FROM u; RETURN NULL"),
+       "CREATE TRIGGER g BEFORE TRUNCATE ON m.k EXECUTE FUNCTION f()")
+    do(a, "BEGIN; LOCK u; CREATE TABLE k AS SELECT 2 i")
+    waits_for(b, a, "TRUNCATE k")
+    do(a, "COMMIT")
+    same((done(b), b("SELECT (TABLE locks.k), (TABLE m.k)")), ("55006", [["2", "1"]]))
+
+
+@own_case
+def a_new_table_has_the_columns_of_its_rows(a, b, c):
+    do(b, SECOND_SCHEMA, "CREATE TABLE k (t int REFERENCES t ON DELETE CASCADE); CREATE TABLE m.s AS SELECT 5 v")
+    do(a, "BEGIN; LOCK k; CREATE TABLE s AS SELECT 1.5 v")
+    waits_for(b, a, "CREATE TABLE x AS WITH d AS (DELETE FROM t) TABLE s")
+    do(a, "COMMIT")
+    same(done(b), "40001")
 
 
 @own_case
