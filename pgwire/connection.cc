@@ -29,6 +29,8 @@ constexpr size_t kLoggedTextMax = 300;
 // ticks.
 constexpr runtime::Duration kSilenceMax = std::chrono::minutes(2);
 constexpr uint64_t kTicksToSilence = 10;
+// How long a terminated session keeps its locks for a client that does not read.
+constexpr uint64_t kTicksToLastWrite = 2;
 
 Status client_gone() {
   return Status(StatusCode::kUnavailable, sqlstate::kConnectionFailure,
@@ -186,6 +188,8 @@ void Connection::tick() {
     MARK("pgwire: a client acknowledges nothing any more");
     stream_->close();
   }
+  if (terminated_ && writes_since_ && ticks_ - *writes_since_ >= kTicksToLastWrite)
+    stream_->close();
 }
 
 void Connection::shut_down() {
@@ -193,6 +197,12 @@ void Connection::shut_down() {
   shutdown_ = Status(StatusCode::kUnavailable, sqlstate::kAdminShutdown,
                      "terminating connection due to administrator command");
   if (waiting_ || session_ == nullptr) leave_.cancel(shutdown_);
+}
+
+void Connection::terminate() {
+  shut_down();
+  terminated_ = true;
+  leave_.cancel(shutdown_);
 }
 
 void Connection::drain() {
@@ -299,10 +309,12 @@ Task<Status> Connection::write_out() {
 
 Task<Status> Connection::begin_write() {
   flush_wanted_ = false;
+  writes_since_ = ticks_;
   return stream_->write(out_, CancelToken());
 }
 
 Status Connection::end_write(const Status& outcome) {
+  writes_since_.reset();
   left_bytes_ += out_.size();
   out_.clear();
   if (out_.capacity() > kKeptBytesMax) out_.shrink_to_fit();

@@ -73,6 +73,8 @@ class Connection final : private sql::ResultSink {
   void shut_down();
   // The same, but not before the open transaction has ended.
   void drain();
+  // As shut_down(), but it waits for no client that has stopped sending or reading.
+  void terminate();
 
  private:
   runtime::Task<void> serve();
@@ -167,9 +169,11 @@ class Connection final : private sql::ResultSink {
   bool skipping_ = false;  // to the next Sync, after an error
   bool copying_ = false;
   bool draining_ = false;
-  bool ending_ = false;   // no further message is taken
-  Status shutdown_;       // why, where the server wants it
-  bool waiting_ = false;  // for the client's next message
+  bool terminated_ = false;
+  std::optional<uint64_t> writes_since_;  // the tick in which the unfinished write began
+  bool ending_ = false;                   // no further message is taken
+  Status shutdown_;                       // why, where the server wants it
+  bool waiting_ = false;                  // for the client's next message
   BindMessage bind_;
   std::vector<sql::BoundParameter> bound_;
 

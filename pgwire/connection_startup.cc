@@ -162,7 +162,7 @@ Task<bool> Connection::open_session(StartupPacket packet) {
 }
 
 void Connection::set_callbacks(sql::SessionOptions& options) {
-  options.terminate = [this] { shut_down(); };
+  options.terminate = [this] { terminate(); };
   options.notified = [this] { ahead_done_.wake_all(); };
   options.watch_client = [this](const sql::ClientWatch& watch) {
     watch_ = watch;
