@@ -6,6 +6,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
+#include "values/types/user_oid.h"
 
 namespace quorate::sql {
 namespace {
@@ -43,7 +44,17 @@ Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
     return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
                 t.location);
   RETURN_IF_ERROR(at(require_schema_usage(context_, schema), t.location));
-  const Oid type = types_.find(schema, name);
+  Oid type = types_.find(schema, name);
+  const auto is_new_table = [&] {
+    return type != 0 && defining_object(type) == context_.new_table;
+  };
+  if (schema.empty() && is_new_table()) {
+    type = 0;
+    for (const std::string& in : context_.search_path) {
+      if (type == 0 && !in.empty()) type = types_.find(in, name);
+      if (is_new_table()) type = 0;
+    }
+  }
   if (type != 0 && new_view_ != nullptr) {
     new_view_->constants[t.location] = {type, ""};
     note_dependency(type, 0);

@@ -276,6 +276,12 @@ bool Assigner::query(Query& q) {
 
 }  // namespace
 
+std::string column_collation(const Expr& e) {
+  const Collation* collation = find_collation(e.collation);
+  if (collation == nullptr || collation->oid() == kDefaultCollation) return {};
+  return std::string(collation->name());
+}
+
 std::optional<CollationMismatch> assign_collations(Query& q) {
   Assigner a;
   a.query(q);

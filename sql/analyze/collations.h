@@ -16,5 +16,7 @@ struct CollationMismatch {
 std::optional<CollationMismatch> assign_collations(Query& q);
 // The same for an expression over the relations of `q`.
 std::optional<CollationMismatch> assign_collations(Expr& e, Query& q);
+// For a new column that holds the expression. Empty: the default one.
+std::string column_collation(const Expr& e);
 
 }  // namespace quorate::sql

@@ -81,7 +81,7 @@ constexpr CommandRow kCommands[] = {
     row<Ddl, materialize, materializes>({.writes = true, .audited = true, .evaluates = true}),
     row<Ddl, ddl>({.writes = true, .audited = true, .evaluates = true}),
     row<CreateTableAsStatement, create_table_as>(
-        {.tag = "CREATE TABLE AS", .writes = true, .audited = true}),
+        {.tag = "CREATE TABLE AS", .writes = true, .audited = true, .evaluates = true}),
     row<LockTableStatement, lock_tables, hinders_others>(
         {.writes = true, .in_block = InBlock::kRequired}),
     row<LockTableStatement, lock_tables>({.in_block = InBlock::kRequired}),

@@ -1,4 +1,6 @@
 // CREATE TABLE ... AS: the table and its rows in one transaction.
+#include <absl/cleanup/cleanup.h>
+
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
 #include "sql/schema/names.h"
@@ -16,6 +18,22 @@ static bool only_reads(SessionContext& session, const CreateTableAsStatement& s,
   if (!query.ok()) return false;
   const Result<PlanRef> made = plan(**query, session.preparer.plan_context());
   return made.ok() && (*made)->read_only && !(*made)->calls_routines;
+}
+
+// If the new table hides another, a constant such as 't'::regclass still means the other.
+static Result<std::unique_ptr<Query>> analyze_filling(SessionContext& session,
+                                                      const CreateTableAsStatement& s,
+                                                      AnalyzeContext& context) {
+  Result<std::unique_ptr<Query>> rows = analyze_create_table_as_rows(s, context);
+  if (find_table(context, "", s.table.name.name) == nullptr) return rows;
+  const auto without =
+      std::make_shared<CatalogData>(static_cast<const CatalogData&>(*context.catalog));
+  without->remove(context.new_table);
+  CatalogPtr& visible = session.transaction.visible;
+  const absl::Cleanup restore = [&visible, with = std::exchange(visible, without)] {
+    visible = with;
+  };
+  return analyze_create_table_as_rows(s, context);
 }
 
 // After a wait the query's names may mean other tables than those that gave the columns.
@@ -74,7 +92,7 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   Oid filled = 0;
   InsertAnalysis insert = [&](AnalyzeContext& context) -> Result<std::unique_ptr<Query>> {
     if (s.execute) context.params = types;
-    Result<std::unique_ptr<Query>> rows = analyze_create_table_as_rows(s, context);
+    Result<std::unique_ptr<Query>> rows = analyze_filling(session, s, context);
     const Oid before = std::exchange(filled, context.new_table);
     if (!rows.ok() || before == 0) return rows;
     RETURN_IF_ERROR(before == filled ? check_same_columns(s, context) : changed_since_analysis());

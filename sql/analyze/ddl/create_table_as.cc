@@ -4,6 +4,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/analyze/collations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 
 namespace quorate::sql {
@@ -43,6 +44,7 @@ Status add_query_columns(Analyzer& a, const Node* n, const PgQuery__IntoClause& 
     const size_t at = out.table.columns.size();
     c.name = at < into.n_col_names ? string_of(into.col_names[at]) : t.name;
     c.type = t.expr->type.oid == oid::kUnknown ? Type{oid::kText, -1} : t.expr->type;
+    c.collation = column_collation(*t.expr);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return a.fail(sqlstate::kInvalidTableDefinition,
                     "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid));

@@ -3,6 +3,7 @@ extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
 
+#include "sql/analyze/collations.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
 #include "sql/analyze/view_text.h"
 #include "sql/catalog/temporary_schema.h"
@@ -45,9 +46,7 @@ Status add_view_columns(const PgQuery__ViewStmt& s, const Query& q, CreateView* 
     const size_t at = out->columns.size();
     c.name = at < s.n_aliases ? string_of(s.aliases[at]) : t.name;
     c.type = t.expr->type;
-    if (const Collation* collation = find_collation(t.expr->collation);
-        collation != nullptr && collation->oid() != kDefaultCollation)
-      c.collation = collation->name();
+    c.collation = column_collation(*t.expr);
     if (type_info(c.type.oid).is_pseudo() || c.type.oid == oid::kRecordArray)
       return invalid_argument(
           "column \"" + c.name + "\" has pseudo-type " + format_type(c.type.oid),
