@@ -2,6 +2,7 @@
 #include "base/limits.h"
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/temporary.h"
@@ -70,6 +71,10 @@ Status link_sequence(const CatalogData& data, DdlContext& c, const SequenceOptio
   if (data.sequence(d->oid) && t->ownership.owner != d->ownership.owner)
     return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
                      "sequence must have same owner as table it is linked to");
+  // The end of a session would drop a permanent sequence.
+  if (is_temporary_schema(data, t->schema) != is_temporary_schema(data, d->schema))
+    return ddl_error(sqlstate::kObjectNotInPrerequisiteState,
+                     "sequence must be in same schema as table it is linked to");
   const ColumnDescriptor* column = t->column(std::string_view(o.owned_by_column));
   if (column == nullptr)
     return ddl_error(
