@@ -19,6 +19,14 @@ using runtime::Task;
 
 namespace {
 
+// By a statement around the routine.
+bool may_be_written(const Routines& routines, Oid table) {
+  return std::ranges::any_of(routines.executions, [table](const auto& execution) {
+    const Plan& plan = *execution.first;
+    return plan.tables ? covers(*plan.tables, {table, TableMode::kRowExclusive}) : !plan.read_only;
+  });
+}
+
 // 55006 if a statement around it uses one of its tables.
 Status check_inside_routine(const SessionContext& session, const CatalogData& data, const Ddl& ddl,
                             const DdlContext& c) {
@@ -33,11 +41,12 @@ Status check_inside_routine(const SessionContext& session, const CatalogData& da
   // A new partition narrows the bound of the default one.
   TablePtr parent;
   if (create != nullptr && create->partition_of) parent = data.table(create->partition_of->parent);
-  if (const auto* s = std::get_if<AlterTable>(&ddl); s && s->partition)
+  if (const auto* s = std::get_if<AlterTable>(&ddl);
+      s && s->partition && s->partition->kind == PartitionCommand::Kind::kAttach)
     parent = lookup_table(data, c, s->name);
   if (parent != nullptr)
     for (const TablePtr& t : with_partitions(data, default_partition(data, *parent)))
-      tables.push_back(t->oid);
+      if (may_be_written(*session.routines, t->oid)) tables.push_back(t->oid);
   for (Oid oid : tables)
     if ((create == nullptr || create->partition_of) && session.routines->uses_table(oid))
       return ddl_error(

@@ -14,6 +14,17 @@ using runtime::Task;
 namespace {
 constexpr int kAttemptsMax = 30;
 constexpr uint64_t kHeldOutputMax = 16u << 20;
+
+// A routine would find such a view half filled. PostgreSQL shows its old rows.
+Status check_no_view_is_filled(const Plan& plan, const Routines& routines) {
+  for (const auto& [outer, context] : routines.executions) {
+    const auto& write = outer->root->write;
+    if (write && write->table->materialized && plan.tables != nullptr &&
+        covers(*plan.tables, {write->table->oid, TableMode::kAccessShare}))
+      return unimplemented("a function that reads the materialized view that it fills");
+  }
+  return {};
+}
 }  // namespace
 
 ResultShape shape_of(const CachedStatement& s, std::span<const int16_t> formats) {
@@ -67,6 +78,7 @@ Result<std::unique_ptr<Execution>> PlanRunner::start(const PlanRef& plan, ExecCo
   if (read_only == ReadOnly::kIgnored) exec->read_only = false;
   RETURN_IF_ERROR(check_read_only(*plan, *exec));
   RETURN_IF_ERROR(s_.versions.check_snapshot(*plan));
+  if (s_.in_routine()) RETURN_IF_ERROR(check_no_view_is_filled(*plan, *s_.routines));
   if (scans_.counted && !plan->avoids_waits && !exec->read_only &&
       exec->txn->isolation() == txn::Isolation::kSerializable) {
     exec->scan_locks = &scans_.locks;
@@ -415,9 +427,11 @@ Task<Status> PlanRunner::run_deferred_checks(std::vector<Oid> constraints) {
     CO_RETURN_IF_ERROR(co_await triggers);
   }
   // A partition may have been attached since the writes (safety: lock-before-use).
+  TableUses attached;
   for (bool again = s_.transaction.by_locks; again;) {
-    TableUses read = s_.transaction.deferred.tables_read(*s_.transaction.catalog);
-    CO_ASSIGN_OR_RETURN(again, co_await s_.versions.use_tables(std::move(read)));
+    const TableUses read = s_.transaction.deferred.tables_read(*s_.transaction.catalog);
+    std::ranges::copy(s_.transaction.locks.missing(read), std::back_inserter(attached));
+    CO_ASSIGN_OR_RETURN(again, co_await s_.versions.use_tables(attached));
     if (again) CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
   }
   s_.block.begin_statement();

@@ -78,8 +78,8 @@ Task<Status> Portals::execute_some(Portal* portal, uint64_t rows_max, ResultSink
     if (open.size() > 1) CO_RETURN_IF_ERROR(co_await settle_portals(statement.plan.get()));
     s_.block.begin_statement();
     portal->started = true;
-    // It ends with the savepoint that has its table locks.
-    if (!s_.transaction.savepoints.empty())
+    // One that locks or writes rows ends with the savepoint that has its table locks.
+    if (!statement.plan->read_only && !s_.transaction.savepoints.empty())
       portal->made_at_mark = present_mark(*s_.transaction.txn);
     CO_ASSIGN_OR_RETURN(portal->execution,
                         s_.runner.start(statement.plan, &portal->exec, portal->params));

@@ -137,15 +137,17 @@ bool DeferredChecks::pending_on(Oid table) const {
 
 TableUses DeferredChecks::tables_read(const CatalogSnapshot& catalog) const {
   TableUses out;
-  absl::flat_hash_set<Oid> constraints, tables;
+  absl::flat_hash_set<std::tuple<Oid, Side, Oid>> kinds;
+  absl::flat_hash_set<Oid> tables;
   for (const Check& c : checks_) {
-    if (c.passed_in != 0 || !constraints.insert(c.constraint).second) continue;
+    if (c.passed_in != 0 || !kinds.emplace(c.constraint, c.side, c.written).second) continue;
     const TablePtr child = catalog.table(c.child);
     if (child == nullptr) continue;
     const auto fk =
         std::ranges::find(child->foreign_keys, c.constraint, &ForeignKeyDescriptor::oid);
     if (fk == child->foreign_keys.end()) continue;
-    for (const Oid end : {child->oid, fk->referenced_table})
+    // A parent's key can come back only in the partition that it has left.
+    for (const Oid end : {child->oid, c.side == Side::kParent ? c.written : fk->referenced_table})
       if (tables.insert(end).second)
         for (const TablePtr& t : with_partitions(catalog, catalog.table(end)))
           out.push_back({t->oid, TableMode::kRowShare});

@@ -486,7 +486,7 @@ def a_suspended_portal_ends_with_its_savepoint(a, b, c):
     do(a, "BEGIN")
     for portal in b"older", b"newer":
         do(a, "SAVEPOINT s")
-        a.exchange(b"P\0TABLE t\0\0\0", b"B" + portal + bytes(8))
+        a.exchange(b"P\0TABLE t FOR UPDATE\0\0\0", b"B" + portal + bytes(8))
         same(next_row(portal)[:1], b"D")
     do(a, "ROLLBACK TO s")
     same((next_row(b"older")[:1], b"C34000" in next_row(b"newer")), (b"D", True))
@@ -551,6 +551,88 @@ def a_new_table_has_the_columns_of_its_rows(a, b, c):
     waits_for(b, a, "CREATE TABLE x AS WITH d AS (DELETE FROM t) TABLE s")
     do(a, "COMMIT")
     same(done(b), "40001")
+
+
+@case
+def a_new_table_hides_none_from_its_own_query(a, b, c):
+    do(a, "CREATE TEMP TABLE t AS SELECT 't'::regclass = 'locks.t'::regclass, count(*) FROM t")
+    same(a("TABLE t"), [["t", "2"]])
+    do(a, "CREATE TEMP TABLE u AS SELECT (r).n, (r).id FROM (SELECT '(1,2)'::u r) x")
+    same(a("TABLE u"), [["2", "1"]])
+
+
+@case
+def a_new_table_keeps_collations(a, b, c):
+    do(a, """CREATE TABLE x AS SELECT s COLLATE "en-x-icu" FROM unnest('{a,B}'::text[]) s; CREATE TABLE y AS TABLE x""")
+    same(a("TABLE y ORDER BY 1"), [["a"], ["B"]])
+
+
+@case
+def a_temporary_table_owns_no_permanent_sequence(a, b, c):
+    same(a("CREATE TEMP TABLE x (i int); CREATE SEQUENCE s OWNED BY x.i"), "55000")
+
+
+@own_case
+def no_function_reads_a_half_filled_view(a, b, c):
+    do(a, routine("bigint", "RETURN count(*) FROM u"), "CREATE MATERIALIZED VIEW v AS SELECT id, f() FROM t",
+       "CREATE UNIQUE INDEX ON v (id)", routine("bigint", "RETURN count(*) FROM v"))
+    for how in "", "CONCURRENTLY":
+        same(a(f"REFRESH MATERIALIZED VIEW {how} v"), "0A000")
+    same(a("SELECT f()"), [["2"]])
+
+
+@case
+def a_terminated_session_waits_for_no_client(a, b, c):
+    a.send("COPY t FROM STDIN")
+    b.send("SELECT repeat('x', 10000) FROM u, generate_series(1, 100000)")
+    until(lambda: modes_held(a, "t"))
+    until(lambda: c(f"SELECT wait_event FROM pg_stat_activity WHERE pid = {b.pid}") == [["ClientWrite"]])
+    for session, table in (a, "t"), (b, "u"):
+        waits_for(c, session, f"TRUNCATE {table}")
+        do(observer, f"SELECT pg_terminate_backend({session.pid})")
+        same(done(c), "TRUNCATE TABLE")
+
+
+@case
+def a_deferred_check_needs_no_newer_index(a, b, c):
+    do(a, "CREATE TABLE k (i int REFERENCES t INITIALLY DEFERRED)")
+    for write, index in ("INSERT INTO k VALUES (1)", "t (n)"), ("DELETE FROM t WHERE id = 2", "k (i)"):
+        do(a, "BEGIN ISOLATION LEVEL REPEATABLE READ", "TABLE u", write)
+        do(observer, "UPDATE u SET n = n + 1", f"CREATE INDEX ON {index}")
+        same(a("COMMIT"), "COMMIT")
+
+
+@case
+def a_deferred_check_locks_no_sibling(a, b, c):
+    do(a, "CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id)",
+       *(f"CREATE TABLE p{k} PARTITION OF p FOR VALUES IN ({k})" for k in (1, 2)), "INSERT INTO p VALUES (1)",
+       "CREATE TABLE k (i int REFERENCES p INITIALLY DEFERRED)", "BEGIN; DELETE FROM p1")
+    do(b, "BEGIN; REINDEX TABLE p2")
+    waits_for(b, a, "REINDEX TABLE p1")
+    same((a("COMMIT"), done(b)), ("COMMIT", "REINDEX"))
+
+
+@case
+def a_reader_of_the_default_partition_may_split_it(a, b, c):
+    do(a, "CREATE TABLE p (id int) PARTITION BY LIST (id); CREATE TABLE d PARTITION OF p DEFAULT",
+       "INSERT INTO p VALUES (7)", routine("int", """CREATE TABLE q AS TABLE d; DELETE FROM d;
+           ALTER TABLE p ATTACH PARTITION q FOR VALUES IN (7); RETURN 7"""))
+    same(a("SELECT f() FROM (SELECT DISTINCT id FROM d) s"), [["7"]])
+
+
+@case
+def a_portal_belongs_to_the_savepoint_of_its_bind(a, b, c):
+    do(a, "BEGIN")
+    a.exchange(b"P\0TABLE t\0\0\0", b"Bp" + bytes(8))
+    for step in "SAVEPOINT s", "ROLLBACK TO s":
+        do(a, step)
+        same(a.exchange(b"Ep\0\0\0\0\1")[:1], b"D")
+
+
+@case
+def a_new_table_takes_arguments_that_query(a, b, c):
+    do(a, routine("int", "RETURN (SELECT count(*) FROM u)"), "PREPARE q (int) AS SELECT $1 a",
+       "CREATE TABLE x AS EXECUTE q (f())")
 
 
 @own_case
