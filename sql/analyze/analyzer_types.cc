@@ -128,6 +128,11 @@ Result<ExprPtr> Analyzer::coerce_unknown(ExprPtr e, Type target) {
   if (!e->value.is_null()) {
     std::string text(e->value.as_bytes());
     if (reads_clock(target.oid, text)) context_.uncacheable = true;
+    // The session's names leave out a table that is being filled, as they do for regclass.
+    const bool names_type =
+        target.oid == oid::kRegtype || element_type(target.oid) == oid::kRegtype;
+    const TypeScope names(names_type && context_.new_table != 0 ? io().types
+                                                                : TypeScope::current());
     auto v = read_literal(read, text, e->location);
     if (!v.ok()) return at(v.status(), e->location);
     e->value = std::move(v).value();

@@ -1,6 +1,7 @@
 // CREATE TABLE ... AS: the table and its rows in one transaction.
 #include <absl/cleanup/cleanup.h>
 
+#include "sql/catalog/types.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
 #include "sql/schema/names.h"
@@ -20,14 +21,19 @@ static bool only_reads(SessionContext& session, const CreateTableAsStatement& s,
   return made.ok() && (*made)->read_only && !(*made)->calls_routines;
 }
 
-// If the new table hides another, a constant such as 't'::regclass still means the other.
+// If the new table hides another object, a constant such as 't'::regclass still means the other.
 static Result<std::unique_ptr<Query>> analyze_filling(SessionContext& session,
                                                       const CreateTableAsStatement& s,
                                                       AnalyzeContext& context) {
   Result<std::unique_ptr<Query>> rows = analyze_create_table_as_rows(s, context);
-  if (find_table(context, "", s.table.name.name) == nullptr) return rows;
-  const auto without =
-      std::make_shared<CatalogData>(static_cast<const CatalogData&>(*context.catalog));
+  const auto& data = static_cast<const CatalogData&>(*context.catalog);
+  const auto has_name = [&, &name = s.table.name.name](const std::string& schema) {
+    const SchemaDescriptor* in = data.schema(context.database, schema);
+    return in != nullptr &&
+           (data.relation_exists(in->oid, name) || type_in_schema(data, in->oid, name) != 0);
+  };
+  if (std::ranges::count_if(context.search_path, has_name) < 2) return rows;
+  const auto without = std::make_shared<CatalogData>(data);
   without->remove(context.new_table);
   CatalogPtr& visible = session.transaction.visible;
   const absl::Cleanup restore = [&visible, with = std::exchange(visible, without)] {

@@ -559,6 +559,9 @@ def a_new_table_hides_none_from_its_own_query(a, b, c):
     same(a("TABLE t"), [["t", "2"]])
     do(a, "CREATE TEMP TABLE u AS SELECT (r).n, (r).id FROM (SELECT '(1,2)'::u r) x")
     same(a("TABLE u"), [["2", "1"]])
+    do(b, "CREATE SEQUENCE q", "CREATE TEMP TABLE q AS SELECT nextval('q')",
+       "CREATE TEMP TABLE t AS SELECT 't'::regtype = 'locks.t'::regtype")
+    same(b("SELECT * FROM q, t"), [["1", "t"]])
 
 
 @case
