@@ -19,6 +19,7 @@ from interleaving_schedule import FIRST_TAGS, LEVELS, Schedule, Step
 
 ABORTS = ("40001", "40P01")
 ATTEMPTS = 150  # of PostgreSQL, to explain one run
+MANY_ROWS = re.compile(r"a\.(team = \d|id <= \d|coins >= 50)")
 
 
 def lasting(transaction: list[Event]) -> list[Event]:
@@ -162,7 +163,7 @@ def after_wait(event: Event, trace: Trace) -> Step:
 
 def with_first_rows(postgres: Server, schedule: Schedule, event: Event, before: list[Step]) -> Step:
     """A statement that waited may have locked all its rows late, but only rows that matched when it began."""
-    condition = re.search(r"a\.(team = \d|id <= \d|coins >= 50)", event.step.sql)
+    condition = MANY_ROWS.search(event.step.sql)
     if condition is None:
         return event.step
     probe = Step(event.step.session, f"SELECT tag FROM account a WHERE {condition[0]} ORDER BY 1")
@@ -172,6 +173,12 @@ def with_first_rows(postgres: Server, schedule: Schedule, event: Event, before: 
         return event.step
     tags = ", ".join(["0", *(row[0] for row in rows)])
     return Step(event.step.session, event.step.sql.replace(condition[0], f"a.tag IN ({tags}) AND {condition[0]}", 1))
+
+
+def in_key_order(step: Step) -> Step:
+    """Makes an UPDATE of PostgreSQL lock its rows in Quorate's order. SKIP LOCKED shows which it has while it waits."""
+    locked = r"a.id = ANY (ARRAY(SELECT id FROM account a WHERE \g<0> ORDER BY id FOR NO KEY UPDATE)) AND \g<0>"
+    return Step(step.session, MANY_ROWS.sub(locked, step.sql, 1))
 
 
 def skipped_victim(event: Event, reference: Trace, trace: Trace) -> bool:
@@ -198,9 +205,12 @@ def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Tra
         e.step: with_first_rows(postgres, schedule, e, [stand_ins[b.step] for b in trace.events.values()
                                                         if b.end < e.start])
         for e in compared if e.waited and e.step.many_rows and schedule.level == LEVELS[0]}
+    skips = [e.start for e in compared if "SKIP LOCKED" in e.step.sql]
+    by_key = stand_ins | {e.step: in_key_order(e.step) for e in compared if e.step.sql.startswith("UPDATE account")
+                          and e.step.many_rows and any(e.start < skip <= e.end for skip in skips)}
     moved = later_snapshots(trace) if schedule.level == LEVELS[1] else ()
     for order in itertools.chain(itertools.islice(orders(trace), ATTEMPTS), moved):
-        for steps in [stand_ins, *(other for other in (variant, late) if other != stand_ins)]:
+        for steps in [stand_ins, *(other for other in (variant, late, by_key) if other != stand_ins)]:
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
             if other.tables == trace.tables and all(
                     answer == e.answer or e.step in doomed and answer in ("40001", "25P02")

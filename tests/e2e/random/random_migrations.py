@@ -133,6 +133,12 @@ def index_query(table: Relation, index: Index) -> str:
     return " UNION ALL ".join(f"SELECT {table.row()} FROM {table.name} WHERE {c}{predicate}" for c in conditions)
 
 
+DROP_FOREIGN_KEYS = """DO $$DECLARE k record; BEGIN
+  FOR k IN SELECT conrelid, conname FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 LOOP
+    EXECUTE format('ALTER TABLE %s DROP CONSTRAINT %I', k.conrelid::regclass, k.conname);
+  END LOOP; END$$"""
+
+
 class Run:
     """One history on one node."""
 
@@ -177,6 +183,9 @@ class Run:
         # PostgreSQL computes an upsert's constants before it looks for the key, so it is asked about the key alone.
         lacks_key = brief(got) == "42P10" and postgres.would_fail(
             re.sub(r" VALUES .* (?=ON CONFLICT)", " (id) SELECT 1 ", statement)) == "42P10"
+        # A new type may break both a CHECK and a foreign key, so it is asked about the CHECK alone.
+        breaks_check = brief(got) == "42883" and " TYPE " in statement and postgres.would_fail(
+            f"{DROP_FOREIGN_KEYS}; {statement}") == "42883"
         expected = postgres.run(statement)
         if isinstance(expected, Error) and isinstance(got, Error):
             self.outcome.counts["statements that fail on both"] += 1
@@ -184,6 +193,8 @@ class Run:
             of_rows = {expected.state[:2], got.state[:2]} <= {"22", "23"}
             of_actions = re.search(r", (ADD|ALTER|DROP|SET|RESET|VALIDATE) ", statement) and got.state[:2] != "XX"
             if expected.state == got.state or of_rows or of_actions or lacks_key and expected.state[:2] == "22":
+                return
+            if breaks_check and expected.state == "42804":
                 return
         elif brief(expected) == brief(got) and expected == got:
             return
