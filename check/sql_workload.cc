@@ -135,6 +135,28 @@ Task<Result<std::vector<SqlAnswer>>> SqlWorkload::insist_all(SqlClient* client,
   co_return std::move(answers);
 }
 
+Task<Result<std::vector<SqlAnswer>>> SqlWorkload::insist_together(SqlClient* client,
+                                                                  std::vector<std::string> texts) {
+  const std::string begin = "ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+  texts.emplace_back("COMMIT");
+  Status failure;
+  for (int n = 0; n < kInsistences; ++n) {
+    CO_RETURN_IF_ERROR(co_await insist(client, begin));
+    std::vector<SqlAnswer> answers;
+    for (const std::string& text : texts) {
+      Result<SqlAnswer> answer = co_await client->query(text, kQueryPatience);
+      failure = answer.status();
+      if (!answer.ok()) break;
+      answers.push_back(std::move(*answer));
+    }
+    if (failure.ok()) co_return std::move(answers);
+    env().log.info("{} fails: {}", texts[answers.size()], failure.message());
+    if (failure.code() == StatusCode::kInvalidArgument) break;
+    (void)co_await runtime::sleep_for(*env().executor, std::chrono::milliseconds(200));
+  }
+  co_return failure;
+}
+
 Task<Result<std::string>> SqlWorkload::close_cycle(const char* one, const char* other) {
   const std::string locks[] = {one, other};
   SqlClient first(env(), login()), second(env(), login());

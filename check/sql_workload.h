@@ -120,6 +120,9 @@ class SqlWorkload : public Workload {
   // The answer of each.
   runtime::Task<Result<std::vector<SqlAnswer>>> insist_all(SqlClient* client,
                                                            std::vector<std::string> texts);
+  // The same for queries of one snapshot. After a conflict or an outage all of them run again.
+  runtime::Task<Result<std::vector<SqlAnswer>>> insist_together(SqlClient* client,
+                                                                std::vector<std::string> texts);
   // Two sessions take these two locks in opposite orders. What is wrong, or nothing.
   runtime::Task<Result<std::string>> close_cycle(const char* one, const char* other);
   // `by`: whose answer shows it.

@@ -53,6 +53,16 @@ TEST(SqlSnapshots, a_snapshot_has_all_or_nothing_of_an_attached_partition) {
   EXPECT_EQ(violation_of("sql-snapshots", 36), "");
 }
 
+// A partition is attached while a block's first statement waits for admission with its plan.
+TEST(SqlSnapshots, a_plan_that_has_waited_lacks_no_partition) {
+  EXPECT_EQ(violation_of("sql-snapshots", 65), "");
+}
+
+// The last reads take longer than this run keeps old versions.
+TEST(SqlCopy, the_judge_reads_again_after_a_conflict) {
+  EXPECT_EQ(violation_of("sql-copy", 719442813), "");
+}
+
 // A row lock is lost, and another transaction holds it before its first holder commits.
 TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
   EXPECT_EQ(violation_of("sql-snapshots", 26), "");
