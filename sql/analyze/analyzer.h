@@ -292,6 +292,7 @@ class Analyzer {
 
   // user types
   Result<Oid> user_type(const PgQuery__TypeName& t);  // 0: there is none
+  bool hides_builtin_type(const PgQuery__TypeName& t);
   Result<ExprPtr> coerce_domain(ExprPtr e, Type target, CastContext how);
 
   // types

@@ -104,6 +104,11 @@ const SystemTable* find_system(const AnalyzeContext& context, const std::string&
   }
   if (!schema.empty()) return context.system_tables->find(schema, name);
   const auto& path = context.search_path;
+  for (const std::string& s : before_pg_catalog(path)) {
+    if (s.empty()) continue;
+    const TablePtr t = find_table(context, s, name);
+    if ((t && t->oid != context.new_table) || find_sequence(context, s, name)) return nullptr;
+  }
   if (std::find(path.begin(), path.end(), "pg_catalog") == path.end())
     if (const auto* t = context.system_tables->find("pg_catalog", name)) return t;
   for (const auto& s : path)

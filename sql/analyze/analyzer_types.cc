@@ -69,7 +69,7 @@ Result<Type> Analyzer::type_name(const PgQuery__TypeName& t) {
   for (size_t i = 0; i < t.n_names; ++i) full += (i > 0 ? "." : "") + string_of(t.names[i]);
   const TypeInfo* info = find_type_by_name(name);
   if (t.n_names > 1 && string_of(t.names[t.n_names - 2]) != "pg_catalog") info = nullptr;
-  if (info == nullptr) {
+  if (info == nullptr || (t.n_names == 1 && hides_builtin_type(t))) {
     ASSIGN_OR_RETURN(const Oid user, user_type(t));
     info = find_type(user);
   }

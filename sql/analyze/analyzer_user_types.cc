@@ -29,6 +29,15 @@ ExprPtr as_base_type(ExprPtr e) {
   return domain_cast_node(std::move(e), base);
 }
 
+// Stored texts mean what they meant when they were written.
+bool Analyzer::hides_builtin_type(const PgQuery__TypeName& t) {
+  if (bound_names() != nullptr)
+    return t.location >= 0 && bound_names()->constants.contains(t.location);
+  if (stored_ || context_.catalog == nullptr) return false;
+  const Oid type = types_.find_before_builtin(string_of(t.names[0]));
+  return type != 0 && defining_object(type) != context_.new_table;
+}
+
 Result<Oid> Analyzer::user_type(const PgQuery__TypeName& t) {
   const std::string name = string_of(t.names[t.n_names - 1]);
   const std::string schema = t.n_names > 1 ? string_of(t.names[t.n_names - 2]) : "";

@@ -4,6 +4,8 @@
 // a session hands out holds that schema's name, and never that of another session's.
 #pragma once
 
+#include <algorithm>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +34,16 @@ inline std::string_view own_temporary_schema(const std::vector<std::string>& pat
 
 inline bool is_other_temporary_schema(const std::vector<std::string>& path, std::string_view name) {
   return is_temporary_schema(name) && name != own_temporary_schema(path);
+}
+
+// The schemas whose relations and types hide those of pg_catalog. Where the path does not name
+// pg_catalog, that is the temporary schema, unless the path names that.
+inline std::span<const std::string> before_pg_catalog(const std::vector<std::string>& path) {
+  if (const auto named = std::ranges::find(path, "pg_catalog"); named != path.end())
+    return {path.begin(), named};
+  const bool implied = !path.empty() && is_temporary_schema(path.front()) &&
+                       std::ranges::find(path, kTemporaryAlias) == path.end();
+  return std::span(path).first(implied ? 1 : 0);
 }
 
 // The schema that a qualifier means. Empty for the temporary schema of another session.

@@ -86,6 +86,13 @@ Oid CatalogTypes::find(std::string_view schema, std::string_view name) const {
   return 0;
 }
 
+Oid CatalogTypes::find_before_builtin(std::string_view name) const {
+  const std::vector<std::string> schemas = path();
+  for (const std::string& s : before_pg_catalog(schemas))
+    if (const Oid type = s.empty() ? 0 : find(s, name)) return type;
+  return 0;
+}
+
 std::string CatalogTypes::name(Oid type) const {
   const CatalogPtr c = catalog();
   const TypeName n = name_of_type(*c, type);

@@ -49,6 +49,7 @@ std::string effective_default(const CatalogSnapshot& catalog, const ColumnDescri
 class CatalogTypes : public TypeCatalog {
  public:
   Oid find(std::string_view schema, std::string_view name) const override;
+  Oid find_before_builtin(std::string_view name) const override;
   std::string name(Oid type) const override;
   EnumLabels labels(Oid type) const override { return labels_in(*catalog(), type); }
   std::optional<RowFields> fields(Oid type) const override;

@@ -4,6 +4,7 @@
 #include "sql/catalog/types.h"
 #include "sql/commands/handlers.h"
 #include "sql/commands/schema_change.h"
+#include "sql/routine/runner.h"
 #include "sql/schema/names.h"
 
 namespace quorate::sql::commands {
@@ -96,10 +97,12 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   if (existed || !s.with_data) co_return co_await call.finish();
 
   Oid filled = 0;
+  Oid& told = session.routines->filled_table;
+  const absl::Cleanup restore = [&told, outer = told] { told = outer; };
   InsertAnalysis insert = [&](AnalyzeContext& context) -> Result<std::unique_ptr<Query>> {
     if (s.execute) context.params = types;
     Result<std::unique_ptr<Query>> rows = analyze_filling(session, s, context);
-    const Oid before = std::exchange(filled, context.new_table);
+    const Oid before = std::exchange(filled, told = context.new_table);
     if (!rows.ok() || before == 0) return rows;
     RETURN_IF_ERROR(before == filled ? check_same_columns(s, context) : changed_since_analysis());
     return rows;

@@ -35,6 +35,7 @@ class Routines : public RoutineCalls {
 
   size_t depth = 0;            // calls in progress
   size_t unchecked_depth = 0;  // see WithoutExecuteCheck
+  Oid filled_table = 0;        // by the innermost CREATE TABLE AS
   // How many statements inside routines have written each table.
   std::map<Oid, uint64_t> writers;
   // Unfinished executions that call routines or run in one.

@@ -314,10 +314,21 @@ Result<Activation::Outcome> Activation::run_utility(Source source, const RowHand
   return Outcome{shape, shape ? result.rows.size() : result.count};
 }
 
+static bool may_be_inlined(const RoutineDescriptor& r) {
+  return r.language == Language::kSql && r.returns_set && r.volatility != 'v' && !r.strict &&
+         !r.security_definer && r.settings.empty();
+}
+
 Result<Activation::Outcome> Activation::execute(Source source, const RowHandler& handler) {
   if (!source.sql->parsed.is_query()) return run_utility(source, handler);
   std::vector<Datum> params;
   ASSIGN_OR_RETURN(const auto p, start(source, &params));
+  // PostgreSQL inlines such a function before it makes the table, so the name means another there.
+  if (const Oid filled = runner_.filled_table;
+      filled != 0 && may_be_inlined(routine_) && p->plan->tables != nullptr &&
+      covers(*p->plan->tables, {filled, TableMode::kAccessShare}))
+    return unimplemented("an SQL function that returns rows of the table that it fills")
+        .with_hint("Qualify the table's name in the function with its schema.");
   return run_plan(source.sql, *p, params, handler);
 }
 

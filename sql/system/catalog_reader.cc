@@ -1,5 +1,7 @@
 #include "sql/system/catalog_reader.h"
 
+#include "sql/catalog/temporary_schema.h"
+
 namespace quorate::sql {
 namespace system {
 namespace {
@@ -41,7 +43,7 @@ namespace {
 
 std::vector<std::string> with_pg_catalog(std::vector<std::string> path) {
   if (std::find(path.begin(), path.end(), "pg_catalog") == path.end())
-    path.insert(path.begin(), "pg_catalog");
+    path.insert(path.begin() + std::ssize(before_pg_catalog(path)), "pg_catalog");
   return path;
 }
 

@@ -19,7 +19,7 @@ struct CatalogFacts {
 
 class CatalogReader final : public CatalogNames {
  public:
-  // `path`: the search path's schemas in order; pg_catalog is put first where it isn't named.
+  // `path`: the search path's schemas in order; pg_catalog is added where it isn't named.
   CatalogReader(CatalogPtr catalog, Oid database, std::vector<std::string> path,
                 CatalogFacts facts = {});
   // `view` must outlive it.

@@ -135,6 +135,13 @@ int32_t fraction_digits(int32_t n) { return std::min(n, 6); }
 // What is kept of a long word or quoted of a long text: more than any type's name has.
 std::string_view shortened(std::string_view text) { return text.substr(0, utf8_prefix(text, 256)); }
 
+// A word of the grammar always means the built-in type.
+bool is_type_keyword(const TypeInfo& type, std::string_view word) {
+  constexpr std::string_view kAlsoNames[] = {"bit",  "char",      "interval", "numeric",
+                                             "time", "timestamp", "varchar"};
+  return word != type.name || std::ranges::find(kAlsoNames, word) != std::end(kAlsoNames);
+}
+
 struct TypeNameParser {
   std::string_view text;
   size_t at = 0;
@@ -318,8 +325,11 @@ Result<Type> parse_type_name(std::string_view text) {
   // Unquoted CHAR is SQL's character; the internal one-byte type must be quoted.
   const TypeInfo* t = !quoted && name == "char" ? find_type(oid::kBpchar) : find_type_by_name(name);
   if (!schema.empty() && schema != "pg_catalog") t = nullptr;
-  if (t == nullptr && TypeScope::current() != nullptr)
-    t = find_type(TypeScope::current()->find(schema, name));
+  if (const TypeCatalog* user = TypeScope::current(); user != nullptr && t == nullptr) {
+    t = find_type(user->find(schema, name));
+  } else if (user != nullptr && schema.empty() && (quoted || !is_type_keyword(*t, name))) {
+    if (const Oid hiding = user->find_before_builtin(name)) t = find_type(hiding);
+  }
   if (t == nullptr) {
     return not_found(fmt::format("type \"{}\" does not exist", shown), sqlstate::kUndefinedObject);
   }

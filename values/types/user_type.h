@@ -38,6 +38,8 @@ class TypeCatalog {
   virtual ~TypeCatalog() = default;
   // An empty schema means the search path. 0: there is none.
   virtual Oid find(std::string_view schema, std::string_view name) const = 0;
+  // One that the search path finds before pg_catalog's of that name. 0: there is none.
+  virtual Oid find_before_builtin(std::string_view) const { return 0; }
   // Quoted, and qualified where the search path does not find it. Empty: there is none.
   virtual std::string name(Oid type) const = 0;
   virtual EnumLabels labels(Oid type) const = 0;

@@ -564,6 +564,29 @@ def a_new_table_hides_none_from_its_own_query(a, b, c):
     same(b("SELECT * FROM q, t"), [["1", "t"]])
 
 
+@own_case
+def no_stable_function_gives_rows_of_the_table_that_it_fills(a, b, c):
+    do(a, "CREATE FUNCTION g() RETURNS SETOF int LANGUAGE sql STABLE AS 'SELECT id FROM t'")
+    same(a("CREATE TEMP TABLE t AS SELECT * FROM g()"), "0A000")
+    do(a, "CREATE TEMP TABLE u AS SELECT * FROM g()")
+    same(a("SELECT count(*) FROM u"), [["2"]])
+
+
+@case
+def temporary_objects_hide_those_of_pg_catalog(a, b, c):
+    do(a, "CREATE VIEW v AS SELECT '2020-01-02'::date AS d, count(*) > 1 AS n FROM pg_class",
+       "CREATE TEMP TABLE pg_class AS SELECT 7 AS i", "CREATE TEMP TABLE date (i int)")
+    seen = """SELECT (SELECT count(*) = 1 FROM pg_class), 'pg_class'::regclass::oid <> 1259,
+                     'date'::regtype::oid <> 1082, pg_typeof(NULL::date)::oid <> 1082"""
+    same(a(seen), [["t"] * 4])
+    same(a("TABLE v"), [["2020-01-02", "t"]])
+    do(a, "CREATE TEMP VIEW w AS SELECT ('(3)'::date).i", "SET search_path = locks, pg_temp")
+    same(a(seen), [["f"] * 4])
+    same(a("TABLE w"), [["3"]])
+    do(a, "SET search_path = pg_temp, pg_catalog")
+    same(a(seen), [["t"] * 4])
+
+
 @case
 def a_new_table_keeps_collations(a, b, c):
     do(a, """CREATE TABLE x AS SELECT s COLLATE "en-x-icu" FROM unnest('{a,B}'::text[]) s; CREATE TABLE y AS TABLE x""")
