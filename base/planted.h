@@ -118,6 +118,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(idle_unvisited);      // upkeep looks at no range that is idle
   QUORATE_PLANTED(removal_unfinished);  // replica-id: a start leaves a removed replica's records
   QUORATE_PLANTED(damaged_goes_on);     // damaged-replica: one whose log is damaged speaks again
+  QUORATE_PLANTED(order_unchecked);     // order-checked: an order for an older generation is obeyed
+  QUORATE_PLANTED(released_with_replicas);  // emptied-first: a node leaves while ranges need it
 
   // txn
   QUORATE_PLANTED(refresh_skipped);       // refresh: reads are taken for unchanged without asking

@@ -115,8 +115,12 @@ runtime::Task<Result<AdminReply>> Admin::run(AdminRequest request) {
       return remove(request.node);
     case AdminCommand::kDecommission:
       return decommission();
-    default:
+    case AdminCommand::kVersion:
+    case AdminCommand::kHold:
+    case AdminCommand::kFinalize:
       return version(request.command);
+    default:
+      return place(std::move(request));
   }
 }
 
@@ -195,7 +199,7 @@ runtime::Task<Result<AdminReply>> Admin::decommission() {
         .with_hint("Add a node first.");
   }
   self.leaving = true;
-  // The new leaseholders replace the replicas (range/upkeep/replicator.h).
+  // The allocator or the new leaseholders replace the replicas.
   const runtime::Instant deadline = node_.env().executor->now() + kLeaseMoveTime;
   Status moved = co_await node_.drain(deadline);
   if (!moved.ok()) co_return pending(moved.message());

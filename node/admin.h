@@ -1,4 +1,4 @@
-// The server's side of `quorate node ...` and `quorate cluster version` (node/node.proto).
+// The server's side of `quorate node ...` and `quorate cluster ...` (node/node.proto).
 #pragma once
 
 #include "node/cluster_view.h"
@@ -12,25 +12,36 @@ enum class AdminCommand : uint8_t {
   kDecommission = 3,
   kVersion = 4,
   kHold = 5,
-  kFinalize = 6
+  kFinalize = 6,
+  // These need cluster version 4.
+  kWaitBalanced = 7,
+  kBalance = 8,
+  kPause = 9,
+  kResume = 10,
+  kDecommissionNodes = 11,
+  kAwaitDecommission = 12,
+  kRecommission = 13
 };
-constexpr AdminCommand last_value(AdminCommand) { return AdminCommand::kFinalize; }
+constexpr AdminCommand last_value(AdminCommand) { return AdminCommand::kRecommission; }
 
 struct AdminRequest {
   AdminCommand command = AdminCommand::kStatus;
-  NodeId node;  // of kRemove
+  NodeId node;                // of kRemove
+  std::vector<NodeId> nodes;  // to decommission or recommission
   template <class A>
   void serialize(A& a) {
-    a(command, node);
+    a(command, node, proto::since(Version::kThirdRelease, nodes));
   }
 };
 
 struct AdminReply {
   std::string text;      // for the operator
   bool pending = false;  // `text` says what is missing: ask again
+  // Of a decommission that is stored: the address at which to await its end. That node stays.
+  std::string await_at;
   template <class A>
   void serialize(A& a) {
-    a(text, pending);
+    a(text, pending, proto::since(Version::kThirdRelease, await_at));
   }
 };
 
@@ -50,6 +61,14 @@ class Admin {
   runtime::Task<Result<AdminReply>> remove(NodeId id);
   runtime::Task<Result<AdminReply>> decommission();
   size_t staying_nodes() const;
+
+  // admin_placement.cc: through the allocator
+  runtime::Task<Result<AdminReply>> place(AdminRequest request);
+  runtime::Task<Result<AdminReply>> wait_balanced();
+  runtime::Task<Result<AdminReply>> balance(AdminCommand command);
+  runtime::Task<Result<AdminReply>> begin_decommission(std::vector<NodeId> nodes);
+  runtime::Task<Result<AdminReply>> await_decommission(std::vector<NodeId> nodes);
+  runtime::Task<Result<AdminReply>> recommission(std::vector<NodeId> nodes);
 
   KvNode& node_;
   ClusterView& view_;

@@ -4,6 +4,8 @@
 
 #include "base/proto.h"
 #include "node/index_size.h"
+#include "range/allocator/calls.h"
+#include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
@@ -14,21 +16,29 @@ namespace {
 
 constexpr auto kAskPatience = std::chrono::seconds(2);
 constexpr auto kChecksumPatience = std::chrono::seconds(60);
-// Microseconds between 1970 and 2000, where PostgreSQL's timestamps begin.
-constexpr int64_t kPostgresEpochMicros = 946'684'800'000'000;
 
-int64_t to_postgres(Timestamp t) { return static_cast<int64_t>(t.micros()) - kPostgresEpochMicros; }
+int64_t to_postgres(Timestamp t) { return to_postgres_time(t.micros()); }
+
+bool holds_span(range::Store& store, KeySpan rest) {
+  while (const range::Replica* replica = store.find_by_key(rest.start)) {
+    if (replica->descriptor().span.contains(rest)) return true;
+    rest.start = replica->descriptor().span.end;
+  }
+  return false;
+}
 
 std::vector<sql::EventRow> own_events(KvNode& node) {
   const range::Events& ring = node.cluster().events();
   std::vector<sql::EventRow> rows;
   for (uint64_t i = ring.first(); i < ring.next(); ++i) {
     const range::Event& e = ring[i];
-    rows.push_back({static_cast<int64_t>(e.wall_micros) - kPostgresEpochMicros, node.id().value,
-                    e.range.value, std::string(e.kind), e.detail});
+    rows.push_back({to_postgres_time(e.wall_micros), node.id().value, e.range.value,
+                    std::string(e.kind), e.detail});
   }
   return rows;
 }
+
+}  // namespace
 
 range::BatchRequest batch_to(KvNode& node, const range::RangeDescriptor& range,
                              range::Request request) {
@@ -40,11 +50,9 @@ range::BatchRequest batch_to(KvNode& node, const range::RangeDescriptor& range,
   return batch;
 }
 
-}  // namespace
-
 ClusterView::ClusterView(KvNode& node) : node_(node) {
-  for (runtime::RpcMethod method :
-       {range::Method::kRangeStatus, range::Method::kEvents, range::Method::kLockRows}) {
+  for (runtime::RpcMethod method : {range::Method::kRangeStatus, range::Method::kEvents,
+                                    range::Method::kLockRows, range::Method::kMoves}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
   }
   node_.rpc().handle(range::Method::kChecksum,
@@ -54,6 +62,7 @@ ClusterView::ClusterView(KvNode& node) : node_(node) {
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
   if (method == range::Method::kRangeStatus) co_return proto::encode(node_.store().status());
   if (method == range::Method::kEvents) co_return proto::encode(own_events(node_));
+  if (method == range::Method::kMoves) co_return proto::encode(own_moves());
   co_return proto::encode(own_locks());
 }
 
@@ -121,6 +130,7 @@ runtime::Task<Result<std::vector<sql::RangeRow>>> ClusterView::ranges() {
 
 runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
   std::vector<sql::NodeRow> rows;
+  const range::NodeInfo* allocator = range::find_allocator(node_.cluster());
   for (const auto& [id, info] : node_.cluster().nodes()) {
     if (node_.cluster().displaced(id)) continue;  // gone for good: another is at its address
     sql::NodeRow row;
@@ -134,6 +144,11 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
     row.ranges = info.ranges;
     row.leases = info.leases;
     row.disk_space = range::space_name(range::space_at(node_.cluster(), id));
+    row.locality = info.locality;
+    row.leaving = info.leaving;
+    row.allocator = allocator != nullptr && allocator->id == id;
+    if (row.alive && info.busy && info.capacity > 0)
+      row.busy = static_cast<double>(*info.busy * 100 / info.capacity) / 100;
     rows.push_back(std::move(row));
   }
   co_return std::move(rows);
@@ -259,24 +274,6 @@ runtime::Task<Result<std::vector<sql::ChecksumRow>>> ClusterView::replica_checks
   co_return std::move(rows);
 }
 
-runtime::Task<Status> ClusterView::transfer_lease(uint64_t range, uint64_t node) {
-  range::RangeDescriptor descriptor;
-  for (const range::RangeStatus& s : co_await statuses()) {
-    if (s.descriptor.id.value == range && s.descriptor.generation >= descriptor.generation)
-      descriptor = s.descriptor;
-  }
-  if (!descriptor.id)
-    co_return invalid_argument("range " + std::to_string(range) + " does not exist");
-  node_.router().learn(descriptor);
-  range::BatchRequest batch =
-      batch_to(node_, descriptor, range::TransferLeaseRequest{NodeId(node)});
-  range::BatchResponse response = co_await node_.router().send(std::move(batch), {});
-  if (response.outcome == range::Outcome::kError) co_return response.error;
-  if (response.outcome != range::Outcome::kOk)
-    co_return unavailable("the range has changed; try again");
-  co_return Status();
-}
-
 double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock) {
   constexpr size_t kEstimatesMax = 10'000;
   const runtime::Instant now = node_.env().executor->now();
@@ -285,7 +282,9 @@ double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::Store
   const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
                                     : runtime::StoreLock::Hold();
   if (!runtime::may_read_store()) return e.rows;
-  e.rows = static_cast<double>(index_size(node_.store().engine(), sql::primary_prefix(table)).rows);
+  const Bytes prefix = sql::primary_prefix(table);
+  e.rows = static_cast<double>(index_size(node_.store().engine(), prefix).rows);
+  e.whole = holds_span(node_.store(), range::keys::stored_hull(KeySpan::prefix(prefix)));
   e.until = now + std::chrono::seconds(5);
   const auto estimates = estimates_.lock();
   if (estimates->size() > kEstimatesMax) estimates->clear();

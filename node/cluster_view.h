@@ -10,6 +10,14 @@
 
 namespace quorate::node {
 
+// From microseconds since 1970 to those since 2000, where PostgreSQL's timestamps begin.
+inline int64_t to_postgres_time(uint64_t micros) {
+  return static_cast<int64_t>(micros) - 946'684'800'000'000;
+}
+
+range::BatchRequest batch_to(KvNode& node, const range::RangeDescriptor& range,
+                             range::Request request);
+
 class ClusterView {
  public:
   explicit ClusterView(KvNode& node);
@@ -20,7 +28,10 @@ class ClusterView {
   runtime::Task<Result<std::vector<sql::VersionRow>>> versions();
   runtime::Task<Result<std::vector<sql::LockRow>>> locks();
   runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums();
+  // cluster_view_moves.cc
+  runtime::Task<Result<std::vector<sql::MoveRow>>> moves();
   runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node);
+  runtime::Task<Status> move_replica(uint64_t range, uint64_t from, uint64_t to);
 
   // Every node's replicas.
   runtime::Task<std::vector<range::RangeStatus>> statuses();
@@ -33,6 +44,10 @@ class ClusterView {
   // From this node's own replicas; looked at anew every few seconds.
   // A session reactor may call these two members, and gives the store lock.
   double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
+  // Whether that estimate is of the whole table.
+  bool counted_whole(const sql::TableDescriptor& table) {
+    return (*estimates_.lock())[table.storage].whole;
+  }
   // Nothing if the store stays locked.
   std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
                                      const sql::IndexDescriptor& index,
@@ -43,6 +58,9 @@ class ClusterView {
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> own(runtime::RpcMethod method);
   std::vector<sql::LockRow> own_locks();
+  std::vector<sql::MoveRow> own_moves();
+  runtime::Task<Result<range::RangeDescriptor>> newest_descriptor(uint64_t range);
+  runtime::Task<Result<range::RangeDescriptor>> describe(RangeId range, std::vector<NodeId> nodes);
   runtime::Task<Result<uint64_t>> take_range_ids(uint64_t count);  // gives the first
   runtime::Task<Status> split_once(Bytes key, RangeId id);
   runtime::Task<Status> wait_until_served(Bytes key);
@@ -51,6 +69,7 @@ class ClusterView {
 
   struct Estimate {
     double rows = 1000;  // until the store has been asked
+    bool whole = true;
     runtime::Instant until;
   };
   KvNode& node_;

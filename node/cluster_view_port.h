@@ -28,6 +28,7 @@ class ClusterViewPort final : public sql::ClusterInfo {
   Rows<sql::RangeRow> ranges(Token t) override { return call(t, &ClusterView::ranges); }
   Rows<sql::NodeRow> nodes(Token t) override { return call(t, &ClusterView::nodes); }
   Rows<sql::EventRow> events(Token t) override { return call(t, &ClusterView::events); }
+  Rows<sql::MoveRow> moves(Token t) override { return call(t, &ClusterView::moves); }
   Rows<sql::VersionRow> versions(Token t) override { return call(t, &ClusterView::versions); }
   Rows<sql::LockRow> locks(Token t) override { return call(t, &ClusterView::locks); }
   Rows<sql::ChecksumRow> replica_checksums(Token t) override {
@@ -35,6 +36,9 @@ class ClusterViewPort final : public sql::ClusterInfo {
   }
   runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node, Token t) override {
     return call(t, &ClusterView::transfer_lease, range, node);
+  }
+  runtime::Task<Status> move_replica(uint64_t range, uint64_t from, uint64_t to, Token t) override {
+    return call(t, &ClusterView::move_replica, range, from, to);
   }
 
  private:

@@ -54,9 +54,9 @@ KvNode::~KvNode() {
   rpc_.on_loss = nullptr;
   scope_.cancel_all();
   txn_.reset();
-  cluster_version_.reset();
   full_stores_.reset();
   upkeep_.reset();
+  cluster_version_.reset();
   store_.reset();
   pusher_.reset();
   router_.reset();
@@ -224,6 +224,13 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   upkeep_->start();
   cluster_version_ =
       std::make_unique<range::ClusterVersion>(*store_, system(), options_.finalize_after);
+  upkeep_->allocator().remove_node = [this](NodeId node) { return cluster_version_->remove(node); };
+  upkeep_->reporter().on_emptied = [this] {
+    if (on_emptied)
+      on_emptied();
+    else
+      scope_.spawn(leave_when_emptied());
+  };
   membership_.serve(*cluster_, *cluster_version_);
   if (!options_.join.empty() && place.nodes.empty() && !place.first)
     scope_.spawn(confirm_cluster());
@@ -285,6 +292,12 @@ Task<Status> KvNode::leave() {
   if (!departing_) co_return removed;
   scope_.spawn(stop_soon());
   co_return co_await version_.save();
+}
+
+Task<void> KvNode::leave_when_emptied() {
+  if (departing_) co_return;
+  const Status left = co_await leave();
+  if (!left.ok()) env_.log.info("could not leave the cluster yet: {}", left.message());
 }
 
 // After the answer to the operator has left.

@@ -83,6 +83,8 @@ class KvNode {
   RangeId needed_for_quorum();
   // Removes this node from the cluster. Then on_failure is called with kCancelled.
   runtime::Task<Status> leave();
+  // The allocator has emptied this node; called until it has left. Null: it leaves at once.
+  std::function<void()> on_emptied;
 
   // How many clients have sessions here; decides where log syncs run. Null: none.
   std::function<size_t()> clients;
@@ -101,6 +103,7 @@ class KvNode {
   range::ClusterVersion& cluster_version() { return *cluster_version_; }
   range::Store& store() { return *store_; }
   range::RangeRouter& router() { return *router_; }
+  range::Upkeep& upkeep() { return *upkeep_; }
   range::SystemKv& system() { return router_->system(); }
   txn::NodeClient& txn() { return *txn_; }
   NodeId id() const { return identity_.node; }
@@ -112,6 +115,7 @@ class KvNode {
   runtime::Task<Result<range::Membership::Joined>> find_place(std::optional<range::Identity> known,
                                                               runtime::CancelToken token);
   runtime::Task<Status> save_place(const range::Membership::Joined* place);
+  runtime::Task<void> leave_when_emptied();
   runtime::Task<void> stop_soon();
   runtime::Task<Result<range::Membership::Joined>> begin_anew(range::Identity old,
                                                               std::string damage,

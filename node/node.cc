@@ -44,6 +44,7 @@ Node::Node(runtime::Env& env, NodeOptions options)
       kv_(env, kv_options(options_)),
       scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
+  kv_.on_emptied = [this] { scope_.spawn(leave_when_emptied()); };
   kv_.rpc().handle(range::Method::kDrain, [this](runtime::PeerId, Bytes) { return on_drain(); });
   kv_.rpc().handle(range::Method::kAdmin,
                    [this](runtime::PeerId, Bytes r) { return on_admin(std::move(r)); });
@@ -167,6 +168,14 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
 runtime::Task<Status> Node::leave() {
   CO_RETURN_IF_ERROR(co_await drain(kLeaveLimit));
   co_return co_await kv_.leave();
+}
+
+runtime::Task<void> Node::leave_when_emptied() {
+  if (!serving() || std::exchange(leaving_, true)) co_return;
+  const Status left = co_await leave();
+  if (left.ok()) co_return;
+  env_.log.info("could not leave the cluster yet: {}", left.message());
+  leaving_ = false;
 }
 
 runtime::Task<Result<Bytes>> Node::on_admin(Bytes request) {

@@ -68,6 +68,7 @@ class Node {
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
   runtime::Task<void> give_back_catalog();
   runtime::Task<Status> leave();
+  runtime::Task<void> leave_when_emptied();
 
   runtime::Env& env_;
   NodeOptions options_;
@@ -77,7 +78,7 @@ class Node {
   std::unique_ptr<sql::CatalogManager> catalog_;
   std::unique_ptr<ClusterView> view_;
   std::unique_ptr<Admin> admin_;
-  bool stopping_ = false;
+  bool stopping_ = false, leaving_ = false;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<SqlInterface> server_;

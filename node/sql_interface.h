@@ -35,6 +35,9 @@ class SqlInterface final : public sql::NodeInterface {
   sql::DemoControl* demo() override { return parts_.demo; }
 
   double table_rows(const sql::TableDescriptor& table) override;
+  bool counted_whole(const sql::TableDescriptor& table) override {
+    return parts_.view.counted_whole(table);
+  }
   std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
                                      const sql::IndexDescriptor& index) override;
   runtime::Task<Status> split_at(std::vector<Bytes> keys, runtime::CancelToken token) override;

@@ -35,6 +35,7 @@ enum class FaultPoint : uint8_t {
   kLoseAppends,     // raft/driver: the entries of one group reach no follower at first
   kEndSlice,        // sql/session: a statement has computed for long, and pauses
   kLateAdmission,   // txn/transaction: a block waits its turn
+  kStaleOrder,      // range/upkeep/orders: a former allocator cancels a move, late
   kCount,
 };
 

@@ -38,6 +38,10 @@ class Rpc {
   LossHandler on_loss;
   Task<Result<Bytes>> call(PeerId to, RpcMethod method, Bytes request, Instant deadline,
                            CancelToken token = {});
+  // Runs this node's own handler, without a message. It ends with the caller.
+  Task<Result<Bytes>> call_own(RpcMethod method, Bytes request) {
+    return handlers_.at(method)(0, std::move(request));
+  }
   size_t serving() const { return serving_.size(); }  // requests in progress here
 
   Version newest = kNewestVersion;     // requests with fields of a later version are refused

@@ -8,27 +8,38 @@
 namespace quorate::server {
 namespace {
 constexpr auto kAdminPoll = std::chrono::milliseconds(100);
+
+// These wait for the node's start too.
+bool outlasts_restart(node::AdminCommand command, const Status& failure) {
+  using enum node::AdminCommand;
+  return command == kWait || ((command == kWaitBalanced || command == kAwaitDecommission) &&
+                              failure.code() == StatusCode::kUnavailable);
 }
+}  // namespace
 
 runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::string address,
                                 node::AdminRequest request, runtime::Duration timeout) {
   const runtime::Instant deadline = env->executor->now() + timeout;
-  const runtime::PeerId peer = env->network->peer(address);
-  const Bytes encoded = proto::encode(request);
   std::string missing = "no answer from " + address;
   while (env->executor->now() < deadline) {
-    auto answer = co_await rpc->call(peer, range::Method::kAdmin, encoded, deadline);
+    const runtime::PeerId peer = env->network->peer(address);
+    auto answer = co_await rpc->call(peer, range::Method::kAdmin, proto::encode(request), deadline);
     node::AdminReply reply{answer.status().message(), true};
     if (answer.ok()) {
       CO_RETURN_IF_ERROR(proto::decode(*answer, reply));
     } else if (env->executor->now() >= deadline) {
       break;
-    } else if (request.command != node::AdminCommand::kWait) {  // which waits for the start too
+    } else if (!outlasts_restart(request.command, answer.status())) {
       co_return answer.status();
     }
     if (!reply.pending) {
       fmt::print("{}\n", reply.text);
       co_return Status();
+    }
+    if (!reply.await_at.empty()) {
+      // Asking for it again would undo a recommission.
+      request.command = node::AdminCommand::kAwaitDecommission;
+      address = reply.await_at;
     }
     if (reply.text != missing) fmt::print(stderr, "waiting: {}\n", reply.text);
     missing = std::move(reply.text);

@@ -10,6 +10,7 @@
 
 #include "base/large_values.h"
 #include "base/log_format.h"
+#include "range/allocator/locality.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"
@@ -74,7 +75,7 @@ std::string check_advertised(const std::string& given) {
 
 struct StartFlags {
   std::string data, sql = kDefaultSqlAddress, rpc = "127.0.0.1:26357", http, log_level = "info";
-  std::string advertise;
+  std::string advertise, locality;
   std::vector<std::string> join;
   std::string hba, password_file, certs;
   std::string log_format = "text", trace_file;
@@ -186,6 +187,7 @@ int start(const StartFlags& flags) {
   kv.on_identity = [&node_id](NodeId id) { node_id = id.value; };
   kv.single = flags.single;
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
+  kv.upkeep.placement.locality = flags.locality;
   kv.newest = Version(flags.newest);
   kv.finalize_after = std::chrono::seconds(flags.finalize_after);
   options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
@@ -325,8 +327,9 @@ struct AdminFlags {
   std::optional<node::AdminCommand> command;
   std::string rpc = StartFlags().rpc;
   uint64_t node = 0;
-  uint32_t timeout = 0;  // seconds; 0: the command's default
-  bool hold = false, finalize = false;
+  std::vector<uint64_t> nodes;
+  uint32_t timeout = 0;                       // seconds; 0: the command's default
+  std::optional<node::AdminCommand> variant;  // that a flag has chosen
 };
 
 void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& address,
@@ -338,22 +341,34 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
     CLI::Option* rpc =
         sub->add_option("--rpc", flags.rpc, "RPC address of any node")->check(address);
     if (command == Command::kDecommission)
-      rpc->required()->description("RPC address of the node");
+      rpc->required()->description("RPC address of any node; without ids, of the one that leaves");
     else
       rpc->capture_default_str();
     sub->add_option("--timeout", flags.timeout, fmt::format("seconds to wait; default {}", timeout))
         ->check(CLI::PositiveNumber);
     sub->callback([&flags, command, timeout] {
-      flags.command = flags.hold ? Command::kHold : flags.finalize ? Command::kFinalize : command;
+      flags.command = flags.variant.value_or(command);
+      if (command == Command::kDecommission && !flags.nodes.empty())
+        flags.command = Command::kDecommissionNodes;
       if (flags.timeout == 0) flags.timeout = timeout;
     });
     return sub;
   };
+  const auto variant = [&flags](CLI::App* sub, const char* name, Command command,
+                                const char* help) {
+    return sub->add_flag_callback(name, [&flags, command] { flags.variant = command; }, help);
+  };
+  const auto ids = [&flags](CLI::App* sub) {
+    return sub->add_option("nodes", flags.nodes, "their ids")->check(CLI::PositiveNumber);
+  };
   add(nodes, "status", Command::kStatus, 10, "list the nodes of the cluster");
-  add(nodes, "wait", Command::kWait, 300,
-      "wait until every range has all its replicas, up to date");
-  add(nodes, "decommission", Command::kDecommission, 24 * 3600,
-      "move all replicas away from a node, then remove and stop it");
+  variant(add(nodes, "wait", Command::kWait, 300,
+              "wait until every range has all its replicas, up to date"),
+          "--balanced", Command::kWaitBalanced, "also until no replica or lease is left to move");
+  ids(add(nodes, "decommission", Command::kDecommission, 24 * 3600,
+          "move all replicas away from nodes, then remove and stop them"));
+  ids(add(nodes, "recommission", Command::kRecommission, 30, "cancel the decommission of nodes"))
+      ->required();
   add(nodes, "remove", Command::kRemove, 30, "remove a dead node for good")
       ->add_option("node", flags.node, "its id")
       ->required();
@@ -361,13 +376,20 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
   cluster->require_subcommand(1);
   CLI::App* version =
       add(cluster, "version", Command::kVersion, 60, "show, hold or finalize the cluster version");
-  CLI::Option* hold = version->add_flag("--hold", flags.hold, "keep the version until --finalize");
-  version->add_flag("--finalize", flags.finalize, "raise the version now; this cannot be undone")
+  CLI::Option* hold =
+      variant(version, "--hold", Command::kHold, "keep the version until --finalize");
+  variant(version, "--finalize", Command::kFinalize, "raise the version now; this cannot be undone")
       ->excludes(hold);
+  CLI::App* balance = add(cluster, "balance", Command::kBalance, 30,
+                          "show, pause or resume the moves for space and load");
+  CLI::Option* pause = variant(balance, "--pause", Command::kPause,
+                               "start no such move; repairs and decommissions go on");
+  variant(balance, "--resume", Command::kResume, "start them again")->excludes(pause);
 }
 
 int administer(const AdminFlags& flags, const std::string& certs) {
-  const node::AdminRequest request{*flags.command, NodeId(flags.node)};
+  node::AdminRequest request{*flags.command, NodeId(flags.node)};
+  for (const uint64_t id : flags.nodes) request.nodes.emplace_back(id);
   const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
   return as_client(
       certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
@@ -450,6 +472,13 @@ int run_command_line(int argc, char** argv) {
   start_command
       ->add_option("--http", flags.http, "listen address for the live page, /health and /metrics")
       ->check(address);
+  start_command
+      ->add_option("--locality", flags.locality,
+                   "where the node stands, widest tier first, as in region=eu,zone=eu-1. The "
+                   "replicas of a range are spread over localities")
+      ->check(
+          CLI::Validator([](std::string& text) { return range::check_locality(text).message(); },
+                         "NAME=VALUE,..."));
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
   start_command
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")

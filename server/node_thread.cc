@@ -1,5 +1,6 @@
 #include "server/node_thread.h"
 
+#include "runtime/real/cpu_limit.h"
 #include "storage/damage.h"
 #include "storage/lmdb_env.h"
 
@@ -25,6 +26,9 @@ Status NodeThread::open() {
       return storage::open_lmdb(env, "store/lmdb", std::move(options));
     };
   }
+  range::PlacementOptions& placement = options_.node.kv.upkeep.placement;
+  placement.processor_time = runtime::cpu_time_of_thread;
+  if (options_.env.cpu_limit > 0) placement.cores = std::min(1.0, options_.env.cpu_limit);
   if (options_.wrap_env) options_.wrap_env(env_->env());
   options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });

@@ -46,6 +46,8 @@ constexpr FaultKind kKinds[] = {
     {"delay-commit", "requests of a node that a schema change waits for arrive after it gave up"},
     {"transfer-to-slow",
      "a lease goes to a node whose clock is slow and that has just heard nothing"},
+    {"decommission", "nodes are decommissioned and join again, or are recommissioned"},
+    {"zone-outage", "all nodes of a zone crash or are cut off together"},
     {"spread", "splits and lease transfers before anything breaks", true},
     {"lossy", "messages are dropped, duplicated and delayed throughout the run", true},
     {"skew", "clocks differ and drift from the start", true},

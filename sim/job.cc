@@ -111,6 +111,8 @@ constexpr PlantedName kPlanted[] = {
     {"intents_stay", &PlantedBugs::intents_stay},
     {"never_sweep", &PlantedBugs::never_sweep},
     {"damaged_goes_on", &PlantedBugs::damaged_goes_on},
+    {"order_unchecked", &PlantedBugs::order_unchecked},
+    {"released_with_replicas", &PlantedBugs::released_with_replicas},
     {"refresh_skipped", &PlantedBugs::refresh_skipped},
     {"commit_resent_as_new", &PlantedBugs::commit_resent_as_new},
     {"runs_committed_early", &PlantedBugs::runs_committed_early},

@@ -220,6 +220,8 @@ void Nemesis::act_once() {
       {profile_.sequences, &Nemesis::pause_past_lease},
       {profile_.sequences, &Nemesis::delay_commit},
       {profile_.sequences, &Nemesis::hand_to_slow},
+      {cluster_.size() > 3 ? profile_.moves / 2 : 0, &Nemesis::decommission},
+      {cluster_.options().localities.empty() ? 0 : profile_.crashes / 5, &Nemesis::lose_zone},
   };
   const Random before = random_;
   double total = 0;

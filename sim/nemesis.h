@@ -10,6 +10,7 @@
 //   nemesis_clocks.cc   time
 //   nemesis_disks.cc    disks
 //   nemesis_moves.cc    what operators do
+//   nemesis_nodes.cc    nodes that leave and join, and whole zones
 //   nemesis_catalog.cc  sequences against a node that a schema change waits for
 //   nemesis_newcomer.cc a sequence that makes a store vote in a range without its rows
 //   nemesis_plan.cc     a run with some of another run's faults
@@ -21,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "range/wire/placement_messages.h"
 #include "runtime/random.h"
 #include "sim/fault_filter.h"
 #include "sim/sim_cluster.h"
@@ -203,6 +205,9 @@ class Nemesis {
   void meet_who_left(size_t absent, const range::RangeDescriptor& now);
   runtime::Random own_draw(std::string_view purpose) const;
   void drain_and_restart();
+  void decommission();
+  void tell_allocator(range::AllocatorRequest request);
+  void lose_zone();
   static runtime::Task<void> run_split(Nemesis* nemesis, node::KvNode* node, Bytes at);
   static runtime::Task<void> run_transfer(node::KvNode* node, Bytes at, NodeId to);
   static runtime::Task<void> run_move(Nemesis* nemesis, size_t host, Bytes at,
@@ -228,6 +233,8 @@ class Nemesis {
   std::optional<FarClock> far_;
   uint64_t fars_ = 0;
   std::map<size_t, uint64_t> drained_;  // told to drain, in this life, and not restarted yet
+  std::set<NodeId> decommissioned_;
+  runtime::Instant moves_until_;  // a move that the allocator knows nothing of may be under way
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::map<std::string, uint64_t> done_;
   EventLog* log_ = nullptr;

@@ -230,12 +230,15 @@ void Nemesis::move_replicas() {
   std::vector<NodeId> to;
   for (size_t n = 0; n < cluster_.size() && to.size() < count; ++n) {
     KvNode* other = cluster_.node((first + n) % cluster_.size());
-    if (other == nullptr || !node->cluster().alive(other->id())) continue;
+    if (other == nullptr || !node->cluster().alive(other->id()) ||
+        decommissioned_.contains(other->id()))
+      continue;
     if (replica->descriptor().find(StoreId(other->id().value)) == nullptr)
       to.push_back(other->id());
   }
   if (to.empty()) return;
   note("move");
+  moves_until_ = cluster_.world().now() + std::chrono::seconds(3);
   if (Random own = own_draw("crash in move"); started_ && own.chance(profile_.trouble))
     crash_in_move(replica->range(), own.chance(0.5), 3'000);
   cluster_.spawn(i, run_move(this, i, key, std::move(to)));

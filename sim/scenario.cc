@@ -25,6 +25,7 @@ constexpr auto kFormLimit = std::chrono::seconds(60);
 constexpr auto kHealLimit = std::chrono::seconds(90);
 constexpr auto kSequenceLimit = std::chrono::seconds(30);  // for the last one to end
 constexpr auto kLookEvery = std::chrono::milliseconds(5);
+constexpr auto kMovesLimit = std::chrono::minutes(5);
 constexpr auto kCheckLimit = std::chrono::minutes(3);
 
 runtime::SimOptions world_options(const ScenarioOptions& options) {
@@ -57,6 +58,19 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   n.txn.colocated_commits = random.chance(0.75);
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
   if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
+}
+
+// Mostly an allocator in a hurry, to which a few requests are a heavy load.
+void draw_placement(Random random, SimCluster::Options& o) {
+  range::PlacementOptions& p = o.node.upkeep.placement;
+  if (random.chance(0.8)) {
+    p.round = ms(200 + random.below(1'800));
+    p.rest = ms(random.below(5'000));
+    p.restart_grace = ms(random.below(5'000));
+    p.patience = p.round * (3 + random.below(10));
+  }
+  p.request_cost *= 1 << random.below(10);
+  if (random.chance(0.5)) o.localities = {"zone=a", "zone=b", "zone=c"};
 }
 
 // What may differ from cluster to cluster differs from seed to seed.
@@ -139,6 +153,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   if (snapshots.chance(0.3)) n.limits.large_snapshot_bytes = snapshots.below(10'000);
   Random idle = copy.fork("idle");
   if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
+  draw_placement(copy.fork("placement"), o);
   return o;
 }
 
@@ -222,6 +237,14 @@ class Scenario {
   // Until `done`, or a violation, or the limit.
   bool run_until(const std::function<bool()>& done, runtime::Duration limit) {
     return world_.run_until([&] { return !violation().empty() || done(); }, limit);
+  }
+  // For what costs too much to be looked for after every event. Empty, or what is still missing.
+  std::string await(std::string (*missing)(SimCluster&), runtime::Duration limit) {
+    const runtime::Instant end = world_.now() + limit;
+    for (;; run_until([] { return false; }, ms(250))) {
+      std::string now = missing(cluster_);
+      if (now.empty() || world_.now() >= end || !violation().empty()) return now;
+    }
   }
   template <class T>
   static Task<void> keep_result(Task<T> task, std::optional<T>* out) {
@@ -349,6 +372,8 @@ std::string Scenario::break_and_heal() {
     if (!run_until([&] { return upgrader_->done(); }, kHealLimit))
       return "the healed cluster does not finalize its version";
   }
+  if (const std::string stays = await(still_leaving, kMovesLimit); !stays.empty())
+    return "a decommission does not end: " + stays;
   // The healed cluster must serve again, not only end what it had.
   const uint64_t before = workload_->counts().committed;
   run_until([] { return false; }, ms(1'000 + random_.below(4'000)));
@@ -407,12 +432,11 @@ std::string Scenario::final_check() {
           kHealLimit)) {
     return "the idle cluster stays unhealthy: " + missing;
   }
-  // It costs too much to be looked for after every event.
-  const runtime::Instant limit = world_.now() + kHealLimit;
-  while (!(missing = left_behind(cluster_)).empty()) {
-    if (world_.now() >= limit) return "in the idle cluster " + missing;
-    run_until([] { return false; }, ms(250));
-  }
+  if (missing = await(unbalanced, kMovesLimit); !missing.empty())
+    return "the idle cluster does not come to rest: " + missing;
+  if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
+  if (missing = await(left_behind, kHealLimit); !missing.empty())
+    return "in the idle cluster " + missing;
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();
   return judge_agreement(cluster_);

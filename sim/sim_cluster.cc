@@ -34,14 +34,17 @@ class KvSimNode : public SimNode {
 
 SimCluster::SimCluster(runtime::SimWorld& world, Options options)
     : world_(world), options_(std::move(options)) {
-  for (size_t i = 0; i < options_.nodes; ++i) {
-    auto slot = std::make_unique<Slot>();
-    slot->host = "n" + std::to_string(i + 1);
-    slot->binary = options_.node.newest;
-    slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
-    if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();
-    slots_.push_back(std::move(slot));
-  }
+  for (size_t i = 0; i < options_.nodes; ++i) add_host();
+}
+
+size_t SimCluster::add_host() {
+  auto slot = std::make_unique<Slot>();
+  slot->host = "n" + std::to_string(size() + 1);
+  slot->binary = options_.node.newest;
+  slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
+  if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();
+  slots_.push_back(std::move(slot));
+  return size() - 1;
 }
 
 SimCluster::~SimCluster() {
@@ -75,6 +78,8 @@ void SimCluster::start(size_t i) {
   node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
   options.newest = slot.binary;
+  if (!options_.localities.empty())
+    options.upkeep.placement.locality = options_.localities[i % options_.localities.size()];
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
   options.open_checkpoint = [disk = slot.checkpoint, lmdb = slot.lmdb](runtime::Env& env) {
     return lmdb == nullptr ? open_map(&env, disk) : storage::LmdbCheckpointDisk::open(&env, lmdb);
@@ -107,11 +112,11 @@ void SimCluster::failed(size_t i, const Status& why, bool starts) {
   world_.line(fmt::format("{} has failed: {}", host(i), why.to_string()));
   if (range::is_wrong_binary(why)) binary(i) = kNewestVersion;
   const uint64_t failed_incarnation = incarnation(i);
-  const bool damaged =
-      starts && why.code() == StatusCode::kCorruption && slots_[i]->replaced_if_damaged;
-  world_.after(std::chrono::microseconds(10), [this, i, failed_incarnation, damaged] {
+  const bool wipes = range::is_removed(why) || (starts && why.code() == StatusCode::kCorruption &&
+                                                slots_[i]->replaced_if_damaged);
+  world_.after(std::chrono::microseconds(10), [this, i, failed_incarnation, wipes] {
     if (!up(i) || incarnation(i) != failed_incarnation) return;
-    if (damaged)
+    if (wipes)
       wipe(i);
     else
       kill(i, SimCrash::kProcess);

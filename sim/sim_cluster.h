@@ -6,7 +6,8 @@
 //
 // Sessions of workloads run on a node's executor in its life's scope, so they die with it. A node
 // whose store fails is killed by the cluster, as its process would end, and comes back after a
-// moment, as under a supervisor; so does one that fails to start.
+// moment, as under a supervisor; so does one that fails to start. One that was removed comes back
+// with empty disks, as a new node.
 #pragma once
 
 #include <memory>
@@ -40,7 +41,8 @@ class SimCluster {
     MakeNode make_node = nullptr;  // null: the key-value half alone
     node::KvNodeOptions node;      // address, join and open_checkpoint are filled in
     runtime::Duration restart_after = std::chrono::milliseconds(500);  // of failed nodes
-    bool lmdb = false;   // checkpoints are real ones, not the model
+    bool lmdb = false;                    // checkpoints are real ones, not the model
+    std::vector<std::string> localities;  // of the hosts in turn; empty: none
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
   };
 
@@ -83,6 +85,8 @@ class SimCluster {
   void spawn(size_t i, runtime::Task<void> task);
   uint64_t incarnation(size_t i) { return machine(i).incarnations(); }
 
+  // One more machine, not started yet.
+  size_t add_host();
   // Any node that serves, or null.
   node::KvNode* any();
 

@@ -13,6 +13,7 @@
 #include "node/page/feed_request.h"
 #include "range/trace_reports.h"
 #include "range/wire/messages.h"
+#include "range/wire/placement_messages.h"
 #include "runtime/rpc_frames.h"
 #include "server/inspect.h"
 #include "sql/catalog/locks/claims.h"
@@ -71,6 +72,12 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"AdminReply", through<node::AdminReply>},
     {"FeedRequest", through<node::FeedRequest>},
     {"EventRowList", through<std::vector<sql::EventRow>>},
+    {"NodeReport", through<range::NodeReport>},
+    {"ReportAnswer", through<range::ReportAnswer>},
+    {"Order", through<range::placement::Order>},
+    {"AllocatorRequest", through<range::AllocatorRequest>},
+    {"AllocatorAnswer", through<range::AllocatorAnswer>},
+    {"MoveRowList", through<std::vector<sql::MoveRow>>},
     {"LockRowList", through<std::vector<sql::LockRow>>}};
 
 Bytes unhex(std::string_view hex) {
@@ -205,7 +212,8 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
         "range/concurrency/lock_table.h", "range/store/store.h", "range/store/replica_checksum.h",
         "range/command.h", "range/eval/records.h", "node/admin.h", "sql/system/cluster_info.h"})
     source += read_file(kTop / header);
-  for (const char* header : {"range/trace_event.h", "range/trace_reports.h"})
+  for (const char* header : {"range/trace_event.h", "range/trace_reports.h",
+                             "range/wire/placement_messages.h", "range/placement/plan.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();
@@ -288,7 +296,9 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kAdmin = 41",       "kEvents = 50",      "kFeed = 51",
                         "kPing = 55",        "kReplication = 56", "kLog = 57",
                         "kStatements = 58",  "kActivity = 60",    "kSignal = 61",
-                        "kCancel = 65",      "kCatalog = 66",     "kClaims = 67"};
+                        "kCancel = 65",      "kCatalog = 66",     "kClaims = 67",
+                        "kReport = 70",      "kOrder = 71",       "kAllocator = 72",
+                        "kMoves = 73"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

@@ -21,4 +21,5 @@ QUORATE_MESSAGE(sql::locks::Answer);
 QUORATE_MESSAGE(node::FeedRequest);
 QUORATE_MESSAGE(std::vector<sql::EventRow>);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);
+QUORATE_MESSAGE(std::vector<sql::MoveRow>);
 }  // namespace quorate

@@ -23,7 +23,8 @@ Proposed Raft::propose_conf_change(const ConfChange& change) {
   }
   Result<ConfState> next = change_conf(conf_, change, config_.planted.skip_joint);
   if (!next.ok()) return {Refusal::kConfChangeInvalid, {}, {}};
-  if (!next->voters.contains(config_.self)) {
+  // It may enter a joint configuration that it leaves. Its successor finishes the change.
+  if (!next->votes(config_.self)) {
     MARK("raft: a leader is to leave its range");
     return {Refusal::kMustHandOverFirst, {}, {}};
   }

@@ -101,7 +101,7 @@ enum class Refusal : uint8_t {
   kConfChangePending,    // an earlier change is not applied yet
   kConfChangeInvalid,    // can't follow the present configuration
   kSupportBelowPromise,  // promise-never-shrinks: ask again when support has caught up
-  kMustHandOverFirst,    // the change removes or demotes this leader
+  kMustHandOverFirst,    // this leader would have no vote after the change
   kNoSupport,            // a leader without support serves nothing
   kNotYetApplied,   // own-term-applied: no entry of the own term is committed (and applied) yet
   kUnknownReplica,  // the transfer's target is no voter

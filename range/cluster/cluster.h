@@ -38,7 +38,14 @@ struct NodeInfo {
   // Requests per second under its leases. Older releases do not tell.
   std::optional<uint64_t> load;
   std::optional<uint64_t> write_bytes_max;  // under a limit on memory (range/store/write_room.h)
-  Bytes unknown;                            // fields of a later release, passed on as they came
+  // For the allocator, since cluster version 4.
+  std::string locality;          // "region=eu,zone=eu-1"
+  uint64_t capacity = 0;         // microseconds a second that its store's thread may run
+  std::optional<uint64_t> busy;  // and that it does
+  uint64_t free_bytes = 0;
+  bool restarted = false;  // within the last minute
+  Term allocator;          // the term in which it runs the allocator; zero: it does not
+  Bytes unknown;           // fields of a later release, passed on as they came
 };
 
 // What is kept beside the store. Cluster and node never change once given.
@@ -83,6 +90,8 @@ class Cluster {
   NodeInfo& mutable_self() { return self_; }
   const std::map<NodeId, NodeInfo>& nodes() const { return nodes_; }  // this one included
   const NodeInfo* find(NodeId id) const;
+  // The same, but this node's own record as it is now, not as it was last gossiped.
+  const NodeInfo* newest(NodeId id) const { return id == self_.id ? &self_ : find(id); }
   // Zero while the node's address is unknown.
   runtime::PeerId peer(NodeId id) const;
   // Where any other node may be that this one knows of, from before its start too.

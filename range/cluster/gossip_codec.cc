@@ -41,6 +41,12 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   out.set_leaving(node.leaving);
   if (node.load) out.set_load(*node.load);
   if (node.write_bytes_max) out.set_write_bytes_max(*node.write_bytes_max);
+  if (!node.locality.empty()) out.set_locality(node.locality);
+  if (node.capacity != 0) out.set_capacity(node.capacity);
+  if (node.busy) out.set_busy(*node.busy);
+  if (node.free_bytes != 0) out.set_free_bytes(node.free_bytes);
+  if (node.restarted) out.set_restarted(true);
+  if (node.allocator) out.set_allocator(node.allocator.value);
   *out.mutable_versions() = to_message(node.versions);
   if (!node.unknown.empty()) *out.mutable_unknown_fields() = node.unknown;
   return out;
@@ -64,6 +70,12 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   out.leaving = message.leaving();
   if (message.has_load()) out.load = message.load();
   if (message.has_write_bytes_max()) out.write_bytes_max = message.write_bytes_max();
+  out.locality = message.locality();
+  out.capacity = message.capacity();
+  if (message.has_busy()) out.busy = message.busy();
+  out.free_bytes = message.free_bytes();
+  out.restarted = message.restarted();
+  out.allocator = Term(message.allocator());
   out.versions = from_message(message.versions());
   out.unknown = message.unknown_fields();
   return out;

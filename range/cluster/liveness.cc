@@ -33,6 +33,8 @@ Liveness::Liveness(runtime::Env& env, storage::LogStore& log, runtime::Hlc& cloc
       send_(std::move(send)),
       scope_(*env.executor) {}
 
+bool Liveness::has_restarted() const { return epoch_.value >> kIncarnationShift > 1; }
+
 runtime::Task<Status> Liveness::start() {
   if (!log_.local(kOutdatedKey).empty()) co_return outdated();
   uint64_t incarnation = 0;

@@ -53,6 +53,7 @@ class Liveness {
 
   const raft::SupportView& view() const { return view_; }
   StoreEpoch epoch() const { return epoch_; }  // of this life of the store
+  bool has_restarted() const;                  // this is not the store's first life
   // False when the log could not extend the clock's bound in time: nothing may be served.
   bool clock_within_bound() const { return clock_.peek() < clock_bound_; }
   // What `peer` promised us: for quorate.nodes.

@@ -31,6 +31,12 @@ inline bool is_wrong_binary(const Status& s) {
          s.sqlstate() == sqlstate::kFeatureNotSupported;
 }
 
+// Whether a node was refused since it is no member any more.
+inline bool is_removed(const Status& s) {
+  return s.code() == StatusCode::kFailedPrecondition &&
+         s.message().ends_with("was removed from the cluster");
+}
+
 class NodeVersion final : public runtime::Greeter {
  public:
   static constexpr const char* kFile = "version";

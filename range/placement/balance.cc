@@ -30,11 +30,15 @@ double idler_than(const Node& node) {
   return steady_busy(node) * (2 - busy_gap(node)) / (2 + busy_gap(node));
 }
 
+bool has_rested(const Range& range) {
+  return range.can_change() && !range.state->held && range.state->since_move >= kRangeRest;
+}
+
 // A restart looks like imbalance, so its node and all ranges on it are left out.
 bool movable(const Range& range) {
-  return range.can_change() && range.state->since_move >= kRangeRest &&
-         std::ranges::none_of(range.voters, [](const Voter& v) {
-           return v.node->status == NodeStatus::kDown || v.node->status == NodeStatus::kReturned;
+  return has_rested(range) && std::ranges::all_of(range.voters, [](const Voter& v) {
+           return v.node->status == NodeStatus::kDead ||
+                  (v.node->status == NodeStatus::kLive && !v.node->closed);
          });
 }
 
@@ -49,16 +53,17 @@ class Balance {
     }
   }
 
+  // A lease follows its clients also while another node is away.
   void follow_gateways() {
-    for (Range* range : movable_) {
-      Node* const gateway = range->gateway;
-      if (gateway == nullptr || gateway == range->lease ||
-          range->state->gateway_share <= kGatewayMajority || moves_ == kMovesMax)
+    for (Range& range : layout_.ranges()) {
+      Node* const gateway = range.gateway;
+      if (gateway == nullptr || gateway == range.lease || !has_rested(range) ||
+          range.state->gateway_share <= kGatewayMajority || moves_ == kMovesMax)
         continue;
-      if (const Voter* voter = range->find(gateway)) {
-        if (range->can_lead(*voter)) consider({.range = range, .lease = gateway});
-      } else {
-        for (const Voter& v : range->voters) consider_replica(*range, v.node, gateway, true);
+      if (const Voter* voter = range.find(gateway)) {
+        if (range.can_lead(*voter)) consider({.range = &range, .lease = gateway});
+      } else if (movable(range)) {
+        for (const Voter& v : range.voters) consider_replica(range, v.node, gateway, true);
       }
       start_best();
     }

@@ -40,8 +40,9 @@ void give_lease(Range& range, Node* to) {
 // Without a leaseholder none is sent, perhaps for good, so it holds up no other.
 void count_snapshot(const Range& range, Node& to) {
   if (!range.is_led()) return;
-  ++range.lease->sending;
-  ++to.receiving;
+  const double weight = range.state->small ? 1.0 / kSmallSnapshotsAsOne : 1;
+  range.lease->sending += weight;
+  to.receiving += weight;
 }
 
 // The widest tiers that all nodes have in common say nothing.
@@ -74,7 +75,7 @@ NodeId id_of(const Node* node) { return node != nullptr ? node->id : NodeId(); }
 bool Node::full() const { return used_bytes > kDiskFull * disk_bytes; }
 
 bool Node::takes_replica(uint64_t bytes) const {
-  return live() && !leaving && used_bytes < kDiskOpen * disk_bytes &&
+  return live() && !leaving && !closed && used_bytes < kDiskOpen * disk_bytes &&
          used_bytes + static_cast<double>(bytes) <= kDiskFull * disk_bytes;
 }
 
@@ -106,7 +107,7 @@ bool Range::can_add(const Node& node) const {
 
 bool Range::can_lead(const Voter& voter) const {
   return voter.node != lease && voter.live() && voter.trouble() == Trouble::kNone &&
-         !has_failed(*state, *voter.node);
+         !voter.node->closed && !has_failed(*state, *voter.node);
 }
 
 bool Move::keeps_quorum() const {
@@ -147,6 +148,7 @@ void Layout::add_nodes(const std::vector<NodeState>& nodes) {
     Node& n = *node(state.id);
     n.status = state.status;
     n.leaving = state.leaving;
+    n.closed = state.closed;
     n.cores = state.cores;
     n.load = state.own_load;
     n.disk_bytes = state.disk_bytes > 0 ? static_cast<double>(state.disk_bytes) : usual_disk_bytes;
@@ -178,6 +180,7 @@ Node* Layout::node(NodeId id) {
 void Layout::add_range(const RangeState& state, const Order* running) {
   Range& range = ranges_.emplace_back();
   range.state = &state;
+  range.changing = state.changing;
   range.weight = std::max(static_cast<double>(state.bytes), kWeightMin);
   range.gateway = node(state.gateway);
   const ReplicaState* learner = nullptr;
@@ -212,6 +215,7 @@ void Layout::count_running(Range& range, const Order& order) {
   if (range.find(from) == nullptr) from = nullptr;
   const bool to_votes = range.find(to) != nullptr;
   range.changing = true;
+  if (order.kind == Order::Kind::kSplit) return;
   if (order.kind == Order::Kind::kTransferLease) {
     if (to_votes) apply({.range = &range, .lease = to});
   } else if (order.kind == Order::Kind::kRemove) {

@@ -28,7 +28,7 @@ struct Node {
 
   NodeId id;
   NodeStatus status = NodeStatus::kDead;
-  bool leaving = false;
+  bool leaving = false, closed = false;
   double cores = 1, disk_bytes = 1;
   absl::InlinedVector<Domain*, 4> domains;  // the whole cluster first
   bool open = false;                        // it took replicas when the round began
@@ -37,9 +37,9 @@ struct Node {
   double used_bytes = 0;  // of its disk
   double weight = 0;      // the sum of its voters' Range::weight
   size_t leases = 0;
-  bool in_motion = false;          // one of its ranges has an order, or rests after one
-  int sending = 0, receiving = 0;  // snapshots
-  std::vector<Range*> movable;     // filled by balance
+  bool in_motion = false;             // one of its ranges has an order, or rests after one
+  double sending = 0, receiving = 0;  // snapshots
+  std::vector<Range*> movable;        // filled by balance
 };
 
 // Why a voter should leave, the least urgent first.

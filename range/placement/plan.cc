@@ -1,5 +1,10 @@
 #include "range/placement/plan.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "range/placement/spread.h"
 #include "range/placement/steps.h"
 
 namespace quorate::range::placement {
@@ -10,8 +15,39 @@ std::vector<Order> plan(const ClusterState& state) {
   finish_learners(layout, cost);
   layout.find_open_nodes();
   const bool repair_waits = repair_and_spread(layout, cost);
-  if (!state.balance_paused) balance(layout, cost, repair_waits, state.seed);
+  if (!state.balance_paused) {
+    balance(layout, cost, repair_waits, state.seed);
+    split_hot_ranges(layout);
+  }
   return layout.take_orders();
+}
+
+Result<Order> plan_move(const ClusterState& state, RangeId id, NodeId from_id, NodeId to_id) {
+  Layout layout(state);
+  for (const Layout::Learner& learner : layout.learners()) learner.range->changing = true;
+  const auto range =
+      std::ranges::find(layout.ranges(), id, [](const Range& r) { return r.state->id; });
+  if (range == layout.ranges().end() || !range->can_change())
+    return unavailable(fmt::format("range {} is changing or has no leaseholder", id.value));
+  const auto node = [&](NodeId wanted) {
+    const auto found = std::ranges::find(layout.nodes(), wanted, &Node::id);
+    return found != layout.nodes().end() ? &*found : nullptr;
+  };
+  Node *const from = node(from_id), *const to = node(to_id);
+  const auto refuse = [&](NodeId n, std::string_view why) {
+    return failed_precondition(fmt::format("node {} {} of range {}", n.value, why, id.value));
+  };
+  if (range->find(from) == nullptr) return refuse(from_id, "holds no replica");
+  if (range->find(to) != nullptr) return refuse(to_id, "already holds a replica");
+  if (to == nullptr || !to->takes_replica(range->state->bytes))
+    return refuse(to_id, "cannot take a replica")
+        .with_detail("It is unknown, down, draining, leaving or short of space.");
+  if (crowding(*range, *to, from) > crowding(*range, *from))
+    return refuse(to_id, "shares a locality with another replica");
+  const Move move = replace(*range, from, to);
+  if (!move.keeps_quorum()) return refuse(from_id, "is needed for the quorum");
+  layout.start(move, "quorate.move_replica()");
+  return std::move(layout.take_orders().front());
 }
 
 }  // namespace quorate::range::placement

@@ -4,6 +4,7 @@
 //   2. repair            lost replicas, nodes that leave, full disks          (repair.cc)
 //   3. spread            the number of voters, and their localities           (repair.cc)
 //   4. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
+//   5. splits            of ranges that are too hot to move whole             (splits.cc)
 //
 // A later step never undoes an earlier one. plan() has no clock, I/O or memory, so any node can take
 // over: a learner in a descriptor is the move. The constants are in decision 35.
@@ -14,11 +15,14 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/status.h"
 
 namespace quorate::range::placement {
 
 // Snapshots that a store sends at once, and that it receives at once.
 inline constexpr int kSnapshotsMax = 2;
+// Small ones mostly wait for answers, so many count as one.
+inline constexpr int kSmallSnapshotsAsOne = 16;
 // After a move, balance leaves a range alone for this long.
 inline constexpr std::chrono::seconds kRangeRest{30};
 
@@ -40,7 +44,8 @@ struct NodeState {
   std::vector<std::string> locality;  // widest first: "region=eu", "zone=eu-1"; eight tiers count
   NodeStatus status = NodeStatus::kLive;
   bool leaving = false;
-  double cores = 1;  // above 0
+  bool closed = false;  // it keeps its replicas, but takes no replica or lease now
+  double cores = 1;     // above 0
   // What no move takes away, such as SQL. The ranges' loads are added where they are now, so a move
   // shows at once and not only as averages catch up.
   Load own_load;
@@ -61,11 +66,15 @@ struct RangeState {
   bool system = false;
   size_t voters_wanted = 3;
   std::vector<ReplicaState> replicas;
-  NodeId leaseholder;  // none: the range gets no order
+  NodeId leaseholder;      // none: the range gets no order
+  bool changing = false;   // it takes no order now
+  bool held = false;       // an operator has placed it: balance leaves it alone
+  bool may_split = false;  // for load: that is known, and no split was refused lately
   uint64_t bytes = 0;
-  Load replica_load;  // of each voter
-  Load lease_load;    // of the leaseholder, on top of that
-  NodeId gateway;     // the node that sent the most requests in the last seconds
+  bool small = false;  // its snapshot
+  Load replica_load;   // of each voter
+  Load lease_load;     // of the leaseholder, on top of that
+  NodeId gateway;      // the node that sent the most requests in the last seconds
   double gateway_share = 0;
   std::chrono::seconds since_move = kRangeRest;
   // Nodes that failed to take a replica or the lease in the last minute. They are passed over.
@@ -79,6 +88,7 @@ struct Order {
     kPromote,        // the learner on `to` votes; in the same joint change `from` leaves, if set
     kRemove,         // the voter or learner on `from`
     kTransferLease,  // to `to`
+    kSplit,          // for load. The leaseholder finds the key, or refuses
   };
   Kind kind{};
   RangeId range;
@@ -87,7 +97,12 @@ struct Order {
   bool with_lease = false;  // `to` takes the lease when it votes
   std::string reason;       // for users: "n1 is 92 % busy, n4 11 %"
   friend bool operator==(const Order&, const Order&) = default;
+  template <class A>
+  void serialize(A& a) {
+    a(kind, range, generation, from, to, with_lease, reason);
+  }
 };
+constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kSplit; }
 
 struct ClusterState {
   std::vector<NodeState> nodes;
@@ -101,5 +116,8 @@ struct ClusterState {
 
 // At most one order for a range, the most urgent first.
 std::vector<Order> plan(const ClusterState& state);
+// The first order of a move that an operator asks for. kUnavailable: ask again. Other errors tell
+// why plan() would not finish it.
+Result<Order> plan_move(const ClusterState& state, RangeId range, NodeId from, NodeId to);
 
 }  // namespace quorate::range::placement

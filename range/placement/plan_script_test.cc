@@ -2,9 +2,10 @@
 // QUORATE_REWRITE=1. Each `plan [paused] [nodes=N]` starts from N plain nodes, and has a line for each
 // other node, range and running order:
 //
-//   n1 [zone=a ...] [returned|down|dead] [leaving] [busy:RECENT[/STEADY]] [used:PERCENT] [unmeasured]
+//   n1 [zone=a ...] [returned|down|dead] [leaving] [closed] [busy:RECENT[/STEADY]] [used:PERCENT]
+//      [unmeasured]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
-//      [failed:NODE]
+//      [failed:NODE] [held] [changing] [small] [may_split]
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
 // The first replica has the lease. `!` has failed, `+` is a learner, `++` one that has caught up.
@@ -22,7 +23,7 @@ namespace quorate::range::placement {
 namespace {
 
 constexpr uint64_t kScriptDiskBytes = uint64_t{100} << 30;
-constexpr const char* kKindNames[] = {"add", "promote", "remove", "lease"};
+constexpr const char* kKindNames[] = {"add", "promote", "remove", "lease", "split"};
 
 struct Word {
   explicit Word(const std::string& text) : name(text.substr(0, text.find(':'))) {
@@ -47,6 +48,8 @@ void read_word(const Word& w, NodeState& node) {
     node.status = NodeStatus::kDead;
   } else if (w.name == "leaving") {
     node.leaving = true;
+  } else if (w.name == "closed") {
+    node.closed = true;
   } else if (w.name == "unmeasured") {
     node.disk_bytes = 0;
   } else if (w.name == "busy") {
@@ -67,6 +70,14 @@ void read_word(const Word& w, RangeState& range) {
     range.voters_wanted = w.number();
   } else if (w.name == "system") {
     range.system = true;
+  } else if (w.name == "held") {
+    range.held = true;
+  } else if (w.name == "changing") {
+    range.changing = true;
+  } else if (w.name == "small") {
+    range.small = true;
+  } else if (w.name == "may_split") {
+    range.may_split = true;
   } else if (w.name == "mib") {
     range.bytes = w.number() << 20;
   } else if (w.name == "load") {

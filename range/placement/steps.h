@@ -10,5 +10,6 @@ void finish_learners(Layout& layout, const Cost& cost);
 // Returns whether a repair waits for a snapshot's turn. Balance then starts no snapshot.
 bool repair_and_spread(Layout& layout, const Cost& cost);
 void balance(Layout& layout, const Cost& cost, bool leases_only, uint64_t seed);
+void split_hot_ranges(Layout& layout);
 
 }  // namespace quorate::range::placement

@@ -11,6 +11,7 @@
 #include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
 #include "range/serve/intent_resolver.h"
+#include "range/serve/key_sample.h"
 #include "range/serve/lease.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/messages.h"
@@ -100,6 +101,7 @@ class LeaseholderImpl final : public Leaseholder {
     requests_taken_ += load_.requests;
     return std::exchange(load_, RangeLoad());
   }
+  void sample_keys(std::shared_ptr<KeySample> sample) override { sample_ = std::move(sample); }
   uint64_t requests() const override { return requests_taken_ + load_.requests; }
   uint64_t run_bytes() const override { return lease_.state.runs.bytes(); }
   void sweep_runs() override { intents_.sweep_runs(); }
@@ -133,6 +135,7 @@ class LeaseholderImpl final : public Leaseholder {
   Lease lease_;
   ConflictResolver& resolver_;
   CommitParts parts_{lease_, resolver_};
+  std::shared_ptr<KeySample> sample_;
   RangeLoad load_;
   uint64_t requests_taken_ = 0;
   // Among session reactors: guards load_, the timestamp cache and the locks. On its own cache line.
@@ -145,6 +148,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
                                            CancelToken token) {
   CHECK(runtime::on_store_core());
   count_request(request->gateway);
+  if (sample_ != nullptr) sample_->add(*request);
   ServedBatch batch(lease_, std::move(request));
   if (!arrive(batch)) co_return std::move(batch.out);
   if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
@@ -172,6 +176,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     }
     if (verdict == Verdict::kYield) {
       MARK("range: a long read lets others run");
+      ++load_.yields;
       co_await runtime::yield(lease_.executor);
       continue;
     }
@@ -281,6 +286,7 @@ bool LeaseholderImpl::try_get(const Reader& reader, const GetView& get, GetRespo
     if (!free_to_read(BytesView(key), at)) return false;
   }
   if (eval_get(e, get, *out) != Verdict::kDone || e.need) return false;
+  if (sample_ != nullptr) sample_->add(reader.txn, get);
   return true;
 }
 
@@ -299,6 +305,7 @@ bool LeaseholderImpl::try_scan(const Reader& reader, const ScanRequest& scan,
   e.may_yield = true;
   Progress progress;
   if (eval_scan(e, scan, *out, progress) != Verdict::kDone || e.need) return false;
+  if (sample_ != nullptr) sample_->add(reader.txn, scan);
   return true;
 }
 

@@ -21,9 +21,11 @@
 namespace quorate::range {
 
 class CommitParts;
+class KeySample;
 
 struct RangeLoad {
   uint64_t requests = 0;
+  uint64_t yields = 0;  // of long reads; each stands for about as much work as a request
   std::vector<std::pair<NodeId, uint64_t>> by_gateway;  // sorted by node
 };
 
@@ -111,6 +113,8 @@ class Leaseholder {
   // Whether transactions have left records, intents or runs here; true where that is not known.
   virtual bool has_leftovers() const = 0;
   virtual RangeLoad take_load() = 0;  // since the last call
+  // Requests are added to the sample from now on. Null: to none.
+  virtual void sample_keys(std::shared_ptr<KeySample> sample) = 0;
   // Served under this lease.
   virtual uint64_t requests() const = 0;
   // What it keeps in memory, each of which has a limit.

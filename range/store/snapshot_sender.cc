@@ -35,7 +35,7 @@ SnapshotSender::SnapshotSender(runtime::Env& env, Store& store, uint64_t bytes_p
                                        "Bytes of snapshots that this node has sent")) {}
 
 void SnapshotSender::send(RangeId range, raft::Message message) {
-  if (under_way_.insert({range, message.to}).second)
+  if (under_way_.try_emplace({range, message.to}, 0).second)
     store_.scope().spawn(run(range, std::move(message)));
 }
 
@@ -115,6 +115,7 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
     if (chunk.bytes.empty()) break;
     // A store that refuses the first chunk may soon need no snapshot.
     CO_RETURN_IF_ERROR(co_await send_chunk(&chunk, resumes && chunk.number > 0));
+    under_way_.at({range, message.to}) += chunk.bytes.size();
   }
   chunk.last = true;
   chunk.message = std::move(message);

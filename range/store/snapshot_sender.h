@@ -5,7 +5,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "raft/core/types.h"
 #include "range/store/byte_rate.h"
@@ -22,6 +21,11 @@ class SnapshotSender {
   SnapshotSender(runtime::Env& env, Store& store, uint64_t bytes_per_second);
   // `message` is Raft's request. Raft is told the outcome.
   void send(RangeId range, raft::Message message);
+  // Of the snapshot that is on its way to the replica; zero without one.
+  uint64_t sent_bytes(RangeId range, ReplicaId to) const {
+    const auto found = under_way_.find({range, to});
+    return found == under_way_.end() ? 0 : found->second;
+  }
 
  private:
   using Target = std::pair<RangeId, ReplicaId>;
@@ -35,8 +39,8 @@ class SnapshotSender {
   Store& store_;
   ByteRate rate_;
   runtime::Semaphore large_, small_;
-  std::set<Target> under_way_;
-  std::map<Target, uint32_t> failures_;  // since one arrived
+  std::map<Target, uint64_t> under_way_;  // with the bytes sent
+  std::map<Target, uint32_t> failures_;   // since one arrived
   Counter& sent_bytes_;
 };
 

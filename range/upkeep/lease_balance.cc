@@ -17,6 +17,11 @@ constexpr size_t kLeaseMovesMax = 16;
 
 }  // namespace
 
+void Rate::add(double count, double seconds) {
+  value_ = (value_ * kRateMemorySeconds + count) / (kRateMemorySeconds + seconds);
+  if (value_ < kIdleRate) value_ = 0;
+}
+
 void RequestRates::add(const std::vector<std::pair<NodeId, uint64_t>>& requests, double seconds) {
   const double window = kRateMemorySeconds + seconds;
   for (auto& [node, rate] : rates_) rate *= kRateMemorySeconds / window;
@@ -34,6 +39,15 @@ double RequestRates::top_share() const {
   double top = 0;
   for (const auto& [node, rate] : rates_) top = std::max(top, rate);
   return rates_.empty() ? 0 : top / total();
+}
+
+NodeId RequestRates::top_gateway() const {
+  const auto top = std::ranges::max_element(rates_, {}, [](const auto& e) { return e.second; });
+  return top == rates_.end() ? NodeId() : top->first;
+}
+
+bool RequestRates::is_idle() const {
+  return rates_.empty() && yields.value() == 0 && entries.value() == 0;
 }
 
 std::vector<LeaseMove> plan_lease_moves(double own, std::map<NodeId, double> others,

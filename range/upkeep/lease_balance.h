@@ -1,4 +1,4 @@
-// Decides which leases a busy node gives to others. Plain arithmetic on measured requests per
+// Decides which leases a busy node gives to others where no allocator does. Plain arithmetic on measured requests per
 // second; range/upkeep/upkeep.cc measures, waits until the advice has lasted, and acts.
 #pragma once
 
@@ -11,6 +11,17 @@
 
 namespace quorate::range {
 
+// How often something happens in a second, averaged over a few seconds.
+class Rate {
+ public:
+  // `count` came in the last `seconds`.
+  void add(double count, double seconds);
+  double value() const { return value_; }
+
+ private:
+  double value_ = 0;
+};
+
 // A range's requests per second by gateway, averaged over a few seconds.
 class RequestRates {
  public:
@@ -19,6 +30,10 @@ class RequestRates {
   double total() const;
   // The largest share that one gateway has; zero for an idle range.
   double top_share() const;
+  NodeId top_gateway() const;
+  bool is_idle() const;
+
+  Rate yields, entries;
 
  private:
   std::map<NodeId, double> rates_;

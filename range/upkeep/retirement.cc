@@ -19,6 +19,11 @@ constexpr auto kChangeLook = std::chrono::milliseconds(20);
 constexpr auto kReportEvery = std::chrono::seconds(5);
 constexpr size_t kDamagedMax = 10'000;
 
+bool is_outgoing(const Replica& replica) {
+  return replica.started() && replica.leaseholder() == nullptr && replica.conf().joint() &&
+         !replica.conf().voters.contains(replica.id());
+}
+
 }  // namespace
 
 Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store)
@@ -178,7 +183,12 @@ void Retirement::step(const std::vector<Replica*>& replicas) {
   removals_.next_step();
   questions_.next_step();
   for (const Replica* replica : replicas) {
-    if (applied_own_removal(*replica)) removals_.add(replica->range());
+    if (applied_own_removal(*replica)) {
+      removals_.add(replica->range());
+    } else if (is_outgoing(*replica)) {
+      // Nobody tells a former leaseholder that its successor has finished the change.
+      questions_.add(replica->range());
+    }
   }
   if (const RangeId range = next_to_ask(replicas)) {
     looked_at_[range] = env_.executor->now();

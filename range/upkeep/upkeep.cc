@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/keys.h"
 #include "range/store/full_stores.h"
+#include "range/upkeep/splitter.h"
 
 namespace quorate::range {
 namespace {
@@ -12,8 +13,7 @@ constexpr int kFavouredSteps = 4;  // how long one gateway must lead before the 
 constexpr auto kLeaseRest = std::chrono::seconds(10);
 // A gateway this close to attracting a lease counts as dominant, or the two rules would take turns.
 constexpr double kDominanceMargin = 0.05;
-constexpr uint64_t kTargetLagMax = 100;  // committed entries that a new leaseholder may lack
-constexpr int kPiecesAStep = 20;         // of the records that are collected
+constexpr int kPiecesAStep = 20;  // of the records that are collected
 
 Timestamp before(Timestamp now, runtime::Duration d) {
   return now.add_micros(-std::chrono::duration_cast<std::chrono::microseconds>(d).count());
@@ -30,16 +30,24 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       router_(router),
       options_(options),
       retirement_(env, cluster, store),
-      replicator_(env, clock, cluster, store, retirement_,
-                  {options.replicas, options.replace_after}),
+      replicator_(cluster, store, retirement_, changes_, {options.replicas, options.replace_after}),
       scrubber_(env, store, options.scrub),
       logs_(store, options.log_entries_kept),
+      allocator_(store, router.system(),
+                 {options.replicas, options.replace_after, options.step, options_.placement}),
       scope_(*env.executor) {
-  retirement_.on_damage_reported = [this](RangeId range) { replicas_.add(range); };
+  retirement_.on_damage_reported = [this](RangeId range) {
+    replicas_.add(range);
+    report(range);
+  };
+  orders_.on_done = std::bind_front(&Upkeep::report, this);
   store_.raise_gc_threshold = std::bind_front(&Upkeep::collect_for_clear, this);
 }
 
 void Upkeep::start() {
+  reporter_.describe_node();
+  allocator_.start();
+  reporter_.start();
   scope_.spawn(loop());
   scope_.spawn(scrub_loop());
 }
@@ -66,6 +74,18 @@ void Upkeep::range_changed(RangeId range) {
   const Term term = replica->group().core().term();
   if (std::exchange(states_[range].lease_term, term) != term) replicas_.add(range);
   splits_.add(range);
+  states_[range].bytes = store_.engine().span_stats(replica->descriptor().span).bytes;
+  report(range);
+  if (range == Allocator::kRange) allocator_.wake();
+}
+
+void Upkeep::report(RangeId range) {
+  if (const Replica* replica = led(range)) {
+    const RangeState& state = states_[range];
+    reporter_.note(*replica, state.rates, state.bytes);
+  } else {
+    reporter_.note_released(range);
+  }
 }
 
 runtime::Task<void> Upkeep::loop() {
@@ -96,9 +116,14 @@ void Upkeep::step() {
       states_.erase(replica->range());
     else if (look_at(*replica))
       busy_.push_back(replica->range());
+    report(replica->range());
   }
   if (piece.ends_round) {
-    std::erase_if(states_, [this](const auto& entry) { return led(entry.first) == nullptr; });
+    std::erase_if(states_, [this](const auto& entry) {
+      if (led(entry.first) != nullptr) return false;
+      reporter_.note_released(entry.first);
+      return true;
+    });
     retirement_.forget_removed();
     logs_.forget_removed();
   }
@@ -106,6 +131,7 @@ void Upkeep::step() {
   cluster_.mutable_self().ranges = store_.replicas().size();
   cluster_.mutable_self().leases = states_.size();
   write_room_.step(cluster_);
+  reporter_.describe_node();
   balance_leases();
   retirement_.step(replicas);
   for (const Replica* replica : replicas) logs_.truncate(*replica);
@@ -137,15 +163,20 @@ bool Upkeep::look_at(Replica& replica) {
   queue_if(!is_published(replica, state), directory_);
   replica.leaseholder()->sweep_runs();
   if (store_.engine().space() != storage::Space::kPlenty) leases_.add(range);
-  queue_if(replicator_.has_work(replica), replicas_);
+  const bool decides = !reporter_.has_allocator();
+  queue_if(replica.group().core().must_hand_over() || (decides && replicator_.has_work(replica)),
+           replicas_);
+  busy |= replica.conf().joint() || !replica.conf().learners.empty();
   queue_if(has_grown_too_large(replica, state), splits_);
-  follow_traffic(replica, state);
+  const RangeLoad load = replica.leaseholder()->take_load();
+  measure(replica, state, load);
+  if (decides) follow_traffic(replica, state, load);
   const runtime::Instant now = env_.executor->now();
   if (!state.next_collection || now >= *state.next_collection) {
     if (state.next_collection && needs_collection(replica, state)) collections_.add(range);
     state.next_collection = now + options_.collect_every;
   }
-  return busy || state.rates.total() > 0;
+  return busy || !state.rates.is_idle();
 }
 
 bool Upkeep::is_published(const Replica& replica, const RangeState& state) {
@@ -191,12 +222,22 @@ BatchRequest Upkeep::request_to(const RangeDescriptor& descriptor, Request reque
   return batch;
 }
 
-runtime::Task<Status> Upkeep::replicate(RangeId range) { return replicator_.step(range); }
+runtime::Task<Status> Upkeep::replicate(RangeId range) {
+  // Until another leads, nobody can finish the change that removes this replica.
+  if (const raft::Raft& core = led(range)->group().core(); core.must_hand_over()) {
+    if (core.transferring_to()) co_return Status();
+    MARK("range: a leader that leaves hands over");
+    co_return co_await changes_.hand_over(range, false);
+  }
+  if (reporter_.has_allocator()) co_return Status();
+  co_return co_await replicator_.step(range);
+}
 
 bool Upkeep::too_large(const Replica& replica) {
+  const uint64_t stored = store_.engine().span_stats(replica.descriptor().span).bytes;
+  states_[replica.range()].bytes = stored;
   // The directory stays whole: nodes find it as one range.
   if (replica.range() == kDirectoryRange) return false;
-  const uint64_t stored = store_.engine().span_stats(replica.descriptor().span).bytes;
   return stored + replica.leaseholder()->run_bytes() >= options_.split_bytes;
 }
 
@@ -215,21 +256,14 @@ runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
   const RangeDescriptor descriptor = replica->descriptor();
   const uint64_t loading = replica->leaseholder()->run_bytes();
   if (loading == 0 && store_.engine().middle_key(descriptor.span).empty()) co_return Status();
-  CO_ASSIGN_OR_RETURN(uint64_t id,
-                      co_await router_.system().take(keys::system_key("next_range"), 1, 100));
-  replica = led(range);
-  if (replica == nullptr) co_return Status();
-  SplitRequest split;
-  split.new_range = RangeId(id);
-  BatchRequest batch = request_to(descriptor, std::move(split));
-  std::shared_ptr<Leaseholder> leaseholder = replica->leaseholder();
-  BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
+  const Bytes middle;
+  const Result<RangeId> right =
+      co_await split_range(&store_, &router_.system(), descriptor, middle);
   // Between runs that all overlap there is no border: when they are published there will be.
-  if (response.outcome == Outcome::kError)
-    co_return loading > 0 ? Status() : std::move(response.error);
-  if (response.outcome == Outcome::kOk) {
+  if (!right.ok()) co_return loading > 0 ? Status() : right.status();
+  if (*right) {
     MARK("range: a range is split for its size");
-    env_.log.info("r{}: split by size; the right half is r{}", range.value, id);
+    env_.log.info("r{}: split by size; the right half is r{}", range.value, right->value);
   }
   co_return Status();
 }
@@ -298,7 +332,7 @@ runtime::Task<Status> Upkeep::move_lease(RangeId range) {
   const MoveReason reason = states_[range].move_reason;
   // Where another can lead it, the range grows on (range/store/full_stores.h).
   if (store_.engine().space() != storage::Space::kPlenty) {
-    runtime::Task<Status> left = replicator_.hand_over(range, true);
+    runtime::Task<Status> left = changes_.hand_over(range, true);
     CO_RETURN_IF_ERROR(co_await std::move(left));
     if (led(range) == nullptr) co_return Status();
   }
@@ -324,9 +358,7 @@ void Upkeep::queue_move(RangeId range, NodeId to, MoveReason reason) {
 }
 
 // The lease moves, with damping, to the node that sends most of the range's requests.
-void Upkeep::follow_traffic(Replica& replica, RangeState& state) {
-  const RangeLoad load = replica.leaseholder()->take_load();
-  measure(state, load);
+void Upkeep::follow_traffic(const Replica& replica, RangeState& state, const RangeLoad& load) {
   NodeId favourite;
   if (load.requests >= options_.lease_requests_least) {
     for (const auto& [node, requests] : load.by_gateway) {
@@ -354,10 +386,15 @@ void Upkeep::follow_traffic(Replica& replica, RangeState& state) {
   }
 }
 
-void Upkeep::measure(RangeState& state, const RangeLoad& load) {
+void Upkeep::measure(const Replica& replica, RangeState& state, const RangeLoad& load) {
   const runtime::Instant now = env_.executor->now();
   const runtime::Duration elapsed = state.measured ? now - *state.measured : options_.step;
-  state.rates.add(load.by_gateway, std::chrono::duration<double>(elapsed).count());
+  const double seconds = std::chrono::duration<double>(elapsed).count();
+  state.rates.add(load.by_gateway, seconds);
+  state.rates.yields.add(static_cast<double>(load.yields), seconds);
+  const LogIndex before = std::exchange(state.applied, replica.applied());
+  if (state.measured)
+    state.rates.entries.add(static_cast<double>(state.applied.value - before.value), seconds);
   if (!state.measured || state.rates.top_share() >= options_.lease_majority - kDominanceMargin)
     state.movable_from = now + options_.balance_after;
   state.measured = now;
@@ -371,14 +408,10 @@ bool Upkeep::takes_leases(NodeId node) const {
 }
 
 std::vector<NodeId> Upkeep::lease_targets(const Replica& replica) const {
-  const raft::Raft& core = replica.group().core();
   std::vector<NodeId> targets;
   for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
     if (r.role != ReplicaRole::kVoter) return {};  // its replicas are changing
-    const auto progress = core.progress().find(r.replica);
-    if (takes_leases(r.node) && progress != core.progress().end() &&
-        progress->second.match.value + kTargetLagMax >= core.log().committed().value)
-      targets.push_back(r.node);
+    if (takes_leases(r.node) && changes_.takes_lease(replica, r)) targets.push_back(r.node);
   }
   return targets;
 }
@@ -407,7 +440,7 @@ std::vector<LeaseMove> Upkeep::plan_balance() {
 // The wait begins again after each round of moves, so the next one sees their effect.
 void Upkeep::balance_leases() {
   const std::vector<LeaseMove> moves = plan_balance();
-  if (moves.empty()) {
+  if (moves.empty() || reporter_.has_allocator()) {
     unbalanced_since_.reset();
     return;
   }

@@ -9,19 +9,25 @@
 //   leases       hands the lease over                                           traffic, load or space say so
 //   collections  collects versions and records   a request to clear rows        it may have garbage
 //
+// From cluster version 4 on the allocator places replicas and leases, and a store only reports and
+// obeys. The rules here for replicas, traffic and load hold where none answers.
+//
 // A step never waits. It finds what only time brings, measures load and truncates the logs. It looks
 // at the ranges that are awake in Raft or had something to do at the last step, and at a piece of the
 // others, in turn (docs/decisions/0036).
 #pragma once
 
+#include "range/allocator/allocator.h"
 #include "range/route/range_router.h"
 #include "range/store/replica_round.h"
 #include "range/store/store.h"
 #include "range/store/write_room.h"
 #include "range/upkeep/lease_balance.h"
 #include "range/upkeep/log_keeper.h"
+#include "range/upkeep/orders.h"
 #include "range/upkeep/range_queue.h"
 #include "range/upkeep/replicator.h"
+#include "range/upkeep/reporter.h"
 #include "range/upkeep/retirement.h"
 #include "range/upkeep/scrubber.h"
 
@@ -48,6 +54,7 @@ class Upkeep {
     // How long an imbalance must last, and a lease be here without a dominant gateway before that.
     runtime::Duration balance_after = std::chrono::seconds(10);
     Scrubber::Options scrub;
+    PlacementOptions placement;
   };
 
   Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
@@ -55,6 +62,9 @@ class Upkeep {
   void start();
   // This store has taken the range's lease, or changed its descriptor under it.
   void range_changed(RangeId range);
+  Allocator& allocator() { return allocator_; }
+  Reporter& reporter() { return reporter_; }
+  Orders& orders() { return orders_; }
 
  private:
   enum class MoveReason : uint8_t { kTraffic, kLoad };
@@ -65,6 +75,8 @@ class Upkeep {
     std::optional<runtime::Instant> next_collection;
     uint64_t collected_in = 0;               // lives() at the last collection
     std::pair<LogIndex, LogIndex> small_at;  // applied and checkpointed, when it was found small
+    uint64_t bytes = 0;                      // as it was last measured
+    LogIndex applied;                        // at the last step
     runtime::Instant lease_moved;
     NodeId favourite;
     int favoured = 0;
@@ -84,6 +96,7 @@ class Upkeep {
   void step();
   std::vector<Replica*> to_look_at(std::vector<RangeId> in_turn);
   bool look_at(Replica& replica);
+  void report(RangeId range);
 
   static bool is_published(const Replica& replica, const RangeState& state);
   runtime::Task<Status> update_directory(RangeId range);
@@ -99,8 +112,8 @@ class Upkeep {
   Timestamp history_threshold() const;
   runtime::Task<Status> move_lease(RangeId range);
   void queue_move(RangeId range, NodeId to, MoveReason reason);
-  void follow_traffic(Replica& replica, RangeState& state);
-  void measure(RangeState& state, const RangeLoad& load);
+  void follow_traffic(const Replica& replica, RangeState& state, const RangeLoad& load);
+  void measure(const Replica& replica, RangeState& state, const RangeLoad& load);
   bool takes_leases(NodeId node) const;
   std::vector<NodeId> lease_targets(const Replica& replica) const;
   std::vector<LeaseMove> plan_balance();
@@ -116,6 +129,7 @@ class Upkeep {
   const Options options_;
   Retirement retirement_;
   WriteRoom write_room_;
+  MemberChanges changes_{store_, retirement_};
   Replicator replicator_;
   Scrubber scrubber_;
   LogKeeper logs_;
@@ -124,6 +138,9 @@ class Upkeep {
   std::vector<RangeId> busy_;  // led here, and had load or work at the last step
   std::optional<runtime::Instant> unbalanced_since_;
   // Last, so that their tasks are destroyed first.
+  Orders orders_{store_, router_.system(), changes_, options_.placement};
+  Allocator allocator_;
+  Reporter reporter_{store_, retirement_, changes_, options_.placement};
   RangeQueue directory_ = queue_for(&Upkeep::update_directory);
   RangeQueue replicas_ = queue_for(&Upkeep::replicate);
   RangeQueue splits_ = queue_for(&Upkeep::split_if_large);

@@ -4,6 +4,7 @@
 #include "base/proto_codec.h"
 #include "range/store/replica_checksum.h"
 #include "range/store/store.h"
+#include "range/wire/placement_messages.h"
 
 namespace quorate {
 
@@ -57,6 +58,11 @@ QUORATE_MESSAGE(range::SnapshotChunk);
 QUORATE_MESSAGE(range::VoterQuery);
 QUORATE_MESSAGE(range::VoterAnswer);
 QUORATE_MESSAGE(range::ReplicaChecksum);
+QUORATE_MESSAGE(range::NodeReport);
+QUORATE_MESSAGE(range::ReportAnswer);
+QUORATE_MESSAGE(range::placement::Order);
+QUORATE_MESSAGE(range::AllocatorRequest);
+QUORATE_MESSAGE(range::AllocatorAnswer);
 QUORATE_MESSAGE(uint64_t);
 QUORATE_MESSAGE(RangeId);
 QUORATE_MESSAGE(std::vector<RangeId>);

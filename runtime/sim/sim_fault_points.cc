@@ -46,6 +46,8 @@ constexpr FaultPointInfo kInfos[] = {
      0.5},
     {FaultPoint::kLateAdmission, "point-late-admission",
      "a block waits between planning and running its first statement", 0.3},
+    {FaultPoint::kStaleOrder, "point-stale-order",
+     "a former allocator's order to cancel a move arrives late", 0.6},
 };
 static_assert(std::size(kInfos) == kFaultPoints);
 

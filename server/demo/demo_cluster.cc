@@ -171,6 +171,7 @@ Status DemoCluster::start(DemoNode& node) {
   for (size_t slot = 0; slot < count; ++slot) kv.join.push_back(board_.hosts[slot].rpc_address);
   kv.single = count == 1;
   kv.upkeep.step = std::chrono::milliseconds(100);
+  if (!flags_.regions.empty()) kv.upkeep.placement.locality = "region=" + region(node);
   return node.start(std::move(options));
 }
 

@@ -224,6 +224,17 @@ Lesson replay() {
       false};
 }
 
+// Each run moves one replica of a larger demo to nodes 1 to 3.
+LessonAction on_first_nodes(Text which_range) {
+  return soon(1,
+              "SELECT replicas, CASE WHEN replicas[3] > 3 THEN quorate.move_replica(range_id, "
+              "(SELECT n FROM unnest(replicas) n WHERE n > 3 ORDER BY random() LIMIT 1), "
+              "(SELECT min(n) FROM generate_series(1, 3) n WHERE n <> ALL (replicas))) END "
+              "FROM quorate.ranges WHERE " +
+                  which_range,
+              "1,2,3");
+}
+
 LessonStep setup() {
   return {"",
           {soon(1,
@@ -233,8 +244,8 @@ LessonStep setup() {
            soon(1,
                 "DELETE FROM lesson_accounts; INSERT INTO lesson_accounts VALUES (1, 'Ada', 100), "
                 "(2, 'Grace', 100)"),
-           soon(1, fmt::format("SELECT replicas FROM quorate.ranges WHERE range_id = {}", kRange),
-                "1,2,3"),
+           on_first_nodes(fmt::format("range_id = {}", kRange)),
+           on_first_nodes("end_key = ''"),  // which takes new tables
            soon(1, fmt::format("SELECT quorate.transfer_lease({}, 2)", kRange)), reads(1, 100),
            reads(2, 100), reads(3, 100)}};
 }

@@ -49,6 +49,7 @@ void Watch::look() {
   if (std::string wrong = elections_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = limits_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = membership_.look(); !wrong.empty()) report(std::move(wrong));
+  if (std::string wrong = placement_.look(); !wrong.empty()) report(std::move(wrong));
   if (std::string wrong = replication_.look(); !wrong.empty()) report(std::move(wrong));
 }
 

@@ -12,6 +12,7 @@
 //  - a command once: no two entries of a range carry one command;
 //  - one membership an index (membership.h);
 //  - what elections could do (elections.h);
+//  - no move costs a range a voter (placement.h);
 //  - no leader is stuck on a follower (replication.h);
 //  - after a disk fault, replicas agree on old versions (old_versions.h);
 //  - what nodes keep in memory (limits_watch.h).
@@ -24,6 +25,7 @@
 #include "sim/checkers/limits_watch.h"
 #include "sim/checkers/membership.h"
 #include "sim/checkers/old_versions.h"
+#include "sim/checkers/placement.h"
 #include "sim/checkers/replication.h"
 #include "sim/sim_cluster.h"
 
@@ -81,6 +83,7 @@ class Watch {
   Membership membership_;
   LimitsWatch limits_;
   Replication replication_{cluster_};
+  PlacementWatch placement_{cluster_};
   OldVersions old_versions_{cluster_};
   std::map<NodeId, ClockSeen> clocks_;
   std::map<RangeId, RangeSeen> ranges_;

@@ -32,6 +32,8 @@ class NodeInterface {
   // --- storage ---
   // An estimate, for the planner.
   virtual double table_rows(const TableDescriptor&) { return 1000; }
+  // Whether the last one counted all of the table's ranges. It knows only those on this node.
+  virtual bool counted_whole(const TableDescriptor&) { return true; }
   // An estimate of what this node stores. None: it can't tell.
   virtual std::optional<int64_t> index_bytes(const TableDescriptor&, const IndexDescriptor&) {
     return std::nullopt;

@@ -99,7 +99,13 @@ PlanContext Preparer::plan_context(TableUses used) {
   c.catalog = s_.transaction.catalog;
   NodeContext* node = &s_.node;
   c.codec = [node](const TablePtr& t) { return node->codecs.codec(t); };
-  c.rows = [node](const TableDescriptor& t) { return node->server->table_rows(t); };
+  c.rows = [this](const TableDescriptor& t) {
+    const double here = s_.node.server->table_rows(t);
+    // The planner adds up the statistics of partitions itself.
+    if (t.partition_key || s_.node.server->counted_whole(t)) return here;
+    const StatisticsPtr known = s_.table_statistics(t);
+    return known != nullptr ? std::max(here, known->rows) : here;
+  };
   c.foreign_keys = s_.settings.typed().foreign_keys;
   c.hash_joins = s_.settings.find("enable_hashjoin") != "off";
   c.merge_joins = s_.settings.find("enable_mergejoin") != "off";

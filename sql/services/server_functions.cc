@@ -53,6 +53,25 @@ Result<Datum> transfer_lease(SessionServices& services, Args args) {
       move_lease(&services.session, static_cast<uint64_t>(range), static_cast<uint64_t>(to)));
 }
 
+Task<Result<Datum>> await_replica_move(SessionContext* session, uint64_t range, uint64_t from,
+                                       uint64_t to) {
+  ClusterInfo* cluster = session->node.server->cluster();
+  CO_RETURN_IF_ERROR(co_await cluster->move_replica(range, from, to, session->cancel));
+  co_return Datum::of_bool(true);
+}
+
+Result<Datum> move_replica(SessionServices& services, Args args) {
+  if (!services.session.rights().superuser())
+    return denied("permission denied for function move_replica");
+  if (services.node.server->cluster() == nullptr)
+    return unimplemented("quorate.move_replica() on this server");
+  if (std::ranges::any_of(args, [](const Datum& id) { return id.as_int() <= 0; }))
+    return invalid_argument("range and node IDs must be positive");
+  const auto id = [&](size_t i) { return static_cast<uint64_t>(args[i].as_int()); };
+  return services.session.await({"move_replica"},
+                                await_replica_move(&services.session, id(0), id(1), id(2)));
+}
+
 Result<Datum> reload_conf(SessionServices& services, Args) {
   if (!services.session.rights().superuser())
     return denied("permission denied for function pg_reload_conf");
@@ -86,6 +105,8 @@ constexpr FunctionInfo kServerFunctions[] = {
     waiting_function<pg_sleep_for>(3935, "pg_sleep_for", oid::kVoid, {oid::kInterval}),
     waiting_function<transfer_lease>(13950, "quorate.transfer_lease", oid::kBool,
                                      {oid::kInt8, oid::kInt8}),
+    waiting_function<move_replica>(13905, "quorate.move_replica", oid::kBool,
+                                   {oid::kInt8, oid::kInt8, oid::kInt8}),
     session_function<reload_conf>(2621, "pg_reload_conf", oid::kBool, {}),
     session_function<client_address>(2196, "inet_client_addr", oid::kInet, {},
                                      {.volatility = Volatility::kStable, .strict = false}),

@@ -34,6 +34,24 @@ struct NodeRow {
   int64_t started_at = 0;  // microseconds since 2000-01-01 UTC
   uint64_t ranges = 0, leases = 0;
   std::string disk_space;  // "ok", "low" or "full"
+  std::string locality;
+  bool leaving = false, allocator = false;
+  std::optional<double> busy;  // the share of its capacity that the store's thread uses
+};
+
+struct MoveRow {
+  uint64_t range_id = 0;
+  std::string kind;
+  uint64_t from_node = 0, to_node = 0;  // 0: none
+  std::string state;
+  uint64_t size_bytes = 0, copied_bytes = 0;
+  std::string reason, detail;
+  int64_t started_at = 0, finished_at = 0;  // microseconds since 2000-01-01 UTC; 0: not yet
+  template <class A>
+  void serialize(A& a) {
+    a(range_id, kind, from_node, to_node, state, size_bytes, copied_bytes, reason, detail,
+      started_at, finished_at);
+  }
 };
 
 struct EventRow {
@@ -136,6 +154,7 @@ class ClusterInfo {
   virtual Rows<NodeRow> nodes(Token) = 0;
   // Of all nodes that answer, oldest first.
   virtual Rows<EventRow> events(Token) = 0;
+  virtual Rows<MoveRow> moves(Token) = 0;
   // Every node whose promise a new cluster version needs.
   virtual Rows<VersionRow> versions(Token) = 0;
   // Of all nodes that answer, by range and key; who holds before who waits.
@@ -145,6 +164,8 @@ class ClusterInfo {
   // quorate.transfer_lease(): returns when the lease has moved, or 55000 with the reason.
   // After a cancel it may still move.
   virtual runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node, Token) = 0;
+  // quorate.move_replica(): the same for a replica.
+  virtual runtime::Task<Status> move_replica(uint64_t range, uint64_t from, uint64_t to, Token) = 0;
 };
 
 }  // namespace quorate::sql

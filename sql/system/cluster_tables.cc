@@ -28,7 +28,20 @@ runtime::Task<Status> fill_nodes(SystemTableContext context, Rows* out) {
     out->add({num(static_cast<int64_t>(n.id)), text(n.address), text(n.sql_address),
               text(n.version), flag(n.alive), flag(n.draining), time_or_null(n.started_at),
               num(static_cast<int64_t>(n.ranges)), num(static_cast<int64_t>(n.leases)),
-              text(n.disk_space)});
+              text(n.disk_space), text_or_null(n.locality), flag(n.leaving), flag(n.allocator),
+              n.busy ? Datum::of_double(*n.busy) : null()});
+  co_return Status();
+}
+
+runtime::Task<Status> fill_moves(SystemTableContext context, Rows* out) {
+  auto moves = co_await context.cluster->moves(context.cancel);
+  if (!moves.ok()) co_return moves.status();
+  const auto node = [](uint64_t id) { return id == 0 ? null() : num(static_cast<int64_t>(id)); };
+  for (const MoveRow& m : *moves)
+    out->add({num(static_cast<int64_t>(m.range_id)), text(m.kind), node(m.from_node),
+              node(m.to_node), text(m.state), num(static_cast<int64_t>(m.size_bytes)),
+              num(static_cast<int64_t>(m.copied_bytes)), text_or_null(m.reason),
+              text_or_null(m.detail), time_or_null(m.started_at), time_or_null(m.finished_at)});
   co_return Status();
 }
 
@@ -84,8 +97,14 @@ constexpr SystemRelation kClusterTables[] = {
      nullptr, fill_ranges},
     {kQuorateSchema, 13901, "nodes", 'v',
      "node_id int8, address text, sql_address text, version text, is_live bool, "
-     "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text",
+     "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text, "
+     "locality text, is_leaving bool, is_allocator bool, busy float8",
      nullptr, fill_nodes},
+    {kQuorateSchema, 13904, "moves", 'v',
+     "range_id int8, kind text, from_node int8, to_node int8, state text, size_bytes int8, "
+     "copied_bytes int8, reason text, detail text, started_at timestamptz, "
+     "finished_at timestamptz",
+     nullptr, fill_moves},
     {kQuorateSchema, 13950, "events", 'v',
      "time timestamptz, node_id int8, range_id int8, kind text, detail text", nullptr, fill_events},
     {kQuorateSchema, 13910, "versions", 'v',

@@ -84,7 +84,7 @@ size_t place_in_range(const std::string& path) {
   static const Strings order = {
       "range/", "range/placement/", "range/concurrency/", "range/wire/", "range/eval/",
       "range/tracing/", "range/serve/", "range/cluster/", "range/store/", "range/route/",
-      "range/upkeep/",
+      "range/allocator/", "range/upkeep/",
       // These need the store or the router, unlike the rest of their folders.
       "range/cluster/cluster_version.", "range/cluster/membership.", "range/tracing/log_summary.",
       "range/wire/messages.cc"};

@@ -1,0 +1,106 @@
+// The commands of operators that the allocator carries out.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "node/admin.h"
+#include "range/allocator/calls.h"
+
+namespace quorate::node {
+namespace {
+
+using range::AllocatorAnswer;
+using range::AllocatorCommand;
+using range::AllocatorRequest;
+
+// "node 4", "nodes 4, 5"
+std::string named_nodes(const std::vector<NodeId>& nodes) {
+  std::vector<uint64_t> ids;
+  for (const NodeId node : nodes) ids.push_back(node.value);
+  return fmt::format("node{} {}", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "));
+}
+
+runtime::Task<Result<AllocatorAnswer>> command_allocator(KvNode& node, AllocatorCommand command,
+                                                         std::vector<NodeId> nodes) {
+  return range::ask_allocator(&node.store(), AllocatorRequest{command, std::move(nodes)});
+}
+
+}  // namespace
+
+// The client asks again while there is no allocator.
+runtime::Task<Result<AdminReply>> Admin::place(AdminRequest request) {
+  const auto begin = [&] {
+    switch (request.command) {
+      case AdminCommand::kWaitBalanced:
+        return wait_balanced();
+      case AdminCommand::kDecommissionNodes:
+        return begin_decommission(request.nodes);
+      case AdminCommand::kAwaitDecommission:
+        return await_decommission(request.nodes);
+      case AdminCommand::kRecommission:
+        return recommission(request.nodes);
+      default:
+        return balance(request.command);
+    }
+  };
+  runtime::Task<Result<AdminReply>> work = begin();
+  Result<AdminReply> reply = co_await work;
+  if (reply.status().code() != StatusCode::kUnavailable) co_return reply;
+  co_return AdminReply{reply.status().message(), true};
+}
+
+runtime::Task<Result<AdminReply>> Admin::wait_balanced() {
+  std::vector<NodeId> live;
+  for (const auto& [id, info] : node_.cluster().nodes())
+    if (node_.cluster().alive(id)) live.push_back(id);
+  CO_ASSIGN_OR_RETURN(const AllocatorAnswer answer,
+                      co_await command_allocator(node_, AllocatorCommand::kLook, live));
+  if (!answer.pending.empty()) co_return AdminReply{answer.pending, true};
+  CO_ASSIGN_OR_RETURN(AdminReply reply, co_await wait());
+  if (!reply.pending) reply.text += answer.paused ? "; balance is paused" : ", and balanced";
+  co_return reply;
+}
+
+runtime::Task<Result<AdminReply>> Admin::balance(AdminCommand command) {
+  const AllocatorCommand asked = command == AdminCommand::kPause    ? AllocatorCommand::kPause
+                                 : command == AdminCommand::kResume ? AllocatorCommand::kResume
+                                                                    : AllocatorCommand::kLook;
+  const std::vector<NodeId> none;
+  CO_ASSIGN_OR_RETURN(const AllocatorAnswer answer, co_await command_allocator(node_, asked, none));
+  std::string text = answer.paused ? "balance is paused" : "balance is on";
+  if (asked == AllocatorCommand::kLook)
+    text += ": " + (answer.pending.empty() ? "nothing to do" : answer.pending);
+  co_return AdminReply{std::move(text)};
+}
+
+runtime::Task<Result<AdminReply>> Admin::begin_decommission(std::vector<NodeId> nodes) {
+  CO_ASSIGN_OR_RETURN(const AllocatorAnswer answer,
+                      co_await command_allocator(node_, AllocatorCommand::kDecommission, nodes));
+  AdminReply reply{"the decommission has begun", true};
+  const range::Cluster& cluster = node_.cluster();
+  for (const auto& [id, info] : cluster.nodes()) {
+    const bool stays = cluster.alive(id) && cluster.reachable(id) && !info.leaving &&
+                       std::ranges::count(answer.leaving, id) == 0;
+    if (stays && (reply.await_at.empty() || id == node_.id())) reply.await_at = info.address;
+  }
+  co_return reply;
+}
+
+runtime::Task<Result<AdminReply>> Admin::await_decommission(std::vector<NodeId> nodes) {
+  CO_ASSIGN_OR_RETURN(const AllocatorAnswer answer,
+                      co_await command_allocator(node_, AllocatorCommand::kAwait, nodes));
+  if (!answer.pending.empty()) co_return AdminReply{answer.pending, true};
+  // So that this node lists them no more.
+  for (const NodeId id : nodes) {
+    if (!node_.cluster().version().removed(id)) co_return AdminReply{"the nodes have left", true};
+  }
+  co_return AdminReply{named_nodes(nodes) + " decommissioned"};
+}
+
+runtime::Task<Result<AdminReply>> Admin::recommission(std::vector<NodeId> nodes) {
+  const Result<AllocatorAnswer> answer =
+      co_await command_allocator(node_, AllocatorCommand::kRecommission, nodes);
+  CO_RETURN_IF_ERROR(answer.status());
+  co_return AdminReply{named_nodes(nodes) + " recommissioned"};
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,45 @@
+#include "range/allocator/calls.h"
+
+#include "range/wire/rpc_methods.h"
+
+namespace quorate::range {
+namespace {
+constexpr auto kAllocatorPatience = std::chrono::seconds(5);
+}
+
+const NodeInfo* find_allocator(const Cluster& cluster) {
+  const NodeInfo* best = nullptr;
+  for (const auto& entry : cluster.nodes()) {
+    const NodeInfo* node = cluster.newest(entry.first);
+    if (node->allocator > (best != nullptr ? best->allocator : Term()) && cluster.alive(node->id))
+      best = node;
+  }
+  return best;
+}
+
+runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
+                                       Bytes request, runtime::Duration patience) {
+  if (node == store->cluster().self()) return store->rpc().call_own(method, std::move(request));
+  return store->rpc().call(store->cluster().peer(node), method, std::move(request),
+                           store->env().executor->now() + patience);
+}
+
+runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request) {
+  if (!store->cluster().version().gate().active(Version::kThirdRelease)) {
+    co_return failed_precondition("this needs cluster version 4")
+        .with_hint("Finalize the upgrade: `quorate cluster version --finalize`.");
+  }
+  const NodeInfo* allocator = find_allocator(store->cluster());
+  if (allocator == nullptr) co_return unavailable("no node runs the allocator");
+  runtime::Task<Result<Bytes>> call = call_node(store, allocator->id, Method::kAllocator,
+                                                proto::encode(request), kAllocatorPatience);
+  const Result<Bytes> encoded = co_await call;
+  if (encoded.status().code() == StatusCode::kDeadlineExceeded)
+    co_return unavailable("the allocator does not answer");
+  CO_RETURN_IF_ERROR(encoded.status());
+  AllocatorAnswer answer;
+  CO_RETURN_IF_ERROR(proto::decode(*encoded, answer));
+  co_return std::move(answer);
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,19 @@
+// How a node reaches the allocator, and the allocator a node.
+#pragma once
+
+#include "range/store/store.h"
+#include "range/wire/placement_messages.h"
+
+namespace quorate::range {
+
+// By gossip: the live node that runs it in the latest term. Null: none is known.
+const NodeInfo* find_allocator(const Cluster& cluster);
+
+// To this node itself without a message.
+runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
+                                       Bytes request, runtime::Duration patience);
+
+// kUnavailable while there is none, or it is changing: every request may be made again.
+runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request);
+
+}  // namespace quorate::range

@@ -1,0 +1,15 @@
+// Where a node stands: tiers, the widest first, as in "region=eu,zone=eu-1,host=a".
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+
+namespace quorate::range {
+
+Status check_locality(std::string_view text);
+std::vector<std::string> tiers_of(std::string_view locality);
+
+}  // namespace quorate::range

@@ -1,0 +1,28 @@
+// How a node takes part in placement. The simulator draws other values.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "range/placement/plan.h"
+#include "runtime/executor.h"
+
+namespace quorate::range {
+
+struct PlacementOptions {
+  std::string locality;  // tiers, the widest first: "region=eu,zone=eu-1"
+  double cores = 1;      // that the store's thread may use
+  // Of the calling thread. Empty: the node is as busy as its requests say.
+  std::function<runtime::Duration()> processor_time;
+  // Too high on purpose: loads are scaled down to the measured time (docs/decisions/0038).
+  runtime::Duration request_cost = std::chrono::microseconds(50);
+
+  runtime::Duration round = std::chrono::seconds(2);  // between reports, and between plans
+  runtime::Duration rest = placement::kRangeRest;
+  runtime::Duration hold = std::chrono::minutes(10);  // of a range that an operator has placed
+  runtime::Duration restart_grace = std::chrono::minutes(1);
+  // Without an answer from an allocator for this long, leaseholders decide for themselves.
+  runtime::Duration patience = std::chrono::seconds(30);
+};
+
+}  // namespace quorate::range

@@ -1,0 +1,234 @@
+#include "range/allocator/range_table.h"
+
+#include <algorithm>
+
+#include "base/mark.h"
+#include "range/keys.h"
+
+namespace quorate::range {
+namespace {
+
+using Kind = placement::Order::Kind;
+
+constexpr double kSettleSeconds = 4, kRecentSeconds = 10, kSteadySeconds = 60;
+// Of the cost of a request. The leaseholder pays as much again.
+constexpr double kEntryCost = 0.6;
+// In rounds.
+constexpr int kPassedOverFor = 5, kResultAwaitedFor = 5, kLeftWholeFor = 30;
+
+double seconds_of(runtime::Duration d) { return std::chrono::duration<double>(d).count(); }
+
+const ReplicaReport* learner_of(const RangeReport& report) {
+  const auto found = std::ranges::find(report.replicas, true, &ReplicaReport::learner);
+  return found != report.replicas.end() ? &*found : nullptr;
+}
+
+placement::ReplicaState state_of(const ReplicaReport& replica) {
+  using Role = placement::ReplicaState::Role;
+  const Role role = !replica.learner    ? Role::kVoter
+                    : replica.caught_up ? Role::kLearnerCaughtUp
+                                        : Role::kLearner;
+  return {replica.node, role, replica.failed};
+}
+
+}  // namespace
+
+void LoadAverage::add(double sample, runtime::Duration elapsed) {
+  const double seconds = seconds_of(elapsed), seen = seconds_ - kSettleSeconds;
+  seconds_ += seconds;
+  const auto follow = [&](double& value, double memory) {
+    value += (sample - value) * (seen <= 0 ? 1 : seconds / (std::min(seen, memory) + seconds));
+  };
+  follow(load_.recent, kRecentSeconds);
+  follow(load_.steady, kSteadySeconds);
+}
+
+bool LoadAverage::has_settled() const { return seconds_ > kSettleSeconds; }
+
+bool RangeTable::take(NodeReport report, Instant now) {
+  Sender& sender = senders_[report.node];
+  if (std::pair(report.incarnation, report.sequence) <=
+      std::pair(sender.incarnation, sender.sequence)) {
+    MARK("range: a report comes late");
+    return false;
+  }
+  bool changed = false;
+  if (sender.incarnation != report.incarnation) {
+    for (const auto& [range, entry] : ranges_)
+      if (entry.leaseholder == report.node) report.released.push_back(range);
+    sender.complete_at.reset();
+  }
+  sender.incarnation = report.incarnation;
+  sender.sequence = report.sequence;
+  if (report.complete) changed = !std::exchange(sender.complete_at, now);
+  for (RangeId range : report.released) {
+    const auto found = ranges_.find(range);
+    if (found != ranges_.end() && found->second.leaseholder == report.node)
+      found->second.leaseholder = NodeId();
+  }
+  for (RangeReport& range : report.ranges) changed |= take(std::move(range), report.node, now);
+  return changed;
+}
+
+bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
+  Entry& entry = ranges_[report.range];
+  const RangeReport& known = entry.report;
+  if (std::pair(report.term, report.generation) < std::pair(known.term, known.generation))
+    return false;
+  const bool changed = entry.leaseholder != from || known.generation != report.generation ||
+                       known.replicas != report.replicas || known.outgoing != report.outgoing;
+  // The averages are those of both halves.
+  if (known.span != report.span) entry.lease_load = entry.replica_load = LoadAverage();
+  if (const ReplicaReport* learner = learner_of(report); learner != nullptr && changed) {
+    if (learner->failed) pass_over(entry, learner->node, now);
+    // Whoever added it may be about to finish the move.
+    if (entry.running == nullptr && learner_of(known) == nullptr)
+      entry.waits_until = now + options_.round;
+  }
+  entry.leaseholder = from;
+  entry.report = std::move(report);
+  return changed;
+}
+
+bool RangeTable::has_reported(NodeId node, Instant since) const {
+  const auto found = senders_.find(node);
+  return found != senders_.end() && found->second.complete_at >= since;
+}
+
+double RangeTable::replica_cost(const RangeReport& report) const {
+  return kEntryCost * static_cast<double>(report.entries) * seconds_of(options_.request_cost);
+}
+
+double RangeTable::lease_cost(const RangeReport& report) const {
+  return static_cast<double>(report.work) * seconds_of(options_.request_cost) +
+         replica_cost(report);
+}
+
+std::map<NodeId, double> RangeTable::counted_loads() const {
+  std::map<NodeId, double> loads;
+  for (const auto& [range, entry] : ranges_) {
+    if (!entry.leaseholder || entry.report.work + entry.report.entries == 0) continue;
+    loads[entry.leaseholder] += lease_cost(entry.report);
+    for (const ReplicaReport& r : entry.report.replicas)
+      if (!r.learner) loads[r.node] += replica_cost(entry.report);
+  }
+  return loads;
+}
+
+void RangeTable::average_loads(double scale, runtime::Duration elapsed) {
+  for (auto& [range, entry] : ranges_) {
+    if (!entry.leaseholder) continue;
+    entry.lease_load.add(scale * lease_cost(entry.report), elapsed);
+    entry.replica_load.add(scale * replica_cost(entry.report), elapsed);
+  }
+}
+
+NodeId RangeTable::begin_order(const Order& order, Instant now) {
+  Entry& entry = ranges_.at(order.range);
+  const bool has_order =
+      entry.running != nullptr && entry.running->order.generation == order.generation;
+  if (has_order || !entry.leaseholder || entry.report.generation != order.generation)
+    return NodeId();
+  entry.running = std::make_unique<Running>(Running{order, entry.report.term});
+  // A range that only got a missing voter has not moved.
+  if (order.from) entry.rests_until = now + options_.rest;
+  return entry.leaseholder;
+}
+
+void RangeTable::end_order(const Order& order, const Status& outcome, Instant now) {
+  Entry& entry = ranges_.at(order.range);
+  if (entry.running == nullptr || entry.running->order != order) return;
+  if (outcome.ok()) {
+    entry.running->expires = now + kResultAwaitedFor * options_.round;
+    return;
+  }
+  MARK("range: an order fails");
+  entry.waits_until = now + retry_pause(options_);
+  if (order.kind == Kind::kPromote) {
+    // The learner stays, and so does what it is meant for.
+    entry.running->order.kind = Kind::kAddLearner;
+    --entry.running->order.generation;
+    return;
+  }
+  entry.running.reset();
+  if (order.kind == Kind::kSplit) entry.whole_until = now + kLeftWholeFor * options_.round;
+  if (order.kind == Kind::kTransferLease) pass_over(entry, order.to, now);
+}
+
+void RangeTable::pass_over(Entry& entry, NodeId target, Instant now) {
+  entry.failed_targets.emplace_back(target, now + kPassedOverFor * options_.round);
+}
+
+void RangeTable::hold(RangeId range, Instant now) {
+  if (const auto found = ranges_.find(range); found != ranges_.end())
+    found->second.held_until = now + options_.hold;
+}
+
+// The order that added a learner lasts as long as that, since it tells which voter is to leave.
+bool RangeTable::is_over(const Entry& entry, Instant now) {
+  const Order& order = entry.running->order;
+  const ReplicaReport* learner = learner_of(entry.report);
+  if (order.kind == Kind::kAddLearner && learner != nullptr && learner->node == order.to)
+    return false;
+  return now >= entry.running->expires || entry.report.generation > order.generation ||
+         entry.report.term > entry.running->term;
+}
+
+void RangeTable::fill(placement::ClusterState& state, Instant now) {
+  state.ranges.reserve(ranges_.size());
+  for (auto& [id, entry] : ranges_) {
+    if (entry.running != nullptr && is_over(entry, now)) entry.running.reset();
+    if (entry.running != nullptr) state.running.push_back(entry.running->order);
+    std::erase_if(entry.failed_targets, [now](const auto& t) { return t.second <= now; });
+    const RangeReport& report = entry.report;
+    placement::RangeState& range = state.ranges.emplace_back();
+    range.id = id;
+    range.generation = report.generation;
+    range.system = report.span.start < keys::table_prefix(keys::kFirstUserTable);
+    for (const ReplicaReport& replica : report.replicas)
+      range.replicas.push_back(state_of(replica));
+    range.leaseholder = entry.leaseholder;
+    range.changing = !report.outgoing.empty() || now < entry.waits_until;
+    range.held = now < entry.held_until;
+    range.bytes = report.bytes;
+    range.may_split = entry.lease_load.has_settled() && now >= entry.whole_until;
+    range.lease_load = entry.lease_load.load();
+    range.replica_load = entry.replica_load.load();
+    if (report.requests > 0) {
+      range.gateway = report.gateway;
+      range.gateway_share =
+          static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);
+    }
+    if (now < entry.rests_until || !entry.lease_load.has_settled()) range.since_move = {};
+    for (const auto& [node, until] : entry.failed_targets) range.failed_targets.push_back(node);
+  }
+}
+
+size_t RangeTable::ranges_on(NodeId node) const {
+  return std::ranges::count_if(ranges_, [node](const auto& item) {
+    const Entry& entry = item.second;
+    return std::ranges::count(entry.report.replicas, node, &ReplicaReport::node) > 0 ||
+           std::ranges::count(entry.report.outgoing, node) > 0 ||
+           (entry.running != nullptr && entry.running->order.to == node);
+  });
+}
+
+std::optional<std::set<NodeId>> RangeTable::leaseholders() const {
+  std::set<NodeId> nodes;
+  std::vector<const KeySpan*> spans;
+  for (const auto& [range, entry] : ranges_) {
+    if (!entry.leaseholder) return std::nullopt;
+    nodes.insert(entry.leaseholder);
+    spans.push_back(&entry.report.span);
+  }
+  std::ranges::sort(spans, {}, [](const KeySpan* span) { return BytesView(span->start); });
+  BytesView next;
+  for (const KeySpan* span : spans) {
+    if (span->start != next) return std::nullopt;
+    next = span->end;
+  }
+  if (spans.empty() || !next.empty()) return std::nullopt;
+  return nodes;
+}
+
+}  // namespace quorate::range

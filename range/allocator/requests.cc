@@ -1,0 +1,166 @@
+// What operators ask of the allocator.
+#include <fmt/format.h>
+
+#include "range/allocator/tenure.h"
+
+namespace quorate::range {
+namespace {
+
+// Of a state in which plan() has nothing to begin.
+std::string first_unfinished(const placement::ClusterState& state) {
+  for (const placement::NodeState& node : state.nodes) {
+    if (node.status == placement::NodeStatus::kDown)
+      return fmt::format("node {} is down", node.id.value);
+    if (node.leaving) return fmt::format("node {} is being decommissioned", node.id.value);
+  }
+  if (!state.running.empty()) return "replicas or leases are moving";
+  const auto is_learner = [](const placement::ReplicaState& replica) {
+    return replica.role != placement::ReplicaState::Role::kVoter;
+  };
+  for (const placement::RangeState& range : state.ranges) {
+    if (range.changing || std::ranges::any_of(range.replicas, is_learner))
+      return "replicas or leases are moving";
+  }
+  return {};
+}
+
+// As it will be when all waits are over.
+void end_rests(placement::ClusterState& state) {
+  for (placement::NodeState& node : state.nodes) node.status = placement::NodeStatus::kLive;
+  for (placement::RangeState& range : state.ranges) {
+    range.since_move = placement::kRangeRest;
+    range.failed_targets.clear();
+  }
+}
+
+}  // namespace
+
+runtime::Task<Result<Bytes>> Allocator::on_request(Bytes encoded) {
+  AllocatorRequest request;
+  CO_RETURN_IF_ERROR(proto::decode(encoded, request));
+  follow_lease();
+  const TenurePtr tenure = tenure_;
+  if (tenure == nullptr || !tenure->intent_read) co_return unavailable("the allocator is moving");
+  AllocatorAnswer answer;
+  if (request.command == AllocatorCommand::kLook) {
+    answer.pending = co_await find_pending(tenure, request.nodes);
+  } else if (request.command == AllocatorCommand::kAwait) {
+    CO_ASSIGN_OR_RETURN(answer.pending, find_undecommissioned(*tenure, request.nodes));
+  } else if (request.command == AllocatorCommand::kHold) {
+    tenure->ranges.hold(request.range, executor_.now());
+  } else if (request.command == AllocatorCommand::kMove) {
+    CO_RETURN_IF_ERROR(start_move(tenure, request));
+  } else {
+    CO_RETURN_IF_ERROR(co_await change_intent(tenure, request));
+  }
+  answer.paused = tenure->intent.paused;
+  answer.leaving = tenure->intent.leaving;
+  std::erase_if(answer.leaving, [this](NodeId n) { return cluster_.version().removed(n); });
+  co_return proto::encode(answer);
+}
+
+runtime::Task<std::string> Allocator::find_pending(TenurePtr tenure, std::vector<NodeId> live) {
+  const auto state = std::make_shared<placement::ClusterState>(state_of(*tenure));
+  if (std::string open = first_unfinished(*state); !open.empty()) co_return open;
+  for (const placement::NodeState& node : state->nodes) live.push_back(node.id);
+  for (const NodeId node : live) {
+    const NodeInfo* info = cluster_.newest(node);
+    if (info == nullptr || info->capacity == 0 || !tenure->ranges.has_reported(node))
+      co_return fmt::format("node {} has not reported yet", node.value);
+  }
+  if (!tenure->ranges.leaseholders()) co_return "a range has no leaseholder";
+  end_rests(*state);
+  const std::vector<placement::Order> orders = co_await run_plan(state);
+  co_return orders.empty() ? "" : "more moves will follow";
+}
+
+Result<std::string> Allocator::find_undecommissioned(const Tenure& tenure,
+                                                     const std::vector<NodeId>& nodes) const {
+  size_t replicas = 0;
+  NodeId member;
+  for (const NodeId node : nodes) {
+    if (cluster_.version().removed(node)) continue;
+    if (!tenure.intent.leaves(node))
+      return failed_precondition(fmt::format("node {} was recommissioned", node.value));
+    member = node;
+    replicas += tenure.ranges.ranges_on(node);
+  }
+  if (!member) return std::string();
+  if (!tenure.ranges.leaseholders()) return std::string("a range has no leaseholder");
+  if (replicas > 0) return fmt::format("replicas left to move: {}", replicas);
+  return fmt::format("node {} is about to leave", member.value);
+}
+
+Status Allocator::start_move(const TenurePtr& tenure, const AllocatorRequest& request) {
+  if (request.nodes.size() != 2) return invalid_argument("a move names two nodes");
+  ASSIGN_OR_RETURN(
+      placement::Order order,
+      placement::plan_move(state_of(*tenure), request.range, request.nodes[0], request.nodes[1]));
+  tenure->ranges.hold(request.range, executor_.now());
+  give(tenure, std::move(order));
+  return Status();
+}
+
+runtime::Task<Status> Allocator::change_intent(TenurePtr tenure, AllocatorRequest request) {
+  CO_ASSIGN_OR_RETURN(PlacementIntent intent, co_await read_intent(&system_));
+  std::set<NodeId> leaving(intent.leaving.begin(), intent.leaving.end());
+  if (request.command == AllocatorCommand::kDecommission) {
+    CO_RETURN_IF_ERROR(check_decommission(intent, *tenure, request.nodes));
+    leaving.insert(request.nodes.begin(), request.nodes.end());
+  } else if (request.command == AllocatorCommand::kRecommission) {
+    CO_RETURN_IF_ERROR(check_recommission(*tenure, request.nodes));
+    for (const NodeId node : request.nodes) leaving.erase(node);
+  } else {
+    intent.paused = request.command == AllocatorCommand::kPause;
+  }
+  std::erase_if(leaving, [this](NodeId node) { return cluster_.version().removed(node); });
+  intent.leaving.assign(leaving.begin(), leaving.end());
+  const Status written = co_await write_intent(&system_, intent);
+  CO_ASSIGN_OR_RETURN(intent, co_await read_intent(&system_));
+  tenure->learn(std::move(intent), executor_.now());
+  const auto stays = [&](NodeId node) { return !tenure->intent.leaves(node); };
+  std::erase_if(tenure->emptied, stays);
+  std::erase_if(tenure->unnamed, [&](const auto& entry) { return stays(entry.first); });
+  plan_soon(*tenure);
+  co_return written.ok() ? written : unavailable(written.message());
+}
+
+Status Allocator::check_decommission(const PlacementIntent& intent, const Tenure& tenure,
+                                     const std::vector<NodeId>& nodes) const {
+  const std::vector<Identity::Home>& homes = cluster_.identity().homes;
+  for (const NodeId node : nodes) {
+    if (cluster_.find(node) == nullptr && !cluster_.version().removed(node) &&
+        std::ranges::count(homes, node, &Identity::Home::node) == 0 &&
+        tenure.ranges.ranges_on(node) == 0)
+      return not_found(fmt::format("node {} does not exist", node.value));
+  }
+  size_t staying = 0;
+  for (const auto& [id, node] : cluster_.nodes()) {
+    staying += tenure.nodes.status(id) <= placement::NodeStatus::kReturned && !node.leaving &&
+               !intent.leaves(id) && std::ranges::count(nodes, id) == 0;
+  }
+  if (staying >= options_.replicas) return Status();
+  return failed_precondition(
+             fmt::format("each range needs {} replicas, but only {} live nodes would remain",
+                         options_.replicas, staying))
+      .with_hint("Add a node first.");
+}
+
+// A node without replicas may have been told to leave, also by an earlier allocator.
+Status Allocator::check_recommission(const Tenure& tenure, const std::vector<NodeId>& nodes) const {
+  for (const NodeId node : nodes) {
+    if (cluster_.version().removed(node))
+      return failed_precondition(fmt::format("node {} was removed", node.value));
+    if (!tenure.intent.leaves(node)) {
+      if (cluster_.find(node) != nullptr) continue;
+      return not_found(fmt::format("node {} does not exist", node.value));
+    }
+    if (tenure.ranges.ranges_on(node) > 0) continue;
+    if (!tenure.ranges.leaseholders()) return unavailable("a range has no leaseholder");
+    return failed_precondition(fmt::format("node {} is empty and about to leave", node.value))
+        .with_hint("To add the machine again, start it with an empty data directory.");
+  }
+  return Status();
+}
+
+}  // namespace quorate::range

@@ -1,0 +1,28 @@
+// What the files of range::Allocator share.
+#pragma once
+
+#include "range/allocator/allocator.h"
+
+namespace quorate::range {
+
+struct Allocator::Tenure {
+  Term term;
+  RangeTable ranges;
+  NodeTable nodes;
+  PlacementIntent intent;
+  std::optional<runtime::Instant> intent_read;
+  runtime::Instant planned, averaged;
+  bool urgent = true;
+  // Since when no range has named a node that leaves.
+  std::map<NodeId, runtime::Instant> unnamed;
+  std::set<NodeId> emptied;
+  bool removing = false;
+
+  // A late read must not undo what a request has written.
+  void learn(PlacementIntent read, runtime::Instant now) {
+    if (read.written >= intent.written) intent = std::move(read);
+    intent_read = now;
+  }
+};
+
+}  // namespace quorate::range

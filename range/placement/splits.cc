@@ -1,0 +1,47 @@
+// A split makes some commits slower. So a range splits only where its node is busy, another has
+// time, and the range is too large a piece to even them out.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "range/placement/steps.h"
+
+namespace quorate::range::placement {
+namespace {
+
+constexpr double kSplitBusyLeast = 0.6;
+constexpr double kSplitLoadLeast = 0.1;  // of the node's capacity
+
+double lasting(Load load) { return std::min(load.recent, load.steady); }
+double lasting_busy(const Node& node) { return lasting(node.load) / node.cores; }
+double highest_busy(const Node& node) {
+  return std::max(node.load.recent, node.load.steady) / node.cores;
+}
+
+}  // namespace
+
+void split_hot_ranges(Layout& layout) {
+  const Node* idlest = nullptr;
+  for (const Node* n : layout.cluster().nodes) {
+    if (!n->open || n->status != NodeStatus::kLive) continue;
+    if (idlest == nullptr || highest_busy(*n) < highest_busy(*idlest)) idlest = n;
+  }
+  if (idlest == nullptr) return;
+  const double low = highest_busy(*idlest);
+  for (Range& range : layout.ranges()) {
+    const RangeState& state = *range.state;
+    if (!state.may_split || state.held || !range.can_change()) continue;
+    // Both halves would stay with their clients.
+    if (state.gateway_share > kGatewayMajority) continue;
+    const double high = lasting_busy(*range.lease);
+    const double load = lasting(state.lease_load) / range.lease->cores;
+    if (high < kSplitBusyLeast || high - low < kBusyGap * (high + low) / 2 ||
+        load < std::max(kSplitLoadLeast, (high - low) / 2))
+      continue;
+    layout.order(Order::Kind::kSplit, {.range = &range},
+                 fmt::format("n{} is {:.0f} % busy, n{} {:.0f} %", range.lease->id.value,
+                             100 * high, idlest->id.value, 100 * low));
+  }
+}
+
+}  // namespace quorate::range::placement

@@ -1,0 +1,100 @@
+// What leaseholders, the allocator and operators tell each other (range/placement.proto). All of it
+// needs cluster version 4.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/proto.h"
+#include "base/span.h"
+#include "range/placement/plan.h"
+
+namespace quorate::range {
+
+struct ReplicaReport {
+  NodeId node;
+  bool learner = false, caught_up = false;
+  bool failed = false;  // damaged, or a learner that gets nowhere
+  friend bool operator==(const ReplicaReport&, const ReplicaReport&) = default;
+  template <class A>
+  void serialize(A& a) {
+    a(node, learner, caught_up, failed);
+  }
+};
+
+struct RangeReport {
+  RangeId range;
+  KeySpan span;
+  Term term;
+  uint64_t generation = 0;
+  std::vector<ReplicaReport> replicas;
+  std::vector<NodeId> outgoing;  // the old voters, during a joint change
+  uint64_t bytes = 0;
+  // A second. `work` is the requests, and what long reads add to them.
+  uint64_t requests = 0, work = 0, entries = 0;
+  NodeId gateway;  // the node that sends most requests
+  uint64_t gateway_requests = 0;
+  friend bool operator==(const RangeReport&, const RangeReport&) = default;
+  template <class A>
+  void serialize(A& a) {
+    a(range, span, term, generation, replicas, outgoing, bytes, requests, work, entries, gateway,
+      gateway_requests);
+  }
+};
+
+// A new allocator is told of all ranges that the node leads, and then of those that have changed.
+struct NodeReport {
+  Term allocator;
+  NodeId node;
+  uint64_t incarnation = 0, sequence = 0;
+  std::vector<RangeReport> ranges;
+  std::vector<RangeId> released;  // it no longer leads these
+  bool complete = false;          // nothing is left for the next report
+  template <class A>
+  void serialize(A& a) {
+    a(allocator, node, incarnation, sequence, ranges, released, complete);
+  }
+};
+
+struct ReportAnswer {
+  bool leaving = false;
+  bool emptied = false;  // no range needs the leaving node any more
+  template <class A>
+  void serialize(A& a) {
+    a(leaving, emptied);
+  }
+};
+
+enum class AllocatorCommand : uint8_t {
+  kLook = 0,  // `nodes` are known to be live
+  kPause = 1,
+  kResume = 2,
+  kDecommission = 3,  // `nodes`
+  kRecommission = 4,
+  kHold = 5,   // `range`, whose lease an operator has placed
+  kMove = 6,   // the replica of `range` from the first of `nodes` to the second
+  kAwait = 7,  // the end of the decommission of `nodes`
+};
+constexpr AllocatorCommand last_value(AllocatorCommand) { return AllocatorCommand::kAwait; }
+
+struct AllocatorRequest {
+  AllocatorCommand command = AllocatorCommand::kLook;
+  std::vector<NodeId> nodes;
+  RangeId range;
+  template <class A>
+  void serialize(A& a) {
+    a(command, nodes, range);
+  }
+};
+
+struct AllocatorAnswer {
+  bool paused = false;
+  std::vector<NodeId> leaving;
+  std::string pending;  // for kLook and kAwait: what is left to do; empty: nothing
+  template <class A>
+  void serialize(A& a) {
+    a(paused, leaving, pending);
+  }
+};
+
+}  // namespace quorate::range

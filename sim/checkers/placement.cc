@@ -1,0 +1,129 @@
+#include "sim/checkers/placement.h"
+
+#include <fmt/format.h>
+
+#include "range/allocator/calls.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr auto kAllocatorAnswerLimit = std::chrono::seconds(10);
+
+size_t voters_of(const range::RangeDescriptor& descriptor) {
+  return std::ranges::count(descriptor.replicas, range::ReplicaRole::kVoter,
+                            &range::ReplicaDescriptor::role);
+}
+
+using KeptAnswer = std::optional<Result<range::AllocatorAnswer>>;
+
+runtime::Task<void> keep_answer(node::KvNode* node, range::AllocatorRequest request,
+                                std::shared_ptr<KeptAnswer> out) {
+  Result<range::AllocatorAnswer> answer = co_await range::ask_allocator(&node->store(), request);
+  out->emplace(std::move(answer));
+}
+
+}  // namespace
+
+std::string PlacementWatch::look() {
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    node::KvNode* node = cluster_.node(i);
+    if (node == nullptr) continue;
+    for (const auto& [range, replica] : node->store().replicas()) {
+      if (replica->leaseholder() == nullptr) continue;
+      if (std::string wrong = look_at(*replica, node->cluster()); !wrong.empty()) return wrong;
+    }
+  }
+  return {};
+}
+
+std::string PlacementWatch::look_at(const range::Replica& leader, const range::Cluster& seen_by) {
+  const range::RangeDescriptor& now = leader.descriptor();
+  range::RangeDescriptor& before = newest_[now.id];
+  if (now.generation < before.generation) return {};
+  for (const range::ReplicaDescriptor& r : now.replicas) {
+    if (r.role == range::ReplicaRole::kVoter && seen_by.version().removed(r.node) &&
+        leader.look_at_lease(Timestamp()).held)
+      return fmt::format("r{} has a voter on node {}, which has left", now.id.value, r.node.value);
+  }
+  if (now.generation == before.generation) return {};
+  const size_t wanted = std::min(voters_of(before), cluster_.options().node.upkeep.replicas);
+  if (now.generation == before.generation + 1 && voters_of(now) < wanted) {
+    for (const range::ReplicaDescriptor& r : before.replicas) {
+      if (now.find(r.store) == nullptr && runs(now.id, r))
+        return fmt::format("r{} has given up its sound voter on node {}, and has {} left",
+                           now.id.value, r.node.value, voters_of(now));
+    }
+  }
+  before = now;
+  return {};
+}
+
+bool PlacementWatch::runs(RangeId range, const range::ReplicaDescriptor& replica) {
+  for (size_t i = 0; i < cluster_.size(); ++i) {
+    node::KvNode* node = cluster_.node(i);
+    if (node == nullptr || node->id() != replica.node) continue;
+    const range::Replica* there = node->store().find(range);
+    return there != nullptr && there->started() && there->id() == replica.replica &&
+           std::ranges::none_of(node->store().engine().log().damaged(),
+                                [&](const auto& damaged) { return damaged.range == range; });
+  }
+  return false;
+}
+
+Result<range::AllocatorAnswer> ask_allocator(SimCluster& cluster, range::AllocatorRequest request) {
+  for (size_t i = 0; i < cluster.size(); ++i) {
+    if (cluster.node(i) == nullptr) continue;
+    const auto answer = std::make_shared<KeptAnswer>();
+    cluster.spawn(i, keep_answer(cluster.node(i), std::move(request), answer));
+    if (cluster.world().run_until([&] { return answer->has_value(); }, kAllocatorAnswerLimit))
+      return std::move(**answer);
+    break;
+  }
+  return unavailable("no node answers");
+}
+
+std::string unbalanced(SimCluster& cluster) {
+  range::AllocatorRequest look;
+  for (size_t i = 0; i < cluster.size(); ++i)
+    if (cluster.node(i) != nullptr) look.nodes.push_back(cluster.node(i)->id());
+  const Result<range::AllocatorAnswer> answer = ask_allocator(cluster, std::move(look));
+  return answer.ok() ? answer->pending : answer.status().message();
+}
+
+std::string still_leaving(SimCluster& cluster) {
+  const Result<range::AllocatorAnswer> answer = ask_allocator(cluster, {});
+  if (!answer.ok()) return answer.status().message();
+  if (!answer->leaving.empty()) return fmt::format("node {} stays", answer->leaving[0].value);
+  for (size_t i = 0; i < cluster.size(); ++i) {
+    if (cluster.node(i) == nullptr) return cluster.host(i) + " is not up";
+    for (size_t k = 0; k < cluster.size(); ++k) {
+      node::KvNode* other = cluster.node(k);
+      if (other != nullptr && other->cluster().version().removed(cluster.node(i)->id()))
+        return cluster.host(i) + " was removed and still runs";
+    }
+  }
+  return {};
+}
+
+std::string crowded_range(SimCluster& cluster) {
+  std::map<NodeId, std::string> zones;
+  std::set<std::string> all;
+  for (size_t i = 0; i < cluster.size(); ++i) {
+    if (node::KvNode* node = cluster.node(i))
+      all.insert(zones[node->id()] = node->options().upkeep.placement.locality);
+  }
+  for (size_t i = 0; i < cluster.size(); ++i) {
+    if (cluster.node(i) == nullptr) continue;
+    for (const auto& [range, replica] : cluster.node(i)->store().replicas()) {
+      if (replica->leaseholder() == nullptr) continue;
+      std::set<std::string> used;
+      for (const range::ReplicaDescriptor& r : replica->descriptor().replicas)
+        if (r.role == range::ReplicaRole::kVoter) used.insert(zones[r.node]);
+      if (used.size() < std::min(all.size(), voters_of(replica->descriptor())))
+        return fmt::format("r{} is in {} of {} zones", range.value, used.size(), all.size());
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::sim
