@@ -127,12 +127,19 @@ void Raft::on_snapshot(const Message& m) {
 }
 
 // Raft thesis 3.10. The hand-over itself allows this campaign, so a binding does not hold it back.
+// The leader knows that we hold its whole log. A membership change in it, which may be what makes
+// us a voter, is applied first: that is no different from a message that comes later.
 void Raft::on_timeout_now(const Message& m) {
-  if (role_ != Role::kFollower || !may_campaign()) {
-    MARK("raft: leadership is handed to who may not campaign");
-    return;
-  }
-  HandOver hand_over{m.from, m.term, m.context};
+  if (role_ != Role::kFollower) return;
+  if (!damaged_) commit_to(std::min(m.commit, log_.last_index()));
+  received_hand_over_ = HandOver{m.from, m.term, m.context};
+  MARK_IF(!may_campaign(), "raft: leadership is handed to who may not campaign");
+  take_hand_over();
+}
+
+void Raft::take_hand_over() {
+  if (!received_hand_over_ || role_ != Role::kFollower || !may_campaign()) return;
+  HandOver hand_over = std::move(*received_hand_over_);
   become_candidate(true);
   received_hand_over_ = std::move(hand_over);
 }

@@ -123,6 +123,7 @@ bool Raft::hand_over(Bytes blob) {
   Message m;
   m.type = MessageType::kTimeoutNow;
   m.to = transferee_;
+  m.commit = log_.committed();
   m.context = std::move(blob);
   send(std::move(m));
   if (config_.planted.serve_after_hand_over) {

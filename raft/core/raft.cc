@@ -310,6 +310,7 @@ void Raft::release_promises(WriteId persisted) {
 void Raft::on_applied(LogIndex index) {
   log_.on_applied(index);
   leave_joint_if_due();
+  take_hand_over();
 }
 
 void Raft::commit_to(LogIndex index) {

@@ -233,6 +233,7 @@ class Raft {
   void on_heartbeat(const Message& m);
   void on_snapshot(const Message& m);
   void on_timeout_now(const Message& m);
+  void take_hand_over();
   void on_vote_request(const Message& m);
   void tick_follower();
   // The own store had promised to support the leader, and does so no longer.
@@ -311,7 +312,7 @@ class Raft {
   uint32_t election_timeout_ = 0;
   uint32_t quick_campaigns_ = 0;  // further ones that need not wait: the leader is known to be gone
   std::map<ReplicaId, bool> votes_;
-  std::optional<HandOver> received_hand_over_;  // while campaigning under it
+  std::optional<HandOver> received_hand_over_;  // until the campaign under it ends
   std::optional<HandOver> won_hand_over_;       // to be told with the next Ready
 
   // leader

@@ -38,6 +38,16 @@ expect "$(sql 6 "SELECT quorate.move_replica($range, $(id_of 1), $(id_of 4))")" 
 expect "$(sql 5 "SELECT kind, to_node, reason FROM quorate.moves WHERE range_id = $range")" \
   "move replica|$(id_of 4)|quorate.move_replica()" "quorate.moves"
 
+# The leaseholder's replica moves, and takes the lease and the row locks along. Else COMMIT fails.
+from=$(id_of 4) to=$(id_of 1)
+sql 2 "SELECT quorate.transfer_lease($range, $from)" >/dev/null || fail transfer_lease
+for _ in 1 2 3 4; do
+  sql 2 "BEGIN ISOLATION LEVEL READ COMMITTED; UPDATE t SET v = v + 0 WHERE id = 150;
+    SELECT quorate.move_replica($range, $from, $to); UPDATE t SET v = v + 0 WHERE id = 151; COMMIT" >/dev/null || fail "a lock is lost"
+  expect "$(sql 2 "SELECT leaseholder FROM quorate.ranges WHERE range_id = $range")" "$to" "the leaseholder"
+  read -r from to <<<"$to $from"
+done
+
 cat >"$cluster_dir/update.sql" <<'SQL'
 \set id random(1, 2100)
 UPDATE t SET v = v + 1 WHERE id = :id;
