@@ -27,11 +27,13 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
   txn::ReadOptions options =
       row_lock_options(context, primary ? node.lock : range::LockMode::kNone, node.wait,
                        txn->isolation() == txn::Isolation::kReadCommitted ? 0 : node.free_slots);
+  const bool locks = options.lock != range::LockMode::kNone;
+  count_scanned(context, keys.size());
+  if (primary && !locks) options.lock = scan_lock_mode(context, node);
   options.columns = node.used;
   options.stored = primary ? node.codec->stored_columns() : 0;
   auto found = std::make_shared<range::RowSet>();
   if (!txn->try_get(keys, options, found.get())) {
-    const bool locks = options.lock != range::LockMode::kNone;
     if (locks && context.effects != nullptr && context.effects->has_notices_to_send())
       CO_RETURN_IF_ERROR(co_await context.effects->send_notices());
     Status read = co_await read_rows(txn, std::move(keys), options, found.get());
@@ -54,6 +56,7 @@ runtime::Task<Result<std::shared_ptr<range::RowSet>>> fetch_rows(const PlanNode&
     co_return rows;
   }
   options.stored = node.codec->stored_columns();
+  options.lock = scan_lock_mode(context, node);
   range::RowSet fetched;
   if (!txn->try_get(row_keys, options, &fetched)) {
     Status read = co_await read_rows(txn, std::move(row_keys), options, &fetched);

@@ -6,6 +6,7 @@
 #include "sql/exec/index_span.h"
 #include "sql/exec/operator.h"
 #include "sql/exec/pushdown.h"
+#include "sql/exec/row_locks.h"
 #include "sql/plan/pushdown.h"
 
 namespace quorate::sql {
@@ -103,29 +104,14 @@ class TableScan : public Operator {
     later_.pop_back();
   }
 
-  // See ScanLocks. A row that may be written is locked so at once, or two such scans would deadlock.
-  range::LockMode lock_mode() const {
-    const ScanLocks* locks = context_.scan_locks;
-    if (locks == nullptr || !locks->wanted ||
-        locks->rows_scanned > context_.rows_written + ScanLocks::kUnwrittenRowsMax)
-      return range::LockMode::kNone;
-    MARK("sql: a long statement locks rows as it scans them");
-    return node_.with_version || locks->for_update ? range::LockMode::kNoKeyExclusive
-                                                   : range::LockMode::kShared;
-  }
-
-  void count_scanned(uint64_t rows) {
-    if (context_.scan_locks != nullptr) context_.scan_locks->rows_scanned += rows;
-  }
-
   runtime::Task<Status> read_chunk() {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     scan_.rows_max = chunk_rows_;
-    scan_.lock = index_ == 0 ? lock_mode() : range::LockMode::kNone;
+    scan_.lock = index_ == 0 ? scan_lock_mode(context_, node_) : range::LockMode::kNone;
     index_chunk_ = std::make_shared<range::RowSet>();
     if (!context_.txn->try_scan(scan_, &scan_.span, index_chunk_.get()))
       CO_RETURN_IF_ERROR(co_await request_chunk());
-    count_scanned(index_chunk_->size());
+    count_scanned(context_, index_chunk_->size());
     if (scan_.span.empty())
       next_span();
     else
@@ -162,7 +148,7 @@ class TableScan : public Operator {
   }
 
   Status take_summary(const range::ScanSummary& summary) {
-    count_scanned(summary.rows());
+    count_scanned(context_, summary.rows());
     for (const range::PartialGroup& group : summary.groups)
       RETURN_IF_ERROR(deliver_partial(node_, group, sink_));
     if (!context_.instrument) return Status();
@@ -177,7 +163,7 @@ class TableScan : public Operator {
     CO_RETURN_IF_ERROR(context_.cancel.status());
     std::vector<Bytes> keys;
     CO_RETURN_IF_ERROR(co_await search_->next(chunk_rows_, &keys));
-    count_scanned(keys.size());
+    count_scanned(context_, keys.size());
     done_ = keys.size() < chunk_rows_;
     chunk_rows_ = std::min(chunk_rows_ * 4, kFirstChunk);
     position_ = 0;
@@ -192,7 +178,7 @@ class TableScan : public Operator {
     get.columns = node_.used;
     get.stored = node_.codec->stored_columns();
     get.wait = node_.wait;
-    get.lock = lock_mode();
+    get.lock = scan_lock_mode(context_, node_);
     return get;
   }
 

@@ -1,5 +1,6 @@
 #include "sql/exec/row_locks.h"
 
+#include "base/mark.h"
 #include "sql/exec/operator.h"
 
 namespace quorate::sql {
@@ -14,6 +15,17 @@ txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mo
     options.scope = txn::LockScope::kPresent;
   options.free_slots = free_slots;
   return options;
+}
+
+// A row that may be written is locked so at once, or two such scans would deadlock.
+range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node) {
+  const ScanLocks* locks = context.scan_locks;
+  if (locks == nullptr || !locks->wanted ||
+      locks->rows_scanned > context.rows_written + ScanLocks::kUnwrittenRowsMax)
+    return range::LockMode::kNone;
+  MARK("sql: a long statement locks rows as it scans them");
+  return node.with_version || locks->for_update ? range::LockMode::kNoKeyExclusive
+                                                : range::LockMode::kShared;
 }
 
 runtime::Task<Result<range::RowSet>> get_or_wait(ExecContext* context, std::vector<Bytes> keys,

@@ -15,6 +15,12 @@ inline bool has_fine_locks(const ExecContext& context) {
 txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mode,
                                   range::WaitPolicy wait, range::ColumnSet free_slots = 0);
 
+// See ScanLocks. Rows that are looked up by key count as scanned.
+range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node);
+inline void count_scanned(ExecContext& context, uint64_t rows) {
+  if (context.scan_locks != nullptr) context.scan_locks->rows_scanned += rows;
+}
+
 // A get that may wait for another transaction. The client first gets the notices so far.
 runtime::Task<Result<range::RowSet>> get_or_wait(ExecContext* context, std::vector<Bytes> keys,
                                                  txn::ReadOptions options);

@@ -404,13 +404,13 @@ def notices_come_before_a_wait(a, b, c):
             wire.query("COMMIT")
 
 
-def beside_updates(a, b, statement, rows):
+def beside_updates(a, b, statement, rows, table="job"):
     """Its answer, and how many single rows were updated meanwhile."""
     updates = 0
     a.send(statement)
     while not a.ready(0):
         updates += 1
-        run(b, f"UPDATE job SET n = n + 1 WHERE id = {updates * 1994 % rows + 1}")
+        run(b, f"UPDATE {table} SET n = n + 1 WHERE id = {updates * 1994 % rows + 1}")
     return a.result(), updates
 
 
@@ -428,6 +428,19 @@ def long_statements_end(a, b, c):
         updates += more
         same(got, answer)
     same(run(b, "SELECT sum(n) FROM job"), [[str(rows // 2 * 1000000 + updates)]])
+
+
+def long_lookups_end(a, b, c):
+    rows = 16000
+    run(observer, f"""INSERT INTO job SELECT generate_series(7, {rows}), 0;
+                      INSERT INTO tag SELECT g, g, 0 FROM generate_series(4, {rows}) g""")
+    run(b, "SET default_transaction_isolation = 'read committed'")
+    run(a, "SET statement_timeout = '60s'")
+    for table, statement in (
+            ("job", "UPDATE tag SET n = (SELECT n FROM job WHERE id = tag.id)"),
+            ("tag", "UPDATE job SET n = (SELECT n FROM tag WHERE name = job.id::text)"),
+            ("job", f"MERGE INTO job USING generate_series(1, {rows}) g ON id = g WHEN MATCHED THEN UPDATE SET n = 1")):
+        same(beside_updates(a, b, statement, rows, table)[0], f"{statement.split()[0]} {rows}")
 
 
 def long_commands_end(a, b, c):
@@ -509,10 +522,10 @@ CASES = {
     current_of_a_changed_row: [RC], notices_come_before_a_wait: [RC], long_statements_end: [SERIALIZABLE],
     long_commands_end: [SERIALIZABLE], new_table_of_a_write_is_serializable: [SERIALIZABLE],
     copy_runs_again_after_a_schema_change: [SERIALIZABLE], write_with_a_row_limit_runs_again: [RC],
-    later_partitioned_parent_counts: [RR], snapshot_stays: [RR]}
+    later_partitioned_parent_counts: [RR], snapshot_stays: [RR], long_lookups_end: [SERIALIZABLE]}
 # PostgreSQL makes the delete wait, follows the cursor's row, and gives 40001.
 ONLY_HERE = [own_child_is_a_conflict, current_of_hits_no_other_row, long_statements_end, long_commands_end,
-             copy_runs_again_after_a_schema_change]
+             long_lookups_end, copy_runs_again_after_a_schema_change]
 
 observer = connect(0, RC)
 is_quorate = isinstance(observer("SELECT FROM quorate.nodes"), list)
