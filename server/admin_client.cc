@@ -45,6 +45,8 @@ runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::strin
     missing = std::move(reply.text);
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env->executor, kAdminPoll));
   }
+  if (request.command == node::AdminCommand::kAwaitDecommission)
+    missing += "; the decommission goes on";
   co_return deadline_exceeded("timed out: " + missing);
 }
 

@@ -359,7 +359,7 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
     return sub->add_flag_callback(name, [&flags, command] { flags.variant = command; }, help);
   };
   const auto ids = [&flags](CLI::App* sub) {
-    return sub->add_option("nodes", flags.nodes, "their ids")->check(CLI::PositiveNumber);
+    return sub->add_option("nodes", flags.nodes, "their ids")->check(CLI::Range(1, INT32_MAX));
   };
   add(nodes, "status", Command::kStatus, 10, "list the nodes of the cluster");
   variant(add(nodes, "wait", Command::kWait, 300,

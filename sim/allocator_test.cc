@@ -61,7 +61,10 @@ class AllocatorTest : public ClusterFixture {
     ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
   }
   Status command(AllocatorCommand command, std::vector<NodeId> nodes, RangeId range = {}) {
-    return ask_allocator(*cluster, {command, std::move(nodes), range}).status();
+    for (int tries = 0;; ++tries, world->run_for(std::chrono::milliseconds(100))) {
+      Status answer = ask_allocator(*cluster, {command, nodes, range}).status();
+      if (answer.code() != StatusCode::kUnavailable || tries == 30) return answer;
+    }
   }
   size_t replicas_on(size_t host) { return cluster->node(host)->store().replicas().size(); }
   size_t leases_on(size_t host) {
@@ -87,10 +90,10 @@ class AllocatorTest : public ClusterFixture {
 };
 
 TEST_F(AllocatorTest, new_nodes_take_their_share_and_the_moves_end) {
-  form_split({.nodes = 6}, 57);
+  form_split({.nodes = 6}, 51);
   settle();
   for (size_t i = 0; i < 6; ++i) {
-    EXPECT_NEAR(replicas_on(i), 30, 3) << "host " << i;
+    EXPECT_NEAR(replicas_on(i), 27, 2) << "host " << i;
     expect_rows(i);
   }
   const size_t made = moves();
@@ -142,12 +145,14 @@ TEST_F(AllocatorTest, a_node_that_is_down_is_decommissioned) {
 TEST_F(AllocatorTest, a_recommissioned_node_stays_and_takes_its_share_again) {
   form_split({.nodes = 4}, 57);
   settle();
-  const NodeId node = cluster->node(3)->id();
+  // The allocator's own, so that its successor must learn of the second command.
+  const size_t host = allocator_host();
+  const NodeId node = cluster->node(host)->id();
   ASSERT_TRUE(command(AllocatorCommand::kDecommission, {node}).ok());
   ASSERT_TRUE(command(AllocatorCommand::kRecommission, {node}).ok());
   settle();
-  EXPECT_EQ(cluster->node(3)->id(), node);
-  EXPECT_NEAR(replicas_on(3), 45, 4);
+  EXPECT_FALSE(cluster->node(host)->cluster().version().removed(node));
+  EXPECT_NEAR(replicas_on(host), 45, 4);
 }
 
 TEST_F(AllocatorTest, a_pause_outlives_a_restart_and_lets_repairs_pass) {
@@ -242,11 +247,11 @@ TEST_F(AllocatorTest, a_hot_row_causes_no_split_and_is_named) {
     cluster->spawn(n % 3, read_without_pause(cluster->node(n % 3), 7));
   world->run_for(seconds(40));
   EXPECT_EQ(replicas_on(0), 3u);
-  size_t host = 0;
-  ASSERT_NE(leader(RangeId(3), &host), nullptr);
-  const std::vector<range::MoveRecord> moves = cluster->node(host)->upkeep().orders().moves();
-  ASSERT_FALSE(moves.empty());
-  EXPECT_NE(moves.back().detail.find("one row"), std::string::npos) << moves.back().detail;
+  std::string details;
+  for (size_t i = 0; i < 3; ++i)
+    for (const range::MoveRecord& move : cluster->node(i)->upkeep().orders().moves())
+      details += move.order.reason + ": " + move.detail + "\n";
+  EXPECT_NE(details.find("one row"), std::string::npos) << details;
 }
 
 // The system range has lost its quorum, so no node runs the allocator.

@@ -372,8 +372,6 @@ std::string Scenario::break_and_heal() {
     if (!run_until([&] { return upgrader_->done(); }, kHealLimit))
       return "the healed cluster does not finalize its version";
   }
-  if (const std::string stays = await(still_leaving, kMovesLimit); !stays.empty())
-    return "a decommission does not end: " + stays;
   // The healed cluster must serve again, not only end what it had.
   const uint64_t before = workload_->counts().committed;
   run_until([] { return false; }, ms(1'000 + random_.below(4'000)));
@@ -405,6 +403,9 @@ std::string Scenario::break_and_heal() {
   serving_ = false;
   if (!run_until([&] { return workload_->sessions() == 0; }, kHealLimit))
     return fmt::format("{} sessions hang", workload_->sessions());
+  // Not earlier: where a seed makes appends tiny, a learner is slower than the clients.
+  if (const std::string stays = await(still_leaving, kMovesLimit); !stays.empty())
+    return "a decommission does not end: " + stays;
   return {};
 }
 

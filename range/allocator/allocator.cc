@@ -79,8 +79,9 @@ void Allocator::plan_soon(Tenure& tenure) {
 
 runtime::Task<Status> Allocator::round(TenurePtr tenure) {
   tenure->planned = executor_.now();
-  // Now and then, since the last allocator's write may have come late.
-  if (!tenure->intent_read ||
+  // Now and then, since the last allocator's write may have come late. Always before a node is
+  // let go.
+  if (!tenure->intent_read || !tenure->unnamed.empty() ||
       tenure->planned - *tenure->intent_read >= kQuietRoundsMax * options_.placement.round) {
     CO_ASSIGN_OR_RETURN(PlacementIntent intent, co_await read_intent(&system_));
     tenure->learn(std::move(intent), executor_.now());
@@ -165,6 +166,7 @@ runtime::Task<void> Allocator::remove_emptied(TenurePtr tenure) {
   for (const NodeId node : emptied) {
     if (cluster_.version().removed(node)) {
       tenure->emptied.erase(node);
+      tenure->unnamed.erase(node);
     } else if (!cluster_.alive(node)) {
       MARK("range: a decommissioned node is down");
       const Status removed = co_await remove_node(node);

@@ -30,7 +30,8 @@ runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequ
         .with_hint("Finalize the upgrade: `quorate cluster version --finalize`.");
   }
   const NodeInfo* allocator = find_allocator(store->cluster());
-  if (allocator == nullptr) co_return unavailable("no node runs the allocator");
+  if (allocator == nullptr)
+    co_return unavailable("no node runs the allocator, which needs a quorum of range 1");
   runtime::Task<Result<Bytes>> call = call_node(store, allocator->id, Method::kAllocator,
                                                 proto::encode(request), kAllocatorPatience);
   const Result<Bytes> encoded = co_await call;

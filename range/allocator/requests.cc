@@ -103,6 +103,7 @@ Status Allocator::start_move(const TenurePtr& tenure, const AllocatorRequest& re
 
 runtime::Task<Status> Allocator::change_intent(TenurePtr tenure, AllocatorRequest request) {
   CO_ASSIGN_OR_RETURN(PlacementIntent intent, co_await read_intent(&system_));
+  tenure->learn(intent, executor_.now());
   std::set<NodeId> leaving(intent.leaving.begin(), intent.leaving.end());
   if (request.command == AllocatorCommand::kDecommission) {
     CO_RETURN_IF_ERROR(check_decommission(intent, *tenure, request.nodes));
@@ -118,10 +119,10 @@ runtime::Task<Status> Allocator::change_intent(TenurePtr tenure, AllocatorReques
   const Status written = co_await write_intent(&system_, intent);
   CO_ASSIGN_OR_RETURN(intent, co_await read_intent(&system_));
   tenure->learn(std::move(intent), executor_.now());
-  const auto stays = [&](NodeId node) { return !tenure->intent.leaves(node); };
-  std::erase_if(tenure->emptied, stays);
-  std::erase_if(tenure->unnamed, [&](const auto& entry) { return stays(entry.first); });
   plan_soon(*tenure);
+  // A successor may have read the row before this write. The caller asks it too.
+  follow_lease();
+  if (tenure != tenure_) co_return unavailable("the allocator is moving");
   co_return written.ok() ? written : unavailable(written.message());
 }
 

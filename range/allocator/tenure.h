@@ -22,6 +22,8 @@ struct Allocator::Tenure {
   void learn(PlacementIntent read, runtime::Instant now) {
     if (read.written >= intent.written) intent = std::move(read);
     intent_read = now;
+    std::erase_if(emptied, [this](NodeId node) { return !intent.leaves(node); });
+    std::erase_if(unnamed, [this](const auto& entry) { return !intent.leaves(entry.first); });
   }
 };
 
