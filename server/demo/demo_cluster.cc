@@ -100,7 +100,8 @@ Status DemoCluster::start_all(sql::DemoControl* control) {
   Progress progress;
   for (size_t slot = 0; slot < count; ++slot) {
     progress.show(fmt::format("node {} of {} is starting", slot + 1, count));
-    RETURN_IF_ERROR(join(slots_[slot]));
+    if (Status joined = join(slots_[slot]); !joined.ok() && !slots_[slot].view().removed())
+      return joined;
   }
   RETURN_IF_ERROR(wait_replicated([&](const std::string& text) { progress.show(text); }));
   progress.end();
@@ -134,7 +135,8 @@ Status DemoCluster::wait_replicated(const std::function<void(const std::string&)
 std::vector<DemoNode*> DemoCluster::nodes() {
   std::vector<DemoNode*> joined;
   for (DemoNode& node : slots_)
-    if (node.view().id != 0) joined.push_back(&node);
+    if (const DemoNode::View view = node.view(); view.id != 0 && !view.removed())
+      joined.push_back(&node);
   return joined;
 }
 
@@ -209,11 +211,15 @@ Status DemoCluster::join(DemoNode& node) {
 Result<DemoNode*> DemoCluster::add() {
   std::lock_guard lock(adding_);
   const std::vector<DemoNode*> others = nodes();
-  if (others.size() == kDemoNodesMax)
+  const auto unused = std::ranges::find_if(slots_, [](const DemoNode& node) {
+    const DemoNode::View view = node.view();
+    return view.id == 0 && !view.removed();
+  });
+  if (unused == slots_.end())
     return resource_exhausted(fmt::format("a demo has at most {} nodes", kDemoNodesMax));
   if (std::ranges::all_of(others, [this](const DemoNode* other) { return hindered(*other); }))
     return failed_precondition("a node can only join a cluster that has a quorum; heal it first");
-  DemoNode& node = slots_[others.size()];
+  DemoNode& node = *unused;
   RETURN_IF_ERROR(join(node));
   for (const DemoNode* other : others) heal_link(node, *other);
   return &node;
@@ -240,8 +246,10 @@ Status DemoCluster::heal() {
   }
   RETURN_IF_ERROR(outcome);
   for (DemoNode* node : all) {
-    ASSIGN_OR_RETURN(const bool serving, wait_serving(*node));
-    if (!serving)
+    const Result<bool> serving = wait_serving(*node);
+    if (node->view().removed()) continue;
+    RETURN_IF_ERROR(serving);
+    if (!*serving)
       return failed_precondition(fmt::format("node {} does not serve yet", node->view().id));
   }
   return {};

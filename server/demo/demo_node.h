@@ -19,6 +19,7 @@ class DemoNode {
     State state = State::kKilled;
     bool serving = false, drained = false;
     Status failure;  // why it ended by itself
+    bool removed() const { return failure.message().ends_with("was removed from the cluster"); }
   };
   // Who gives a command. A node that stops itself must send the answer first.
   struct Caller {

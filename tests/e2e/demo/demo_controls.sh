@@ -72,5 +72,15 @@ shows 'link 1 -> 2  cut.*link 2 -> 1  45 ms' demo status
 shows 'healed' demo heal
 shows 'node 4  up.*in eu.*link 1 <-> 2  45 ms' demo status
 soon '^2$' sql 1 'SELECT v FROM t'
+
+# --- a decommissioned node stays away, also after a restart ---
+shows 'node 4 decommissioned' "$quorate" node decommission 4 --rpc "127.0.0.1:$(($(sql_port 1) + 100))"
+soon 'refused' sql 4 'SELECT 1'
+shows 'healed' demo heal
+demo_stop
+demo_start
+shows 'there is no node 4' demo kill 4
+shows "node 5 serves at 127.0.0.1:$(sql_port 5)" demo add
+soon '^2$' sql 5 'SELECT v FROM t'
 demo_stop
 echo "demo controls: passed"
