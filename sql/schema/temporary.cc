@@ -33,6 +33,29 @@ Status drop_whole_schemas(CatalogWriter& w, DdlContext& c, const std::vector<Oid
   return {};
 }
 
+std::vector<Oid> objects_in(const CatalogPtr& catalog, Oid schema) {
+  const SchemaDescriptor* s = catalog ? catalog->schema(schema) : nullptr;
+  return s != nullptr ? relations_in(*catalog, *s) : std::vector<Oid>();
+}
+
+// `path`: a schema, and an object in it.
+Status drop_one_object(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& path) {
+  const SchemaDescriptor* s = w.data().schema(path[0]);
+  if (s == nullptr || std::ranges::count(relations_in(w.data(), *s), path[1]) == 0) return {};
+  c.database = s->database;
+  return drop_quietly(w, c, {path[1]});
+}
+
+using DropStep = Status (*)(CatalogWriter&, DdlContext&, const std::vector<Oid>&);
+
+runtime::Task<Status> publish_drop(CatalogManager* manager, DropStep drop, std::vector<Oid> oids) {
+  DdlContext context;
+  context.manager = manager;
+  CatalogStep step = [&](CatalogWriter& w) { return drop(w, context, oids); };
+  const Result<uint64_t> version = co_await publish(&context, step);
+  co_return version.status();
+}
+
 }  // namespace
 
 bool creates_temporary_relation(const Ddl& ddl) {
@@ -107,11 +130,19 @@ runtime::Task<Status> drop_orphaned_schemas(CatalogManager* manager) {
     if (gone[s.temporary_on] || session_has_ended(manager, s)) orphans.push_back(s.oid);
   }
   if (orphans.empty()) co_return Status();
-  DdlContext context;
-  context.manager = manager;
-  CatalogStep step = [&](CatalogWriter& w) { return drop_whole_schemas(w, context, orphans); };
-  const Result<uint64_t> version = co_await publish(&context, step);
-  co_return version.status();
+  const Status all = co_await publish_drop(manager, drop_whole_schemas, orphans);
+  if (all.sqlstate() != sqlstate::kFeatureNotSupported) co_return all;
+  // A type in the primary key of a permanent table stays until that table goes. All else goes now.
+  for (const Oid schema : orphans) {
+    const std::vector<Oid> one{schema};
+    const Status whole = co_await publish_drop(manager, drop_whole_schemas, one);
+    if (whole.sqlstate() != sqlstate::kFeatureNotSupported) continue;
+    for (const Oid object : objects_in(manager->snapshot(), schema)) {
+      const std::vector<Oid> path{schema, object};
+      (void)co_await publish_drop(manager, drop_one_object, path);
+    }
+  }
+  co_return all;
 }
 
 }  // namespace quorate::sql
