@@ -6,6 +6,7 @@ extern "C" {
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/depth.h"
 #include "sql/catalog/extension.h"
+#include "sql/catalog/relation_path.h"
 #include "sql/catalog/temporary_schema.h"
 #include "values/functions/quote.h"
 
@@ -66,21 +67,21 @@ ScopeColumn copy_column(const ScopeColumn& c) {
 namespace {
 // What `find` gives for the oid of that schema, or of the first of the search path that has any.
 template <class F>
-auto first_in_path(const AnalyzeContext& context, std::string_view schema, F find)
-    -> decltype(find(Oid())) {
+auto first_in_path(const AnalyzeContext& context, std::string_view schema, std::string_view name,
+                   F find) -> decltype(find(Oid())) {
   auto in = [&](std::string_view s) -> decltype(find(Oid())) {
     const SchemaDescriptor* d = context.catalog->schema(context.database, s);
     return d != nullptr ? find(d->oid) : nullptr;
   };
   if (!schema.empty()) return in(resolve_schema_name(context.search_path, schema));
-  for (const auto& s : context.search_path)
+  for (const auto& s : relation_path(context.search_path, context.system_tables, name))
     if (auto found = in(s)) return found;
   return nullptr;
 }
 }  // namespace
 
 TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std::string_view name) {
-  return first_in_path(context, schema, [&](Oid s) {
+  return first_in_path(context, schema, name, [&](Oid s) {
     TablePtr t = context.catalog->table(s, name);
     return t && t->oid == context.new_table && schema.empty() ? nullptr : t;
   });
@@ -88,7 +89,8 @@ TablePtr find_table(const AnalyzeContext& context, std::string_view schema, std:
 
 SequencePtr find_sequence(const AnalyzeContext& context, std::string_view schema,
                           std::string_view name) {
-  return first_in_path(context, schema, [&](Oid s) { return context.catalog->sequence(s, name); });
+  return first_in_path(context, schema, name,
+                       [&](Oid s) { return context.catalog->sequence(s, name); });
 }
 
 namespace {
@@ -156,8 +158,9 @@ Result<TablePtr> Analyzer::table_of(const PgQuery__RangeVar& v) {
 
 Result<TablePtr> Analyzer::table_of_index(const PgQuery__RangeVar& v, size_t* position) {
   const std::string schema = text_of(v.schemaname), name = text_of(v.relname);
-  TablePtr t = first_in_path(
-      context_, schema, [&](Oid s) { return context_.catalog->table_of_index(s, name, position); });
+  TablePtr t = first_in_path(context_, schema, name, [&](Oid s) {
+    return context_.catalog->table_of_index(s, name, position);
+  });
   if (t == nullptr) {
     const std::string full = schema.empty() ? name : schema + "." + name;
     return fail(sqlstate::kUndefinedTable, "relation \"" + full + "\" does not exist", v.location);

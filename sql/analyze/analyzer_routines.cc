@@ -7,6 +7,7 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/analyze/unbound_body.h"
 #include "sql/analyze/view_calls.h"
+#include "sql/catalog/temporary_schema.h"
 
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
@@ -105,11 +106,20 @@ std::optional<RoutineMatch> match_routine(const RoutinePtr& r,
 void add_match(RoutineMatch m, std::vector<RoutineMatch>* list) {
   const auto same = std::ranges::find(*list, m.types, &RoutineMatch::types);
   if (same == list->end()) return list->push_back(std::move(m));
-  if (same->routine == nullptr || same->routine->parent != m.routine->parent) return;
+  if (same->routine == nullptr || m.routine == nullptr ||
+      same->routine->parent != m.routine->parent)
+    return;
   if (same->gathers == m.gathers)
     same->ambiguous = true;
   else if (same->gathers)
     *same = std::move(m);
+}
+
+// A body that was stored without its names bound meant the built-in one.
+bool hides_builtins(const AnalyzeContext& context, const RoutineDescriptor& r, bool unbound_body) {
+  const SchemaDescriptor* s = context.catalog->schema(r.parent);
+  return s != nullptr && !unbound_body &&
+         std::ranges::count(before_pg_catalog(context.search_path), s->name) > 0;
 }
 
 void add_builtin_matches(const std::string& name, std::span<const Oid> given, bool variadic_call,
@@ -226,11 +236,14 @@ Result<ExprPtr> Analyzer::routine_call(const PgQuery__FuncCall& f, std::vector<E
   std::vector<Oid> given;
   for (const ExprPtr& a : *args) given.push_back(a->type.oid);
   std::vector<RoutineMatch> matches;
-  if (builtin && !named && bound_names() == nullptr)
-    add_builtin_matches(name, given, f.func_variadic, &matches);
-  for (const RoutinePtr& r : routines)
-    if (auto m = match_routine(r, names, f.func_variadic, procedure))
-      add_match(std::move(*m), &matches);
+  for (const bool early : {true, false}) {
+    if (!early && builtin && !named && bound_names() == nullptr)
+      add_builtin_matches(name, given, f.func_variadic, &matches);
+    for (const RoutinePtr& r : routines)
+      if (hides_builtins(context_, *r, unbound_body_ != nullptr) == early)
+        if (auto m = match_routine(r, names, f.func_variadic, procedure))
+          add_match(std::move(*m), &matches);
+  }
   std::vector<std::vector<Oid>> signatures;
   for (const RoutineMatch& m : matches) signatures.push_back(m.types);
   const std::vector<size_t> best = choose_signature(signatures, given);
@@ -404,11 +417,17 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   };
   const std::vector<Oid> given = operands(left ? left->type.oid : 0, right->type.oid);
   std::vector<RoutineMatch> matches;
+  const auto add_own = [&](bool early) {
+    for (const RoutinePtr& r : operators)
+      if (r->parameters.size() == given.size() &&
+          hides_builtins(context_, *r, unbound_body_ != nullptr) == early)
+        add_match({r, r->input_types(), {}}, &matches);
+  };
+  add_own(true);
   for (const OperatorInfo& o : all_operators())
     if (builtin && bound_names() == nullptr && o.name == name && (o.left != 0) == (left != nullptr))
       add_match({nullptr, operands(o.left, o.right), {}}, &matches);
-  for (const RoutinePtr& r : operators)
-    if (r->parameters.size() == given.size()) add_match({r, r->input_types(), {}}, &matches);
+  add_own(false);
   // A literal beside a typed operand is first tried as that operand's type.
   std::vector<Oid> assumed = given;
   std::ranges::replace(assumed, oid::kUnknown,

@@ -77,8 +77,10 @@ std::vector<RoutinePtr> RoutinePath::find(std::string_view schema, std::string_v
 
 bool RoutinePath::is_visible(const RoutineDescriptor& r) const {
   const std::vector<Oid> types = r.input_types();
-  for (const FunctionInfo* f : functions_named(r.name))
-    if (std::ranges::equal(f->args, types)) return false;
+  const SchemaDescriptor* s = catalog.schema(r.parent);
+  if (s == nullptr || std::ranges::count(before_pg_catalog(schemas), s->name) == 0)
+    for (const FunctionInfo* f : functions_named(r.name))
+      if (std::ranges::equal(f->args, types)) return false;
   for (const RoutinePtr& other : find("", r.name, r.is_operator()))
     if (other->input_types() == types) return other->oid == r.oid;
   return false;

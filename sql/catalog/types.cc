@@ -98,7 +98,8 @@ std::string CatalogTypes::name(Oid type) const {
   const TypeName n = name_of_type(*c, type);
   const SchemaDescriptor* schema = c->schema(n.schema);
   if (schema == nullptr || (database() != 0 && schema->database != database())) return {};
-  if (find_type_by_name(n.name) == nullptr && find("", n.name) == type)
+  if ((find_type_by_name(n.name) == nullptr ? find("", n.name) : find_before_builtin(n.name)) ==
+      type)
     return quoted_identifier(n.name);
   return quoted_identifier(schema->name) + "." + quoted_identifier(n.name);
 }

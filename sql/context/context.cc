@@ -149,6 +149,7 @@ DdlContext SessionContext::ddl_context() {
   c.database = state.database;
   c.database_name = state.about.database;
   c.search_path = search_path();
+  c.system_tables = node.system_tables;
   c.user = state.about.user;
   c.pid = state.about.pid;
   c.role = roles.current();

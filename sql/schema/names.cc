@@ -1,5 +1,6 @@
 #include "sql/schema/names.h"
 
+#include "sql/catalog/relation_path.h"
 #include "sql/catalog/temporary_schema.h"
 
 namespace quorate::sql {
@@ -138,7 +139,7 @@ auto lookup(const CatalogData& data, const DdlContext& context, const ObjectName
         data.schema(context.database, resolve_schema_name(context.search_path, name.schema));
     return s != nullptr ? find(s->oid) : nullptr;
   }
-  for (const auto& path : context.search_path) {
+  for (const auto& path : relation_path(context.search_path, context.system_tables, name.name)) {
     const SchemaDescriptor* s = data.schema(context.database, path);
     if (s == nullptr) continue;
     if (auto found = find(s->oid)) return found;

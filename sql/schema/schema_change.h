@@ -25,6 +25,7 @@ struct DdlContext {
   Oid database = 0;
   std::string database_name;
   std::vector<std::string> search_path;
+  const SystemTables* system_tables = nullptr;
   std::string user;
   int32_t pid = 0;
   std::optional<int64_t> sequence_value;  // ALTER SEQUENCE: the current one

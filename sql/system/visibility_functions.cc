@@ -22,7 +22,12 @@ Result<Datum> type_is_visible(const CatalogReader& r, Args a) {
     const TypeName name = name_of_type(r.view().catalog(), type);
     return name.schema == 0 ? null() : flag(format_type(type) == quoted_identifier(name.name));
   }
-  return find_type(oid_of(a[0])) != nullptr ? flag(true) : null();
+  const TypeInfo* builtin = find_type(oid_of(a[0]));
+  if (builtin == nullptr) return null();
+  return flag(std::ranges::none_of(before_pg_catalog(r.view().path()), [&](const std::string& in) {
+    const SchemaDescriptor* s = r.view().catalog().schema(r.view().database(), in);
+    return s != nullptr && type_in_schema(r.view().catalog(), s->oid, builtin->name) != 0;
+  }));
 }
 Result<Datum> function_is_visible(const CatalogReader& r, Args a) {
   if (const RoutinePtr routine = find_routine(r.view().catalog(), oid_of(a[0])))

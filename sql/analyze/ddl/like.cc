@@ -23,12 +23,31 @@ SequenceOptions options_like(const SequenceDescriptor& s) {
   return o;
 }
 
+const SystemTable* find_system_table(const AnalyzeContext& context, const PgQuery__RangeVar& v) {
+  if (context.system_tables == nullptr) return nullptr;
+  const std::string schema = text_of(v.schemaname);
+  return context.system_tables->find(schema.empty() ? "pg_catalog" : schema, v.relname);
+}
+
+TablePtr columns_of(const SystemTable& system) {
+  auto table = std::make_shared<TableDescriptor>();
+  for (const SystemColumn& from : system.columns()) {
+    ColumnDescriptor& column = table->columns.emplace_back();
+    column.name = from.name;
+    column.type = from.type;
+  }
+  return table;
+}
+
 }  // namespace
 
 Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* out) {
   TablePtr source =
       find_table(a_.context(), text_of(clause.relation->schemaname), clause.relation->relname);
-  if (!source || !source->composite) {
+  const SystemTable* system = source ? nullptr : find_system_table(a_.context(), *clause.relation);
+  if (system != nullptr) {
+    source = columns_of(*system);
+  } else if (!source || !source->composite) {
     ASSIGN_OR_RETURN(source, a_.table_of(*clause.relation));
   }
   const auto including = [&](uint32_t what) { return (clause.options & what) != 0; };
@@ -59,7 +78,8 @@ Status DdlAnalyzer::like(const PgQuery__TableLikeClause& clause, CreateTable* ou
       d.expression_sql = c.expression_sql;
     }
   }
-  out->likes.push_back({source, including(kLikeIndexes), including(kLikeComments)});
+  if (system == nullptr)
+    out->likes.push_back({source, including(kLikeIndexes), including(kLikeComments)});
   return {};
 }
 

@@ -115,6 +115,10 @@ Result<RoutinePtr> RoutineAnalyzer::find(const PgQuery__ObjectWithArgs& o, int o
   }
   const std::string signature = fmt::format(
       "{}({})", name, types.empty() && noun == "aggregate" ? "*" : type_list(types, ", "));
+  // The path may find a built-in function of the same signature first.
+  if (found != nullptr && parts.size() == 1 && !routine_path(context_).is_visible(*found) &&
+      is_function_name(name))
+    found = nullptr;
   if (found == nullptr) {
     for (const FunctionInfo* f :
          functions_named(name.starts_with("pg_catalog.") ? name_of(parts).name : name))

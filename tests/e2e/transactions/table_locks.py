@@ -567,7 +567,7 @@ def a_new_table_hides_none_from_its_own_query(a, b, c):
 @own_case
 def no_stable_function_gives_rows_of_the_table_that_it_fills(a, b, c):
     do(a, "CREATE FUNCTION g() RETURNS SETOF int LANGUAGE sql STABLE AS 'SELECT id FROM t'")
-    same(a("CREATE TEMP TABLE t AS SELECT * FROM g()"), "0A000")
+    same(a("CREATE TEMP TABLE t AS SELECT * FROM g() AS id"), "0A000")
     do(a, "CREATE TEMP TABLE u AS SELECT * FROM g()")
     same(a("SELECT count(*) FROM u"), [["2"]])
 
@@ -580,11 +580,62 @@ def temporary_objects_hide_those_of_pg_catalog(a, b, c):
                      'date'::regtype::oid <> 1082, pg_typeof(NULL::date)::oid <> 1082"""
     same(a(seen), [["t"] * 4])
     same(a("TABLE v"), [["2020-01-02", "t"]])
+    same(a("SELECT 'date'::regtype, pg_type_is_visible('date'::regtype), pg_type_is_visible(1082)"),
+         [["date", "t", "f"]])
     do(a, "CREATE TEMP VIEW w AS SELECT ('(3)'::date).i", "SET search_path = locks, pg_temp")
     same(a(seen), [["f"] * 4])
     same(a("TABLE w"), [["3"]])
     do(a, "SET search_path = pg_temp, pg_catalog")
     same(a(seen), [["t"] * 4])
+
+
+@case
+def a_table_is_made_like_a_view_of_pg_catalog(a, b, c):
+    do(a, "CREATE TEMP TABLE x (LIKE pg_locks)", "INSERT INTO x TABLE pg_locks",
+       "CREATE TABLE y (LIKE pg_catalog.pg_stat_activity INCLUDING ALL)", "INSERT INTO y TABLE pg_stat_activity")
+    same(a("SELECT count(*) FROM y WHERE pid = pg_backend_pid()"), [["1"]])
+
+
+@own_case
+def a_temporary_type_in_a_primary_key_keeps_nothing_else(a, b, c):
+    left = """SELECT relname FROM pg_class WHERE relname IN ('own', 'later')
+              UNION ALL SELECT typname FROM pg_type WHERE typname = 'e'"""
+    for text in ("""CREATE TYPE pg_temp.e AS ENUM ('a'); CREATE TABLE k (x e PRIMARY KEY);
+                    CREATE TEMP VIEW own AS TABLE t""",
+                 "CREATE TEMP TABLE later ()"):
+        session = connect(0)
+        do(session, text)
+        session.close()
+    until(lambda: a(left) == [["e"]])
+    do(a, "DROP TABLE k")
+    until(lambda: a(left) == [])
+
+
+@case
+def routines_before_pg_catalog_hide_its_own(a, b, c):
+    do(a, "CREATE FUNCTION lower(text) RETURNS text LANGUAGE sql AS $$ SELECT 'mine' $$",
+       "CREATE FUNCTION alike(int, int) RETURNS bool LANGUAGE sql AS 'SELECT true'",
+       "CREATE OPERATOR = (leftarg = int, rightarg = int, function = alike)")
+    seen = "SELECT lower('AB'::text), 1 = 2"
+    do(a, f"CREATE VIEW v (l, e) AS {seen}")
+    same(a(seen), [["ab", "f"]])
+    assert isinstance(a("DROP FUNCTION lower(text)"), Error)
+    do(a, "SET search_path = locks, pg_catalog", f"CREATE VIEW w (l, e) AS {seen}")
+    same(a(seen), [["mine", "t"]])
+    same(a("SELECT pg_catalog.lower('AB'), 'locks.lower(text)'::regprocedure"), [["ab", "lower(text)"]])
+    same(a("TABLE v"), [["ab", "f"]])
+    same(b("TABLE w"), [["mine", "t"]])
+
+
+@case
+def no_statement_finds_a_table_that_pg_catalog_hides(a, b, c):
+    do(a, "CREATE TABLE pg_settings (a serial PRIMARY KEY, n int UNIQUE)",
+       "INSERT INTO locks.pg_settings (n) VALUES (1)", "CREATE TABLE pg_roles AS SELECT 1 AS n")
+    for text in ("DELETE FROM pg_settings", "TRUNCATE pg_settings", "INSERT INTO pg_settings (n) VALUES (2)",
+                 "ALTER TABLE pg_settings DROP n", "DROP TABLE pg_settings", "CREATE INDEX ON pg_settings (n)"):
+        assert isinstance(a(text), Error), text
+    same(a("SELECT * FROM locks.pg_settings, locks.pg_roles"), [["1", "1", "1"]])
+    do(a, "SET search_path = locks, pg_catalog", "DELETE FROM pg_settings", "DROP TABLE pg_settings")
 
 
 @case
