@@ -117,8 +117,11 @@ TEST_F(CatchUpTest, snapshots_keep_to_the_rate_and_two_large_ones_at_a_time) {
     most = std::max(most, store(wiped).engine().reservations({row(0), Bytes()}).size());
     return false;
   };
-  world->run_until(count, seconds(5));
-  EXPECT_NEAR(received(wiped) - before, kAllBytes / 2, kAllBytes / 20);
+  world->run_until(count, seconds(2));
+  EXPECT_NEAR(received(wiped) - before, kAllBytes / 5, kAllBytes / 50);
+  // The allocator begins the next two when these have become voters, so there is a pause.
+  world->run_until(count, seconds(3));
+  EXPECT_LE(received(wiped) - before, kAllBytes / 2 + kAllBytes / 20);
   EXPECT_EQ(most, 2u);
   expect_healthy();
 }
