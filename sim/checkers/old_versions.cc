@@ -8,6 +8,14 @@ namespace {
 
 constexpr auto kOldVersionsStep = std::chrono::milliseconds(500);
 
+// A crash in a checkpoint leaves rows of committed entries above the applied index (safety:
+// checkpoint-whole). They stand alone until a leader tells how far the log is committed.
+bool may_be_ahead(const range::Replica& replica) {
+  const raft::Raft& core = replica.group().core();
+  return replica.applied() < core.log().last_index() &&
+         (!core.leader() || core.log().term(replica.applied()) != core.term());
+}
+
 // Reads `doubted` at the timestamp of each version of `sound`. Both have applied the same entries.
 std::string first_wrong_version(range::Replica& doubted, range::Replica& sound) {
   const auto theirs = sound.engine().view();
@@ -42,7 +50,7 @@ std::string OldVersions::look(size_t damaged) {
       node::KvNode* other = i == damaged ? nullptr : cluster_.node(i);
       range::Replica* sound = other == nullptr ? nullptr : other->store().find(range);
       if (sound == nullptr || !sound->started() || sound->group().core().log().pending_snapshot() ||
-          !sound->applied() || sound->applied() != replica->applied())
+          !sound->applied() || sound->applied() != replica->applied() || may_be_ahead(*sound))
         continue;
       due_[range] = now + kOldVersionsStep;
       if (const std::string lost = first_wrong_version(*replica, *sound); !lost.empty())
