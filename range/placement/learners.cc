@@ -11,6 +11,7 @@ namespace {
 
 // The voter that the learner replaces; null if it is one more. Unless one is lost, or is in the
 // trouble for which the learner came, it is one that would share most: the range stays as spread.
+// Among those, one that is down goes first: the learner may have come because it is lost.
 const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) {
   Range& range = *learner.range;
   Node* const to = learner.replica.node;
@@ -19,7 +20,7 @@ const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) 
     const Trouble trouble = v.trouble();
     return std::tuple(trouble == Trouble::kLost, meant && trouble != Trouble::kNone,
                       crowding(range, *v.node) + shared_tiers(*v.node, *to), trouble, meant,
-                      cost.gain(replace(range, v.node, to)));
+                      !v.live(), cost.gain(replace(range, v.node, to)));
   };
   const Voter& first = *std::ranges::max_element(range.voters, {}, rank);
   const bool too_few = range.voters.size() < range.state->voters_wanted;
@@ -44,7 +45,7 @@ void finish(const Layout::Learner& learner, Layout& layout, const Cost& cost) {
   std::string reason = as_meant ? order->reason : "the move was under way";
   if (leaving != nullptr && leaving->trouble() != Trouble::kNone) {
     if (!as_meant) reason = leaving->describe_trouble();
-  } else if (leaving != nullptr && !as_meant && cost.gain(move) <= 0 &&
+  } else if (leaving != nullptr && leaving->live() && !as_meant && cost.gain(move) <= 0 &&
              crowding(range, *to, from) == crowding(range, *from)) {
     return cancel("the move no longer helps");
   }
