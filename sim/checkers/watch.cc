@@ -77,14 +77,23 @@ void Watch::look_for_damage(bool rotten) {
   }
 }
 
-// A start has cleared what was half received. Damaged and removed replicas go later.
+// A start has cleared what was half received. Damaged and removed replicas go later. The children
+// of a split that is applied again start a moment after it.
 void Watch::look_at_start(range::Store& store, size_t host) {
   const uint64_t incarnation = cluster_.incarnation(host);
-  if (std::exchange(started_[host], incarnation) == incarnation) return;
+  const runtime::Instant now = cluster_.world().now();
+  const bool first = std::exchange(started_[host], incarnation) != incarnation;
+  const auto again = look_again_.find(host);
+  if (!first && (again == look_again_.end() || now < again->second)) return;
+  look_again_.erase(host);
   if (!store.damaged_replicas().empty() || !store.engine().log().removed_ranges().empty() ||
       !store.engine().reservations(KeySpan::all()).empty())
     return;
-  if (const std::string rows = unowned_rows(store); !rows.empty())
+  const std::string rows = unowned_rows(store);
+  if (rows.empty()) return;
+  if (first)
+    look_again_[host] = now + std::chrono::milliseconds(1);
+  else
     report(cluster_.host(host) + " starts with " + rows);
 }
 

@@ -92,6 +92,7 @@ class Watch {
   // By node, its life and range: what was compared already.
   std::map<std::tuple<size_t, uint64_t, RangeId>, LogIndex> compared_;
   std::map<size_t, uint64_t> started_;  // by host: the incarnation that was looked at
+  std::map<size_t, runtime::Instant> look_again_;
   std::string violation_;
 };
 
