@@ -118,6 +118,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(idle_unvisited);      // upkeep looks at no range that is idle
   QUORATE_PLANTED(removal_unfinished);  // replica-id: a start leaves a removed replica's records
   QUORATE_PLANTED(damaged_goes_on);     // damaged-replica: one whose log is damaged speaks again
+  QUORATE_PLANTED(policy_undone);       // policy-kept: without an allocator a range goes back to 3
   QUORATE_PLANTED(order_unchecked);     // order-checked: an order for an older generation is obeyed
   QUORATE_PLANTED(released_with_replicas);  // emptied-first: a node leaves while ranges need it
 

@@ -10,7 +10,7 @@
 
 #include "base/large_values.h"
 #include "base/log_format.h"
-#include "range/allocator/locality.h"
+#include "range/locality.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/real/machine_cores.h"
 #include "runtime/real/machine_memory.h"

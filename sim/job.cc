@@ -112,6 +112,7 @@ constexpr PlantedName kPlanted[] = {
     {"never_sweep", &PlantedBugs::never_sweep},
     {"damaged_goes_on", &PlantedBugs::damaged_goes_on},
     {"order_unchecked", &PlantedBugs::order_unchecked},
+    {"policy_undone", &PlantedBugs::policy_undone},
     {"released_with_replicas", &PlantedBugs::released_with_replicas},
     {"refresh_skipped", &PlantedBugs::refresh_skipped},
     {"commit_resent_as_new", &PlantedBugs::commit_resent_as_new},

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/allocator/calls.h"
 #include "range/allocator/tenure.h"
+#include "range/placement/policy_chooser.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
@@ -46,6 +47,8 @@ runtime::Task<void> Allocator::loop() {
       const runtime::Duration quiet =
           std::clamp<runtime::Duration>(ranges * kQuietARange, usual, kQuietRoundsMax * usual);
       tenure->urgent |= tenure->nodes.has_changed();
+      const PolicyMapPtr policies = options_.placement.policies();
+      tenure->urgent |= std::exchange(tenure->policies, policies) != policies;
       if (std::exchange(tenure->urgent, false) || executor_.now() - tenure->planned >= quiet) {
         const Status planned = co_await round(tenure);
         if (!planned.ok()) store_.env().log.info("allocator: {}", planned.message());
@@ -104,11 +107,14 @@ runtime::Task<Status> Allocator::round(TenurePtr tenure) {
 placement::ClusterState Allocator::state_of(Tenure& tenure) {
   placement::ClusterState state;
   tenure.ranges.fill(state, executor_.now());
+  tenure.nodes.fill(state, tenure.intent);
+  state.policies = options_.placement.policies();
+  const placement::PolicyChooser chooser(state, options_.replicas);
   for (placement::RangeState& range : state.ranges) {
-    range.voters_wanted = options_.replicas;
+    chooser.choose(tenure.ranges.span_of(range.id), range);
     range.small = range.bytes < store_.options().limits.large_snapshot_bytes;
   }
-  tenure.nodes.fill(state, tenure.intent);
+
   // A node whose ranges are not known yet would look idle.
   state.balance_paused =
       tenure.intent.paused || std::ranges::any_of(state.nodes, [&](const placement::NodeState& n) {

@@ -2,6 +2,7 @@
 //
 //   leaseholders ── reports ──► RangeTable ─┐
 //   gossip ───────────────────► NodeTable ──┼─► plan() ── orders ──► leaseholders, which check them
+//   the catalog ──────────────► PolicyMap ──┤
 //   operators ── requests ────► the intent ─┘
 //
 // It stores only the intent. A successor is told of all ranges again, and finishes or cancels the

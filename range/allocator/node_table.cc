@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "range/allocator/locality.h"
+#include "range/locality.h"
 
 namespace quorate::range {
 namespace {

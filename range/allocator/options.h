@@ -14,6 +14,9 @@ struct PlacementOptions {
   double cores = 1;      // that the store's thread may use
   // Of the calling thread. Empty: the node is as busy as its requests say.
   std::function<runtime::Duration()> processor_time;
+  // As this node knows them now. The same pointer while nothing has changed. Empty: there are none.
+  std::function<PolicyMapPtr()> policy_source;
+  PolicyMapPtr policies() const { return policy_source ? policy_source() : plain_policies(); }
   // Too high on purpose: loads are scaled down to the measured time (docs/decisions/0038).
   runtime::Duration request_cost = std::chrono::microseconds(50);
 

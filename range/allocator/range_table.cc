@@ -151,7 +151,8 @@ void RangeTable::end_order(const Order& order, const Status& outcome, Instant no
     return;
   }
   entry.running.reset();
-  if (order.kind == Kind::kSplit) entry.whole_until = now + kLeftWholeFor * options_.round;
+  if (order.kind == Kind::kSplit && order.key.empty())
+    entry.whole_until = now + kLeftWholeFor * options_.round;
   if (order.kind == Kind::kTransferLease) pass_over(entry, order.to, now);
 }
 

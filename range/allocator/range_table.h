@@ -56,6 +56,7 @@ class RangeTable {
   size_t ranges_on(NodeId node) const;
   // The leaseholders, if every key has one.
   std::optional<std::set<NodeId>> leaseholders() const;
+  const KeySpan& span_of(RangeId range) const { return ranges_.at(range).report.span; }
   size_t size() const { return ranges_.size(); }
 
  private:

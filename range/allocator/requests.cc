@@ -6,6 +6,8 @@
 namespace quorate::range {
 namespace {
 
+constexpr char kNoPolicies[] = "the allocator has not read the catalog yet";
+
 // Of a state in which plan() has nothing to begin.
 std::string first_unfinished(const placement::ClusterState& state) {
   for (const placement::NodeState& node : state.nodes) {
@@ -13,6 +15,7 @@ std::string first_unfinished(const placement::ClusterState& state) {
       return fmt::format("node {} is down", node.id.value);
     if (node.leaving) return fmt::format("node {} is being decommissioned", node.id.value);
   }
+  if (state.policies == nullptr) return kNoPolicies;
   if (!state.running.empty()) return "replicas or leases are moving";
   const auto is_learner = [](const placement::ReplicaState& replica) {
     return replica.role != placement::ReplicaState::Role::kVoter;
@@ -22,6 +25,17 @@ std::string first_unfinished(const placement::ClusterState& state) {
       return "replicas or leases are moving";
   }
   return {};
+}
+
+// No range gives up a replica, so the decommission would never end.
+Status check_nodes_left(const PolicyMapPtr& policies, size_t staying) {
+  if (policies == nullptr) return unavailable(kNoPolicies);
+  const Policy* widest = policies->of_system();
+  if (widest == nullptr || staying >= widest->replicas) return Status();
+  return failed_precondition(
+             fmt::format("a tablespace needs {} replicas, but only {} live nodes would remain",
+                         widest->replicas, staying))
+      .with_hint("Add a node first, or lower the tablespace's replicas.");
 }
 
 // As it will be when all waits are over.
@@ -140,7 +154,7 @@ Status Allocator::check_decommission(const PlacementIntent& intent, const Tenure
     staying += tenure.nodes.status(id) <= placement::NodeStatus::kReturned && !node.leaving &&
                !intent.leaves(id) && std::ranges::count(nodes, id) == 0;
   }
-  if (staying >= options_.replicas) return Status();
+  if (staying >= options_.replicas) return check_nodes_left(options_.placement.policies(), staying);
   return failed_precondition(
              fmt::format("each range needs {} replicas, but only {} live nodes would remain",
                          options_.replicas, staying))

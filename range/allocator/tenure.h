@@ -9,6 +9,7 @@ struct Allocator::Tenure {
   Term term;
   RangeTable ranges;
   NodeTable nodes;
+  PolicyMapPtr policies;  // as last seen
   PlacementIntent intent;
   std::optional<runtime::Instant> intent_read;
   runtime::Instant planned, averaged;

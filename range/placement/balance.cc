@@ -7,7 +7,7 @@
 #include <array>
 #include <span>
 
-#include "range/placement/spread.h"
+#include "range/placement/fit.h"
 #include "range/placement/steps.h"
 #include "runtime/random.h"
 
@@ -28,6 +28,10 @@ double steady_busy(const Node& node) { return node.load.steady / node.cores; }
 // Only nodes that are less busy than this are worth a look.
 double idler_than(const Node& node) {
   return steady_busy(node) * (2 - busy_gap(node)) / (2 + busy_gap(node));
+}
+
+bool is_less_preferred(const Range& range, const Node& lease) {
+  return lease_rank(range, lease) > lease_rank(range, *range.lease);
 }
 
 bool has_rested(const Range& range) {
@@ -96,6 +100,7 @@ class Balance {
       for (const Voter& v : range->voters) {
         // A busy node would give it back.
         if (!range->can_lead(v) || steady_busy(*v.node) >= kBusyLeast) continue;
+        if (is_less_preferred(*range, *v.node)) continue;
         if (v.node->leases < (to != nullptr ? to->leases : most)) to = v.node;
       }
       if (to == nullptr) continue;
@@ -201,12 +206,13 @@ class Balance {
 
   void consider_replica(Range& range, Node* from, Node* to, bool with_lease) {
     if (leases_only_ || range.lease->sending >= kSnapshotsMax || !receives(*to) ||
-        !range.can_add(*to) || crowding(range, *to, from) > crowding(range, *from))
+        !range.can_add(*to) || misfit(range, *to, from) > misfit(range, *from))
       return;
     consider(replace(range, from, to, with_lease));
   }
 
   void consider(const Move& move) {
+    if (move.lease != nullptr && is_less_preferred(*move.range, *move.lease)) return;
     const double profit = cost_.profit(move);
     if (profit <= best_profit_) return;
     best_ = move;

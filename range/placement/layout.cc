@@ -68,6 +68,19 @@ bool has_failed(const RangeState& range, const Node& target) {
   return std::ranges::find(range.failed_targets, target.id) != range.failed_targets.end();
 }
 
+std::vector<Standing> standings_under(const Policy& policy, const std::vector<NodeState>& nodes) {
+  std::vector<Standing> out;
+  std::map<std::string, size_t> domains;
+  for (const NodeState& node : nodes) {
+    out.push_back({policy.allows(node.locality), policy.preferences(node.locality)});
+    if (policy.survive == Survival::kNode) continue;
+    out.back().failure_domain =
+        domains.try_emplace(failure_domain(node.locality, policy.survive), out.size())
+            .first->second;
+  }
+  return out;
+}
+
 NodeId id_of(const Node* node) { return node != nullptr ? node->id : NodeId(); }
 
 }  // namespace
@@ -135,6 +148,11 @@ Layout::Layout(const ClusterState& state) {
   for (const RangeState& range : state.ranges) {
     const auto found = running.find(range.id);
     add_range(range, found != running.end() ? found->second : nullptr);
+    ranges_.back().knows_policy = state.policies != nullptr && range.border.empty();
+    if (range.policy == nullptr) continue;
+    const auto [standings, added] = standings_.try_emplace(range.policy);
+    if (added) standings->second = standings_under(*range.policy, state.nodes);
+    ranges_.back().standings = standings->second;
   }
 }
 
@@ -172,6 +190,7 @@ Node* Layout::node(NodeId id) {
   if (found == nullptr) {
     found = &nodes_.emplace_back();
     found->id = id;
+    found->index = nodes_.size() - 1;
     found->domains.push_back(&domains_.front());
   }
   return found;
@@ -260,6 +279,12 @@ void Layout::order(Order::Kind kind, const Move& move, std::string reason) {
   const RangeState& state = *move.range->state;
   orders_.push_back({kind, state.id, state.generation, id_of(move.from), id_of(move.to),
                      move.lease != nullptr, std::move(reason)});
+}
+
+void Layout::split_at_border(Range& range) {
+  order(Order::Kind::kSplit, {.range = &range}, "the range is in several tablespaces");
+  orders_.back().key = range.state->border;
+  range.changing = true;
 }
 
 void Layout::find_open_nodes() {

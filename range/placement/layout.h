@@ -5,6 +5,7 @@
 #include <absl/container/inlined_vector.h>
 
 #include <deque>
+#include <span>
 
 #include "range/placement/plan.h"
 
@@ -27,6 +28,7 @@ struct Node {
   bool takes_replica(uint64_t bytes) const;
 
   NodeId id;
+  size_t index = 0;  // in Layout::nodes()
   NodeStatus status = NodeStatus::kDead;
   bool leaving = false, closed = false;
   double cores = 1, disk_bytes = 1;
@@ -54,7 +56,17 @@ struct Voter {
   bool failed;
 };
 
+// What a policy says of a node.
+struct Standing {
+  bool allowed = true;
+  uint16_t preferences = 0;   // Policy::preferences()
+  size_t failure_domain = 0;  // 0: one of its own
+};
+
 struct Range {
+  Standing standing(const Node& node) const {
+    return node.index < standings.size() ? standings[node.index] : Standing();
+  }
   const Voter* find(const Node* node) const;
   size_t live_voters() const;
   // A range that has lost its quorum sends no report that says so.
@@ -69,8 +81,10 @@ struct Range {
   absl::InlinedVector<Voter, 3> voters;
   Node* lease = nullptr;
   Node* gateway = nullptr;
-  double weight = 0;      // its bytes, but at least 16 MiB: an empty replica costs something too
-  bool changing = false;  // it has an order or a learner
+  double weight = 0;         // its bytes, but at least 16 MiB: an empty replica costs something too
+  bool changing = false;     // it has an order or a learner
+  bool knows_policy = true;  // false also while it has several
+  std::span<const Standing> standings;  // by Node::index; empty without a policy
 };
 
 struct Move {
@@ -109,6 +123,7 @@ class Layout {
   // Gives the first order of a move, and counts the move as done.
   void start(const Move& move, std::string reason);
   void order(Order::Kind kind, const Move& move, std::string reason);
+  void split_at_border(Range& range);
   // Call when all moves under way are counted.
   void find_open_nodes();
   std::vector<Order> take_orders() { return std::move(orders_); }
@@ -123,6 +138,7 @@ class Layout {
   absl::flat_hash_map<NodeId, Node*> by_id_;
   std::deque<Domain> domains_;
   std::vector<Range> ranges_;
+  absl::flat_hash_map<const Policy*, std::vector<Standing>> standings_;
   std::vector<Learner> learners_;
   std::vector<Order> orders_;
 };

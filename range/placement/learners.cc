@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <tuple>
 
-#include "range/placement/spread.h"
+#include "range/placement/fit.h"
 #include "range/placement/steps.h"
 
 namespace quorate::range::placement {
 namespace {
 
 // The voter that the learner replaces; null if it is one more. Unless one is lost, or is in the
-// trouble for which the learner came, it is one that would share most: the range stays as spread.
+// trouble for which the learner came, it is one that would fit worst: the range stays as spread.
 // Among those, one that is down goes first: the learner may have come because it is lost.
 const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) {
   Range& range = *learner.range;
@@ -19,8 +19,8 @@ const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) 
     const bool meant = learner.added_by != nullptr && learner.added_by->from == v.node->id;
     const Trouble trouble = v.trouble();
     return std::tuple(trouble == Trouble::kLost, meant && trouble != Trouble::kNone,
-                      crowding(range, *v.node) + shared_tiers(*v.node, *to), trouble, meant,
-                      !v.live(), cost.gain(replace(range, v.node, to)));
+                      misfit(range, *v.node, nullptr, to), trouble, meant, !v.live(),
+                      cost.gain(replace(range, v.node, to)));
   };
   const Voter& first = *std::ranges::max_element(range.voters, {}, rank);
   const bool too_few = range.voters.size() < range.state->voters_wanted;
@@ -46,8 +46,11 @@ void finish(const Layout::Learner& learner, Layout& layout, const Cost& cost) {
   if (leaving != nullptr && leaving->trouble() != Trouble::kNone) {
     if (!as_meant) reason = leaving->describe_trouble();
   } else if (leaving != nullptr && leaving->live() && !as_meant && cost.gain(move) <= 0 &&
-             crowding(range, *to, from) == crowding(range, *from)) {
+             misfit(range, *to, from) == misfit(range, *from)) {
     return cancel("the move no longer helps");
+  } else if (leaving != nullptr && leaving->live() && !range.standings.empty() &&
+             misfit(range, *to, from) > misfit(range, *from)) {
+    return cancel("the move does not fit the tablespace");
   }
   if (learner.caught_up && to->live() && move.keeps_quorum())
     layout.order(Order::Kind::kPromote, move, std::move(reason));

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "range/placement/spread.h"
+#include "range/placement/fit.h"
 #include "range/placement/steps.h"
 
 namespace quorate::range::placement {
@@ -15,7 +15,7 @@ std::vector<Order> plan(const ClusterState& state) {
   finish_learners(layout, cost);
   layout.find_open_nodes();
   const bool repair_waits = repair_and_spread(layout, cost);
-  if (!state.balance_paused) {
+  if (!state.balance_paused && state.policies != nullptr) {
     balance(layout, cost, repair_waits, state.seed);
     split_hot_ranges(layout);
   }
@@ -29,6 +29,8 @@ Result<Order> plan_move(const ClusterState& state, RangeId id, NodeId from_id, N
       std::ranges::find(layout.ranges(), id, [](const Range& r) { return r.state->id; });
   if (range == layout.ranges().end() || !range->can_change())
     return unavailable(fmt::format("range {} is changing or has no leaseholder", id.value));
+  if (!range->knows_policy)
+    return unavailable(fmt::format("the tablespace of range {} is not known yet", id.value));
   const auto node = [&](NodeId wanted) {
     const auto found = std::ranges::find(layout.nodes(), wanted, &Node::id);
     return found != layout.nodes().end() ? &*found : nullptr;
@@ -42,8 +44,9 @@ Result<Order> plan_move(const ClusterState& state, RangeId id, NodeId from_id, N
   if (to == nullptr || !to->takes_replica(range->state->bytes))
     return refuse(to_id, "cannot take a replica")
         .with_detail("It is unknown, down, draining, leaving or short of space.");
-  if (crowding(*range, *to, from) > crowding(*range, *from))
-    return refuse(to_id, "shares a locality with another replica");
+  const Misfit before = misfit(*range, *from), after = misfit(*range, *to, from);
+  if (after.breach > before.breach) return refuse(to_id, "does not fit the tablespace");
+  if (after > before) return refuse(to_id, "shares a locality with another replica");
   const Move move = replace(*range, from, to);
   if (!move.keeps_quorum()) return refuse(from_id, "is needed for the quorum");
   layout.start(move, "quorate.move_replica()");

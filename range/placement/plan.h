@@ -2,7 +2,7 @@
 //
 //   1. moves under way   finish or cancel each learner                        (learners.cc)
 //   2. repair            lost replicas, nodes that leave, full disks          (repair.cc)
-//   3. spread            the number of voters, and their localities           (repair.cc)
+//   3. policy            borders, voters and their localities, leases         (repair.cc, fit.h)
 //   4. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
 //   5. splits            of ranges that are too hot to move whole             (splits.cc)
 //
@@ -16,6 +16,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "range/policy_map.h"
 
 namespace quorate::range::placement {
 
@@ -65,6 +66,9 @@ struct RangeState {
   uint64_t generation = 0;
   bool system = false;
   size_t voters_wanted = 3;
+  // Null: the default, or not known. Equal policies have one address.
+  const Policy* policy = nullptr;
+  Bytes border;  // a key inside it at which the policy changes; empty: none
   std::vector<ReplicaState> replicas;
   NodeId leaseholder;      // none: the range gets no order
   bool changing = false;   // it takes no order now
@@ -88,7 +92,7 @@ struct Order {
     kPromote,        // the learner on `to` votes; in the same joint change `from` leaves, if set
     kRemove,         // the voter or learner on `from`
     kTransferLease,  // to `to`
-    kSplit,          // for load. The leaseholder finds the key, or refuses
+    kSplit,          // at `key`. Without one for load: the leaseholder finds it, or refuses
   };
   Kind kind{};
   RangeId range;
@@ -96,10 +100,11 @@ struct Order {
   NodeId from, to;
   bool with_lease = false;  // `to` takes the lease when it votes
   std::string reason;       // for users: "n1 is 92 % busy, n4 11 %"
+  Bytes key;
   friend bool operator==(const Order&, const Order&) = default;
   template <class A>
   void serialize(A& a) {
-    a(kind, range, generation, from, to, with_lease, reason);
+    a(kind, range, generation, from, to, with_lease, reason, key);
   }
 };
 constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kSplit; }
@@ -110,6 +115,8 @@ struct ClusterState {
   // Each range's last order, until it has failed or a report shows its result. They count as done.
   // kAddLearner stays while there is a learner.
   std::vector<Order> running;
+  // Owns the ranges' policies. Null: they are not known yet, and ranges are only repaired.
+  PolicyMapPtr policies = plain_policies();
   bool balance_paused = false;
   uint64_t seed = 0;  // picks the ranges to look at where a node has many; change it each round
 };

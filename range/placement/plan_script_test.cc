@@ -6,8 +6,10 @@
 //      [unmeasured]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
 //      [failed:NODE] [held] [changing] [small] [may_split]
+//   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
+// A `tablespace` comes last. It holds r1 to r8, and half of r9, unless they are `system`.
 // The first replica has the lease. `!` has failed, `+` is a learner, `++` one that has caught up.
 // A `reported` order was given at the generation before. Loads are in per cent of a core.
 #include <fmt/format.h>
@@ -17,7 +19,9 @@
 #include <sstream>
 
 #include "base/testing/datadriven.h"
+#include "range/keys.h"
 #include "range/placement/plan.h"
+#include "range/placement/policy_chooser.h"
 
 namespace quorate::range::placement {
 namespace {
@@ -107,6 +111,23 @@ void read_word(const Word& w, Order& order) {
   }
 }
 
+void read_tablespace(std::istream& words, ClusterState& state) {
+  const auto key = [](uint64_t n) { return keys::table_prefix(TableId(1000 + n)); };
+  std::vector<PolicyMap::Entry> entries(1);
+  entries[0].span = {key(2), key(19)};
+  std::string word;
+  while (words >> word && word != "unknown") {
+    const size_t colon = word.find(':');
+    EXPECT_TRUE(entries[0].policy.set(word.substr(0, colon), word.substr(colon + 1)).ok()) << word;
+  }
+  state.policies = word == "unknown" ? nullptr : std::make_shared<PolicyMap>(entries, Policy());
+  const PolicyChooser chooser(state, Policy::kUsualReplicas);
+  for (RangeState& range : state.ranges) {
+    const KeySpan own{key(2 * range.id.value), key(2 * range.id.value + 2)};
+    chooser.choose(range.system ? KeySpan::prefix(keys::system_key("")) : own, range);
+  }
+}
+
 void read_line(const std::string& line, ClusterState& state) {
   std::istringstream words(line);
   std::string head;
@@ -114,7 +135,9 @@ void read_line(const std::string& line, ClusterState& state) {
   const auto read_rest = [&](auto& into) {
     for (std::string word; words >> word;) read_word(Word(word), into);
   };
-  if (head == "running") {
+  if (head == "tablespace") {
+    read_tablespace(words, state);
+  } else if (head == "running") {
     Order& order = state.running.emplace_back();
     order.generation = 1;
     order.reason = "as ordered";

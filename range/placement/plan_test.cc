@@ -313,6 +313,43 @@ TEST(Plan, random_clusters_are_mended_and_come_to_rest) {
   }
 }
 
+TEST(Plan, random_policies_are_met_where_the_nodes_allow_it) {
+  for (uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    runtime::Random random(seed);
+    const auto any = [&](std::string_view tier) {
+      return fmt::format("{}={}", tier, random.below(4));
+    };
+    ModelCluster cluster({.seed = seed, .late = 0.3, .failing = 0.1});
+    std::vector<Tiers> nodes(7 + random.below(10));
+    for (Tiers& node : nodes) cluster.add_node(node = {any("region"), any("zone")});
+    std::vector<Policy> policies(6);
+    for (Policy& policy : policies) {
+      policy.replicas = 1 + 2 * random.below(4);
+      if (policy.replicas > 1) policy.survive = static_cast<Survival>(1 + random.below(4));
+      if (random.chance(0.5)) policy.nodes = {any("region"), any("zone")};
+      if (random.chance(0.5)) policy.leases = {any("zone"), any("region")};
+      RangeState& range = cluster.range(
+          cluster.add_range({NodeId(1), NodeId(2), NodeId(3)}, kRangeBytes, random.uniform()));
+      range.policy = &policy;
+      range.voters_wanted = policy.replicas;
+    }
+    cluster.replace_allocator();
+    ASSERT_TRUE(cluster.settle(kHour));
+    for (const RangeState& range : cluster.truth().ranges) {
+      const Policy& policy = *range.policy;
+      EXPECT_EQ(range.replicas.size(), policy.replicas);
+      if (!shortfall(policy, nodes).empty()) continue;
+      std::vector<Tiers> voters;
+      for (const ReplicaState& r : range.replicas) voters.push_back(cluster.node(r.node).locality);
+      EXPECT_EQ(shortfall(policy, voters), "");
+      EXPECT_TRUE(policy.replicas == 1 || survival_of(voters.size(), voters) >= policy.survive);
+      EXPECT_TRUE(policy.leases.empty() ||
+                  policy.preferences(cluster.node(range.leaseholder).locality) != 0);
+    }
+  }
+}
+
 TEST(Plan, so_is_one_of_two_thousand_nodes) { RandomHistory(2, 2'000, 3'000).run(30); }
 
 }  // namespace

@@ -1,11 +1,12 @@
 // The moves that must happen, whatever they cost. The cost only chooses among equal places.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>
 #include <tuple>
 
-#include "range/placement/spread.h"
+#include "range/placement/fit.h"
 #include "range/placement/steps.h"
 
 namespace quorate::range::placement {
@@ -19,8 +20,11 @@ enum class Need : uint8_t {
   kVoter,  // one is lost or missing
   kLeaveNode,
   kLeaveDisk,
+  kBorder,
+  kMoreVoters,  // than the usual
   kFewerVoters,
-  kSpread
+  kSpread,
+  kLease
 };
 
 const Voter& most_troubled(const Range& range) {
@@ -30,13 +34,17 @@ const Voter& most_troubled(const Range& range) {
 std::optional<Need> need_of(const Range& range) {
   const Trouble trouble = most_troubled(range).trouble();
   const size_t wanted = range.state->voters_wanted;
-  if (trouble == Trouble::kLost || range.voters.size() < wanted) return Need::kVoter;
+  if (trouble == Trouble::kLost || range.voters.size() < std::min(wanted, Policy::kUsualReplicas))
+    return Need::kVoter;
   if (trouble == Trouble::kLeaving) return Need::kLeaveNode;
   if (trouble == Trouble::kFull) return Need::kLeaveDisk;
+  if (!range.state->border.empty()) return Need::kBorder;
+  if (range.voters.size() < wanted) return Need::kMoreVoters;
   if (range.voters.size() > wanted) return Need::kFewerVoters;
   if (std::ranges::any_of(range.voters,
-                          [&](const Voter& v) { return has_better_place(range, *v.node); }))
+                          [&](const Voter& v) { return has_better_fit(range, *v.node); }))
     return Need::kSpread;
+  if (has_better_leaseholder(range)) return Need::kLease;
   return std::nullopt;
 }
 
@@ -51,8 +59,19 @@ class Repair {
 
   bool waits() const { return waits_; }
 
-  // Takes the first step that is possible. A range that can't get a voter can still be spread.
+  // A split or a lease does not wait for a snapshot's turn.
   void mend(Range& range) {
+    mend_voters(range);
+    if (range.changing) return;
+    if (!range.state->border.empty()) return layout_.split_at_border(range);
+    if (has_better_leaseholder(range))
+      pass_lease(range, fmt::format("the tablespace prefers leases in {}",
+                                    fmt::join(range.state->policy->leases, ", ")));
+  }
+
+ private:
+  // Takes the first step that is possible. A range that can't get a voter can still be spread.
+  void mend_voters(Range& range) {
     const size_t voters = range.voters.size(), wanted = range.state->voters_wanted;
     if (range.lease->leaving && pass_lease(range, range.find(range.lease)->describe_trouble()))
       return;
@@ -70,18 +89,20 @@ class Repair {
     spread(range);
   }
 
- private:
   static std::string count_voters(const Range& range) {
     return fmt::format("the range has {} voters and needs {}", range.voters.size(),
                        range.state->voters_wanted);
   }
 
   bool pass_lease(Range& range, std::string reason) {
+    const auto merit = [&](const Move& move) {
+      return std::pair(-lease_rank(range, *move.lease), cost_.gain(move));
+    };
     std::optional<Move> best;
     for (const Voter& v : range.voters) {
       if (!range.can_lead(v)) continue;
       const Move move{.range = &range, .lease = v.node};
-      if (!best || cost_.gain(move) > cost_.gain(*best)) best = move;
+      if (!best || merit(move) > merit(*best)) best = move;
     }
     if (best) layout_.start(*best, std::move(reason));
     return best.has_value();
@@ -89,7 +110,7 @@ class Repair {
 
   void remove_one(Range& range) {
     const Voter& leaving = *std::ranges::max_element(range.voters, {}, [&](const Voter& v) {
-      return std::tuple(!v.live(), v.trouble(), crowding(range, *v.node), v.node != range.lease,
+      return std::tuple(!v.live(), v.trouble(), misfit(range, *v.node), v.node != range.lease,
                         cost_.gain({.range = &range, .from = v.node}));
     });
     std::string reason =
@@ -117,31 +138,32 @@ class Repair {
   void spread(Range& range) {
     absl::InlinedVector<Node*, 7> crowded;
     for (const Voter& v : range.voters) {
-      if (v.node->stays() && has_better_place(range, *v.node)) crowded.push_back(v.node);
+      if (v.node->stays() && has_better_fit(range, *v.node)) crowded.push_back(v.node);
     }
     if (crowded.empty()) return;
     Node* const from = *std::ranges::max_element(crowded, {}, [&](Node* n) {
-      return std::tuple(crowding(range, *n), n != range.lease, cost_.disk_level(*n));
+      return std::tuple(misfit(range, *n), n != range.lease, cost_.disk_level(*n));
     });
     add(
-        range, from, [&](const Node& to) { return describe_crowding(range, *from, to); },
-        crowding(range, *from) - 1);
+        range, from, [&](const Node& to) { return describe_misfit(range, *from, to); },
+        misfit(range, *from));
   }
 
-  // Adds a voter in place of `from`, where it shares least with the others. It waits for such a node
+  // Adds a voter in place of `from`, where it fits best, and below `limit`. It waits for such a node
   // rather than move twice. Returns false if no node can take it.
   template <class Reason>
-  bool add(Range& range, Node* from, Reason reason, Crowding least = ~Crowding{0}) {
+  bool add(Range& range, Node* from, Reason reason, Misfit limit = kAboveAllMisfits) {
     const bool can_send = range.lease->sending < kSnapshotsMax;
     if ((waits_ && !can_send) || looks_ >= kLooksMax) return waits_ = true;
     bool found = false;
+    Misfit least = limit;
     Node* best = nullptr;
     double best_gain = 0;
     for (Node* to : open_) {
-      const Crowding shared = crowding(range, *to, from);
-      if (shared > least || !range.can_add(*to)) continue;
-      if (shared < least) best = nullptr;
-      least = shared;
+      const Misfit there = misfit(range, *to, from);
+      if (there > least || there == limit || !range.can_add(*to)) continue;
+      if (there < least) best = nullptr;
+      least = there;
       found = true;
       if (!can_send || to->receiving >= kSnapshotsMax) continue;
       const double gain = cost_.gain(replace(range, from, to));
@@ -160,11 +182,10 @@ class Repair {
   }
 
   // A voter that still works does not go to a worse place while a better one is only down.
-  bool waits_for_return(const Range& range, const Node* from, Crowding place) const {
-    if (from == nullptr || !range.find(from)->live() || place <= crowding(range, *from))
-      return false;
+  bool waits_for_return(const Range& range, const Node* from, Misfit place) const {
+    if (from == nullptr || !range.find(from)->live() || place <= misfit(range, *from)) return false;
     return std::ranges::any_of(down_, [&](const Node* n) {
-      return range.find(n) == nullptr && crowding(range, *n, from) < place;
+      return range.find(n) == nullptr && misfit(range, *n, from) < place;
     });
   }
 

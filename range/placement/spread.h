@@ -5,8 +5,6 @@
 
 namespace quorate::range::placement {
 
-inline constexpr size_t kTiersMax = 8;
-
 // The number of voters that share each tier of a node's locality: one byte a tier, the widest
 // highest. A move that does not raise it never lets one locality take a majority that it lacked.
 using Crowding = uint64_t;

@@ -99,6 +99,8 @@ Status Orders::check(const Order& order) {
 runtime::Task<Status> Orders::carry_out(Order order) {
   if (order.kind == Order::Kind::kAddLearner)
     co_return co_await changes_.add_learner(order.range, order.to, order.reason);
+  if (order.kind == Order::Kind::kSplit && !order.key.empty())
+    co_return co_await split_at_border(&store_, &system_, order.range, order.key);
   if (order.kind == Order::Kind::kSplit)
     co_return co_await split_for_load(&store_, &system_, order.range, 2 * options_.round);
   if (order.kind == Order::Kind::kRemove)

@@ -8,7 +8,7 @@
 namespace quorate::range {
 
 struct Replicator::Standing {
-  size_t voters = 0, usable = 0;
+  size_t voters = 0, usable = 0, wanted = 0;
   NodeId gone;  // a voter that never comes back, as far as anybody can tell
   std::string gone_why;
   bool gone_is_damaged = false;  // its node lives, and can take another replica when it has left
@@ -56,15 +56,17 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
       out.gone_is_damaged = damaged;
     }
   }
+  const PolicyMapPtr policies =
+      store_.options().planted.policy_undone ? plain_policies() : options_.placement.policies();
+  out.wanted = voters_kept(policies.get(), descriptor.span, out.voters, options_.replicas);
   return out;
 }
 
 bool Replicator::has_work(const Replica& replica) const {
   if (replica.conf().joint()) return false;
   const Standing now = look(replica);
-  if (now.learner || now.voters > options_.replicas) return true;
-  return now.usable < options_.replicas &&
-         (now.gone_is_damaged || choose_node(replica.descriptor()));
+  if (now.learner || now.voters > now.wanted) return true;
+  return now.usable < now.wanted && (now.gone_is_damaged || choose_node(replica.descriptor()));
 }
 
 runtime::Task<Status> Replicator::step(RangeId range) {
@@ -79,11 +81,11 @@ runtime::Task<Status> Replicator::step(RangeId range) {
       co_return co_await changes_.remove(range, learner, now.learner_gone_why);
     }
     if (!changes_.caught_up(*replica, *now.learner)) co_return Status();
-    const NodeId leaving = now.voters >= options_.replicas ? now.gone : NodeId();
+    const NodeId leaving = now.voters >= now.wanted ? now.gone : NodeId();
     MARK_IF(leaving, "range: a replica takes the place of a lost one");
     co_return co_await changes_.promote(range, learner, leaving, now.gone_why);
   }
-  if (now.voters > options_.replicas) {
+  if (now.voters > now.wanted) {
     MARK("range: a range has too many replicas");
     if (now.gone) co_return co_await changes_.remove(range, now.gone, now.gone_why);
     // The newest: it has taken the fewest steps to be here.
@@ -94,9 +96,9 @@ runtime::Task<Status> Replicator::step(RangeId range) {
     std::string why = "the range has more replicas than it needs";
     co_return co_await changes_.remove(range, newest.node, std::move(why));
   }
-  if (now.usable >= options_.replicas) co_return Status();
+  if (now.usable >= now.wanted) co_return Status();
   if (const NodeId node = choose_node(descriptor)) {
-    std::string why = fmt::format("{} of {} voters are usable", now.usable, options_.replicas);
+    std::string why = fmt::format("{} of {} voters are usable", now.usable, now.wanted);
     co_return co_await changes_.add_learner(range, node, std::move(why));
   }
   // No other node: the damaged one's own takes a new replica when the old one has left.
@@ -104,17 +106,29 @@ runtime::Task<Status> Replicator::step(RangeId range) {
   co_return co_await changes_.remove(range, now.gone, now.gone_why);
 }
 
-// The living node with the fewest ranges that has no replica yet.
+bool Replicator::has_placed_lease(const Replica& replica) const {
+  const PolicyMapPtr policies = options_.placement.policies();
+  if (policies == nullptr) return true;
+  const Policy* policy = policies->at(replica.descriptor().span.start);
+  return policy != nullptr && !policy->leases.empty();
+}
+
+// The living node with the fewest ranges that has no replica yet. Those that the policy allows go first.
 NodeId Replicator::choose_node(const RangeDescriptor& descriptor) const {
   NodeId best;
-  uint64_t fewest = ~uint64_t{0};
+  std::pair least(true, ~uint64_t{0});
+  const PolicyMapPtr policies = options_.placement.policies();
+  const Policy* policy = policies != nullptr ? policies->at(descriptor.span.start) : nullptr;
   for (const auto& [id, node] : cluster_.nodes()) {
     if (replica_on(descriptor, id) != nullptr || node.draining || node.leaving ||
-        !cluster_.alive(id) || node.ranges >= fewest)
+        !cluster_.alive(id))
       continue;
     if (space_at(cluster_, id) != storage::Space::kPlenty) continue;
+    const std::pair<bool, uint64_t> rank(
+        policy != nullptr && !policy->allows(tiers_of(node.locality)), node.ranges);
+    if (rank >= least) continue;
     best = id;
-    fewest = node.ranges;
+    least = rank;
   }
   return best;
 }

@@ -30,7 +30,8 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       router_(router),
       options_(options),
       retirement_(env, cluster, store),
-      replicator_(cluster, store, retirement_, changes_, {options.replicas, options.replace_after}),
+      replicator_(cluster, store, retirement_, changes_,
+                  {options.replicas, options.replace_after, options_.placement}),
       scrubber_(env, store, options.scrub),
       logs_(store, options.log_entries_kept),
       allocator_(store, router.system(),
@@ -351,6 +352,7 @@ runtime::Task<Status> Upkeep::move_lease(RangeId range) {
 }
 
 void Upkeep::queue_move(RangeId range, NodeId to, MoveReason reason) {
+  if (const Replica* r = led(range); r != nullptr && replicator_.has_placed_lease(*r)) return;
   RangeState& state = states_[range];
   state.move_to = to;
   state.move_reason = reason;

@@ -212,7 +212,8 @@ void ModelCluster::check_change(const RangeState& before, const RangeState& afte
                            return !r.failed && node.status != NodeStatus::kDead && !node.leaving &&
                                   node.other_bytes == 0;
                          });
-  if (order.kind != Kind::kPromote || !order.from || !voluntary || voters_of(after) % 2 == 0)
+  if (order.kind != Kind::kPromote || !order.from || !voluntary || before.policy != nullptr ||
+      voters_of(after) % 2 == 0)
     return;
   for (size_t tier = 0; tier < truth_.nodes.front().locality.size(); ++tier)
     EXPECT_GE(survives(after, tier), survives(before, tier)) << "tier " << tier;

@@ -1,11 +1,9 @@
-#include "range/allocator/locality.h"
+#include "range/locality.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
-
-#include "range/placement/spread.h"
 
 namespace quorate::range {
 namespace {
@@ -22,7 +20,7 @@ bool is_locality_word(std::string_view word) {
 
 }  // namespace
 
-std::vector<std::string> tiers_of(std::string_view locality) {
+Tiers tiers_of(std::string_view locality) {
   std::vector<std::string> tiers;
   if (locality.empty()) return tiers;
   for (size_t at = 0; at <= locality.size();) {
@@ -35,9 +33,9 @@ std::vector<std::string> tiers_of(std::string_view locality) {
 
 Status check_locality(std::string_view text) {
   const std::vector<std::string> tiers = tiers_of(text);
-  if (text.size() > kLocalityBytesMax || tiers.size() > placement::kTiersMax)
-    return invalid_argument(fmt::format("a locality has at most {} tiers and {} bytes",
-                                        placement::kTiersMax, kLocalityBytesMax));
+  if (text.size() > kLocalityBytesMax || tiers.size() > kTiersMax)
+    return invalid_argument(
+        fmt::format("a locality has at most {} tiers and {} bytes", kTiersMax, kLocalityBytesMax));
   std::set<std::string_view> names;
   for (const std::string_view tier : tiers) {
     const size_t equals = tier.find('=');

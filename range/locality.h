@@ -9,7 +9,10 @@
 
 namespace quorate::range {
 
+inline constexpr size_t kTiersMax = 8;
+using Tiers = std::vector<std::string>;
+
 Status check_locality(std::string_view text);
-std::vector<std::string> tiers_of(std::string_view locality);
+Tiers tiers_of(std::string_view locality);
 
 }  // namespace quorate::range
