@@ -78,12 +78,14 @@ Result<Statuses> leaseholders(Statuses all) {
   return out;
 }
 
-// Empty if each range has `wanted` voters, which have `later` applied what it had committed.
-std::string first_lagging(const Statuses& leaders, const Statuses& later, size_t wanted) {
+// Empty if each range has its voters, which have `later` applied what it had committed.
+std::string first_lagging(const Statuses& leaders, const Statuses& later, const KvNode& node,
+                          size_t live_nodes) {
   std::map<std::pair<RangeId, NodeId>, LogIndex> applied;
   for (const range::RangeStatus& s : later) applied[{s.descriptor.id, s.node}] = s.applied;
   for (const range::RangeStatus& s : leaders) {
     const range::RangeDescriptor& d = s.descriptor;
+    const size_t wanted = std::min(node.voters_needed(d), live_nodes);
     if (d.replicas.size() < wanted)
       return fmt::format("range {} has {} of {} replicas", d.id.value, d.replicas.size(), wanted);
     for (const range::ReplicaDescriptor& r : d.replicas) {
@@ -160,8 +162,7 @@ runtime::Task<Result<AdminReply>> Admin::wait() {
   if (!leaders.ok()) co_return pending(leaders.status().message());
   CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*node_.env().executor, kCatchUpTime));
   const Statuses later = co_await view_.statuses();
-  const size_t wanted = std::min(node_.options().upkeep.replicas, staying_nodes() + 1);
-  std::string lagging = first_lagging(*leaders, later, wanted);
+  std::string lagging = first_lagging(*leaders, later, node_, staying_nodes() + 1);
   if (!lagging.empty()) co_return pending(std::move(lagging));
   co_return finished(fmt::format("all replicas of {} ranges are up to date", leaders->size()));
 }

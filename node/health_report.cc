@@ -68,7 +68,8 @@ class HealthReport {
     uint64_t voters = 0;
     for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
       if (r.role != range::ReplicaRole::kLearner && is_up(r.node)) ++voters;
-    if (voters < (nodes_.value() >= 3 ? 3u : 1u)) ++counts_.degraded;
+    if (voters < (nodes_.value() >= 3 ? node_.voters_needed(replica.descriptor()) : 1))
+      ++counts_.degraded;
   }
 
   void publish(const RangeCounts& counts) {

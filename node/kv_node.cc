@@ -285,6 +285,13 @@ RangeId KvNode::needed_for_quorum() {
   return {};
 }
 
+size_t KvNode::voters_needed(const range::RangeDescriptor& d) const {
+  const size_t voters =
+      std::ranges::count(d.replicas, range::ReplicaRole::kVoter, &range::ReplicaDescriptor::role);
+  return range::voters_kept(options_.upkeep.placement.policies().get(), d.span, voters,
+                            options_.upkeep.replicas);
+}
+
 Task<Status> KvNode::leave() {
   departing_ = true;
   Status removed = co_await cluster_version_->remove(id());

@@ -81,6 +81,8 @@ class KvNode {
   runtime::Task<Status> drain(runtime::Instant deadline);
   // A range of three or more replicas that has a quorum only with this node; zero: none.
   RangeId needed_for_quorum();
+  // With fewer, the range is in need of repair.
+  size_t voters_needed(const range::RangeDescriptor& d) const;
   // Removes this node from the cluster. Then on_failure is called with kCancelled.
   runtime::Task<Status> leave();
   // The allocator has emptied this node; called until it has left. Null: it leaves at once.

@@ -30,19 +30,19 @@ runtime::Task<Result<std::unique_ptr<sql::Session>>> open_session(Status health,
   if (!health.ok()) co_return health;
   co_return co_await sql::Session::open(services, std::move(options));
 }
-
-KvNodeOptions kv_options(const NodeOptions& options) {
-  KvNodeOptions kv = options.kv;
-  if (options.cores != nullptr) kv.engine.session_reactors = options.cores->limit();
-  return kv;
-}
 }  // namespace
 
+KvNodeOptions Node::kv_options() {
+  KvNodeOptions kv = options_.kv;
+  if (options_.cores != nullptr) kv.engine.session_reactors = options_.cores->limit();
+  // The simulator may bring its own.
+  if (auto& source = kv.upkeep.placement.policy_source; !source)
+    source = [this] { return policies_.now(kv_.cluster().version().gate(), catalog_.get()); };
+  return kv;
+}
+
 Node::Node(runtime::Env& env, NodeOptions options)
-    : env_(env),
-      options_(std::move(options)),
-      kv_(env, kv_options(options_)),
-      scope_(*env.executor) {
+    : env_(env), options_(std::move(options)), kv_(env, kv_options()), scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
   kv_.on_emptied = [this] { scope_.spawn(leave_when_emptied()); };
   kv_.rpc().handle(range::Method::kDrain, [this](runtime::PeerId, Bytes) { return on_drain(); });

@@ -13,6 +13,7 @@
 #include "node/activity_service.h"
 #include "node/admin.h"
 #include "node/cancel_forwarder.h"
+#include "node/catalog_policies.h"
 #include "node/cluster_view.h"
 #include "node/http.h"
 #include "node/kv_node.h"
@@ -63,6 +64,7 @@ class Node {
   }
 
  private:
+  KvNodeOptions kv_options();
   runtime::Task<Result<Bytes>> on_drain();
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
@@ -73,6 +75,7 @@ class Node {
   runtime::Env& env_;
   NodeOptions options_;
   MessageTap tap_{env_};
+  CatalogPolicies policies_;
   KvNode kv_;
   LivePage page_{kv_, tap_, options_};
   std::unique_ptr<sql::CatalogManager> catalog_;

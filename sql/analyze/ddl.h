@@ -56,6 +56,7 @@ struct KeyDefinition {
   bool nulls_not_distinct = false;
   Deferrable deferrable = Deferrable::kNo;
   Parameters parameters;
+  std::string tablespace;  // empty: none is named
 };
 
 struct CheckDefinition {
@@ -103,6 +104,7 @@ struct CreateTable {
   OnCommit on_commit = OnCommit::kPreserveRows;
   std::vector<LikeSource> likes;
   TableHints hints;
+  std::optional<std::string> tablespace;  // empty: none is named. Unset: it can have none
   std::optional<PartitionKey> partition_key;
   std::optional<BoundDefinition> partition_of;
   bool composite = false;  // CREATE TYPE ... AS
@@ -128,6 +130,7 @@ struct CreateIndex {
   std::string predicate_sql;
   bool nulls_not_distinct = false;
   Parameters parameters;
+  std::string tablespace;
 };
 
 enum class DropKind : uint8_t { kTable, kIndex, kSequence, kSchema, kView, kMaterializedView };
@@ -157,6 +160,7 @@ struct CreateDatabase {
   std::string name;
   Oid owner = kPostgresRole;
   int32_t connection_limit = -1;
+  std::string tablespace;
 };
 struct DropDatabase {
   std::string name;
@@ -249,6 +253,10 @@ struct SetHint {
   int32_t value = 0;
   Parameters parameters;  // a name without "=" is reset
 };
+struct SetTablespace {
+  std::string tablespace;
+  std::string index;  // empty: the table
+};
 // REINDEX.
 struct RebuildTable {
   bool of_index = false;
@@ -259,7 +267,7 @@ struct AlterNothing {};
 using AlterAction =
     std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
                  ValidateConstraint, AlterConstraint, SetColumnType, AlterIdentity, DropExpression,
-                 SetTriggerMode, SetOwner, SetHint, RebuildTable, AlterNothing>;
+                 SetTriggerMode, SetOwner, SetHint, SetTablespace, RebuildTable, AlterNothing>;
 
 struct PartitionCommand {
   enum class Kind : uint8_t { kAttach, kAttachIndex, kDetach, kDetachConcurrently, kFinalize };
@@ -343,6 +351,15 @@ struct ChangeExtension {
   bool cascade = false;
 };
 
+struct ChangeTablespace {
+  enum class Kind : uint8_t { kCreate, kDrop, kOptions, kRename, kComment } kind = Kind::kCreate;
+  std::string name;
+  std::string text;    // the new name or comment
+  Parameters options;  // a name without "=" is reset
+  Oid owner = 0;
+  bool if_exists = false;
+};
+
 struct CreateView {
   ObjectName name;
   bool replace = false;
@@ -351,6 +368,7 @@ struct CreateView {
   std::vector<TablePtr> sources;  // as the analysis saw them
   Parameters parameters;
   bool materialized = false, if_not_exists = false, with_data = false;
+  std::string tablespace;
 };
 
 // As a schema change it empties the materialized view. The session fills it.
@@ -388,6 +406,6 @@ struct DropTemporary {};
 using Ddl = std::variant<CreateTable, CreateIndex, DropObjects, Truncate, CreateSchema,
                          CreateDatabase, DropDatabase, CreateSequence, AlterSequence, AlterTable,
                          Rename, CreateView, Comment, DropTemporary, AccessChange, CreateType,
-                         AlterType, ChangeExtension, RoutineChange, RefreshView>;
+                         AlterType, ChangeExtension, RoutineChange, RefreshView, ChangeTablespace>;
 
 }  // namespace quorate::sql

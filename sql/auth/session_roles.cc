@@ -1,8 +1,10 @@
 #include "sql/auth/session_roles.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include "sql/catalog/role.h"
+#include "sql/catalog/tablespace.h"
 
 namespace quorate::sql {
 
@@ -28,7 +30,19 @@ Rights SessionRoles::rights() const {
   return Rights(*catalog_.present(), catalog_.database_oid(), current());
 }
 
+// Release 0.2 took pg_default in any case.
+static Status check_default_tablespace(const CatalogSnapshot& catalog, const std::string& name) {
+  if (name.empty() || strcasecmp(name.c_str(), "pg_default") == 0 ||
+      tablespace_named(catalog, name).ok())
+    return {};
+  return invalid_argument(
+             fmt::format("invalid value for parameter \"default_tablespace\": \"{}\"", name))
+      .with_detail(fmt::format("Tablespace \"{}\" does not exist.", name));
+}
+
 Status SessionRoles::check_setting(std::string_view setting, const std::string* value) {
+  if (setting == "default_tablespace" && value != nullptr)
+    return check_default_tablespace(*catalog_.present(), *value);
   const bool of_role = setting == "role";
   if (!of_role && setting != "session_authorization") {
     if (applying_stored_ || !is_superuser_setting(setting) || rights().superuser()) return {};

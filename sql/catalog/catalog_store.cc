@@ -8,6 +8,7 @@
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 
 namespace quorate::sql::catalog_store {
@@ -250,6 +251,8 @@ Status decode_descriptor(BytesView value, CatalogData* into) {
       return decode_into<RoleDescriptor>(value, into);
     case ObjectKind::kLanguage:
       return decode_into<LanguageDescriptor>(value, into);
+    case ObjectKind::kTablespace:
+      return decode_into<TablespaceDescriptor>(value, into);
     case ObjectKind::kExtension:
       return decode_into<ExtensionDescriptor>(value, into);
     default:

@@ -8,6 +8,7 @@
 #include "sql/catalog/key_conversion.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/released_format.h"
+#include "sql/catalog/tablespace.h"
 
 namespace quorate::sql {
 
@@ -231,6 +232,8 @@ Status CatalogWriter::write_sequences() {
 
 Status CatalogWriter::seal() {
   if (!publishes()) return {};
+  for (const Change& c : changes_)
+    if (const TablePtr t = data_->table(c.oid)) RETURN_IF_ERROR(check_group_tablespace(*data_, *t));
   sealed_ = true;
   RETURN_IF_ERROR(write_garbage());
   RETURN_IF_ERROR(write_sequences());
@@ -285,6 +288,10 @@ template <class D>
 Status CatalogWriter::write(D d) {
   CHECK(begun_);
   d.format = D::kFormat;
+  // A tablespace exists then, so cluster version 4 is active.
+  if constexpr (std::is_same_v<D, TableDescriptor> || std::is_same_v<D, DatabaseDescriptor>) {
+    if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
+  }
   if (keeps_way_back(client_, *base_)) {
     // Release 0.1 accepts a btree operator class and forgets it. All have the same order.
     if constexpr (std::is_same_v<D, TableDescriptor>)
@@ -305,6 +312,7 @@ Status CatalogWriter::write(D d) {
 
 Status CatalogWriter::put(TableDescriptor d) {
   RETURN_IF_ERROR(check_interleave(d));
+  RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
   if (std::ranges::any_of(d.indexes, [](const auto& i) { return i.id >= kOtherPartitionMarkers; }))
     return resource_exhausted("table \"" + d.name + "\" has had too many indexes")
@@ -331,6 +339,8 @@ Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
   CHECK(begun_);
+  if (d.kind() == ObjectKind::kTablespace && !client_.active(Version::kThirdRelease))
+    return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
   if (d.parent != 0 && !data_->object(d.oid))

@@ -102,7 +102,8 @@ class CatalogWriter {
   // change. Only seal() writes it: a lock on the sequence's row would outlast a rollback to a
   // savepoint, and the session's next nextval() would wait for it for ever.
   SequenceState* own_sequence(Oid sequence);
-  // XX000 if tables would newly share storage, with each other or with garbage.
+  // XX000 if tables would newly share storage, with each other or with garbage. 42P16 if an interleaved
+  // group would be in two tablespaces.
   Status seal();
   bool sealed() const { return sealed_; }
   // Whether the table or sequence was made by this transaction: nobody else can know it.

@@ -88,6 +88,7 @@ struct IndexDescriptor {
   // Of a partition: the index that this is attached to. The index of a partitioned table is
   // kWriteOnly until each partition has one attached.
   Oid parent = 0;
+  Oid tablespace = 0;  // 0: its table's. Since format 6
 
   bool declared_unique() const { return unique || deferrable != Deferrable::kNo; }
   bool partial() const { return !predicate_sql.empty(); }
@@ -237,6 +238,7 @@ enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd'
 
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 5;
+  static constexpr uint8_t kFormatWithTablespace = 6;  // written only where there is one
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
@@ -272,6 +274,7 @@ struct TableDescriptor {
   OnCommit on_commit = OnCommit::kPreserveRows;  // of a temporary table
   std::vector<TriggerDescriptor> triggers;       // by name
   bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
+  Oid tablespace = 0;                            // 0: its database's
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -318,6 +321,15 @@ struct TableDescriptor {
       for (auto& k : foreign_keys) a(k.parent);
       for (auto& t : triggers) a(t.parent);
     }
+    if (format >= 6) {
+      a(tablespace);
+      for (auto& i : indexes) a(i.tablespace);
+    }
+  }
+  bool has_tablespace() const {
+    for (const auto& i : indexes)
+      if (i.tablespace != 0) return true;
+    return tablespace != 0;
   }
   // Of a view of either kind.
   const std::optional<ViewDefinition>& query() const { return view ? view : materialized; }
@@ -387,6 +399,7 @@ struct SchemaDescriptor {
 
 struct DatabaseDescriptor {
   static constexpr uint8_t kFormat = 3;
+  static constexpr uint8_t kFormatWithTablespace = 4;  // written only where there is one
   uint8_t format = kFormat;
   Oid oid = 0;
   std::string name;
@@ -395,11 +408,14 @@ struct DatabaseDescriptor {
   StoredSettings settings;
   int32_t connection_limit = -1;
   bool allow_connections = true;
+  Oid tablespace = 0;  // 0: pg_default
+  bool has_tablespace() const { return tablespace != 0; }
   template <class A>
   void serialize(A& a) {
     a(format, oid, name);
     if (format >= 2) a(comment);
     if (format >= 3) a(ownership, settings, connection_limit, allow_connections);
+    if (format >= 4) a(tablespace);
   }
 };
 

@@ -55,6 +55,7 @@ void take_if_grown(std::vector<Part>& before, const std::vector<Part>& after) {
 void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   t.comment = after.comment;
   t.hints = after.hints;
+  t.tablespace = after.tablespace;
   if (std::ranges::includes(after.partitions, t.partitions)) t.partitions = after.partitions;
   for (size_t i = 0; i < t.columns.size(); ++i) {
     t.columns[i].comment = after.columns[i].comment;
@@ -73,6 +74,7 @@ void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
     to.comment = from.comment;
     to.constraint_comment = from.constraint_comment;
     to.hints = from.hints;
+    to.tablespace = from.tablespace;
     to.state = from.state;
     to.parent = from.parent;
   });
@@ -135,6 +137,7 @@ Outline::Outline(const CatalogData& data, Oid oid) : table(data.table(oid)) {
     temporary = is_temporary_schema(schema->name);
   } else if (const DatabaseDescriptor* database = database_by_oid(data, oid)) {
     add_common(data, 0, database->name, database->ownership);
+    add_reference(data, database->tablespace, 0);
   }
 }
 
@@ -170,6 +173,8 @@ void Outline::add_common(const CatalogData& data, Oid parent, std::string_view n
 void Outline::add_table(const CatalogData& data) {
   only_named = false;
   add_common(data, table->schema, table->name, table->ownership);
+  add_reference(data, table->tablespace, 0);
+  for (const IndexDescriptor& index : table->indexes) add_reference(data, index.tablespace, 0);
   for (const IndexDescriptor& index : table->indexes)
     if (!index.name.empty()) names.insert(name_lock_key(table->schema, index.name));
   for (const ColumnDescriptor& column : table->columns)
@@ -183,7 +188,7 @@ void Outline::add_object(const CatalogData& data, const ObjectPtr& object) {
   for (const Dependency& d : dependencies_of(data, object)) add_reference(data, d.on, d.column);
   references.merge(selected_fields(data, object));
   const RolePtr role = object_as<RoleDescriptor>(object);
-  only_named = role != nullptr;
+  only_named = role != nullptr || object->kind() == ObjectKind::kTablespace;
   if (role == nullptr) return;
   for (const RoleMembership& m : role->member_of) add_reference(data, m.role, 0);
   for (const DefaultAcl& d : role->default_acls)

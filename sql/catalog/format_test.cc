@@ -13,6 +13,7 @@
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/testing/stored_rows.h"
 #include "values/types/text_io.h"
@@ -300,6 +301,19 @@ TEST(CatalogFormats, enum_and_domain) {
 TEST(CatalogFormats, extension_and_language) {
   expect_descriptor(object<ExtensionDescriptor>(), 'x', "018680019811016f14010115160301026f630117");
   expect_descriptor(object<LanguageDescriptor>(), 'l', "018680019811016f14010115160301026f630117");
+}
+
+TEST(CatalogFormats, tablespaces) {
+  auto space = object<TablespaceDescriptor>();
+  space.options = {"a=b"};
+  expect_descriptor(space, 'b', "018680019811016f14010115160301026f6301170103613d62");
+  TableDescriptor t;
+  t.tablespace = 7;
+  t.indexes.emplace_back().tablespace = 8;
+  EXPECT_EQ(encode(in_format(6, t)).substr(1), encode(t).substr(1) + bytes_of_hex("0708"));
+  DatabaseDescriptor d;
+  d.tablespace = 9;
+  EXPECT_EQ(encode(in_format(4, d)).substr(1), encode(d).substr(1) + bytes_of_hex("09"));
 }
 
 TEST(CatalogFormats, names_in_stored_expressions) {

@@ -53,6 +53,7 @@ enum class ObjectKind : char {
   kRole = 'u',
   kExtension = 'x',
   kLanguage = 'l',
+  kTablespace = 'b',
 };
 
 struct ObjectDescriptor {

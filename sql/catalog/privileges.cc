@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/catalog/routine.h"
+#include "sql/catalog/tablespace.h"
 
 namespace quorate::sql {
 namespace {
@@ -38,6 +39,8 @@ std::optional<Securable> find_securable(const CatalogSnapshot& catalog, Oid oid)
       return Securable{oid, AclKind::kLanguage, "language", o->name, 0, o->ownership};
     return Securable{oid, AclKind::kOther, "object", o->name, 0, o->ownership};
   }
+  if (const TablespacePtr t = find_tablespace(catalog, oid))
+    return Securable{oid, AclKind::kTablespace, "tablespace", t->name, 0, t->ownership};
   if (const DatabaseDescriptor* d = database_by_oid(catalog, oid))
     return Securable{oid, AclKind::kDatabase, "database", d->name, 0, d->ownership};
   return std::nullopt;

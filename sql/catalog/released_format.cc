@@ -52,9 +52,9 @@ bool has_later_formats(const CatalogSnapshot& catalog) {
   });
 }
 
-Status needs_full_catalog(std::string_view name) {
+Status needs_version(Version version, std::string_view name) {
   return failed_precondition(fmt::format("this definition of \"{}\" needs cluster version {}", name,
-                                         version_number(Version::kFullCatalog)))
+                                         version_number(version)))
       .with_hint(
           "When all nodes run this release, run `quorate cluster version --finalize`. After that "
           "the upgrade cannot be undone.");

@@ -2,6 +2,7 @@
 // an upgrade can be undone (docs/dev/versions.md).
 #pragma once
 
+#include "base/version.h"
 #include "sql/catalog/catalog.h"
 
 namespace quorate::sql {
@@ -12,7 +13,10 @@ inline constexpr uint8_t kReleasedFormat = std::is_same_v<D, TableDescriptor> ? 
 // Whether a descriptor is stored in a later format already. Then there is no way back to protect.
 bool has_later_formats(const CatalogSnapshot& catalog);
 
-Status needs_full_catalog(std::string_view name);
+Status needs_version(Version version, std::string_view name);
+inline Status needs_full_catalog(std::string_view name) {
+  return needs_version(Version::kFullCatalog, name);
+}
 // Fails for a type that release 0.1 lacks, unless the table had it `before`.
 Status check_released_features(const TableDescriptor& table, const TableDescriptor* before);
 

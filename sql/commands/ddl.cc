@@ -5,6 +5,7 @@
 #include "sql/commands/truncate_triggers.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/names.h"
+#include "sql/system/placement_check.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql::commands {
@@ -37,6 +38,19 @@ Status check_none_deferred(const SessionContext& session, const CatalogData& dat
     }
   }
   return {};
+}
+
+Task<void> warn_of_shortfall(CommandContext call, std::string tablespace, range::Policy policy) {
+  ClusterInfo* const cluster = call.session.node.server->cluster();
+  if (cluster == nullptr || policy == range::Policy()) co_return;
+  const auto nodes = co_await cluster->nodes(call.session.cancel);
+  if (!nodes.ok()) co_return;
+  const std::string lack = shortfall_of(policy, *nodes);
+  if (lack.empty()) co_return;
+  call.session.notice(
+      call.sink, "WARNING",
+      failed_precondition("tablespace \"" + tablespace + "\" " + lack, sqlstate::kWarning)
+          .with_detail("Its ranges keep their replicas until there are better places."));
 }
 
 // --- CREATE SCHEMA with statements within it: all in one transaction ---
@@ -128,6 +142,8 @@ Task<Status> ddl(CommandContext call, const Ddl* analyzed) {
   }
   tell_notices(call, &c);
   CO_RETURN_IF_ERROR(s);
+  if (c.new_policy)
+    co_await warn_of_shortfall(call, std::get<ChangeTablespace>(*d).name, *c.new_policy);
   if (alone) {
     call.sink->complete(call.statement->tag);
     co_return Status();

@@ -150,6 +150,7 @@ DdlContext SessionContext::ddl_context() {
   c.database_name = state.about.database;
   c.search_path = search_path();
   c.system_tables = node.system_tables;
+  c.default_tablespace = *settings.find("default_tablespace");
   c.user = state.about.user;
   c.pid = state.about.pid;
   c.role = roles.current();

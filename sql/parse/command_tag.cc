@@ -100,6 +100,8 @@ std::string_view alter_tag(PgQuery__ObjectType type) {
       return "ALTER SCHEMA";
     case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
       return "ALTER DATABASE";
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE:
+      return "ALTER TABLESPACE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
       return "ALTER ROLE";
     case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
@@ -291,6 +293,10 @@ std::string_view command_tag(const PgQuery__Node& n) {
       return "CREATE SUBSCRIPTION";
     case PG_QUERY__NODE__NODE_CREATE_TABLE_SPACE_STMT:
       return "CREATE TABLESPACE";
+    case PG_QUERY__NODE__NODE_DROP_TABLE_SPACE_STMT:
+      return "DROP TABLESPACE";
+    case PG_QUERY__NODE__NODE_ALTER_TABLE_SPACE_OPTIONS_STMT:
+      return "ALTER TABLESPACE";
     case PG_QUERY__NODE__NODE_REFRESH_MAT_VIEW_STMT:
       return "REFRESH MATERIALIZED VIEW";
     case PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT:

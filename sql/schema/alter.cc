@@ -2,11 +2,13 @@
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/stored_names.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/tablespaces.h"
 #include "sql/schema/types.h"
 #include "values/types/text_io.h"
 
@@ -183,6 +185,7 @@ class Alteration {
       RETURN_IF_ERROR(check_logged_references(*before_, *old_, a.value != 0));
     return set_hint(w_, c_, a, &t_);
   }
+  Status run(const SetTablespace& a) { return set_tablespace(w_.data(), c_, a, &t_); }
   Status run(const RebuildTable&) {
     if (t_.partition_key) return {};
     if (t_.hidden_rowid && t_.indexes.size() == 1) {
@@ -302,6 +305,8 @@ class Alteration {
     if (k.primary || k.deferrable != Deferrable::kNo) {
       // The entries of these have another form, so the index is built anew.
       key.deferrable = k.deferrable;
+      if (index->tablespace != 0)
+        key.tablespace = find_tablespace(w_.data(), index->tablespace)->name;
       key.nulls_not_distinct = index->nulls_not_distinct && !k.primary;
       if (!release_index(*index, false, "").ok())
         return unimplemented(std::string(k.primary ? "PRIMARY KEY" : "DEFERRABLE") +
@@ -324,7 +329,7 @@ class Alteration {
       ASSIGN_OR_RETURN(size_t at, column_at(name));
       if (k.primary && !t_.columns[at].not_null) before.push_back(at);
     }
-    RETURN_IF_ERROR(add_index(w_, &t_, k));
+    RETURN_IF_ERROR(add_index(w_, c_, &t_, k));
     for (size_t at : before) not_null_.push_back(at);
     if (!k.primary || k.deferrable != Deferrable::kNo) return {};
     rewrite();  // rows move to where their key puts them

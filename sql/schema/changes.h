@@ -43,7 +43,7 @@ Status drop_quietly(CatalogWriter& w, DdlContext& c, const std::vector<Oid>& rel
 std::vector<Oid> relations_in(const CatalogSnapshot& catalog, const SchemaDescriptor& schema);
 
 // Adds the columns' sequence, default and the like.
-Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key);
+Status add_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const KeyDefinition& key);
 // A non-constraint index; null name chosen. *position is where it stands.
 Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const CreateIndex& s,
                        SchemaState state, size_t* position);

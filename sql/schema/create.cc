@@ -5,6 +5,7 @@
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/partition/partition.h"
+#include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 
@@ -149,7 +150,7 @@ Status add_column(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const Col
   return {};
 }
 
-Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key) {
+Status add_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const KeyDefinition& key) {
   bool at_creation = w.data().table(t->oid) == nullptr;
   if (!key.using_index.empty())
     return ddl_error(sqlstate::kFeatureNotSupported, "cannot use an existing index in CREATE TABLE",
@@ -160,6 +161,7 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
   index.hints.parameters = key.parameters;
   index.unique = key.deferrable == Deferrable::kNo;
   index.primary = key.primary;
+  RETURN_IF_ERROR(choose_tablespace(w.data(), c, key.tablespace, *t, &index));
   if (key.columns.size() + key.included.size() > kIndexColumnsMax)
     return ddl_error(sqlstate::kTooManyColumns, "cannot use more than 32 columns in an index");
   for (const auto& name : key.columns) {
@@ -226,8 +228,8 @@ Status add_index(CatalogWriter& w, TableDescriptor* t, const KeyDefinition& key)
 
 Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, const CreateIndex& s,
                        SchemaState state, size_t* position) {
-  (void)c;
   IndexDescriptor index;
+  RETURN_IF_ERROR(choose_tablespace(w.data(), c, s.tablespace, *t, &index));
   index.unique = s.unique;
   index.state = state;
   index.hints.parameters = s.parameters;
@@ -427,6 +429,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   t.name = s.name.name;
   t.on_commit = s.on_commit;
   t.hints = s.hints;
+  RETURN_IF_ERROR(choose_tablespace(w.data(), c, s, &t));
   ASSIGN_OR_RETURN(t.oid, w.allocate_oid());
   t.storage = TableId(t.oid);
   for (const auto& d : s.columns) RETURN_IF_ERROR(add_column(w, c, &t, d));
@@ -436,7 +439,7 @@ Status create_table(CatalogWriter& w, DdlContext& c, const CreateTable& s) {
   t.indexes.push_back(rowid_index());
   for (bool primary : {true, false})
     for (const auto& k : s.keys)
-      if (k.primary == primary) RETURN_IF_ERROR(add_index(w, &t, k));
+      if (k.primary == primary) RETURN_IF_ERROR(add_index(w, c, &t, k));
   for (const auto& check : s.checks) RETURN_IF_ERROR(add_check(w, &t, check));
   for (const auto& like : s.likes) RETURN_IF_ERROR(copy_like(w, like, &t));
   for (const auto& key : s.foreign_keys) RETURN_IF_ERROR(add_foreign_key(w, c, &t, key));
@@ -515,12 +518,12 @@ Status create_schema(CatalogWriter& w, DdlContext& c, const CreateSchema& s) {
 }
 
 Status create_database(CatalogWriter& w, DdlContext& c, const CreateDatabase& s) {
-  (void)c;
   if (w.data().database(s.name) != nullptr)
     return ddl_error(sqlstate::kDuplicateDatabase, "database \"" + s.name + "\" already exists");
   DatabaseDescriptor d;
   d.ownership.owner = s.owner;
   d.connection_limit = s.connection_limit;
+  RETURN_IF_ERROR(set_tablespace(w.data(), c, s.tablespace, &d));
   d.name = s.name;
   ASSIGN_OR_RETURN(d.oid, w.allocate_oid());
   SchemaDescriptor schema;

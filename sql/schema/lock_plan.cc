@@ -14,6 +14,7 @@ namespace {
 TableMode mode_of_action(const AlterAction& action) {
   using enum TableMode;
   if (std::holds_alternative<ValidateConstraint>(action)) return kShareUpdateExclusive;
+  if (std::holds_alternative<SetTablespace>(action)) return kShareUpdateExclusive;
   if (std::holds_alternative<SetTriggerMode>(action)) return kShareRowExclusive;
   if (const auto* a = std::get_if<AddConstraint>(&action))
     if (std::holds_alternative<ForeignKeyDefinition>(a->constraint)) return kShareRowExclusive;

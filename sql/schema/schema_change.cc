@@ -1,10 +1,12 @@
 #include "sql/schema/schema_change.h"
 
+#include "sql/analyze/access/access_statement.h"
 #include "sql/schema/access/access.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/extension.h"
 #include "sql/schema/partition/partition.h"
 #include "sql/schema/routines.h"
+#include "sql/schema/tablespaces.h"
 #include "sql/schema/temporary.h"
 #include "sql/schema/types.h"
 
@@ -33,6 +35,7 @@ Status apply_simple(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
   if (const auto* s = std::get_if<Truncate>(&ddl)) return truncate_tables(w, c, *s);
   if (const auto* s = std::get_if<CreateSchema>(&ddl)) return create_schema(w, c, *s);
   if (const auto* s = std::get_if<ChangeExtension>(&ddl)) return change_extension(w, c, *s);
+  if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) return change_tablespace(w, c, *s);
   if (const auto* s = std::get_if<CreateSequence>(&ddl)) return create_sequence(w, c, *s);
   if (const auto* s = std::get_if<AlterSequence>(&ddl)) return alter_sequence(w, c, *s);
   if (const auto* s = std::get_if<CreateDatabase>(&ddl)) return create_database(w, c, *s);
@@ -73,6 +76,15 @@ std::string name_if_refused_in_block(const Ddl& ddl) {
     return "CREATE INDEX CONCURRENTLY";
   if (std::holds_alternative<CreateDatabase>(ddl)) return "CREATE DATABASE";
   if (std::holds_alternative<DropDatabase>(ddl)) return "DROP DATABASE";
+  if (const auto* s = std::get_if<ChangeTablespace>(&ddl)) {
+    if (s->kind == ChangeTablespace::Kind::kCreate) return "CREATE TABLESPACE";
+    if (s->kind == ChangeTablespace::Kind::kDrop) return "DROP TABLESPACE";
+  }
+  if (const auto* s = std::get_if<AccessChange>(&ddl)) {
+    const auto* database = std::get_if<AlterDatabase>(&s->statement->body);
+    if (database != nullptr && !database->tablespace.empty())
+      return "ALTER DATABASE SET TABLESPACE";
+  }
   const auto* alter = std::get_if<AlterTable>(&ddl);
   if (alter == nullptr) return {};
   if (alter->partition && alter->partition->kind == PartitionCommand::Kind::kDetachConcurrently)

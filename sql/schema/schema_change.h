@@ -11,6 +11,7 @@
 // A cluster that has not switched to table locks changes schemas as offline_change.h says.
 #pragma once
 
+#include "range/policy.h"
 #include "sql/analyze/analyze.h"
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/catalog_writer.h"
@@ -26,6 +27,7 @@ struct DdlContext {
   std::string database_name;
   std::vector<std::string> search_path;
   const SystemTables* system_tables = nullptr;
+  std::string default_tablespace;
   std::string user;
   int32_t pid = 0;
   std::optional<int64_t> sequence_value;  // ALTER SEQUENCE: the current one
@@ -52,7 +54,8 @@ struct DdlContext {
   bool skipped_existing() const {
     return std::ranges::count(notices, sqlstate::kDuplicateTable, &Status::sqlstate) > 0;
   }
-  uint64_t published = 0;  // the last version that it or its block has published
+  std::optional<range::Policy> new_policy;  // that the statement has given to a tablespace
+  uint64_t published = 0;                   // the last version that it or its block has published
   // Takes table locks for the session's transaction. True: it lacked some. Empty: there is no session.
   std::function<runtime::Task<Result<bool>>(TableUses)> lock_tables;
   // As TransactionLocks::wait_for_holders(), for the session.

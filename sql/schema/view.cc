@@ -55,6 +55,7 @@ Status create_view(CatalogWriter& w, DdlContext& c, const CreateView& s) {
   } else {
     CreateTable empty;
     empty.name = s.name;
+    if (s.materialized) empty.tablespace = s.tablespace;
     RETURN_IF_ERROR(create_table(w, c, empty));
   }
   TableDescriptor t = *w.data().table(schema->oid, s.name.name);

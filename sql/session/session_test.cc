@@ -63,7 +63,7 @@ TEST_F(SessionTest, settings_take_what_is_done_and_refuse_the_rest_by_name) {
   EXPECT_EQ(s.query("SET transform_null_equals = on"),
             "ERROR 0A000: transform_null_equals = on is not supported yet\n");
   for (const char* sql : {"SET quote_all_identifiers = on", "SET exit_on_error = on",
-                          "SET lc_numeric = 'de_DE.UTF-8'", "SET default_tablespace = 'fast'",
+                          "SET lc_numeric = 'de_DE.UTF-8'", "SET temp_tablespaces = 'fast'",
                           "SET array_nulls = off", "SET standard_conforming_strings = off"})
     EXPECT_TRUE(s.query(sql).starts_with("ERROR 0A000")) << sql;
   EXPECT_EQ(s.query("SET tcp_keepalives_idle = '2min'; SHOW tcp_keepalives_idle"),

@@ -97,7 +97,7 @@ constexpr SettingInfo kSettings[] = {
     integer("deadlock_timeout", "1s", 1, kIntMax, kMs),
     integer("default_statistics_target", "100", 1, 10000),
     only("heap", text("default_table_access_method", "heap")),
-    only("|pg_default", text("default_tablespace", "")),
+    text("default_tablespace", ""),
     text("default_text_search_config", "pg_catalog.english"),
     choice("default_toast_compression", "pglz", "pglz lz4"),
     boolean("default_transaction_deferrable", "off"),

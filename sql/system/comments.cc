@@ -1,5 +1,6 @@
 #include "sql/system/comments.h"
 
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_functions.h"
@@ -83,6 +84,8 @@ void fill_shared_description(const Source& s, Rows* out) {
     if (!r->comment.empty()) out->add({num(r->oid), num(kRoleClass), text(r->comment)});
   for (const DatabaseDescriptor* d : s.catalog.databases())
     if (!d->comment.empty()) out->add({num(d->oid), num(kDatabaseClass), text(d->comment)});
+  for (const TablespacePtr& t : all_tablespaces(s.catalog))
+    if (!t->comment.empty()) out->add({num(t->oid), num(kTablespaceClass), text(t->comment)});
 }
 
 namespace {
@@ -103,6 +106,9 @@ Result<Datum> shared_description(const CatalogReader& r, Args args) {
   const RolePtr role = find_role(r.view().catalog(), static_cast<Oid>(args[0].as_int()));
   if (role && args[1].as_bytes() == "pg_authid" && !role->comment.empty())
     return text(role->comment);
+  const TablespacePtr space = find_tablespace(r.view().catalog(), oid_of(args[0]));
+  if (space && args[1].as_bytes() == "pg_tablespace" && !space->comment.empty())
+    return text(space->comment);
   for (const DatabaseDescriptor* d : r.view().catalog().databases())
     if (d->oid == args[0].as_int() && args[1].as_bytes() == "pg_database" && !d->comment.empty())
       return text(d->comment);

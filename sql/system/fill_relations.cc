@@ -1,5 +1,6 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
 #include "sql/catalog/gin.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
@@ -30,8 +31,8 @@ void fill_database(const Source& s, Rows* out) {
     const bool is_template = d->name == "template1" || d->name == "template0";
     out->add({num(d->oid), text(d->name), num(d->ownership.owner), num(6), letter('c'),
               flag(is_template), flag(d->allow_connections), num(d->connection_limit), num(0),
-              num(0), num(kDefaultTablespace), text("C"), text("C"), null(), null(),
-              acl_datum(s.catalog, d->ownership.acl)});
+              num(0), num(tablespace_of_database(s.catalog, d->oid)), text("C"), text("C"), null(),
+              null(), acl_datum(s.catalog, d->ownership.acl)});
   }
 }
 
@@ -76,6 +77,15 @@ ClassFacts class_facts(const Relation& r) {
   return f;
 }
 
+Oid own_tablespace(const Relation& r) {
+  return r.index != nullptr ? r.index->tablespace : r.table ? r.table->tablespace : 0;
+}
+
+Datum own_tablespace_name(const Source& s, const Relation& r) {
+  const TablespacePtr t = find_tablespace(s.catalog, own_tablespace(r));
+  return t ? text(t->name) : null();
+}
+
 void fill_class(const Source& s, Rows* out) {
   for (const Relation& r : view_of(s).relations()) {
     ClassFacts f = class_facts(r);
@@ -90,7 +100,7 @@ void fill_class(const Source& s, Rows* out) {
               num(ownership_of(r).owner),
               num(f.am),
               num(r.kind == 'v' || r.system != nullptr || relkind(r) != r.kind ? 0 : r.oid),
-              num(0),
+              num(own_tablespace(r)),
               num(0),
               real(f.tuples),
               num(0),
@@ -238,8 +248,8 @@ void fill_pg_tables(const Source& s, Rows* out) {
     if (r.kind != 'r') continue;
     const ClassFacts f = class_facts(r);
     out->add({text(view.schema_name(r.schema)), text(r.name),
-              text(role_name(s.catalog, ownership_of(r).owner)), null(), flag(f.has_index),
-              flag(false), flag(f.triggers), flag(false)});
+              text(role_name(s.catalog, ownership_of(r).owner)), own_tablespace_name(s, r),
+              flag(f.has_index), flag(false), flag(f.triggers), flag(false)});
   }
 }
 
@@ -256,7 +266,7 @@ void fill_pg_matviews(const Source& s, Rows* out) {
   for (const Relation& r : view.own_relations())
     if (r.kind == 'm')
       out->add({text(view.schema_name(r.schema)), text(r.name),
-                text(role_name(s.catalog, ownership_of(r).owner)), null(),
+                text(role_name(s.catalog, ownership_of(r).owner)), own_tablespace_name(s, r),
                 flag(r.table->indexes.size() > 1), flag(r.table->populated),
                 view_definition(view, r)});
 }
@@ -267,7 +277,7 @@ void fill_indexes(const Source& s, Rows* out) {
     if (r.index == nullptr) continue;
     const std::string_view schema = view.schema_name(r.schema);
     const std::string table = quoted_identifier(schema) + "." + quoted_identifier(r.table->name);
-    out->add({text(schema), text(r.table->name), text(r.name), null(),
+    out->add({text(schema), text(r.table->name), text(r.name), own_tablespace_name(s, r),
               text(index_definition(view, *r.table, *r.index, table))});
   }
 }

@@ -1,4 +1,4 @@
-// Tablespaces and settings: what belongs to the server rather than to a database.
+// Settings and the like: what belongs to the server rather than to a database.
 #include "base/zone_files.h"
 #include "sql/system/extensions.h"
 #include "sql/system/rows.h"
@@ -10,11 +10,6 @@
 
 namespace quorate::sql::system {
 namespace {
-
-void fill_tablespace(const Source&, Rows* out) {
-  out->add({num(kDefaultTablespace), text("pg_default"), num(kSuperuser), null(), null()});
-  out->add({num(1664), text("pg_global"), num(kSuperuser), null(), null()});
-}
 
 void fill_settings(const Source& s, Rows* out) {
   if (s.eval == nullptr || s.eval->session == nullptr) return;
@@ -63,8 +58,6 @@ void fill_timezone_abbrevs(const Source& s, Rows* out) {
 
 constexpr bool kNoCatalog = false;
 constexpr SystemRelation kServerTables[] = {
-    {kPgCatalog, 1213, "pg_tablespace", 'r',
-     "oid oid!, spcname name!, spcowner oid!, spcacl _aclitem, spcoptions _text", fill_tablespace},
     {kPgCatalog, 3079, "pg_extension", 'r',
      "oid oid!, extname name!, extowner oid!, extnamespace oid!, extrelocatable bool!, "
      "extversion text!, extconfig _oid, extcondition _text",

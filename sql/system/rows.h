@@ -14,11 +14,11 @@ namespace quorate::sql::system {
 // Fixed OIDs of objects that every database has (PostgreSQL's where it has them).
 inline constexpr Oid kPgCatalog = 11, kInformationSchema = 13100, kQuorateSchema = 13101;
 inline constexpr Oid kSuperuser = 10;
-inline constexpr Oid kHeapAm = 2, kBtreeAm = 403, kDefaultTablespace = 1663;
+inline constexpr Oid kHeapAm = 2, kBtreeAm = 403;
 // pg_class's OIDs of the catalogs that OIDs are explained with (pg_depend, pg_description).
 inline constexpr Oid kTypeClass = 1247, kAttributeClass = 1249, kProcClass = 1255,
                      kRelationClass = 1259, kAttrdefClass = 2604, kConstraintClass = 2606,
-                     kNamespaceClass = 2615, kDatabaseClass = 1262;
+                     kNamespaceClass = 2615, kDatabaseClass = 1262, kTablespaceClass = 1213;
 
 // Defaults have no OID of their own in a descriptor; the pair gives one that is unique there.
 inline Oid default_oid(Oid table, ColumnId column) { return table * 1600 + column; }
@@ -86,6 +86,7 @@ std::span<const SystemRelation> relation_tables();            // fill_relations.
 std::span<const SystemRelation> constraint_tables();          // fill_constraints.cc
 std::span<const SystemRelation> type_tables();                // fill_types.cc
 std::span<const SystemRelation> server_tables();              // fill_server.cc
+std::span<const SystemRelation> tablespace_tables();          // tablespace_tables.cc
 std::span<const SystemRelation> information_schema_tables();  // fill_information_schema.cc
 
 // fill_extension.cc: the rows of pg_extension, and those of pg_depend for its members.

@@ -1,5 +1,6 @@
 // pg_relation_size() and its like: estimates of the bytes that this node stores.
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/system/catalog_functions.h"
 
 namespace quorate::sql::system {
@@ -59,22 +60,28 @@ Result<Datum> database_size(const CatalogReader& r, Args a) {
   return database_bytes(r, oid);
 }
 
-// All databases are in pg_default.
 Result<Datum> tablespace_size(const CatalogReader& r, Args a) {
-  const auto is = [&](Oid oid, std::string_view name) {
-    return a[0].holds_int() ? oid_of(a[0]) == oid : a[0].as_bytes() == name;
-  };
-  if (is(1664, "pg_global")) return num(0);
-  if (!is(kDefaultTablespace, "pg_default")) {
-    if (a[0].holds_int()) return null();
-    return invalid_argument("tablespace \"" + std::string(a[0].as_bytes()) + "\" does not exist",
-                            sqlstate::kUndefinedObject);
-  }
+  const CatalogSnapshot& catalog = r.view().catalog();
+  ASSIGN_OR_RETURN(const TablespacePtr space,
+                   a[0].holds_int() ? Result<TablespacePtr>(find_tablespace(catalog, oid_of(a[0])))
+                                    : tablespace_named(catalog, a[0].as_bytes()));
+  if (space == nullptr) return null();
+  const Rights rights(catalog, r.view().database(), r.facts().role);
+  if (space->oid > kGlobalTablespace && !rights.acts_as(kReadAllStatsRole) &&
+      space->oid != tablespace_of_database(catalog, r.view().database()))
+    RETURN_IF_ERROR(rights.require(catalog, space->oid, privilege::kCreate));
   int64_t sum = 0;
-  for (const DatabaseDescriptor* d : r.view().catalog().databases()) {
-    const Datum bytes = database_bytes(r, d->oid);
-    if (bytes.is_null()) return null();
-    sum += bytes.as_int();
+  for (const DatabaseDescriptor* d : catalog.databases()) {
+    const Oid of_database = tablespace_of_database(catalog, d->oid);
+    for (const TablePtr& t : catalog.tables(d->oid)) {
+      const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
+      for (const IndexDescriptor& index : t->indexes) {
+        if ((index.tablespace != 0 ? index.tablespace : of_table) != space->oid) continue;
+        const std::optional<int64_t> bytes = bytes_of(r, {.table = t, .index = &index}, Part::kAll);
+        if (!bytes) return null();
+        sum += *bytes;
+      }
+    }
   }
   return num(sum);
 }

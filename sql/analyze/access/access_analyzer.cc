@@ -7,6 +7,7 @@ extern "C" {
 #include "sql/analyze/access/access_statement.h"
 #include "sql/analyze/routine/statement.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/tablespace.h"
 #include "values/types/text_io.h"
 #include "values/types/user_oid.h"
 
@@ -35,6 +36,7 @@ constexpr Grantable kGrantables[] = {
     {PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR, AclKind::kRoutine, "operator"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_AGGREGATE, AclKind::kRoutine, "aggregate"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_LANGUAGE, AclKind::kLanguage, "language"},
+    {PG_QUERY__OBJECT_TYPE__OBJECT_TABLESPACE, AclKind::kTablespace, "tablespace"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_TYPE, AclKind::kType, "type"},
     {PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN, AclKind::kType, "domain"}};
 
@@ -212,6 +214,10 @@ class AccessAnalyzer {
         return schema(string_of(&n));
       case AclKind::kDatabase:
         return database(string_of(&n));
+      case AclKind::kTablespace: {
+        ASSIGN_OR_RETURN(const TablespacePtr t, tablespace_named(catalog(), string_of(&n)));
+        return t->oid;
+      }
       case AclKind::kLanguage:
         return unimplemented("ALTER LANGUAGE");
       case AclKind::kType:
@@ -331,6 +337,8 @@ class AccessAnalyzer {
         ASSIGN_OR_RETURN(const Datum allow, input_text(Type{oid::kBool, -1},
                                                        string_of(n->def_elem->arg), IoContext()));
         out.allow_connections = allow.as_bool();
+      } else if (name == "tablespace" && !string_of(n->def_elem->arg).empty()) {
+        out.tablespace = string_of(n->def_elem->arg);
       } else {
         return unimplemented("ALTER DATABASE ... " + name);
       }

@@ -46,6 +46,7 @@ struct AlterDatabase {
   Oid database = 0;
   std::optional<int32_t> connection_limit;
   std::optional<bool> allow_connections;
+  std::string tablespace;  // empty: it stays
 };
 struct GrantPrivileges {
   bool grant = true, option = false, cascade = false, all = false;

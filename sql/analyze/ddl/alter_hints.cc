@@ -43,6 +43,7 @@ const char* table_action_name(const PgQuery__AlterTableCmd& c) {
       {PG_QUERY__ALTER_TABLE_TYPE__AT_DropConstraint, "DROP CONSTRAINT"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetLogged, "SET LOGGED"},
       {PG_QUERY__ALTER_TABLE_TYPE__AT_SetUnLogged, "SET UNLOGGED"},
+      {PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace, "SET TABLESPACE"},
   };
   for (const auto& [type, name] : kNames)
     if (type == c.subtype) return name;
@@ -84,6 +85,7 @@ Status DdlAnalyzer::check_view_action(const PgQuery__AlterTableCmd& c,
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ResetOptions:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ClusterOn:
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropCluster:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
       if (view.materialized) return {};
       break;
     default:
@@ -138,8 +140,7 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
       if (table->column(std::string_view(name)) == nullptr) return missing_column(name, *table);
       break;
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace:
-      if (name != "pg_default") return a_.unsupported("TABLESPACE");
-      break;
+      return AlterAction(SetTablespace{name, ""});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetAccessMethod:
       if (name != "heap") return a_.unsupported("SET ACCESS METHOD");
       break;
@@ -164,9 +165,10 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
   });
   for (const Node* n : std::span(s.cmds, s.n_cmds)) {
     const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
-    if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace &&
-        text_of(c.name) == "pg_default")
+    if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace) {
+      out.actions.emplace_back(SetTablespace{c.name, s.relation->relname});
       continue;
+    }
     if (c.newowner != nullptr) {
       ASSIGN_OR_RETURN(const Oid owner, resolve_role(a_.context(), *c.newowner));
       if (owner != table.ownership.owner)
@@ -222,7 +224,7 @@ Result<AlterTable> DdlAnalyzer::reindex(const PgQuery__ReindexStmt& s) {
   for (const Node* n : std::span(s.params, s.n_params)) {
     const std::string option = n->def_elem->defname;
     if (option == "concurrently") return a_.unsupported("REINDEX CONCURRENTLY");
-    if (option == "tablespace") return a_.unsupported("TABLESPACE");
+    if (option == "tablespace") return a_.unsupported("REINDEX (TABLESPACE)");
     if (option != "verbose")
       return a_.fail(sqlstate::kSyntaxError, "unrecognized REINDEX option \"" + option + "\"",
                      n->def_elem->location);

@@ -97,8 +97,7 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     out.included.push_back(text_of(e.name));
   }
   out.nulls_not_distinct = s.nulls_not_distinct != 0;
-  if (!text_of(s.table_space).empty() && text_of(s.table_space) != "pg_default")
-    return a_.unsupported("TABLESPACE");
+  out.tablespace = text_of(s.table_space);
   ASSIGN_OR_RETURN(out.parameters,
                    read_parameters(std::span(s.options, s.n_options),
                                    gin ? ParametersOf::kGinIndex : ParametersOf::kIndex));

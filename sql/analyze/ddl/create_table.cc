@@ -35,8 +35,7 @@ Result<CreateTable> DdlAnalyzer::create_table(const PgQuery__CreateStmt& s) {
                                  : a_.fail(sqlstate::kInvalidObjectDefinition,
                                            "cannot create partitioned table as inheritance child");
   if (s.of_typename != nullptr) return a_.unsupported("CREATE TABLE ... OF");
-  if (!text_of(s.tablespacename).empty() && text_of(s.tablespacename) != "pg_default")
-    return a_.unsupported("TABLESPACE");
+  out.tablespace = text_of(s.tablespacename);
   if (!text_of(s.access_method).empty() && text_of(s.access_method) != "heap")
     return a_.unsupported("USING an access method");
   ASSIGN_OR_RETURN(out.hints.parameters,

@@ -107,8 +107,6 @@ Result<CreateView> DdlAnalyzer::create_materialized_view(const PgQuery__CreateTa
   const PgQuery__IntoClause& into = *s.into;
   if (text_of(into.rel->relpersistence) == "u")
     return a_.fail(sqlstate::kFeatureNotSupported, "materialized views cannot be unlogged");
-  if (!text_of(into.table_space_name).empty() && text_of(into.table_space_name) != "pg_default")
-    return a_.unsupported("TABLESPACE");
   if (!text_of(into.access_method).empty() && text_of(into.access_method) != "heap")
     return a_.unsupported("USING an access method");
   PgQuery__ViewStmt view{};
@@ -125,6 +123,7 @@ Result<CreateView> DdlAnalyzer::create_materialized_view(const PgQuery__CreateTa
   ASSIGN_OR_RETURN(out.parameters,
                    read_parameters(std::span(into.options, into.n_options), ParametersOf::kTable));
   out.materialized = true;
+  out.tablespace = text_of(into.table_space_name);
   out.if_not_exists = s.if_not_exists != 0;
   out.with_data = into.skip_data == 0;
   return out;

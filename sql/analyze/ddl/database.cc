@@ -34,6 +34,7 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     for (char& c : encoding) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
     if (!encoding.empty() && encoding != "utf8" && encoding != "utf-8" && encoding != "unicode")
       return a_.unsupported("CREATE DATABASE ... ENCODING " + value);
+    if (name == "tablespace") out.tablespace = value;
     if (name == "connection_limit") {
       const int64_t limit = integer(d.arg).value_or(-1);
       if (limit < -1 || limit > INT32_MAX)
@@ -43,7 +44,8 @@ Result<CreateDatabase> DdlAnalyzer::create_database(const PgQuery__CreatedbStmt&
     // What every database here has anyway, or what has no meaning for one.
     bool known = name == "template" || name == "owner" || name == "encoding" ||
                  name == "lc_collate" || name == "lc_ctype" || name == "locale" ||
-                 name == "connection_limit" || (name == "locale_provider" && value == "libc");
+                 name == "tablespace" || name == "connection_limit" ||
+                 (name == "locale_provider" && value == "libc");
     if (!known) return a_.unsupported("CREATE DATABASE ... " + name);
   }
   return out;

@@ -80,6 +80,9 @@ std::vector<std::string> DdlAnalyzer::strings(Node* const* items, size_t n) {
 }
 
 Result<std::optional<Ddl>> analyze_ddl(const ParsedStatement& parsed, Analyzer& analyzer) {
+  if (auto space = analyze_tablespace_ddl(*parsed.node(), analyzer.context());
+      !space.ok() || *space)
+    return space;
   if (auto routine = analyze_routine_ddl(parsed, analyzer); !routine.ok() || *routine)
     return routine;
   return DdlAnalyzer(parsed, analyzer).run();

@@ -5,6 +5,7 @@ extern "C" {
 #include <cmath>
 #include <set>
 
+#include "range/policy.h"
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/ddl/parameters.h"
 #include "sql/catalog/index_keys.h"
@@ -114,6 +115,13 @@ Status check_parameter(const ParameterRule& rule, const std::string& value) {
                    "\".");
 }
 
+Status check_tablespace_option(const std::string& name, const std::string& value) {
+  for (const char* of_disks : {"seq_page_cost", "random_page_cost", "effective_io_concurrency",
+                               "maintenance_io_concurrency"})
+    if (name == of_disks) return unimplemented("the tablespace option " + name);
+  return range::Policy().set(name, value);
+}
+
 std::string parameter_name(const std::string& entry) { return entry.substr(0, entry.find('=')); }
 
 }  // namespace
@@ -134,10 +142,12 @@ Result<Parameters> read_parameters(std::span<Node* const> options, ParametersOf 
                               sqlstate::kFeatureNotSupported);
     }
     const ParameterRule* rule = find_parameter(name, of);
-    if (rule == nullptr) return invalid_argument("unrecognized parameter \"" + name + "\"");
+    if (rule == nullptr && of != ParametersOf::kTablespace)
+      return invalid_argument("unrecognized parameter \"" + name + "\"");
     if (!seen.emplace(space, name).second)
       return invalid_argument("parameter \"" + name + "\" specified more than once");
-    RETURN_IF_ERROR(check_parameter(*rule, value));
+    RETURN_IF_ERROR(rule != nullptr ? check_parameter(*rule, value)
+                                    : check_tablespace_option(name, value));
     if (space.empty()) out.push_back(name + "=" + value);
   }
   return out;

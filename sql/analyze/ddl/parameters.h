@@ -1,4 +1,4 @@
-// WITH (...), SET (...) and RESET (...) of relations and columns.
+// WITH (...), SET (...) and RESET (...) of relations, columns and tablespaces.
 #pragma once
 
 #include <span>
@@ -8,7 +8,15 @@
 
 namespace quorate::sql {
 
-enum class ParametersOf : uint8_t { kNewTable, kTable, kIndex, kGinIndex, kView, kColumn };
+enum class ParametersOf : uint8_t {
+  kNewTable,
+  kTable,
+  kIndex,
+  kGinIndex,
+  kView,
+  kColumn,
+  kTablespace
+};
 
 // Checks names and values. Those of TOAST tables and oids=false are left out.
 Result<Parameters> read_parameters(std::span<PgQuery__Node* const> options, ParametersOf of);

@@ -19,7 +19,8 @@ class Authorizer {
     return no_rule();
   }
 
-  Status operator()(const AccessChange&) const { return {}; }  // its steps check
+  Status operator()(const AccessChange&) const { return {}; }      // its steps check
+  Status operator()(const ChangeTablespace&) const { return {}; }  // likewise
   Status operator()(const DropTemporary&) const { return {}; }
   Status operator()(const RoutineChange& s) const {
     return authorize_routine_change(data_, c_, *s.statement);

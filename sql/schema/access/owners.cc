@@ -1,6 +1,7 @@
 // OWNER TO, REASSIGN OWNED, DROP OWNED, and what depends on a role.
 #include <algorithm>
 
+#include "sql/catalog/tablespace.h"
 #include "sql/schema/access/steps.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/dependencies.h"
@@ -50,10 +51,11 @@ TablePtr linked_table(const CatalogData& data, Oid sequence) {
   return s ? data.table(s->owner_table) : nullptr;
 }
 
-// What the current database holds, and all databases.
+// What the current database holds, and all databases and tablespaces.
 std::vector<Securable> within_reach(const CatalogData& data, const DdlContext& c) {
   std::vector<Securable> out = securables_in(data, c.database);
   for (const DatabaseDescriptor* d : data.databases()) out.push_back(*find_securable(data, d->oid));
+  for (const TablespacePtr& t : all_tablespaces(data)) out.push_back(*find_securable(data, t->oid));
   return out;
 }
 
@@ -148,6 +150,7 @@ Status put_ownership(CatalogWriter& w, Oid object, Ownership ownership) {
   if (const auto d = w.data().sequence(object)) return put(*d);
   if (const auto* d = w.data().schema(object)) return put(*d);
   if (const auto* d = database_by_oid(w.data(), object)) return put(*d);
+  if (const auto d = find_tablespace(w.data(), object)) return put(*d);
   const auto copy = w.data().object(object)->clone();
   copy->ownership = std::move(ownership);
   return w.put(*copy);

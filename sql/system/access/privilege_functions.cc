@@ -1,5 +1,6 @@
 // has_*_privilege(), pg_has_role() and the functions that make an aclitem.
 #include "sql/catalog/language.h"
+#include "sql/catalog/tablespace.h"
 #include "sql/catalog/types.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_functions.h"
@@ -91,9 +92,10 @@ Result<Oid> object_named(const CatalogReader& r, AclKind kind, const std::string
       ASSIGN_OR_RETURN(const BuiltinLanguage language, language_named(plain));
       return language.oid;
     }
-    case AclKind::kTablespace:
-      if (plain == "pg_default" || plain == "pg_global") return Oid{0};
-      return not_found("tablespace \"" + plain + "\" does not exist");
+    case AclKind::kTablespace: {
+      ASSIGN_OR_RETURN(const TablespacePtr t, tablespace_named(r.view().catalog(), plain));
+      return t->oid;
+    }
     default:
       return r.resolve(oid::kRegclass, name);
   }
@@ -129,7 +131,8 @@ Result<std::optional<Securable>> object_argument(const CatalogReader& r, AclKind
   if (kind == AclKind::kSchema) out->ownership.acl = Acl{{0, kPostgresRole, privilege::kUsage, 0}};
   const bool is_type = is_user_type(id) ? name_of_type(r.view().catalog(), id).schema != 0
                                         : find_type(id) != nullptr;
-  if (kind == AclKind::kDatabase || (kind == AclKind::kType && !is_type) ||
+  if (kind == AclKind::kDatabase || kind == AclKind::kTablespace ||
+      (kind == AclKind::kType && !is_type) ||
       (kind == AclKind::kSchema && r.name_of(oid::kRegnamespace, id).empty()) ||
       (kind == AclKind::kRoutine && r.name_of(oid::kRegprocedure, id).empty()))
     out.reset();

@@ -1,0 +1,17 @@
+#include "node/catalog_policies.h"
+
+#include "sql/catalog/placed_spans.h"
+
+namespace quorate::node {
+
+range::PolicyMapPtr CatalogPolicies::now(const VersionGate& gate,
+                                         const sql::CatalogManager* catalog) {
+  if (!gate.may_be_active(Version::kThirdRelease)) return range::plain_policies();
+  const sql::CatalogPtr leased = catalog != nullptr ? catalog->snapshot() : nullptr;
+  if (leased == nullptr) return nullptr;
+  if (std::exchange(version_, leased->version()) != leased->version())
+    policies_ = sql::policies_of(*leased);
+  return policies_;
+}
+
+}  // namespace quorate::node
