@@ -3,6 +3,7 @@
 
 #include "range/allocator/calls.h"
 #include "range/keys.h"
+#include "sim/checkers/policies.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
 
@@ -110,6 +111,27 @@ TEST_F(AllocatorTest, voters_spread_over_zones_and_outlive_one) {
   for (size_t i : {0, 1}) cluster->kill(i, runtime::SimCrash::kPower);
   world->run_for(seconds(5));
   expect_rows(2);
+}
+
+TEST_F(AllocatorTest, a_leaseholder_without_an_allocator_undoes_no_policy) {
+  form_split({.nodes = 5,
+              .localities = {"zone=a", "zone=b", "zone=c", "zone=d", "zone=e"},
+              .has_own_policies = true},
+             0);
+  ASSERT_TRUE(command(AllocatorCommand::kPause, {}).ok());
+  const size_t allocator = allocator_host(), holder = (allocator + 1) % 5;
+  const std::string zone = cluster->options().localities[holder];
+  const std::vector<range::PolicyMap::Entry> entries{
+      {{row(1), row(2)}, {.replicas = 5, .leases = {zone}}},
+      {{row(2), row(3)}, {.replicas = 1, .nodes = {zone}}}};
+  cluster->set_policies(std::make_shared<range::PolicyMap>(entries, range::Policy()));
+  EXPECT_NE(unmet_policy(*cluster), "");
+  settle();
+  ASSERT_EQ(unmet_policy(*cluster), "");
+  world->network().clog(cluster->host(allocator), cluster->host(holder), seconds(100));
+  world->run_for(seconds(60));
+  ASSERT_FALSE(cluster->node(holder)->upkeep().reporter().has_allocator());
+  EXPECT_EQ(unmet_policy(*cluster), "");
 }
 
 TEST_F(AllocatorTest, joins_and_a_decommission_outlive_the_allocators_node) {

@@ -48,6 +48,7 @@ constexpr FaultKind kKinds[] = {
      "a lease goes to a node whose clock is slow and that has just heard nothing"},
     {"decommission", "nodes are decommissioned and join again, or are recommissioned"},
     {"zone-outage", "all nodes of a zone crash or are cut off together"},
+    {"policy", "some keys get other numbers of replicas, nodes or leases"},
     {"spread", "splits and lease transfers before anything breaks", true},
     {"lossy", "messages are dropped, duplicated and delayed throughout the run", true},
     {"skew", "clocks differ and drift from the start", true},

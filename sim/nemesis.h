@@ -11,6 +11,7 @@
 //   nemesis_disks.cc    disks
 //   nemesis_moves.cc    what operators do
 //   nemesis_nodes.cc    nodes that leave and join, and whole zones
+//   nemesis_policies.cc changes of placement policies
 //   nemesis_catalog.cc  sequences against a node that a schema change waits for
 //   nemesis_newcomer.cc a sequence that makes a store vote in a range without its rows
 //   nemesis_plan.cc     a run with some of another run's faults
@@ -208,6 +209,9 @@ class Nemesis {
   void decommission();
   void tell_allocator(range::AllocatorRequest request);
   void lose_zone();
+  void change_policies();
+  void hide_allocator();
+  range::Policy draw_policy();
   static runtime::Task<void> run_split(Nemesis* nemesis, node::KvNode* node, Bytes at);
   static runtime::Task<void> run_transfer(node::KvNode* node, Bytes at, NodeId to);
   static runtime::Task<void> run_move(Nemesis* nemesis, size_t host, Bytes at,

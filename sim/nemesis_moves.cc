@@ -304,7 +304,6 @@ Task<void> tell_left(KvNode* node, NodeId left, range::RangeDescriptor after) {
 
 Task<void> Nemesis::run_move(Nemesis* nemesis, size_t host, Bytes at, std::vector<NodeId> to) {
   KvNode* node = nemesis->cluster_.node(host);
-  const size_t wanted = nemesis->cluster_.options().node.upkeep.replicas;
   for (const NodeId joining : to) {
     range::Replica* replica = led(node, at);
     if (replica == nullptr) co_return;
@@ -346,6 +345,9 @@ Task<void> Nemesis::run_move(Nemesis* nemesis, size_t host, Bytes at, std::vecto
     r->role = range::ReplicaRole::kVoter;
     change.steps.push_back({raft::ConfChangeOp::kAddVoter, r->replica, r->store});
   }
+  const size_t wanted =
+      range::voters_kept(nemesis->cluster_.policies().get(), after.span,
+                         replica->conf().voters.size(), node->options().upkeep.replicas);
   std::vector<NodeId> left;
   // A learner that an earlier move left behind takes no voter's place.
   const auto voters = [&after] {

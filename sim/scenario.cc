@@ -5,6 +5,7 @@
 #include "check/sql_workload.h"
 #include "check/workloads/sql_migrate.h"
 #include "runtime/sim/sim_fault_points.h"
+#include "sim/checkers/policies.h"
 #include "sim/checkers/watch.h"
 #include "sim/nemesis.h"
 #include "sim/sim_cluster.h"
@@ -71,6 +72,7 @@ void draw_placement(Random random, SimCluster::Options& o) {
   }
   p.request_cost *= 1 << random.below(10);
   if (random.chance(0.5)) o.localities = {"zone=a", "zone=b", "zone=c"};
+  o.has_own_policies = random.chance(0.5);
 }
 
 // What may differ from cluster to cluster differs from seed to seed.
@@ -154,6 +156,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   Random idle = copy.fork("idle");
   if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
   draw_placement(copy.fork("placement"), o);
+  o.has_own_policies |= options.often == "policy";
   return o;
 }
 
@@ -436,6 +439,7 @@ std::string Scenario::final_check() {
   if (missing = await(unbalanced, kMovesLimit); !missing.empty())
     return "the idle cluster does not come to rest: " + missing;
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
+  if (missing = unmet_policy(cluster_); !missing.empty()) return "at rest, " + missing;
   if (missing = await(left_behind, kHealLimit); !missing.empty())
     return "in the idle cluster " + missing;
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))

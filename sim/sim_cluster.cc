@@ -78,6 +78,8 @@ void SimCluster::start(size_t i) {
   node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
   options.newest = slot.binary;
+  if (options_.has_own_policies)
+    options.upkeep.placement.policy_source = [this] { return policies_; };
   if (!options_.localities.empty())
     options.upkeep.placement.locality = options_.localities[i % options_.localities.size()];
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));
@@ -165,9 +167,14 @@ std::string SimCluster::form(runtime::Duration limit) {
   return wait_healthy(limit);
 }
 
+size_t SimCluster::voters_asked(const KeySpan& span) const {
+  const range::Policy* policy = policies_ != nullptr ? policies_->at(span.start) : nullptr;
+  return std::min(policy != nullptr ? policy->replicas : options_.node.upkeep.replicas, size());
+}
+
 std::string SimCluster::unhealthy() {
   struct Seen {
-    size_t replicas = 0, leaseholders = 0, voters = 0, members = 0;
+    size_t replicas = 0, leaseholders = 0, voters = 0, members = 0, asked = 0;
     LogIndex applied;
     bool level = true;
   };
@@ -182,14 +189,15 @@ std::string SimCluster::unhealthy() {
       seen.applied = replica->applied();
       if (!replica->look_at_lease(Timestamp()).held) continue;
       ++seen.leaseholders;
+      seen.asked = voters_asked(replica->descriptor().span);
       seen.members = replica->descriptor().replicas.size();
       for (const auto& r : replica->descriptor().replicas)
         seen.voters += r.role == range::ReplicaRole::kVoter ? 1 : 0;
     }
   }
   if (ranges.size() < 3) return "the first ranges are missing";
-  const size_t wanted = std::min(options_.node.upkeep.replicas, size());
   for (const auto& [id, seen] : ranges) {
+    const size_t wanted = std::min(options_.node.upkeep.replicas, seen.asked);
     if (seen.leaseholders != 1)
       return fmt::format("r{} has {} leaseholders", id.value, seen.leaseholders);
     if (seen.voters < wanted || seen.replicas < wanted) {

@@ -43,6 +43,7 @@ class SimCluster {
     runtime::Duration restart_after = std::chrono::milliseconds(500);  // of failed nodes
     bool lmdb = false;                    // checkpoints are real ones, not the model
     std::vector<std::string> localities;  // of the hosts in turn; empty: none
+    bool has_own_policies = false;        // policies() stands in for the catalog
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
   };
 
@@ -85,6 +86,12 @@ class SimCluster {
   void spawn(size_t i, runtime::Task<void> task);
   uint64_t incarnation(size_t i) { return machine(i).incarnations(); }
 
+  // What all nodes take for the policies, with `has_own_policies`. Null: they don't know.
+  const range::PolicyMapPtr& policies() const { return policies_; }
+  void set_policies(range::PolicyMapPtr policies) { policies_ = std::move(policies); }
+  // The voters that the policy of the span's first key asks for, as far as the hosts allow.
+  size_t voters_asked(const KeySpan& span) const;
+
   // One more machine, not started yet.
   size_t add_host();
   // Any node that serves, or null.
@@ -123,6 +130,7 @@ class SimCluster {
 
   runtime::SimWorld& world_;
   const Options options_;
+  range::PolicyMapPtr policies_ = range::plain_policies();
   std::vector<std::unique_ptr<Slot>> slots_;
 };
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "range/allocator/calls.h"
+#include "range/keys.h"
 
 namespace quorate::sim {
 namespace {
@@ -24,7 +25,23 @@ runtime::Task<void> keep_answer(node::KvNode* node, range::AllocatorRequest requ
 
 }  // namespace
 
+size_t PlacementWatch::voters_least(const range::RangeDescriptor& descriptor) const {
+  const size_t usual = cluster_.options().node.upkeep.replicas;
+  size_t least = voters_of(descriptor);
+  // The system may give up voters to survive a zone.
+  if (descriptor.span.start < range::keys::table_prefix(range::keys::kFirstUserTable))
+    return std::min(least, usual);
+  for (size_t i = first_policy_.at(descriptor.id); i < policies_.size(); ++i) {
+    const range::Policy* policy = policies_[i]->at(descriptor.span.start);
+    least = std::min(least, policy != nullptr ? policy->replicas : usual);
+  }
+  return least;
+}
+
 std::string PlacementWatch::look() {
+  if (cluster_.policies() != nullptr &&
+      (policies_.empty() || policies_.back() != cluster_.policies()))
+    policies_.push_back(cluster_.policies());
   for (size_t i = 0; i < cluster_.size(); ++i) {
     node::KvNode* node = cluster_.node(i);
     if (node == nullptr) continue;
@@ -46,8 +63,7 @@ std::string PlacementWatch::look_at(const range::Replica& leader, const range::C
       return fmt::format("r{} has a voter on node {}, which has left", now.id.value, r.node.value);
   }
   if (now.generation == before.generation) return {};
-  const size_t wanted = std::min(voters_of(before), cluster_.options().node.upkeep.replicas);
-  if (now.generation == before.generation + 1 && voters_of(now) < wanted) {
+  if (now.generation == before.generation + 1 && voters_of(now) < voters_least(before)) {
     for (const range::ReplicaDescriptor& r : before.replicas) {
       if (now.find(r.store) == nullptr && runs(now.id, r))
         return fmt::format("r{} has given up its sound voter on node {}, and has {} left",
@@ -55,6 +71,7 @@ std::string PlacementWatch::look_at(const range::Replica& leader, const range::C
     }
   }
   before = now;
+  first_policy_[now.id] = policies_.size() - 1;
   return {};
 }
 
@@ -116,6 +133,8 @@ std::string crowded_range(SimCluster& cluster) {
     if (cluster.node(i) == nullptr) continue;
     for (const auto& [range, replica] : cluster.node(i)->store().replicas()) {
       if (replica->leaseholder() == nullptr) continue;
+      const range::Policy* policy = cluster.policies()->at(replica->descriptor().span.start);
+      if (policy != nullptr && !policy->nodes.empty()) continue;
       std::set<std::string> used;
       for (const range::ReplicaDescriptor& r : replica->descriptor().replicas)
         if (r.role == range::ReplicaRole::kVoter) used.insert(zones[r.node]);

@@ -1,6 +1,7 @@
 // What moves must not do, and where they must end.
 //
-//  - A range loses a voter only for another, or because that one is damaged (safety: order-checked).
+//  - A range loses a voter only for another, because that one is damaged, or by its policy
+//    (safety: order-checked, policy-kept).
 //  - A node is removed only when no range counts on it (safety: emptied-first).
 //  - In a healed cluster the moves end, with each range's voters in as many zones as there are.
 #pragma once
@@ -22,10 +23,15 @@ class PlacementWatch {
 
  private:
   std::string look_at(const range::Replica& leader, const range::Cluster& seen_by);
+  size_t voters_least(const range::RangeDescriptor& descriptor) const;
   bool runs(RangeId range, const range::ReplicaDescriptor& replica);
 
   SimCluster& cluster_;
   std::map<RangeId, range::RangeDescriptor> newest_;
+  // An order may arrive long after its policy has changed. So each range goes by all policies since
+  // its last change.
+  std::vector<range::PolicyMapPtr> policies_;
+  std::map<RangeId, size_t> first_policy_;
 };
 
 // Runs the world until the allocator has answered. An error where no node serves, or it does not.
