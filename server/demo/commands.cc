@@ -6,6 +6,7 @@
 #include <climits>
 #include <sstream>
 
+#include "range/locality.h"
 #include "server/demo/report.h"
 
 namespace quorate::server {
@@ -22,6 +23,7 @@ struct Order {
   const DemoNode::Caller& caller;
   DemoNode *a = nullptr, *b = nullptr;
   int ms = 0;
+  std::string locality{};
 
   // {0} and {1} are the nodes, {2} the milliseconds.
   std::string say(std::string_view text) const {
@@ -33,6 +35,26 @@ Answer kill_node(const Order& o) {
   if (o.a->view().state == NodeState::kKilled) return o.say("node {0} is down already");
   const std::string answer = o.say("node {0} is killed; `quorate demo start {0}` brings it back");
   o.a->kill(o.caller, answer);
+  return answer;
+}
+
+Answer lose_locality(const Order& o) {
+  std::vector<DemoNode*> lost;
+  std::vector<uint64_t> ids;
+  for (DemoNode* node : o.cluster.nodes()) {
+    if (!o.cluster.localities().is_in(node->slot(), o.locality)) continue;
+    lost.push_back(node);
+    ids.push_back(node->view().id);
+  }
+  if (lost.empty()) return invalid_argument("no node is in " + o.locality);
+  const std::string answer =
+      fmt::format("{} is lost, with node{} {}; `quorate demo heal` brings it back", o.locality,
+                  ids.size() == 1 ? "" : "s", fmt::join(ids, ", "));
+  for (DemoNode* node : lost) {
+    if (node->view().state == NodeState::kKilled) continue;
+    o.cluster.record(fmt::format("kill {}", node->view().id));
+    node->kill(o.caller, answer);
+  }
   return answer;
 }
 
@@ -113,7 +135,7 @@ Answer heal_one_link(const Order& o) {
 }
 
 Answer add_node(const Order& o) {
-  ASSIGN_OR_RETURN(const DemoNode* node, o.cluster.add());
+  ASSIGN_OR_RETURN(const DemoNode* node, o.cluster.add(o.locality));
   return fmt::format("node {} serves at {}", node->view().id, o.cluster.sql_address(*node));
 }
 
@@ -140,6 +162,7 @@ struct DemoCommand {
 constexpr DemoCommand kDemoCommands[] = {
     {"kill N", kill_node, "stop node N without warning"},
     {"start N", start_node, "start it again"},
+    {"lose LOCALITY", lose_locality, "kill all nodes there, as in: lose zone=b"},
     {"pause N", pause_node, "freeze node N"},
     {"resume N", resume_node, "let it go on"},
     {"cut A B", cut_link, "lose all messages between nodes A and B"},
@@ -152,6 +175,7 @@ constexpr DemoCommand kDemoCommands[] = {
     {"heal", heal_all, "end all faults and start all nodes"},
     {"heal A B", heal_one_link, "end the faults of one link"},
     {"add", add_node, "add a node"},
+    {"add LOCALITY", add_node, "add it there, as in: add region=us,zone=us-b"},
     {"drain N", drain_node, "move all leases away from node N"},
     {"status", show_status, "show nodes and links"},
     {"state", show_state, "the same as JSON, with the latest faults"},
@@ -186,6 +210,10 @@ Result<std::string> run_demo_command(DemoCluster& cluster, const Words& words,
       const int least = command->run == set_clock ? -kMillisecondsMax : 0;
       ASSIGN_OR_RETURN(order.ms, parse_number(words[i], "milliseconds", least, kMillisecondsMax));
       usage[i] = std::to_string(order.ms);
+    } else if (usage[i] == "LOCALITY") {
+      if (words[i].empty()) return invalid_argument("the locality is empty");
+      RETURN_IF_ERROR(range::check_locality(words[i]));
+      usage[i] = order.locality = words[i];
     } else if (is_argument(usage[i])) {
       const Result<int> id = parse_number(words[i], "", 0, INT_MAX);
       if (!id.ok()) return invalid_argument("\"" + words[i] + "\" is not a node's number");

@@ -12,7 +12,7 @@
 
 namespace quorate::server {
 
-inline constexpr size_t kDemoNodesMax = 9;
+inline constexpr size_t kDemoNodesMax = 25;
 
 struct DemoFlags {
   int nodes = 3;

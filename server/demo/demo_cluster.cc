@@ -5,6 +5,7 @@
 
 #include <fstream>
 
+#include "range/locality.h"
 #include "runtime/real/machine_memory.h"
 #include "server/auth_files.h"
 #include "server/cli.h"
@@ -18,6 +19,8 @@ namespace fs = std::filesystem;
 constexpr int kHttpPortOffset = 30, kRpcPortOffset = 100;
 constexpr auto kStartPatience = std::chrono::seconds(60);
 constexpr auto kHinderedPatience = std::chrono::seconds(1);
+// After a move or a restart. Shorter than usual, since somebody is watching.
+constexpr auto kDemoRest = std::chrono::seconds(5);
 constexpr size_t kFaultsKept = 200;
 
 std::string loopback(int port) { return fmt::format("127.0.0.1:{}", port); }
@@ -173,7 +176,9 @@ Status DemoCluster::start(DemoNode& node) {
   for (size_t slot = 0; slot < count; ++slot) kv.join.push_back(board_.hosts[slot].rpc_address);
   kv.single = count == 1;
   kv.upkeep.step = std::chrono::milliseconds(100);
-  if (!flags_.regions.empty()) kv.upkeep.placement.locality = "region=" + region(node);
+  kv.upkeep.placement.rest = kv.upkeep.placement.restart_grace = kDemoRest;
+  kv.upkeep.placement.locality = localities_.of(node.slot());
+  RETURN_IF_ERROR(range::check_locality(kv.upkeep.placement.locality));
   return node.start(std::move(options));
 }
 
@@ -208,7 +213,7 @@ Status DemoCluster::join(DemoNode& node) {
   return failed_precondition("the node at " + sql_address(node) + " did not start in time");
 }
 
-Result<DemoNode*> DemoCluster::add() {
+Result<DemoNode*> DemoCluster::add(const std::string& locality) {
   std::lock_guard lock(adding_);
   const std::vector<DemoNode*> others = nodes();
   const auto unused = std::ranges::find_if(slots_, [](const DemoNode& node) {
@@ -220,6 +225,7 @@ Result<DemoNode*> DemoCluster::add() {
   if (std::ranges::all_of(others, [this](const DemoNode* other) { return hindered(*other); }))
     return failed_precondition("a node can only join a cluster that has a quorum; heal it first");
   DemoNode& node = *unused;
+  RETURN_IF_ERROR(localities_.give(node.slot(), locality));
   RETURN_IF_ERROR(join(node));
   for (const DemoNode* other : others) heal_link(node, *other);
   return &node;
@@ -255,10 +261,6 @@ Status DemoCluster::heal() {
   return {};
 }
 
-std::string DemoCluster::region(const DemoNode& node) const {
-  return flags_.regions.empty() ? "" : flags_.regions[node.slot() % flags_.regions.size()];
-}
-
 std::string DemoCluster::sql_address(const DemoNode& node) const {
   return loopback(sql_port(node));
 }
@@ -290,6 +292,14 @@ std::string DemoCluster::database() const {
       "dbname=postgres sslmode=verify-full sslrootcert='{0}/ca.crt' "
       "sslcert='{0}/client.postgres.crt' sslkey='{0}/client.postgres.key'",
       path);
+}
+
+std::string DemoCluster::admin_flags() const {
+  std::string flags = "--rpc " + board_.hosts[0].rpc_address;
+  if (!flags_.secure) return flags;
+  flags += " --certs '";
+  for (const char c : certs()) flags += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return flags + "'";
 }
 
 int64_t DemoCluster::record(std::string words) {

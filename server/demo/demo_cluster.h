@@ -1,6 +1,6 @@
 // The nodes of a demo, their files and their faults. Safe for several threads.
 //
-// A node's slot (from 0) decides its ports, directory and region. Users name it by its id in the
+// A node's slot (from 0) decides its ports, directory and locality. Users name it by its id in the
 // cluster, which is slot + 1 unless a join was repeated.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "server/demo/demo_node.h"
+#include "server/demo/localities.h"
 
 namespace quorate::server {
 
@@ -26,7 +27,7 @@ class DemoCluster {
   Status start(DemoNode& node);
   // False: it runs, but does not serve yet. Waits only briefly where faults are in its way.
   Result<bool> wait_serving(DemoNode& node);
-  Result<DemoNode*> add();
+  Result<DemoNode*> add(const std::string& locality);  // empty: the next in turn
 
   FaultBoard::Host& host(const DemoNode& node) { return board_.hosts[node.slot()]; }
   FaultBoard::Link& link(const DemoNode& from, const DemoNode& to) {
@@ -37,13 +38,16 @@ class DemoCluster {
   // Ends every fault, and starts the nodes that are down.
   Status heal();
 
-  std::string region(const DemoNode& node) const;
+  const DemoLocalities& localities() const { return localities_; }
+  std::string region(const DemoNode& node) const { return localities_.region(node.slot()); }
   int sql_port(const DemoNode& node) const { return flags_.port + static_cast<int>(node.slot()); }
   std::string sql_address(const DemoNode& node) const;
   std::string http_address(const DemoNode& node) const;
   std::string page_url(const DemoNode& node) const;  // with the token, if the node needs it
   // psql's last argument: a name or a connection string.
   std::string database() const;
+  // With which `quorate node` and `quorate cluster` reach the first node, quoted for a shell.
+  std::string admin_flags() const;
 
   struct Fault {
     int64_t at_us = 0;  // Unix time
@@ -63,6 +67,7 @@ class DemoCluster {
   const DemoFlags flags_;
   const std::filesystem::path directory_;
   const std::unique_ptr<LogSink> sink_;
+  DemoLocalities localities_{directory_, flags_.regions};
   sql::DemoControl* control_ = nullptr;
   std::atomic<bool> running_{false};
   FaultBoard board_;

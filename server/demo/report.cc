@@ -32,7 +32,7 @@ std::string node_status(DemoCluster& cluster, DemoNode& node) {
     out += fmt::format("  clock {:+} ms", ms);
   if (cluster.host(node).disk_full) out += "  disk full";
   if (view.drained) out += "  drained";
-  return out;
+  return out + "  (" + cluster.localities().of(node.slot()) + ")";
 }
 
 // Empty for a link without a fault.
@@ -66,10 +66,11 @@ std::string demo_state(DemoCluster& cluster) {
     const DemoNode::View view = node->view();
     const FaultBoard::Host& host = cluster.host(*node);
     nodes.push_back(fmt::format(R"({{"id":{},"state":"{}","region":"{}","sql":"{}","http":"{}",)"
-                                R"("clock_ms":{},"disk_full":{}}})",
+                                R"("locality":"{}","clock_ms":{},"disk_full":{}}})",
                                 view.id, state_name(view.state), cluster.region(*node),
                                 cluster.sql_address(*node), cluster.http_address(*node),
-                                host.clock_ms.load(), host.disk_full.load()));
+                                cluster.localities().of(node->slot()), host.clock_ms.load(),
+                                host.disk_full.load()));
     for (const DemoNode* to : all) {
       if (to == node) continue;
       const FaultBoard::Link& link = cluster.link(*node, *to);

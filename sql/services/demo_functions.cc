@@ -51,8 +51,8 @@ Result<Datum> call_demo(SessionContext& session, const FunctionInfo& function, A
       words.push_back(std::to_string(args[i].as_int()));
     } else if (function.args[i] == oid::kInterval) {
       words.push_back(std::to_string(whole_milliseconds(Interval::from_datum(args[i]))));
-    } else if (args[i].as_bytes() == "one-way") {
-      words.emplace_back("one-way");
+    } else if (words[0] != "cut" || args[i].as_bytes() == "one-way") {
+      words.emplace_back(args[i].as_bytes());
     } else {
       return invalid_argument("the third argument of quorate.cut() must be 'one-way'");
     }
@@ -88,6 +88,8 @@ constexpr FunctionInfo kDemoFunctions[] = {
     waiting_function<control_demo<13874>>(13874, "quorate.drain", oid::kText, {oid::kInt8}),
     waiting_function<control_demo<13875>>(13875, "quorate.status", oid::kText, {}),
     waiting_function<control_demo<13876>>(13876, "quorate.state", oid::kJson, {}),
+    waiting_function<control_demo<13877>>(13877, "quorate.add", oid::kText, {oid::kText}),
+    waiting_function<control_demo<13878>>(13878, "quorate.lose", oid::kText, {oid::kText}),
 };
 
 }  // namespace

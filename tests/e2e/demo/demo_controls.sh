@@ -7,6 +7,7 @@ cluster_start
 shows 'quorate.kill\(\) is only available in a demo' sql 1 'SELECT quorate.kill(1)'
 node_kill 1
 shows 'unknown region "mars"' demo --regions eu,mars
+shows 'not in range 1 to 25' demo --nodes 26
 
 demo_start
 soon "http://127.0.0.1:$(sql_port 31)/" cat "$cluster_dir/demo.log"
@@ -22,6 +23,9 @@ shows 'from 0 to 60000' demo delay 1 2 -5
 shows 'from 0 to 60000' sql 1 "SELECT quorate.delay(1, 2, '100000000 years')"
 shows "must be 'one-way'" sql 1 "SELECT quorate.cut(1, 2, 'up')"
 shows 'permission denied for function heal' sql 1 'SET ROLE guest; SELECT quorate.heal()'
+shows 'expected NAME=VALUE' demo add eu
+shows 'the locality is empty' sql 1 "SELECT quorate.lose('')"
+shows 'no node is in zone=a,rack=1' demo lose zone=a,rack=1
 shows '"faults":\[\]' demo state
 
 # --- node 3 is cut off until its schema lease has expired; the others go on ---
@@ -35,7 +39,7 @@ soon '^2$' sql 1 'UPDATE t SET v = 2 RETURNING v'
 shows healed demo heal 1 2
 shows 'is drained' demo drain 2
 shows 'node 2 [^l]*l [0-9.:]*  leads nothing  drained' demo status
-shows "node 4 serves at 127.0.0.1:$(sql_port 4)" demo add
+shows "node 4 serves at 127.0.0.1:$(sql_port 4)" sql 1 "SELECT quorate.add('region=au,zone=x')"
 shows '^4$' sql 4 "SELECT node_id FROM quorate.nodes WHERE sql_address = '127.0.0.1:$(sql_port 4)'"
 shows 'off by -5000 ms' demo clock 4 -5000
 soon 'FATAL.*clock' sql 4 'SELECT 1'
@@ -70,7 +74,9 @@ demo_start --regions eu,us,asia
 shows 'are lost' sql 1 "SELECT quorate.cut(1, 2, 'one-way')"
 shows 'link 1 -> 2  cut.*link 2 -> 1  45 ms' demo status
 shows 'healed' demo heal
-shows 'node 4  up.*in eu.*link 1 <-> 2  45 ms' demo status
+shows 'node 4  up.*in au.*link 1 <-> 2  45 ms.*link 1 <-> 4  125 ms' demo status
+soon '^region=eu,zone=eu-a region=us,zone=us-a region=asia,zone=asia-a region=au,zone=x$' \
+  sql 1 "SELECT string_agg(locality, ' ' ORDER BY node_id) FROM quorate.nodes"
 soon '^2$' sql 1 'SELECT v FROM t'
 
 # --- a decommissioned node stays away, also after a restart ---
@@ -82,5 +88,9 @@ demo_start
 shows 'there is no node 4' demo kill 4
 shows "node 5 serves at 127.0.0.1:$(sql_port 5)" demo add
 soon '^2$' sql 5 'SELECT v FROM t'
+shows 'zone=b is lost, with nodes 2, 5;' sql 5 "SELECT quorate.lose('zone=b')"
+soon 'node 1  up.*node 2  down.*node 3  up.*node 5  down' demo status
+shows 'healed' demo heal
+soon '^2$' sql 1 'SELECT v FROM t'
 demo_stop
 echo "demo controls: passed"
