@@ -41,7 +41,7 @@ void print_banner(DemoCluster& cluster, const DemoFlags& flags) {
   line("SELECT * FROM quorate.ranges;", "shows where the data is");
   line("SELECT quorate.kill(2);  SELECT quorate.heal();", "more faults: quorate demo --help");
   line(fmt::format("{} learn{}", program_invocation_name, port_flag(flags.port)),
-       "ten short lessons; from psql with \\! before it");
+       "short lessons; from psql with \\! before it");
   fmt::print(stderr, "\n{}\n", banner);
 }
 

@@ -17,11 +17,13 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr auto kActionPatience = std::chrono::seconds(40);
 constexpr auto kRetryPause = std::chrono::milliseconds(200);
+constexpr auto kMovesPatience = std::chrono::minutes(3);
+constexpr auto kMovesPause = std::chrono::milliseconds(1000);
 constexpr auto kSendTime = std::chrono::milliseconds(500);  // for a statement to get under way
 constexpr int kBriefTimeoutMs = 1500;
 constexpr auto kWaitShown = std::chrono::milliseconds(700);
 
-// `arguments` come from the lessons, never from a user.
+// `arguments` come from the lessons. What a user has chosen is quoted.
 std::string run_own_program(const std::string& arguments) {
   const std::string line = fmt::format("/proc/{}/exe {} 2>&1 </dev/null", ::getpid(), arguments);
   std::FILE* const pipe = ::popen(line.c_str(), "re");
@@ -78,6 +80,7 @@ Status LessonRunner::prepare() {
   if (cluster_.nodes().size() < 3)
     return failed_precondition("This lesson needs three nodes. `quorate demo add` adds one.");
   RETURN_IF_ERROR(run_demo_command(cluster_, {"heal"}, {}).status());
+  kept_["{cluster}"] = cluster_.admin_flags();
   std::string transcript;
   if (run_step(lesson_setup(), &transcript).ok()) return {};
   return failed_precondition(transcript +
@@ -91,13 +94,14 @@ Status LessonRunner::run_step(const LessonStep& step, std::string* transcript) {
     *transcript += shown_command(action) + "\n";
     const auto began = SteadyClock::now();
     std::string output;
-    for (;; std::this_thread::sleep_for(kRetryPause)) {
+    const bool later = action.kind == ActionKind::kProgramLater;
+    for (;; std::this_thread::sleep_for(later ? kMovesPause : kRetryPause)) {
       if (interrupted()) return cancelled("The lesson was stopped.");
       ASSIGN_OR_RETURN(output, perform(action, sessions[action.node]));
       if (fits(action, output)) break;
       // Waiting does not help a statement that is wrong (class 42).
-      if (action.kind != ActionKind::kSqlSoon || output.starts_with("ERROR 42") ||
-          SteadyClock::now() - began > kActionPatience) {
+      if ((action.kind != ActionKind::kSqlSoon && !later) || output.starts_with("ERROR 42") ||
+          SteadyClock::now() - began > (later ? kMovesPatience : kActionPatience)) {
         *transcript += output + "\n";
         return failed_precondition("That is not what the lesson expects.");
       }
@@ -111,7 +115,7 @@ Status LessonRunner::run_step(const LessonStep& step, std::string* transcript) {
 }
 
 Result<std::string> LessonRunner::perform(const LessonAction& action, LessonSession& session) {
-  if (action.kind == ActionKind::kProgram) return run_own_program(action.command);
+  if (action.runs_program()) return run_own_program(action.command);
   if (action.kind == ActionKind::kControl)
     return run_demo_command(cluster_, split_words(action.command), {});
   ASSIGN_OR_RETURN(const DemoNode* node, cluster_.find(static_cast<uint64_t>(action.node)));

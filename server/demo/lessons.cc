@@ -18,7 +18,9 @@ LessonAction soon(int node, Text sql, Text expected = "", Text keep = "") {
   return {Kind::kSqlSoon, node, sql, expected, keep};
 }
 LessonAction hangs(int node, Text sql) { return {Kind::kSqlBrief, node, sql, "ERROR 57", ""}; }
-LessonAction demo(Text words) { return {Kind::kControl, 0, words, "", ""}; }
+LessonAction demo(Text words, Text expected = "", Text keep = "") {
+  return {Kind::kControl, 0, words, expected, keep};
+}
 LessonAction program(Text arguments, Text expected, Text keep = "") {
   return {Kind::kProgram, 0, arguments, expected, keep};
 }
@@ -187,7 +189,9 @@ Lesson hot_range() {
             {soon(1, "ALTER TABLE lesson_likes SPLIT AT VALUES (2)"),
              soon(1, "SELECT quorate.transfer_lease(quorate.range_of('lesson_likes', 1), 1)"),
              soon(1, "SELECT quorate.transfer_lease(quorate.range_of('lesson_likes', 2), 3)")}},
-           {"Now two nodes share the same traffic. A single hot row could not be split this way.",
+           {"Now two nodes share the same traffic. A cluster does this by itself when a range "
+            "keeps its node busy. No split helps a single hot row, or a key that rises with time: "
+            "quorate.moves then says so.",
             {soon(1, "UPDATE lesson_likes SET likes = 0"), once(1, traffic),
              soon(1, load, " 1 +\\| 10\n.* 3 +\\| 10$"),
              soon(1, "DROP TABLE IF EXISTS lesson_likes")}}}};
@@ -224,18 +228,111 @@ Lesson replay() {
       false};
 }
 
+// Twelve ranges that differ in size. The table stays, so that there is something to see on the map.
+std::vector<LessonAction> orders_and(const std::vector<LessonAction>& more) {
+  std::vector<LessonAction> actions = {
+      soon(1, "CREATE TABLE IF NOT EXISTS lesson_orders (id int PRIMARY KEY, note text)"),
+      soon(1,
+           "INSERT INTO lesson_orders\nSELECT g, repeat('x', 500) FROM generate_series(1, 600) g\n"
+           "ON CONFLICT DO NOTHING"),
+      soon(1,
+           "ALTER TABLE lesson_orders SPLIT AT VALUES (1), (20), (90), (120),\n"
+           "(210), (250), (270), (350), (400), (430), (530), (570)")};
+  actions.insert(actions.end(), more.begin(), more.end());
+  return actions;
+}
+LessonAction adds(Text locality = "") {
+  return demo(locality.empty() ? "add" : "add " + locality, "node ([0-9]+) serves", "{new}");
+}
+LessonAction settles() {
+  return {Kind::kProgramLater, 0, "cluster balance {cluster}", "is on: nothing to do", ""};
+}
+// The last `newest` nodes must hold some.
+LessonAction counts_replicas(int newest) {
+  return soon(1,
+              "SELECT node_id, locality, count(range_id) AS replicas FROM quorate.nodes\n"
+              "LEFT JOIN quorate.ranges ON node_id = ANY (replicas)\nGROUP BY 1, 2 ORDER BY 1",
+              fmt::format("(\n[^\n]* [1-9][0-9]*){{{}}}$", newest));
+}
+LessonAction counts_orders(int node) {
+  return soon(node, "SELECT count(*) FROM lesson_orders WHERE id <= 600", value("600"));
+}
+
+Lesson adding_nodes() {
+  return {.title = "Adding nodes",
+          .steps = {{"A large table is many ranges. They split at 512 MiB; here we split a small "
+                     "one by hand. Each range has three replicas, however many nodes there are.",
+                     orders_and({counts_replicas(0)})},
+                    {"We add three nodes, and do nothing else. The allocator sees that they are "
+                     "empty, and moves replicas until each node has its share. The table serves "
+                     "meanwhile. The map on the page shows each move.",
+                     {adds(), adds(), adds(), counts_orders(1), settles(), counts_replicas(3)}},
+                    {"Each move has a reason. The new replica was copied first, and then replaced "
+                     "the old one in one step. So no range ever had fewer than three. The new "
+                     "nodes stay in this demo.",
+                     {soon(1,
+                           "SELECT range_id, from_node, to_node, reason FROM quorate.moves\n"
+                           "WHERE to_node = {new} AND state = 'done'",
+                           "of its share of the data|voters are in"),
+                      counts_orders(3)}}},
+          .on_map = true};
+}
+
+Lesson lost_zone() {
+  return {
+      .title = "Losing a zone",
+      .steps =
+          {{"Machines in one zone share power and network, so they fail together. Each node is "
+            "told its zone. We add a node to that of node 2, and wait until it has its share.",
+            orders_and({soon(1, "SELECT locality FROM quorate.nodes WHERE node_id = 2",
+                             value("(.+)"), "{zone}"),
+                        adds("{zone}"), settles(), counts_replicas(1)})},
+           {"Two lost nodes could cost a range its quorum. But no range of the table has more than "
+            "one replica in this zone. The allocator keeps it so, and refuses even you.",
+            {soon(1,
+                  "SELECT range_id, replicas, array_agg(node_id) AS in_the_zone\n"
+                  "FROM quorate.ranges JOIN quorate.nodes ON node_id = ANY (replicas)\n"
+                  "WHERE locality = '{zone}' AND start_key LIKE '%lesson_orders%'\nGROUP BY 1, 2 "
+                  "ORDER BY 1",
+                  "-(\n[^\n]*[{][0-9]+[}])+$"),
+             soon(1,
+                  "SELECT quorate.move_replica((SELECT max(range_id) FROM quorate.ranges\n"
+                  "  WHERE 2 = ANY (replicas) AND 3 = ANY (replicas)), 3, {new})",
+                  "ERROR 55000.*shares a locality")}},
+           {"The whole zone goes dark. Every range still has a majority. Those that have lost "
+            "their leaseholder elect another, and every row can be written.",
+            {demo("lose {zone}", "nodes 2, .*{new};"),
+             soon(1, "UPDATE lesson_orders SET note = upper(note) WHERE id <= 600", "UPDATE 600"),
+             writes(1, 70)}},
+           {"The zone returns and catches up. Had it stayed away for five minutes, its replicas "
+            "would have been rebuilt on spare nodes of the other zones.",
+            {demo("heal"), reads(2, 70), counts_orders(2)}}},
+      .on_map = true};
+}
+
+// Balance leaves a range alone whose lease was placed by hand.
+LessonAction holds(Text which_range) {
+  return soon(1,
+              "SELECT quorate.transfer_lease(range_id, leaseholder) FROM quorate.ranges WHERE " +
+                  which_range,
+              value("t"));
+}
+
 // Each run moves one replica of a larger demo to nodes 1 to 3.
 LessonAction on_first_nodes(Text which_range) {
   return soon(1,
               "SELECT replicas, CASE WHEN replicas[3] > 3 THEN quorate.move_replica(range_id, "
               "(SELECT n FROM unnest(replicas) n WHERE n > 3 ORDER BY random() LIMIT 1), "
               "(SELECT min(n) FROM generate_series(1, 3) n WHERE n <> ALL (replicas))) END "
-              "FROM quorate.ranges WHERE " +
+              "FROM quorate.ranges WHERE range_id NOT IN "
+              "(SELECT range_id FROM quorate.moves WHERE state = 'running') AND " +
                   which_range,
               "1,2,3");
 }
 
 LessonStep setup() {
+  const std::string accounts = fmt::format("range_id = {}", kRange);
+  const std::string last = "end_key = ''";  // which takes new tables
   return {"",
           {soon(1,
                 "CREATE TABLE IF NOT EXISTS lesson_accounts (id int PRIMARY KEY, owner text, "
@@ -244,15 +341,16 @@ LessonStep setup() {
            soon(1,
                 "DELETE FROM lesson_accounts; INSERT INTO lesson_accounts VALUES (1, 'Ada', 100), "
                 "(2, 'Grace', 100)"),
-           on_first_nodes(fmt::format("range_id = {}", kRange)),
-           on_first_nodes("end_key = ''"),  // which takes new tables
+           holds("range_id = 2"),  // an allocator that moves forgets what is held
+           holds(accounts), holds(last), on_first_nodes(accounts), on_first_nodes(last),
            soon(1, fmt::format("SELECT quorate.transfer_lease({}, 2)", kRange)), reads(1, 100),
            reads(2, 100), reads(3, 100)}};
 }
 
 std::vector<Lesson> all() {
-  return {quorum(),     failover(),        no_quorum(), partition(),     stale_read(),
-          write_skew(), unknown_outcome(), hot_range(), slow_follower(), replay()};
+  return {quorum(),        failover(),   no_quorum(),       partition(),
+          stale_read(),    write_skew(), unknown_outcome(), hot_range(),
+          slow_follower(), replay(),     adding_nodes(),    lost_zone()};
 }
 
 }  // namespace
@@ -270,7 +368,7 @@ const LessonStep& lesson_setup() {
 
 std::string shown_command(const LessonAction& action) {
   if (action.kind == LessonAction::Kind::kControl) return "$ quorate demo " + action.command;
-  if (action.kind == LessonAction::Kind::kProgram) return "$ quorate " + action.command;
+  if (action.runs_program()) return "$ quorate " + action.command;
   std::string out = fmt::format("node {}> ", action.node);
   if (action.kind == LessonAction::Kind::kReceive) return out + "-- the answer";
   const std::string indent(out.size(), ' ');
@@ -292,8 +390,9 @@ std::string lessons_json() {
       steps.push_back(fmt::format(R"({{"text":{},"command":{}}})", json_string(step.text),
                                   json_string(commands)));
     }
-    items.push_back(fmt::format(R"({{"number":{},"title":{},"steps":[{}]}})", items.size() + 1,
-                                json_string(lesson.title), fmt::join(steps, ",")));
+    items.push_back(fmt::format(R"({{"number":{},"title":{},"map":{},"steps":[{}]}})",
+                                items.size() + 1, json_string(lesson.title), lesson.on_map,
+                                fmt::join(steps, ",")));
   }
   return fmt::format("[{}]", fmt::join(items, ","));
 }

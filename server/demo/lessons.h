@@ -10,13 +10,14 @@ namespace quorate::server {
 // A command, and what its output must be.
 struct LessonAction {
   enum class Kind : uint8_t {
-    kSql,       // run once
-    kSqlSoon,   // run again until its output fits, as during an election
-    kSqlBrief,  // with a statement_timeout; must be the first of its session
-    kSend,      // SQL whose answer is not waited for
-    kReceive,   // waits for that answer
-    kControl,   // words of `quorate demo`
-    kProgram,   // other arguments of `quorate`
+    kSql,           // run once
+    kSqlSoon,       // run again until its output fits, as during an election
+    kSqlBrief,      // with a statement_timeout; must be the first of its session
+    kSend,          // SQL whose answer is not waited for
+    kReceive,       // waits for that answer
+    kControl,       // words of `quorate demo`
+    kProgram,       // other arguments of `quorate`; "{cluster}" stands for the flags that reach it
+    kProgramLater,  // the same, again until its output fits, as while replicas move
   };
   Kind kind = Kind::kSql;
   int node = 0;  // of SQL; a step has one session for each node
@@ -26,6 +27,8 @@ struct LessonAction {
   // A name such as "{xid}". In later commands and expectations it stands for the first group of
   // `expected`.
   std::string keep;
+
+  bool runs_program() const { return kind == Kind::kProgram || kind == Kind::kProgramLater; }
 };
 
 // Sessions end with their step, so that a lesson that is left halfway holds no locks.
@@ -38,6 +41,7 @@ struct Lesson {
   std::string title;
   std::vector<LessonStep> steps;
   bool uses_cluster = true;
+  bool on_map = false;  // the page shows its map, not its timeline
 };
 
 const std::vector<Lesson>& lessons();

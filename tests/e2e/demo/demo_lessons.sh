@@ -1,16 +1,17 @@
 #!/bin/bash
 # `quorate learn`: every lesson passes its own checks, and leaves the demo healed however it ends.
+#   demo_lessons.sh [SEED]   with a seed, the lessons that add nodes go first, and then all in a random order
 set -u
 source "$(dirname "$0")/../fixture/demo.bash"
 learn=("$quorate" learn --port "$(sql_port 1)")
 healed() { [[ ! $(demo status) =~ down|paused|starting|link ]] || fail "$1 left faults: $(demo status)"; }
 
 shows 'no demo runs.*start one' "${learn[@]}"
-shows 'not in range' "${learn[@]}" 11
+shows 'not in range' "${learn[@]}" 13
 shows '10  Replaying' "${learn[@]}" --list
 
 demo_start
-shows '^10$' sql 1 "SELECT json_array_length(\$json\$$(demo lessons)\$json\$)"
+shows '^12$' sql 1 "SELECT json_array_length(\$json\$$(demo lessons)\$json\$)"
 shows '"ok":true.*were run first' demo lesson 1 3
 shows 'the step must be' demo lesson 2 9
 
@@ -33,9 +34,12 @@ for n in 1 2 3; do soon '^2$' sql $n 'SELECT count(*) FROM lesson_accounts'; don
 shows 'CREATE TABLE.*INSERT 0 100.*CREATE TABLE.*quorum of.*ALTER TABLE$' \
   psql -X -v ON_ERROR_STOP=1 -h 127.0.0.1 -p "$(sql_port 1)" -U postgres <<<"$tour$walk"
 
-for number in {1..10}; do
+order=$(echo {1..12})
+[ $# = 0 ] || order="12 11 $(RANDOM=$1; for n in $order; do keyed+="$RANDOM $n"$'\n'; done; sort -n <<<"$keyed" | cut -d' ' -f2)"
+for number in $order; do
   shows "Lesson $number passed" "${learn[@]}" --yes "$number"
   healed "lesson $number"
+  echo "lesson $number: ok after $SECONDS s"
 done
 demo_stop
 echo "demo lessons: passed"
