@@ -62,7 +62,7 @@ ClusterView::ClusterView(KvNode& node) : node_(node) {
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
   if (method == range::Method::kRangeStatus) co_return proto::encode(node_.store().status());
   if (method == range::Method::kEvents) co_return proto::encode(own_events(node_));
-  if (method == range::Method::kMoves) co_return proto::encode(own_moves());
+  if (method == range::Method::kMoves) co_return proto::encode(own_moves(node_));
   co_return proto::encode(own_locks());
 }
 

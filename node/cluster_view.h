@@ -30,6 +30,7 @@ class ClusterView {
   runtime::Task<Result<std::vector<sql::ChecksumRow>>> replica_checksums();
   // cluster_view_moves.cc
   runtime::Task<Result<std::vector<sql::MoveRow>>> moves();
+  static std::vector<sql::MoveRow> own_moves(KvNode& node);  // in the order of Orders::moves()
   runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node);
   runtime::Task<Status> move_replica(uint64_t range, uint64_t from, uint64_t to);
 
@@ -58,7 +59,6 @@ class ClusterView {
   runtime::Task<Result<Bytes>> ask(NodeId node, runtime::RpcMethod method);
   runtime::Task<Result<Bytes>> own(runtime::RpcMethod method);
   std::vector<sql::LockRow> own_locks();
-  std::vector<sql::MoveRow> own_moves();
   runtime::Task<Result<range::RangeDescriptor>> newest_descriptor(uint64_t range);
   runtime::Task<Result<range::RangeDescriptor>> describe(RangeId range, std::vector<NodeId> nodes);
   runtime::Task<Result<uint64_t>> take_range_ids(uint64_t count);  // gives the first

@@ -44,9 +44,9 @@ sql::MoveRow row_of(const MoveRecord& move) {
 
 }  // namespace
 
-std::vector<sql::MoveRow> ClusterView::own_moves() {
+std::vector<sql::MoveRow> ClusterView::own_moves(KvNode& node) {
   std::vector<sql::MoveRow> rows;
-  for (const MoveRecord& move : node_.upkeep().orders().moves()) rows.push_back(row_of(move));
+  for (const MoveRecord& move : node.upkeep().orders().moves()) rows.push_back(row_of(move));
   return rows;
 }
 

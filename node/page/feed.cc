@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "node/cluster_view.h"
 #include "sql/catalog/locks/modes.h"
 #include "sql/monitor/wait_event.h"
 #include "sql/system/key_text.h"
@@ -19,6 +20,9 @@ constexpr int kFramesPerRefill = 120, kFramesBurst = 600;
 constexpr int kTransactionsPerRefill = 5, kTransactionsBurst = 30;
 constexpr size_t kTransactionsKept = 256, kRangesMax = 256, kLocksMax = 200, kKeyBytesMax = 200;
 constexpr size_t kStatementsMax = 50, kSlowMax = 20;
+constexpr size_t kRunningMovesMax = 64, kEndedMovesMax = 32;
+// Summing a store's size takes time for each of its buckets, so a large one is summed less often.
+constexpr uint64_t kBytesSummedALifetime = uint64_t{64} << 30;
 
 int64_t micros_of(runtime::Instant t) { return t.since_start.count() / 1000; }
 
@@ -36,6 +40,31 @@ uint64_t completed_transactions(const Metrics& metrics) {
   for (const auto& sample : metrics.samples())
     if (sample.name == "quorate_client_transactions_total") return sample.value;
   return 0;
+}
+
+// Those that run come first, and then the latest.
+std::vector<sql::MoveRow> latest_moves(KvNode& kv) {
+  std::vector<sql::MoveRow> all = ClusterView::own_moves(kv), out;
+  size_t ended = 0;
+  for (auto move = all.rbegin(); move != all.rend() && ended < kEndedMovesMax; ++move) {
+    ended += move->finished_at != 0;
+    if (move->finished_at != 0 || out.size() < kRunningMovesMax) out.push_back(std::move(*move));
+  }
+  return out;
+}
+
+Json moves_json(const std::vector<sql::MoveRow>& moves) {
+  Json out = Json::array();
+  for (const sql::MoveRow& m : moves) {
+    Json row = Json::object();
+    row.set("range", m.range_id).set("kind", m.kind).set("state", m.state);
+    row.set("from", m.from_node).set("to", m.to_node);
+    row.set("bytes", m.size_bytes).set("copied", m.copied_bytes);
+    row.set("reason", m.reason).set("detail", m.detail);
+    row.set("began", m.started_at + sql::kEpochMicros);
+    out.add(row.set("ended", m.finished_at == 0 ? 0 : m.finished_at + sql::kEpochMicros));
+  }
+  return out;
 }
 
 }  // namespace
@@ -87,6 +116,7 @@ runtime::Task<void> Feed::sample_while_watched() {
   tap_.turn_off();
   sampler.refill(0, 0);
   facts_.clear();
+  busiest_ = BusiestRanges();
   sampling_ = false;
 }
 
@@ -103,6 +133,9 @@ Json Feed::read(FeedRequest request) {
   out.set("incarnation", self.incarnation).set("started", self.started.micros());
   out.set("now", now).set("wall", wall).set("clock_error", kv_.clock().standing().message());
   out.set("clients", kv_.clients()).set("completed", completed_transactions(*kv_.env().metrics));
+  const std::vector<sql::MoveRow> moves = latest_moves(kv_);
+  refresh_facts(listed_ranges(moves));
+  out.set("store", store()).set("moves", moves_json(moves));
   out.set("nodes", nodes()).set("ranges", ranges());
   out.set("more_ranges", kv_.store().replicas().size() > kRangesMax);
   out.set("events", events(request.events)).set("messages", messages(request.messages));
@@ -113,6 +146,19 @@ Json Feed::read(FeedRequest request) {
   return out;
 }
 
+Json Feed::store() {
+  if (executor_.now() >= stored_bytes_until_) {
+    stored_bytes_ = kv_.store().engine().span_stats(KeySpan::all()).bytes;
+    const auto lifetimes = static_cast<int64_t>(1 + stored_bytes_ / kBytesSummedALifetime);
+    stored_bytes_until_ = executor_.now() + lifetimes * kFactsLifetime;
+  }
+  const range::NodeInfo& self = kv_.cluster().mutable_self();
+  Json out = Json::object();
+  out.set("bytes", stored_bytes_).set("free", kv_.env().disk->free_bytes());
+  out.set("busy", self.busy.value_or(0)).set("capacity", self.capacity);
+  return out.set("replicas", kv_.store().replicas().size()).set("leases", self.leases);
+}
+
 Json Feed::nodes() {
   const range::Cluster& cluster = kv_.cluster();
   Json out = Json::array();
@@ -121,6 +167,7 @@ Json Feed::nodes() {
     Json node = Json::object();
     node.set("id", id.value).set("sql", info.sql_address).set("http", page_address(info));
     node.set("version", info.version).set("draining", info.draining);
+    node.set("locality", info.locality).set("leaving", info.leaving);
     node.set("live", cluster.alive(id) && cluster.reachable(id));
     node.set("heard", id == kv_.id() || tap_.silence(cluster.peer(id)) < range::Cluster::kSilence);
     node.set("disk", range::space_name(range::space_at(cluster, id)));
@@ -129,13 +176,31 @@ Json Feed::nodes() {
   return out;
 }
 
-void Feed::refresh_facts() {
+// Those that move, the busiest, and then the oldest.
+std::set<RangeId> Feed::listed_ranges(const std::vector<sql::MoveRow>& moves) {
+  const auto& replicas = kv_.store().replicas();
+  std::set<RangeId> listed;
+  const auto list = [&](RangeId id) {
+    const range::Replica* replica = kv_.store().find(id);
+    if (replica != nullptr && replica->started()) listed.insert(id);
+  };
+  if (replicas.size() > kRangesMax) {
+    busiest_.step(kv_.store());
+    for (const sql::MoveRow& move : moves) list(RangeId(move.range_id));
+    for (const RangeId id : busiest_.found()) list(id);
+  }
+  for (auto it = replicas.begin(); it != replicas.end() && listed.size() < kRangesMax; ++it)
+    list(it->first);
+  return listed;
+}
+
+void Feed::refresh_facts(const std::set<RangeId>& listed) {
   const sql::CatalogPtr catalog = catalog_of(services);
   std::optional<sql::system::KeyText> names;
   const runtime::Instant now = executor_.now();
-  std::erase_if(facts_, [this](const auto& f) { return kv_.store().find(f.first) == nullptr; });
-  for (const auto& [id, replica] : kv_.store().replicas()) {
-    if (!replica->started() || (facts_.size() == kRangesMax && !facts_.contains(id))) continue;
+  std::erase_if(facts_, [&listed](const auto& f) { return !listed.contains(f.first); });
+  for (const RangeId id : listed) {
+    const range::Replica* replica = kv_.store().find(id);
     const range::RangeDescriptor& d = replica->descriptor();
     RangeFacts& facts = facts_[id];
     const bool changed = std::exchange(facts.generation, d.generation) != d.generation;
@@ -155,18 +220,18 @@ void Feed::refresh_facts() {
 }
 
 Json Feed::ranges() {
-  refresh_facts();
   Json out = Json::array();
   for (const auto& [id, facts] : facts_) {
     const range::Replica& replica = *kv_.store().find(id);
-    Json voters = Json::array(), row = Json::object();
+    Json voters = Json::array(), others = Json::array(), row = Json::object();
     for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
-      if (r.role != range::ReplicaRole::kLearner) voters.add(r.node.value);
+      (r.role != range::ReplicaRole::kLearner ? voters : others).add(r.node.value);
     const range::LeaseView lease = replica.look_at_lease(Timestamp());
     row.set("id", id.value).set("generation", facts.generation).set("replicas", voters);
     row.set("tables", facts.tables).set("start", facts.start).set("end", facts.end);
     row.set("bytes", facts.bytes).set("rows", facts.rows).set("applied", replica.applied().value);
     row.set("term", lease.term.value).set("serves", lease.held);
+    row.set("non_voters", others).set("leader", lease.leaseholder_hint.value);
     if (replica.leaseholder() != nullptr) row.set("requests", replica.leaseholder()->requests());
     out.add(row);
   }

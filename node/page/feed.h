@@ -3,15 +3,18 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/kv_node.h"
+#include "node/page/busiest_ranges.h"
 #include "node/page/feed_request.h"
 #include "node/page/json.h"
 #include "node/page/message_tap.h"
 #include "pgwire/sampler.h"
 #include "sql/services/node_services.h"
 #include "sql/system/activity.h"
+#include "sql/system/cluster_info.h"
 
 namespace quorate::node {
 
@@ -45,7 +48,9 @@ class Feed {
   };
 
   runtime::Task<void> sample_while_watched();
-  void refresh_facts();
+  std::set<RangeId> listed_ranges(const std::vector<sql::MoveRow>& moves);
+  void refresh_facts(const std::set<RangeId>& listed);
+  Json store();
   Json nodes();
   Json ranges();
   Json locks();
@@ -59,6 +64,9 @@ class Feed {
   runtime::Instant watched_until_;
   bool sampling_ = false;
   std::map<RangeId, RangeFacts> facts_;
+  BusiestRanges busiest_;
+  uint64_t stored_bytes_ = 0;
+  runtime::Instant stored_bytes_until_;
   range::Ring<Json> transactions_;
   runtime::TaskScope scope_;
 };

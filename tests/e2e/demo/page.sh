@@ -24,6 +24,16 @@ for origin in http://site.example null http://127.0.0.1:1 http://localhost; do a
 answers 401 /api/feed -d '' -H 'Host: 127.0.0.1.example' -H 'Origin: http://127.0.0.1.example'
 for path in demo sql; do shows 'only `quorate demo`' curl -s "$url/api/$path" -d state; done
 
+# Of more ranges than fit in a feed, a busy one is listed.
+sql 61 "CREATE TABLE t (k int PRIMARY KEY)" && sql 61 "ALTER TABLE t SPLIT AT VALUES ($(seq -s '), (' 260))" || fail "splits"
+read -r range key < <(sql 61 "SELECT quorate.range_of('t', k), k FROM generate_series(1, 260) k ORDER BY 1 DESC LIMIT 1" | tr '|' ' ')
+listed() { curl -s "$url/api/feed" -d '' | grep -o "\"id\":$1,\"generation\"" | wc -l; }
+write_and_look() { sql 61 "DELETE FROM t WHERE k = $key; INSERT INTO t VALUES ($key)" && listed "$range"; }
+soon '^0$' listed "$range"
+soon '^1$' write_and_look
+shows '^256$' listed '[0-9]*'
+sql 61 'DROP TABLE t' || fail "drop"
+
 single 2 0.0.0.0
 answers 401 /api/feed -d ''
 
