@@ -114,10 +114,11 @@ function takeFeed(node, { events: news, messages, transactions, locks, session_l
   const before = node.feed?.incarnation === feed.incarnation ? node.feed : null, at = feed.now + node.shift;
   if (!before) node.lives.push({ begin: Math.min(feed.started - node.offset, news.length ? news[0][0] + node.shift : at) });
   node.lives.at(-1).seen = at;
-  const rate = (count, earlier) => Math.max(0, ((count - earlier) * SECOND) / (feed.now - before?.now)) || 0;
+  const rate = (count, last) => Math.max(0, ((count - last) * SECOND) / (feed.now - before?.now)) || 0;
   if (before) node.load.push({ begin: before.now + node.shift, end: at, rate: rate(feed.completed, before.completed) });
+  const earlier = new Map(before?.ranges.map((r) => [r.id, r]));
   for (const r of feed.ranges) {
-    const old = before?.ranges.find((o) => o.id === r.id);
+    const old = earlier.get(r.id);
     r.rate = (rate(r.requests, old?.requests) + (old?.rate ?? 0)) / 2;
   }
   node.feed = feed;
@@ -185,7 +186,7 @@ function tidy() {
   const witnesses = answering();
   for (const node of allNodes()) {
     node.load = recent(node.load, Infinity);
-    const removed = !seen.demo && !node.answered && witnesses.length > 1 && !witnesses.some((n) => opinion(n, node.id));
+    const removed = !demoNode(node.id) && !node.answered && witnesses.length > 1 && !witnesses.some((n) => opinion(n, node.id));
     if (removed) delete seen.nodes[node.id];
   }
 }

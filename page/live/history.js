@@ -1,7 +1,7 @@
 // Turns events and faults into the timeline's spans and marks, and into the list beside it.
 
-const RANGES_SHOWN = 20, STORY_LINES = 60;
-const MARK_OF = { pre_vote: "campaign", campaign: "campaign", elected: "elected", split: "split", replicas: "members" };
+const RANGES_SHOWN = 20, STORY_LINES = 60, GONE_RANGE_STAYS = 120 * SECOND;
+const MARK_OF = { pre_vote: "campaign", campaign: "campaign", elected: "elected", split: "split", merge: "merge", replicas: "members" };
 
 const makeSpan = (kind, from, begin, end, more = {}) =>
   ({ type: "span", kind, from, begin, end: Math.min(end, run.end), open: end >= run.end, range: 0, text: "", ...more });
@@ -12,7 +12,7 @@ function faultText([verb, a, b, c]) {
     kill: `n${a} killed`, start: `n${a} started`, pause: `n${a} paused`, resume: `n${a} resumed`, isolate: `n${a} cut off`,
     cut: `n${a} ${c ? "→" : "↔"} n${b} cut`, delay: `n${a} ↔ n${b} delayed by ${c} ms`, clock: `clock of n${a} off by ${b} ms`,
     fill: `disk of n${a} full`, unfill: `disk of n${a} freed`, heal: a ? `n${a} ↔ n${b} healed` : "all healed",
-    add: "node added", drain: `n${a} drained`,
+    add: a ? `node added in ${a}` : "node added", lose: `${a} lost`, drain: `n${a} drained`,
   }[verb] ?? verb;
 }
 
@@ -90,11 +90,26 @@ function leaseSpans(ranges, lives) {
     if (ended) Object.assign(held, { end: Math.min(held.end, e.at), open: false });
     if (e.kind === "lease_acquired") begin(e.node, e.range, e.subject, e.at);
   }
+  // A range that was merged may not have told the end of its lease.
+  for (const [id, held] of last) {
+    if (!names.has(id)) Object.assign(held, { end: Math.min(held.end, Math.max(held.begin, seen.listed[id] ?? 0)), open: false });
+  }
   // Leases that are older than the oldest event.
   for (const r of ranges) {
     if (r.holder && !last.has(r.id)) begin(r.holder, r.id, r.term, seen.nodes[r.holder].lives.at(-1).begin);
   }
   return spans;
+}
+
+// A range that is gone keeps its row for a while, and then leaves it to another.
+function trackRanges(ranges) {
+  for (const r of ranges) seen.listed[r.id] = run.end;
+  const known = new Set(run.ranges), gone = run.ranges.filter((id) => seen.listed[id] < run.end - GONE_RANGE_STAYS);
+  for (const id of gone) delete seen.listed[id];
+  run.ranges = Object.keys(seen.listed).map(Number);
+  const freed = gone.filter((id) => shown.ranges.delete(id)).length, fresh = run.ranges.filter((id) => !known.has(id));
+  for (const id of freed ? run.ranges : fresh) if (shown.ranges.size <= RANGES_SHOWN) shown.ranges.add(id);
+  if (fresh.length + gone.length && !byId("filters").hidden) showFilters();
 }
 
 function buildRun(ranges, reachBack) {
@@ -103,10 +118,7 @@ function buildRun(ranges, reachBack) {
   run.hosts = [];
   for (const node of allNodes()) run.hosts[node.id] = "n" + node.id;
   run.nodes = run.hosts.length;
-  const fresh = ranges.map((r) => r.id).filter((id) => !run.ranges.includes(id));
-  run.ranges.push(...fresh);
-  for (const id of fresh) if (shown.ranges.size <= RANGES_SHOWN) shown.ranges.add(id);
-  if (fresh.length) showFilters();
+  trackRanges(ranges);
 
   const lives = allNodes().flatMap(lifeSpans), p = view.picked;
   const keepPicked = (e) => (p && ["type", "kind", "begin", "from", "range"].every((k) => e[k] === p[k]) ? Object.assign(p, e) : e);
@@ -123,11 +135,10 @@ function buildRun(ranges, reachBack) {
 // --- drawing
 
 // Red and green mean failure and success here, so ranges have neither. The system's own are grey.
-const RANGE_HUES = [218, 272, 186, 32, 318, 246, 200, 48];
+const RANGE_HUES = [246, 200, 48, 218, 272, 186, 32, 318];
 function liveRangeColour(id) {
   if (id in SYSTEM_RANGES) return `hsl(${id === 1 ? 218 : 40} 9% ${colours.lightness})`;
-  const i = run.ranges.filter((r) => !(r in SYSTEM_RANGES)).indexOf(id);
-  return `hsl(${RANGE_HUES.at(i % RANGE_HUES.length)} 64% ${colours.lightness})`;
+  return `hsl(${RANGE_HUES[id % RANGE_HUES.length]} 64% ${colours.lightness})`;
 }
 
 function loadDensity() {
@@ -166,7 +177,7 @@ function coverFuture() {
 const STORY = {
   pre_vote: ["△", "warn", "has no leader for"], elected: ["★", "accent", "won the election for"],
   lease_released: ["○", "muted", "gave up the lease of"], split: ["◆", "accent", "split"], replicas: ["⇄", "muted", "changed the replicas of"],
-  superseded: ["○", "muted", "noticed that it lost"],
+  merge: ["◇", "accent", "merged a range into"], superseded: ["○", "muted", "noticed that it lost"],
   node_live: ["●", "good", "is in contact with"], node_unreachable: ["✕", "bad", "lost contact with"],
 };
 

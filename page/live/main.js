@@ -1,7 +1,7 @@
 // The live page: following the present, links to a moment, saving, and the start.
 
 const LIVE_SPAN = 40 * SECOND, MESSAGES_BELOW = 4 * SECOND, HIDDEN_DEMO_POLLS_FOR = 300 * SECOND;
-const pollMs = () => (home.demo ? 500 : 1000);
+const pollMs = () => (home.demo && allNodes().length <= CARDS_MOST ? 500 : 1000);
 let following = !saved, reachBack = saved?.view.t0 ?? Infinity;
 
 const look = {
@@ -42,11 +42,12 @@ function advance() {
   if (!following || document.hidden || !run.nodes) return;
   view.t1 = Math.min(run.end, now() - pollMs() * 1000);
   view.t0 = Math.max(run.begin, view.t1 - LIVE_SPAN);
-  draw();
+  if (!mapShown) draw();
 }
 
 function render() {
   if (!saved) tidy();
+  sides = findSides();
   const ranges = currentRanges();
   showHeader(ranges);
   byId("login").hidden = homeProblem?.status !== 401;
@@ -58,11 +59,19 @@ function render() {
   showCluster(ranges);
   showStory();
   showPanels(ranges);
+  showPlacement(ranges);
   advance();
-  draw();
+  if (!mapShown) draw();
+}
+
+function showView(name) {
+  mapShown = name === "map";
+  render();
+  byId(mapShown ? "placement" : "timeline").querySelector(`[data-view=${name}]`).focus();
 }
 
 function showBetween(from, to) {
+  mapShown = false;
   reachBack = from - (to - from) - SECOND;
   render();
   zoomTo(from, to);
@@ -95,7 +104,7 @@ async function savePage() {
   saving = false;
   render();
   const copy = pristine.cloneNode(true);
-  const state = { ...seen, at: now(), view: { t0: view.t0, t1: view.t1 }, tour, tabName, sql: byId("sql").value };
+  const state = { ...seen, at: now(), view: { t0: view.t0, t1: view.t1 }, tour, tabName, mapShown, sql: byId("sql").value };
   copy.querySelector("#data").textContent = JSON.stringify(state).replaceAll("<", "\\u003c");
   const href = URL.createObjectURL(new Blob(["<!DOCTYPE html>\n", copy.outerHTML], { type: "text/html" }));
   element("a", { href, download: `quorate-${new Date().toISOString().slice(0, 19).replace(/\D/g, "-")}.html` }).click();
@@ -103,6 +112,7 @@ async function savePage() {
 }
 
 function showFilterBar(on) {
+  if (on) showFilters();
   byId("filters").hidden = !on;
   byId("filter").setAttribute("aria-expanded", String(on));
 }
@@ -113,6 +123,10 @@ const ACTIONS = {
   command,
   moment: openLink,
   choose: (ids) => { chosen = numbers(ids); },
+  view: showView,
+  node: (id) => { chosen = [Number(id)]; },
+  tile: (id) => { inspected = { range: Number(id) }; },
+  move: (key) => { inspected = { range: numbers(key)[0], move: key }; },
   tab: (name) => { tabName = name; },
   lesson: (i) => { lessonShown = Number(i); },
   exercise: (i) => runLessonStep(Number(i)),
@@ -129,7 +143,7 @@ const ACTIONS = {
   "zoom-out": () => zoomBy(2.5),
 };
 document.addEventListener("click", (e) => {
-  const button = e.target.closest("button");
+  const button = e.target.closest("button, [data-move]");
   if (!button || button.form) return;
   const [name, value] = Object.entries(button.dataset)[0] ?? [button.id];
   ACTIONS[name]?.(value);
@@ -149,8 +163,10 @@ byId("login").addEventListener("submit", (e) => {
   start();
 });
 window.addEventListener("hashchange", () => (saved ? openLink(location.hash) : start()));
+window.addEventListener("resize", () => mapShown && render());
+KEYS.m = () => showView(mapShown ? "timeline" : "map");
 KEYS.l = () => follow(true);
-KEYS["/"] = (e) => { e.preventDefault(); showFilterBar(true); byId("find").focus(); };
+KEYS["/"] = (e) => { e.preventDefault(); showView("timeline"); showFilterBar(true); byId("find").focus(); };
 
 async function start() {
   const fields = new URLSearchParams(location.hash.slice(1));
@@ -179,7 +195,7 @@ function tick() {
   if (tour.done.includes(0)) answering().forEach(keepWriting);
 }
 
-showHelp([["l", "back to live"]]);
+showHelp([["l", "back to live"], ["m", "map or timeline"]]);
 layOut();
 setTheme(asked.has("theme") ? asked.get("theme") === "dark" : matchMedia("(prefers-color-scheme: dark)").matches);
 byId("sql").value = saved?.sql ?? CREATE_ACCOUNTS;

@@ -1,34 +1,36 @@
 // The tabs below the timeline.
 
-const HOT_RATE = 100, DETAILS_EVERY = 2 * SECOND;
+const HOT_RATE = 100, RANGE_ROWS = 256, DETAILS_EVERY = 2 * SECOND;
 const gathered = (name) => answering().flatMap((n) => (n.details?.[name] ?? []).map((row) => ({ ...row, node: n.id })));
 
 function nodesPanel(ranges) {
-  return [grid(["Node", "State", "SQL address", "Version", "Up since", "Disk", "#Clock offset", "#Replicas", "#Leases", "#Clients", "#Transactions/s", "Hears"],
-    allNodes().map((n) => [element("b", {}, "n" + n.id), pill(...nodeState(n, ranges)), code(n.sql), n.version, ...(answers(n) ? [
+  return [grid(["Node", "State", "Locality", "SQL address", "Version", "Up since", "Disk", "#Clock offset", "#Replicas", "#Leases", "#Clients", "#Transactions/s", "Hears"],
+    allNodes().map((n) => [element("b", {}, "n" + n.id), pill(...nodeState(n, ranges)), localityOf(n), code(n.sql), n.version, ...(answers(n) ? [
       new Date(n.lives.at(-1).begin / 1000).toLocaleString(), n.disk,
       n.offset ? `${n.offset > 0 ? "+" : ""}${number(n.offset / 1000)} ms` : `0 ± ${number(n.reading.error / 1000)} ms`,
-      number(n.feed.ranges.length), number(ranges.filter((r) => r.holder === n.id).length), number(n.feed.clients), number(loadOf(n)),
+      number(n.feed.store?.replicas ?? n.feed.ranges.length), number(leaseCount(n, ranges)), number(n.feed.clients), number(loadOf(n)),
       nodeNames(n.feed.nodes.filter((o) => o.heard && o.id !== n.id).map((o) => o.id)) || "nobody",
     ] : new Array(8).fill("–"))]))];
 }
 
 function replicaPill(range, id) {
-  const node = seen.nodes[id], side = sides().find((s) => s.includes(id));
+  const node = seen.nodes[id], side = sides.find((s) => s.includes(id));
   if (!side) return pill(`n${id} down`, "bad");
   if (hasQuorum(side, range)) return pill("n" + id);
   const behind = range.applied - node.feed?.ranges.find((r) => r.id === range.id)?.applied;
   return pill(behind > 0 ? `n${id} lags by ${number(behind)}` : "n" + id, "warn");
 }
+const replicaPills = (range) => [...range.replicas].sort((a, b) => a - b).map((id) => replicaPill(range, id));
 
 function rangesPanel(ranges) {
   const total = sum(ranges, (r) => r.rate), hot = (r) => r.rate >= HOT_RATE && r.rate >= (2 * total) / ranges.length;
-  return [grid(["Range", "Holds", "From key", "To key", "Leaseholder", "Replicas", "#Term", "#Rows", "#Size", "#Requests/s"], ranges.map((r) => [
+  const listed = [...ranges].sort((a, b) => heatOf(b.rate) - heatOf(a.rate)).slice(0, RANGE_ROWS).sort((a, b) => a.id - b.id);
+  return [grid(["Range", "Holds", "From key", "To key", "Leaseholder", "Replicas", "#Term", "#Rows", "#Size", "#Requests/s"], listed.map((r) => [
     element("button", { class: "link", "data-range": r.id, title: "Show only this range on the timeline, or all again" }, swatch(r.id), "r" + r.id),
     rangeContent(r), code(r.start || "first"), code(r.end || "last"), r.holder ? element("b", {}, "n" + r.holder) : pill("none", "bad"),
-    [...r.replicas].sort((a, b) => a - b).map((id) => replicaPill(r, id)), number(r.term), number(r.rows), byteSize(r.bytes),
+    replicaPills(r), number(r.term), number(r.rows), byteSize(r.bytes),
     [hot(r) ? pill("hot", "bad") : null, meter(number(r.rate), r.rate / Math.max(total, HOT_RATE))],
-  ])), answering().some((n) => n.feed.more_ranges) && note("Not all ranges are listed. See ", code("quorate.ranges"), ".")];
+  ])), (listed.length < ranges.length || !listsAllRanges()) && note("Not all ranges are listed. See ", code("quorate.ranges"), ".")];
 }
 
 function statementsPanel() {

@@ -6,6 +6,7 @@ const byId = (id) => document.getElementById(id);
 const saved = JSON.parse(byId("data").textContent);
 const seen = saved ?? {
   nodes: {},         // by id: what gossip says, the last feed, its lives and its load
+  listed: {},        // by range: when a node last listed it
   events: [],
   messages: [],
   transactions: [],
@@ -34,6 +35,7 @@ const seconds = (t) => clockTime(t, 6);
 const allNodes = () => Object.values(seen.nodes);
 const demoNode = (id) => seen.demo?.nodes.find((n) => n.id === id);
 const demoLink = (from, to) => seen.demo?.links.find((l) => l.from === from && l.to === to);
+const localityOf = (node) => demoNode(node.id)?.locality ?? node.locality ?? "";
 const demoState = (id) => demoNode(id)?.state ?? "running";
 const answers = (node) => Boolean(node.answered) && demoState(node.id) === "running";
 const answering = () => allNodes().filter(answers);
@@ -45,8 +47,9 @@ function isCut(from, to) {
   return isLive(from) && answers(to) && opinion(to, from.id)?.heard === false;
 }
 
-// Groups of live nodes that reach each other, the largest first.
-function sides() {
+// Groups of live nodes that reach each other, the largest first. Found once for each drawing.
+let sides = [];
+function findSides() {
   const left = new Set(allNodes().filter(isLive)), groups = [];
   for (const first of left) {
     const group = [first];
@@ -60,18 +63,29 @@ function sides() {
 }
 const hasQuorum = (side, range) => range.replicas.filter((id) => side.includes(id)).length * 2 > range.replicas.length;
 
-// Each range as its leaseholder tells it, or else the newest replica.
+// A node with many ranges lists only some, so its followers may have to tell that it leads.
+function holderOf(range, node, leavesOut) {
+  if (!answers(node)) return 0;
+  if (range.serves) return node.id;
+  return leavesOut(range.leader, range) && seen.nodes[range.leader].feed.more_ranges ? range.leader : 0;
+}
+
+// Each range as its leaseholder tells it, or else the newest replica. One that most of its nodes no longer have was merged.
 function currentRanges() {
-  const best = new Map();
+  const best = new Map(), lists = new Map(answering().map((n) => [n.id, new Set(n.feed.ranges.map((r) => r.id))]));
+  const leavesOut = (id, range) => lists.has(id) && !lists.get(id).has(range.id);
   for (const node of allNodes()) {
     for (const r of node.feed?.ranges ?? []) {
-      const holder = r.serves && answers(node) ? node.id : 0, known = best.get(r.id);
+      const holder = holderOf(r, node, leavesOut), known = best.get(r.id);
       if (!known || (Boolean(holder) - Boolean(known.holder) || r.term - known.term || r.generation - known.generation) > 0) {
         best.set(r.id, { ...r, holder, rate: holder ? r.rate : 0 });
       }
     }
   }
-  return [...best.values()].sort((a, b) => a.id - b.id);
+  return [...best.values()].filter((r) => r.holder || !hasQuorum(r.replicas.filter((id) => leavesOut(id, r)), r)).sort((a, b) => a.id - b.id);
 }
+const listsAllRanges = () => !answering().some((n) => n.feed.more_ranges);
+const leaseCount = (node, ranges) =>
+  (answers(node) && node.feed.more_ranges && node.feed.store?.leases) || ranges.filter((r) => r.holder === node.id).length;
 const SYSTEM_RANGES = { 1: "range directory", 2: "system records" };
 const rangeContent = (r) => SYSTEM_RANGES[r.id] ?? (r.tables || "no tables");

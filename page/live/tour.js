@@ -28,7 +28,7 @@ const tour = saved?.tour ?? { current: -1, done: [] };
 
 async function cutOffLeaseholder() {
   // A second cut would leave no majority.
-  if (sides().length > 1) return;
+  if (sides.length > 1) return;
   const found = await query(answering()[0], "SELECT quorate.range_of('accounts', 1)");
   const range = Number(found.output.find((item) => item.row)?.row[0]);
   const holder = currentRanges().find((r) => r.id === range)?.holder;
@@ -42,6 +42,7 @@ async function takeStep(i) {
   const step = TOUR[i];
   if (step.sql && i > 0 && !tour.done.includes(0)) await takeStep(0);
   tour.current = i;
+  mapShown = false;
   if (step.sql) byId("sql").value = step.sql;
   await step.act?.();
   if (step.sql) await runSql(); else tour.done.push(i);
@@ -133,11 +134,12 @@ async function runLessonStep(i) {
   const lesson = seen.lessons[lessonShown], step = lesson.steps[i];
   for (const later of lesson.steps.slice(i)) delete later.result;
   step.result = { running: true, ok: true, output: "Running…" };
+  mapShown = lesson.map;
   follow(true);
   render();
   try {
     // No lesson stops node 1, which anyRoute() prefers.
-    step.result = JSON.parse(await post(anyRoute(), "demo", `lesson ${lesson.number} ${i + 1}`, 90000));
+    step.result = JSON.parse(await post(anyRoute(), "demo", `lesson ${lesson.number} ${i + 1}`, 300000));
   } catch (error) {
     step.result = { ok: false, output: error.status ? error.message : "The node that carried this step did not answer. The step may have run." };
   }

@@ -35,7 +35,7 @@ function showFilters() {
       messageColour({ kind: kinds[0] }), () => toggle(shown.messages, kinds), kinds.join(", "))),
     chip("only troubled", shown.onlyTrouble, null, () => { shown.onlyTrouble = !shown.onlyTrouble; }, "lost, late, doubled"));
   const marks = element("div", { class: "group" }, "marks",
-    [["elections", ["campaign", "elected"]], ["splits", ["split", "members"]], ["faults", ["fault", "crash", "clock"]], ["checkpoints", ["checkpoint"]]]
+    [["elections", ["campaign", "elected"]], ["splits", ["split", "merge", "members"]], ["faults", ["fault", "crash", "clock"]], ["checkpoints", ["checkpoint"]]]
       .filter(([name]) => !look.lacks?.includes(name))
       .map(([name, kinds]) => chip(name, kinds.every((k) => shown.marks.has(k)), null, () => toggle(shown.marks, kinds))),
     chip("transactions", shown.transactions, null, () => { shown.transactions = !shown.transactions; }));
@@ -205,7 +205,7 @@ window.addEventListener("keydown", (e) => {
 function showHelp(moreKeys) {
   const rows = [["← →", "event by event"], ["shift ← →", "move"], ["wheel, + −", "zoom"], ["drag, shift wheel", "move"],
     ["0", "the whole run"], ["z", "zoom to what was picked"], ...moreKeys, ["/", "find"], ["Esc", "pick nothing"]];
-  const signs = [["★ △", "elected; campaigns"], ["◆ ⇄", "a range splits; has new members"], ["✕ ◔", "a node goes down; its clock jumps"],
+  const signs = [["★ △", "elected; campaigns"], ["◆ ◇ ⇄", "a range splits; absorbs its neighbour; has new members"], ["✕ ◔", "a node goes down; its clock jumps"],
     ["thick and thin bars", "lease held; leads without a lease that serves"],
     ["dashed, crossed lines", "messages that are late or doubled; lost"],
     ["green, grey, amber, red bars", "transactions that committed; failed; whose outcome is unknown; whose client died"]];

@@ -4,7 +4,7 @@
 const shown = {
   ranges: new Set([0, ...run.ranges]),
   messages: new Set(),
-  marks: new Set(["fault", "campaign", "elected", "split", "members", "clock", "crash", "phase"]),
+  marks: new Set(["fault", "campaign", "elected", "split", "merge", "members", "clock", "crash", "phase"]),
   transactions: true,
   onlyTrouble: false,
 };

@@ -1,6 +1,6 @@
 // What is drawn over the lanes: marks, the cursor, names, and the whole run above.
 
-const SIGN = { campaign: "△", elected: "★", split: "◆", members: "⇄", checkpoint: "▪", clock: "◔", crash: "✕", term: "·" };
+const SIGN = { campaign: "△", elected: "★", split: "◆", merge: "◇", members: "⇄", checkpoint: "▪", clock: "◔", crash: "✕", term: "·" };
 const SIGN_COLOUR = { campaign: "vote", elected: "vote", crash: "bad", clock: "warn" };
 
 function drawMarks() {

@@ -4,6 +4,7 @@ const assert = require("node:assert/strict");
 const { spawn } = require("node:child_process");
 const fs = require("node:fs");
 const { chromium } = require("playwright-core");
+const { largeCluster } = require("./large_cluster.js");
 
 const [directory, demoUrl, sqlPort, lockedUrl, token] = process.argv.slice(2);
 const MARKUP = "</script><img src=x>";
@@ -110,6 +111,16 @@ async function timeline() {
   await page.setViewportSize({ width: 1280, height: 800 });
 }
 
+// Node 4 joins the zone of node 1, and takes some of its replicas.
+async function map() {
+  await click("Add node");
+  await shows('[aria-label="zone a"] #store-4', /CPU\d+ %disk[1-9]/);
+  await shows("#moves button", /move replica n1 → n4done.*of its share/);
+  await page.locator("#store-4 .tile").first().dispatchEvent("click");
+  await shows("#inspector", /Range r\d+.*replicas/);
+  await click("Timeline");
+}
+
 async function controls() {
   await choose("2 3");
   for (const [name, text] of [["Cut", /^cut$/], ["Heal", "⇄"], ["Cut 2→3", "cut 2→3"], ["Cut 3→2", /^cut$/], ["Heal", "⇄"]]) {
@@ -118,7 +129,7 @@ async function controls() {
   }
   await setAmount("5");
   await mapShows("2 3", "5 ms");
-  await click("Add node");
+  await map();
   await choose(4);
   for (const [name, text] of [["Pause", "paused"], ["Resume", "live"], ["Fill disk", "disk full"], ["Free disk", "live"], ["Drain", "draining"]]) {
     await click(name);
@@ -171,6 +182,8 @@ async function simulatedRun() {
   await click("show it whole");
 }
 
+const manyRanges = () => largeCluster(page, lockedUrl);
+
 async function main() {
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM,
@@ -182,7 +195,7 @@ async function main() {
     page.setDefaultTimeout(45000 * (process.env.QUORATE_SLOWER || 1));
     page.on("pageerror", (e) => errors.push(e.stack));
     page.on("console", (m) => /Content Security Policy/.test(m.text()) && errors.push(m.text()));
-    for (const part of [tour, panels, lessons, timeline, controls, savedFile, login, simulatedRun]) {
+    for (const part of [tour, panels, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
       await part();
       assert.deepEqual(errors, []);
       console.log(`${part.name}: ok after ${process.uptime().toFixed(0)} s`);
