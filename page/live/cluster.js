@@ -66,16 +66,18 @@ function linkState(a, b) {
 function showMap(ranges) {
   const nodes = allNodes(), places = nodes.map((_, i) => placeOf(i, nodes.length)), packed = nodes.length > CARDS_MOST;
   const lines = svgElement("svg", { "aria-hidden": "true" }), links = [];
+  // Among dots, a link's button is at its far end, just inside the ring.
+  const endAt = (i) => (packed && nodes[i].id !== chosen[0] ? places[i].map((p) => 50 + (p - 50) * 0.85) : places[i]);
   nodes.forEach((a, i) => nodes.forEach((b, k) => {
     if (k <= i) return;
-    const [[x1, y1], [x2, y2]] = [places[i], places[k]], [words, tone] = linkState(a, b);
+    const [[x1, y1], [x2, y2]] = [endAt(i), endAt(k)], [words, tone] = linkState(a, b);
     const ofChosen = packed ? chosen[0] === a.id || chosen[0] === b.id : chosen.includes(a.id) || chosen.includes(b.id);
     if (packed && !ofChosen && tone !== "bad") return;
     lines.append(svgElement("line", { x1: x1 + "%", y1: y1 + "%", x2: x2 + "%", y2: y2 + "%", class: tone }));
     if (!seen.demo && !words) return;
     if (nodes.length > 5 && !ofChosen) return;
     // Diameters all meet in the middle.
-    const part = nodes.length > 2 && 2 * (k - i) === nodes.length ? 0.36 : 0.5;
+    const part = packed ? Number(chosen[0] === a.id) : nodes.length > 2 && 2 * (k - i) === nodes.length ? 0.36 : 0.5;
     links.push(mapButton(packed && chosen[0] === b.id ? [b.id, a.id] : [a.id, b.id], [x1 + (x2 - x1) * part, y1 + (y2 - y1) * part],
       { class: "wire " + tone, "aria-label": `Link n${a.id} to n${b.id} ${words}` }, packed ? "" : words || "⇄"));
   }));

@@ -43,7 +43,7 @@ function moveArrow(move) {
   const t = 0.3 + 0.2 * (move.range % 3), along = (a, bend, b) => (1 - t) ** 2 * a + 2 * t * (1 - t) * bend + t ** 2 * b;
   const tag = (isRunning(move) || picked) && element("button", {
     "data-move": move.key, title: `${moveName(move)}: ${move.reason}`, style: `left:${along(x0, bendX, x1)}px;top:${along(y0, bendY, y1)}px`,
-  }, `r${move.range} ${moveState(move)}`);
+  }, moveState(move));
   return { line, tag };
 }
 

@@ -42,7 +42,7 @@ async function largeCluster(page, url) {
   assert(await width(`[data-tile="${HOT}"]`) < await width("#stores .tile"));
   assert(await page.locator("#stores .tile").count() <= 600);
   assert(await page.locator("#panel tbody tr").count() <= 256);
-  await page.locator("#arrows button", { hasText: "r3 40 %" }).click();
+  await page.locator("#arrows button", { hasText: "40 %" }).click();
   await shows("#moves [aria-pressed=true]", MOVE.reason);
 
   ranges.splice(MERGED - 1, 1);
