@@ -50,7 +50,7 @@ async function largeCluster(page, url) {
   await page.keyboard.press("m");
   await shows("#story", "n8 merged a range into r8");
   await page.locator(`[data-range="${MERGED}"]`).waitFor({ state: "detached" });
-  assert(await page.evaluate("run.marks.some((m) => m.kind === 'merge' && markShown(m) && SIGN[m.kind])"));
+  assert(await page.evaluate("run.marks.some((m) => m.kind === 'merge' && shown.marks.has(m.kind) && SIGN[m.kind])"));
   assert.deepEqual(await page.evaluate(`run.spans.filter((s) => s.range === ${MERGED}).map((s) => s.open)`), [false]);
 }
 
