@@ -113,13 +113,21 @@ struct PlantedBugs {
   QUORATE_PLANTED(forget_locked_reads);    // locks-save-work: nor does a commit for what it locked
   QUORATE_PLANTED(orphan_locks_stay);      // orphan-locks: a dead coordinator's locks stay
   QUORATE_PLANTED(resolve_as_aborted);     // prevent-then-abort: intents that are met always go
-  QUORATE_PLANTED(never_sweep);         // prevent-then-abort: nobody looks for what is left behind
-  QUORATE_PLANTED(intents_stay);        // prevent-then-abort: intents that are met are left
-  QUORATE_PLANTED(idle_unvisited);      // upkeep looks at no range that is idle
-  QUORATE_PLANTED(removal_unfinished);  // replica-id: a start leaves a removed replica's records
-  QUORATE_PLANTED(damaged_goes_on);     // damaged-replica: one whose log is damaged speaks again
-  QUORATE_PLANTED(policy_undone);       // policy-kept: without an allocator a range goes back to 3
-  QUORATE_PLANTED(order_unchecked);     // order-checked: an order for an older generation is obeyed
+  QUORATE_PLANTED(never_sweep);     // prevent-then-abort: nobody looks for what is left behind
+  QUORATE_PLANTED(intents_stay);    // prevent-then-abort: intents that are met are left
+  QUORATE_PLANTED(idle_unvisited);  // upkeep looks at no range that is idle
+  QUORATE_PLANTED(frozen_serves);   // merge-frozen: a frozen range goes on serving
+  QUORATE_PLANTED(
+      merge_forgets_reads);  // merge-frozen: a write lands below a read of the right range
+  QUORATE_PLANTED(merge_without_all);      // merge-confirmed: only the leaseholder's store confirms
+  QUORATE_PLANTED(ack_before_checkpoint);  // merge-confirmed: a store confirms from its memory
+  QUORATE_PLANTED(thaw_unasked);           // merge-decided-once: a range thaws without asking
+  QUORATE_PLANTED(absorbed_rows_cleared);  // absorbed-rows-stay: a start clears the rows
+  QUORATE_PLANTED(part_asked_of_heir);     // part-by-birth: a range answers for one it absorbed
+  QUORATE_PLANTED(removal_unfinished);     // replica-id: a start leaves a removed replica's records
+  QUORATE_PLANTED(damaged_goes_on);        // damaged-replica: one whose log is damaged speaks again
+  QUORATE_PLANTED(policy_undone);    // policy-kept: without an allocator a range goes back to 3
+  QUORATE_PLANTED(order_unchecked);  // order-checked: an order for an older generation is obeyed
   QUORATE_PLANTED(released_with_replicas);  // emptied-first: a node leaves while ranges need it
 
   // txn

@@ -27,6 +27,19 @@ bool holds_span(range::Store& store, KeySpan rest) {
   return false;
 }
 
+void drop_absorbed(std::vector<range::RangeStatus>& replicas) {
+  std::multimap<BytesView, const range::RangeDescriptor*> by_start;
+  for (const range::RangeStatus& s : replicas)
+    by_start.emplace(s.descriptor.span.start, &s.descriptor);
+  std::set<RangeId> absorbed;
+  for (const auto& [start, later] : by_start) {
+    for (auto it = by_start.lower_bound(start);
+         it != by_start.end() && later->span.contains(it->first); ++it)
+      if (later->outdates(*it->second)) absorbed.insert(it->second->id);
+  }
+  std::erase_if(replicas, [&](const auto& s) { return absorbed.contains(s.descriptor.id); });
+}
+
 std::vector<sql::EventRow> own_events(KvNode& node) {
   const range::Events& ring = node.cluster().events();
   std::vector<sql::EventRow> rows;
@@ -93,6 +106,7 @@ runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
     if (!proto::decode(answer, part).ok()) continue;
     for (auto& s : part) all.push_back(std::move(s));
   }
+  drop_absorbed(all);
   co_return all;
 }
 
@@ -300,64 +314,6 @@ std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& tabl
   if (!runtime::may_read_store()) return std::nullopt;
   const Bytes prefix = sql::index_prefix(table, index);
   return static_cast<int64_t>(index_size(node_.store().engine(), prefix).bytes);
-}
-
-// From the greatest key down: the left half keeps its leaseholder, so no split waits for the one
-// before it to reach the followers. Range ids still rise with the keys.
-runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
-  const size_t key_bytes_max = range::keys::written_bytes_max(node_.txn().gate);
-  for (Bytes& key : keys) key = range::keys::split_point(std::move(key), key_bytes_max);
-  std::ranges::sort(keys);
-  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  uint64_t first_id = 0;
-  std::vector<Bytes> borders;  // the new ones
-  for (size_t i = keys.size(); i-- > 0;) {
-    CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now,
-                        co_await node_.router().locate(keys[i], {}));
-    if (now.span.start == keys[i]) continue;
-    if (first_id == 0) {
-      CO_ASSIGN_OR_RETURN(first_id, co_await take_range_ids(i + 1));
-    }
-    CO_RETURN_IF_ERROR(co_await split_once(keys[i], RangeId(first_id + i)));
-    borders.push_back(std::move(keys[i]));
-  }
-  if (!node_.txn().active(Version::kThirdRelease)) co_return Status();
-  for (Bytes& border : borders) CO_RETURN_IF_ERROR(co_await wait_until_served(std::move(border)));
-  co_return Status();
-}
-
-// So that whoever asks next finds the range and its leaseholder.
-runtime::Task<Status> ClusterView::wait_until_served(Bytes key) {
-  CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now,
-                      co_await node_.router().locate(std::move(key), {}));
-  range::BatchRequest reads_nothing = batch_to(node_, now, range::GetRequest());
-  const range::BatchResponse response = co_await node_.router().send(std::move(reads_nothing), {});
-  co_return response.error;
-}
-
-runtime::Task<Result<uint64_t>> ClusterView::take_range_ids(uint64_t count) {
-  return node_.system().take(range::keys::system_key("next_range"), count, 100);
-}
-
-runtime::Task<Status> ClusterView::split_once(Bytes key, RangeId id) {
-  constexpr int kTries = 20;
-  constexpr auto kSplitPause = std::chrono::milliseconds(100);
-  for (int attempt = 0;; ++attempt) {
-    CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now, co_await node_.router().locate(key, {}));
-    if (now.span.start == key) co_return Status();
-    if (attempt > 0) {
-      // The earlier attempt may still be applied.
-      CO_ASSIGN_OR_RETURN(id.value, co_await take_range_ids(1));
-    }
-    range::BatchRequest batch = batch_to(node_, now, range::SplitRequest{key, id});
-    const range::BatchResponse response = co_await node_.router().send(std::move(batch), {});
-    if (response.outcome == range::Outcome::kOk) co_return Status();
-    const bool failed = response.outcome == range::Outcome::kError;
-    if (attempt == kTries) co_return failed ? response.error : unavailable("range split failed");
-    // Else the answer has told how the range has changed.
-    if (failed || attempt > 0)
-      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*node_.env().executor, kSplitPause));
-  }
 }
 
 }  // namespace quorate::node

@@ -34,13 +34,14 @@ class ClusterView {
   runtime::Task<Status> transfer_lease(uint64_t range, uint64_t node);
   runtime::Task<Status> move_replica(uint64_t range, uint64_t from, uint64_t to);
 
-  // Every node's replicas.
+  // Every node's replicas, but for those that are left of absorbed ranges.
   runtime::Task<std::vector<range::RangeStatus>> statuses();
   std::vector<sql::VersionRow> version_rows(const std::map<NodeId, range::NodeInfo>& nodes,
                                             bool held);
 
-  // ALTER TABLE ... SPLIT AT: ranges begin at each of the keys when it returns.
+  // As those of sql/context/node_interface.h; in borders.cc.
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
+  runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all);
 
   // From this node's own replicas; looked at anew every few seconds.
   // A session reactor may call these two members, and gives the store lock.
@@ -61,9 +62,6 @@ class ClusterView {
   std::vector<sql::LockRow> own_locks();
   runtime::Task<Result<range::RangeDescriptor>> newest_descriptor(uint64_t range);
   runtime::Task<Result<range::RangeDescriptor>> describe(RangeId range, std::vector<NodeId> nodes);
-  runtime::Task<Result<uint64_t>> take_range_ids(uint64_t count);  // gives the first
-  runtime::Task<Status> split_once(Bytes key, RangeId id);
-  runtime::Task<Status> wait_until_served(Bytes key);
   runtime::Task<Result<Bytes>> on_checksum(Bytes request);
   runtime::Task<Result<range::ReplicaChecksum>> ask_checksum(NodeId node, RangeId range);
 

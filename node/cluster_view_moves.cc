@@ -19,6 +19,7 @@ constexpr auto kMoveStartPatience = std::chrono::seconds(10);
 std::string kind_of(const Order& order) {
   if (order.kind == Order::Kind::kTransferLease) return "transfer lease";
   if (order.kind == Order::Kind::kSplit) return "split";
+  if (order.kind == Order::Kind::kMerge) return "merge";
   if (order.kind == Order::Kind::kRemove) return "remove replica";
   return order.from ? "move replica" : "add replica";
 }

@@ -32,6 +32,11 @@ runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys, runtime::C
   return port_.call(std::move(token), &ClusterView::split_at, std::move(keys));
 }
 
+runtime::Task<Status> SqlInterface::unsplit(std::vector<Bytes> keys, KeySpan all,
+                                            runtime::CancelToken token) {
+  return port_.call(std::move(token), &ClusterView::unsplit, std::move(keys), std::move(all));
+}
+
 void SqlInterface::stop_session(int32_t pid, bool terminates) {
   parts_.activity.stop_elsewhere(pid, terminates);
 }

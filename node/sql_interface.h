@@ -41,6 +41,8 @@ class SqlInterface final : public sql::NodeInterface {
   std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
                                      const sql::IndexDescriptor& index) override;
   runtime::Task<Status> split_at(std::vector<Bytes> keys, runtime::CancelToken token) override;
+  runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all,
+                                runtime::CancelToken token) override;
 
   void stop_session(int32_t pid, bool terminates) override;
   bool writes_spans() const override { return parts_.write_span != nullptr; }

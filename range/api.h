@@ -564,7 +564,8 @@ struct QueryIntentResponse {
 };
 
 // Has the range applied its part of a colocated commit? Answered by a QueryIntentResponse, for good;
-// kUnavailable while the part may still be applied.
+// kUnavailable while the part may still be applied. kNotFound: the range was absorbed, and its
+// receipt tells.
 struct QueryPartRequest {
   Bytes range_start;  // a range keeps its start through all splits
   Term term;          // in which the part was proposed
@@ -608,11 +609,32 @@ struct UnlockRequest {
 // --- upkeep ---
 
 struct SplitRequest {
-  Bytes at;           // empty: the range's own middle
-  RangeId new_range;  // drawn by the caller from the directory's counter
+  Bytes at;                // empty: the range's own middle
+  RangeId new_range;       // drawn by the caller from the directory's counter
+  bool may_merge = false;  // else the new border is pinned
   template <class A>
   void serialize(A& a) {
-    a(at, new_range);
+    a(at, new_range, proto::since(Version::kThirdRelease, may_merge));
+  }
+};
+// From version 4 (range/upkeep/merger.h).
+enum class MergeStep : uint8_t {
+  kPin = 0,  // the range keeps its start
+  kUnpin = 1,
+  kFreeze = 2,  // for the left neighbor `other`, at its `generation`
+  kAbsorb = 3,  // the right neighbor `other`, which is frozen at its `generation`
+  kPass = 4,    // leaves `generation` behind; fails while `other` is absorbed and has no receipt
+};
+struct MergeRequest {
+  MergeStep step = MergeStep::kPin;
+  Bytes key;  // the range's start; for kPass any of its keys
+  RangeId other;
+  uint64_t generation = 0;
+  // Nothing may be in flight at such a step.
+  bool latches_range() const { return step == MergeStep::kFreeze || step == MergeStep::kAbsorb; }
+  template <class A>
+  void serialize(A& a) {
+    a(step, key, other, generation);
   }
 };
 struct TransferLeaseRequest {
@@ -653,11 +675,11 @@ struct EmptyResponse {
   void serialize(A&) {}
 };
 
-using Request =
-    std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequest, EndTxnRequest,
-                 ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest, SplitRequest,
-                 TransferLeaseRequest, GcRequest, HeartbeatRequest, LayRunRequest,
-                 ResolveRunsRequest, KeepPendingRequest, ClearRequest, QueryPartRequest>;
+using Request = std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequest, EndTxnRequest,
+                             ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest,
+                             SplitRequest, TransferLeaseRequest, GcRequest, HeartbeatRequest,
+                             LayRunRequest, ResolveRunsRequest, KeepPendingRequest, ClearRequest,
+                             QueryPartRequest, MergeRequest>;
 using Response = std::variant<EmptyResponse, GetResponse, ScanResponse, RefreshResponse,
                               CommitResponse, EndTxnResponse, PushResponse, QueryIntentResponse,
                               LayRunResponse, ResolveRunsResponse, ClearResponse>;

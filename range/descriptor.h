@@ -33,7 +33,7 @@ struct ReplicaDescriptor {
 struct RangeDescriptor {
   RangeId id;
   KeySpan span;
-  uint64_t generation = 0;  // raised by every split, merge and change of replicas
+  uint64_t generation = 0;  // raised by every split, step of a merge and change of replicas
   std::vector<ReplicaDescriptor> replicas;
   ReplicaId next_replica{1};  // ids are never given twice
 
@@ -41,6 +41,10 @@ struct RangeDescriptor {
     for (const auto& r : replicas)
       if (r.store == store) return &r;
     return nullptr;
+  }
+  // Proves that `other` was absorbed: a range keeps its start, and a key's generations only rise.
+  bool outdates(const RangeDescriptor& other) const {
+    return id != other.id && generation > other.generation && span.contains(other.span.start);
   }
   std::string to_string() const;
   template <class A>

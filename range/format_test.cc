@@ -148,6 +148,19 @@ TEST(FrozenFormats, command) {
                 "03010405060207580000000000000002036f7073");
 }
 
+TEST(FrozenFormats, merge) {
+  const MergeReceipt receipt{1, RangeId(9), "m", 4, Timestamp(3), {{Term(5), Timestamp(6)}}};
+  const std::string receipt_hex = "0109016d04030000000000000001050600000000000000";
+  expect_frozen(receipt, receipt_hex);
+  const MergeState state{1, false, Timestamp(2), Freeze{RangeId(8), "a", 7}, receipt};
+  const std::string state_hex = "01000200000000000000010801610701" + receipt_hex;
+  expect_frozen(state, state_hex);
+  expect_frozen(Trigger(MergeTrigger{6, descriptor(), state, descriptor()}),
+                "0406" + hex(descriptor()) + state_hex + "01" + hex(descriptor()));
+  EXPECT_EQ(to_hex(keys::range_record_key(RangeId(1), keys::RangeRecord::kMerge)),
+            "00000000000000016d");
+}
+
 // Any byte cut off, any byte more: refused, not misread.
 TEST(FrozenFormats, short_and_long_bytes_are_corruption) {
   Intent intent;

@@ -51,6 +51,7 @@ enum class RangeRecord : char {
   kGc = 'g',          // GcTrigger: threshold and record mark in force
   kPart = 'p',        // and a stamp: PartRecord
   kNewestPart = 'n',  // and a term: the stamp of the newest part applied in it
+  kMerge = 'm',       // MergeState
 };
 Bytes range_record_key(RangeId range, RangeRecord record);
 Bytes part_record_key(RangeId range, Timestamp stamp);

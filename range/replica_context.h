@@ -64,6 +64,9 @@ class ReplicaContext {
   // anything (safety: hand-over).
   virtual runtime::Task<Status> admin_split(SplitRequest request) = 0;
   virtual runtime::Task<Status> transfer_lease(NodeId to) = 0;
+  // Under the same latch as a split, where the step asks for that.
+  virtual runtime::Task<Status> admin_merge(MergeRequest request) = 0;
+  virtual const MergeState& merge_state() const = 0;
   // Is the coordinator's node alive with that epoch? (safety: orphan-locks)
   virtual bool coordinator_alive(NodeId node, uint64_t incarnation) const = 0;
   virtual const RangeLimits& limits() const = 0;

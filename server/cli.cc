@@ -81,6 +81,7 @@ struct StartFlags {
   std::string log_format = "text", trace_file;
   bool audit = false;
   bool single = false, insecure = false;
+  uint32_t merge_after = 600;                                             // seconds
   uint32_t replace_after = 300;                                           // seconds
   uint32_t finalize_after = 24 * 3600, drain_wait = 0, drain_limit = 30;  // seconds
   uint32_t newest = version_number(kNewestVersion);
@@ -186,6 +187,7 @@ int start(const StartFlags& flags) {
   kv.join = flags.join;
   kv.on_identity = [&node_id](NodeId id) { node_id = id.value; };
   kv.single = flags.single;
+  kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
   kv.upkeep.placement.locality = flags.locality;
   kv.newest = Version(flags.newest);
@@ -496,6 +498,11 @@ int run_command_line(int argc, char** argv) {
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without --hba and --certs");
+  start_command
+      ->add_option("--merge-after", flags.merge_after,
+                   "seconds for which two small ranges must be quiet before they merge")
+      ->check(CLI::Range(1, 365 * 24 * 3600))
+      ->capture_default_str();
   start_command
       ->add_option("--replace-after", flags.replace_after,
                    "seconds before an unreachable node's replicas are replaced")

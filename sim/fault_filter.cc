@@ -46,6 +46,7 @@ constexpr FaultKind kKinds[] = {
     {"delay-commit", "requests of a node that a schema change waits for arrive after it gave up"},
     {"transfer-to-slow",
      "a lease goes to a node whose clock is slow and that has just heard nothing"},
+    {"merge", "two ranges merge, often with a fault at one of the steps, and may split again"},
     {"decommission", "nodes are decommissioned and join again, or are recommissioned"},
     {"zone-outage", "all nodes of a zone crash or are cut off together"},
     {"policy", "some keys get other numbers of replicas, nodes or leases"},

@@ -220,6 +220,7 @@ void Nemesis::act_once() {
       {profile_.sequences, &Nemesis::pause_past_lease},
       {profile_.sequences, &Nemesis::delay_commit},
       {profile_.sequences, &Nemesis::hand_to_slow},
+      {profile_.moves + 0.1, &Nemesis::merge},
       {cluster_.size() > 3 ? profile_.moves / 2 : 0, &Nemesis::decommission},
       {cluster_.options().localities.empty() ? 0 : profile_.crashes / 5, &Nemesis::lose_zone},
       {cluster_.options().has_own_policies ? profile_.moves / 3 : 0, &Nemesis::change_policies},

@@ -10,6 +10,7 @@
 //   nemesis_clocks.cc   time
 //   nemesis_disks.cc    disks
 //   nemesis_moves.cc    what operators do
+//   nemesis_merges.cc   merges, and faults aimed at their steps
 //   nemesis_nodes.cc    nodes that leave and join, and whole zones
 //   nemesis_policies.cc changes of placement policies
 //   nemesis_catalog.cc  sequences against a node that a schema change waits for
@@ -178,6 +179,9 @@ class Nemesis {
   void return_clock();
   void split();
   void leave_behind(const Bytes& key);
+  void merge();
+  void merge_at(const Bytes& border, runtime::Random own);
+  void disturb_merge(size_t leader, const Bytes& left, const Bytes& border, runtime::Random own);
   struct Newcomer;
   void make_newcomer();
   void hide_split(Newcomer n);

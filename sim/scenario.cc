@@ -5,6 +5,7 @@
 #include "check/sql_workload.h"
 #include "check/workloads/sql_migrate.h"
 #include "runtime/sim/sim_fault_points.h"
+#include "sim/checkers/borders.h"
 #include "sim/checkers/policies.h"
 #include "sim/checkers/watch.h"
 #include "sim/nemesis.h"
@@ -71,6 +72,8 @@ void draw_placement(Random random, SimCluster::Options& o) {
     p.patience = p.round * (3 + random.below(10));
   }
   p.request_cost *= 1 << random.below(10);
+  Random merges = Random(random).fork("merges");
+  if (merges.chance(0.6)) p.merge_after = ms(merges.below(10'000));
   if (random.chance(0.5)) o.localities = {"zone=a", "zone=b", "zone=c"};
   o.has_own_policies = random.chance(0.5);
 }
@@ -441,6 +444,8 @@ std::string Scenario::final_check() {
   if (missing = crowded_range(cluster_); !missing.empty()) return "at rest, " + missing;
   if (missing = unmet_policy(cluster_); !missing.empty()) return "at rest, " + missing;
   if (missing = await(left_behind, kHealLimit); !missing.empty())
+    return "in the idle cluster " + missing;
+  if (missing = await(unsettled_borders, kHealLimit); !missing.empty())
     return "in the idle cluster " + missing;
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();

@@ -83,6 +83,21 @@ bool reads_rows(const BatchRequest& batch) {
   });
 }
 
+// The cache may learn of a merge between two keys. Spans stay disjoint all the same.
+void add_group(KeyGroup group, std::vector<KeyGroup>& groups) {
+  if (!groups.empty() && group.target.span.start < groups.back().target.span.end) {
+    KeyGroup& last = groups.back();
+    if (last.target.id == group.target.id) {
+      last.target.generation = group.target.generation;
+      last.target.span.end = std::move(group.target.span.end);
+      last.end = group.end;
+      return;
+    }
+    group.target.span.start = last.target.span.end;
+  }
+  groups.push_back(std::move(group));
+}
+
 // A key just below `end` for most purposes: nothing that anybody uses as a range's border lies
 // between the two.
 Bytes just_below(const Bytes& end) {
@@ -190,7 +205,7 @@ Task<Result<std::vector<KeyGroup>>> RangeSender::group_keys(const std::vector<By
     CHECK(group.target.span.contains((*sorted)[i]));
     while (i < sorted->size() && group.target.span.contains((*sorted)[i])) ++i;
     group.end = i;
-    groups.push_back(std::move(group));
+    add_group(std::move(group), groups);
   }
   co_return std::move(groups);
 }

@@ -412,13 +412,13 @@ Task<bool> resolve_runs(NodeParts* node, TxnHeader header, std::vector<KeySpan> 
     }
     std::vector<BatchResponse> answers =
         co_await runtime::when_all(node->sender.executor(), std::move(sends));
-    spans.clear();
-    for (size_t i = 0; i < answers.size(); ++i) {
-      if (answers[i].outcome != Outcome::kOk) {
-        MARK("txn: runs of an ended transaction are left");
-        spans.push_back(std::move(parts[i]));
-      }
-    }
+    // The whole span again: a merge may have taken away the borders at which it was cut.
+    std::erase_if(spans, [&](const KeySpan& span) {
+      for (size_t i = 0; i < answers.size(); ++i)
+        if (answers[i].outcome != Outcome::kOk && span.overlaps(parts[i])) return false;
+      return true;
+    });
+    MARK_IF(!spans.empty(), "txn: runs of an ended transaction are left");
   }
   co_return spans.empty();
 }

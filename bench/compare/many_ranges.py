@@ -60,6 +60,15 @@ def measure(system: systems.System, args: argparse.Namespace) -> Iterator[tuple[
     yield "restart, s", time.monotonic() - began
     yield "restart, s of CPU", systems.cpu_seconds(system.pids()[:1])
 
+    if args.drop:
+        psql(system, "DROP TABLE t")
+        began = time.monotonic()
+        while int(psql(system, "SELECT count(*) FROM quorate.ranges")) > 3:
+            if time.monotonic() - began > 60 + args.ranges:
+                raise SystemExit("the ranges of the dropped table do not merge")
+            time.sleep(2)
+        yield "from DROP TABLE until all have merged, s", time.monotonic() - began
+
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench many_ranges", description=__doc__)
@@ -68,6 +77,7 @@ def main() -> None:
     parser.add_argument("--rows", type=int, default=10, help="of each range")
     parser.add_argument("--keys", type=int, default=1, help="of each SPLIT AT; the statements go up the table")
     parser.add_argument("--settle", type=float, default=90, help="seconds between the splits and the idle time")
+    parser.add_argument("--drop", action="store_true", help="at last drop the table, and wait for the merges")
     args = parser.parse_args()
     names = args.systems.split(",")
     figures: dict[str, list[float]] = defaultdict(list)

@@ -69,10 +69,11 @@ void Allocator::follow_lease() {
   tenure_.reset();
   if (!runs) return;
   store_.env().log.info("this node runs the allocator");
-  tenure_ = std::make_shared<Tenure>(Tenure{.term = term,
-                                            .ranges = RangeTable(options_.placement),
-                                            .nodes = NodeTable(cluster_, options_.replace_after),
-                                            .averaged = executor_.now()});
+  tenure_ = std::make_shared<Tenure>(
+      Tenure{.term = term,
+             .ranges = RangeTable(options_.placement, options_.merge_bytes),
+             .nodes = NodeTable(cluster_, options_.replace_after),
+             .averaged = executor_.now()});
 }
 
 void Allocator::plan_soon(Tenure& tenure) {

@@ -25,6 +25,7 @@ class Allocator {
     runtime::Duration replace_after;
     runtime::Duration step;  // between looks at the nodes
     const PlacementOptions& placement;
+    uint64_t merge_bytes;
   };
 
   // Takes its methods of the store's Rpc.

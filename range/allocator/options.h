@@ -23,6 +23,8 @@ struct PlacementOptions {
   runtime::Duration round = std::chrono::seconds(2);  // between reports, and between plans
   runtime::Duration rest = placement::kRangeRest;
   runtime::Duration hold = std::chrono::minutes(10);  // of a range that an operator has placed
+  // For which two ranges must be quiet. A twentieth of it if one is empty.
+  runtime::Duration merge_after = std::chrono::minutes(10);
   runtime::Duration restart_grace = std::chrono::minutes(1);
   // Without an answer from an allocator for this long, leaseholders decide for themselves.
   runtime::Duration patience = std::chrono::seconds(30);

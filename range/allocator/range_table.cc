@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/descriptor.h"
 #include "range/keys.h"
 
 namespace quorate::range {
@@ -13,6 +14,9 @@ using Kind = placement::Order::Kind;
 constexpr double kSettleSeconds = 4, kRecentSeconds = 10, kSteadySeconds = 60;
 // Of the cost of a request. The leaseholder pays as much again.
 constexpr double kEntryCost = 0.6;
+// Of a node's capacity. A range that takes less is quiet.
+constexpr double kQuietShare = 0.01;
+constexpr int kEmptySooner = 20;
 // In rounds.
 constexpr int kPassedOverFor = 5, kResultAwaitedFor = 5, kLeftWholeFor = 30;
 
@@ -70,7 +74,44 @@ bool RangeTable::take(NodeReport report, Instant now) {
   return changed;
 }
 
+// Forgets the ranges that the report shows to be absorbed. False if its own range is.
+bool RangeTable::make_room(const RangeReport& report) {
+  const auto outdates = [](const RangeReport& a, const RangeReport& b) {
+    return RangeDescriptor{a.range, a.span, a.generation}.outdates({b.range, b.span, b.generation});
+  };
+  if (const auto next = starts_.upper_bound(report.span.start);
+      next != starts_.begin() && outdates(ranges_.at(std::prev(next)->second).report, report))
+    return false;
+  for (auto it = starts_.lower_bound(report.span.start);
+       it != starts_.end() && report.span.contains(it->first);) {
+    if (outdates(report, ranges_.at(it->second).report)) {
+      ranges_.erase(it->second);
+      it = starts_.erase(it);
+    } else {
+      ++it;
+    }
+  }
+  starts_[report.span.start] = report.range;
+  return true;
+}
+
+RangeId RangeTable::may_absorb(const Entry& left, Instant now) const {
+  const KeySpan& span = left.report.span;
+  const auto next = span.end.empty() ? starts_.end() : starts_.find(span.end);
+  if (next == starts_.end() || now < left.apart_until) return RangeId();
+  const Entry& right = ranges_.at(next->second);
+  const Instant quiet_since = std::max(left.quiet_since, right.quiet_since);
+  if (right.report.pinned || quiet_since > now) return RangeId();
+  const bool has_empty = left.report.bytes == 0 || right.report.bytes == 0;
+  const bool due = now - quiet_since >= options_.merge_after / (has_empty ? kEmptySooner : 1);
+  return due && left.report.bytes + right.report.bytes < merge_bytes_ ? next->second : RangeId();
+}
+
 bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
+  if (const auto known = ranges_.find(report.range);
+      (known == ranges_.end() || known->second.report.generation != report.generation) &&
+      !make_room(report))
+    return false;
   Entry& entry = ranges_[report.range];
   const RangeReport& known = entry.report;
   if (std::pair(report.term, report.generation) < std::pair(known.term, known.generation))
@@ -85,6 +126,8 @@ bool RangeTable::take(RangeReport report, NodeId from, Instant now) {
     if (entry.running == nullptr && learner_of(known) == nullptr)
       entry.waits_until = now + options_.round;
   }
+  const bool quiet = !report.loading && lease_cost(report) < kQuietShare * options_.cores;
+  entry.quiet_since = quiet ? std::min(entry.quiet_since, now) : Instant::never();
   entry.leaseholder = from;
   entry.report = std::move(report);
   return changed;
@@ -124,6 +167,7 @@ void RangeTable::average_loads(double scale, runtime::Duration elapsed) {
 }
 
 NodeId RangeTable::begin_order(const Order& order, Instant now) {
+  if (!ranges_.contains(order.range)) return NodeId();
   Entry& entry = ranges_.at(order.range);
   const bool has_order =
       entry.running != nullptr && entry.running->order.generation == order.generation;
@@ -136,7 +180,14 @@ NodeId RangeTable::begin_order(const Order& order, Instant now) {
 }
 
 void RangeTable::end_order(const Order& order, const Status& outcome, Instant now) {
+  if (!ranges_.contains(order.range)) return;
   Entry& entry = ranges_.at(order.range);
+  // Even if a report has ended the order: giving a merge up changes the generation too.
+  if (order.kind == Kind::kMerge && !outcome.ok()) {
+    const bool passes = outcome.code() == StatusCode::kUnavailable;
+    entry.apart_until = now + kPassedOverFor * options_.round +
+                        (passes ? runtime::Duration() : options_.merge_after);
+  }
   if (entry.running == nullptr || entry.running->order != order) return;
   if (outcome.ok()) {
     entry.running->expires = now + kResultAwaitedFor * options_.round;
@@ -189,7 +240,8 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
     for (const ReplicaReport& replica : report.replicas)
       range.replicas.push_back(state_of(replica));
     range.leaseholder = entry.leaseholder;
-    range.changing = !report.outgoing.empty() || now < entry.waits_until;
+    range.changing = !report.outgoing.empty() || report.merging || now < entry.waits_until;
+    range.may_absorb = may_absorb(entry, now);
     range.held = now < entry.held_until;
     range.bytes = report.bytes;
     range.may_split = entry.lease_load.has_settled() && now >= entry.whole_until;

@@ -32,7 +32,8 @@ class RangeTable {
   using Instant = runtime::Instant;
   using Order = placement::Order;
 
-  explicit RangeTable(const PlacementOptions& options) : options_(options) {}
+  RangeTable(const PlacementOptions& options, uint64_t merge_bytes)
+      : options_(options), merge_bytes_(merge_bytes) {}
 
   // Ignores a late one. True if members or leases have changed.
   bool take(NodeReport report, Instant now);
@@ -75,17 +76,22 @@ class RangeTable {
     LoadAverage lease_load, replica_load;
     std::unique_ptr<Running> running;
     Instant waits_until, rests_until, held_until, whole_until;
+    Instant quiet_since = Instant::never(), apart_until;
     std::vector<std::pair<NodeId, Instant>> failed_targets;  // until when
   };
   bool take(RangeReport report, NodeId from, Instant now);
+  bool make_room(const RangeReport& report);
+  RangeId may_absorb(const Entry& left, Instant now) const;
   void pass_over(Entry& entry, NodeId target, Instant now);
   static bool is_over(const Entry& entry, Instant now);
   double lease_cost(const RangeReport& report) const;
   double replica_cost(const RangeReport& report) const;
 
   const PlacementOptions& options_;
+  const uint64_t merge_bytes_;
   std::map<NodeId, Sender> senders_;
   std::map<RangeId, Entry> ranges_;
+  std::map<Bytes, RangeId> starts_;
 };
 
 }  // namespace quorate::range

@@ -14,6 +14,13 @@ Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
                           ResolveRunsResponse& out) {
   if (request.status != TxnStatus::kCommitted && request.status != TxnStatus::kAborted)
     return e.fail(internal_error("only finished transactions can be resolved"));
+  // The sender has cut its span at a border that a merge took away. Runs on both sides of it may
+  // overlap, and would be published out of order.
+  for (const auto& [stored, run] : e.state.runs.runs()) {
+    if (run.txn == request.txn && run.overlaps(request.span) &&
+        !(request.span.contains(run.first) && request.span.contains(run.last)))
+      return e.fail(unavailable("a run crosses the border of the span that is resolved"));
+  }
   const std::vector<Bytes> keys = e.state.runs.of(request.txn, request.span);
   uint64_t bytes = 0, rows = 0;
   size_t done = 0;

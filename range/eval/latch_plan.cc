@@ -85,8 +85,12 @@ struct Plan {
   void operator()(const QueryPartRequest&) {}
   void operator()(const UnlockRequest&) {}
   void operator()(const HeartbeatRequest&) {}
-  // Nothing may be in flight when the range is cut.
-  void operator()(const SplitRequest&) {
+  void operator()(const SplitRequest&) { everything(); }
+  void operator()(const MergeRequest& r) {
+    if (r.latches_range()) everything();
+  }
+  // Nothing may be in flight when the range is cut or joined.
+  void everything() {
     out.push_back(Latch::span(kRows, kWrite, range, Timestamp()));
     out.push_back(Latch::span(kRecords, kWrite, KeySpan::all(), Timestamp()));
   }
@@ -154,7 +158,10 @@ struct LiesIn {
                        [&](const RowWrite& w) { return span.contains(w.key); }) &&
            keys(r.locked_reads) && reads(r.refresh);
   }
-  bool operator()(const QueryPartRequest& r) const { return span.start == r.range_start; }
+  bool operator()(const QueryPartRequest& r) const { return span.contains(r.range_start); }
+  bool operator()(const MergeRequest& r) const {
+    return r.step == MergeStep::kPass ? span.contains(r.key) : span.start == r.key;
+  }
   bool operator()(const CommitRequest& r) const {
     return rows(r) &&
            std::all_of(r.runs.begin(), r.runs.end(),
@@ -185,7 +192,7 @@ bool may_write(const BatchRequest& batch) {
   return std::any_of(batch.requests.begin(), batch.requests.end(), [](const Request& r) {
     return std::holds_alternative<CommitRequest>(r) || std::holds_alternative<EndTxnRequest>(r) ||
            std::holds_alternative<ResolveRequest>(r) || std::holds_alternative<PushRequest>(r) ||
-           std::holds_alternative<SplitRequest>(r) ||
+           std::holds_alternative<SplitRequest>(r) || std::holds_alternative<MergeRequest>(r) ||
            std::holds_alternative<TransferLeaseRequest>(r) ||
            std::holds_alternative<GcRequest>(r) || std::holds_alternative<LayRunRequest>(r) ||
            std::holds_alternative<ResolveRunsRequest>(r) ||

@@ -234,7 +234,7 @@ void Layout::count_running(Range& range, const Order& order) {
   if (range.find(from) == nullptr) from = nullptr;
   const bool to_votes = range.find(to) != nullptr;
   range.changing = true;
-  if (order.kind == Order::Kind::kSplit) return;
+  if (order.kind == Order::Kind::kSplit || order.kind == Order::Kind::kMerge) return;
   if (order.kind == Order::Kind::kTransferLease) {
     if (to_votes) apply({.range = &range, .lease = to});
   } else if (order.kind == Order::Kind::kRemove) {

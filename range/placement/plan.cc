@@ -16,6 +16,7 @@ std::vector<Order> plan(const ClusterState& state) {
   layout.find_open_nodes();
   const bool repair_waits = repair_and_spread(layout, cost);
   if (!state.balance_paused && state.policies != nullptr) {
+    merge_neighbors(layout, repair_waits);
     balance(layout, cost, repair_waits, state.seed);
     split_hot_ranges(layout);
   }

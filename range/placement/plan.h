@@ -3,8 +3,9 @@
 //   1. moves under way   finish or cancel each learner                        (learners.cc)
 //   2. repair            lost replicas, nodes that leave, full disks          (repair.cc)
 //   3. policy            borders, voters and their localities, leases         (repair.cc, fit.h)
-//   4. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
-//   5. splits            of ranges that are too hot to move whole             (splits.cc)
+//   4. merges            of small and quiet neighbors                         (merges.cc)
+//   5. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
+//   6. splits            of ranges that are too hot to move whole             (splits.cc)
 //
 // A later step never undoes an earlier one. plan() has no clock, I/O or memory, so any node can take
 // over: a learner in a descriptor is the move. The constants are in decision 35.
@@ -75,6 +76,7 @@ struct RangeState {
   bool held = false;       // an operator has placed it: balance leaves it alone
   bool may_split = false;  // for load: that is known, and no split was refused lately
   uint64_t bytes = 0;
+  RangeId may_absorb;  // its right neighbor, if both are small and quiet, and no pin parts them
   bool small = false;  // its snapshot
   Load replica_load;   // of each voter
   Load lease_load;     // of the leaseholder, on top of that
@@ -93,6 +95,7 @@ struct Order {
     kRemove,         // the voter or learner on `from`
     kTransferLease,  // to `to`
     kSplit,          // at `key`. Without one for load: the leaseholder finds it, or refuses
+    kMerge,          // it absorbs its right neighbor
   };
   Kind kind{};
   RangeId range;
@@ -107,7 +110,7 @@ struct Order {
     a(kind, range, generation, from, to, with_lease, reason, key);
   }
 };
-constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kSplit; }
+constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kMerge; }
 
 struct ClusterState {
   std::vector<NodeState> nodes;

@@ -5,7 +5,7 @@
 //   n1 [zone=a ...] [returned|down|dead] [leaving] [closed] [busy:RECENT[/STEADY]] [used:PERCENT]
 //      [unmeasured]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
-//      [failed:NODE] [held] [changing] [small] [may_split]
+//      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE]
 //   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
@@ -27,7 +27,7 @@ namespace quorate::range::placement {
 namespace {
 
 constexpr uint64_t kScriptDiskBytes = uint64_t{100} << 30;
-constexpr const char* kKindNames[] = {"add", "promote", "remove", "lease", "split"};
+constexpr const char* kKindNames[] = {"add", "promote", "remove", "lease", "split", "merge"};
 
 struct Word {
   explicit Word(const std::string& text) : name(text.substr(0, text.find(':'))) {
@@ -82,6 +82,8 @@ void read_word(const Word& w, RangeState& range) {
     range.small = true;
   } else if (w.name == "may_split") {
     range.may_split = true;
+  } else if (w.name == "absorbs") {
+    range.may_absorb = RangeId(w.number());
   } else if (w.name == "mib") {
     range.bytes = w.number() << 20;
   } else if (w.name == "load") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/route/receipts.h"
 #include "runtime/sync.h"
 
 namespace quorate::range {
@@ -163,9 +164,14 @@ Task<Result<bool>> Pusher::part_applied(QueryPartRequest query, CancelToken toke
   const TxnHeader nobody;
   std::vector<Request> requests;
   requests.emplace_back(query);
-  CO_ASSIGN_OR_RETURN(std::vector<Response> answer,
-                      co_await send(query.range_start, nobody, std::move(requests), token));
-  const auto* part = std::get_if<QueryIntentResponse>(&answer[0]);
+  const Result<std::vector<Response>> answer =
+      co_await send(query.range_start, nobody, std::move(requests), token);
+  if (answer.status().code() == StatusCode::kNotFound) {
+    SystemKv system(env_, clock_, router_, node_);
+    co_return co_await part_in_receipt(&system, query);
+  }
+  CO_RETURN_IF_ERROR(answer.status());
+  const auto* part = std::get_if<QueryIntentResponse>(answer->data());
   if (part == nullptr) co_return internal_error("unexpected response to a query for a part");
   co_return part->found;
 }

@@ -111,6 +111,7 @@ void RangeRouter::learn(const RangeDescriptor& descriptor) {
     }
     if (it->second.id != descriptor.id || it->second.generation != descriptor.generation)
       ++cache_version_;
+    if (descriptor.outdates(it->second)) leaseholders_.erase(it->second.id);
     starts_.erase(it->second.id);
     it = cache_.erase(it);
   }

@@ -79,7 +79,18 @@ runtime::Task<Result<std::vector<SystemKv::Entry>>> SystemKv::scan(KeySpan span)
   }
 }
 
-runtime::Task<Status> SystemKv::put(Bytes key, Bytes value, Timestamp version) {
+runtime::Task<Status> SystemKv::put(Bytes key, Bytes value, Timestamp version,
+                                    Timestamp unwritten_since) {
+  return write({.key = std::move(key), .value = std::move(value), .base = version},
+               unwritten_since);
+}
+
+runtime::Task<Status> SystemKv::remove(Bytes key, Timestamp version) {
+  return write({.key = std::move(key), .deleted = true, .base = version}, Timestamp());
+}
+
+runtime::Task<Status> SystemKv::write(RowWrite row, Timestamp unwritten_since) {
+  const Bytes key = row.key;
   BatchRequest request;
   request.txn.id = TxnId{};
   env_.entropy(reinterpret_cast<char*>(&request.txn.id), sizeof request.txn.id);
@@ -91,11 +102,9 @@ runtime::Task<Status> SystemKv::put(Bytes key, Bytes value, Timestamp version) {
   CommitRequest commit;
   commit.attempt = request.txn.read_ts;
   commit.commit_ts = Timestamp::max();
-  RowWrite write;
-  write.key = key;
-  write.value = std::move(value);
-  write.base = version;
-  commit.writes.push_back(std::move(write));
+  commit.writes.push_back(std::move(row));
+  if (unwritten_since)
+    commit.refresh.push_back({.span = KeySpan::point(key), .from = unwritten_since, .mixed = true});
   request.requests.push_back(std::move(commit));
   auto sent = co_await send(key, std::move(request));
   co_return sent.status();

@@ -29,14 +29,20 @@ class SystemKv {
                                     runtime::CancelToken token = {});
   runtime::Task<Result<std::vector<Entry>>> scan(KeySpan span);
   // kAborted when the newest version is not `version`; ambiguous outcomes are told.
-  runtime::Task<Status> put(Bytes key, Bytes value, Timestamp version);
+  // With `unwritten_since` also when an absent key was removed since then.
+  runtime::Task<Status> put(Bytes key, Bytes value, Timestamp version,
+                            Timestamp unwritten_since = {});
+  runtime::Task<Status> remove(Bytes key, Timestamp version);
   // Adds `by` to a counter that starts at `first`, retrying while others race; gives the value
   // before.
   runtime::Task<Result<uint64_t>> take(Bytes counter, uint64_t by, uint64_t first);
-
- private:
+  // To whichever range holds `key`.
   runtime::Task<Result<BatchResponse>> send(Bytes key, BatchRequest request,
                                             runtime::CancelToken token = {});
+
+ private:
+  runtime::Task<Status> write(RowWrite row, Timestamp unwritten_since);
+
   runtime::Env& env_;
   runtime::Hlc& clock_;
   Router& router_;

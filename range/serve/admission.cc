@@ -56,11 +56,13 @@ bool Admission::inside(const Claim& claim) const {
          (&claim != &first_ || range.span.contains(batch_.txn.anchor));
 }
 
-// A checkpoint that finds no room gets it by what collection lets go. A split waits in its replica.
+// A checkpoint that finds no room gets it by what collection lets go. Splits and merges leave
+// it to their replica.
 bool Admission::needs_room() const {
   const Request& request = batch_.requests[0];
   return writes_ && !std::holds_alternative<GcRequest>(request) &&
          !std::holds_alternative<SplitRequest>(request) &&
+         !std::holds_alternative<MergeRequest>(request) &&
          first_.lease.context.engine().write_stalled();
 }
 

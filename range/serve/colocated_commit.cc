@@ -238,7 +238,9 @@ Task<BatchResponse> commit_colocated(std::vector<std::shared_ptr<Leaseholder>> h
   CHECK(holders.size() == others.size() + 1 && holders[0] != nullptr);
   ColocatedCommit commit(*batch, *holders[0]);
   for (size_t i = 0; i < others.size(); ++i) {
-    if (holders[i + 1] == nullptr) co_return commit.decline();
+    // A sender that has learned of a merge halfway may name a range twice.
+    if (holders[i + 1] == nullptr || std::ranges::count(holders, holders[i + 1]) > 1)
+      co_return commit.decline();
     commit.add(*holders[i + 1], others[i]);
   }
   co_return co_await commit.run(std::move(token));

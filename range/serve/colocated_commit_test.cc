@@ -68,6 +68,13 @@ class ColocatedCommitTest : public ::testing::Test {
   runtime::TaskScope tasks_{ranges_.executor()};
 };
 
+TEST_F(ColocatedCommitTest, is_declined_if_it_names_a_range_twice) {
+  add_part(0).writes = {{"b", false, "new", kAllColumns, Timestamp()}};
+  const Answer answer = commit();
+  ASSERT_TRUE(answer->has_value());
+  EXPECT_EQ((*answer)->outcome, Outcome::kRangeMismatch);
+}
+
 TEST_F(ColocatedCommitTest, takes_one_entry_for_each_written_range) {
   add_part(2).refresh = {{KeySpan::point("x"), batch_.txn.read_ts}};
   const Answer answer = commit();

@@ -53,6 +53,12 @@ struct ServedBatch {
   Progress progress;
 };
 
+bool latches_all_records(const Request& request) {
+  const auto* merge = std::get_if<MergeRequest>(&request);
+  return std::holds_alternative<SplitRequest>(request) ||
+         std::holds_alternative<GcRequest>(request) || (merge != nullptr && merge->latches_range());
+}
+
 class LeaseholderImpl final : public Leaseholder {
  public:
   LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
@@ -125,6 +131,7 @@ class LeaseholderImpl final : public Leaseholder {
   void take_effect(ServedBatch& batch);
   void take_runs_effect(ServedBatch& batch);
   Bytes split_point(const Bytes& wanted);
+  Task<Status> reshape(Request request);
   Task<void> administer(ServedBatch& batch, CancelToken token);
   void answer_error(ServedBatch& batch, Status error);
   void answer_not_leaseholder(ServedBatch& batch, NodeId hint);
@@ -152,6 +159,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
   ServedBatch batch(lease_, std::move(request));
   if (!arrive(batch)) co_return std::move(batch.out);
   if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
+      std::holds_alternative<MergeRequest>(batch.request.requests[0]) ||
       std::holds_alternative<TransferLeaseRequest>(batch.request.requests[0])) {
     co_await administer(batch, token);
     co_return std::move(batch.out);
@@ -216,9 +224,8 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
   e.read_ts = batch.admission.read_ts();
   if (!may_serve(batch, admitted)) return false;
   batch.out.responses.reserve(request.requests.size());
-  // Both would wait for the part's latches, and all commits behind them.
-  if (parts_.in_doubt() && (std::holds_alternative<SplitRequest>(request.requests[0]) ||
-                            std::holds_alternative<GcRequest>(request.requests[0]))) {
+  // It would wait for the part's latches, and all commits behind it.
+  if (parts_.in_doubt() && latches_all_records(request.requests[0])) {
     answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                     " is waiting for the outcome of a commit"));
     return false;
@@ -524,7 +531,28 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
   return lease_.state.runs.crossed_by(at) ? Bytes() : at;
 }
 
-// A split waits until nothing is in flight; both are the replica's own work.
+// A split, or a step of a merge, under a latch on everything.
+Task<Status> LeaseholderImpl::reshape(Request request) {
+  const std::string name = "range " + lease_.context.descriptor().id.to_string();
+  if (auto* merge = std::get_if<MergeRequest>(&request)) {
+    CO_RETURN_IF_ERROR(parts_.health());
+    if (!lease_.state.runs.empty())
+      co_return unavailable(name + " cannot merge during a bulk load");
+    co_return co_await lease_.context.admin_merge(std::move(*merge));
+  }
+  SplitRequest split = std::get<SplitRequest>(std::move(request));
+  if (!lease_.state.runs.empty()) {
+    MARK("range: a range is split where runs lie");
+    split.at = split_point(split.at);
+    if (split.at.empty()) {
+      MARK("range: runs leave no place for a split");
+      co_return unavailable(name + " cannot be split at this key during a bulk load");
+    }
+  }
+  co_return co_await lease_.context.admin_split(std::move(split));
+}
+
+// The replica's own work. A split or a merge waits until nothing is in flight.
 Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
   if (batch.request.requests.size() != 1) {
     answer_error(batch,
@@ -532,8 +560,11 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
     co_return;
   }
   Status done;
-  if (auto* transfer = std::get_if<TransferLeaseRequest>(&batch.request.requests[0])) {
+  const Request& request = batch.request.requests[0];
+  if (auto* transfer = std::get_if<TransferLeaseRequest>(&request)) {
     done = co_await lease_.context.transfer_lease(transfer->to);
+  } else if (!latches_all_records(request)) {
+    done = co_await lease_.context.admin_merge(std::get<MergeRequest>(request));
   } else {
     Admitted admitted = batch.admission.try_enter();
     if (admitted == Admitted::kMustWait) admitted = co_await batch.admission.enter(token, nullptr);
@@ -541,19 +572,7 @@ Task<void> LeaseholderImpl::administer(ServedBatch& batch, CancelToken token) {
     CHECK_RULE("child-lease", lease_.planted, batch.claim.guard.granted());
     CHECK_RULE("all-parts", lease_.planted, !parts_.in_doubt());
     batch.claim.guard.keep_if_dropped();
-    SplitRequest split = std::get<SplitRequest>(batch.request.requests[0]);
-    if (!lease_.state.runs.empty()) {
-      MARK("range: a range is split where runs lie");
-      split.at = split_point(split.at);
-      if (split.at.empty()) {
-        MARK("range: runs leave no place for a split");
-        batch.claim.guard.release();
-        answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
-                                        " cannot be split at this key during a bulk load"));
-        co_return;
-      }
-    }
-    done = co_await lease_.context.admin_split(std::move(split));
+    done = co_await reshape(request);
     if (done.code() == StatusCode::kAmbiguous) {
       Latches::Guard kept = std::move(batch.claim.guard);
     } else {

@@ -1,7 +1,8 @@
-// Requests over a span whose range has split since the sender looked it up.
+// Requests over a span whose range has split or merged since the sender looked it up.
 #include <gtest/gtest.h>
 
 #include "range/testing/local_ranges.h"
+#include "storage/run_body.h"
 
 namespace quorate::range {
 namespace {
@@ -13,6 +14,8 @@ class StaleSpanTest : public ::testing::Test {
   }
   BatchResponse send_to_left_half(Request request) {
     BatchRequest batch;
+    batch.txn.id = {1, 1};
+    batch.txn.anchor = "a";
     batch.requests.push_back(std::move(request));
     BatchResponse response;
     runtime::TaskScope tasks(ranges_.executor());
@@ -31,6 +34,22 @@ TEST_F(StaleSpanTest, runs_are_not_resolved_for_a_span_beyond_the_range) {
   EXPECT_EQ(send_to_left_half(request).outcome, Outcome::kRangeMismatch);
   request.span.end = "m";
   EXPECT_EQ(send_to_left_half(request).responses.size(), 1u);
+}
+
+TEST_F(StaleSpanTest, runs_are_not_resolved_up_to_a_border_that_they_cross) {
+  storage::RunBuilder run;
+  for (const char* key : {"b", "f"}) {
+    Bytes row;
+    storage::append_run_row({key, "value"}, row);
+    run.add(row);
+  }
+  ASSERT_EQ(send_to_left_half(LayRunRequest{1, "b", "f", run.finish()}).outcome, Outcome::kOk);
+  const auto resolve = [&](const KeySpan& span) {
+    return send_to_left_half(ResolveRunsRequest{{1, 1}, span}).outcome;
+  };
+  EXPECT_EQ(resolve({"a", "d"}), Outcome::kError);
+  EXPECT_EQ(resolve({"d", "m"}), Outcome::kError);
+  EXPECT_EQ(resolve({"a", "m"}), Outcome::kOk);
 }
 
 TEST_F(StaleSpanTest, a_clear_tells_that_the_rest_begins_at_the_ranges_end) {

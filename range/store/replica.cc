@@ -4,6 +4,7 @@
 #include "range/check_rule.h"
 #include "range/interleaving.h"
 #include "range/store/full_stores.h"
+#include "range/store/merge_steps.h"
 #include "range/store/store.h"
 #include "range/store/write_room.h"
 #include "range/tracing/proposal_watch.h"
@@ -132,7 +133,12 @@ void Replica::load_records() {
   auto view = engine().view();
   auto record = view->plain(storage::Keyspace::kRange,
                             keys::range_record_key(range(), keys::RangeRecord::kGc));
-  if (!record.ok()) {
+  const Result<std::optional<MergeState>> merges = stored_merge_state(*view, range());
+  if (merges.ok()) {
+    has_merge_record_ = merges->has_value();
+    merges_ = merges->value_or(MergeState());
+  }
+  if (!record.ok() || !merges.ok()) {
     // Left by an earlier replica, where a snapshot is on its way that replaces it: a start has
     // looked at what it begins with.
     MARK("range: a replica begins over a damaged record");
@@ -167,6 +173,8 @@ LeaseView Replica::look_at_lease(Timestamp ts) const {
   view.leaseholder_hint = leader_node();
   if (leaseholder_ == nullptr || handing_over_ || !core.may_serve() || core.term() != lease_term_)
     return view;
+  if (merges_.frozen && !store_.options().planted.frozen_serves)
+    return view;  // safety: merge-frozen
   const Timestamp until = core.lease_until();
   // Stasis: near T a clock within the bound of ours may have passed it already (docs/dev/safety.md, "Clocks").
   const runtime::Hlc& clock = store_.clock();
@@ -202,7 +210,7 @@ bool Replica::changing() const {
 
 Status Replica::refuse_change() const {
   return unavailable("range " + range().to_string() +
-                     " is being split or is changing its replicas");
+                     " is being split or merged, or is changing its replicas");
 }
 
 void Replica::note_change(const raft::Proposed& proposed) {
@@ -214,7 +222,9 @@ void Replica::note_change(const raft::Proposed& proposed) {
 runtime::Task<Status> Replica::propose_whole(Command command) {
   // The lease may be lost and won again during the wait: the command was evaluated in this one.
   const Term evaluated_in = lease_term_;
-  if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger)) {
+  // A thaw must not wait for the very checkpoint that was too slow for the merge.
+  if (engine().write_stalled() && !std::holds_alternative<GcTrigger>(command.trigger) &&
+      !std::holds_alternative<MergeTrigger>(command.trigger)) {
     const Status room =
         co_await engine().wait_for_room({}, env().executor->now() + kProposalPatience);
     // Any other code would mean that it may still be applied (safety: write-ends).
@@ -235,6 +245,9 @@ runtime::Task<Status> Replica::propose_whole(Command command) {
   const auto* split = std::get_if<SplitTrigger>(&command.trigger);
   if (split != nullptr && (changing() || split->left.generation != descriptor_.generation + 1))
     co_return refuse_change();
+  const auto* merge = std::get_if<MergeTrigger>(&command.trigger);
+  if (merge != nullptr && (changing() || merge->from_generation != descriptor_.generation))
+    co_return refuse_change();
   // A split is not evaluated, and comes without a term.
   CHECK_RULE("shared-entry", planted(), !command.lease_term || command.lease_term == core.term());
   if (const auto* gc = std::get_if<GcTrigger>(&command.trigger)) {
@@ -247,7 +260,7 @@ runtime::Task<Status> Replica::propose_whole(Command command) {
     group_->on_progress = [this] { return watch_->update(group_->core(), descriptor_); };
     group_->hurry();  // the trace times every replica
   }
-  if (split != nullptr) note_change(proposed);
+  if (split != nullptr || merge != nullptr) note_change(proposed);
   co_return co_await wait_applied(proposed, std::move(payload));
 }
 
@@ -399,6 +412,9 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
       settle(entry.index, entry.term, unavailable("the leaseholder changed"));
       return;
     }
+    const auto* merge = std::get_if<MergeTrigger>(&v.command.trigger);
+    if (merge != nullptr && merge->absorbed && !store_.holds_frozen(*merge->absorbed))
+      return store_.stop_without_rows(range());
   }
   if (conf == nullptr && store_.options().planted.gate_below_raft &&
       store_.cluster().version().gate().active(kNewestVersion)) {
@@ -430,6 +446,9 @@ void Replica::apply_trigger(const Command& command, LogIndex index) {
     descriptor_ = replicas->descriptor;
     if (leaseholder_ != nullptr) record_event("replicas", lease_term_, members_text(descriptor_));
     changed_at_ = index;
+  } else if (const auto* merge = std::get_if<MergeTrigger>(&command.trigger)) {
+    changed_at_ = index;
+    apply_merge(*merge);
   } else if (const auto* gc = std::get_if<GcTrigger>(&command.trigger)) {
     gc_ = *gc;
     engine().set_gc_threshold(descriptor_.span, gc_.threshold);
@@ -520,7 +539,8 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   if (at.empty() || at == before.span.start || !before.span.contains(at)) {
     co_return invalid_argument("range " + range().to_string() + " cannot be split at this key");
   }
-  if (group_ == nullptr || conf().joint() || changing()) co_return refuse_change();
+  if (group_ == nullptr || conf().joint() || changing() || merges_.merging())
+    co_return refuse_change();
   for (const auto& r : before.replicas) {
     if (r.role != ReplicaRole::kVoter) {
       MARK("range: no split while a learner catches up");
@@ -555,6 +575,11 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   put(request.new_range, keys::RangeRecord::kConf, encode(right_conf));
   if (!store_.options().planted.child_forgets_mark)
     put(request.new_range, keys::RangeRecord::kGc, encode(gc_));
+  // A range that has the record may have absorbed one with this very start (safety: part-by-birth).
+  if (has_merge_record_ || store_.cluster().version().gate().active(Version::kThirdRelease)) {
+    put(request.new_range, keys::RangeRecord::kMerge,
+        encode(MergeState{.pinned = !request.may_merge, .born = trigger.clock}));
+  }
   Command command;
   command.trigger = std::move(trigger);
   command.operations = batch.bytes();
@@ -575,6 +600,7 @@ runtime::Task<Status> Replica::transfer_lease(NodeId to) {
                                range().to_string());
   }
   if (target->replica == id_) co_return Status();
+  if (group_ == nullptr) co_return unavailable("not the leaseholder");
   raft::Refusal refusal = group_->transfer_leader(target->replica);
   if (refusal != raft::Refusal::kNone) {
     co_return unavailable("range " + range().to_string() +
@@ -593,7 +619,7 @@ runtime::Task<Status> Replica::transfer_lease(NodeId to) {
 
 runtime::Task<Status> Replica::change_replicas(raft::ConfChange change, RangeDescriptor after) {
   if (leaseholder_ == nullptr) co_return unavailable("not the leaseholder");
-  if (changing()) co_return refuse_change();
+  if (changing() || merges_.frozen) co_return refuse_change();
   CHECK_RULE("descriptor-truth", planted(), after.id == range() && after.span == descriptor_.span);
   CHECK_RULE("descriptor-truth", planted(), after.generation == descriptor_.generation + 1);
   CHECK_RULE("replica-id", planted(), after.next_replica >= descriptor_.next_replica);

@@ -57,6 +57,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
 
   // One step of a membership change, with the descriptor that describes it. ok when applied.
   runtime::Task<Status> change_replicas(raft::ConfChange change, RangeDescriptor after);
+  // Proposes a step of a merge (range/store/merge_steps.h). ok when applied.
+  runtime::Task<Status> change_merge_state(MergeState state);
 
   // ReplicaContext
   runtime::Env& env() override;
@@ -83,6 +85,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   Timestamp gc_threshold() const override { return gc_.threshold; }
   Timestamp record_mark() const override { return gc_.record_mark; }
   runtime::Task<Status> admin_split(SplitRequest request) override;
+  runtime::Task<Status> admin_merge(MergeRequest request) override;
+  const MergeState& merge_state() const override { return merges_; }
   // ok when this replica no longer leads.
   runtime::Task<Status> transfer_lease(NodeId to) override;
 
@@ -121,6 +125,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   void apply_command(const raft::Entry& entry, const std::shared_ptr<const Bytes>& payload,
                      BytesView encoded, const raft::ConfState* conf);
   void apply_trigger(const Command& command, LogIndex index);
+  void apply_merge(const MergeTrigger& step);
   void load_records();
   void take_lease_if_due();
   void drop_lease();
@@ -137,6 +142,8 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   std::unique_ptr<ProposalWatch> watch_;
   std::shared_ptr<runtime::Semaphore> pieces_turn_;  // one command at a time goes in pieces
   GcTrigger gc_;
+  MergeState merges_;
+  bool has_merge_record_ = false;
   LogIndex changed_at_;
   Term change_term_;  // of the newest change of span or members proposed here, and its index
   LogIndex change_index_;

@@ -344,6 +344,10 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
     if (replica != nullptr) {
       response.leaseholder = replica->leader_node();
       response.descriptors.push_back(replica->descriptor());
+    } else if (const auto start = absorbed_starts_.find(range); start != absorbed_starts_.end()) {
+      MARK("range: a batch comes for a range that was absorbed");
+      if (const Replica* heir = find_by_key(start->second))
+        response.descriptors.push_back(heir->descriptor());
     }
     co_return response;
   }
@@ -383,9 +387,21 @@ runtime::Task<BatchResponse> Store::serve(std::shared_ptr<const BatchRequest> re
 runtime::Task<BatchResponse> Store::serve_write(std::shared_ptr<Leaseholder> leaseholder,
                                                 std::shared_ptr<const BatchRequest> request,
                                                 runtime::CancelToken token) {
-  if (const auto* clear = sole_request<ClearRequest>(*request); clear && raise_gc_threshold)
-    co_await raise_gc_threshold(request->range, clear->dropped);
-  co_return co_await leaseholder->serve(std::move(request), std::move(token));
+  const auto* clear = sole_request<ClearRequest>(*request);
+  if (clear == nullptr) co_return co_await leaseholder->serve(std::move(request), std::move(token));
+  if (raise_gc_threshold) co_await raise_gc_threshold(request->range, clear->dropped);
+  BatchResponse response = co_await leaseholder->serve(request, token);
+  const Replica* replica = find(request->range);
+  if (response.outcome != Outcome::kOk || replica == nullptr || !replica->merge_state().pinned ||
+      !clear->span.contains(replica->descriptor().span.start) ||
+      !cluster_.version().gate().active(Version::kThirdRelease))
+    co_return response;
+  MARK("range: a border goes with its dropped table");
+  BatchRequest unpin = *request;
+  unpin.requests[0] = MergeRequest{MergeStep::kUnpin, replica->descriptor().span.start};
+  BatchResponse unpinned = co_await leaseholder->serve(std::move(unpin), std::move(token));
+  if (unpinned.outcome != Outcome::kOk) co_return unpinned;
+  co_return response;
 }
 
 std::vector<RangeStatus> Store::status() {

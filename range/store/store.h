@@ -16,6 +16,7 @@
 #include "range/cluster/liveness.h"
 #include "range/store/births.h"
 #include "range/store/incoming_snapshots.h"
+#include "range/store/kept_rows.h"
 #include "range/store/peer_stores.h"
 #include "range/store/refused_commits.h"
 #include "range/store/replica.h"
@@ -112,6 +113,9 @@ class Store {
   // when it returns, and its data is gone (safety: replica-id). Refused while it leads, or takes a
   // snapshot.
   runtime::Task<Status> remove_replica(RangeId range, ReplicaId least);
+  // The same for a range that another has absorbed. A frozen replica may lead.
+  runtime::Task<Status> remove_absorbed(RangeId range);
+  const KeptRows& kept_rows() const { return kept_; }
 
   // Ranges of whose replicas here a row was damaged when it was read; the scrubber takes them out.
   std::set<RangeId>& suspects() { return suspects_; }
@@ -129,6 +133,9 @@ class Store {
   SnapshotSender& snapshot_sender() { return sender_; }
   runtime::Task<Status> install_snapshot(Replica& replica, raft::SnapshotMeta meta);
   void split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex index);
+  bool holds_frozen(const RangeDescriptor& right);
+  void stop_without_rows(RangeId left);
+  void merge_applied(const RangeDescriptor& right, const Freeze& freeze);
   void lease_dropped(std::shared_ptr<Leaseholder> leaseholder);
   void child_leased() { child_leases_.wake_all(); }
   void lock_awaited(RangeId range) { contended_.insert(range); }
@@ -151,6 +158,11 @@ class Store {
   runtime::Task<void> start_recovered_child(RangeId range);
   runtime::Task<void> start_child(RangeId range, raft::HardState hard_state, raft::Birth birth);
   runtime::Task<Status> wait_for_child_lease(RangeId range, runtime::CancelToken token);
+  // store_merges.cc
+  runtime::Task<Status> remove_outdated_by(RangeDescriptor later);
+  bool keep_rows_if_frozen(const RangeDescriptor& removed);
+  void keep_rows(const RangeDescriptor& right, const Freeze& freeze);
+  runtime::Task<void> release_kept_rows();
   // store_snapshots.cc
   runtime::Task<Result<Bytes>> on_snapshot_chunk(Bytes request);
   runtime::Task<Status> begin_snapshot(const SnapshotChunk* chunk);
@@ -166,6 +178,9 @@ class Store {
   runtime::Task<void> make_way(RangeId range, ReplicaId newer);
   void orphan(RangeId child, BirthRecord birth);
   void finish_removals();
+  void stop_replica(RangeId range);
+  void write_tombstone(RangeId range, ReplicaId least);
+  void clear_if_unowned(const RangeDescriptor& removed);
   runtime::Task<Status> clear_removed(RangeId range);
   runtime::Task<void> finish_removal(RangeId range);
   runtime::Task<void> bury(std::unique_ptr<Replica> replica);
@@ -192,6 +207,8 @@ class Store {
   SnapshotSender sender_;
   IncomingSnapshots incoming_;
   RefusedCommits refused_;
+  KeptRows kept_{*this};
+  std::map<RangeId, Bytes> absorbed_starts_;  // of the latest, for senders that still name them
   std::set<RangeId> suspects_;
   std::set<RangeId> contended_;  // a request has waited for a lock there, and perhaps still does
   runtime::WaitList child_leases_;

@@ -96,7 +96,7 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
       co_return unavailable("the replica has a pending split");
     }
   }
-  if (clearing_.contains(range)) {
+  if (clearing_.contains(range) || kept_.contains(range)) {
     MARK("range: a removal is under way already");
     co_return Status();
   }
@@ -105,29 +105,45 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
     co_return unavailable("a snapshot is being installed");
   }
   RangeDescriptor descriptor;
-  if (auto it = replicas_.find(range); it != replicas_.end()) {
-    if (it->second->leaseholder() != nullptr)
+  if (const Replica* replica = find(range)) {
+    if (replica->leaseholder() != nullptr && !replica->merge_state().frozen)
       co_return failed_precondition("cannot remove the leaseholder");
-    descriptor = it->second->descriptor();
-    it->second->retire();
-    scope_.spawn(bury(std::move(it->second)));
-    replicas_.erase(it);
+    descriptor = replica->descriptor();
   } else {
     CO_ASSIGN_OR_RETURN(auto stored, stored_descriptor(range));
     if (stored) descriptor = std::move(*stored);
   }
-  if (auto start = by_start_.find(descriptor.span.start);
+  env_.log.info("r{}: replica was removed from its range; deleting its data", range.value);
+  write_tombstone(range, least);
+  if (descriptor.id && keep_rows_if_frozen(descriptor)) co_return co_await engine_->log().sync();
+  // Until this returns, and for good when it fails: then the store stops.
+  clearing_[range] = descriptor.id ? descriptor.span : KeySpan::point("");
+  CO_RETURN_IF_ERROR(co_await engine_->log().sync());
+  if (descriptor.id) co_return co_await clear_removed(range);
+  clearing_.erase(range);
+  co_return Status();
+}
+
+void Store::stop_replica(RangeId range) {
+  const auto it = replicas_.find(range);
+  if (it == replicas_.end()) return;
+  if (auto start = by_start_.find(it->second->descriptor().span.start);
       start != by_start_.end() && start->second == range) {
     by_start_.erase(start);
   }
+  it->second->retire();
+  scope_.spawn(bury(std::move(it->second)));
+  replicas_.erase(it);
+}
+
+// It is durable with the log's next sync.
+void Store::write_tombstone(RangeId range, ReplicaId least) {
+  stop_replica(range);
   incoming_.drop(range);
   strays_.erase(range);
   orphans_.erase(range);
   damaged_spans_.erase(range);
-  // Until this returns, and for good when it fails: then the store stops.
-  clearing_[range] = descriptor.id ? descriptor.span : KeySpan::point("");
-  env_.log.info("r{}: replica was removed from its range; deleting its data", range.value);
-  for (auto [child, birth] : children) {
+  for (auto [child, birth] : births_->children_of(range)) {
     if (unborn_.contains(child)) {  // of a damaged replica: lost with it
       orphan(child, std::move(birth));
       continue;
@@ -138,10 +154,6 @@ runtime::Task<Status> Store::remove_replica(RangeId range, ReplicaId least) {
   engine_->log().remove(range, options_.planted.forget_tombstone ? ReplicaId() : least);
   births_->remove(range);
   replica_changed(range);
-  CO_RETURN_IF_ERROR(co_await engine_->log().sync());
-  if (descriptor.id) co_return co_await clear_removed(range);
-  clearing_.erase(range);
-  co_return Status();
 }
 
 // The mark is synced with the parent's tombstone, before the parent's rows go: a later replica of
@@ -167,19 +179,34 @@ runtime::Task<void> Store::make_way(RangeId range, ReplicaId newer) {
   if (!removed.ok()) env_.log.info("r{}: {}", range.value, removed.message());
 }
 
-// Removals that a crash stopped between the tombstone and the data. Release 0.2 never went on with
-// them, so the span may be another range's by now: then only the range's own records go.
+// Removals that a crash stopped between the tombstone and the data.
 void Store::finish_removals() {
   if (options_.planted.removal_unfinished) return;
+  std::vector<RangeDescriptor> unfinished;
   for (RangeId range : engine_->log().removed_ranges()) {
     const Result<std::optional<RangeDescriptor>> stored = stored_descriptor(range);
     if (stored.ok() && !stored->has_value()) continue;
     MARK("range: a start goes on with a removal");
-    env_.log.info("r{}: deleting the remaining data of a removed replica", range.value);
-    const bool unowned = stored.ok() && span_free(range, (*stored)->span).ok();
-    clearing_[range] = unowned ? (*stored)->span : KeySpan::point("");
-    scope_.spawn(finish_removal(range));
+    if (!stored.ok())
+      unfinished.push_back({range, KeySpan::point("")});
+    else if (options_.planted.absorbed_rows_cleared || !keep_rows_if_frozen(**stored))
+      unfinished.push_back(**stored);
   }
+  for (const RangeDescriptor& removed : unfinished) {
+    env_.log.info("r{}: deleting the remaining data of a removed replica", removed.id.value);
+    clear_if_unowned(removed);
+  }
+}
+
+// The span may be another range's: after a merge, or since release 0.2 never went on with a removal.
+// Then only the range's own records go.
+void Store::clear_if_unowned(const RangeDescriptor& removed) {
+  const bool unowned = span_free(removed.id, removed.span).ok() && !kept_.has_later(removed) &&
+                       std::ranges::none_of(unborn_, [&](const auto& child) {
+                         return child.second.descriptor.span.overlaps(removed.span);
+                       });
+  clearing_[removed.id] = unowned ? removed.span : KeySpan::point("");
+  scope_.spawn(finish_removal(removed.id));
 }
 
 runtime::Task<void> Store::finish_removal(RangeId range) {

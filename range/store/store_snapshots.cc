@@ -40,6 +40,7 @@ runtime::Task<Status> Store::begin_snapshot(const SnapshotChunk* chunk) {
     MARK("range: a snapshot is offered to a child that was born meanwhile");
     co_return unavailable("a split has created the range on this node; the log may do");
   }
+  CO_RETURN_IF_ERROR(co_await remove_outdated_by(chunk->descriptor));
   for (const runtime::Instant deadline = env_.executor->now() + kClearedPatience;;) {
     CO_RETURN_IF_ERROR(snapshot_welcome(*chunk));
     incoming_.drop(range);
@@ -122,6 +123,12 @@ Status Store::snapshot_welcome(const SnapshotChunk& chunk) const {
   if (chunk.last && chunk.message.snapshot == nullptr)
     return invalid_argument("snapshot has no Raft message");
   RETURN_IF_ERROR(span_free(chunk.range, chunk.descriptor.span));
+  RETURN_IF_ERROR(kept_.check_free(chunk.range, chunk.descriptor.span));
+  // The left range may take over its rows at any moment. Only a thaw says that it will not.
+  if (const auto own = replicas_.find(chunk.range);
+      own != replicas_.end() && own->second->merge_state().frozen &&
+      own->second->descriptor().generation >= chunk.descriptor.generation)
+    return unavailable("this replica is frozen for a merge");
   for (const auto& [child, birth] : unborn_) {
     if (child == chunk.range) {
       MARK("range: a snapshot of a range that is about to be born");
@@ -189,7 +196,7 @@ runtime::Task<Status> Store::install_snapshot(Replica& replica, raft::SnapshotMe
     co_return internal_error("no received snapshot to install");
   // A replica that has missed a split drops the right half too: nobody here owns it.
   const KeySpan held = replica.descriptor().span;
-  const KeySpan span = held.contains(incoming->span) ? held : incoming->span;
+  const KeySpan span = held.contains(incoming->span) ? held : kept_.replaced_by(incoming->span);
   Status installed;
   for (;;) {
     installed = co_await incoming->writer->install(range, span, meta.index, meta.term);

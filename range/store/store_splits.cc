@@ -32,10 +32,9 @@ void unbind_child(raft::HardState& hard, raft::Birth& role) {
 void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex index) {
   const RangeId child_range = trigger.right.id;
   clock_.forward(trigger.clock);
-  if (auto unborn = unborn_.find(child_range); unborn != unborn_.end()) {
+  if (unborn_.contains(child_range)) {
     // Recovered: the child's log and hard state are already here.
     MARK("range: a child is born after a start");
-    unborn_.erase(unborn);
     scope_.spawn(start_recovered_child(child_range));
     return;
   }
@@ -72,6 +71,8 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
 }
 
 runtime::Task<void> Store::start_recovered_child(RangeId range) {
+  // Not earlier: until it starts, this entry alone says that its rows have an owner.
+  if (unborn_.erase(range) == 0) co_return;
   Status started = co_await start_replica(range);
   if (!started.ok() && on_failure) on_failure(started);
 }

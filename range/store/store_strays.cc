@@ -96,7 +96,8 @@ runtime::Task<void> Store::become_voter(StoreId asker, raft::Message asked) {
     co_return;
   for (const auto& damaged : log.damaged())
     if (damaged.range == range) co_return;
-  if (!span_free(range, known.descriptor.span).ok()) {
+  if (!span_free(range, known.descriptor.span).ok() ||
+      !kept_.check_free(range, known.descriptor.span).ok()) {
     MARK("range: another range's rows keep a voter away");
     co_return;
   }

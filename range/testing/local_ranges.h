@@ -71,6 +71,8 @@ class LocalReplica : public ReplicaContext {
   Timestamp gc_threshold() const override { return threshold; }
   Timestamp record_mark() const override { return mark; }
   runtime::Task<Status> admin_split(SplitRequest request) override;
+  runtime::Task<Status> admin_merge(MergeRequest) override { co_return unimplemented("a merge"); }
+  const MergeState& merge_state() const override { return merges; }
   runtime::Task<Status> transfer_lease(NodeId) override { co_return Status(); }
   storage::Space space() const override { return room; }
   const RangeLimits& limits() const override { return limits_; }
@@ -78,6 +80,7 @@ class LocalReplica : public ReplicaContext {
     return !dead_nodes.contains(node.value);
   }
   std::function<void(SplitRequest)> on_split;
+  MergeState merges;
 
  private:
   RangeDescriptor descriptor_;

@@ -9,6 +9,12 @@
 namespace quorate::range {
 namespace {
 
+std::string merge_text(const MergeTrigger& step) {
+  if (step.absorbed) return "range " + step.absorbed->id.to_string() + " is absorbed";
+  if (step.state.frozen) return "frozen for range " + step.state.frozen->left.to_string();
+  return step.state.pinned ? "the range serves, and its start is pinned" : "the range serves";
+}
+
 using storage::Keyspace;
 using Operation = storage::WriteBatch::Op;
 
@@ -88,6 +94,8 @@ class EntryReader {
       out_.split_key = split->right.span.start;
     } else if (const auto* replicas = std::get_if<ReplicasTrigger>(&command.trigger)) {
       name("replicas", members_text(replicas->descriptor));
+    } else if (const auto* merge = std::get_if<MergeTrigger>(&command.trigger)) {
+      name("merge", merge_text(*merge));
     } else if (std::holds_alternative<GcTrigger>(command.trigger)) {
       name("gc", "old row versions and transaction records may be removed");
     } else {

@@ -12,11 +12,12 @@ namespace quorate::range {
 
 using placement::Order;
 
-Orders::Orders(Store& store, SystemKv& system, MemberChanges& changes,
+Orders::Orders(Store& store, SystemKv& system, MemberChanges& changes, Merger& merger,
                const PlacementOptions& options)
     : store_(store),
       system_(system),
       changes_(changes),
+      merger_(merger),
       options_(options),
       scope_(*store.env().executor) {
   store.rpc().handle(Method::kOrder,
@@ -85,6 +86,7 @@ Status Orders::check(const Order& order) {
     case Order::Kind::kRemove:
       fits = from != nullptr;
       break;
+    case Order::Kind::kMerge:
     case Order::Kind::kSplit:
       fits = true;
       break;
@@ -105,6 +107,7 @@ runtime::Task<Status> Orders::carry_out(Order order) {
     co_return co_await split_for_load(&store_, &system_, order.range, 2 * options_.round);
   if (order.kind == Order::Kind::kRemove)
     co_return co_await changes_.remove(order.range, order.from, order.reason);
+  if (order.kind == Order::Kind::kMerge) co_return co_await merger_.merge(order.range);
   if (order.kind == Order::Kind::kTransferLease)
     co_return co_await changes_.transfer_lease(order.range, order.to, order.reason);
   CO_RETURN_IF_ERROR(co_await changes_.promote(order.range, order.to, order.from, order.reason));

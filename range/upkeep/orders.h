@@ -7,6 +7,7 @@
 #include "range/allocator/options.h"
 #include "range/route/system_kv.h"
 #include "range/upkeep/member_changes.h"
+#include "range/upkeep/merger.h"
 
 namespace quorate::range {
 
@@ -25,7 +26,8 @@ class Orders {
  public:
   static constexpr size_t kEndedKept = 1000;
   // Takes its method of the store's Rpc.
-  Orders(Store& store, SystemKv& system, MemberChanges& changes, const PlacementOptions& options);
+  Orders(Store& store, SystemKv& system, MemberChanges& changes, Merger& merger,
+         const PlacementOptions& options);
 
   // Those that have ended, the oldest first, and then those that run.
   std::vector<MoveRecord> moves();
@@ -46,6 +48,7 @@ class Orders {
   Store& store_;
   SystemKv& system_;
   MemberChanges& changes_;
+  Merger& merger_;
   const PlacementOptions& options_;
   std::map<RangeId, MoveRecord> running_;  // each has a learner
   std::deque<MoveRecord> ended_;

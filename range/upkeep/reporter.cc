@@ -67,6 +67,9 @@ void Reporter::note(const Replica& leader, const RequestRates& rates, uint64_t b
   for (const ReplicaId id : leader.conf().outgoing)
     report.outgoing.emplace_back(leader.conf().store_of(id).value);
   report.bytes = bytes;
+  report.pinned = leader.merge_state().pinned;
+  report.merging = leader.merge_state().merging();
+  report.loading = leader.leaseholder()->run_bytes() > 0;
   report.requests = rounded(rates.total());
   report.work = report.requests + rounded(rates.yields.value());
   report.entries = rounded(rates.entries.value());

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mark.h"
+#include "range/route/receipts.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
@@ -26,10 +27,11 @@ bool is_outgoing(const Replica& replica) {
 
 }  // namespace
 
-Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store)
+Retirement::Retirement(runtime::Env& env, Cluster& cluster, Store& store, SystemKv& system)
     : env_(env),
       cluster_(cluster),
       store_(store),
+      system_(system),
       removals_(*env.executor, [this](RangeId range) { return end_after_own_removal(range); }),
       questions_(*env.executor, [this](RangeId range) { return ask_about(range); }),
       reports_(*env.executor) {
@@ -212,13 +214,26 @@ runtime::Task<void> Retirement::end_after_own_removal(RangeId range) {
   if (replica == nullptr || !applied_own_removal(*replica)) co_return;
   RangeDescriptor descriptor = replica->descriptor();
   Status ended = co_await end_if_removed(std::move(descriptor));
-  if (!ended.ok())
-    env_.log.debug("deletion of a removed replica is postponed: {}", ended.message());
+  if (ended.ok()) co_return;
+  env_.log.debug("deletion of a removed replica is postponed: {}", ended.message());
+  co_await end_if_absorbed(range);
+}
+
+runtime::Task<void> Retirement::end_if_absorbed(RangeId range) {
+  if (!cluster_.version().gate().active(Version::kThirdRelease)) co_return;
+  const Result<bool> absorbed = co_await has_receipt(&system_, range);
+  if (!absorbed.ok() || !*absorbed) co_return;
+  MARK("range: a replica finds the receipt of its range");
+  const Status ended = co_await store_.remove_absorbed(range);
+  if (!ended.ok()) env_.log.debug("r{}: {}", range.value, ended.message());
 }
 
 runtime::Task<void> Retirement::ask_about(RangeId range) {
   std::vector<NodeId> nodes;
+  NodeId leader;
+  bool is_led = false;
   if (const Replica* replica = store_.find(range)) {
+    leader = replica->leader_node();
     for (const auto& r : replica->descriptor().replicas) nodes.push_back(r.node);
   }
   // They may all have been replaced; whoever else holds it now knows as well.
@@ -233,10 +248,12 @@ runtime::Task<void> Retirement::ask_about(RangeId range) {
         co_await store_.rpc().call(peer, Method::kDescribe, proto::encode(range), deadline);
     RangeDescriptor now;
     if (!answer.ok() || !proto::decode(*answer, now).ok() || now.id != range) continue;
+    is_led |= node == leader;
     Status ended = co_await end_if_removed(std::move(now));
     if (!ended.ok()) env_.log.debug("r{}: {}", range.value, ended.message());
     if (!store_.replica_id(range)) co_return;
   }
+  if (!is_led) co_await end_if_absorbed(range);
 }
 
 runtime::Task<void> Retirement::report_damaged() {

@@ -13,13 +13,15 @@
 //     | <- my replica of r is damaged ------------------ |  removed like one that is silent
 //
 // Any replica's applied descriptor is proof: what is applied is committed, and an id that was
-// removed never comes back. On the store's executor.
+// removed never comes back. Where no leader answers, the receipt of a merge is proof too. On the store's
+// executor.
 #pragma once
 
 #include <map>
 #include <set>
 
 #include "range/cluster/cluster.h"
+#include "range/route/system_kv.h"
 #include "range/store/store.h"
 #include "range/upkeep/range_queue.h"
 #include "runtime/rpc.h"
@@ -29,7 +31,7 @@ namespace quorate::range {
 class Retirement {
  public:
   // Takes its methods of the store's Rpc; all outlive it.
-  Retirement(runtime::Env& env, Cluster& cluster, Store& store);
+  Retirement(runtime::Env& env, Cluster& cluster, Store& store, SystemKv& system);
 
   // Never waits. Queues those of `replicas` that have applied their removal, and one to ask about;
   // reports the damaged ones.
@@ -47,6 +49,7 @@ class Retirement {
   runtime::Task<Result<Bytes>> on_descriptor(Bytes request);
   runtime::Task<Result<Bytes>> on_damaged(Bytes request);
   runtime::Task<void> ask_about(RangeId range);
+  runtime::Task<void> end_if_absorbed(RangeId range);
   bool applied_own_removal(const Replica& replica) const;
   runtime::Task<void> end_after_own_removal(RangeId range);
   runtime::Task<void> report_damaged();
@@ -58,6 +61,7 @@ class Retirement {
   runtime::Env& env_;
   Cluster& cluster_;
   Store& store_;
+  SystemKv& system_;
   runtime::Instant next_report_;
   std::map<RangeId, runtime::Instant> leaderless_;  // since when
   std::map<RangeId, runtime::Instant> looked_at_;

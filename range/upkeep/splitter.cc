@@ -42,7 +42,7 @@ runtime::Task<Result<RangeId>> split_range(Store* store, SystemKv* system, Range
   batch.generation = range.generation;
   batch.now = store->clock().now();
   batch.gateway = store->options().node;
-  batch.requests.emplace_back(SplitRequest{std::move(at), RangeId(id)});
+  batch.requests.emplace_back(SplitRequest{std::move(at), RangeId(id), true});
   const std::shared_ptr<Leaseholder> leaseholder = replica->leaseholder();
   const BatchResponse response = co_await leaseholder->serve(std::move(batch), {});
   if (response.outcome == Outcome::kError) co_return response.error;

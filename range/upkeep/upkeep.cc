@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "range/keys.h"
 #include "range/store/full_stores.h"
+#include "range/upkeep/directory.h"
 #include "range/upkeep/splitter.h"
 
 namespace quorate::range {
@@ -29,13 +30,14 @@ Upkeep::Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& 
       store_(store),
       router_(router),
       options_(options),
-      retirement_(env, cluster, store),
+      retirement_(env, cluster, store, router.system()),
       replicator_(cluster, store, retirement_, changes_,
                   {options.replicas, options.replace_after, options_.placement}),
       scrubber_(env, store, options.scrub),
       logs_(store, options.log_entries_kept),
       allocator_(store, router.system(),
-                 {options.replicas, options.replace_after, options.step, options_.placement}),
+                 {options.replicas, options.replace_after, options.step, options_.placement,
+                  options.merge_bytes()}),
       scope_(*env.executor) {
   retirement_.on_damage_reported = [this](RangeId range) {
     replicas_.add(range);
@@ -75,6 +77,7 @@ void Upkeep::range_changed(RangeId range) {
   const Term term = replica->group().core().term();
   if (std::exchange(states_[range].lease_term, term) != term) replicas_.add(range);
   splits_.add(range);
+  if (replica->merge_state().merging()) merges_.add(range);
   states_[range].bytes = store_.engine().span_stats(replica->descriptor().span).bytes;
   report(range);
   if (range == Allocator::kRange) allocator_.wake();
@@ -106,7 +109,7 @@ runtime::Task<void> Upkeep::scrub_loop() {
 }
 
 void Upkeep::step() {
-  for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &leases_, &collections_})
+  for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &merges_, &leases_, &collections_})
     queue->next_step();
   ReplicaRound::Piece piece = round_.next(store_, options_.idle_ranges_a_step);
   MARK_IF(!piece.ends_round, "range: upkeep leaves idle ranges to a later step");
@@ -162,6 +165,7 @@ bool Upkeep::look_at(Replica& replica) {
     busy |= due;
   };
   queue_if(!is_published(replica, state), directory_);
+  queue_if(replica.merge_state().merging(), merges_);
   replica.leaseholder()->sweep_runs();
   if (store_.engine().space() != storage::Space::kPlenty) leases_.add(range);
   const bool decides = !reporter_.has_allocator();
@@ -187,10 +191,12 @@ bool Upkeep::is_published(const Replica& replica, const RangeState& state) {
 
 runtime::Task<Status> Upkeep::update_directory(RangeId range) {
   const Replica* replica = led(range);
+  // The end of the merge does it.
+  if (replica->merge_state().merging()) co_return Status();
   if (is_published(*replica, states_[range])) co_return Status();
   const RangeDescriptor descriptor = replica->descriptor();
   const Term term = replica->group().core().term();
-  const Status published = co_await publish(descriptor);
+  const Status published = co_await publish(&store_, &router_.system(), descriptor);
   if (published.ok()) {
     states_[range].published = descriptor.generation;
     states_[range].published_in = term;
@@ -199,18 +205,6 @@ runtime::Task<Status> Upkeep::update_directory(RangeId range) {
     env_.log.info("r{}: directory not updated yet: {}", range.value, published.message());
   }
   co_return Status();
-}
-
-runtime::Task<Status> Upkeep::publish(RangeDescriptor descriptor) {
-  const Bytes key = keys::directory_key(descriptor.span.start);
-  // Release 0.2 may have split at such a key.
-  if (key.size() > keys::written_bytes_max(&cluster_.version().gate()))
-    co_return resource_exhausted("its first key exceeds the maximum below cluster version 4");
-  CO_ASSIGN_OR_RETURN(SystemKv::Entry entry, co_await router_.system().get(key));
-  RangeDescriptor known;
-  if (!entry.value.empty()) CO_RETURN_IF_ERROR(decode(entry.value, known));
-  if (known.generation >= descriptor.generation) co_return Status();
-  co_return co_await router_.system().put(key, encode(descriptor), entry.version);
 }
 
 BatchRequest Upkeep::request_to(const RangeDescriptor& descriptor, Request request) {

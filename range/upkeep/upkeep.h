@@ -6,6 +6,7 @@
 //   directory    publishes the descriptor        a new lease or descriptor      that has failed
 //   replicas     adds and removes replicas       a new lease, reported damage   a replica is missing, lost or ready
 //   splits       splits a large range            a new lease or descriptor      it has grown
+//   merges       finishes a merge, or thaws      a new lease or descriptor      that has failed
 //   leases       hands the lease over                                           traffic, load or space say so
 //   collections  collects versions and records   a request to clear rows        it may have garbage
 //
@@ -55,6 +56,8 @@ class Upkeep {
     runtime::Duration balance_after = std::chrono::seconds(10);
     Scrubber::Options scrub;
     PlacementOptions placement;
+    // Of two ranges together. Far enough from a split that the two do not take turns.
+    uint64_t merge_bytes() const { return split_bytes / 2; }
   };
 
   Upkeep(runtime::Env& env, runtime::Hlc& clock, Cluster& cluster, Store& store,
@@ -65,6 +68,7 @@ class Upkeep {
   Allocator& allocator() { return allocator_; }
   Reporter& reporter() { return reporter_; }
   Orders& orders() { return orders_; }
+  Merger& merger() { return merger_; }
 
  private:
   enum class MoveReason : uint8_t { kTraffic, kLoad };
@@ -100,7 +104,7 @@ class Upkeep {
 
   static bool is_published(const Replica& replica, const RangeState& state);
   runtime::Task<Status> update_directory(RangeId range);
-  runtime::Task<Status> publish(RangeDescriptor descriptor);
+  runtime::Task<Status> settle_merge(RangeId range) { return merger_.settle(range); }
   runtime::Task<Status> replicate(RangeId range);
   bool too_large(const Replica& replica);
   bool has_grown_too_large(const Replica& replica, RangeState& state);
@@ -138,12 +142,14 @@ class Upkeep {
   std::vector<RangeId> busy_;  // led here, and had load or work at the last step
   std::optional<runtime::Instant> unbalanced_since_;
   // Last, so that their tasks are destroyed first.
-  Orders orders_{store_, router_.system(), changes_, options_.placement};
+  Merger merger_{store_, router_.system(), options_.placement, options_.merge_bytes()};
+  Orders orders_{store_, router_.system(), changes_, merger_, options_.placement};
   Allocator allocator_;
   Reporter reporter_{store_, retirement_, changes_, options_.placement};
   RangeQueue directory_ = queue_for(&Upkeep::update_directory);
   RangeQueue replicas_ = queue_for(&Upkeep::replicate);
   RangeQueue splits_ = queue_for(&Upkeep::split_if_large);
+  RangeQueue merges_ = queue_for(&Upkeep::settle_merge);
   RangeQueue leases_ = queue_for(&Upkeep::move_lease);
   RangeQueue collections_ = queue_for(&Upkeep::collect);
   runtime::TaskScope scope_;

@@ -85,6 +85,17 @@ struct VoterAnswer {
   }
 };
 
+// Asks a store whether its checkpoint holds both ranges of a merge at these generations.
+struct FreezeQuery {
+  StoreId store;
+  RangeId left, right;
+  uint64_t left_generation = 0, right_generation = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(store, left, right, left_generation, right_generation);
+  }
+};
+
 // Higher values are refused by proto::decode.
 constexpr SupportKind last_value(SupportKind) { return SupportKind::kOutdated; }
 constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kVoterOutgoing; }
@@ -96,6 +107,7 @@ constexpr ValueForm last_value(ValueForm) { return ValueForm::kDecimal; }
 constexpr PartialFunction last_value(PartialFunction) { return PartialFunction::kMax; }
 constexpr TxnStatus last_value(TxnStatus) { return TxnStatus::kAborted; }
 constexpr CommitKind last_value(CommitKind) { return CommitKind::kStage; }
+constexpr MergeStep last_value(MergeStep) { return MergeStep::kPass; }
 constexpr Outcome last_value(Outcome) { return Outcome::kNeedTimestamp; }
 
 }  // namespace quorate::range

@@ -34,11 +34,13 @@ struct RangeReport {
   uint64_t requests = 0, work = 0, entries = 0;
   NodeId gateway;  // the node that sends most requests
   uint64_t gateway_requests = 0;
+  bool pinned = false, merging = false;  // as in MergeState
+  bool loading = false;                  // it has runs, which `bytes` does not count
   friend bool operator==(const RangeReport&, const RangeReport&) = default;
   template <class A>
   void serialize(A& a) {
     a(range, span, term, generation, replicas, outgoing, bytes, requests, work, entries, gateway,
-      gateway_requests);
+      gateway_requests, pinned, merging, loading);
   }
 };
 

@@ -25,6 +25,7 @@ struct Method {
     kShrinks = 18,          // which ranges would shrink on a full store
     kLockRows = 20,         // row locks, for monitoring
     kChecksum = 21,         // a replica's checksum
+    kFrozen = 30,           // whether a store is ready for a merge
     kVersionPromise = 40,   // a promise to run no older binary
     kAdmin = 41,            // an operator's command
     kEvents = 50,           // a node's events

@@ -110,8 +110,8 @@ void ReplicaSampler::look_at_leader(Seen& seen, size_t node, range::Replica& rep
 
 void ReplicaSampler::look_at_descriptor(size_t node, const range::RangeDescriptor& descriptor) {
   RangeSeen& seen = ranges_[descriptor.id];
-  if (descriptor.generation <= seen.generation && seen.replicas != 0) return;
-  const bool known = seen.replicas != 0;
+  if (descriptor.generation <= seen.generation && !seen.replicas.empty()) return;
+  const bool known = !seen.replicas.empty();
   const auto mark = [&](MarkKind kind, std::string text) {
     log_.mark({.kind = kind,
                .host = static_cast<int>(node),
@@ -119,14 +119,15 @@ void ReplicaSampler::look_at_descriptor(size_t node, const range::RangeDescripto
                .text = std::move(text)});
   };
   if (known && descriptor.span.end != seen.span.end)
-    mark(MarkKind::kSplit, fmt::format("r{} splits: it ends at {} now", descriptor.id.value,
+    mark(MarkKind::kSplit, fmt::format("r{} {}: it ends at {} now", descriptor.id.value,
+                                       seen.span.contains(descriptor.span) ? "splits" : "merges",
                                        escape_bytes(descriptor.span.end)));
-  else if (known)
+  else if (known && descriptor.replicas != seen.replicas)
     mark(MarkKind::kMembers,
          fmt::format("r{} has new members: {}", descriptor.id.value, descriptor.to_string()));
   seen.generation = descriptor.generation;
   seen.span = descriptor.span;
-  seen.replicas = descriptor.replicas.size();
+  seen.replicas = descriptor.replicas;
 }
 
 }  // namespace quorate::sim

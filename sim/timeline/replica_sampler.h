@@ -27,7 +27,7 @@ class ReplicaSampler {
     uint64_t generation = 0;
     Term term;
     KeySpan span;
-    size_t replicas = 0;
+    std::vector<range::ReplicaDescriptor> replicas;
   };
   using Key = std::pair<size_t, RangeId>;
   void look_at(size_t node, range::Replica& replica);

@@ -24,15 +24,18 @@ PgQuery__RangeVar as_range_var(QualifiedName& name) {
 
 Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyzer& a) {
   SplitAtStatement out;
+  out.unsplit = s.unsplit;
+  const std::string verb = s.unsplit ? "UNSPLIT" : "SPLIT AT";
   const PgQuery__RangeVar relation = as_range_var(s.relation);
   ASSIGN_OR_RETURN(out.table,
                    s.of_index ? a.table_of_index(relation, &out.index) : a.table_of(relation));
   if (out.table->view)
     return a.fail(sqlstate::kWrongObjectType, "\"" + out.table->name + "\" is not a table");
   if (out.table->partition_key)
-    return a.unsupported("SPLIT AT of a partitioned table").with_hint("Split its partitions.");
+    return a.unsupported(verb + " of a partitioned table")
+        .with_hint(s.unsplit ? "Unsplit its partitions." : "Split its partitions.");
   const IndexDescriptor& index = out.table->indexes[out.index];
-  if (is_gin(index)) return a.unsupported("SPLIT AT of a GIN index");
+  if (is_gin(index)) return a.unsupported(verb + " of a GIN index");
   Query q;
   ScopeGuard scope(a, &q);
   const PgQuery__SelectStmt& v = *stand_in.select_stmt;
@@ -40,8 +43,8 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
     const PgQuery__List& row = *v.values_lists[i]->list;
     if (row.n_items > index.columns.size())
       return a.fail(sqlstate::kSyntaxError,
-                    out.index == 0 ? "SPLIT AT has more values than the primary key has columns"
-                                   : "SPLIT AT has more values than the index has columns");
+                    out.index == 0 ? verb + " has more values than the primary key has columns"
+                                   : verb + " has more values than the index has columns");
     auto& values = out.rows.emplace_back();
     for (size_t k = 0; k < row.n_items; ++k) {
       const ColumnDescriptor* c = out.table->column(index.columns[k].column);
@@ -51,7 +54,7 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
       ASSIGN_OR_RETURN(e, a.assign(std::move(e), type, c != nullptr ? c->name : "rowid"));
       if (!is_constant(*e) || e->value.is_null())
         return a
-            .fail(sqlstate::kSyntaxError, "SPLIT AT takes constants that are not null", e->location)
+            .fail(sqlstate::kSyntaxError, verb + " takes constants that are not null", e->location)
             .with_hint("Write a literal that fits the column's type.");
       values.push_back(e->value);
     }

@@ -155,6 +155,7 @@ struct SplitAtStatement {
   TablePtr table;
   size_t index = 0;
   std::vector<std::vector<Datum>> rows;
+  bool unsplit = false;  // UNSPLIT AT; without rows UNSPLIT ALL
 };
 
 // What is so already: CHECKPOINT (commits are on disk).

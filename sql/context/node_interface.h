@@ -42,6 +42,11 @@ class NodeInterface {
   virtual runtime::Task<Status> split_at(std::vector<Bytes> /*keys*/, runtime::CancelToken) {
     co_return unimplemented("SPLIT AT on this server");
   }
+  // Ranges that begin at these keys, or anywhere in `all`, may merge from now on.
+  virtual runtime::Task<Status> unsplit(std::vector<Bytes> /*keys*/, KeySpan /*all*/,
+                                        runtime::CancelToken) {
+    co_return unimplemented("UNSPLIT on this server");
+  }
 
   // --- sessions ---
   // Cancels or terminates one that is on another reactor of this node, soon.

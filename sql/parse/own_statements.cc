@@ -121,7 +121,7 @@ struct OwnReading {
 
 bool begins_split_at(TokenReader in) {
   return in.take_word("alter") && (in.take_word("table") || in.take_word("index")) &&
-         skip_qualified_name(in) && in.take_word("split");
+         skip_qualified_name(in) && (in.take_word("split") || in.take_word("unsplit"));
 }
 
 Result<OwnReading> read_split_at(TokenReader& in) {
@@ -130,13 +130,15 @@ Result<OwnReading> read_split_at(TokenReader& in) {
   out.of_index = in.is(PG_QUERY__TOKEN__INDEX);
   in.skip();
   ASSIGN_OR_RETURN(out.relation, read_qualified_name(in));
-  if (!in.take_word("split") || !in.take_word("at")) return in.unexpected();
+  const std::string_view tag = out.of_index ? "ALTER INDEX" : "ALTER TABLE";
+  out.unsplit = in.take_word("unsplit");
+  if (out.unsplit && in.take_word("all")) return OwnReading{std::move(out), tag, std::nullopt};
+  if ((!out.unsplit && !in.take_word("split")) || !in.take_word("at")) return in.unexpected();
   const size_t values = in.position();
   if (!in.take_word("values")) return in.unexpected();
   do {
     RETURN_IF_ERROR(skip_parenthesized(in));
   } while (in.take(PG_QUERY__TOKEN__ASCII_44));
-  const std::string_view tag = out.of_index ? "ALTER INDEX" : "ALTER TABLE";
   return OwnReading{std::move(out), tag, values};
 }
 

@@ -20,10 +20,10 @@ struct QualifiedName {
   size_t begin = 0;  // in the text
 };
 
-// ALTER {TABLE | INDEX} name SPLIT AT VALUES (expression, ...), ...
-// The stand-in is its VALUES clause.
+// ALTER {TABLE | INDEX} name {{SPLIT | UNSPLIT} AT VALUES (expression, ...), ... | UNSPLIT ALL}
+// The stand-in is its VALUES clause, if it has one.
 struct SplitAtSyntax {
-  bool of_index = false;
+  bool of_index = false, unsplit = false;
   QualifiedName relation;
 };
 

@@ -33,6 +33,12 @@ TEST(OwnStatements, split_at_is_read_whatever_stands_around_its_words) {
             "ALTER TABLE .split;ALTER TABLE data.select;ALTER TABLE .a;");
 }
 
+TEST(OwnStatements, only_unsplit_takes_all) {
+  EXPECT_EQ(own_outline("ALTER TABLE t UNSPLIT ALL; ALTER INDEX unsplit UNSPLIT AT VALUES (1)"),
+            "ALTER TABLE .t;ALTER INDEX .unsplit;");
+  EXPECT_EQ(own_outline("ALTER TABLE t SPLIT ALL"), "syntax error at or near \"ALL\" @21");
+}
+
 TEST(OwnStatements, stand_beside_others) {
   const auto list =
       parse("BEGIN AS OF SYSTEM TIME '-1s'; ALTER TABLE t SPLIT AT VALUES (1);; VALUES (2)");

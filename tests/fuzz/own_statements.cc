@@ -57,6 +57,7 @@ FUZZ_SEEDS(own_statements) {
       "/* c */ alter  index \"é\".U&\"\\0061\" split at values(1); SELECT 1 AS OF SYSTEM TIME "
       "'-1s'",
       "PAUSE JOB 1; resume job 4294967296;CANCEL JOB -1",
+      "ALTER TABLE t UNSPLIT ALL; ALTER INDEX i UNSPLIT AT VALUES (1), (2)",
       "BEGIN; ALTER TABLE a.b.c SPLIT AT VALUES (1);; ALTER TABLE t SPLIT AT VALUES (",
       "CREATE PROCEDURE p() BEGIN ATOMIC SELECT; ALTER TABLE t SPLIT AT VALUES (1); END",
   };

@@ -245,6 +245,9 @@ FUZZ_SEEDS(stored_structs) {
   add(8, encode(command));
   command.trigger = range::GcTrigger{Timestamp(1), Timestamp(2)};
   add(8, encode(command));
+  const range::MergeState merging{.frozen = range::Freeze(), .absorbing = range::MergeReceipt()};
+  command.trigger = range::MergeTrigger{1, sample_range(), merging, sample_range()};
+  add(8, encode(command));
   range::BirthRecord birth;
   birth.descriptor = sample_range();
   birth.conf = sample_conf();

@@ -1,0 +1,52 @@
+#include "range/route/receipts.h"
+
+#include <fmt/format.h>
+
+#include "base/crc32c.h"
+#include "range/keys.h"
+
+namespace quorate::range {
+namespace {
+
+Bytes receipt_key(RangeId range) { return keys::system_key("merged/" + range.to_string()); }
+
+// A range's start may be too long for a key.
+Bytes receipts_at(BytesView start) {
+  return keys::system_key(fmt::format("merged-at/{:08x}/", crc32c(start)));
+}
+
+runtime::Task<Status> put_if_absent(SystemKv* system, Bytes key, Bytes value) {
+  CO_ASSIGN_OR_RETURN(const SystemKv::Entry entry, co_await system->get(key));
+  if (!entry.value.empty()) co_return Status();
+  co_return co_await system->put(std::move(key), std::move(value), entry.version);
+}
+
+}  // namespace
+
+runtime::Task<Status> write_receipt(SystemKv* system, MergeReceipt receipt) {
+  const Bytes by_start = receipts_at(receipt.start) + receipt.range.to_string();
+  CO_RETURN_IF_ERROR(co_await put_if_absent(system, by_start, encode(receipt)));
+  co_return co_await put_if_absent(system, receipt_key(receipt.range), encode(receipt.generation));
+}
+
+runtime::Task<Result<bool>> has_receipt(SystemKv* system, RangeId range) {
+  CO_ASSIGN_OR_RETURN(const SystemKv::Entry entry, co_await system->get(receipt_key(range)));
+  co_return !entry.value.empty();
+}
+
+runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest query) {
+  const KeySpan span = KeySpan::prefix(receipts_at(query.range_start));
+  CO_ASSIGN_OR_RETURN(const std::vector<SystemKv::Entry> rows, co_await system->scan(span));
+  MergeReceipt owner;  // the last that was born there before the part
+  for (const SystemKv::Entry& row : rows) {
+    MergeReceipt receipt;
+    CO_RETURN_IF_ERROR(decode(row.value, receipt));
+    if (receipt.start == query.range_start && receipt.born <= query.stamp &&
+        receipt.generation > owner.generation)
+      owner = std::move(receipt);
+  }
+  if (!owner.range) co_return unavailable("the range of a part has no receipt");
+  co_return owner.has_part(query.term, query.stamp);
+}
+
+}  // namespace quorate::range

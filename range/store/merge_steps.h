@@ -1,0 +1,17 @@
+// The commands of a merge, made from the replicas of one store (range/upkeep/merger.h).
+#pragma once
+
+#include "range/store/replica.h"
+
+namespace quorate::range {
+
+Result<std::optional<MergeState>> stored_merge_state(storage::ReadView& view, RangeId range);
+// Why `left` cannot absorb `right` now. Both must be led here, and have their voters on the same
+// stores. `right` may be frozen.
+Status check_pair(const Replica* left, const Replica* right);
+
+Command state_command(const Replica& replica, MergeState state);
+Result<Command> freeze_command(const Replica* left, const Replica& right, uint64_t left_generation);
+Result<Command> absorb_command(Replica& left, const Replica* right, uint64_t right_generation);
+
+}  // namespace quorate::range

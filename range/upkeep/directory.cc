@@ -1,0 +1,42 @@
+#include "range/upkeep/directory.h"
+
+#include "range/keys.h"
+
+namespace quorate::range {
+namespace {
+
+Result<uint64_t> generation_of(const SystemKv::Entry& row) {
+  RangeDescriptor known;
+  if (!row.value.empty()) RETURN_IF_ERROR(decode(row.value, known));
+  return known.generation;
+}
+
+}  // namespace
+
+runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor) {
+  const Bytes key = keys::directory_key(descriptor.span.start);
+  // Release 0.2 may have split at such a key.
+  if (key.size() > keys::written_bytes_max(&store->cluster().version().gate()))
+    co_return resource_exhausted("its first key exceeds the maximum below cluster version 4");
+  const Timestamp before = store->clock().now();
+  CO_ASSIGN_OR_RETURN(const SystemKv::Entry row, co_await system->get(key));
+  CO_ASSIGN_OR_RETURN(const uint64_t known, generation_of(row));
+  if (known >= descriptor.generation) co_return Status();
+  if (known > 0) co_return co_await system->put(key, encode(descriptor), row.version);
+  // A range that serves now was not absorbed before the read. A later removal fails the write.
+  Replica* replica = store->find(descriptor.id);
+  if (replica == nullptr || !replica->lease(Timestamp()).held)
+    co_return unavailable("this node does not serve the range");
+  co_return co_await system->put(key, encode(descriptor), row.version, before);
+}
+
+// Also where there is no row: its first write may be on the way.
+runtime::Task<Status> unpublish(SystemKv* system, MergeReceipt absorbed) {
+  const Bytes key = keys::directory_key(absorbed.start);
+  CO_ASSIGN_OR_RETURN(const SystemKv::Entry row, co_await system->get(key));
+  CO_ASSIGN_OR_RETURN(const uint64_t known, generation_of(row));
+  if (known > absorbed.generation) co_return Status();
+  co_return co_await system->remove(key, row.version);
+}
+
+}  // namespace quorate::range

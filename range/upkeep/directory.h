@@ -1,0 +1,14 @@
+// A leaseholder's writes to the directory, which has a row for the start of each range.
+#pragma once
+
+#include "range/route/system_kv.h"
+#include "range/store/store.h"
+
+namespace quorate::range {
+
+// Does nothing if the row is as new.
+runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor);
+// Removes the row of an absorbed range. No late publish() brings it back.
+runtime::Task<Status> unpublish(SystemKv* system, MergeReceipt absorbed);
+
+}  // namespace quorate::range
