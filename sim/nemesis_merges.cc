@@ -21,6 +21,20 @@ runtime::Task<void> run_hand_over(node::KvNode* node, RangeId range, NodeId to) 
     (void)co_await replica->transfer_lease(to);
 }
 
+// Whether the newest entry of its log absorbs a range.
+bool has_logged_merge(const range::Replica* left) {
+  if (left == nullptr) return false;
+  const raft::LogView& log = left->group().core().log();
+  if (log.committed() == log.last_index()) return false;
+  const auto last = log.entries(log.last_index(), log.last_index().next(), 1);
+  range::Command command;
+  if (!last.ok() || last->empty() || !last->front().payload ||
+      !decode(*last->front().payload, command).ok())
+    return false;
+  const auto* step = std::get_if<range::MergeTrigger>(&command.trigger);
+  return step != nullptr && step->absorbed;
+}
+
 const range::Replica* left_of(node::KvNode* node, const Bytes& border) {
   if (node == nullptr || !node->txn().active(Version::kThirdRelease)) return nullptr;
   for (const auto& [id, replica] : node->store().replicas())
@@ -69,6 +83,16 @@ void Nemesis::disturb_merge(size_t leader, const Bytes& left, const Bytes& borde
   const std::vector<size_t> followers = followers_of(leader, border);
   if (followers.empty()) return;
   const size_t follower = followers[own.below(followers.size())];
+  if (own.chance(0.25)) {
+    // Both ranges get new leaders, and the right one does not know that the merge will commit.
+    return await([=, this] { return has_logged_merge(replica_on(follower, left)); },
+                 kMergeStepPatience,
+                 [this, leader](bool logged) {
+                   if (!logged || !cluster_.up(leader)) return;
+                   note("merge, crash before the commit " + cluster_.host(leader));
+                   kill(leader, runtime::SimCrash::kPower, 0);
+                 });
+  }
   const size_t hit = own.chance(0.4) ? leader : follower;
   const uint64_t step = own.below(3), how = own.below(4);
   const auto reached = [=, this] {
