@@ -100,6 +100,7 @@ TEST_F(MergeTest, the_next_leaseholder_thaws) {
 TEST_F(MergeTest, all_stores_lose_power_between_the_tombstone_and_the_checkpoint) {
   form_pair();
   ASSERT_TRUE(merge().ok());
+  world->run_for(std::chrono::milliseconds(100));
   for (size_t i = 0; i < 3; ++i) {
     EXPECT_TRUE(store(i).kept_rows().contains(kRight));
     cluster->kill(i, runtime::SimCrash::kPower);

@@ -1,5 +1,5 @@
 // Two ranges merge where they have the same nodes and the same leaseholder. So the smaller one moves
-// to the other first, and balance leaves both alone meanwhile.
+// to the other first. Meanwhile balance leaves both alone, and the neighbors that are next.
 #include <absl/container/flat_hash_set.h>
 #include <fmt/format.h>
 
@@ -13,6 +13,7 @@ namespace {
 
 // Of one leaseholder at a time. Each asks all its stores for a checkpoint while requests wait.
 constexpr size_t kMergesMax = 16;
+constexpr double kIdleCores = 0.01;
 
 struct Neighbors {
   Range *left, *right;
@@ -84,7 +85,7 @@ bool bring_together(Layout& layout, const Neighbors& pair, bool leases_only) {
 }  // namespace
 
 void merge_neighbors(Layout& layout, bool leases_only) {
-  absl::flat_hash_set<const Range*> paired;
+  absl::flat_hash_set<const Range*> paired, next;
   absl::flat_hash_map<const Node*, size_t> merges;
   const std::vector<Neighbors> pairs = find_neighbors(layout);
   for (const Neighbors& pair : pairs) {
@@ -94,7 +95,10 @@ void merge_neighbors(Layout& layout, bool leases_only) {
   }
   for (const Neighbors& pair : pairs) {
     Range &left = *pair.left, &right = *pair.right;
-    if (paired.contains(&left) || paired.contains(&right)) continue;
+    if (paired.contains(&left) || paired.contains(&right)) {
+      next.insert({&left, &right});
+      continue;
+    }
     if (left.can_change() && right.can_change()) {
       if (pair.distance > 0) {
         if (!bring_together(layout, pair, leases_only)) continue;
@@ -105,7 +109,12 @@ void merge_neighbors(Layout& layout, bool leases_only) {
     }
     paired.insert({&left, &right});
   }
-  for (Range& range : layout.ranges()) range.changing |= paired.contains(&range);
+  if (paired.empty()) return;
+  for (Range& range : layout.ranges()) {
+    // The allocator moves with one of these, and would forget for how long ranges have been quiet.
+    const bool idle_system = range.state->system && range.state->lease_load.recent < kIdleCores;
+    range.changing |= idle_system || paired.contains(&range) || next.contains(&range);
+  }
 }
 
 }  // namespace quorate::range::placement
