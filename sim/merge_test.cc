@@ -76,6 +76,22 @@ TEST_F(MergeTest, a_lock_in_the_right_range_holds_across_the_merge) {
   expect_settled(3, "second");
 }
 
+// As a dump beside writes.
+TEST_F(MergeTest, a_merge_makes_no_later_write_uncertain_for_a_reader) {
+  form_pair();
+  const auto reader = cluster->node(1)->txn().begin({});
+  reader->begin_statement();
+  const std::vector<Bytes> keys{row(5), row(15)};
+  ASSERT_TRUE(cluster->run(1, reader->get(keys, {})).ok());
+  ASSERT_TRUE(write_rows(0, 5, 16, "second").ok());
+  ASSERT_TRUE(merge().ok());
+  reader->begin_statement();
+  const auto rows = cluster->run(1, reader->get(keys, {}));
+  ASSERT_TRUE(rows.ok()) << rows.status().to_string();
+  EXPECT_EQ(rows->value(0), "first");
+  EXPECT_EQ(rows->value(1), "first");
+}
+
 TEST_F(MergeTest, a_store_that_does_not_confirm_thaws_the_range) {
   form_pair();
   cluster->env(2).executor().pause_for(seconds(8));

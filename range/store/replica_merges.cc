@@ -45,8 +45,11 @@ void Replica::apply_merge(const MergeTrigger& step) {
     // passed all that the right range served (safety: merge-frozen).
     const std::shared_ptr<Leaseholder> left = std::move(leaseholder_);
     const bool forgets = store_.options().planted.merge_forgets_reads;
-    if (!forgets) lease_start_ = clock().now();
-    leaseholder_ = Leaseholder::create(*this, store_.resolver(), lease_start_, planted());
+    const Timestamp low_water = forgets ? lease_start_ : clock().now();
+    leaseholder_ = Leaseholder::create(*this, store_.resolver(), low_water, planted());
+    // Since both leases are here, all writes have gone by this store's clock (safety: observed).
+    lease_start_.forward(right != nullptr ? store_.find(step.absorbed->id)->lease_start_
+                                          : low_water);
     for (Leaseholder* from : {left.get(), right}) {
       if (from != nullptr && !forgets) (void)leaseholder_->import_locks(from->export_locks());
     }
