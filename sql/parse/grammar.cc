@@ -163,11 +163,26 @@ class TreeCopier {
 
 }  // namespace
 
+// The library ends the process if it can't have its first two blocks on a thread, which may have just
+// started. What a thread has freed stays in its own cache of the allocator, so no other takes it.
+void prepare_parser_thread() {
+  constexpr size_t kFirstBlockBytes = 8192;
+  thread_local bool prepared = false;
+  if (prepared) return;
+  {
+    std::unique_ptr<void, void (*)(void*)> blocks[] = {{nullptr, std::free}, {nullptr, std::free}};
+    for (auto& block : blocks) block.reset(memory_internal::allocate_slowly(kFirstBlockBytes));
+  }
+  pg_query_init();
+  prepared = true;
+}
+
 Result<PgQuery__ParseResult*> run_grammar(const std::string& sql,
                                           std::pmr::memory_resource* memory) {
   return within_limits(AllocationLimit::kAnySize, [&]() -> Result<PgQuery__ParseResult*> {
     constexpr size_t kUncountedBytesMax = 4096;
     const size_t tokens = sql.size() <= kUncountedBytesMax ? sql.size() : count_tokens(sql);
+    prepare_parser_thread();
     GrammarRun grammar;
     runtime::run_with_stack(kGrammarStackLeast + tokens * kGrammarStackPerToken,
                             [&] { grammar.run(sql.c_str()); });

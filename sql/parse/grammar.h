@@ -11,6 +11,9 @@ struct PgQuery__ParseResult;
 
 namespace quorate::sql {
 
+// Before each call of the library. Throws OutOfMemory.
+void prepare_parser_thread();
+
 // The tree of a text, which lives in `memory`. 42601; 54001 beyond kTreeDepthMax levels; 53200.
 Result<PgQuery__ParseResult*> run_grammar(const std::string& sql,
                                           std::pmr::memory_resource* memory);

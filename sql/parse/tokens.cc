@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "base/work_meter.h"
+#include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
 #include "sql/parse/parse.h"
 extern "C" {
@@ -58,6 +59,7 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
                                                 kBlockBytes);
     for (auto& block : blocks) block = std::make_unique_for_overwrite<char[]>(kBlockBytes);
   }
+  prepare_parser_thread();
   PgQueryScanResult raw = pg_query_scan(text.c_str());
   const absl::Cleanup free_raw = [&raw] { pg_query_free_scan_result(raw); };
   if (raw.error != nullptr && std::string_view(raw.error->message) == "out of memory")
