@@ -59,7 +59,8 @@ def simulations() -> Iterator[Job]:
 
 def real_faults() -> Iterator[Job]:
     yield Job("check", "tests/e2e/cluster/check.sh --continuous", STORE + SERVER + ("sql/", "check/"), RELEASE)
-    yield Job("lessons", "tests/e2e/demo/demo_lessons.sh {seed}", ("server/demo/", "range/", "tests/e2e/demo/"), RELEASE)
+    yield Job("lessons", "tests/e2e/demo/demo_lessons.sh {seed}", ("server/demo/", "range/", "tests/e2e/demo/"),
+              RELEASE)
 
 
 def upgrades() -> Iterator[Job]:
