@@ -63,9 +63,14 @@ TEST(SqlCopy, the_judge_reads_again_after_a_conflict) {
   EXPECT_EQ(violation_of("sql-copy", 719442813), "");
 }
 
+// A former allocator stores a decommission after its successor has read the intent.
+TEST(SqlCopy, the_allocator_tells_of_a_late_decommission) {
+  EXPECT_EQ(violation_of("sql-copy", 813174918), "");
+}
+
 // A row lock is lost, and another transaction holds it before its first holder commits.
 TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
-  EXPECT_EQ(violation_of("sql-snapshots", 26), "");
+  EXPECT_EQ(violation_of("sql-snapshots", 43), "");
 }
 
 TEST(SqlCatalog, schema_change_does_not_spin_on_a_node_whose_clock_is_wrong) {

@@ -55,6 +55,12 @@ runtime::Task<Result<Bytes>> Allocator::on_request(Bytes encoded) {
   follow_lease();
   const TenurePtr tenure = tenure_;
   if (tenure == nullptr || !tenure->intent_read) co_return unavailable("the allocator is moving");
+  if (request.command == AllocatorCommand::kLook || request.command == AllocatorCommand::kAwait) {
+    // The last allocator may have written it since this one began.
+    Result<PlacementIntent> intent = co_await read_intent(&system_);
+    if (!intent.ok()) co_return unavailable(intent.status().message());
+    tenure->learn(std::move(*intent), executor_.now());
+  }
   AllocatorAnswer answer;
   if (request.command == AllocatorCommand::kLook) {
     answer.pending = co_await find_pending(tenure, request.nodes);
