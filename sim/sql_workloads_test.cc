@@ -68,6 +68,11 @@ TEST(SqlCopy, the_allocator_tells_of_a_late_decommission) {
   EXPECT_EQ(violation_of("sql-copy", 813174918), "");
 }
 
+// A node wakes from a pause, hears of a new term, and reports before it has dropped its lease.
+TEST(SqlPartition, a_deposed_leaseholder_does_not_report_in_the_new_term) {
+  EXPECT_EQ(violation_of("sql-partition", 892243642), "");
+}
+
 // A row lock is lost, and another transaction holds it before its first holder commits.
 TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
   EXPECT_EQ(violation_of("sql-snapshots", 43), "");

@@ -63,6 +63,7 @@ runtime::Task<void> Allocator::loop() {
 void Allocator::follow_lease() {
   const Replica* replica = store_.find(kRange);
   const bool runs = replica != nullptr && replica->leaseholder() != nullptr &&
+                    replica->group().core().leads() &&
                     cluster_.version().gate().active(Version::kThirdRelease);
   const Term term = runs ? replica->group().core().term() : Term();
   if (std::exchange(cluster_.mutable_self().allocator, term) == term) return;

@@ -84,7 +84,8 @@ void Upkeep::range_changed(RangeId range) {
 }
 
 void Upkeep::report(RangeId range) {
-  if (const Replica* replica = led(range)) {
+  // Raft may be in a successor's term a moment before the lease is dropped.
+  if (const Replica* replica = led(range); replica != nullptr && replica->group().core().leads()) {
     const RangeState& state = states_[range];
     reporter_.note(*replica, state.rates, state.bytes);
   } else {
