@@ -171,5 +171,40 @@ TEST_F(CatchUpTest, a_start_goes_on_with_a_removal) {
   EXPECT_EQ(left_behind(*cluster), "");
 }
 
+runtime::Task<Status> load_wide_rows(txn::Transaction* txn) {
+  txn->begin_statement();
+  for (uint64_t n = 0; n < 250; ++n) {
+    CO_RETURN_IF_ERROR(txn->load(row(n), Bytes(16'000, 'x'), true));
+    CO_RETURN_IF_ERROR(co_await txn->relieve());
+  }
+  co_return co_await txn->settle();
+}
+
+// The entries that publish sorted runs are small, but each brings a run into the memtable.
+TEST_F(CatchUpTest, a_large_load_is_published_within_the_memtables_bound) {
+  SimCluster::Options options;
+  options.node.engine.memtable_bytes = 32'000;
+  options.node.txn.run_bytes = options.node.txn.load_bytes_max = 16'000;
+  options.node.limits.publish_bytes = 16'000;
+  form(1, std::move(options));
+  const auto txn = cluster->node(0)->txn().begin({});
+  ASSERT_TRUE(cluster->run(0, load_wide_rows(txn.get())).ok());
+  world->run_for(seconds(1));
+  cluster->env(2).executor().pause();
+  ASSERT_TRUE(cluster->run(0, txn->commit()).ok());
+  world->run_for(seconds(5));
+  cluster->env(2).executor().resume();
+
+  size_t most = 0;
+  const auto look = [&] {
+    most = std::max(most, cluster->node(2)->store().engine().memtable_use().bytes);
+    return false;
+  };
+  (void)world->run_until(look, seconds(10));
+  EXPECT_GT(most, 64'000u) << "it had no backlog";
+  EXPECT_LT(most, 250'000u);
+  EXPECT_EQ(cluster->wait_healthy(seconds(10)), "");
+}
+
 }  // namespace
 }  // namespace quorate::sim

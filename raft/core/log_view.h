@@ -62,6 +62,7 @@ class LogView {
   bool has_committed() const { return !snapshot_ && applying_ < committed_; }
   Result<std::vector<Entry>> next_committed(size_t bytes_max) const;
   void start_apply(LogIndex index);
+  void stop_apply() { applying_ = applied_; }
   void on_applied(LogIndex index);
   // A received state that is not yet durable here.
   const std::optional<SnapshotMeta>& pending_snapshot() const { return snapshot_; }

@@ -393,4 +393,11 @@ void Raft::collect_committed(Ready& out) {
   uncommitted_bytes_ -= std::min(uncommitted_bytes_, bytes);
 }
 
+void Raft::take_back(std::span<const Entry> unapplied) {
+  CHECK(unapplied.front().index == log_.applied().next());
+  log_.stop_apply();
+  if (!leads()) return;
+  for (const Entry& entry : unapplied) uncommitted_bytes_ += entry.bytes();
+}
+
 }  // namespace quorate::raft

@@ -35,6 +35,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "base/planted.h"
@@ -145,6 +146,8 @@ class Raft {
   // Everything of write `id` and of all before it is durable.
   void on_persisted(WriteId id);
   void on_applied(LogIndex index);
+  // The rest of what was handed out to apply, after at least one on_applied. It comes again.
+  void take_back(std::span<const Entry> unapplied);
   // For each kConfChange entry handed out, before its on_applied, unless the applier refuses the
   // entry (the same way on every replica). Returns the configuration to store with the applied
   // state. kFailedPrecondition: a received snapshot has overtaken the entry. kCorruption: not a

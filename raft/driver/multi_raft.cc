@@ -328,7 +328,15 @@ void MultiRaft::post_messages(Group& group, std::vector<Message>& messages) {
 
 void MultiRaft::apply_committed(Group& group, Ready& ready) {
   const RangeId range = group.core().config().range;
-  for (const Entry& entry : ready.committed) {
+  for (size_t i = 0; i < ready.committed.size(); ++i) {
+    // A small entry may take much room: one that publishes sorted runs.
+    if (i > 0 && apply_stalled && apply_stalled()) {
+      MARK("raft: applying stops between two entries");
+      group.core_->take_back(std::span(ready.committed).subspan(i));
+      ready.committed.resize(i);
+      break;
+    }
+    const Entry& entry = ready.committed[i];
     group.client_.apply(entry);
     if (find(range) != &group) return;
     group.core_->on_applied(entry.index);
