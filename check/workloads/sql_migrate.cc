@@ -238,33 +238,53 @@ Task<void> SqlMigrate::write_beside_rewrite(size_t writer, size_t rewriter,
   const Running running(*this);
   SqlClient client(env(), login());
   if (!(co_await client.connect(addresses()[writer], kConnectTimeout)).ok()) co_return;
-  const size_t id = entries_.size();
-  const auto writes = new_entry();
-  std::vector<std::string> texts(writes.begin(), writes.end());
+  // New tables: nobody stands in the way, and they share a range, so the commit has one phase.
+  const size_t id = late_.size();
+  late_.emplace_back();
+  std::vector<std::string> texts;
+  for (const char side : std::string_view("ab")) {
+    std::string create =
+        fmt::format("CREATE TABLE late_{}{} (id int PRIMARY KEY, n int)", id, side);
+    if (!(co_await once(&client, std::move(create))).ok()) co_return;
+    texts.push_back(fmt::format("INSERT INTO late_{}{} VALUES (1, 1)", id, side));
+  }
+  late_[id] = Fate::kUnknown;
   add_pause(kSliceMillis, &texts);
   Steps script(std::move(texts));
   runtime::TaskScope rewriting(*env().executor);
   script.before_last = [&] {
-    if (!std::exchange(*written, true)) rewriting.spawn(rewrite_lines(rewriter));
+    if (!std::exchange(*written, true)) rewriting.spawn(rewrite_late(rewriter, id));
   };
   Random random(id);
   std::string begin = begin_any(&random);
   const Status done = co_await transact(&client, &random, &script, std::move(begin));
   if (done.code() != StatusCode::kAmbiguous)
-    entries_[id].fate = done.ok() ? Fate::kCommitted : Fate::kFailed;
+    late_[id] = done.ok() ? Fate::kCommitted : Fate::kFailed;
   while (rewriting.size() > 0)
     if (!(co_await runtime::sleep_for(*env().executor, kConnectTimeout)).ok()) co_return;
 }
 
-Task<void> SqlMigrate::rewrite_lines(size_t node) {
+Task<void> SqlMigrate::rewrite_late(size_t node, size_t id) {
   SqlClient client(env(), login());
   if (!(co_await client.connect(addresses()[node], kConnectTimeout)).ok()) co_return;
-  static constexpr const char* kTexts[] = {"SET quorate.lock_queue_timeout = 0",
-                                           "ALTER TABLE lines ALTER n TYPE bigint USING n + 0"};
-  for (const char* text : kTexts) {
-    std::string statement = text;
-    if (!(co_await once(&client, std::move(statement))).ok()) co_return;
+  std::string set = "SET quorate.lock_queue_timeout = 0";
+  if (!(co_await once(&client, std::move(set))).ok()) co_return;
+  std::string alter = fmt::format("ALTER TABLE late_{}a ALTER n TYPE bigint USING n + 0", id);
+  (void)co_await once(&client, std::move(alter));
+}
+
+Task<Result<std::string>> SqlMigrate::judge_late(SqlClient* client) {
+  for (size_t id = 0; id < late_.size(); ++id) {
+    const std::optional<Fate> fate = late_[id];
+    if (!fate) continue;
+    std::string ask =
+        fmt::format("SELECT id FROM late_{0}a UNION ALL SELECT id FROM late_{0}b", id);
+    CO_ASSIGN_OR_RETURN(const SqlAnswer found, co_await insist(client, std::move(ask)));
+    const size_t rows = found.rows.size();
+    if ((rows != 2 || fate == Fate::kFailed) && (rows != 0 || fate == Fate::kCommitted))
+      co_return fmt::format("{} of the two rows of late commit {} are there", rows, id);
   }
+  co_return std::string();
 }
 
 Task<void> SqlMigrate::write(SqlClient* client, Random* random) {
@@ -399,6 +419,7 @@ Task<Result<std::string>> SqlMigrate::judge(SqlClient* client) {
     if (rows.rows.size() != 1 || sql_int(rows.rows[0].at(0)) != -1)
       wrong = fmt::format("side_{} has {} rows instead of its one", side, rows.rows.size());
   }
+  if (wrong.empty()) co_return co_await judge_late(client);
   co_return std::move(wrong);
 }
 

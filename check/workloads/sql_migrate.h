@@ -9,6 +9,7 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "check/sql_workload.h"
 
@@ -46,7 +47,8 @@ class SqlMigrate : public SqlWorkload {
   void add_detour(runtime::Random* random, bool last, std::vector<std::string>* out) const;
   runtime::Task<void> migrate(SqlClient* client, runtime::Random* random);
   std::array<std::string, 2> new_entry();
-  runtime::Task<void> rewrite_lines(size_t node);
+  runtime::Task<void> rewrite_late(size_t node, size_t id);
+  runtime::Task<Result<std::string>> judge_late(SqlClient* client);
   runtime::Task<void> write(SqlClient* client, runtime::Random* random);
   runtime::Task<void> retag(SqlClient* client, runtime::Random* random);
   runtime::Task<void> look(SqlClient* client, runtime::Random* random);
@@ -63,6 +65,8 @@ class SqlMigrate : public SqlWorkload {
   size_t migrating_ = 0;        // clients
   std::vector<Entry> entries_;  // by id
   std::vector<Fate> sides_;     // tables that migrations create, by number
+  // Of write_beside_rewrite(), by number. None: its tables may not exist.
+  std::vector<std::optional<Fate>> late_;
 };
 
 }  // namespace quorate::check
