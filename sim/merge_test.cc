@@ -77,7 +77,7 @@ TEST_F(MergeTest, a_lock_in_the_right_range_holds_across_the_merge) {
 }
 
 // As a dump beside writes.
-TEST_F(MergeTest, a_merge_makes_no_later_write_uncertain_for_a_reader) {
+TEST_F(MergeTest, merges_and_splits_make_no_later_write_uncertain_for_a_reader) {
   form_pair();
   const auto reader = cluster->node(1)->txn().begin({});
   reader->begin_statement();
@@ -85,6 +85,7 @@ TEST_F(MergeTest, a_merge_makes_no_later_write_uncertain_for_a_reader) {
   ASSERT_TRUE(cluster->run(1, reader->get(keys, {})).ok());
   ASSERT_TRUE(write_rows(0, 5, 16, "second").ok());
   ASSERT_TRUE(merge().ok());
+  split(12, RangeId(512));
   reader->begin_statement();
   const auto rows = cluster->run(1, reader->get(keys, {}));
   ASSERT_TRUE(rows.ok()) << rows.status().to_string();

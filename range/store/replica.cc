@@ -476,18 +476,25 @@ void Replica::on_soft_state(const raft::SoftState& state) {
   take_lease_if_due();
 }
 
+void Replica::inherit_lease(Replica& parent) {
+  adopted_ = parent.leaseholder_->split_off(*this, descriptor_.span.start);
+  // Since then all writes to these keys have gone by this store's clock (safety: observed).
+  lease_start_ = parent.lease_start_;
+}
+
 void Replica::take_lease_if_due() {
   const raft::Raft& core = group_->core();
   if (leaseholder_ != nullptr || handing_over_ || !core.leads() || !core.may_serve()) return;
   CHECK_RULE("hand-over", planted(), core.term() > lease_term_);
   CHECK_RULE("child-lease", planted(), core.term() != kBirthTerm || adopted_ != nullptr);
   lease_term_ = core.term();
-  lease_start_ = clock().now();
   if (adopted_ != nullptr && lease_term_ == kBirthTerm) {
     MARK("range: a split's child begins with its parent's locks");
     leaseholder_ = std::move(adopted_);
+    last_written_.forward(clock().now());
     store_.child_leased();
   } else {
+    lease_start_ = clock().now();
     leaseholder_ =
         Leaseholder::create(*this, store_.resolver(), lease_start_, store_.options().planted);
   }

@@ -32,7 +32,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   void start(const raft::Start& start);
   // A split's child on the leaseholder's store: serves from its first moment on with its share of
   // the parent's locks and timestamp cache.
-  void adopt(std::unique_ptr<Leaseholder> leaseholder) { adopted_ = std::move(leaseholder); }
+  void inherit_lease(Replica& parent);
   // Such a child, while its first lease is on the way.
   bool awaits_first_lease() const;
   bool started() const { return group_ != nullptr; }

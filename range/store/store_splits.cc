@@ -66,7 +66,7 @@ void Store::split_applied(Replica& parent, const SplitTrigger& trigger, LogIndex
   // Its leader was told that nothing is here, and may be offering a snapshot (begin_snapshot).
   if (stray && env_.executor->now() - stray.mapped() >= kStrayPatience)
     strays_.insert(std::move(stray));
-  if (lead) child.adopt(parent.leaseholder()->split_off(child, trigger.right.span.start));
+  if (lead) child.inherit_lease(parent);
   scope_.spawn_now(start_child(child_range, hard, role));
 }
 
