@@ -80,59 +80,15 @@ RangeRouter::~RangeRouter() { scope_.cancel_all(); }
 
 void RangeRouter::start() { scope_.spawn(watch_loop()); }
 
-const RangeDescriptor* RangeRouter::by_id(RangeId range) const {
-  auto start = starts_.find(range);
-  if (start == starts_.end()) return nullptr;
-  auto it = cache_.find(start->second);
-  return it == cache_.end() || it->second.id != range ? nullptr : &it->second;
-}
-
 void RangeRouter::learn(const RangeDescriptor& descriptor) {
   if (!descriptor.id || descriptor.span.empty()) return;
   if (descriptor.span.start.empty()) cluster_.learn_root(descriptor);
-  if (cache_.size() >= kCachedRangesMax) {
-    ++cache_version_;
-    cache_.clear();
-    starts_.clear();
-    leaseholders_.clear();
-  }
-  // Whatever overlaps and is older goes; when something overlapping is newer, what we were told is
-  // old.
-  auto it = cache_.upper_bound(descriptor.span.start);
-  if (it != cache_.begin()) --it;
-  while (it != cache_.end() && (descriptor.span.end.empty() || it->first < descriptor.span.end)) {
-    if (!it->second.span.overlaps(descriptor.span)) {
-      ++it;
-      continue;
-    }
-    if (it->second.generation > descriptor.generation) {
-      MARK("range: a router is told what it knows to be old");
-      return;
-    }
-    if (it->second.id != descriptor.id || it->second.generation != descriptor.generation)
-      ++cache_version_;
-    if (descriptor.outdates(it->second)) leaseholders_.erase(it->second.id);
-    starts_.erase(it->second.id);
-    it = cache_.erase(it);
-  }
-  starts_[descriptor.id] = descriptor.span.start;
-  cache_[descriptor.span.start] = descriptor;
-}
-
-void RangeRouter::forget(RangeId range) {
-  auto start = starts_.find(range);
-  if (start == starts_.end()) return;
-  ++cache_version_;
-  cache_.erase(start->second);
-  starts_.erase(start);
+  cache_.learn(descriptor);
 }
 
 const RangeDescriptor* RangeRouter::cached(BytesView key) {
   CHECK_MSG(runtime::may_read_store(), "the store is touched without its lock");
-  auto it = cache_.upper_bound(key);
-  if (it == cache_.begin()) return nullptr;
-  --it;
-  return it->second.span.contains(key) ? &it->second : nullptr;
+  return cache_.by_key(key);
 }
 
 Router::Local RangeRouter::local(BytesView key) {
@@ -199,8 +155,7 @@ uint64_t RangeRouter::patience_left(runtime::Instant deadline, runtime::Duration
 
 NodeId RangeRouter::likely_leaseholder(RangeId range) {
   if (store_.local_leaseholder(range) != nullptr) return cluster_.self();
-  auto known = leaseholders_.find(range);
-  return known == leaseholders_.end() ? NodeId() : known->second;
+  return cache_.leaseholder(range);
 }
 
 // Who to ask: the one that was named, then the replicas in turn, silent nodes last.
@@ -317,7 +272,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     switch (response.outcome) {
       case Outcome::kOk:
       case Outcome::kNeedTimestamp:
-        leaseholders_[range] = to;
+        cache_.set_leaseholder(range, to);
         co_return response;
       case Outcome::kRangeMismatch:
         co_return response;
@@ -348,7 +303,7 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
         break;
       }
     }
-    leaseholders_.erase(range);
+    cache_.forget_leaseholder(range);
     if (const runtime::Instant now = env_.executor->now(); now - sent >= kFailoverTime &&
                                                            now < deadline && locks_rows(*request) &&
                                                            !std::exchange(prolonged, true)) {

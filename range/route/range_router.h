@@ -2,11 +2,11 @@
 // leaseholders, this node's own without a message.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <set>
 
 #include "range/cluster/cluster.h"
+#include "range/route/range_cache.h"
 #include "range/route/router.h"
 #include "range/route/system_kv.h"
 #include "range/store/store.h"
@@ -29,15 +29,13 @@ class RangeRouter : public Router {
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
   SystemKv& system() { return system_; }
-  // Higher generations win; overlapping older ones are dropped.
+  // As those of RangeCache.
   void learn(const RangeDescriptor& descriptor);
-  void forget(RangeId range);
-  const RangeDescriptor* by_id(RangeId range) const;  // from the cache, or null
-  // Grows when a cached descriptor is dropped or replaced. For any reactor.
-  uint64_t cache_version() const { return cache_version_.load(); }
+  void forget(RangeId range) { cache_.forget(range); }
+  const RangeDescriptor* by_id(RangeId range) const { return cache_.by_id(range); }
+  uint64_t cache_version() const { return cache_.version(); }
 
  private:
-  static constexpr size_t kCachedRangesMax = 20'000;
   struct Call {
     runtime::CancelSource cancel;
     uint64_t incarnation = 0;
@@ -72,10 +70,7 @@ class RangeRouter : public Router {
   Cluster& cluster_;
   Store& store_;
   SystemKv system_;
-  std::map<Bytes, RangeDescriptor, std::less<>> cache_;  // by start key
-  std::map<RangeId, Bytes> starts_;
-  std::atomic<uint64_t> cache_version_{0};
-  std::map<RangeId, NodeId> leaseholders_;
+  RangeCache cache_;
   std::multimap<NodeId, Call*> calls_;  // remote ones in progress
   runtime::TaskScope scope_;
 };
