@@ -66,6 +66,7 @@ class Backfiller {
       CO_RETURN_IF_ERROR(from_->decode_primary(rows->key(i), rows->value(i), wanted_, row));
       if (generates()) CO_RETURN_IF_ERROR(co_await generate(done_ + i, row));
       CO_RETURN_IF_ERROR(prove(row));
+      if (!job_->checks.empty()) CO_RETURN_IF_ERROR(co_await prove_checks(row));
       CO_RETURN_IF_ERROR(collect_as_owner(row, &entries));
       CO_RETURN_IF_ERROR(references_->collect(row, &references));
     }
@@ -175,21 +176,23 @@ class Backfiller {
                           "\" contains null values")
             .with_table(job_->schema, t.name)
             .with_column(t.columns[column].name);
-    for (const auto& [name, check] : job_->checks) {
-      Frame frame;
-      frame.row = row;
-      frame.context = context();
-      Datum out;
-      if (!check.eval(frame, &out)) return frame.error;
-      if (!out.is_null() && !out.as_bool() && !job_->violation.ok()) return job_->violation;
-      if (!out.is_null() && !out.as_bool())
-        return Status(StatusCode::kFailedPrecondition, sqlstate::kCheckViolation,
-                      "check constraint \"" + name + "\" of relation \"" + t.name +
-                          "\" is violated by some row")
-            .with_table(job_->schema, t.name)
-            .with_constraint(name);
-    }
     return {};
+  }
+
+  Task<Status> prove_checks(std::span<const Datum> row) const {
+    const TableDescriptor& t = *job_->to;
+    for (const auto& [name, check] : job_->checks) {
+      Datum out;
+      CO_RETURN_IF_ERROR(co_await evaluate(&check, row, &out));
+      if (out.is_null() || out.as_bool()) continue;
+      if (!job_->violation.ok()) co_return job_->violation;
+      co_return Status(StatusCode::kFailedPrecondition, sqlstate::kCheckViolation,
+                       "check constraint \"" + name + "\" of relation \"" + t.name +
+                           "\" is violated by some row")
+          .with_table(job_->schema, t.name)
+          .with_constraint(name);
+    }
+    co_return Status();
   }
 
   // Index expressions run as the table's owner. All others run as the caller, as in PostgreSQL.
