@@ -3,42 +3,21 @@
 #include <fmt/format.h>
 
 #include "base/proto.h"
-#include "node/index_size.h"
+#include "node/range_statuses.h"
 #include "range/allocator/calls.h"
-#include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
-#include "sql/catalog/index_keys.h"
 
 namespace quorate::node {
 namespace {
 
 constexpr auto kAskPatience = std::chrono::seconds(2);
 constexpr auto kChecksumPatience = std::chrono::seconds(60);
+constexpr auto kGapPatience = std::chrono::milliseconds(200);
+constexpr auto kGapPause = std::chrono::milliseconds(20);
 
 int64_t to_postgres(Timestamp t) { return to_postgres_time(t.micros()); }
-
-bool holds_span(range::Store& store, KeySpan rest) {
-  while (const range::Replica* replica = store.find_by_key(rest.start)) {
-    if (replica->descriptor().span.contains(rest)) return true;
-    rest.start = replica->descriptor().span.end;
-  }
-  return false;
-}
-
-void drop_absorbed(std::vector<range::RangeStatus>& replicas) {
-  std::multimap<BytesView, const range::RangeDescriptor*> by_start;
-  for (const range::RangeStatus& s : replicas)
-    by_start.emplace(s.descriptor.span.start, &s.descriptor);
-  std::set<RangeId> absorbed;
-  for (const auto& [start, later] : by_start) {
-    for (auto it = by_start.lower_bound(start);
-         it != by_start.end() && later->span.contains(it->first); ++it)
-      if (later->outdates(*it->second)) absorbed.insert(it->second->id);
-  }
-  std::erase_if(replicas, [&](const auto& s) { return absorbed.contains(s.descriptor.id); });
-}
 
 std::vector<sql::EventRow> own_events(KvNode& node) {
   const range::Events& ring = node.cluster().events();
@@ -70,6 +49,8 @@ ClusterView::ClusterView(KvNode& node) : node_(node) {
   }
   node_.rpc().handle(range::Method::kChecksum,
                      [this](runtime::PeerId, Bytes r) { return on_checksum(std::move(r)); });
+  node_.rpc().handle(range::Method::kSize,
+                     [this](runtime::PeerId, Bytes r) { return on_size(std::move(r)); });
 }
 
 runtime::Task<Result<Bytes>> ClusterView::own(runtime::RpcMethod method) {
@@ -111,21 +92,19 @@ runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
 }
 
 runtime::Task<Result<std::vector<sql::RangeRow>>> ClusterView::ranges() {
-  std::map<RangeId, range::RangeStatus> best;
-  for (range::RangeStatus& s : co_await statuses()) {
-    const RangeId id = s.descriptor.id;
-    auto it = best.find(id);
-    // The leaseholder knows best, then whoever has the newest descriptor.
-    if (it == best.end() || (s.leads && !it->second.leads) ||
-        (s.leads == it->second.leads &&
-         s.descriptor.generation > it->second.descriptor.generation)) {
-      best[id] = std::move(s);
-    }
+  runtime::Executor& executor = *node_.env().executor;
+  std::vector<range::RangeStatus> best = newest_of_each(co_await statuses());
+  // Answers from before and after a split or a merge don't fit together.
+  for (const runtime::Instant end = executor.now() + kGapPatience;
+       !covers_all_once(best) && executor.now() < end;) {
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, kGapPause));
+    best = newest_of_each(co_await statuses());
   }
+  std::ranges::sort(best, {}, [](const range::RangeStatus& s) { return s.descriptor.id; });
   std::vector<sql::RangeRow> rows;
-  for (const auto& [id, s] : best) {
+  for (const range::RangeStatus& s : best) {
     sql::RangeRow row;
-    row.id = id.value;
+    row.id = s.descriptor.id.value;
     row.span = s.descriptor.span;
     // Those that decide: a learner that still copies the range would look like safety.
     for (const auto& r : s.descriptor.replicas) {
@@ -286,34 +265,6 @@ runtime::Task<Result<std::vector<sql::ChecksumRow>>> ClusterView::replica_checks
     }
   }
   co_return std::move(rows);
-}
-
-double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock) {
-  constexpr size_t kEstimatesMax = 10'000;
-  const runtime::Instant now = node_.env().executor->now();
-  Estimate e = (*estimates_.lock())[table.storage];
-  if (now < e.until) return e.rows;
-  const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
-                                    : runtime::StoreLock::Hold();
-  if (!runtime::may_read_store()) return e.rows;
-  const Bytes prefix = sql::primary_prefix(table);
-  e.rows = static_cast<double>(index_size(node_.store().engine(), prefix).rows);
-  e.whole = holds_span(node_.store(), range::keys::stored_hull(KeySpan::prefix(prefix)));
-  e.until = now + std::chrono::seconds(5);
-  const auto estimates = estimates_.lock();
-  if (estimates->size() > kEstimatesMax) estimates->clear();
-  (*estimates)[table.storage] = e;
-  return e.rows;
-}
-
-std::optional<int64_t> ClusterView::index_bytes(const sql::TableDescriptor& table,
-                                                const sql::IndexDescriptor& index,
-                                                runtime::StoreLock* lock) {
-  const auto hold = lock != nullptr ? lock->try_hold(runtime::StoreLock::Patience::kLong)
-                                    : runtime::StoreLock::Hold();
-  if (!runtime::may_read_store()) return std::nullopt;
-  const Bytes prefix = sql::index_prefix(table, index);
-  return static_cast<int64_t>(index_size(node_.store().engine(), prefix).bytes);
 }
 
 }  // namespace quorate::node

@@ -43,17 +43,18 @@ class ClusterView {
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all);
 
+  // cluster_view_sizes.cc
   // From this node's own replicas; looked at anew every few seconds.
-  // A session reactor may call these two members, and gives the store lock.
+  // A session reactor may call the next three members, and gives the store lock.
   double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
   // Whether that estimate is of the whole table.
   bool counted_whole(const sql::TableDescriptor& table) {
     return (*estimates_.lock())[table.storage].whole;
   }
-  // Nothing if the store stays locked.
-  std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
-                                     const sql::IndexDescriptor& index,
-                                     runtime::StoreLock* lock = nullptr);
+  // Of a sql::index_prefix(). Nothing if this node lacks a part, or its store stays locked.
+  std::optional<uint64_t> local_bytes(BytesView prefix, runtime::StoreLock* lock = nullptr);
+  // The sum of several, wherever they are. Fails if no replica of some range answers.
+  runtime::Task<Result<uint64_t>> index_bytes(std::vector<Bytes> prefixes);
 
  private:
   runtime::Task<std::vector<Bytes>> ask_all(runtime::RpcMethod method);
@@ -63,6 +64,7 @@ class ClusterView {
   runtime::Task<Result<range::RangeDescriptor>> newest_descriptor(uint64_t range);
   runtime::Task<Result<range::RangeDescriptor>> describe(RangeId range, std::vector<NodeId> nodes);
   runtime::Task<Result<Bytes>> on_checksum(Bytes request);
+  runtime::Task<Result<Bytes>> on_size(Bytes request);
   runtime::Task<Result<range::ReplicaChecksum>> ask_checksum(NodeId node, RangeId range);
 
   struct Estimate {

@@ -37,19 +37,24 @@ SpanStats section_size(storage::Engine& engine, const KeySpan& section) {
 }  // namespace
 
 // An interleaved index has the same share of its group as it has of the group's first prefixes.
-SpanStats index_size(storage::Engine& engine, BytesView prefix) {
+SpanStats index_size(storage::Engine& engine, BytesView prefix, const KeySpan& within) {
   const KeySpan index = KeySpan::prefix(prefix);
-  if (!keys::in_index_form(prefix)) return engine.span_stats(index);
-  const KeySpan group = keys::stored_hull(index);
+  const KeySpan hull = keys::stored_hull(index);
+  if (!hull.overlaps(within)) return {};
+  const KeySpan group = clip(hull, within);
+  if (!keys::in_index_form(prefix)) return engine.span_stats(group);
   KeySpan rest = group;
   SpanStats sum;
   for (size_t i = 0; i < kPrefixesSampled; ++i) {
     Bytes next;
     if (const auto it = newest_rows(engine, rest); it->valid()) next = it->key();
     if (next.empty()) return sum;
-    const SpanStats one = section_size(engine, keys::section_beside(index, next).stored);
+    const KeySpan section = keys::section_beside(index, next).stored;
+    const SpanStats one =
+        section.overlaps(within) ? section_size(engine, clip(section, within)) : SpanStats();
     sum = {sum.bytes + one.bytes, sum.rows + one.rows};
     rest.start = prefix_successor(keys::through_prefix(next));
+    if (rest.empty()) return sum;
   }
   const uint64_t sampled = section_size(engine, {group.start, rest.start}).rows;
   const double scale = 1 + static_cast<double>(section_size(engine, rest).rows) /

@@ -5,7 +5,27 @@
 
 namespace quorate::node {
 
-// `prefix`: sql::index_prefix(). On the store reactor, or under the store lock.
-storage::SpanStats index_size(storage::Engine& engine, BytesView prefix);
+// `prefix`: sql::index_prefix(). Of its part that is stored `within`.
+// On the store reactor, or under the store lock.
+storage::SpanStats index_size(storage::Engine& engine, BytesView prefix,
+                              const KeySpan& within = KeySpan::all());
+
+// Asks another node for the part that it holds from a stored key on (node/node.proto).
+struct SizeRequest {
+  Bytes prefix, from;
+  template <class A>
+  void serialize(A& a) {
+    a(prefix, from);
+  }
+};
+
+struct SizeAnswer {
+  uint64_t bytes = 0;
+  Bytes until;  // where that part ends
+  template <class A>
+  void serialize(A& a) {
+    a(bytes, until);
+  }
+};
 
 }  // namespace quorate::node

@@ -23,9 +23,9 @@ double SqlInterface::table_rows(const sql::TableDescriptor& table) {
   return parts_.view.table_rows(table, lock_);
 }
 
-std::optional<int64_t> SqlInterface::index_bytes(const sql::TableDescriptor& table,
-                                                 const sql::IndexDescriptor& index) {
-  return parts_.view.index_bytes(table, index, lock_);
+runtime::Task<Result<uint64_t>> SqlInterface::index_bytes(std::vector<Bytes> prefixes,
+                                                          runtime::CancelToken token) {
+  return port_.call(std::move(token), &ClusterView::index_bytes, std::move(prefixes));
 }
 
 runtime::Task<Status> SqlInterface::split_at(std::vector<Bytes> keys, runtime::CancelToken token) {

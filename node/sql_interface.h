@@ -38,8 +38,11 @@ class SqlInterface final : public sql::NodeInterface {
   bool counted_whole(const sql::TableDescriptor& table) override {
     return parts_.view.counted_whole(table);
   }
-  std::optional<int64_t> index_bytes(const sql::TableDescriptor& table,
-                                     const sql::IndexDescriptor& index) override;
+  std::optional<uint64_t> local_bytes(BytesView prefix) override {
+    return parts_.view.local_bytes(prefix, lock_);
+  }
+  runtime::Task<Result<uint64_t>> index_bytes(std::vector<Bytes> prefixes,
+                                              runtime::CancelToken token) override;
   runtime::Task<Status> split_at(std::vector<Bytes> keys, runtime::CancelToken token) override;
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all,
                                 runtime::CancelToken token) override;

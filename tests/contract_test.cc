@@ -10,6 +10,7 @@
 #include "node/admin.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
+#include "node/index_size.h"
 #include "node/page/feed_request.h"
 #include "range/trace_reports.h"
 #include "range/wire/messages.h"
@@ -68,6 +69,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"CancelRequest", through<node::CancelRequest>},
     {"CatalogNotice", through<node::CatalogNotice>},
     {"ClaimsQuestion", through<node::ClaimsQuestion>},
+    {"SizeRequest", through<node::SizeRequest>},
+    {"SizeAnswer", through<node::SizeAnswer>},
     {"ClaimsAnswer", through<sql::locks::Answer>},
     {"AdminRequest", through<node::AdminRequest>},
     {"AdminReply", through<node::AdminReply>},
@@ -322,7 +325,8 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kReport = 70",
                         "kOrder = 71",
                         "kAllocator = 72",
-                        "kMoves = 73"};
+                        "kMoves = 73",
+                        "kSize = 74"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

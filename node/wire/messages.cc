@@ -4,6 +4,7 @@
 #include "node/admin.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
+#include "node/index_size.h"
 #include "node/page/feed_request.h"
 #include "sql/catalog/locks/claims.h"
 #include "sql/system/activity.h"
@@ -19,6 +20,8 @@ QUORATE_MESSAGE(node::CatalogNotice);
 QUORATE_MESSAGE(node::ClaimsQuestion);
 QUORATE_MESSAGE(sql::locks::Answer);
 QUORATE_MESSAGE(node::FeedRequest);
+QUORATE_MESSAGE(node::SizeRequest);
+QUORATE_MESSAGE(node::SizeAnswer);
 QUORATE_MESSAGE(std::vector<sql::EventRow>);
 QUORATE_MESSAGE(std::vector<sql::LockRow>);
 QUORATE_MESSAGE(std::vector<sql::MoveRow>);

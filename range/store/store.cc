@@ -407,7 +407,12 @@ runtime::Task<BatchResponse> Store::serve_write(std::shared_ptr<Leaseholder> lea
 std::vector<RangeStatus> Store::status() {
   std::vector<RangeStatus> out;
   for (const auto& [range, replica] : replicas_) {
-    if (!replica->started()) continue;
+    if (!replica->started()) {
+      // Its parent has given up these keys already.
+      if (replica->awaits_first_lease())
+        out.push_back({.descriptor = replica->descriptor(), .node = options_.node});
+      continue;
+    }
     const raft::Raft& core = replica->group().core();
     RangeStatus s;
     s.descriptor = replica->descriptor();

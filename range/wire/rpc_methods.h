@@ -43,6 +43,7 @@ struct Method {
     kOrder = 71,            // the allocator's order to a leaseholder
     kAllocator = 72,        // an operator's request to the allocator
     kMoves = 73,            // the moves that a node has carried out
+    kSize = 74,             // the bytes of an index in a store's replicas
   };
 };
 

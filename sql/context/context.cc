@@ -12,10 +12,7 @@ namespace quorate::sql {
 namespace {
 
 CatalogFacts catalog_facts(const NodeContext& node, Oid role) {
-  const auto index_bytes = [server = node.server](const auto& table, const auto& index) {
-    return server->index_bytes(table, index);
-  };
-  return {role, index_bytes, static_cast<int64_t>(node.started_micros) - kEpochMicros};
+  return {role, static_cast<int64_t>(node.started_micros) - kEpochMicros};
 }
 
 }  // namespace

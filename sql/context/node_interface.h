@@ -34,9 +34,12 @@ class NodeInterface {
   virtual double table_rows(const TableDescriptor&) { return 1000; }
   // Whether the last one counted all of the table's ranges. It knows only those on this node.
   virtual bool counted_whole(const TableDescriptor&) { return true; }
-  // An estimate of what this node stores. None: it can't tell.
-  virtual std::optional<int64_t> index_bytes(const TableDescriptor&, const IndexDescriptor&) {
-    return std::nullopt;
+  // An estimate of the bytes under an index_prefix(). None: this node can't tell at once.
+  virtual std::optional<uint64_t> local_bytes(BytesView /*prefix*/) { return std::nullopt; }
+  // The sum for several, wherever they are stored.
+  virtual runtime::Task<Result<uint64_t>> index_bytes(std::vector<Bytes> /*prefixes*/,
+                                                      runtime::CancelToken) {
+    co_return uint64_t{0};
   }
   // Ranges begin at these keys when it returns. After a cancel, some of them may.
   virtual runtime::Task<Status> split_at(std::vector<Bytes> /*keys*/, runtime::CancelToken) {

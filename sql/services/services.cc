@@ -15,12 +15,13 @@ using runtime::Task;
 namespace {
 
 const FunctionRegistration kServiceFunctions{
-    sequence_functions(),      transaction_functions(), advisory::functions(), notify::functions(),
-    other_session_functions(), consensus_functions(),   demo_functions(),      server_functions()};
+    sequence_functions(), transaction_functions(),   advisory::functions(),
+    notify::functions(),  other_session_functions(), consensus_functions(),
+    demo_functions(),     server_functions(),        size_functions()};
 const FunctionRegistration kCatalogFunctions{
     system::comment_functions(),   system::definition_functions(), system::lookup_functions(),
     system::partition_functions(), system::privilege_functions(),  system::routine_functions(),
-    system::size_functions(),      system::visibility_functions()};
+    system::visibility_functions()};
 
 }  // namespace
 

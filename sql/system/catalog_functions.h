@@ -20,7 +20,6 @@ std::span<const FunctionInfo> lookup_functions();
 std::span<const FunctionInfo> partition_functions();
 std::span<const FunctionInfo> privilege_functions();
 std::span<const FunctionInfo> routine_functions();
-std::span<const FunctionInfo> size_functions();
 std::span<const FunctionInfo> visibility_functions();
 
 using Args = std::span<const Datum>;

@@ -7,11 +7,9 @@
 
 namespace quorate::sql {
 
-// What the functions know besides the catalog. Callbacks may be empty: then PostgreSQL's null.
+// What the functions know besides the catalog.
 struct CatalogFacts {
   Oid role = kPostgresRole;  // the current one
-  // An estimate of the bytes that a table's index takes; pg_relation_size() and its family.
-  std::function<std::optional<int64_t>(const TableDescriptor&, const IndexDescriptor&)> index_bytes;
   int64_t node_start = 0;    // a timestamp
   CatalogPtr present = {};   // while the past is read: roles and privileges are this one's
   CatalogPtr snapshot = {};  // what pg_catalog shows instead (sql/catalog/snapshot_catalog.h)

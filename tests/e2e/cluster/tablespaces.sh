@@ -51,8 +51,21 @@ node_kill 3
 soon "SELECT ($(zones_of w '*')) LIKE '%b*%'" t
 run "INSERT INTO w VALUES (2, 2)"
 soon "SELECT is_met, survives FROM quorate.placement WHERE table_name IN ('i', 's') ORDER BY table_name" $'f|node\nf|none'
+says "$(sql 1 "SELECT pg_table_size('s')")" "no replica of range"
 start_in_zone 3
 soon "$(zones_of w '*')" "aabbc*"
+
+# A node without a replica tells the same sizes, wherever the call stands.
+run "CREATE TABLE sized (id int PRIMARY KEY, v text) TABLESPACE one" "ALTER TABLE sized SPLIT AT VALUES (2000)" \
+  "INSERT INTO sized SELECT g, repeat('x', 1000) FROM generate_series(1, 4000) g"
+soon "SELECT is_met FROM quorate.placement WHERE table_name = 'sized'" t
+for n in 1 2 3 4 5; do
+  expect "$(sql $n "SELECT sum(pg_table_size(oid)) BETWEEN 3e6 AND 6e6, pg_tablespace_size('one') BETWEEN 3e6 AND 6e6
+    FROM pg_class WHERE relname = 'sized' AND pg_relation_size(oid) > 0")" "t|t" "sizes through node $n"
+done
+run "ALTER TABLE w ADD CONSTRAINT quota CHECK (pg_table_size('sized') > 3e6)" "INSERT INTO w VALUES (3, 3)" \
+  "ALTER TABLE w DROP CONSTRAINT quota"
+run "DROP TABLE sized"
 
 # The only replica moves.
 sql 1 "ALTER TABLESPACE one SET (nodes = 'zone=b')" >/dev/null

@@ -1,0 +1,127 @@
+// pg_relation_size() and its like: estimates of the bytes of one replica.
+#include <absl/hash/hash.h>
+
+#include "sql/catalog/index_keys.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/tablespace.h"
+#include "sql/services/functions.h"
+#include "sql/system/catalog_functions.h"
+
+namespace quorate::sql {
+namespace {
+
+using system::oid_of;
+
+// The prefixes of an object's indexes. None: there is no such object.
+using Prefixes = std::optional<std::vector<Bytes>>;
+enum class SizeOf : uint8_t { kTable, kIndexes, kAll };
+
+void add_prefixes(const TableDescriptor& table, SizeOf part, std::vector<Bytes>* out) {
+  if (table.view) return;
+  for (size_t i = 0; i < table.indexes.size(); ++i) {
+    // The primary index is the table itself.
+    if (part == SizeOf::kAll || (i == 0) == (part == SizeOf::kTable))
+      out->push_back(index_prefix(table, table.indexes[i]));
+  }
+}
+
+template <SizeOf kPart>
+Result<Prefixes> relation_prefixes(const CatalogReader& r, Args a) {
+  const std::optional<system::Relation> relation = r.view().relation(oid_of(a[0]));
+  if (!relation) return Prefixes();
+  std::vector<Bytes> out;
+  if (relation->table && relation->index != nullptr)
+    out.push_back(index_prefix(*relation->table, *relation->index));
+  else if (relation->table)
+    add_prefixes(*relation->table, kPart, &out);
+  return Prefixes(std::move(out));
+}
+
+Result<Prefixes> database_prefixes(const CatalogReader& r, Args a) {
+  Oid oid = 0;
+  for (const DatabaseDescriptor* d : r.view().catalog().databases())
+    if (a[0].holds_int() ? d->oid == oid_of(a[0]) : d->name == a[0].as_bytes()) oid = d->oid;
+  if (oid == 0) {
+    if (a[0].holds_int()) return Prefixes();
+    return invalid_argument("database \"" + std::string(a[0].as_bytes()) + "\" does not exist",
+                            sqlstate::kInvalidCatalogName);
+  }
+  const Rights rights(r.view().catalog(), r.view().database(), r.facts().role);
+  if (!rights.acts_as(kReadAllStatsRole))
+    RETURN_IF_ERROR(rights.require(r.view().catalog(), oid, privilege::kConnect));
+  std::vector<Bytes> out;
+  for (const TablePtr& t : r.view().catalog().tables(oid)) add_prefixes(*t, SizeOf::kAll, &out);
+  return Prefixes(std::move(out));
+}
+
+Result<Prefixes> tablespace_prefixes(const CatalogReader& r, Args a) {
+  const CatalogSnapshot& catalog = r.view().catalog();
+  ASSIGN_OR_RETURN(const TablespacePtr space,
+                   a[0].holds_int() ? Result<TablespacePtr>(find_tablespace(catalog, oid_of(a[0])))
+                                    : tablespace_named(catalog, a[0].as_bytes()));
+  if (space == nullptr) return Prefixes();
+  const Rights rights(catalog, r.view().database(), r.facts().role);
+  if (space->oid > kGlobalTablespace && !rights.acts_as(kReadAllStatsRole) &&
+      space->oid != tablespace_of_database(catalog, r.view().database()))
+    RETURN_IF_ERROR(rights.require(catalog, space->oid, privilege::kCreate));
+  std::vector<Bytes> out;
+  for (const DatabaseDescriptor* d : catalog.databases()) {
+    const Oid of_database = tablespace_of_database(catalog, d->oid);
+    for (const TablePtr& t : catalog.tables(d->oid)) {
+      const Oid of_table = t->tablespace != 0 ? t->tablespace : of_database;
+      for (const IndexDescriptor& index : t->indexes) {
+        if ((index.tablespace != 0 ? index.tablespace : of_table) != space->oid) continue;
+        out.push_back(index_prefix(*t, index));
+      }
+    }
+  }
+  return Prefixes(std::move(out));
+}
+
+runtime::Task<Result<Datum>> sum_of_sizes(SessionContext* session, std::vector<Bytes> prefixes) {
+  auto asking = session->node.server->index_bytes(std::move(prefixes), session->cancel);
+  CO_ASSIGN_OR_RETURN(const uint64_t bytes, co_await asking);
+  co_return Datum::of_int(static_cast<int64_t>(bytes));
+}
+
+template <auto kPrefixes>
+Result<Datum> stored_size(SessionServices& services, Args args) {
+  SessionContext& session = services.session;
+  ASSIGN_OR_RETURN(Prefixes prefixes, system::call_with_catalog<kPrefixes>(session.eval, args));
+  if (!prefixes) return Datum::null();
+  const AwaitedKey key{"pg_relation_size", absl::HashOf(*prefixes)};
+  uint64_t sum = 0;
+  for (const Bytes& prefix : *prefixes) {
+    const std::optional<uint64_t> here = session.node.server->local_bytes(prefix);
+    // A repeated evaluation must take what was recorded for it.
+    if (!here || session.statement.awaited.is_recorded(key))
+      return session.await(key, sum_of_sizes(&session, *prefixes));
+    sum += *here;
+  }
+  return Datum::of_int(static_cast<int64_t>(sum));
+}
+
+template <auto kPrefixes>
+constexpr FunctionInfo size_function(Oid oid, std::string_view name, TypeList args) {
+  return waiting_function<stored_size<kPrefixes>>(oid, name, oid::kInt8, args);
+}
+
+constexpr FunctionInfo kSizeFunctions[] = {
+    size_function<database_prefixes>(2168, "pg_database_size", {oid::kName}),
+    size_function<database_prefixes>(2324, "pg_database_size", {oid::kOid}),
+    size_function<relation_prefixes<SizeOf::kIndexes>>(2998, "pg_indexes_size", {oid::kRegclass}),
+    size_function<relation_prefixes<SizeOf::kTable>>(2325, "pg_relation_size", {oid::kRegclass}),
+    size_function<relation_prefixes<SizeOf::kTable>>(2332, "pg_relation_size",
+                                                     {oid::kRegclass, oid::kText}),
+    size_function<relation_prefixes<SizeOf::kTable>>(2997, "pg_table_size", {oid::kRegclass}),
+    size_function<tablespace_prefixes>(2322, "pg_tablespace_size", {oid::kOid}),
+    size_function<tablespace_prefixes>(2323, "pg_tablespace_size", {oid::kName}),
+    size_function<relation_prefixes<SizeOf::kAll>>(2286, "pg_total_relation_size",
+                                                   {oid::kRegclass}),
+};
+
+}  // namespace
+
+std::span<const FunctionInfo> size_functions() { return kSizeFunctions; }
+
+}  // namespace quorate::sql
