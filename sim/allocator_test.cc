@@ -43,13 +43,6 @@ class AllocatorTest : public ClusterFixture {
     world->run_for(seconds(2));
     join(nodes - 3);
   }
-  void join(size_t nodes) {
-    for (; nodes > 0; --nodes) {
-      const size_t i = cluster->add_host();
-      cluster->start(i);
-      ASSERT_TRUE(world->run_until([&] { return cluster->node(i) != nullptr; }, seconds(20)));
-    }
-  }
   // Empty, or what is left after `limit`.
   std::string await(std::string (*missing)(SimCluster&), runtime::Duration limit = seconds(120)) {
     const runtime::Instant end = world->now() + limit;

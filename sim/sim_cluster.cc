@@ -80,6 +80,11 @@ void SimCluster::start(size_t i) {
   options.newest = slot.binary;
   if (options_.has_own_policies)
     options.upkeep.placement.policy_source = [this] { return policies_; };
+  if (options_.measures_steps) {
+    options.upkeep.placement.processor_time = [this, i] {
+      return static_cast<int64_t>(env(i).executor().steps()) * world_.options().step_cost_min;
+    };
+  }
   if (!options_.localities.empty())
     options.upkeep.placement.locality = options_.localities[i % options_.localities.size()];
   for (const auto& other : slots_) options.join.push_back(address_of(other->host));

@@ -44,6 +44,7 @@ class SimCluster {
     bool lmdb = false;                    // checkpoints are real ones, not the model
     std::vector<std::string> localities;  // of the hosts in turn; empty: none
     bool has_own_policies = false;        // policies() stands in for the catalog
+    bool measures_steps = false;          // nodes are as busy as their steps say, at the least cost
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
   };
 

@@ -52,13 +52,21 @@ Bytes row(uint64_t n) {
   return key;
 }
 
-void ClusterFixture::form(uint64_t seed, SimCluster::Options options) {
+void ClusterFixture::form(uint64_t seed, SimCluster::Options options, runtime::SimOptions sim) {
   cluster.reset();
-  runtime::SimOptions sim;
   sim.print_lines = std::getenv("SIM_LINES") != nullptr;
   world = std::make_unique<runtime::SimWorld>(seed, sim);
   cluster = std::make_unique<SimCluster>(*world, std::move(options));
   ASSERT_EQ(cluster->form(std::chrono::seconds(60)), "");
+}
+
+void ClusterFixture::join(size_t nodes) {
+  for (; nodes > 0; --nodes) {
+    const size_t i = cluster->add_host();
+    cluster->start(i);
+    ASSERT_TRUE(
+        world->run_until([&] { return cluster->node(i) != nullptr; }, std::chrono::seconds(20)));
+  }
 }
 
 Status ClusterFixture::write_rows(size_t node, uint64_t from, uint64_t to, Bytes value) {

@@ -21,7 +21,8 @@ class ClusterFixture : public testing::Test {
   using Rows = std::vector<std::optional<Bytes>>;
 
   // Another world, and a cluster in it in which every range has its replicas.
-  void form(uint64_t seed, SimCluster::Options options = {});
+  void form(uint64_t seed, SimCluster::Options options = {}, runtime::SimOptions sim = {});
+  void join(size_t nodes);  // new ones, one after the other
   // Writes rows [from, to), each locked first and in a transaction of its own.
   Status write_rows(size_t node, uint64_t from, uint64_t to, Bytes value);
   Status delete_rows(size_t node, uint64_t from, uint64_t to);
