@@ -48,9 +48,17 @@ runtime::Task<Result<Bytes>> on_claims_question(sql::CatalogManager* catalog, By
   co_return proto::encode(answer);
 }
 
+// About 100 reads a second in all, but at least one of each node.
+size_t polls_a_read(const range::Cluster& cluster) {
+  if (cluster.misses_a_peer()) return 1;  // and so that peer's notices
+  const auto is_alive = [&](const auto& known) { return cluster.alive(known.first); };
+  return std::clamp<size_t>(std::ranges::count_if(cluster.nodes(), is_alive) / 10, 1, 10);
+}
+
 }  // namespace
 
 void serve_catalog_notices(KvNode* node, sql::CatalogManager* catalog) {
+  catalog->polls_a_read = [node] { return polls_a_read(node->cluster()); };
   catalog->notify_by(
       [node](NodeId to, uint64_t version) { return send_notice(node, to, version); });
   node->rpc().handle(range::Method::kCatalog, [catalog](runtime::PeerId, Bytes request) {

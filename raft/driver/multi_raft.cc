@@ -234,8 +234,15 @@ void MultiRaft::send_stray(StoreId to, Message message) {
   send_(to, proto::encode(RaftFrame{options_.store, to, {std::move(message)}}));
 }
 
-void MultiRaft::wake_all() {
-  for (auto& [range, entry] : groups_) entry.group->wake();
+void MultiRaft::wake_groups_with(StoreId peer) {
+  const auto is_there = [peer](const auto& replica) { return replica.second == peer; };
+  for (auto& [range, entry] : groups_) {
+    const Raft& core = entry.group->core();
+    // A follower may be bound to a leader that its configuration lacks.
+    if (core.hard_state().binding.store == peer ||
+        std::ranges::any_of(core.conf().stores, is_there))
+      entry.group->wake();
+  }
 }
 
 void MultiRaft::drive() {

@@ -139,7 +139,7 @@ class MultiRaft {
   void send_stray(StoreId to, Message message);
 
   // Something about support has changed that groups may wait for: an epoch, or a lapse.
-  void wake_all();
+  void wake_groups_with(StoreId peer);
   bool failed() const { return failed_; }
   size_t groups() const { return groups_.size(); }
   // The groups that are ticked, since they have something to do or had a moment ago.

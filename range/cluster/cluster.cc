@@ -7,6 +7,15 @@
 #include "runtime/sync.h"
 
 namespace quorate::range {
+namespace {
+
+// With more peers than this, only a few of them get all records in one round.
+constexpr size_t kFewPeers = 7;
+constexpr size_t kWholeGossips = 2;
+// Asking and answering take a round each, and must end within Cluster::kSilence.
+constexpr auto kMissedAfter = std::chrono::milliseconds(1200);
+
+}  // namespace
 
 Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, Identity identity,
                  NodeInfo self, PlantedBugs planted)
@@ -145,9 +154,62 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
     return;
   }
   for (const pb::NodeInfo& node : g.nodes()) merge(from_message(node));
+  heard_directly_[from] = env_.executor->now();
+  if (g.wants_all()) wanting_all_.insert(from);
   version_.learn(g.version());
   std::erase_if(unreachable_, [&](NodeId id) { return peer(id) == from; });
   if (const auto root = root_of(g)) learn_root(*root);
+}
+
+void Cluster::look_for_missed_peers() {
+  const runtime::Instant now = env_.executor->now();
+  misses_a_peer_ = false;
+  for (const auto& [id, node] : nodes_) {
+    if (id == self_.id || !alive(id)) continue;
+    misses_a_peer_ |= now - heard_directly_.try_emplace(peer(id), now).first->second > kMissedAfter;
+  }
+}
+
+void Cluster::gossip() {
+  std::set<std::string_view> seen{self_.address};
+  std::vector<runtime::PeerId> peers;
+  for (const auto& [id, node] : nodes_) {
+    if (seen.insert(node.address).second) peers.push_back(env_.network->peer(node.address));
+  }
+  // After a restart nobody is known yet: where all restart, somebody must begin.
+  for (const std::string& address : identity_.peers) {
+    if (seen.insert(address).second) peers.push_back(env_.network->peer(address));
+  }
+  pb::Gossip message = gossip_of(*this);
+  message.set_clock(clock_.now().packed);
+  const bool may_thin = version_.gate().active(Version::kThirdRelease);
+  if (may_thin && misses_a_peer_) message.set_wants_all(true);
+  std::set<runtime::PeerId> chosen = std::exchange(wanting_all_, {});
+  const Bytes whole = message.SerializeAsString();
+  if (peers.size() <= kFewPeers || !may_thin) {
+    for (runtime::PeerId to : peers) env_.network->send(to, runtime::Channel::kGossip, whole);
+    return;
+  }
+  message.clear_nodes();
+  *message.add_nodes() = to_message(self_);
+  if (root_ && root_->find(StoreId(self_.id.value)) == nullptr) message.clear_root();
+  const Bytes own = message.SerializeAsString();
+  chosen.merge(draw_live_peers(kWholeGossips));
+  for (runtime::PeerId to : peers)
+    env_.network->send(to, runtime::Channel::kGossip, chosen.contains(to) ? whole : own);
+}
+
+std::set<runtime::PeerId> Cluster::draw_live_peers(size_t count) const {
+  std::vector<NodeId> left;
+  for (const auto& [id, node] : nodes_) {
+    if (id != self_.id && alive(id)) left.push_back(id);
+  }
+  std::set<runtime::PeerId> drawn;
+  for (; drawn.size() < count && !left.empty(); left.pop_back()) {
+    std::swap(left[env_.random->below(left.size())], left.back());
+    drawn.insert(peer(left.back()));
+  }
+  return drawn;
 }
 
 runtime::Task<void> Cluster::loop() {
@@ -156,19 +218,8 @@ runtime::Task<void> Cluster::loop() {
     self_.versions = version_.versions();
     nodes_[self_.id] = self_;
     record_changes();
-    pb::Gossip g = gossip_of(*this);
-    g.set_clock(clock_.now().packed);
-    const Bytes frame = g.SerializeAsString();
-    std::set<std::string> told{self_.address};
-    for (const auto& [id, node] : nodes_) {
-      if (id == self_.id || !told.insert(node.address).second) continue;
-      env_.network->send(env_.network->peer(node.address), runtime::Channel::kGossip, frame);
-    }
-    // After a restart nobody is known yet: where all restart, somebody must begin.
-    for (const std::string& address : identity_.peers) {
-      if (!told.insert(address).second) continue;
-      env_.network->send(env_.network->peer(address), runtime::Channel::kGossip, frame);
-    }
+    look_for_missed_peers();
+    gossip();
     co_await keep_identity();
     Status saved = co_await version_.save();
     if (!saved.ok()) env_.log.info("could not save the cluster version: {}", saved.message());

@@ -2,6 +2,9 @@
 // lately, and where the directory is. Spread by gossip: each node tells each other what it knows,
 // every half second; the record with the higher beat wins. Soft state, but for what the identity
 // file keeps for the next start: this node, its peers, and who lived where.
+//
+// In a large cluster a node sends all others its own record, and only two of them the rest.
+// One that misses a peer gets all records from all.
 #pragma once
 
 #include <functional>
@@ -102,6 +105,8 @@ class Cluster {
   // False while its address takes no connections: its process is not there, or a wire is cut. Who
   // can choose asks another.
   bool reachable(NodeId id) const { return !unreachable_.contains(id); }
+  // Some live node has sent nothing here lately: it has just failed, or the link from it is cut.
+  bool misses_a_peer() const { return misses_a_peer_; }
   // How long nobody has heard of it; zero for this node itself.
   runtime::Duration silence(NodeId id) const;
   // Another node listens at its address now: it never comes back under this id, unless elsewhere.
@@ -122,6 +127,9 @@ class Cluster {
 
  private:
   runtime::Task<void> loop();
+  void look_for_missed_peers();
+  void gossip();
+  std::set<runtime::PeerId> draw_live_peers(size_t count) const;
   void on_gossip(runtime::PeerId from, BytesView frame);
   void merge(const NodeInfo& node);
   void settle_address(const NodeInfo& node);
@@ -137,6 +145,9 @@ class Cluster {
   NodeInfo self_;
   std::map<NodeId, NodeInfo> nodes_;
   std::map<NodeId, runtime::Instant> heard_;
+  std::map<runtime::PeerId, runtime::Instant> heard_directly_;
+  std::set<runtime::PeerId> wanting_all_;  // until the next round
+  bool misses_a_peer_ = false;
   std::set<NodeId> unreachable_, displaced_;
   std::optional<RangeDescriptor> root_;
   const runtime::Instant made_;

@@ -42,7 +42,7 @@ TEST(NodeFormats, liveness) {
                                               "00"));
   runtime::Hlc clock(*w.env->env().clock, 250'000);
   Liveness liveness(w.env->env(), w.log(), clock, {.store = StoreId(1)}, [](StoreId, Bytes) {});
-  liveness.on_change = [] {};
+  liveness.on_change = [](StoreId) {};
   ASSERT_TRUE(w.env->run(liveness.start()).ok());
   EXPECT_EQ(liveness.supported_epoch(StoreId(2)), StoreEpoch(5));
   EXPECT_EQ(liveness.promised_to(StoreId(2)), Timestamp(9));
@@ -65,7 +65,7 @@ TEST(NodeFormats, clock_bound_and_the_mark_of_an_old_copy) {
   runtime::Hlc clock(*w.env->env().clock, 250'000);
   const auto start = [&] {
     Liveness liveness(w.env->env(), w.log(), clock, {.store = StoreId(1)}, [](StoreId, Bytes) {});
-    liveness.on_change = [] {};
+    liveness.on_change = [](StoreId) {};
     return w.env->run(liveness.start());
   };
   const Timestamp bound = clock.now().add_micros(100'000);

@@ -11,6 +11,8 @@ namespace {
 
 // A support epoch has the store's restart count in the high bits, withdrawals in the low ones.
 constexpr int kIncarnationShift = 24;
+// With more peers than this, the renewals of one step share a sync.
+constexpr size_t kPeersSyncedSingly = 7;
 
 int64_t micros(runtime::Duration d) {
   return std::chrono::duration_cast<std::chrono::microseconds>(d).count();
@@ -207,7 +209,7 @@ void Liveness::receive(BytesView bytes) {
       }
       bool first = view_.support_from(frame.from).epoch != frame.epoch;
       view_.set_support_from(frame.from, {frame.epoch, frame.until});
-      if (lapsed_.erase(frame.from) > 0 || first) on_change();
+      if (lapsed_.erase(frame.from) > 0 || first) on_change(frame.from);
       break;
     }
     case SupportKind::kOutdated:
@@ -278,6 +280,10 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
       clock_.now().add_micros(micros(options_.support) + clock_.max_offset_micros());
   promise = {epoch, std::max(new_epoch ? Timestamp() : promise.until, std::min(until, cap)), false};
   stage_promise(from, promise);
+  if (!new_epoch && peers_.size() > kPeersSyncedSingly) {
+    const runtime::Duration into_step = env_.executor->now().since_start % options_.step;
+    (void)co_await runtime::sleep_for(*env_.executor, options_.step - into_step);
+  }
   Status synced;
   if (!options_.planted.grant_unsynced) synced = co_await log_.sync();
   if (!synced.ok()) co_return;
@@ -289,7 +295,7 @@ runtime::Task<void> Liveness::grant(StoreId from, StoreEpoch epoch, Timestamp un
   }
   if (new_epoch) {
     view_.set_supports(from, epoch);
-    on_change();
+    on_change(from);
   }
   send_(from, proto::encode(SupportFrame{SupportKind::kGranted, options_.store, from, epoch,
                                          promise.until, clock_.now()}));
@@ -323,16 +329,14 @@ runtime::Task<void> Liveness::withdraw_expired() {
     env_.log.info("support for the leases of n{} has expired", peer.value);
     view_.set_supports(peer, std::nullopt);
   }
-  on_change();
+  for (auto& [peer, epoch] : expired) on_change(peer);
 }
 
 void Liveness::notice_lapses() {
   const Timestamp now = clock_.peek();
-  bool changed = false;
   for (StoreId peer : peers_) {
-    if (view_.support_from(peer).until < now && lapsed_.insert(peer).second) changed = true;
+    if (view_.support_from(peer).until < now && lapsed_.insert(peer).second) on_change(peer);
   }
-  if (changed) on_change();
 }
 
 }  // namespace quorate::range

@@ -47,7 +47,7 @@ class Liveness {
   void set_peers(std::set<StoreId> peers);
   void receive(BytesView frame);
   // Called when an epoch began or ended, or support for us lapsed: quiet groups must look again.
-  std::function<void()> on_change;
+  std::function<void(StoreId peer)> on_change;
   // A peer remembers a later life of this store than this one: the store must stop.
   std::function<void(Status)> on_outdated;
 

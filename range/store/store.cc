@@ -140,8 +140,8 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
       env_, engine_->log(), clock_, liveness_options, [this](StoreId to, Bytes frame) {
         send_to_store(to, runtime::Channel::kLiveness, std::move(frame));
       });
-  liveness_->on_change = [this] {
-    if (raft_ != nullptr) raft_->wake_all();
+  liveness_->on_change = [this](StoreId peer) {
+    if (raft_ != nullptr) raft_->wake_groups_with(peer);
   };
   liveness_->on_outdated = [this](Status why) {
     if (on_failure) on_failure(std::move(why));

@@ -236,11 +236,13 @@ runtime::Task<void> Retirement::ask_about(RangeId range) {
     leader = replica->leader_node();
     for (const auto& r : replica->descriptor().replicas) nodes.push_back(r.node);
   }
+  const size_t members = nodes.size();
   // They may all have been replaced; whoever else holds it now knows as well.
   for (const auto& [id, node] : cluster_.nodes()) {
     if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) nodes.push_back(id);
   }
-  for (NodeId node : nodes) {
+  for (size_t i = 0; i < nodes.size() && (i < members || !is_led); ++i) {
+    const NodeId node = nodes[i];
     runtime::PeerId peer = cluster_.peer(node);
     if (node == cluster_.self() || peer == 0 || !cluster_.alive(node)) continue;
     const runtime::Instant deadline = env_.executor->now() + kAskPatience;

@@ -132,13 +132,16 @@ Task<Status> CatalogManager::stop() {
 Task<void> CatalogManager::run() {
   const runtime::CancelToken never;
   runtime::Instant renew_at = executor_.now() + options_.renew;
-  for (;;) {
+  for (size_t round = 0;; ++round) {
     Status slept = co_await runtime::sleep_for(executor_, options_.poll);
     if (!slept.ok()) co_return;
+    // Not every release of a claim comes with a notice.
+    const bool reads =
+        !uses_table_locks() || !claims()->list.empty() || round % polls_a_read() == 0;
     const LeaseTermPtr lease = node_locks_->lease().term();
     bool due = (!versions_.empty() && executor_.now() >= renew_at) || versions_.has_unused() ||
                (lease != nullptr && lease != view_.term);
-    if (!due) {
+    if (!due && reads) {
       Task<Result<Position>> reading = read_position(never, Timestamp());
       const Result<Position> now =
           co_await runtime::contained(&client_.env(), "watching the catalog", std::move(reading));

@@ -86,6 +86,8 @@ class CatalogManager {
   runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, catalog_store::HeadRow head);
 
   // --- other nodes (catalog_waits.cc) ---
+  // While no table is claimed, only one poll in so many reads the head. Notices bring the news.
+  std::function<size_t()> polls_a_read = [] { return size_t{1}; };
   void notify_by(LeaseHolders::Send send) { holders_.send = std::move(send); }
   // Waits until no node begins a statement on an older version (safety: known-before-answer). Below
   // cluster version 4 it does not wait.
