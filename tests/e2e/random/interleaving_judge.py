@@ -327,6 +327,14 @@ class Difference:
         return self.schedule.level != LEVELS[0] and self.after_wait_for("DEFAULT random()") and all(
             p.answer == "23503" and not q.failed for p, q in self.pairs)
 
+    def removes_parent_in_vain(self) -> bool:
+        """PostgreSQL refuses to remove a parent's key. Quorate's transaction gets 40001 at its COMMIT."""
+        refused = {e.step for t in self.trace.transactions() for e in t
+                   if t[-1].step.sql == "COMMIT" and t[-1].answer == "40001"}
+        return self.schedule.level != LEVELS[0] and all(
+            p.answer == "23503" and p.message.startswith("update or delete") and q.step in refused
+            for p, q in self.pairs)
+
     def after_wait_for(self, *changes: str) -> bool:
         """A statement has waited while a transaction with one of these changes committed."""
         ends = [t[-1].end for t in self.trace.transactions() if committed(t)
@@ -355,6 +363,7 @@ ALLOWED: dict[str, Rule] = {
         q.step.many_rows for _, q in d.pairs),
     "a sub-query that PostgreSQL turns into a join": lambda d: d.after_wait_for("SET team") and d.sent("FROM team"),
     "a snapshot that includes a later commit": lambda d: d.schedule.level != LEVELS[0] and d.reads_later_commit(),
+    "40001 at COMMIT for a child that is newer than the snapshot": Difference.removes_parent_in_vain,
     "a foreign key locks no parent at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
     d.only_postgres_waits() and (d.sent("INSERT INTO entry") or d.sent("SET account")),
     "a lookup by primary key locks a key without a row at SERIALIZABLE": lambda d: d.schedule.level == LEVELS[2] and
