@@ -33,18 +33,8 @@ Task<Status> split_at(KvNode* node, uint64_t n) {
   co_return unavailable("the range keeps changing");
 }
 
-// Destroys the caller of a write between its proposal and its application.
-Task<Status> abandon_write(KvNode* node, range::Replica* replica, uint64_t n) {
-  const auto write = [](KvNode* at, Bytes key) -> Task<void> {
-    (void)co_await at->system().put(std::move(key), "abandoned", Timestamp());
-  };
-  const auto& log = replica->group().core().log();
-  const LogIndex before = log.last_index();
-  runtime::TaskScope caller(*node->env().executor);
-  caller.spawn(write(node, row(n)));
-  while (caller.size() > 0 && log.last_index() == before)
-    (void)co_await runtime::sleep_for(caller.executor(), std::chrono::microseconds(10));
-  co_return caller.size() > 0 ? Status() : internal_error("the write has ended");
+Task<void> write_to_abandon(KvNode* node, Bytes key) {
+  (void)co_await node->system().put(std::move(key), "abandoned", Timestamp());
 }
 
 class ClusterTest : public ClusterFixture {
@@ -89,7 +79,17 @@ TEST_F(ClusterTest, a_write_whose_caller_is_destroyed_releases_its_rows) {
   size_t host = 0;
   range::Replica* replica = leader(RangeId(3), &host);
   ASSERT_NE(replica, nullptr);
-  ASSERT_TRUE(cluster->run(host, abandon_write(cluster->node(host), replica, 7)).ok());
+  const auto& log = replica->group().core().log();
+  const LogIndex before = log.last_index();
+  {
+    // It is destroyed between the write's proposal and its application.
+    runtime::TaskScope caller(cluster->env(host).executor());
+    caller.spawn(write_to_abandon(cluster->node(host), row(7)));
+    ASSERT_TRUE(
+        world->run_until([&] { return log.last_index() > before; }, std::chrono::seconds(1)));
+    ASSERT_EQ(caller.size(), 1u);
+    ASSERT_LE(log.applied(), before);
+  }
   EXPECT_EQ(get(host, 7), "abandoned");
 }
 
