@@ -73,6 +73,11 @@ TEST(SqlPartition, a_deposed_leaseholder_does_not_report_in_the_new_term) {
   EXPECT_EQ(violation_of("sql-partition", 892243642), "");
 }
 
+// A restarted node applies a split again, and takes over a millisecond to start the child.
+TEST(SqlPartition, the_judge_waits_for_the_start_of_a_child) {
+  EXPECT_EQ(violation_of("sql-partition", 633456667), "");
+}
+
 // A row lock is lost, and another transaction holds it before its first holder commits.
 TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
   EXPECT_EQ(violation_of("sql-snapshots", 43), "");

@@ -28,6 +28,17 @@ std::string unowned_rows(range::Store& store) {
   return {};
 }
 
+// Its parent has applied the split again, and its own start is queued.
+bool has_child_to_start(range::Store& store) {
+  storage::LogStore& log = store.engine().log();
+  const range::Births births(log);
+  return std::ranges::any_of(log.ranges(), [&](RangeId range) {
+    const Result<range::BirthRecord> birth = births.of(range);
+    return log.replica(range) && store.find(range) == nullptr && birth.ok() && birth->parent &&
+           store.engine().applied_index(birth->parent) >= birth->parent_index;
+  });
+}
+
 }  // namespace
 
 void Watch::report(std::string what) {
@@ -91,7 +102,7 @@ void Watch::look_at_start(range::Store& store, size_t host) {
     return;
   const std::string rows = unowned_rows(store);
   if (rows.empty()) return;
-  if (first)
+  if (first || has_child_to_start(store))
     look_again_[host] = now + std::chrono::milliseconds(1);
   else
     report(cluster_.host(host) + " starts with " + rows);
