@@ -126,7 +126,14 @@ struct PlantedBugs {
   QUORATE_PLANTED(part_asked_of_heir);     // part-by-birth: a range answers for one it absorbed
   QUORATE_PLANTED(removal_unfinished);     // replica-id: a start leaves a removed replica's records
   QUORATE_PLANTED(damaged_goes_on);        // damaged-replica: one whose log is damaged speaks again
-  QUORATE_PLANTED(policy_undone);    // policy-kept: without an allocator a range goes back to 3
+  QUORATE_PLANTED(policy_undone);   // policy-kept: without an allocator a range goes back to 3
+  QUORATE_PLANTED(witness_serves);  // witness-never-serves: an elected witness takes the lease
+  QUORATE_PLANTED(witness_sends_snapshot);  // witness-never-serves: a replica gets its empty copy
+  QUORATE_PLANTED(witness_stays_leader);    // witness-never-serves: it does not hand over
+  QUORATE_PLANTED(split_forgets_roles);     // roles-kept: all replicas of a split's child vote
+  QUORATE_PLANTED(recover_unfenced);    // recover-fenced: survivors still talk to the lost nodes
+  QUORATE_PLANTED(recover_drops_tail);  // recover-whole-log: only entries known as committed count
+  QUORATE_PLANTED(recover_any_survivor);  // recover-whole-log: a shorter log is chosen
   QUORATE_PLANTED(order_unchecked);  // order-checked: an order for an older generation is obeyed
   QUORATE_PLANTED(released_with_replicas);  // emptied-first: a node leaves while ranges need it
 

@@ -38,7 +38,10 @@ std::string status_table(const range::Cluster& cluster, const std::vector<sql::V
       rows.push_back({std::to_string(n.node_id), n.address, "", "down"});
       continue;
     }
-    const char* state = info->leaving ? "decommissioning" : info->draining ? "draining" : "live";
+    const char* state = info->leaving    ? "decommissioning"
+                        : info->draining ? "draining"
+                        : info->witness  ? "witness"
+                                         : "live";
     rows.push_back({std::to_string(n.node_id), n.address, info->sql_address, state, n.release,
                     std::to_string(info->ranges), std::to_string(info->leases),
                     std::string(range::space_name(range::space_at(cluster, info->id)))});
@@ -86,11 +89,11 @@ std::string first_lagging(const Statuses& leaders, const Statuses& later, const 
   for (const range::RangeStatus& s : leaders) {
     const range::RangeDescriptor& d = s.descriptor;
     const size_t wanted = std::min(node.voters_needed(d), live_nodes);
-    if (d.replicas.size() < wanted)
-      return fmt::format("range {} has {} of {} replicas", d.id.value, d.replicas.size(), wanted);
+    if (d.voters() < wanted)
+      return fmt::format("range {} has {} of {} replicas", d.id.value, d.voters(), wanted);
     for (const range::ReplicaDescriptor& r : d.replicas) {
       const LogIndex index = applied[{d.id, r.node}];
-      if (r.role == range::ReplicaRole::kVoter && index >= s.commit) continue;
+      if (!r.is_learner() && index >= s.commit) continue;
       return fmt::format("the replica of range {} on node {} {}", d.id.value, r.node.value,
                          index ? "is catching up" : "does not answer");
     }

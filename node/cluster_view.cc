@@ -42,7 +42,8 @@ range::BatchRequest batch_to(KvNode& node, const range::RangeDescriptor& range,
   return batch;
 }
 
-ClusterView::ClusterView(KvNode& node) : node_(node) {
+ClusterView::ClusterView(KvNode& node) : node_(node), scope_(*node.env().executor) {
+  scope_.spawn(ask_for_estimates());
   for (runtime::RpcMethod method : {range::Method::kRangeStatus, range::Method::kEvents,
                                     range::Method::kLockRows, range::Method::kMoves}) {
     node_.rpc().handle(method, [this, method](runtime::PeerId, Bytes) { return own(method); });
@@ -93,13 +94,16 @@ runtime::Task<std::vector<range::RangeStatus>> ClusterView::statuses() {
 
 runtime::Task<Result<std::vector<sql::RangeRow>>> ClusterView::ranges() {
   runtime::Executor& executor = *node_.env().executor;
-  std::vector<range::RangeStatus> best = newest_of_each(co_await statuses());
+  std::vector<range::RangeStatus> all = co_await statuses();
+  std::vector<range::RangeStatus> best = newest_of_each(all);
   // Answers from before and after a split or a merge don't fit together.
   for (const runtime::Instant end = executor.now() + kGapPatience;
        !covers_all_once(best) && executor.now() < end;) {
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, kGapPause));
-    best = newest_of_each(co_await statuses());
+    all = co_await statuses();
+    best = newest_of_each(all);
   }
+  const Stranded stranded(all);
   std::ranges::sort(best, {}, [](const range::RangeStatus& s) { return s.descriptor.id; });
   std::vector<sql::RangeRow> rows;
   for (const range::RangeStatus& s : best) {
@@ -108,10 +112,14 @@ runtime::Task<Result<std::vector<sql::RangeRow>>> ClusterView::ranges() {
     row.span = s.descriptor.span;
     // Those that decide: a learner that still copies the range would look like safety.
     for (const auto& r : s.descriptor.replicas) {
-      if (r.role == range::ReplicaRole::kVoter) row.replicas.push_back(r.node.value);
+      if (r.votes()) row.replicas.push_back(r.node.value);
+      if (r.is_witness()) row.witnesses.push_back(r.node.value);
+      if (r.role == range::ReplicaRole::kNonVoter) row.read_replicas.push_back(r.node.value);
+      if (stranded.is(s.descriptor, r)) row.stranded.push_back(r.node.value);
     }
-    std::sort(row.replicas.begin(), row.replicas.end());
-    row.leaseholder = s.leaseholder.value;
+    for (auto* nodes : {&row.replicas, &row.witnesses, &row.read_replicas})
+      std::ranges::sort(*nodes);
+    if (!node_.cluster().is_witness(s.leaseholder)) row.leaseholder = s.leaseholder.value;
     row.term = s.term.value;
     row.applied_index = s.applied.value;
     row.size_bytes = s.bytes;
@@ -139,6 +147,7 @@ runtime::Task<Result<std::vector<sql::NodeRow>>> ClusterView::nodes() {
     row.disk_space = range::space_name(range::space_at(node_.cluster(), id));
     row.locality = info.locality;
     row.leaving = info.leaving;
+    row.witness = info.witness;
     row.allocator = allocator != nullptr && allocator->id == id;
     if (row.alive && info.busy && info.capacity > 0)
       row.busy = static_cast<double>(*info.busy * 100 / info.capacity) / 100;
@@ -240,13 +249,15 @@ runtime::Task<Result<range::ReplicaChecksum>> ClusterView::ask_checksum(NodeId n
 }
 
 runtime::Task<Result<std::vector<sql::ChecksumRow>>> ClusterView::replica_checksums() {
-  std::map<RangeId, range::RangeDescriptor> newest;
-  for (range::RangeStatus& s : co_await statuses()) {
-    range::RangeDescriptor& known = newest[s.descriptor.id];
-    if (s.descriptor.generation >= known.generation) known = std::move(s.descriptor);
-  }
+  std::vector<range::RangeStatus> newest = newest_of_each(co_await statuses());
+  std::ranges::sort(newest, {}, [](const range::RangeStatus& s) { return s.descriptor.id; });
   std::vector<sql::ChecksumRow> rows;
-  for (const auto& [id, descriptor] : newest) {
+  for (range::RangeStatus& s : newest) {
+    range::RangeDescriptor& descriptor = s.descriptor;
+    const RangeId id = descriptor.id;
+    std::erase_if(descriptor.replicas, [this](const range::ReplicaDescriptor& r) {
+      return r.is_witness() || node_.cluster().is_witness(r.node);
+    });
     std::vector<runtime::Task<Result<range::ReplicaChecksum>>> asks;
     for (const auto& r : descriptor.replicas) asks.push_back(ask_checksum(r.node, id));
     auto answers = co_await runtime::when_all(*node_.env().executor, std::move(asks));

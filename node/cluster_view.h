@@ -44,10 +44,11 @@ class ClusterView {
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all);
 
   // cluster_view_sizes.cc
-  // From this node's own replicas; looked at anew every few seconds.
+  // From this node's own replicas; looked at anew every few seconds. If it lacks some, the other
+  // nodes are asked in the background.
   // A session reactor may call the next three members, and gives the store lock.
   double table_rows(const sql::TableDescriptor& table, runtime::StoreLock* lock = nullptr);
-  // Whether that estimate is of the whole table.
+  // Whether this node holds the whole table. Else that estimate may be old, or of a part.
   bool counted_whole(const sql::TableDescriptor& table) {
     return (*estimates_.lock())[table.storage].whole;
   }
@@ -65,15 +66,20 @@ class ClusterView {
   runtime::Task<Result<range::RangeDescriptor>> describe(RangeId range, std::vector<NodeId> nodes);
   runtime::Task<Result<Bytes>> on_checksum(Bytes request);
   runtime::Task<Result<Bytes>> on_size(Bytes request);
+  runtime::Task<void> ask_for_estimates();
   runtime::Task<Result<range::ReplicaChecksum>> ask_checksum(NodeId node, RangeId range);
 
   struct Estimate {
     double rows = 1000;  // until the store has been asked
     bool whole = true;
     runtime::Instant until;
+    std::optional<double> told;  // by other nodes
+    runtime::Instant ask_from;
   };
   KvNode& node_;
   Guarded<std::map<TableId, Estimate>> estimates_;
+  Guarded<std::map<TableId, Bytes>> to_ask_;  // with the prefixes of their rows
+  runtime::TaskScope scope_;
 };
 
 }  // namespace quorate::node

@@ -20,6 +20,7 @@ std::string kind_of(const Order& order) {
   if (order.kind == Order::Kind::kTransferLease) return "transfer lease";
   if (order.kind == Order::Kind::kSplit) return "split";
   if (order.kind == Order::Kind::kMerge) return "merge";
+  if (order.kind == Order::Kind::kAddNonVoter) return "add read replica";
   if (order.kind == Order::Kind::kRemove) return "remove replica";
   return order.from ? "move replica" : "add replica";
 }
@@ -27,7 +28,7 @@ std::string kind_of(const Order& order) {
 sql::MoveRow row_of(const MoveRecord& move) {
   constexpr const char* kStates[] = {"running", "done", "canceled", "failed"};
   const Order& order = move.order;
-  const bool copies = order.to && order.kind != Order::Kind::kTransferLease;
+  const bool copies = order.kind == Order::Kind::kAddLearner || order.kind == Order::Kind::kPromote;
   const bool copied = copies && move.state == MoveRecord::State::kDone;
   return {.range_id = order.range.value,
           .kind = kind_of(order),

@@ -14,13 +14,17 @@ constexpr size_t kIndexesAtOnce = 16;
 constexpr int kSizeTries = 3;  // for one range
 constexpr auto kSizePause = std::chrono::milliseconds(100);
 constexpr auto kSizePatience = std::chrono::seconds(2);
+constexpr auto kEstimateLife = std::chrono::seconds(5);
+constexpr auto kEstimateStep = std::chrono::seconds(1);
+// After asking about a table, a node waits this many times as long, up to a minute.
+constexpr int kEstimateTimeShare = 1000;
 
 KeySpan stored_span(BytesView prefix) { return range::keys::stored_hull(KeySpan::prefix(prefix)); }
 
 // The beginning of `span` that the store holds without a gap. It may be empty.
 KeySpan held_part(range::Store& store, const KeySpan& span) {
   KeySpan held{span.start, span.start};
-  while (held.end != span.end) {
+  while (held.end != span.end && !store.cluster().is_witness()) {
     const range::Replica* replica = store.find_by_key(held.end);
     if (replica == nullptr || !replica->started()) break;
     held.end = clip(span, replica->descriptor().span).end;
@@ -37,7 +41,8 @@ std::optional<SizeAnswer> own_size(range::Store& store, const SizeRequest& reque
   if (!span.contains(request.from)) return std::nullopt;
   const KeySpan held = held_part(store, {request.from, span.end});
   if (held.empty()) return std::nullopt;
-  return SizeAnswer{index_size(store.engine(), request.prefix, held).bytes, held.end};
+  const storage::SpanStats size = index_size(store.engine(), request.prefix, held);
+  return SizeAnswer{size.bytes, held.end, size.rows};
 }
 
 runtime::Task<Result<SizeAnswer>> ask_size(KvNode* node, SizeRequest request) {
@@ -67,13 +72,14 @@ runtime::Task<Result<SizeAnswer>> ask_size(KvNode* node, SizeRequest request) {
 }
 
 // Each answer says where it ends, so splits and merges make no key count twice.
-runtime::Task<Result<uint64_t>> whole_size(KvNode* node, Bytes prefix) {
-  uint64_t sum = 0;
+runtime::Task<Result<storage::SpanStats>> whole_size(KvNode* node, Bytes prefix) {
+  storage::SpanStats sum;
   for (KeySpan rest = stored_span(prefix); !rest.empty();) {
     co_await runtime::yield(*node->env().executor);
     const SizeRequest request{prefix, rest.start};
     CO_ASSIGN_OR_RETURN(SizeAnswer part, co_await ask_size(node, request));
-    sum += part.bytes;
+    sum.bytes += part.bytes;
+    sum.rows += part.rows;
     rest.start = std::move(part.until);
   }
   co_return sum;
@@ -92,11 +98,32 @@ double ClusterView::table_rows(const sql::TableDescriptor& table, runtime::Store
   const Bytes prefix = sql::primary_prefix(table);
   e.rows = static_cast<double>(index_size(node_.store().engine(), prefix).rows);
   e.whole = holds_span(node_.store(), stored_span(prefix));
-  e.until = now + std::chrono::seconds(5);
+  if (e.whole) e.told.reset();
+  if (!e.whole && now >= e.ask_from) to_ask_.lock()->emplace(table.storage, prefix);
+  e.rows = std::max(e.rows, e.told.value_or(0));
+  e.until = now + kEstimateLife;
   const auto estimates = estimates_.lock();
   if (estimates->size() > kEstimatesMax) estimates->clear();
   (*estimates)[table.storage] = e;
   return e.rows;
+}
+
+runtime::Task<void> ClusterView::ask_for_estimates() {
+  runtime::Executor& executor = *node_.env().executor;
+  while ((co_await runtime::sleep_for(executor, kEstimateStep)).ok()) {
+    const std::map<TableId, Bytes> tables = std::exchange(*to_ask_.lock(), {});
+    if (!node_.txn().active(Version::kThirdRelease)) continue;
+    for (const auto& [table, prefix] : tables) {
+      const runtime::Instant began = executor.now();
+      const Result<storage::SpanStats> size = co_await whole_size(&node_, prefix);
+      const auto estimates = estimates_.lock();
+      Estimate& e = (*estimates)[table];
+      e.ask_from = executor.now() +
+                   std::min<runtime::Duration>(kEstimateTimeShare * (executor.now() - began),
+                                               std::chrono::minutes(1));
+      if (size.ok()) e.told = e.rows = static_cast<double>(size->rows);
+    }
+  }
 }
 
 std::optional<uint64_t> ClusterView::local_bytes(BytesView prefix, runtime::StoreLock* lock) {
@@ -120,7 +147,7 @@ runtime::Task<Result<Bytes>> ClusterView::on_size(Bytes encoded) {
 runtime::Task<Result<uint64_t>> ClusterView::index_bytes(std::vector<Bytes> prefixes) {
   uint64_t sum = 0;
   while (!prefixes.empty()) {
-    std::vector<runtime::Task<Result<uint64_t>>> asks;
+    std::vector<runtime::Task<Result<storage::SpanStats>>> asks;
     for (; !prefixes.empty() && asks.size() < kIndexesAtOnce; prefixes.pop_back()) {
       if (const std::optional<uint64_t> here = local_bytes(prefixes.back()))
         sum += *here;
@@ -128,9 +155,9 @@ runtime::Task<Result<uint64_t>> ClusterView::index_bytes(std::vector<Bytes> pref
         asks.push_back(whole_size(&node_, std::move(prefixes.back())));
     }
     auto sizes = co_await runtime::when_all(*node_.env().executor, std::move(asks));
-    for (const Result<uint64_t>& size : sizes) {
+    for (const Result<storage::SpanStats>& size : sizes) {
       CO_RETURN_IF_ERROR(size.status());
-      sum += *size;
+      sum += size->bytes;
     }
   }
   co_return sum;

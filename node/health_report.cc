@@ -67,7 +67,7 @@ class HealthReport {
     ++counts_.leases;
     uint64_t voters = 0;
     for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
-      if (r.role != range::ReplicaRole::kLearner && is_up(r.node)) ++voters;
+      if (r.votes() && is_up(r.node)) ++voters;
     if (voters < (nodes_.value() >= 3 ? node_.voters_needed(replica.descriptor()) : 1))
       ++counts_.degraded;
   }

@@ -22,9 +22,10 @@ struct SizeRequest {
 struct SizeAnswer {
   uint64_t bytes = 0;
   Bytes until;  // where that part ends
+  uint64_t rows = 0;
   template <class A>
   void serialize(A& a) {
-    a(bytes, until);
+    a(bytes, until, rows);
   }
 };
 

@@ -33,7 +33,7 @@ KvNode::KvNode(runtime::Env& env, KvNodeOptions options)
       version_(env, rpc_,
                {options_.version, options_.newest, options_.engine.directory, options_.planted}),
       clock_watch_(env, clock_, rpc_, options_.clock_patience, options_.planted),
-      membership_(env, rpc_),
+      membership_(env, rpc_, options_.witness),
       scope_(*env.executor) {
   if (options_.planted.trust_wall_clock) clock_.on_doubt = [this](auto) { clock_.trust(); };
   clock_watch_.on_out = [this](bool out) { leave_leases(out); };
@@ -72,6 +72,7 @@ range::NodeInfo KvNode::self_info() const {
   info.http_address = options_.http_address;
   info.version = options_.version;
   info.versions = version_.versions();
+  info.witness = options_.witness;
   return info;
 }
 
@@ -278,17 +279,13 @@ Task<Status> KvNode::drain(runtime::Instant deadline) {
 RangeId KvNode::needed_for_quorum() {
   for (const auto& [range, replica] : store_->replicas()) {
     const range::RangeDescriptor& d = replica->descriptor();
-    const auto voters =
-        std::ranges::count(d.replicas, range::ReplicaRole::kVoter, &range::ReplicaDescriptor::role);
-    if (voters >= 3 && cluster_->has_quorum(d) && !cluster_->has_quorum(d, id())) return range;
+    if (d.voters() >= 3 && cluster_->has_quorum(d) && !cluster_->has_quorum(d, id())) return range;
   }
   return {};
 }
 
 size_t KvNode::voters_needed(const range::RangeDescriptor& d) const {
-  const size_t voters =
-      std::ranges::count(d.replicas, range::ReplicaRole::kVoter, &range::ReplicaDescriptor::role);
-  return range::voters_kept(options_.upkeep.placement.policies().get(), d.span, voters,
+  return range::voters_kept(options_.upkeep.placement.policies().get(), d.span, d.voters(),
                             options_.upkeep.replicas);
 }
 

@@ -40,6 +40,7 @@ struct KvNodeOptions {
   std::string sql_address, http_address, version;
   std::vector<std::string> join;    // nodes to ask for a place in their cluster
   bool single = false;              // makes a cluster of its own without being told
+  bool witness = false;             // for the life of its data directory
   Version newest = kNewestVersion;  // tests: behaves as the binary whose newest version this is
   runtime::Duration finalize_after = std::chrono::hours(24);
   int64_t max_clock_offset_micros = 500'000;

@@ -36,4 +36,23 @@ bool covers_all_once(const std::vector<range::RangeStatus>& ranges) {
   return !ranges.empty() && next.empty();
 }
 
+Stranded::Stranded(const std::vector<range::RangeStatus>& replicas) {
+  for (const range::RangeStatus& s : replicas) by_place_[{s.descriptor.id, s.node}] = &s;
+}
+
+bool Stranded::is(const range::RangeDescriptor& range,
+                  const range::ReplicaDescriptor& replica) const {
+  if (!replica.may_hold_lease()) return false;
+  const auto own = by_place_.find({range.id, replica.node});
+  const LogIndex last = own != by_place_.end() ? own->second->last : LogIndex();
+  bool behind = false;
+  for (const range::ReplicaDescriptor& r : range.replicas) {
+    const auto witness = by_place_.find({range.id, r.node});
+    if (!r.is_witness() || witness == by_place_.end()) continue;
+    if (witness->second->first <= last.next()) return false;
+    behind = true;
+  }
+  return behind;
+}
+
 }  // namespace quorate::node

@@ -3,6 +3,7 @@
 // higher generation wins (safety: descriptor-truth).
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,10 @@ enum class ReplicaRole : uint8_t {
   kVoter = 1,
   kLearner = 2,
   kVoterIncoming = 3,
-  kVoterOutgoing = 4
+  kVoterOutgoing = 4,
+  // Since cluster version 4.
+  kWitness = 5,  // votes and keeps the log, but no rows (range/store/witness.h)
+  kNonVoter = 6  // a read replica: a learner to Raft, for good
 };
 
 struct ReplicaDescriptor {
@@ -23,6 +27,10 @@ struct ReplicaDescriptor {
   StoreId store;
   ReplicaId replica;
   ReplicaRole role = ReplicaRole::kVoter;
+  bool votes() const { return role != ReplicaRole::kLearner && role != ReplicaRole::kNonVoter; }
+  bool is_learner() const { return role == ReplicaRole::kLearner; }
+  bool is_witness() const { return role == ReplicaRole::kWitness; }
+  bool may_hold_lease() const { return role == ReplicaRole::kVoter; }
   template <class A>
   void serialize(A& a) {
     a(node, store, replica, role);
@@ -42,6 +50,11 @@ struct RangeDescriptor {
       if (r.store == store) return &r;
     return nullptr;
   }
+  size_t voters() const { return std::ranges::count_if(replicas, &ReplicaDescriptor::votes); }
+  size_t witnesses() const {
+    return std::ranges::count_if(replicas, &ReplicaDescriptor::is_witness);
+  }
+  bool has_learner() const { return std::ranges::any_of(replicas, &ReplicaDescriptor::is_learner); }
   // Proves that `other` was absorbed: a range keeps its start, and a key's generations only rise.
   bool outdates(const RangeDescriptor& other) const {
     return id != other.id && generation > other.generation && span.contains(other.span.start);

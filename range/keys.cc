@@ -13,6 +13,8 @@ std::string RangeDescriptor::to_string() const {
     if (i > 0) out += ", ";
     out += "n" + replicas[i].node.to_string() + ":" + replicas[i].replica.to_string();
     if (replicas[i].role == ReplicaRole::kLearner) out += " learner";
+    if (replicas[i].role == ReplicaRole::kWitness) out += " witness";
+    if (replicas[i].role == ReplicaRole::kNonVoter) out += " non-voter";
   }
   return out + "}";
 }

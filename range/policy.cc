@@ -21,7 +21,7 @@ Status bad_option(std::string_view name, std::string_view value, std::string det
       .with_detail(std::move(detail));
 }
 
-Result<std::vector<std::string>> read_localities(std::string_view name, std::string_view value) {
+Result<std::vector<std::string>> parse_localities(std::string_view name, std::string_view value) {
   const auto refuse = [&] {
     return bad_option(name, value,
                       fmt::format("Valid values are lists of 1 to {} localities, such as "
@@ -47,6 +47,27 @@ std::vector<size_t> domain_sizes(const std::vector<Tiers>& nodes, Survival survi
   std::vector<size_t> sizes;
   for (const auto& [domain, count] : counts) sizes.push_back(count);
   return sizes;
+}
+
+// Bit i: the node is in localities[i].
+uint16_t tiers_held(const Tiers& node, const std::vector<std::string>& localities) {
+  unsigned bits = 0;
+  for (size_t i = 0; i < localities.size(); ++i)
+    if (has_tier(node, localities[i])) bits |= 1u << i;
+  return static_cast<uint16_t>(bits);
+}
+
+// As many as may vote, those in the emptiest failure domains first.
+void add_witnesses(const Policy& policy, std::vector<Tiers> witnesses, std::vector<Tiers>& nodes) {
+  std::erase_if(witnesses, [&](const Tiers& node) { return !policy.allows(node); });
+  const auto domain = [&](const Tiers& node) { return failure_domain(node, policy.survive); };
+  for (size_t n = 0; n < policy.replicas / 2 && !witnesses.empty(); ++n) {
+    const auto best = std::ranges::min_element(witnesses, {}, [&](const Tiers& witness) {
+      return std::ranges::count(nodes, domain(witness), domain);
+    });
+    nodes.push_back(*best);
+    witnesses.erase(best);
+  }
 }
 
 }  // namespace
@@ -79,12 +100,13 @@ Status Policy::set(std::string_view name, std::string_view value) {
       return bad_option(name, value, R"(Valid values are "node", "host", "zone", and "region".)");
     survive = *found;
   } else if (name == "nodes") {
-    ASSIGN_OR_RETURN(nodes, read_localities(name, value));
+    ASSIGN_OR_RETURN(nodes, parse_localities(name, value));
     std::ranges::sort(nodes);
   } else if (name == "leases") {
-    ASSIGN_OR_RETURN(leases, read_localities(name, value));
+    ASSIGN_OR_RETURN(leases, parse_localities(name, value));
   } else if (name == "read_replicas") {
-    return unimplemented("the tablespace option read_replicas");
+    ASSIGN_OR_RETURN(read_replicas, parse_localities(name, value));
+    std::ranges::sort(read_replicas);
   } else {
     return invalid_argument(fmt::format("unrecognized parameter \"{}\"", name));
   }
@@ -103,15 +125,18 @@ bool Policy::allows(const Tiers& node) const {
 }
 
 uint16_t Policy::preferences(const Tiers& node) const {
-  unsigned bits = 0;
-  for (size_t i = 0; i < leases.size(); ++i)
-    if (has_tier(node, leases[i])) bits |= 1u << i;
-  return allows(node) ? static_cast<uint16_t>(bits) : 0;
+  return allows(node) ? tiers_held(node, leases) : 0;
 }
 
-std::string shortfall(const Policy& policy, const std::vector<Tiers>& nodes) {
+uint16_t Policy::read_localities(const Tiers& node) const {
+  return tiers_held(node, read_replicas);
+}
+
+std::string shortfall(const Policy& policy, const std::vector<Tiers>& nodes,
+                      const std::vector<Tiers>& witnesses) {
   std::vector<Tiers> allowed = nodes;
   std::erase_if(allowed, [&](const Tiers& node) { return !policy.allows(node); });
+  add_witnesses(policy, witnesses, allowed);
   const std::string where =
       policy.nodes.empty() ? "" : fmt::format(" in {}", fmt::join(policy.nodes, " or "));
   if (allowed.size() < policy.replicas)
@@ -129,8 +154,12 @@ std::string shortfall(const Policy& policy, const std::vector<Tiers>& nodes) {
                          policy.replicas / 2, kind);
   }
   if (!policy.leases.empty() &&
-      std::ranges::none_of(allowed, [&](const Tiers& n) { return policy.preferences(n) != 0; }))
+      std::ranges::none_of(nodes, [&](const Tiers& n) { return policy.preferences(n) != 0; }))
     return fmt::format("needs a node in {}{} for leases", fmt::join(policy.leases, " or "), where);
+  for (const std::string& tier : policy.read_replicas) {
+    if (std::ranges::none_of(nodes, [&](const Tiers& node) { return has_tier(node, tier); }))
+      return fmt::format("needs a node in {} for a read replica", tier);
+  }
   return {};
 }
 

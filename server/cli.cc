@@ -80,6 +80,7 @@ struct StartFlags {
   std::string hba, password_file, certs;
   std::string log_format = "text", trace_file;
   bool audit = false;
+  bool witness = false;
   bool single = false, insecure = false;
   uint32_t merge_after = 600;                                             // seconds
   uint32_t replace_after = 300;                                           // seconds
@@ -190,6 +191,7 @@ int start(const StartFlags& flags) {
   kv.upkeep.placement.merge_after = std::chrono::seconds(flags.merge_after);
   kv.upkeep.replace_after = std::chrono::seconds(flags.replace_after);
   kv.upkeep.placement.locality = flags.locality;
+  kv.witness = flags.witness;
   kv.newest = Version(flags.newest);
   kv.finalize_after = std::chrono::seconds(flags.finalize_after);
   options.node.drain_wait = std::chrono::seconds(flags.drain_wait);
@@ -482,6 +484,10 @@ int run_command_line(int argc, char** argv) {
           CLI::Validator([](std::string& text) { return range::check_locality(text).message(); },
                          "NAME=VALUE,..."));
   start_command->add_flag("--single", flags.single, "run a single-node cluster");
+  start_command
+      ->add_flag("--witness", flags.witness,
+                 "vote and keep the log, but no rows: the third node beside two machines")
+      ->excludes("--single");
   start_command
       ->add_option("--join", flags.join, "RPC addresses of cluster nodes; may include this node")
       ->delimiter(',')

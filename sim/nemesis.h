@@ -213,6 +213,7 @@ class Nemesis {
   void decommission();
   void tell_allocator(range::AllocatorRequest request);
   void lose_zone();
+  void need_witness();
   void change_policies();
   void hide_allocator();
   range::Policy draw_policy();

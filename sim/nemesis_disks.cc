@@ -62,7 +62,7 @@ void Nemesis::crash_others(size_t wiped) {
 static bool has_quorum_without(const range::RangeDescriptor& descriptor, NodeId lost) {
   size_t voters = 0, staying = 0;
   for (const range::ReplicaDescriptor& r : descriptor.replicas) {
-    if (r.role == range::ReplicaRole::kLearner) continue;
+    if (!r.votes()) continue;
     ++voters;
     if (r.node != lost) ++staying;
   }

@@ -231,7 +231,7 @@ void Nemesis::move_replicas() {
   std::vector<NodeId> to;
   for (size_t n = 0; n < cluster_.size() && to.size() < count; ++n) {
     KvNode* other = cluster_.node((first + n) % cluster_.size());
-    if (other == nullptr || !node->cluster().alive(other->id()) ||
+    if (other == nullptr || other->options().witness || !node->cluster().alive(other->id()) ||
         decommissioned_.contains(other->id()))
       continue;
     if (replica->descriptor().find(StoreId(other->id().value)) == nullptr)
@@ -351,11 +351,7 @@ Task<void> Nemesis::run_move(Nemesis* nemesis, size_t host, Bytes at, std::vecto
                          replica->conf().voters.size(), node->options().upkeep.replicas);
   std::vector<NodeId> left;
   // A learner that an earlier move left behind takes no voter's place.
-  const auto voters = [&after] {
-    return std::ranges::count(after.replicas, range::ReplicaRole::kVoter,
-                              &range::ReplicaDescriptor::role);
-  };
-  for (size_t n = 0; n < after.replicas.size() && std::cmp_greater(voters(), wanted);) {
+  for (size_t n = 0; n < after.replicas.size() && after.voters() > wanted;) {
     const range::ReplicaDescriptor r = after.replicas[n];
     if (r.replica == replica->id() || std::find(to.begin(), to.end(), r.node) != to.end()) {
       ++n;

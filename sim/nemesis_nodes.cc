@@ -1,4 +1,4 @@
-// Nodes that leave and join, and the loss of a zone.
+// Nodes that leave and join, the loss of a zone, and witnesses.
 #include "range/allocator/calls.h"
 #include "range/keys.h"
 #include "sim/nemesis.h"
@@ -58,6 +58,24 @@ void Nemesis::lose_zone() {
   }
   cut(apart);
   later(draw(500, 10'000), [this, apart] { mend(apart); });
+}
+
+void Nemesis::need_witness() {
+  const Bytes key = workload_.split_key(random_);
+  const size_t leader = leaseholder_of(key);
+  std::vector<size_t> with_rows = followers_of(leader, key);
+  if (std::erase_if(with_rows, [this](size_t i) { return cluster_.is_witness(i); }) == 0 ||
+      !begin_sequence())
+    return;
+  note("witness alone follows " + cluster_.host(leader));
+  Directions apart;
+  for (const size_t i : with_rows) std::ranges::copy(between(leader, i), std::back_inserter(apart));
+  cut(apart);
+  later(draw(50, 8'000), [this, leader, apart] {
+    if (cluster_.up(leader)) kill(leader, runtime::SimCrash::kPower, 0);
+    mend(apart);
+    end_sequence();
+  });
 }
 
 }  // namespace quorate::sim

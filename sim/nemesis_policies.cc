@@ -18,6 +18,8 @@ range::Policy Nemesis::draw_policy() {
   if (policy.replicas > 1 && random_.chance(0.4)) policy.survive = range::Survival::kZone;
   if (random_.chance(0.4)) policy.nodes = {zone(), zone()};
   if (random_.chance(0.5)) policy.leases = {zone(), zone()};
+  if (runtime::Random own = own_draw("read replicas"); own.chance(0.5))
+    policy.read_replicas = {"zone=a", "zone=b", "zone=c"};
   return policy;
 }
 
@@ -47,8 +49,9 @@ void Nemesis::change_policies() {
   for (auto start = borders.begin(); std::next(start) != borders.end(); ++start) {
     const range::Policy p = draw_policy();
     entries.push_back({{*start, *std::next(start)}, p});
-    told += fmt::format(" [{} on {}; survive {}; leases {}]", p.replicas, fmt::join(p.nodes, ","),
-                        range::survival_name(p.survive), fmt::join(p.leases, ","));
+    told += fmt::format(" [{} on {}; survive {}; leases {}; reads {}]", p.replicas,
+                        fmt::join(p.nodes, ","), range::survival_name(p.survive),
+                        fmt::join(p.leases, ","), fmt::join(p.read_replicas, ","));
   }
   note(told);
   if (random_.chance(0.3)) later(draw(2'000, 6'000), [this] { hide_allocator(); });

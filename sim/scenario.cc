@@ -160,6 +160,13 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   if (idle.chance(0.3)) n.upkeep.idle_ranges_a_step = 2 + idle.below(4);
   draw_placement(copy.fork("placement"), o);
   o.has_own_policies |= options.often == "policy";
+  Random witnesses = copy.fork("witnesses");
+  if (n.newest >= Version::kThirdRelease && (witnesses.chance(0.2) || options.often == "witness")) {
+    o.witnesses = {2};
+    if (o.nodes == 5 && witnesses.chance(0.5)) o.witnesses.insert(3);
+    // So that a replica falls behind the witness's log.
+    if (witnesses.chance(0.3)) n.engine.log_retained_bytes = 2 * n.engine.segment_bytes;
+  }
   return o;
 }
 

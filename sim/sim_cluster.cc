@@ -78,6 +78,7 @@ void SimCluster::start(size_t i) {
   node::KvNodeOptions options = options_.node;
   options.address = address_of(slot.host);
   options.newest = slot.binary;
+  options.witness = is_witness(i);
   if (options_.has_own_policies)
     options.upkeep.placement.policy_source = [this] { return policies_; };
   if (options_.measures_steps) {
@@ -196,8 +197,7 @@ std::string SimCluster::unhealthy() {
       ++seen.leaseholders;
       seen.asked = voters_asked(replica->descriptor().span);
       seen.members = replica->descriptor().replicas.size();
-      for (const auto& r : replica->descriptor().replicas)
-        seen.voters += r.role == range::ReplicaRole::kVoter ? 1 : 0;
+      seen.voters = replica->descriptor().voters();
     }
   }
   if (ranges.size() < 3) return "the first ranges are missing";
@@ -237,7 +237,10 @@ std::vector<std::string> SimCluster::describe() {
       std::string members;
       for (const auto& r : replica->descriptor().replicas)
         members += fmt::format(" {}@n{}{}", r.replica.value, r.node.value,
-                               r.role == range::ReplicaRole::kVoter ? "" : "-");
+                               r.is_witness()   ? "w"
+                               : r.votes()      ? ""
+                               : r.is_learner() ? "-"
+                                                : "r");
       out.push_back(fmt::format(
           "  r{} {} to {} generation {}:{}; replica {} term {} {} leader {} commit {} last {} "
           "applied {} lease {} until {}{}",

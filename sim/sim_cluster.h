@@ -43,6 +43,7 @@ class SimCluster {
     runtime::Duration restart_after = std::chrono::milliseconds(500);  // of failed nodes
     bool lmdb = false;                    // checkpoints are real ones, not the model
     std::vector<std::string> localities;  // of the hosts in turn; empty: none
+    std::set<size_t> witnesses;           // hosts, but not the first
     bool has_own_policies = false;        // policies() stands in for the catalog
     bool measures_steps = false;          // nodes are as busy as their steps say, at the least cost
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
@@ -78,6 +79,7 @@ class SimCluster {
   storage::MapCheckpointDisk& checkpoint(size_t i) { return *slots_[i]->checkpoint; }
   Copy copy(size_t i);
   void put_back(size_t i, const Copy& copy);
+  bool is_witness(size_t i) const { return options_.witnesses.contains(i); }
   bool up(size_t i) const { return slots_[i]->env != nullptr; }
   // Null while it is down or has not found its place yet.
   node::KvNode* node(size_t i);

@@ -98,7 +98,7 @@ class ConsensusView final : public sql::ConsensusInfo {
       const NodeId id = entry.first;
       if (known != nullptr) {
         const range::ReplicaDescriptor* replica = known->find(StoreId(id.value));
-        if (replica == nullptr || replica->role == range::ReplicaRole::kLearner) continue;
+        if (replica == nullptr || !replica->votes()) continue;
         out.voters.push_back(id);
       }
       if (!is_up(id)) out.silent.push_back(id);

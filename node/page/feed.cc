@@ -225,7 +225,7 @@ Json Feed::ranges() {
     const range::Replica& replica = *kv_.store().find(id);
     Json voters = Json::array(), others = Json::array(), row = Json::object();
     for (const range::ReplicaDescriptor& r : replica.descriptor().replicas)
-      (r.role != range::ReplicaRole::kLearner ? voters : others).add(r.node.value);
+      (r.votes() ? voters : others).add(r.node.value);
     const range::LeaseView lease = replica.look_at_lease(Timestamp());
     row.set("id", id.value).set("generation", facts.generation).set("replicas", voters);
     row.set("tables", facts.tables).set("start", facts.start).set("end", facts.end);

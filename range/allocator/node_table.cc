@@ -67,10 +67,11 @@ void NodeTable::fill(placement::ClusterState& state, const PlacementIntent& inte
     if (info == nullptr) continue;
     node.leaving |= info->leaving;
     node.closed = !is_open(id);
+    node.witness = info->witness;
     if (info->capacity == 0) continue;
     node.locality = tiers_of(info->locality);
     node.cores = in_cores(info->capacity);
-    node.disk_bytes = bytes + info->free_bytes;
+    node.disk_bytes = (node.witness ? 0 : bytes) + info->free_bytes;
     if (const auto load = own_loads_.find(id); load != own_loads_.end())
       node.own_load = load->second.load();
   }

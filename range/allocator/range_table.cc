@@ -29,9 +29,9 @@ const ReplicaReport* learner_of(const RangeReport& report) {
 
 placement::ReplicaState state_of(const ReplicaReport& replica) {
   using Role = placement::ReplicaState::Role;
-  const Role role = !replica.learner    ? Role::kVoter
-                    : replica.caught_up ? Role::kLearnerCaughtUp
-                                        : Role::kLearner;
+  Role role = replica.witness ? Role::kWitness : Role::kVoter;
+  if (replica.learner) role = replica.caught_up ? Role::kLearnerCaughtUp : Role::kLearner;
+  if (replica.non_voter) role = replica.caught_up ? Role::kNonVoterCaughtUp : Role::kNonVoter;
   return {replica.node, role, replica.failed};
 }
 

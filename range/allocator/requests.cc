@@ -17,11 +17,11 @@ std::string first_unfinished(const placement::ClusterState& state) {
   }
   if (state.policies == nullptr) return kNoPolicies;
   if (!state.running.empty()) return "replicas or leases are moving";
-  const auto is_learner = [](const placement::ReplicaState& replica) {
-    return replica.role != placement::ReplicaState::Role::kVoter;
+  const auto is_copying = [](const placement::ReplicaState& replica) {
+    return replica.is_learner() || replica.role == placement::ReplicaState::Role::kNonVoter;
   };
   for (const placement::RangeState& range : state.ranges) {
-    if (range.changing || std::ranges::any_of(range.replicas, is_learner))
+    if (range.changing || std::ranges::any_of(range.replicas, is_copying))
       return "replicas or leases are moving";
   }
   return {};
@@ -155,11 +155,13 @@ Status Allocator::check_decommission(const PlacementIntent& intent, const Tenure
         tenure.ranges.ranges_on(node) == 0)
       return not_found(fmt::format("node {} does not exist", node.value));
   }
-  size_t staying = 0;
+  size_t with_rows = 0, witnesses = 0;
   for (const auto& [id, node] : cluster_.nodes()) {
-    staying += tenure.nodes.status(id) <= placement::NodeStatus::kReturned && !node.leaving &&
-               !intent.leaves(id) && std::ranges::count(nodes, id) == 0;
+    (node.witness ? witnesses : with_rows) +=
+        tenure.nodes.status(id) <= placement::NodeStatus::kReturned && !node.leaving &&
+        !intent.leaves(id) && std::ranges::count(nodes, id) == 0;
   }
+  const size_t staying = placement::voters_possible(with_rows, witnesses);
   if (staying >= options_.replicas) return check_nodes_left(options_.placement.policies(), staying);
   return failed_precondition(
              fmt::format("each range needs {} replicas, but only {} live nodes would remain",

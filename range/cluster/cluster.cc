@@ -76,7 +76,7 @@ bool Cluster::alive(NodeId id) const {
 bool Cluster::has_quorum(const RangeDescriptor& range, NodeId without) const {
   size_t voters = 0, living = 0;
   for (const ReplicaDescriptor& r : range.replicas) {
-    if (r.role == ReplicaRole::kLearner) continue;
+    if (!r.votes()) continue;
     ++voters;
     if (r.node != without && alive(r.node) && reachable(r.node)) ++living;
   }
@@ -278,7 +278,7 @@ bool Cluster::remember_homes() {
 runtime::Task<void> Cluster::keep_identity() {
   const bool new_peers = remember_peers(), new_homes = remember_homes();
   if (!new_peers && !new_homes) co_return;
-  identity_.format = Identity::kFormat;
+  identity_.format = std::max(identity_.format, Identity::kFormat);
   Bytes encoded = encode(identity_);
   Status kept = co_await env_.disk->write_file(kIdentityFile, std::move(encoded));
   if (!kept.ok()) env_.log.info("could not save peer addresses: {}", kept.message());

@@ -48,12 +48,15 @@ struct NodeInfo {
   uint64_t free_bytes = 0;
   bool restarted = false;  // within the last minute
   Term allocator;          // the term in which it runs the allocator; zero: it does not
+  bool witness = false;    // it keeps no rows
   Bytes unknown;           // fields of a later release, passed on as they came
 };
 
 // What is kept beside the store. Cluster and node never change once given.
 struct Identity {
   static constexpr uint8_t kFormat = 2;  // 1: without homes
+  // The same layout. Older releases must refuse it: they would serve empty tables.
+  static constexpr uint8_t kWitnessFormat = 3;
   struct Home {
     NodeId node;
     std::string address;
@@ -69,6 +72,7 @@ struct Identity {
   // Where each node was last heard of: who comes to such an address under a later number has taken
   // its place, also when all who knew it have restarted since.
   std::vector<Home> homes;
+  bool is_witness() const { return format == kWitnessFormat; }
   template <class A>
   void serialize(A& a) {
     a(format, cluster, node, peers);
@@ -95,6 +99,12 @@ class Cluster {
   const NodeInfo* find(NodeId id) const;
   // The same, but this node's own record as it is now, not as it was last gossiped.
   const NodeInfo* newest(NodeId id) const { return id == self_.id ? &self_ : find(id); }
+  // False also for a node that is not known. A live one is.
+  bool is_witness(NodeId id) const {
+    const NodeInfo* node = newest(id);
+    return node != nullptr && node->witness;
+  }
+  bool is_witness() const { return self_.witness; }
   // Zero while the node's address is unknown.
   runtime::PeerId peer(NodeId id) const;
   // Where any other node may be that this one knows of, from before its start too.

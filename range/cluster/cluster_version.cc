@@ -115,6 +115,8 @@ runtime::Task<Result<Version>> ClusterVersion::check_newcomer(const NodeInfo* no
   CO_ASSIGN_OR_RETURN(Row row, co_await read());
   CO_RETURN_IF_ERROR(check_binary(node->version, node->versions, Version(row.value.promised())));
   CO_RETURN_IF_ERROR(check_binary(node->version, node->versions, Version(row.value.active())));
+  if (node->witness && Version(row.value.active()) < Version::kThirdRelease)
+    co_return unavailable("a witness needs cluster version 4: finalize the upgrade");
   co_return Version(row.value.promised());
 }
 

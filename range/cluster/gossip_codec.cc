@@ -46,6 +46,7 @@ pb::NodeInfo to_message(const NodeInfo& node) {
   if (node.busy) out.set_busy(*node.busy);
   if (node.free_bytes != 0) out.set_free_bytes(node.free_bytes);
   if (node.restarted) out.set_restarted(true);
+  if (node.witness) out.set_witness(true);
   if (node.allocator) out.set_allocator(node.allocator.value);
   *out.mutable_versions() = to_message(node.versions);
   if (!node.unknown.empty()) *out.mutable_unknown_fields() = node.unknown;
@@ -75,6 +76,7 @@ NodeInfo from_message(const pb::NodeInfo& message) {
   if (message.has_busy()) out.busy = message.busy();
   out.free_bytes = message.free_bytes();
   out.restarted = message.restarted();
+  out.witness = message.witness();
   out.allocator = Term(message.allocator());
   out.versions = from_message(message.versions());
   out.unknown = message.unknown_fields();

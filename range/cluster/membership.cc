@@ -7,7 +7,8 @@
 
 namespace quorate::range {
 
-Membership::Membership(runtime::Env& env, runtime::Rpc& rpc) : env_(env), rpc_(rpc) {
+Membership::Membership(runtime::Env& env, runtime::Rpc& rpc, bool witness)
+    : env_(env), rpc_(rpc), witness_(witness) {
   rpc_.handle(Method::kJoin,
               [this](runtime::PeerId, Bytes request) { return on_join(std::move(request)); });
   rpc_.handle(Method::kInit, [this](runtime::PeerId, Bytes) { return on_init(); });
@@ -22,10 +23,15 @@ runtime::Task<Result<std::optional<Identity>>> Membership::load() {
   }
   Identity identity;
   CO_RETURN_IF_ERROR(decode(*kept, identity).with_context("the identity file"));
-  if (identity.format > Identity::kFormat) {
+  if (identity.format > Identity::kWitnessFormat) {
     co_return failed_precondition(
         "the data directory was written by a newer version (identity format " +
         std::to_string(identity.format) + "); start that version");
+  }
+  if (identity.is_witness() != witness_) {
+    co_return failed_precondition(
+        witness_ ? "the data directory holds rows; a witness needs a new one"
+                 : "the data directory is that of a witness; start it with --witness");
   }
   has_identity_ = true;
   co_return std::optional<Identity>(std::move(identity));
@@ -61,7 +67,14 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
         pb::JoinAnswer a;
         CO_RETURN_IF_ERROR(parse(*answer, &a));
         const pb::Gossip& known = a.cluster();
+        // A node of release 0.2 knows no witnesses, and lets it in.
+        if (witness_ && Version(known.version().active()) < Version::kThirdRelease) {
+          co_return failed_precondition("a witness needs cluster version 4")
+              .with_hint("Run `quorate node remove " + std::to_string(a.node()) +
+                         "`, and finalize the upgrade.");
+        }
         Joined joined;
+        if (witness_) joined.identity.format = Identity::kWitnessFormat;
         joined.identity.cluster = known.cluster();
         joined.identity.node = NodeId(a.node());
         joined.identity.peers = addresses;
@@ -112,6 +125,7 @@ runtime::Task<Result<Bytes>> Membership::on_init() {
   if (has_identity_ || cluster_ != nullptr || told_to_be_first_) {
     co_return failed_precondition("this node already belongs to a cluster");
   }
+  if (witness_) co_return failed_precondition("a witness cannot be the first node of a cluster");
   told_to_be_first_ = true;
   co_return Bytes();
 }

@@ -19,7 +19,7 @@ namespace quorate::range {
 
 class Membership {
  public:
-  Membership(runtime::Env& env, runtime::Rpc& rpc);
+  Membership(runtime::Env& env, runtime::Rpc& rpc, bool witness);
 
   // The identity in the data directory; nullopt: a new one.
   runtime::Task<Result<std::optional<Identity>>> load();
@@ -60,6 +60,7 @@ class Membership {
 
   runtime::Env& env_;
   runtime::Rpc& rpc_;
+  const bool witness_;
   Cluster* cluster_ = nullptr;
   ClusterVersion* version_ = nullptr;
   bool told_to_be_first_ = false;

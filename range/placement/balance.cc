@@ -76,7 +76,7 @@ class Balance {
   void relieve_nodes() {
     std::vector<std::pair<double, Node*>> turns;
     for (Node* n : layout_.cluster().nodes) {
-      if (!n->movable.empty()) turns.emplace_back(0, n);
+      if (!n->movable.empty() && !n->witness) turns.emplace_back(0, n);
     }
     for (int turn = 0; turn < kTurnsMax; ++turn) {
       for (auto& [pressure, n] : turns) pressure = steady_busy(*n) + cost_.disk_level(*n);
@@ -160,7 +160,7 @@ class Balance {
     if (!added) return found->second;
     double level = 0, disk_bytes = 0, load = 0, cores = 0;
     for (const Node* n : domain.nodes) {
-      if (n->status != NodeStatus::kLive || !n->open) continue;
+      if (n->status != NodeStatus::kLive || !n->open || n->witness) continue;
       level += cost_.disk_level(*n) * n->disk_bytes;
       disk_bytes += n->disk_bytes;
       load += n->load.steady;
@@ -184,7 +184,8 @@ class Balance {
   }
 
   static bool receives(const Node& node) {
-    return node.open && node.status == NodeStatus::kLive && node.receiving < kSnapshotsMax;
+    return node.open && !node.witness && node.status == NodeStatus::kLive &&
+           node.receiving < kSnapshotsMax;
   }
 
   // Moves the ranges to look at to the front of the node's list.
@@ -206,8 +207,10 @@ class Balance {
 
   void consider_replica(Range& range, Node* from, Node* to, bool with_lease) {
     if (leases_only_ || range.lease->sending >= kSnapshotsMax || !receives(*to) ||
-        !range.can_add(*to) || misfit(range, *to, from) > misfit(range, *from))
+        !is_harmless(range, *from, *to))
       return;
+    // A read replica would come or go with it, which the cost does not see.
+    if (range.standing(*from).read_localities != range.standing(*to).read_localities) return;
     consider(replace(range, from, to, with_lease));
   }
 

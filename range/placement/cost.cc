@@ -51,13 +51,15 @@ struct Cost::Gains {
 };
 
 Cost::Cost(Layout& layout) {
-  const std::vector<Node*>& staying = layout.cluster().nodes;
+  std::vector<Node*> staying = layout.cluster().nodes;
+  std::erase_if(staying, [](const Node* n) { return n->witness; });
   double cores = 0, disk_bytes = 0, weight = 0;
   for (const Node* n : staying) {
     cores += n->cores;
     disk_bytes += n->disk_bytes;
   }
-  for (const Node& n : layout.nodes()) weight += n.weight;
+  for (const Node& n : layout.nodes())
+    if (!n.witness) weight += n.weight;
   if (staying.empty() || weight == 0) return;
   mean_cores_ = cores / static_cast<double>(staying.size());
   mean_disk_bytes_ = disk_bytes / static_cast<double>(staying.size());

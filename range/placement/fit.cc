@@ -21,7 +21,7 @@ Breach breach_of(const Range& range, const Node& node, const Node* without, cons
     if (v.node != &node && v.node != without && v.node->status != NodeStatus::kDead) count(*v.node);
   }
   if (with != nullptr) count(*with);
-  Breach breach{!own.allowed,
+  Breach breach{false, !own.allowed,
                 own.failure_domain != 0 && (together + 1) * 2 >= range.state->voters_wanted};
   // An earlier locality outweighs all later ones.
   for (; alone_in != 0; alone_in &= alone_in - 1)
@@ -32,22 +32,40 @@ Breach breach_of(const Range& range, const Node& node, const Node* without, cons
 }  // namespace
 
 Misfit misfit(const Range& range, const Node& node, const Node* without, const Node* with) {
-  return {range.standings.empty() ? Breach() : breach_of(range, node, without, with),
-          crowding(range, node, without) + (with != nullptr ? shared_tiers(node, *with) : 0)};
+  Misfit out{range.standings.empty() ? Breach() : breach_of(range, node, without, with),
+             crowding(range, node, without) + (with != nullptr ? shared_tiers(node, *with) : 0),
+             node.witness};
+  if (!node.witness) return out;
+  size_t witnesses = 1 + (with != nullptr && with->witness);
+  for (const Voter& v : range.voters)
+    witnesses += v.node != &node && v.node != without && v.node->witness;
+  out.breach.outvotes = witnesses * 2 >= range.state->voters_wanted;
+  return out;
 }
 
 bool has_better_fit(const Range& range, const Node& node) {
   if (!range.knows_policy) return false;
-  if (range.standings.empty()) return has_better_place(range, node);
+  if (range.standings.empty() && !node.witness) {
+    // That place may be a witness too many.
+    const bool has_place = has_better_place(range, node);
+    if (!has_place || range.witnesses() == 0) return has_place;
+  }
   const Misfit now = misfit(range, node);
   return std::ranges::any_of(node.domains.front()->nodes, [&](const Node* to) {
-    return to->open && (now.breach.forbidden || range.standing(*to).allowed) &&
+    return to->open && (now.breach.forbidden || node.witness || range.standing(*to).allowed) &&
            range.find(to) == nullptr && misfit(range, *to, &node) < now;
   });
 }
 
+bool is_harmless(const Range& range, const Node& from, const Node& to) {
+  return from.witness == to.witness && range.can_add(to, &from) &&
+         misfit(range, to, &from) <= misfit(range, from);
+}
+
 std::string describe_misfit(const Range& range, const Node& node, const Node& to) {
   const Breach now = misfit(range, node).breach, then = misfit(range, to, &node).breach;
+  if (now.outvotes || (now == then && crowding(range, node) == crowding(range, to, &node)))
+    return fmt::format("n{} is a witness, and n{} can hold the rows", node.id.value, to.id.value);
   if (now.forbidden != then.forbidden)
     return fmt::format("the tablespace does not allow n{}", node.id.value);
   if (now.fatal != then.fatal)

@@ -10,6 +10,7 @@ namespace quorate::range::placement {
 
 // The gravest first.
 struct Breach {
+  bool outvotes = false;   // a witness too many
   bool forbidden = false;  // by `nodes`
   bool fatal = false;      // its failure domain has all the voters that it may have
   int unwanted = 0;        // below 0: no other voter is in a locality of `leases` that it is in
@@ -19,9 +20,10 @@ struct Breach {
 struct Misfit {
   Breach breach;
   Crowding crowding = 0;
+  bool witness = false;  // it fills only a place that no node with rows fills as well
   friend auto operator<=>(const Misfit&, const Misfit&) = default;
 };
-inline constexpr Misfit kAboveAllMisfits{{true, true, 1}};
+inline constexpr Misfit kAboveAllMisfits{{true, true, true, 1}};
 
 // Of a voter on `node`, beside the others but that on `without`, and one more on `with`.
 Misfit misfit(const Range& range, const Node& node, const Node* without = nullptr,
@@ -29,6 +31,8 @@ Misfit misfit(const Range& range, const Node& node, const Node* without = nullpt
 // Whether the voter on `node` would fit better on another that takes replicas. With a policy, it
 // looks at all nodes.
 bool has_better_fit(const Range& range, const Node& node);
+// Whether the voter may move for another reason than its fit: nothing would take that back.
+bool is_harmless(const Range& range, const Node& from, const Node& to);
 // For a voter that fits better on `to`.
 std::string describe_misfit(const Range& range, const Node& node, const Node& to);
 

@@ -21,9 +21,9 @@ void add_load(Node& node, Load load, int sign) {
   node.load.steady += sign * load.steady;
 }
 
-void count_voter(Node& node, const Range& range, int sign) {
+void count_replica(Node& node, const Range& range, int sign) {
   add_load(node, range.state->replica_load, sign);
-  node.used_bytes += sign * static_cast<double>(range.state->bytes);
+  if (!node.witness) node.used_bytes += sign * static_cast<double>(range.state->bytes);
   node.weight += sign * range.weight;
 }
 
@@ -40,16 +40,19 @@ void give_lease(Range& range, Node* to) {
 // Without a leaseholder none is sent, perhaps for good, so it holds up no other.
 void count_snapshot(const Range& range, Node& to) {
   if (!range.is_led()) return;
-  const double weight = range.state->small ? 1.0 / kSmallSnapshotsAsOne : 1;
+  const double weight = range.state->small || to.witness ? 1.0 / kSmallSnapshotsAsOne : 1;
   range.lease->sending += weight;
   to.receiving += weight;
 }
 
-// The widest tiers that all nodes have in common say nothing.
+// The widest tiers that all nodes with rows have in common say nothing: a witness elsewhere does not
+// make a range outlive them.
 size_t common_tiers(const std::vector<NodeState>& nodes) {
   size_t common = kTiersMax;
+  const auto first = std::ranges::find(nodes, false, &NodeState::witness);
   for (const NodeState& node : nodes) {
-    const auto end = std::ranges::mismatch(node.locality, nodes.front().locality).in1;
+    if (node.witness) continue;
+    const auto end = std::ranges::mismatch(node.locality, first->locality).in1;
     common = std::min(common, static_cast<size_t>(end - node.locality.begin()));
   }
   return common;
@@ -72,7 +75,11 @@ std::vector<Standing> standings_under(const Policy& policy, const std::vector<No
   std::vector<Standing> out;
   std::map<std::string, size_t> domains;
   for (const NodeState& node : nodes) {
-    out.push_back({policy.allows(node.locality), policy.preferences(node.locality)});
+    out.push_back({policy.allows(node.locality)});
+    if (!node.witness) {
+      out.back().preferences = policy.preferences(node.locality);
+      out.back().read_localities = policy.read_localities(node.locality);
+    }
     if (policy.survive == Survival::kNode) continue;
     out.back().failure_domain =
         domains.try_emplace(failure_domain(node.locality, policy.survive), out.size())
@@ -89,7 +96,7 @@ bool Node::full() const { return used_bytes > kDiskFull * disk_bytes; }
 
 bool Node::takes_replica(uint64_t bytes) const {
   return live() && !leaving && !closed && used_bytes < kDiskOpen * disk_bytes &&
-         used_bytes + static_cast<double>(bytes) <= kDiskFull * disk_bytes;
+         (witness || used_bytes + static_cast<double>(bytes) <= kDiskFull * disk_bytes);
 }
 
 Trouble Voter::trouble() const {
@@ -114,26 +121,44 @@ const Voter* Range::find(const Node* node) const {
 
 size_t Range::live_voters() const { return std::ranges::count_if(voters, &Voter::live); }
 
-bool Range::can_add(const Node& node) const {
+size_t Range::witnesses() const {
+  return std::ranges::count_if(voters, [](const Voter& v) { return v.node->witness; });
+}
+
+const NonVoter* Range::find_non_voter(const Node* node) const {
+  const auto found = std::ranges::find(non_voters, node, &NonVoter::node);
+  return found != non_voters.end() ? &*found : nullptr;
+}
+
+bool Range::has_room_for_witness(const Node* from) const {
+  const size_t others = witnesses() - (from != nullptr && from->witness);
+  return (others + 1) * 2 < std::min(voters.size() + (from == nullptr), state->voters_wanted);
+}
+
+bool Range::can_add(const Node& node, const Node* from) const {
+  if (node.witness && !has_room_for_witness(from)) return false;
   return node.takes_replica(state->bytes) && find(&node) == nullptr && !has_failed(*state, node);
 }
 
 bool Range::can_lead(const Voter& voter) const {
-  return voter.node != lease && voter.live() && voter.trouble() == Trouble::kNone &&
-         !voter.node->closed && !has_failed(*state, *voter.node);
+  return voter.node != lease && !voter.node->witness && voter.live() &&
+         voter.trouble() == Trouble::kNone && !voter.node->closed &&
+         !has_failed(*state, *voter.node);
 }
 
 bool Move::keeps_quorum() const {
-  size_t voters = range->voters.size(), live = range->live_voters();
+  size_t voters = range->voters.size(), live = range->live_voters(), witnesses = range->witnesses();
   if (from != nullptr) {
     --voters;
+    witnesses -= from->witness;
     live -= range->find(from)->live();
   }
   if (to != nullptr) {
     ++voters;
+    witnesses += to->witness;
     live += to->live();
   }
-  return live * 2 > voters;
+  return live * 2 > voters && witnesses * 2 <= voters;
 }
 
 Move replace(Range& range, Node* from, Node* to, bool with_lease) {
@@ -167,6 +192,7 @@ void Layout::add_nodes(const std::vector<NodeState>& nodes) {
     n.status = state.status;
     n.leaving = state.leaving;
     n.closed = state.closed;
+    n.witness = state.witness;
     n.cores = state.cores;
     n.load = state.own_load;
     n.disk_bytes = state.disk_bytes > 0 ? static_cast<double>(state.disk_bytes) : usual_disk_bytes;
@@ -204,16 +230,24 @@ void Layout::add_range(const RangeState& state, const Order* running) {
   range.gateway = node(state.gateway);
   const ReplicaState* learner = nullptr;
   for (const ReplicaState& replica : state.replicas) {
-    if (replica.role != ReplicaState::Role::kVoter) {
+    if (replica.is_learner()) {
       learner = &replica;
       continue;
     }
     Node* n = node(replica.node);
+    n->witness |= replica.role == ReplicaState::Role::kWitness;
+    count_replica(*n, range, 1);
+    if (!replica.votes()) {
+      range.non_voters.push_back(
+          {{n, replica.failed}, replica.role == ReplicaState::Role::kNonVoterCaughtUp});
+      continue;
+    }
     range.voters.push_back({n, replica.failed});
-    count_voter(*n, range, 1);
     if (state.since_move < kRangeRest) n->in_motion = true;
     if (replica.node == state.leaseholder) give_lease(range, n);
   }
+  for (const NonVoter& r : range.non_voters)
+    if (!r.caught_up && r.live() && !r.node->closed) count_snapshot(range, *r.node);
 
   const bool reported =
       running == nullptr || state.generation > running->generation ||
@@ -237,6 +271,9 @@ void Layout::count_running(Range& range, const Order& order) {
   if (order.kind == Order::Kind::kSplit || order.kind == Order::Kind::kMerge) return;
   if (order.kind == Order::Kind::kTransferLease) {
     if (to_votes) apply({.range = &range, .lease = to});
+  } else if (order.kind == Order::Kind::kAddNonVoter) {
+    count_snapshot(range, *to);
+    count_replica(*to, range, 1);
   } else if (order.kind == Order::Kind::kRemove) {
     if (from != range.lease) apply({.range = &range, .from = from});
   } else if (!to_votes) {
@@ -251,12 +288,12 @@ void Layout::apply(const Move& move) {
   for (const Voter& v : range.voters) v.node->in_motion = true;
   if (move.from != nullptr) {
     range.voters.erase(range.find(move.from));
-    count_voter(*move.from, range, -1);
+    count_replica(*move.from, range, -1);
   }
   if (move.to != nullptr) {
     CHECK(range.find(move.to) == nullptr);
     range.voters.push_back({move.to, false});
-    count_voter(*move.to, range, 1);
+    count_replica(*move.to, range, 1);
   }
   if (move.lease != nullptr) give_lease(range, move.lease);
 }
@@ -285,6 +322,11 @@ void Layout::split_at_border(Range& range) {
   order(Order::Kind::kSplit, {.range = &range}, "the range is in several tablespaces");
   orders_.back().key = range.state->border;
   range.changing = true;
+}
+
+void Layout::add_non_voter(Range& range, Node& to, std::string reason) {
+  order(Order::Kind::kAddNonVoter, {.range = &range, .to = &to}, std::move(reason));
+  count_running(range, orders_.back());
 }
 
 void Layout::find_open_nodes() {

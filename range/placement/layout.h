@@ -30,7 +30,7 @@ struct Node {
   NodeId id;
   size_t index = 0;  // in Layout::nodes()
   NodeStatus status = NodeStatus::kDead;
-  bool leaving = false, closed = false;
+  bool leaving = false, closed = false, witness = false;
   double cores = 1, disk_bytes = 1;
   absl::InlinedVector<Domain*, 4> domains;  // the whole cluster first
   bool open = false;                        // it took replicas when the round began
@@ -56,11 +56,16 @@ struct Voter {
   bool failed;
 };
 
+struct NonVoter : Voter {
+  bool caught_up;
+};
+
 // What a policy says of a node.
 struct Standing {
   bool allowed = true;
-  uint16_t preferences = 0;   // Policy::preferences()
-  size_t failure_domain = 0;  // 0: one of its own
+  uint16_t preferences = 0;      // Policy::preferences()
+  size_t failure_domain = 0;     // 0: one of its own
+  uint16_t read_localities = 0;  // Policy::read_localities()
 };
 
 struct Range {
@@ -69,16 +74,21 @@ struct Range {
   }
   const Voter* find(const Node* node) const;
   size_t live_voters() const;
+  size_t witnesses() const;
+  const NonVoter* find_non_voter(const Node* node) const;
   // A range that has lost its quorum sends no report that says so.
   bool is_led() const {
     return lease != nullptr && lease->live() && live_voters() * 2 > voters.size();
   }
   bool can_change() const { return !changing && is_led(); }
-  bool can_add(const Node& node) const;
+  // A voter, in place of that on `from`, if that is set.
+  bool can_add(const Node& node, const Node* from) const;
+  bool has_room_for_witness(const Node* from) const;
   bool can_lead(const Voter& voter) const;  // in place of the leaseholder
 
   const RangeState* state;
   absl::InlinedVector<Voter, 3> voters;
+  std::vector<NonVoter> non_voters;  // the newest last
   Node* lease = nullptr;
   Node* gateway = nullptr;
   double weight = 0;         // its bytes, but at least 16 MiB: an empty replica costs something too
@@ -88,7 +98,7 @@ struct Range {
 };
 
 struct Move {
-  // Whether live voters are a majority afterwards.
+  // Whether live voters are a majority afterwards, and witnesses are none.
   bool keeps_quorum() const;
 
   Range* range = nullptr;
@@ -124,6 +134,7 @@ class Layout {
   void start(const Move& move, std::string reason);
   void order(Order::Kind kind, const Move& move, std::string reason);
   void split_at_border(Range& range);
+  void add_non_voter(Range& range, Node& to, std::string reason);
   // Call when all moves under way are counted.
   void find_open_nodes();
   std::vector<Order> take_orders() { return std::move(orders_); }

@@ -18,7 +18,9 @@ const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) 
   const auto rank = [&](const Voter& v) {
     const bool meant = learner.added_by != nullptr && learner.added_by->from == v.node->id;
     const Trouble trouble = v.trouble();
-    return std::tuple(trouble == Trouble::kLost, meant && trouble != Trouble::kNone,
+    const bool possible =
+        !to->witness || (v.node != range.lease && range.has_room_for_witness(v.node));
+    return std::tuple(possible, trouble == Trouble::kLost, meant && trouble != Trouble::kNone,
                       misfit(range, *v.node, nullptr, to), trouble, meant, !v.live(),
                       cost.gain(replace(range, v.node, to)));
   };
@@ -38,6 +40,8 @@ void finish(const Layout::Learner& learner, Layout& layout, const Cost& cost) {
 
   const Voter* leaving = voter_to_replace(learner, cost);
   Node* const from = leaving != nullptr ? leaving->node : nullptr;
+  if (to->witness && (from == range.lease || !range.has_room_for_witness(from)))
+    return cancel("the range cannot take a witness");
   const Order* const order = learner.added_by;
   const bool as_meant = order != nullptr && order->from == (from != nullptr ? from->id : NodeId());
   const bool with_lease = as_meant && order->with_lease && order->from != range.lease->id;
@@ -48,9 +52,10 @@ void finish(const Layout::Learner& learner, Layout& layout, const Cost& cost) {
   } else if (leaving != nullptr && leaving->live() && !as_meant && cost.gain(move) <= 0 &&
              misfit(range, *to, from) == misfit(range, *from)) {
     return cancel("the move no longer helps");
-  } else if (leaving != nullptr && leaving->live() && !range.standings.empty() &&
+  } else if (leaving != nullptr && leaving->live() && (to->witness || !range.standings.empty()) &&
              misfit(range, *to, from) > misfit(range, *from)) {
-    return cancel("the move does not fit the tablespace");
+    return cancel(to->witness ? "the range needs no witness"
+                              : "the move does not fit the tablespace");
   }
   if (learner.caught_up && to->live() && move.keeps_quorum())
     layout.order(Order::Kind::kPromote, move, std::move(reason));

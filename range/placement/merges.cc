@@ -22,12 +22,20 @@ struct Neighbors {
 
 // Every store must confirm the merge.
 bool is_sound(const Range& range) {
+  const auto confirms = [](const Voter& v) {
+    return v.node->status == NodeStatus::kLive && !v.node->closed && v.trouble() <= Trouble::kFull;
+  };
   return range.is_led() && range.knows_policy && !range.state->held &&
          range.voters.size() <= range.state->voters_wanted &&
-         std::ranges::all_of(range.voters, [](const Voter& v) {
-           return v.node->status == NodeStatus::kLive && !v.node->closed &&
-                  v.trouble() <= Trouble::kFull;
-         });
+         std::ranges::all_of(range.voters, confirms) &&
+         std::ranges::all_of(range.non_voters, confirms);
+}
+
+// The node of one that `other` has, and `range` lacks.
+Node* lacked_non_voter(const Range& range, const Range& other) {
+  for (const NonVoter& r : other.non_voters)
+    if (range.find_non_voter(r.node) == nullptr) return r.node;
+  return nullptr;
 }
 
 // The nearest first, so that a pair whose moves have begun stays a pair.
@@ -44,7 +52,9 @@ std::vector<Neighbors> find_neighbors(Layout& layout) {
       continue;
     const size_t apart = std::ranges::count_if(
         left.voters, [&](const Voter& v) { return right.find(v.node) == nullptr; });
-    pairs.push_back({&left, &right, 2 * apart + (left.lease != right.lease)});
+    const bool reads_apart =
+        lacked_non_voter(left, right) != nullptr || lacked_non_voter(right, left) != nullptr;
+    pairs.push_back({&left, &right, 2 * (apart + reads_apart) + (left.lease != right.lease)});
   }
   std::ranges::stable_sort(pairs, {}, &Neighbors::distance);
   return pairs;
@@ -59,10 +69,9 @@ Move move_towards(Range& range, const Range& other) {
   for (const Voter& to : other.voters) {
     if (range.find(to.node) != nullptr) continue;
     const auto from = std::ranges::find_if(moved.voters, [&](const Voter& v) {
-      return other.find(v.node) == nullptr &&
-             misfit(moved, *to.node, v.node) <= misfit(moved, *v.node);
+      return other.find(v.node) == nullptr && is_harmless(moved, *v.node, *to.node);
     });
-    if (from == moved.voters.end() || !range.can_add(*to.node)) return {};
+    if (from == moved.voters.end()) return {};
     if (first.range == nullptr) first = replace(range, from->node, to.node);
     *from = to;
   }
@@ -76,9 +85,18 @@ bool bring_together(Layout& layout, const Neighbors& pair, bool leases_only) {
   if (smaller->weight > larger->weight) std::swap(smaller, larger);
   const Move move = move_towards(*smaller, *larger);
   if (move.range == nullptr) return false;
-  const bool waits = move.to != nullptr && (leases_only || move.to->receiving >= kSnapshotsMax ||
-                                            smaller->lease->sending >= kSnapshotsMax);
-  if (!waits) layout.start(move, fmt::format("it is to merge with r{}", larger->state->id.value));
+  const bool voters_agree = move.to == nullptr && move.lease == smaller->lease;
+  // The read replica that a new one makes needless goes by itself.
+  Node* const to = voters_agree ? lacked_non_voter(*smaller, *larger) : move.to;
+  if (voters_agree && (to == nullptr || !smaller->can_add(*to, nullptr))) return false;
+  if (to != nullptr &&
+      (leases_only || to->receiving >= kSnapshotsMax || smaller->lease->sending >= kSnapshotsMax))
+    return true;
+  std::string reason = fmt::format("it is to merge with r{}", larger->state->id.value);
+  if (voters_agree)
+    layout.add_non_voter(*smaller, *to, std::move(reason));
+  else
+    layout.start(move, std::move(reason));
   return true;
 }
 

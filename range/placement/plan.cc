@@ -15,6 +15,7 @@ std::vector<Order> plan(const ClusterState& state) {
   finish_learners(layout, cost);
   layout.find_open_nodes();
   const bool repair_waits = repair_and_spread(layout, cost);
+  place_read_replicas(layout, cost, repair_waits);
   if (!state.balance_paused && state.policies != nullptr) {
     merge_neighbors(layout, repair_waits);
     balance(layout, cost, repair_waits, state.seed);
@@ -40,11 +41,14 @@ Result<Order> plan_move(const ClusterState& state, RangeId id, NodeId from_id, N
   const auto refuse = [&](NodeId n, std::string_view why) {
     return failed_precondition(fmt::format("node {} {} of range {}", n.value, why, id.value));
   };
+  if (range->find_non_voter(from) != nullptr) return refuse(from_id, "holds only a read replica");
   if (range->find(from) == nullptr) return refuse(from_id, "holds no replica");
   if (range->find(to) != nullptr) return refuse(to_id, "already holds a replica");
   if (to == nullptr || !to->takes_replica(range->state->bytes))
     return refuse(to_id, "cannot take a replica")
         .with_detail("It is unknown, down, draining, leaving or short of space.");
+  if (to->witness && !from->witness)
+    return refuse(to_id, "cannot take the rows").with_detail("It is a witness.");
   const Misfit before = misfit(*range, *from), after = misfit(*range, *to, from);
   if (after.breach > before.breach) return refuse(to_id, "does not fit the tablespace");
   if (after > before) return refuse(to_id, "shares a locality with another replica");

@@ -3,6 +3,7 @@
 //   1. moves under way   finish or cancel each learner                        (learners.cc)
 //   2. repair            lost replicas, nodes that leave, full disks          (repair.cc)
 //   3. policy            borders, voters and their localities, leases         (repair.cc, fit.h)
+//                        read replicas                                        (read_replicas.cc)
 //   4. merges            of small and quiet neighbors                         (merges.cc)
 //   5. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
 //   6. splits            of ranges that are too hot to move whole             (splits.cc)
@@ -28,6 +29,11 @@ inline constexpr int kSmallSnapshotsAsOne = 16;
 // After a move, balance leaves a range alone for this long.
 inline constexpr std::chrono::seconds kRangeRest{30};
 
+// Witnesses are fewer than half of a range's voters (safety: witness-minority).
+constexpr size_t voters_possible(size_t nodes_with_rows, size_t witnesses) {
+  return nodes_with_rows == 0 ? 0 : nodes_with_rows + std::min(witnesses, nodes_with_rows - 1);
+}
+
 // Processor time, in cores.
 struct Load {
   double recent = 0;  // average over 10 s
@@ -47,7 +53,8 @@ struct NodeState {
   NodeStatus status = NodeStatus::kLive;
   bool leaving = false;
   bool closed = false;  // it keeps its replicas, but takes no replica or lease now
-  double cores = 1;     // above 0
+  bool witness = false;
+  double cores = 1;  // above 0
   // What no move takes away, such as SQL. The ranges' loads are added where they are now, so a move
   // shows at once and not only as averages catch up.
   Load own_load;
@@ -56,7 +63,16 @@ struct NodeState {
 };
 
 struct ReplicaState {
-  enum class Role : uint8_t { kVoter, kLearner, kLearnerCaughtUp };
+  enum class Role : uint8_t {
+    kVoter,
+    kLearner,
+    kLearnerCaughtUp,
+    kWitness,
+    kNonVoter,
+    kNonVoterCaughtUp
+  };
+  bool votes() const { return role == Role::kVoter || role == Role::kWitness; }
+  bool is_learner() const { return role == Role::kLearner || role == Role::kLearnerCaughtUp; }
   NodeId node;  // one that is not in ClusterState::nodes is dead
   Role role = Role::kVoter;
   bool failed = false;  // damaged, or a learner that makes no progress
@@ -92,10 +108,11 @@ struct Order {
   enum class Kind : uint8_t {
     kAddLearner,     // on `to`. It is meant to replace `from`, if that is set
     kPromote,        // the learner on `to` votes; in the same joint change `from` leaves, if set
-    kRemove,         // the voter or learner on `from`
+    kRemove,         // the replica on `from`
     kTransferLease,  // to `to`
     kSplit,          // at `key`. Without one for load: the leaseholder finds it, or refuses
     kMerge,          // it absorbs its right neighbor
+    kAddNonVoter,    // on `to`. kAddLearner makes a learner of it
   };
   Kind kind{};
   RangeId range;
@@ -110,7 +127,7 @@ struct Order {
     a(kind, range, generation, from, to, with_lease, reason, key);
   }
 };
-constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kMerge; }
+constexpr Order::Kind last_value(Order::Kind) { return Order::Kind::kAddNonVoter; }
 
 struct ClusterState {
   std::vector<NodeState> nodes;

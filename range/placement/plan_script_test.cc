@@ -3,14 +3,15 @@
 // other node, range and running order:
 //
 //   n1 [zone=a ...] [returned|down|dead] [leaving] [closed] [busy:RECENT[/STEADY]] [used:PERCENT]
-//      [unmeasured]
+//      [unmeasured] [witness]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
 //      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE]
-//   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] | unknown
+//   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] [read_replicas:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
 // A `tablespace` comes last. It holds r1 to r8, and half of r9, unless they are `system`.
 // The first replica has the lease. `!` has failed, `+` is a learner, `++` one that has caught up.
+// `r+` and `r` are the same for a read replica.
 // A `reported` order was given at the generation before. Loads are in per cent of a core.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -27,7 +28,8 @@ namespace quorate::range::placement {
 namespace {
 
 constexpr uint64_t kScriptDiskBytes = uint64_t{100} << 30;
-constexpr const char* kKindNames[] = {"add", "promote", "remove", "lease", "split", "merge"};
+constexpr const char* kKindNames[] = {"add",   "promote", "remove", "lease",
+                                      "split", "merge",   "read"};
 
 struct Word {
   explicit Word(const std::string& text) : name(text.substr(0, text.find(':'))) {
@@ -54,6 +56,8 @@ void read_word(const Word& w, NodeState& node) {
     node.leaving = true;
   } else if (w.name == "closed") {
     node.closed = true;
+  } else if (w.name == "witness") {
+    node.witness = true;
   } else if (w.name == "unmeasured") {
     node.disk_bytes = 0;
   } else if (w.name == "busy") {
@@ -69,6 +73,8 @@ void read_word(const Word& w, RangeState& range) {
     range.replicas.push_back({NodeId(std::stoul(w.name)),
                               static_cast<ReplicaState::Role>(std::ranges::count(w.name, '+')),
                               w.name.ends_with('!')});
+    if (w.name.ends_with("r+")) range.replicas.back().role = ReplicaState::Role::kNonVoter;
+    if (w.name.ends_with('r')) range.replicas.back().role = ReplicaState::Role::kNonVoterCaughtUp;
     range.leaseholder = range.replicas.front().node;
   } else if (w.name == "want") {
     range.voters_wanted = w.number();

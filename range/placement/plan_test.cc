@@ -192,6 +192,16 @@ class RandomHistory {
     }
   }
 
+  void add_witnesses_and_read_replicas() {
+    for (uint64_t n = 1 + random_.below(3); n > 0; --n) {
+      join();
+      cluster_.node(cluster_.truth().nodes.back().id).witness = true;
+    }
+    policy_.read_replicas = {"t0=0", "t1=1"};
+    for (const RangeState& range : cluster_.truth().ranges)
+      cluster_.range(range.id).policy = &policy_;
+  }
+
   void run(int rounds) {
     for (int i = 0; i < rounds; ++i) {
       if (random_.chance(0.3)) disturb();
@@ -202,7 +212,7 @@ class RandomHistory {
     }
     ASSERT_TRUE(cluster_.settle(kHour));
     for (const RangeState& range : cluster_.truth().ranges) {
-      if (cluster_.has_quorum(range)) check(range);
+      if (cluster_.has_quorum(range)) range.policy != nullptr ? check_roles(range) : check(range);
     }
   }
 
@@ -279,6 +289,25 @@ class RandomHistory {
     return out;
   }
 
+  void check_roles(const RangeState& range) {
+    SCOPED_TRACE(describe(range));
+    size_t with_rows = 0, witnesses = 0, sound = 0;
+    unsigned possible = 0, served = 0;
+    for (const NodeState& node : cluster_.truth().nodes) {
+      if (!usable(node)) continue;
+      ++(node.witness ? witnesses : with_rows);
+      if (!node.witness) possible |= policy_.read_localities(node.locality);
+    }
+    for (const ReplicaState& r : range.replicas) {
+      const NodeState& node = cluster_.node(r.node);
+      sound += r.votes() && !r.failed && node.status != NodeStatus::kDead;
+      if (!node.witness) served |= policy_.read_localities(node.locality);
+    }
+    EXPECT_GE(sound, std::min(range.voters_wanted, voters_possible(with_rows, witnesses)));
+    EXPECT_LE(sound, range.voters_wanted);
+    EXPECT_EQ(possible & ~served, 0u);
+  }
+
   // By trying all nodes, which plan() does not.
   void check(const RangeState& range) {
     SCOPED_TRACE(describe(range));
@@ -304,12 +333,22 @@ class RandomHistory {
   runtime::Random random_;
   ModelCluster cluster_;
   size_t tiers_, width_;
+  Policy policy_;
 };
 
 TEST(Plan, random_clusters_are_mended_and_come_to_rest) {
   for (uint64_t seed = 1; seed <= 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     RandomHistory(seed, 1 + seed % 16, 1 + seed % 61).run(100);
+  }
+}
+
+TEST(Plan, so_are_those_with_witnesses_and_read_replicas) {
+  for (uint64_t seed = 1; seed <= 500 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    RandomHistory history(seed, 1 + seed % 7, 1 + seed % 13);
+    history.add_witnesses_and_read_replicas();
+    history.run(static_cast<int>(seed % 100));
   }
 }
 

@@ -90,8 +90,8 @@ class Repair {
   }
 
   static std::string count_voters(const Range& range) {
-    return fmt::format("the range has {} voters and needs {}", range.voters.size(),
-                       range.state->voters_wanted);
+    return fmt::format("the range has {} voter{} and needs {}", range.voters.size(),
+                       range.voters.size() == 1 ? "" : "s", range.state->voters_wanted);
   }
 
   bool pass_lease(Range& range, std::string reason) {
@@ -110,8 +110,9 @@ class Repair {
 
   void remove_one(Range& range) {
     const Voter& leaving = *std::ranges::max_element(range.voters, {}, [&](const Voter& v) {
-      return std::tuple(!v.live(), v.trouble(), misfit(range, *v.node), v.node != range.lease,
-                        cost_.gain({.range = &range, .from = v.node}));
+      const Move move{.range = &range, .from = v.node};
+      return std::tuple(move.keeps_quorum(), !v.live(), v.trouble(), misfit(range, *v.node),
+                        v.node != range.lease, cost_.gain(move));
     });
     std::string reason =
         leaving.trouble() != Trouble::kNone ? leaving.describe_trouble() : count_voters(range);
@@ -161,7 +162,7 @@ class Repair {
     double best_gain = 0;
     for (Node* to : open_) {
       const Misfit there = misfit(range, *to, from);
-      if (there > least || there == limit || !range.can_add(*to)) continue;
+      if (there > least || there == limit || !range.can_add(*to, from)) continue;
       if (there < least) best = nullptr;
       least = there;
       found = true;
@@ -173,7 +174,9 @@ class Repair {
     }
     if (found) looks_ += open_.size();
     if (found && waits_for_return(range, from, least)) return true;
-    if (best != nullptr) {
+    if (best != nullptr && best->witness && from == range.lease) {
+      pass_lease(range, reason(*best));
+    } else if (best != nullptr) {
       layout_.start(replace(range, from, best), reason(*best));
     } else if (found) {
       waits_ = true;

@@ -23,7 +23,7 @@ double highest_busy(const Node& node) {
 void split_hot_ranges(Layout& layout) {
   const Node* idlest = nullptr;
   for (const Node* n : layout.cluster().nodes) {
-    if (!n->open || n->status != NodeStatus::kLive) continue;
+    if (!n->open || n->witness || n->status != NodeStatus::kLive) continue;
     if (idlest == nullptr || highest_busy(*n) < highest_busy(*idlest)) idlest = n;
   }
   if (idlest == nullptr) return;

@@ -8,10 +8,11 @@
 namespace quorate::range {
 namespace {
 
-bool votes_only_beside(const Replica& replica, const Replica& other) {
+bool lies_beside(const Replica& replica, const Replica& other) {
   return !replica.conf().joint() &&
          std::ranges::all_of(replica.descriptor().replicas, [&](const ReplicaDescriptor& r) {
-           return r.role == ReplicaRole::kVoter && other.descriptor().find(r.store) != nullptr;
+           const ReplicaDescriptor* theirs = other.descriptor().find(r.store);
+           return !r.is_learner() && theirs != nullptr && theirs->role == r.role;
          });
 }
 
@@ -71,7 +72,7 @@ Status check_pair(const Replica* left, const Replica* right) {
   if (right->merge_state().pinned) return failed_precondition("the border is pinned");
   if (left->merge_state().merging() || right->merge_state().absorbing)
     return unavailable("another merge is under way");
-  if (!votes_only_beside(*left, *right) || !votes_only_beside(*right, *left))
+  if (!lies_beside(*left, *right) || !lies_beside(*right, *left))
     return unavailable("the two ranges have different replicas");
   return Status();
 }

@@ -5,7 +5,8 @@
 #include "range/interleaving.h"
 #include "range/store/full_stores.h"
 #include "range/store/merge_steps.h"
-#include "range/store/store.h"
+#include "range/store/store_internal.h"
+#include "range/store/witness.h"
 #include "range/store/write_room.h"
 #include "range/tracing/proposal_watch.h"
 #include "runtime/fault_points.h"
@@ -53,6 +54,8 @@ std::string members_text(const RangeDescriptor& descriptor) {
     if (r.role == ReplicaRole::kLearner) out += " (learner)";
     if (r.role == ReplicaRole::kVoterIncoming) out += " (joining)";
     if (r.role == ReplicaRole::kVoterOutgoing) out += " (leaving)";
+    if (r.role == ReplicaRole::kWitness) out += " (witness)";
+    if (r.role == ReplicaRole::kNonVoter) out += " (read replica)";
   }
   return out;
 }
@@ -420,6 +423,11 @@ void Replica::apply_command(const raft::Entry& entry, const std::shared_ptr<cons
       store_.cluster().version().gate().active(kNewestVersion)) {
     const auto stamped = with_stamp(range(), entry.index, v.operations);
     engine().apply(range(), entry.index, stamped, *stamped);
+  } else if (conf == nullptr && store_.cluster().is_witness()) {
+    const bool triggers = !std::holds_alternative<std::monostate>(v.command.trigger);
+    const auto kept =
+        triggers ? std::make_shared<const Bytes>(range_records_of(v.operations)) : nullptr;
+    engine().apply(range(), entry.index, kept, triggers ? BytesView(*kept) : BytesView());
   } else if (conf == nullptr) {
     engine().apply(range(), entry.index, payload, v.operations);
   } else {
@@ -473,6 +481,9 @@ void Replica::on_soft_state(const raft::SoftState& state) {
   // The new half of a split has a leader without an election.
   if (state.role == raft::Role::kLeader && state.term != lease_term_ && state.term != kBirthTerm)
     record_event("elected", state.term, "won the election of term " + state.term.to_string());
+  if (state.role == raft::Role::kLeader && store_.cluster().is_witness() &&
+      !store_.options().planted.witness_serves)
+    store_.scope().spawn(pass_leadership_on(&store_, range(), state.term));
   take_lease_if_due();
 }
 
@@ -485,6 +496,7 @@ void Replica::inherit_lease(Replica& parent) {
 void Replica::take_lease_if_due() {
   const raft::Raft& core = group_->core();
   if (leaseholder_ != nullptr || handing_over_ || !core.leads() || !core.may_serve()) return;
+  if (store_.cluster().is_witness() && !store_.options().planted.witness_serves) return;
   CHECK_RULE("hand-over", planted(), core.term() > lease_term_);
   CHECK_RULE("child-lease", planted(), core.term() != kBirthTerm || adopted_ != nullptr);
   lease_term_ = core.term();
@@ -548,11 +560,9 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   }
   if (group_ == nullptr || conf().joint() || changing() || merges_.merging())
     co_return refuse_change();
-  for (const auto& r : before.replicas) {
-    if (r.role != ReplicaRole::kVoter) {
-      MARK("range: no split while a learner catches up");
-      co_return refuse_change();
-    }
+  if (before.has_learner()) {
+    MARK("range: no split while a learner catches up");
+    co_return refuse_change();
   }
   SplitTrigger trigger;
   trigger.left = before;
@@ -562,24 +572,20 @@ runtime::Task<Status> Replica::admin_split(SplitRequest request) {
   trigger.right.span = {at, before.span.end};
   trigger.right.generation = trigger.left.generation;
   for (const auto& r : before.replicas) {
-    trigger.right.replicas.push_back(
-        {r.node, r.store, trigger.right.next_replica, ReplicaRole::kVoter});
+    const ReplicaRole role =
+        store_.options().planted.split_forgets_roles ? ReplicaRole::kVoter : r.role;
+    trigger.right.replicas.push_back({r.node, r.store, trigger.right.next_replica, role});
     trigger.right.next_replica = trigger.right.next_replica.next();
   }
   trigger.clock = clock().now();
   trigger.leaseholder = store();
-  raft::ConfState right_conf;
-  for (const auto& r : trigger.right.replicas) {
-    right_conf.voters.insert(r.replica);
-    right_conf.stores[r.replica] = r.store;
-  }
   storage::WriteBatch batch;
   const auto put = [&](RangeId id, keys::RangeRecord record, const Bytes& value) {
     batch.put(storage::Keyspace::kRange, keys::range_record_key(id, record), value);
   };
   put(range(), keys::RangeRecord::kDescriptor, encode(trigger.left));
   put(request.new_range, keys::RangeRecord::kDescriptor, encode(trigger.right));
-  put(request.new_range, keys::RangeRecord::kConf, encode(right_conf));
+  put(request.new_range, keys::RangeRecord::kConf, encode(conf_of(trigger.right)));
   if (!store_.options().planted.child_forgets_mark)
     put(request.new_range, keys::RangeRecord::kGc, encode(gc_));
   // A range that has the record may have absorbed one with this very start (safety: part-by-birth).
@@ -600,11 +606,16 @@ void Replica::on_handed_over(const raft::HandOver& hand_over) {
 runtime::Task<Status> Replica::transfer_lease(NodeId to) {
   const ReplicaDescriptor* target = nullptr;
   for (const auto& r : descriptor_.replicas) {
-    if (r.node == to && r.role == ReplicaRole::kVoter) target = &r;
+    if (r.node == to && !r.is_learner()) target = &r;
   }
   if (target == nullptr) {
     co_return invalid_argument("node " + to.to_string() + " holds no replica of range " +
                                range().to_string());
+  }
+  if (!target->may_hold_lease()) {
+    co_return failed_precondition("node " + to.to_string() + " cannot hold the lease of range " +
+                                  range().to_string())
+        .with_detail(target->is_witness() ? "It is a witness." : "It has a read replica.");
   }
   if (target->replica == id_) co_return Status();
   if (group_ == nullptr) co_return unavailable("not the leaseholder");
@@ -631,7 +642,8 @@ runtime::Task<Status> Replica::change_replicas(raft::ConfChange change, RangeDes
   CHECK_RULE("descriptor-truth", planted(), after.generation == descriptor_.generation + 1);
   CHECK_RULE("replica-id", planted(), after.next_replica >= descriptor_.next_replica);
   for (const auto& step : change.steps) {
-    if (step.op != raft::ConfChangeOp::kAddLearner) continue;
+    if (step.op != raft::ConfChangeOp::kAddLearner || conf().learners.contains(step.replica))
+      continue;
     CHECK_RULE("replica-id", planted(),
                step.replica >= descriptor_.next_replica && step.replica < after.next_replica);
   }

@@ -85,11 +85,19 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
   chunk.to = conf.store_of(message.to);
   env_.entropy(reinterpret_cast<char*>(&chunk.stream), sizeof chunk.stream);
   if (!store_.cluster().alive(NodeId(chunk.to.value))) co_return unavailable("its node is down");
+  const bool with_rows = !store_.cluster().is_witness(NodeId(chunk.to.value));
+  if (with_rows && store_.cluster().is_witness() &&
+      !store_.options().planted.witness_sends_snapshot) {
+    MARK("range: a witness cannot bring a replica up to date");
+    co_return unavailable("a witness has no rows to send");
+  }
+  const Bytes no_key(1, '\0');
+  const KeySpan copied = with_rows ? chunk.descriptor.span : KeySpan{no_key, no_key};
   if (runtime::fires(env_.faults, runtime::FaultPoint::kLateSnapshot)) {
     const runtime::Duration late = std::chrono::milliseconds(env_.random->below(500));
     (void)co_await runtime::sleep_for(*env_.executor, late);
   }
-  auto made = co_await store_.engine().make_snapshot(range, chunk.descriptor.span);
+  auto made = co_await store_.engine().make_snapshot(range, copied);
   CO_RETURN_IF_ERROR(made.status());
   const storage::Engine::SnapshotInfo info = (*made)->info();
   // Span and members must be those of the snapshot's index: a split in between would give away the

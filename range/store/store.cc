@@ -426,6 +426,7 @@ std::vector<RangeStatus> Store::status() {
     s.bytes = stats.bytes;
     s.rows = stats.rows;
     s.node = options_.node;
+    if (cluster_.is_witness()) s.first = engine_->log().first_index(range);
     out.push_back(std::move(s));
   }
   return out;

@@ -32,10 +32,12 @@ struct RangeStatus {
   Term term;
   LogIndex applied, commit, last;
   uint64_t bytes = 0, rows = 0;
-  NodeId node;  // of the replica that reports
+  NodeId node;     // of the replica that reports
+  LogIndex first;  // of the log, told by a witness
   template <class A>
   void serialize(A& a) {
-    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node);
+    a(descriptor, leads, leaseholder, term, applied, commit, last, bytes, rows, node,
+      proto::since(Version::kThirdRelease, first));
   }
 };
 

@@ -16,7 +16,7 @@ inline ReplicaId own_replica(const RangeDescriptor& descriptor, StoreId store) {
 inline raft::ConfState conf_of(const RangeDescriptor& descriptor) {
   raft::ConfState conf;
   for (const auto& r : descriptor.replicas) {
-    (r.role == ReplicaRole::kLearner ? conf.learners : conf.voters).insert(r.replica);
+    (r.votes() ? conf.voters : conf.learners).insert(r.replica);
     conf.stores[r.replica] = r.store;
   }
   return conf;

@@ -2,6 +2,7 @@
 #include "base/mark.h"
 #include "range/keys.h"
 #include "range/store/store_internal.h"
+#include "range/store/witness.h"
 #include "storage/engine_format.h"
 
 namespace quorate::range {
@@ -31,12 +32,12 @@ runtime::Task<bool> Store::give_up_replica(RangeId range, bool useless) {
   if (replica == nullptr) co_return false;
   size_t voters = 0, living = 0;
   for (const ReplicaDescriptor& r : replica->descriptor().replicas) {
-    if (r.role != ReplicaRole::kVoter) continue;
+    if (!r.votes()) continue;
     ++voters;
     if (r.store == options_.id) continue;
     if (useless || liveness_->supported_until(r.store) > clock_.peek()) ++living;
   }
-  if (living * 2 <= voters) {
+  if (living * 2 <= voters || (!useless && !has_second_copy(*replica))) {
     MARK("range: a damaged replica is needed");
     co_return false;
   }

@@ -59,7 +59,7 @@ void BatchTrace::begin_proposal(const Command& command) {
   event.node = eval_.context.node();
   event.proposal = command.id_low;
   for (const ReplicaDescriptor& r : eval_.context.descriptor().replicas)
-    if (r.role != ReplicaRole::kLearner) ++event.count;
+    if (r.votes()) ++event.count;
   eval_.context.watch_proposal(command.id_low);
   begin(TraceKind::kProposal, std::move(event));
 }

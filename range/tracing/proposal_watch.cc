@@ -31,7 +31,7 @@ bool ProposalWatch::proposed(uint64_t id, const raft::Proposed& entry,
     w.report.term = entry.term;
     w.report.index = entry.index;
     for (const ReplicaDescriptor& r : range.replicas)
-      w.report.replicas.push_back({.node = r.node, .votes = r.role != ReplicaRole::kLearner});
+      w.report.replicas.push_back({.node = r.node, .votes = r.votes()});
     return true;
   }
   return false;

@@ -35,6 +35,8 @@ void LogKeeper::truncate(const Replica& replica) {
 
 // What stays for peers that are not far behind. A follower may have to lead and serve them.
 LogIndex LogKeeper::kept_after(const Replica& replica) const {
+  // Its log is all that it can give, so only the store's limit cuts it.
+  if (store_.cluster().is_witness()) return LogIndex();
   const LogIndex last = store_.engine().log().last_index(replica.range());
   const raft::Raft& core = replica.group().core();
   if (!core.leads()) return LogIndex(last.value - std::min(last.value, entries_kept_));
@@ -64,7 +66,10 @@ std::optional<LogIndex> LogKeeper::lacked_after(const Replica& replica) {
     }
   } else {
     unknown = std::ranges::any_of(replica.descriptor().replicas, [&](const ReplicaDescriptor& r) {
-      return r.node != replica.node() && !store_.cluster().alive(r.node);
+      const Cluster& cluster = store_.cluster();
+      if (r.node == replica.node()) return false;
+      // One that has just returned is still catching up.
+      return !cluster.alive(r.node) || (cluster.is_witness() && cluster.find(r.node)->restarted);
     });
   }
   if (unknown)

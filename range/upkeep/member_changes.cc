@@ -6,6 +6,7 @@
 
 #include "base/mark.h"
 #include "range/store/full_stores.h"
+#include "range/store/witness.h"
 
 namespace quorate::range {
 namespace {
@@ -43,7 +44,7 @@ std::string_view MemberChanges::learner_trouble(const ReplicaDescriptor& learner
 bool MemberChanges::takes_lease(const Replica& leader, const ReplicaDescriptor& voter) const {
   const raft::Raft& core = leader.group().core();
   const auto progress = core.progress().find(voter.replica);
-  return voter.node != cluster_.self() && cluster_.alive(voter.node) &&
+  return voter.may_hold_lease() && voter.node != cluster_.self() && cluster_.alive(voter.node) &&
          cluster_.reachable(voter.node) &&
          space_at(cluster_, voter.node) == storage::Space::kPlenty &&
          progress != core.progress().end() &&
@@ -51,23 +52,46 @@ bool MemberChanges::takes_lease(const Replica& leader, const ReplicaDescriptor& 
 }
 
 bool MemberChanges::quorum_without(const RangeDescriptor& descriptor, NodeId left_out) const {
-  size_t voters = 0, living = 0;
+  size_t voters = 0, living = 0, witnesses = 0;
   for (const ReplicaDescriptor& r : descriptor.replicas) {
-    if (r.role != ReplicaRole::kVoter || r.node == left_out) continue;
+    if (!r.votes() || r.node == left_out) continue;
+    witnesses += r.is_witness();
     ++voters;
     const bool lives = r.store == store_.options().id ||
                        store_.liveness().supported_until(r.store) > store_.clock().peek();
     if (lives && !retirement_.damaged(descriptor.id, r.replica)) ++living;
   }
-  return living * 2 > voters;
+  return living * 2 > voters && witnesses * 2 <= voters;
 }
 
-runtime::Task<Status> MemberChanges::add_learner(RangeId range, NodeId node, std::string why) {
+bool MemberChanges::may_vote(const Replica& leader, NodeId node, NodeId leaving) const {
+  if (!cluster_.is_witness(node)) return true;
+  RangeDescriptor rest = leader.descriptor();
+  std::erase_if(rest.replicas, [&](const ReplicaDescriptor& r) { return r.node == leaving; });
+  // A new witness lacks the entries that an old one keeps for a replica that is behind.
+  return leaving != cluster_.self() && (rest.witnesses() + 1) * 2 <= rest.voters() &&
+         has_second_copy(leader);
+}
+
+RangeDescriptor MemberChanges::promoted(RangeDescriptor descriptor, NodeId learner) const {
+  std::ranges::find(descriptor.replicas, learner, &ReplicaDescriptor::node)->role =
+      cluster_.is_witness(learner) ? ReplicaRole::kWitness : ReplicaRole::kVoter;
+  return descriptor;
+}
+
+runtime::Task<Status> MemberChanges::add(RangeId range, NodeId node, ReplicaRole role,
+                                         std::string why) {
   Replica* replica = store_.find(range);
   RangeDescriptor after = replica->descriptor();
-  const ReplicaId added = after.next_replica;
-  after.next_replica = added.next();
-  after.replicas.push_back({node, StoreId(node.value), added, ReplicaRole::kLearner});
+  const ReplicaDescriptor* non_voter = replica_on(replica->descriptor(), node);
+  const ReplicaId added = non_voter != nullptr ? non_voter->replica : after.next_replica;
+  if (non_voter != nullptr) {
+    MARK("range: a read replica is to vote");
+    std::erase(after.replicas, *non_voter);
+  } else {
+    after.next_replica = added.next();
+  }
+  after.replicas.push_back({node, StoreId(node.value), added, role});
   ++after.generation;
   raft::ConfChange change;
   change.steps.push_back({raft::ConfChangeOp::kAddLearner, added, StoreId(node.value)});
@@ -80,9 +104,8 @@ runtime::Task<Status> MemberChanges::add_learner(RangeId range, NodeId node, std
 runtime::Task<Status> MemberChanges::promote(RangeId range, NodeId learner, NodeId leaving,
                                              std::string why) {
   Replica* replica = store_.find(range);
-  RangeDescriptor after = replica->descriptor();
+  RangeDescriptor after = promoted(replica->descriptor(), learner);
   const ReplicaDescriptor joining = *replica_on(after, learner);
-  std::ranges::find(after.replicas, joining)->role = ReplicaRole::kVoter;
   ++after.generation;
   raft::ConfChange change;
   change.steps.push_back({raft::ConfChangeOp::kAddVoter, joining.replica, joining.store});
@@ -144,8 +167,9 @@ runtime::Task<Status> MemberChanges::hand_over(RangeId range, bool full) {
   LogIndex furthest;
   for (const ReplicaDescriptor& r : replica->descriptor().replicas) {
     auto progress = core.progress().find(r.replica);
-    if (!core.conf().voters.contains(r.replica) || progress == core.progress().end() ||
-        progress->second.match <= furthest || !cluster_.alive(r.node))
+    if (r.is_witness() || !core.conf().voters.contains(r.replica) ||
+        progress == core.progress().end() || progress->second.match <= furthest ||
+        !cluster_.alive(r.node))
       continue;
     if (full && !takes_lease(*replica, r)) continue;
     to = r.node;

@@ -26,8 +26,14 @@ class MemberChanges {
   bool takes_lease(const Replica& leader, const ReplicaDescriptor& voter) const;
   // Whether the voters that stay are enough by themselves now.
   bool quorum_without(const RangeDescriptor& descriptor, NodeId left_out) const;
+  // Whether the range keeps enough voters with rows if `node` votes in place of `leaving`, which may
+  // be none (safety: witness-minority).
+  bool may_vote(const Replica& leader, NodeId node, NodeId leaving) const;
+  // With the learner as a voter or a witness.
+  RangeDescriptor promoted(RangeDescriptor descriptor, NodeId learner) const;
 
-  runtime::Task<Status> add_learner(RangeId range, NodeId node, std::string why);
+  // A learner or a non-voter. A non-voter on that node becomes the learner.
+  runtime::Task<Status> add(RangeId range, NodeId node, ReplicaRole role, std::string why);
   // `leaving` may be none, or this node: then the learner gets the lease.
   runtime::Task<Status> promote(RangeId range, NodeId learner, NodeId leaving, std::string why);
   runtime::Task<Status> remove(RangeId range, NodeId leaving, std::string why);

@@ -64,27 +64,26 @@ Status Orders::check(const Order& order) {
   }
   const ReplicaDescriptor *from = replica_on(descriptor, order.from),
                           *to = replica_on(descriptor, order.to);
-  const auto votes = [](const ReplicaDescriptor* r) {
-    return r != nullptr && r->role == ReplicaRole::kVoter;
-  };
+  const auto votes = [](const ReplicaDescriptor* r) { return r != nullptr && r->votes(); };
   const NodeInfo* target = store_.cluster().newest(order.to);
   const bool target_takes =
       target != nullptr && store_.cluster().alive(order.to) && !target->draining;
   bool fits = false;
   switch (order.kind) {
     case Order::Kind::kAddLearner:
-      fits = target_takes && to == nullptr &&
-             std::ranges::all_of(descriptor.replicas, [&](const auto& r) { return votes(&r); });
+      fits = target_takes && !votes(to) && !descriptor.has_learner();
       break;
     case Order::Kind::kPromote:
-      if (to != nullptr && !votes(to) && (!order.from || votes(from))) {
-        RangeDescriptor after = descriptor;
-        std::ranges::find(after.replicas, *to)->role = ReplicaRole::kVoter;
-        fits = changes_.caught_up(*replica, *to) && changes_.quorum_without(after, order.from);
-      }
+      fits = to != nullptr && to->is_learner() && (!order.from || votes(from)) &&
+             changes_.caught_up(*replica, *to) &&
+             changes_.may_vote(*replica, order.to, order.from) &&
+             changes_.quorum_without(changes_.promoted(descriptor, order.to), order.from);
       break;
     case Order::Kind::kRemove:
       fits = from != nullptr;
+      break;
+    case Order::Kind::kAddNonVoter:
+      fits = target_takes && to == nullptr && !target->witness;
       break;
     case Order::Kind::kMerge:
     case Order::Kind::kSplit:
@@ -100,7 +99,9 @@ Status Orders::check(const Order& order) {
 
 runtime::Task<Status> Orders::carry_out(Order order) {
   if (order.kind == Order::Kind::kAddLearner)
-    co_return co_await changes_.add_learner(order.range, order.to, order.reason);
+    co_return co_await changes_.add(order.range, order.to, ReplicaRole::kLearner, order.reason);
+  if (order.kind == Order::Kind::kAddNonVoter)
+    co_return co_await changes_.add(order.range, order.to, ReplicaRole::kNonVoter, order.reason);
   if (order.kind == Order::Kind::kSplit && !order.key.empty())
     co_return co_await split_at_border(&store_, &system_, order.range, order.key);
   if (order.kind == Order::Kind::kSplit)

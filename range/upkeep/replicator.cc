@@ -28,6 +28,7 @@ Replicator::Standing Replicator::look(const Replica& replica) const {
   Standing out;
   const RangeDescriptor& descriptor = replica.descriptor();
   for (const ReplicaDescriptor& r : descriptor.replicas) {
+    if (r.role == ReplicaRole::kNonVoter) continue;
     const bool damaged = retirement_.damaged(descriptor.id, r.replica);
     const NodeInfo* node = cluster_.find(r.node);
     std::string why;
@@ -66,7 +67,7 @@ bool Replicator::has_work(const Replica& replica) const {
   if (replica.conf().joint()) return false;
   const Standing now = look(replica);
   if (now.learner || now.voters > now.wanted) return true;
-  return now.usable < now.wanted && (now.gone_is_damaged || choose_node(replica.descriptor()));
+  return now.usable < now.wanted && (now.gone_is_damaged || choose_node(replica, now.gone));
 }
 
 runtime::Task<Status> Replicator::step(RangeId range) {
@@ -82,24 +83,30 @@ runtime::Task<Status> Replicator::step(RangeId range) {
     }
     if (!changes_.caught_up(*replica, *now.learner)) co_return Status();
     const NodeId leaving = now.voters >= now.wanted ? now.gone : NodeId();
+    if (!changes_.may_vote(*replica, learner, leaving)) {
+      std::string why = "the range cannot take a witness";
+      co_return co_await changes_.remove(range, learner, std::move(why));
+    }
     MARK_IF(leaving, "range: a replica takes the place of a lost one");
     co_return co_await changes_.promote(range, learner, leaving, now.gone_why);
   }
   if (now.voters > now.wanted) {
     MARK("range: a range has too many replicas");
     if (now.gone) co_return co_await changes_.remove(range, now.gone, now.gone_why);
-    // The newest: it has taken the fewest steps to be here.
+    // A witness, or the newest: it has taken the fewest steps to be here.
     ReplicaDescriptor newest;
     for (const ReplicaDescriptor& r : descriptor.replicas) {
-      if (r.replica != replica->id() && r.replica > newest.replica) newest = r;
+      if (r.votes() && r.replica != replica->id() &&
+          std::pair(r.is_witness(), r.replica) > std::pair(newest.is_witness(), newest.replica))
+        newest = r;
     }
     std::string why = "the range has more replicas than it needs";
     co_return co_await changes_.remove(range, newest.node, std::move(why));
   }
   if (now.usable >= now.wanted) co_return Status();
-  if (const NodeId node = choose_node(descriptor)) {
+  if (const NodeId node = choose_node(*replica, now.gone)) {
     std::string why = fmt::format("{} of {} voters are usable", now.usable, now.wanted);
-    co_return co_await changes_.add_learner(range, node, std::move(why));
+    co_return co_await changes_.add(range, node, ReplicaRole::kLearner, std::move(why));
   }
   // No other node: the damaged one's own takes a new replica when the old one has left.
   if (!now.gone_is_damaged || !changes_.quorum_without(descriptor, now.gone)) co_return Status();
@@ -113,19 +120,22 @@ bool Replicator::has_placed_lease(const Replica& replica) const {
   return policy != nullptr && !policy->leases.empty();
 }
 
-// The living node with the fewest ranges that has no replica yet. Those that the policy allows go first.
-NodeId Replicator::choose_node(const RangeDescriptor& descriptor) const {
+// The living node with the fewest ranges that has no voter yet. Those that the policy allows go first,
+// and witnesses last.
+NodeId Replicator::choose_node(const Replica& leader, NodeId leaving) const {
+  const RangeDescriptor& descriptor = leader.descriptor();
   NodeId best;
-  std::pair least(true, ~uint64_t{0});
+  std::tuple least(true, true, ~uint64_t{0});
   const PolicyMapPtr policies = options_.placement.policies();
   const Policy* policy = policies != nullptr ? policies->at(descriptor.span.start) : nullptr;
   for (const auto& [id, node] : cluster_.nodes()) {
-    if (replica_on(descriptor, id) != nullptr || node.draining || node.leaving ||
-        !cluster_.alive(id))
+    const ReplicaDescriptor* there = replica_on(descriptor, id);
+    if ((there != nullptr && there->votes()) || !changes_.may_vote(leader, id, leaving) ||
+        node.draining || node.leaving || !cluster_.alive(id))
       continue;
     if (space_at(cluster_, id) != storage::Space::kPlenty) continue;
-    const std::pair<bool, uint64_t> rank(
-        policy != nullptr && !policy->allows(tiers_of(node.locality)), node.ranges);
+    const std::tuple<bool, bool, uint64_t> rank(
+        policy != nullptr && !policy->allows(tiers_of(node.locality)), node.witness, node.ranges);
     if (rank >= least) continue;
     best = id;
     least = rank;

@@ -31,7 +31,7 @@ class Replicator {
  private:
   struct Standing;  // of a range's replicas
   Standing look(const Replica& replica) const;
-  NodeId choose_node(const RangeDescriptor& descriptor) const;
+  NodeId choose_node(const Replica& leader, NodeId leaving) const;
 
   Cluster& cluster_;
   Store& store_;

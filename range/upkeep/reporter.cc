@@ -42,10 +42,17 @@ ReplicaReport Reporter::report_of(const Replica& leader, const ReplicaDescriptor
                                   Led& led) {
   ReplicaReport report{replica.node};
   report.failed = retirement_.damaged(leader.range(), replica.replica);
+  report.witness = replica.is_witness();
+  report.non_voter = replica.role == ReplicaRole::kNonVoter;
+  const auto& all = leader.group().core().progress();
+  if (report.non_voter && all.contains(replica.replica)) {
+    // Not by its lag, which changes all the time.
+    const raft::Progress& known = all.at(replica.replica);
+    report.caught_up = known.match && known.state != raft::Progress::State::kSnapshot;
+  }
   if (replica.role != ReplicaRole::kLearner) return report;
   report.learner = true;
   report.caught_up = changes_.caught_up(leader, replica);
-  const auto& all = leader.group().core().progress();
   const std::tuple progress(
       replica.replica, all.contains(replica.replica) ? all.at(replica.replica).match : LogIndex(),
       store_.snapshot_sender().sent_bytes(leader.range(), replica.replica));

@@ -172,7 +172,7 @@ bool Upkeep::look_at(Replica& replica) {
   const bool decides = !reporter_.has_allocator();
   queue_if(replica.group().core().must_hand_over() || (decides && replicator_.has_work(replica)),
            replicas_);
-  busy |= replica.conf().joint() || !replica.conf().learners.empty();
+  busy |= replica.conf().joint() || replica.descriptor().has_learner();
   queue_if(has_grown_too_large(replica, state), splits_);
   const RangeLoad load = replica.leaseholder()->take_load();
   measure(replica, state, load);
@@ -377,7 +377,7 @@ void Upkeep::follow_traffic(const Replica& replica, RangeState& state, const Ran
   if (const NodeInfo* node = cluster_.find(favourite); node != nullptr && node->draining) return;
   if (space_at(cluster_, favourite) != storage::Space::kPlenty) return;
   for (const auto& r : replica.descriptor().replicas) {
-    if (r.node != favourite || r.role != ReplicaRole::kVoter) continue;
+    if (r.node != favourite || !r.may_hold_lease()) continue;
     state.lease_moved = now;
     queue_move(replica.range(), favourite, MoveReason::kTraffic);
   }
@@ -407,7 +407,7 @@ bool Upkeep::takes_leases(NodeId node) const {
 std::vector<NodeId> Upkeep::lease_targets(const Replica& replica) const {
   std::vector<NodeId> targets;
   for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
-    if (r.role != ReplicaRole::kVoter) return {};  // its replicas are changing
+    if (r.is_learner()) return {};  // its replicas are changing
     if (takes_leases(r.node) && changes_.takes_lease(replica, r)) targets.push_back(r.node);
   }
   return targets;

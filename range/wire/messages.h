@@ -98,7 +98,7 @@ struct FreezeQuery {
 
 // Higher values are refused by proto::decode.
 constexpr SupportKind last_value(SupportKind) { return SupportKind::kOutdated; }
-constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kVoterOutgoing; }
+constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kNonVoter; }
 constexpr Isolation last_value(Isolation) { return Isolation::kReadCommitted; }
 constexpr LockMode last_value(LockMode) { return LockMode::kExclusive; }
 constexpr WaitPolicy last_value(WaitPolicy) { return WaitPolicy::kPeek; }

@@ -15,10 +15,11 @@ struct ReplicaReport {
   NodeId node;
   bool learner = false, caught_up = false;
   bool failed = false;  // damaged, or a learner that gets nowhere
+  bool witness = false, non_voter = false;
   friend bool operator==(const ReplicaReport&, const ReplicaReport&) = default;
   template <class A>
   void serialize(A& a) {
-    a(node, learner, caught_up, failed);
+    a(node, learner, caught_up, failed, witness, non_voter);
   }
 };
 

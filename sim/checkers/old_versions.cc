@@ -42,7 +42,7 @@ std::string first_wrong_version(range::Replica& doubted, range::Replica& sound) 
 
 std::string OldVersions::look(size_t damaged) {
   node::KvNode* node = cluster_.node(damaged);
-  if (node == nullptr) return {};
+  if (node == nullptr || cluster_.is_witness(damaged)) return {};
   const runtime::Instant now = cluster_.world().now();
   for (const auto& [range, replica] : node->store().replicas()) {
     if (!replica->started() || replica->group().core().log().pending_snapshot()) continue;

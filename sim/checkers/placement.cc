@@ -10,11 +10,6 @@ namespace {
 
 constexpr auto kAllocatorAnswerLimit = std::chrono::seconds(10);
 
-size_t voters_of(const range::RangeDescriptor& descriptor) {
-  return std::ranges::count(descriptor.replicas, range::ReplicaRole::kVoter,
-                            &range::ReplicaDescriptor::role);
-}
-
 using KeptAnswer = std::optional<Result<range::AllocatorAnswer>>;
 
 runtime::Task<void> keep_answer(node::KvNode* node, range::AllocatorRequest request,
@@ -27,7 +22,7 @@ runtime::Task<void> keep_answer(node::KvNode* node, range::AllocatorRequest requ
 
 size_t PlacementWatch::voters_least(const range::RangeDescriptor& descriptor) const {
   const size_t usual = cluster_.options().node.upkeep.replicas;
-  size_t least = voters_of(descriptor);
+  size_t least = descriptor.voters();
   // The system may give up voters to survive a zone.
   if (descriptor.span.start < range::keys::table_prefix(range::keys::kFirstUserTable))
     return std::min(least, usual);
@@ -55,19 +50,24 @@ std::string PlacementWatch::look() {
 
 std::string PlacementWatch::look_at(const range::Replica& leader, const range::Cluster& seen_by) {
   const range::RangeDescriptor& now = leader.descriptor();
+  if (seen_by.is_witness()) return fmt::format("a witness has the lease of r{}", now.id.value);
   range::RangeDescriptor& before = newest_[now.id];
   if (now.generation < before.generation) return {};
   for (const range::ReplicaDescriptor& r : now.replicas) {
-    if (r.role == range::ReplicaRole::kVoter && seen_by.version().removed(r.node) &&
-        leader.look_at_lease(Timestamp()).held)
+    if (r.votes() && seen_by.version().removed(r.node) && leader.look_at_lease(Timestamp()).held)
       return fmt::format("r{} has a voter on node {}, which has left", now.id.value, r.node.value);
   }
   if (now.generation == before.generation) return {};
-  if (now.generation == before.generation + 1 && voters_of(now) < voters_least(before)) {
+  if (now.witnesses() * 2 > now.voters()) return "witnesses are a majority of " + now.to_string();
+  for (const range::ReplicaDescriptor& r : now.replicas) {
+    if (seen_by.is_witness(r.node) && !r.is_witness() && !r.is_learner())
+      return fmt::format("node {} has no rows, but counts in {}", r.node.value, now.to_string());
+  }
+  if (now.generation == before.generation + 1 && now.voters() < voters_least(before)) {
     for (const range::ReplicaDescriptor& r : before.replicas) {
-      if (now.find(r.store) == nullptr && runs(now.id, r))
+      if (r.votes() && now.find(r.store) == nullptr && runs(now.id, r))
         return fmt::format("r{} has given up its sound voter on node {}, and has {} left",
-                           now.id.value, r.node.value, voters_of(now));
+                           now.id.value, r.node.value, now.voters());
     }
   }
   before = now;
@@ -137,8 +137,8 @@ std::string crowded_range(SimCluster& cluster) {
       if (policy != nullptr && !policy->nodes.empty()) continue;
       std::set<std::string> used;
       for (const range::ReplicaDescriptor& r : replica->descriptor().replicas)
-        if (r.role == range::ReplicaRole::kVoter) used.insert(zones[r.node]);
-      if (used.size() < std::min(all.size(), voters_of(replica->descriptor())))
+        if (r.votes()) used.insert(zones[r.node]);
+      if (used.size() < std::min(all.size(), replica->descriptor().voters()))
         return fmt::format("r{} is in {} of {} zones", range.value, used.size(), all.size());
     }
   }

@@ -22,6 +22,7 @@ std::string unowned_rows(range::Store& store) {
   options.ts = Timestamp::max();
   const auto view = store.engine().view();
   for (auto it = view->rows(options); it->valid(); it->next()) {
+    if (store.cluster().is_witness()) return "a row, though it is a witness";
     if (store.find_by_key(it->key()) == nullptr)
       return "a row of no replica at " + escape_bytes(it->key());
   }
@@ -317,7 +318,7 @@ std::string judge_agreement(SimCluster& cluster) {
   std::map<RangeId, Content> first;
   for (size_t i = 0; i < cluster.size(); ++i) {
     node::KvNode* node = cluster.node(i);
-    if (node == nullptr) continue;
+    if (node == nullptr || cluster.is_witness(i)) continue;
     for (const auto& [range, replica] : node->store().replicas()) {
       Content content = content_of(*replica, cluster.host(i));
       auto known = first.find(range);

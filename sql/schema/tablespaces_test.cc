@@ -36,12 +36,11 @@ class TablespaceTest : public ::testing::Test {
 
 TEST_F(TablespaceTest, bad_options_are_refused_by_name) {
   create("x", "survive = zone");
-  for (const char* bad : {"replicas = 2", "replicas", "survive = 'none'", "nodes = ''",
-                          "nodes = 'eu'", "leases = 'a=b,'", "leases = 'a=b''c'"})
+  for (const char* bad :
+       {"replicas = 2", "replicas", "survive = 'none'", "nodes = ''", "nodes = 'eu'",
+        "read_replicas = 'us'", "leases = 'a=b,'", "leases = 'a=b''c'"})
     expect(std::string("ALTER TABLESPACE x SET (") + bad + ")", "22023: invalid value for option");
   expect("ALTER TABLESPACE x SET (replicas = 1)", "22023: one replica cannot survive");
-  expect("ALTER TABLESPACE x SET (read_replicas = 'a=b')",
-         "0A000: the tablespace option read_replicas");
   expect("ALTER TABLESPACE x SET (seq_page_cost = 1)",
          "0A000: the tablespace option seq_page_cost");
   expect("CREATE TABLESPACE y LOCATION '/y'", "0A000");

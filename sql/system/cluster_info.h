@@ -22,9 +22,12 @@ namespace quorate::sql {
 struct RangeRow {
   uint64_t id = 0;
   KeySpan span;
-  std::vector<uint64_t> replicas;  // node ids, sorted
+  std::vector<uint64_t> replicas;  // the voters' node ids, sorted
   uint64_t leaseholder = 0;        // node id; 0: none is known
   uint64_t term = 0, applied_index = 0, size_bytes = 0, rows = 0;
+  std::vector<uint64_t> witnesses = {};  // among `replicas`
+  std::vector<uint64_t> read_replicas = {};
+  std::vector<uint64_t> stranded = {};  // among `replicas`: no witness could bring them up to date
 };
 
 struct NodeRow {
@@ -37,6 +40,7 @@ struct NodeRow {
   std::string locality;
   bool leaving = false, allocator = false;
   std::optional<double> busy;  // the share of its capacity that the store's thread uses
+  bool witness = false;
 };
 
 struct MoveRow {

@@ -17,7 +17,8 @@ runtime::Task<Status> fill_ranges(SystemTableContext context, Rows* out) {
               number_array(oid::kInt8, r.replicas),
               r.leaseholder == 0 ? null() : num(static_cast<int64_t>(r.leaseholder)),
               num(static_cast<int64_t>(r.term)), num(static_cast<int64_t>(r.applied_index)),
-              num(static_cast<int64_t>(r.size_bytes)), num(static_cast<int64_t>(r.rows))});
+              num(static_cast<int64_t>(r.size_bytes)), num(static_cast<int64_t>(r.rows)),
+              number_array(oid::kInt8, r.witnesses), number_array(oid::kInt8, r.read_replicas)});
   co_return Status();
 }
 
@@ -29,7 +30,7 @@ runtime::Task<Status> fill_nodes(SystemTableContext context, Rows* out) {
               text(n.version), flag(n.alive), flag(n.draining), time_or_null(n.started_at),
               num(static_cast<int64_t>(n.ranges)), num(static_cast<int64_t>(n.leases)),
               text(n.disk_space), text_or_null(n.locality), flag(n.leaving), flag(n.allocator),
-              n.busy ? Datum::of_double(*n.busy) : null()});
+              n.busy ? Datum::of_double(*n.busy) : null(), flag(n.witness)});
   co_return Status();
 }
 
@@ -93,12 +94,13 @@ runtime::Task<Status> fill_checksums(SystemTableContext context, Rows* out) {
 constexpr SystemRelation kClusterTables[] = {
     {kQuorateSchema, 13900, "ranges", 'v',
      "range_id int8, table_name text, start_key text, end_key text, replicas _int8, "
-     "leaseholder int8, term int8, applied_index int8, size_bytes int8, row_count int8",
+     "leaseholder int8, term int8, applied_index int8, size_bytes int8, row_count int8, "
+     "witnesses _int8, read_replicas _int8",
      nullptr, fill_ranges},
     {kQuorateSchema, 13901, "nodes", 'v',
      "node_id int8, address text, sql_address text, version text, is_live bool, "
      "is_draining bool, started_at timestamptz, ranges int8, leases int8, disk_space text, "
-     "locality text, is_leaving bool, is_allocator bool, busy float8",
+     "locality text, is_leaving bool, is_allocator bool, busy float8, is_witness bool",
      nullptr, fill_nodes},
     {kQuorateSchema, 13904, "moves", 'v',
      "range_id int8, kind text, from_node int8, to_node int8, state text, size_bytes int8, "

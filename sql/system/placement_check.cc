@@ -9,10 +9,11 @@
 namespace quorate::sql {
 
 std::string shortfall_of(const range::Policy& policy, const std::vector<NodeRow>& nodes) {
-  std::vector<range::Tiers> staying;
+  std::vector<range::Tiers> staying, witnesses;
   for (const NodeRow& node : nodes)
-    if (node.alive && !node.leaving) staying.push_back(range::tiers_of(node.locality));
-  return range::shortfall(policy, staying);
+    if (node.alive && !node.leaving)
+      (node.witness ? witnesses : staying).push_back(range::tiers_of(node.locality));
+  return range::shortfall(policy, staying, witnesses);
 }
 
 PlacementCheck::PlacementCheck(const std::vector<NodeRow>& nodes, std::vector<RangeRow> ranges) {
@@ -49,19 +50,28 @@ PlacementCheck::Verdict PlacementCheck::judge(const range::Policy& policy,
   std::vector<range::Tiers> voters;
   uint64_t down = 0, forbidden = 0;
   unsigned of_voters = 0, of_lease = 0;  // preferences
+  unsigned with_rows = 0;                // read localities
+  for (const uint64_t node : row.read_replicas)
+    if (live_.contains(node)) with_rows |= policy.read_localities(live_.at(node));
   for (const uint64_t node : row.replicas) {
     if (!live_.contains(node)) {
       down = node;
       continue;
     }
+    if (std::ranges::count(row.stranded, node) > 0) continue;
     const range::Tiers& tiers = voters.emplace_back(live_.at(node));
     if (!policy.allows(tiers)) forbidden = node;
+    if (std::ranges::count(row.witnesses, node) > 0) continue;
+    with_rows |= policy.read_localities(tiers);
     of_voters |= policy.preferences(tiers);
     if (node == row.leaseholder) of_lease = policy.preferences(tiers);
   }
   Verdict out{range::survival_of(row.replicas.size(), voters)};
   if (down != 0)
     out.missing = fmt::format("has a replica on node {}, which is down", down);
+  else if (!row.stranded.empty())
+    out.missing =
+        fmt::format("has a replica on node {}, which is behind the witness's log", row.stranded[0]);
   else if (voters.size() != policy.replicas)
     out.missing = fmt::format("has {} of {} replicas", voters.size(), policy.replicas);
   else if (forbidden != 0)
@@ -72,6 +82,8 @@ PlacementCheck::Verdict PlacementCheck::judge(const range::Policy& policy,
   else if (!policy.leases.empty() &&
            (of_lease == 0 || std::countr_zero(of_lease) != std::countr_zero(of_voters)))
     out.missing = "does not have its lease in the preferred locality";
+  else if (const size_t lacking = std::countr_one(with_rows); lacking < policy.read_replicas.size())
+    out.missing = "has no read replica in " + policy.read_replicas[lacking];
   return out;
 }
 

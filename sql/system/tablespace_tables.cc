@@ -51,7 +51,8 @@ void add_placements(const SystemTableContext& context, const std::vector<NodeRow
       out->add({text(catalog.schema(table->schema)->name), text(table->name),
                 part.index != nullptr ? text(part.index->name) : null(), text(space->name),
                 num(static_cast<int64_t>(policy.replicas)), locality_list(policy.nodes), text(goal),
-                locality_list(policy.leases), flag(now.missing.empty()),
+                locality_list(policy.leases), locality_list(policy.read_replicas),
+                flag(now.missing.empty()),
                 text(range::survival_name(std::min(now.survives, of_system))),
                 text_or_null(now.missing)});
     }
@@ -72,7 +73,8 @@ constexpr SystemRelation kTablespaceTables[] = {
      "oid oid!, spcname name!, spcowner oid!, spcacl _aclitem, spcoptions _text", fill_tablespace},
     {kQuorateSchema, 13907, "placement", 'v',
      "schema_name text, table_name text, index_name text, tablespace text, replicas int8, "
-     "nodes text, survive text, leases text, is_met bool, survives text, missing text",
+     "nodes text, survive text, leases text, read_replicas text, "
+     "is_met bool, survives text, missing text",
      nullptr, fill_placement},
 };
 

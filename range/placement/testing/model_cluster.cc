@@ -20,14 +20,18 @@ auto* replica_on(Range& range, NodeId node) {
   return found != range.replicas.end() ? &*found : nullptr;
 }
 
-bool votes(const ReplicaState& replica) { return replica.role == Role::kVoter; }
+bool votes(const ReplicaState& replica) { return replica.votes(); }
+
+bool has_learner(const RangeState& range) {
+  return std::ranges::any_of(range.replicas, &ReplicaState::is_learner);
+}
 
 size_t voters_of(const RangeState& range) { return std::ranges::count_if(range.replicas, votes); }
 
 bool shows_result(const RangeState& range, const Order& order) {
   if (order.kind == Kind::kTransferLease && range.leaseholder == order.to) return true;
   return range.generation > order.generation &&
-         (order.kind != Kind::kAddLearner || std::ranges::all_of(range.replicas, votes));
+         (order.kind != Kind::kAddLearner || !has_learner(range));
 }
 
 }  // namespace
@@ -118,10 +122,11 @@ void ModelCluster::advance(RangeState& range) {
   const ReplicaState* leaseholder = replica_on(range, range.leaseholder);
   if (leaseholder == nullptr || !live(*leaseholder)) {
     range.leaseholder = std::ranges::find_if(range.replicas, [this](const ReplicaState& r) {
-                          return votes(r) && live(r);
+                          return r.role == Role::kVoter && live(r);
                         })->node;
   }
   for (ReplicaState& learner : range.replicas) {
+    if (learner.role == Role::kNonVoter && live(learner)) learner.role = Role::kNonVoterCaughtUp;
     if (learner.role != Role::kLearner) continue;
     uint64_t& left = bytes_to_send_.try_emplace(range.id, range.bytes).first->second;
     if (live(learner)) left -= std::min(left, kSnapshotBytesARound);
@@ -163,7 +168,8 @@ bool ModelCluster::carry_out(const Order& order) {
   RangeState after = before;
   ReplicaState* const to = replica_on(after, order.to);
   if (order.kind == Kind::kAddLearner) {
-    EXPECT_TRUE(to == nullptr && std::ranges::all_of(after.replicas, votes));
+    EXPECT_TRUE((to == nullptr || !votes(*to)) && !has_learner(after));
+    std::erase_if(after.replicas, [&](const ReplicaState& r) { return r.node == order.to; });
     if (++receiving_[order.to] > kSnapshotsMax) {
       EXPECT_GT(options_.late, 0) << "too many snapshots for n" << order.to.value;
       return false;
@@ -171,13 +177,16 @@ bool ModelCluster::carry_out(const Order& order) {
     after.replicas.push_back({order.to, Role::kLearner});
     bytes_to_send_[order.range] = after.bytes;
     ++counts_.replica_moves;
+  } else if (order.kind == Kind::kAddNonVoter) {
+    EXPECT_TRUE(to == nullptr && !node(order.to).witness);
+    after.replicas.push_back({order.to, Role::kNonVoter});
   } else if (order.kind == Kind::kTransferLease) {
     after.leaseholder = order.to;
     ++counts_.lease_transfers;
   } else {
     if (order.kind == Kind::kPromote) {
       EXPECT_TRUE(to != nullptr && to->role == Role::kLearnerCaughtUp);
-      if (to != nullptr) to->role = Role::kVoter;
+      if (to != nullptr) to->role = node(order.to).witness ? Role::kWitness : Role::kVoter;
       if (order.with_lease) after.leaseholder = order.to;
     }
     std::erase_if(after.replicas, [&](const ReplicaState& r) { return r.node == order.from; });
@@ -197,7 +206,9 @@ void ModelCluster::check_change(const RangeState& before, const RangeState& afte
   SCOPED_TRACE("r" + order.range.to_string() + ": " + order.reason);
   EXPECT_TRUE(has_quorum(after));
   const ReplicaState* leaseholder = replica_on(after, after.leaseholder);
-  EXPECT_TRUE(leaseholder != nullptr && votes(*leaseholder) && live(*leaseholder));
+  EXPECT_TRUE(leaseholder != nullptr && leaseholder->role == Role::kVoter && live(*leaseholder));
+  EXPECT_LE(2 * std::ranges::count(after.replicas, Role::kWitness, &ReplicaState::role),
+            std::ranges::count_if(after.replicas, votes));
   if (order.to) {
     const NodeState& to = truth_.nodes[order.to.value - 1];
     EXPECT_TRUE(live({order.to}) && !to.leaving);

@@ -7,13 +7,7 @@ needs pg_dumpall
 admin() { "$quorate" "$@" --rpc "127.0.0.1:$(rpc_port 1)" 2>&1; }
 says() { [[ $1 == *"$2"* ]] || fail "expected \"$2\" in \"$1\""; }
 run() { local s; for s in "$@"; do expect "$(sql 1 "$s")" "" "$s"; done; }
-soon() {
-  local end=$((SECONDS + $(within 30)))
-  until [ "$(sql 1 "$1")" = "$2" ]; do
-    [ $SECONDS -lt $end ] || fail "$1: expected \"$2\", got \"$(sql 1 "$1")\""
-    sleep 0.2
-  done
-}
+soon() { expect_soon 1 "$@"; }
 zones=(- a b c a b)
 start_in_zone() { node_flags="--locality zone=${zones[$1]}" node_start "$1"; }
 # The zones of a table's replicas, with a star at the lease.

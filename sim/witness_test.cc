@@ -1,0 +1,90 @@
+// Two nodes with rows and a witness (range/store/witness.h).
+#include "range/store/witness.h"
+
+#include <gtest/gtest.h>
+
+#include "node/range_statuses.h"
+#include "sim/checkers/watch.h"
+#include "sim/testing/cluster_fixture.h"
+
+namespace quorate::sim {
+namespace {
+
+using std::chrono::seconds;
+
+class WitnessTest : public ClusterFixture {
+ protected:
+  static constexpr RangeId kRange{3};
+  static constexpr size_t kWitness = 2;
+
+  // Host 1 misses these rows, and is still down.
+  void write_without_follower(const Bytes& value) {
+    SimCluster::Options options{.witnesses = {kWitness}};
+    options.node.engine.segment_bytes = 128u << 10;
+    options.node.engine.log_retained_bytes = 1u << 20;
+    options.node.engine.log_held_bytes = 0;
+    options.node.upkeep.log_entries_kept = 10;
+    options.node.engine.memtable_age = seconds(1);
+    form(1, std::move(options));
+    cluster->kill(1, runtime::SimCrash::kPower);
+    ASSERT_TRUE(write_rows(0, 0, 100, value).ok());
+    world->run_for(seconds(5));
+  }
+  void expect_rows(size_t host, const Bytes& value) {
+    const Result<Rows> rows = read_rows(host, 0, 100);
+    ASSERT_TRUE(rows.ok()) << rows.status().to_string();
+    EXPECT_TRUE(*rows == Rows(100, value));
+  }
+  bool follower_is_stranded() {
+    std::vector<range::RangeStatus> all = cluster->node(1)->store().status();
+    std::ranges::copy(cluster->node(kWitness)->store().status(), std::back_inserter(all));
+    const range::RangeDescriptor& d = cluster->node(kWitness)->store().find(kRange)->descriptor();
+    return node::Stranded(all).is(d, *range::replica_on(d, cluster->node(1)->id()));
+  }
+};
+
+TEST_F(WitnessTest, passes_on_what_only_it_and_a_lost_node_had) {
+  write_without_follower("value");
+  cluster->wipe(0);
+  cluster->start(1);
+  world->run_for(seconds(10));
+  expect_rows(kWitness, "value");
+  EXPECT_FALSE(follower_is_stranded());
+  cluster->start(0);
+  world->run_for(seconds(10));
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  cluster->kill(1, runtime::SimCrash::kPower);
+  expect_rows(0, "value");
+  EXPECT_EQ(left_behind(*cluster), "");
+}
+
+TEST_F(WitnessTest, a_replica_behind_its_log_serves_nothing_until_the_other_returns) {
+  const Bytes value(30'000, 'x');
+  write_without_follower(value);
+  EXPECT_FALSE(range::has_second_copy(*cluster->node(0)->store().find(kRange)));
+  cluster->kill(0, runtime::SimCrash::kPower);
+  cluster->start(1);
+  world->run_for(seconds(20));
+  EXPECT_EQ(read_rows(1, 0, 1).status().code(), StatusCode::kUnavailable);
+  EXPECT_TRUE(follower_is_stranded());
+  cluster->start(0);
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  EXPECT_TRUE(range::has_second_copy(*cluster->node(0)->store().find(kRange)));
+  cluster->kill(0, runtime::SimCrash::kPower);
+  expect_rows(1, value);
+}
+
+TEST_F(WitnessTest, a_new_one_gets_no_rows) {
+  write_without_follower(Bytes(10'000, 'x'));
+  cluster->start(1);
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  cluster->wipe(kWitness);
+  cluster->start(kWitness);
+  world->run_for(seconds(10));
+  ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+  EXPECT_EQ(cluster->node(kWitness)->store().find(kRange)->descriptor().witnesses(), 1u);
+  EXPECT_EQ(left_behind(*cluster), "");
+}
+
+}  // namespace
+}  // namespace quorate::sim
