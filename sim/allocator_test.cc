@@ -96,6 +96,20 @@ TEST_F(AllocatorTest, new_nodes_take_their_share_and_the_moves_end) {
   EXPECT_EQ(judge_agreement(*cluster), "");
 }
 
+TEST_F(AllocatorTest, a_node_that_was_replaced_drops_its_replicas_soon) {
+  SimCluster::Options options;
+  options.node.upkeep.replace_after = seconds(5);
+  form_split(options, 59);
+  ASSERT_TRUE(command(AllocatorCommand::kPause, {}).ok());
+  cluster->kill(2, runtime::SimCrash::kPower);
+  join(1);
+  world->run_for(seconds(10));
+  ASSERT_EQ(await(unbalanced), "");
+  cluster->start(2);
+  world->run_for(seconds(15));  // one in each step would take 35 s
+  EXPECT_EQ(replicas_on(2), 0u);
+}
+
 TEST_F(AllocatorTest, voters_spread_over_zones_and_outlive_one) {
   form_split(
       {.nodes = 6, .localities = {"zone=a", "zone=a", "zone=b", "zone=b", "zone=c", "zone=c"}}, 17);

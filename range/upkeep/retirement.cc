@@ -117,7 +117,7 @@ bool Retirement::removes(const RangeDescriptor& now, ReplicaId own) const {
 runtime::Task<bool> Retirement::is_known(RangeDescriptor now, ReplicaId own) {
   size_t voters = 0, knowing = 0;
   for (const ReplicaDescriptor& r : now.replicas) {
-    if (r.role != ReplicaRole::kVoter) continue;
+    if (!r.votes()) continue;
     ++voters;
     runtime::PeerId peer = cluster_.peer(r.node);
     if (peer == 0 || !cluster_.alive(r.node)) continue;
@@ -149,12 +149,11 @@ runtime::Task<Status> Retirement::end_if_removed(RangeDescriptor now) {
   co_return co_await store_.remove_replica(now.id, own.next());
 }
 
-// One that has been without a leader too long, or was not asked about for long: the one that has
-// waited longest.
-RangeId Retirement::next_to_ask(const std::vector<Replica*>& replicas) {
+// Of those that have been without a leader too long, or were not asked about for long: the one that
+// has waited longest. More while questions find removed ones, as on a node that was long away.
+std::vector<RangeId> Retirement::next_to_ask(const std::vector<Replica*>& replicas) {
   const runtime::Instant now = env_.executor->now();
-  RangeId chosen;
-  runtime::Instant oldest = runtime::Instant::never();
+  std::vector<std::pair<runtime::Instant, RangeId>> waiting;
   for (const Replica* replica : replicas) {
     const RangeId range = replica->range();
     if (!replica->started()) continue;
@@ -170,10 +169,12 @@ RangeId Retirement::next_to_ask(const std::vector<Replica*>& replicas) {
     const bool due = now - last >= (lonely ? runtime::Duration(kLeaderlessPatience) : kAskEvery);
     if (!due) continue;
     MARK_IF(lonely, "range: a replica without a leader asks whether it is one");
-    if (last >= oldest) continue;
-    chosen = range;
-    oldest = last;
+    waiting.emplace_back(last, range);
   }
+  const size_t count = std::min(waiting.size(), 1 + 2 * std::exchange(found_removed_, 0));
+  std::ranges::partial_sort(waiting, waiting.begin() + static_cast<ptrdiff_t>(count));
+  std::vector<RangeId> chosen;
+  for (size_t i = 0; i < count; ++i) chosen.push_back(waiting[i].second);
   return chosen;
 }
 
@@ -194,7 +195,7 @@ void Retirement::step(const std::vector<Replica*>& replicas) {
       questions_.add(replica->range());
     }
   }
-  if (const RangeId range = next_to_ask(replicas)) {
+  for (const RangeId range : next_to_ask(replicas)) {
     looked_at_[range] = env_.executor->now();
     questions_.add(range);
   }
@@ -253,9 +254,10 @@ runtime::Task<void> Retirement::ask_about(RangeId range) {
     is_led |= node == leader;
     Status ended = co_await end_if_removed(std::move(now));
     if (!ended.ok()) env_.log.debug("r{}: {}", range.value, ended.message());
-    if (!store_.replica_id(range)) co_return;
+    if (!store_.replica_id(range)) break;
   }
-  if (!is_led) co_await end_if_absorbed(range);
+  if (!is_led && store_.replica_id(range)) co_await end_if_absorbed(range);
+  found_removed_ += !store_.replica_id(range);
 }
 
 runtime::Task<void> Retirement::report_damaged() {

@@ -33,7 +33,7 @@ class Retirement {
   // Takes its methods of the store's Rpc; all outlive it.
   Retirement(runtime::Env& env, Cluster& cluster, Store& store, SystemKv& system);
 
-  // Never waits. Queues those of `replicas` that have applied their removal, and one to ask about;
+  // Never waits. Queues those of `replicas` that have applied their removal, and some to ask about;
   // reports the damaged ones.
   void step(const std::vector<Replica*>& replicas);
   void forget_removed();
@@ -56,13 +56,14 @@ class Retirement {
   bool removes(const RangeDescriptor& now, ReplicaId own) const;
   runtime::Task<bool> is_known(RangeDescriptor now, ReplicaId own);
   runtime::Task<Status> end_if_removed(RangeDescriptor now);
-  RangeId next_to_ask(const std::vector<Replica*>& replicas);
+  std::vector<RangeId> next_to_ask(const std::vector<Replica*>& replicas);
 
   runtime::Env& env_;
   Cluster& cluster_;
   Store& store_;
   SystemKv& system_;
   runtime::Instant next_report_;
+  size_t found_removed_ = 0;                        // by questions, since the last step
   std::map<RangeId, runtime::Instant> leaderless_;  // since when
   std::map<RangeId, runtime::Instant> looked_at_;
   std::map<RangeId, ReplicaId> damaged_;  // of other stores, as they say
