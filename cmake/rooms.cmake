@@ -2,7 +2,7 @@
 # no change here. `testing/` folders become <room>_testing, which only tests link.
 
 # Folders whose code no transaction waits for. They are compiled with -O1.
-set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster range/tracing range/upkeep sql/analyze sql/auth sql/jobs
+set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster range/recovery range/tracing range/upkeep sql/analyze sql/auth sql/jobs
                  sql/schema sql/statistics sql/system sql/verify .*/testing)
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.

@@ -8,27 +8,12 @@ namespace quorate::node {
 namespace {
 
 using Statuses = std::vector<range::RangeStatus>;
-using TextTable = std::vector<std::vector<std::string>>;
 
 constexpr auto kCatchUpTime = std::chrono::milliseconds(200);
 constexpr auto kLeaseMoveTime = std::chrono::seconds(5);
 
 AdminReply finished(std::string text) { return {std::move(text), false}; }
 AdminReply pending(std::string text) { return {std::move(text), true}; }
-
-std::string aligned(const TextTable& rows) {
-  std::vector<size_t> widths(rows[0].size());
-  for (const auto& row : rows) {
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string out;
-  for (const auto& row : rows) {
-    for (size_t i = 0; i + 1 < row.size(); ++i) out += fmt::format("{:{}}  ", row[i], widths[i]);
-    out += row.back() + "\n";
-  }
-  out.pop_back();
-  return out;
-}
 
 std::string status_table(const range::Cluster& cluster, const std::vector<sql::VersionRow>& nodes) {
   TextTable rows = {{"node", "rpc", "sql", "state", "release", "ranges", "leases", "disk"}};
@@ -103,9 +88,21 @@ std::string first_lagging(const Statuses& leaders, const Statuses& later, const 
 
 }  // namespace
 
-runtime::Task<Result<Bytes>> Admin::serve(Bytes request) {
-  AdminRequest asked;
-  CO_RETURN_IF_ERROR(proto::decode(request, asked));
+std::string aligned(const TextTable& rows) {
+  std::vector<size_t> widths(rows[0].size());
+  for (const auto& row : rows) {
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string out;
+  for (const auto& row : rows) {
+    for (size_t i = 0; i + 1 < row.size(); ++i) out += fmt::format("{:{}}  ", row[i], widths[i]);
+    out += row.back() + "\n";
+  }
+  out.pop_back();
+  return out;
+}
+
+runtime::Task<Result<Bytes>> Admin::serve(AdminRequest asked) {
   CO_ASSIGN_OR_RETURN(AdminReply reply, co_await run(asked));
   co_return proto::encode(reply);
 }
@@ -181,7 +178,9 @@ runtime::Task<Result<AdminReply>> Admin::remove(NodeId id) {
   // A removal is final, so no range may depend on the node's return.
   const std::string context = fmt::format("node {} may still be needed", id.value);
   const Result<Statuses> leaders = leaseholders(std::move(all));
-  if (!leaders.ok()) co_return pending(context + ": " + leaders.status().message());
+  if (!leaders.ok())
+    co_return pending(context + ": " + leaders.status().message() +
+                      "; if that lasts, see `quorate cluster recover`");
   bool known = now.nodes.contains(id) || cluster.version().removed(id);
   for (const range::RangeStatus& s : *leaders) {
     known |= s.descriptor.find(StoreId(id.value)) != nullptr;

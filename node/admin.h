@@ -20,17 +20,26 @@ enum class AdminCommand : uint8_t {
   kResume = 10,
   kDecommissionNodes = 11,
   kAwaitDecommission = 12,
-  kRecommission = 13
+  kRecommission = 13,
+  // node/recovery_command.h
+  kPlanRecovery = 14,
+  kRecover = 15,
+  kVerify = 16
 };
-constexpr AdminCommand last_value(AdminCommand) { return AdminCommand::kRecommission; }
+constexpr AdminCommand last_value(AdminCommand) { return AdminCommand::kVerify; }
+constexpr bool is_of_recovery(AdminCommand command) {
+  return command >= AdminCommand::kPlanRecovery && command <= AdminCommand::kVerify;
+}
 
 struct AdminRequest {
   AdminCommand command = AdminCommand::kStatus;
   NodeId node;                // of kRemove
-  std::vector<NodeId> nodes;  // to decommission or recommission
+  std::vector<NodeId> nodes;  // to decommission or recommission, or that are lost
+  bool accept_empty = false;  // of kRecover
   template <class A>
   void serialize(A& a) {
-    a(command, node, proto::since(Version::kThirdRelease, nodes));
+    a(command, node, proto::since(Version::kThirdRelease, nodes),
+      proto::since(Version::kThirdRelease, accept_empty));
   }
 };
 
@@ -45,11 +54,14 @@ struct AdminReply {
   }
 };
 
+using TextTable = std::vector<std::vector<std::string>>;
+std::string aligned(const TextTable& rows);
+
 class Admin {
  public:
   Admin(KvNode& node, ClusterView& view) : node_(node), view_(view) {}
 
-  runtime::Task<Result<Bytes>> serve(Bytes request);
+  runtime::Task<Result<Bytes>> serve(AdminRequest asked);
   // No range names this node any more: it ends its sessions and leaves the cluster.
   std::function<runtime::Task<Status>()> leave;
 

@@ -7,6 +7,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/concurrency/deadlock.h"
+#include "range/recovery/steps.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "storage/damage.h"
@@ -232,6 +233,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
     else
       scope_.spawn(leave_when_emptied());
   };
+  range::recovery::serve_steps(*store_);
   membership_.serve(*cluster_, *cluster_version_);
   if (!options_.join.empty() && place.nodes.empty() && !place.first)
     scope_.spawn(confirm_cluster());

@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include "base/proto.h"
 #include "node/background_work.h"
 #include "node/catalog_service.h"
 #include "node/health_report.h"
@@ -59,6 +60,7 @@ Node::~Node() {
   listener_.reset();
   activity_.reset();
   reactors_.reset();
+  recovery_.reset();
   services_.reset();
   server_.reset();
   view_.reset();
@@ -89,6 +91,7 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   sql::CatalogOptions catalog = options_.catalog;
   catalog.max_clock_offset_micros = kv_.clock().max_offset_micros();
   catalog_ = std::make_unique<sql::CatalogManager>(kv_.txn(), kv_.id(), catalog);
+  recovery_ = std::make_unique<RecoveryCommand>(kv_, *catalog_);
   CO_RETURN_IF_ERROR(co_await catalog_->start(token, kv_.cluster().nodes().size() == 1));
   if (catalog.notices) serve_catalog_notices(&kv_, catalog_.get());
   view_ = std::make_unique<ClusterView>(kv_);
@@ -179,8 +182,16 @@ runtime::Task<void> Node::leave_when_emptied() {
 }
 
 runtime::Task<Result<Bytes>> Node::on_admin(Bytes request) {
+  AdminRequest asked;
+  CO_RETURN_IF_ERROR(proto::decode(request, asked));
+  if (is_of_recovery(asked.command)) {
+    if (recovery_ == nullptr) co_return unavailable("the node is starting; alone, that takes 30 s");
+    AdminReply reply;
+    CO_ASSIGN_OR_RETURN(reply.text, co_await recovery_->run(asked, services_.get()));
+    co_return proto::encode(reply);
+  }
   if (!serving()) co_return unavailable("the node is not serving yet");
-  co_return co_await admin_->serve(std::move(request));
+  co_return co_await admin_->serve(std::move(asked));
 }
 
 runtime::Task<Result<Bytes>> Node::on_drain() {

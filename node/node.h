@@ -18,6 +18,7 @@
 #include "node/http.h"
 #include "node/kv_node.h"
 #include "node/page/live_page.h"
+#include "node/recovery_command.h"
 #include "node/session_reactors.h"
 #include "pgwire/listener.h"
 #include "sql/catalog/catalog_manager.h"
@@ -81,6 +82,7 @@ class Node {
   std::unique_ptr<sql::CatalogManager> catalog_;
   std::unique_ptr<ClusterView> view_;
   std::unique_ptr<Admin> admin_;
+  std::unique_ptr<RecoveryCommand> recovery_;
   bool stopping_ = false, leaving_ = false;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;

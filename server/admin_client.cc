@@ -8,12 +8,14 @@
 namespace quorate::server {
 namespace {
 constexpr auto kAdminPoll = std::chrono::milliseconds(100);
+constexpr auto kVerifyPatience = std::chrono::hours(24);
 
 // These wait for the node's start too.
 bool outlasts_restart(node::AdminCommand command, const Status& failure) {
   using enum node::AdminCommand;
-  return command == kWait || ((command == kWaitBalanced || command == kAwaitDecommission) &&
-                              failure.code() == StatusCode::kUnavailable);
+  return command == kWait ||
+         ((command == kWaitBalanced || command == kAwaitDecommission || is_of_recovery(command)) &&
+          failure.code() == StatusCode::kUnavailable);
 }
 }  // namespace
 
@@ -34,6 +36,7 @@ runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::strin
     }
     if (!reply.pending) {
       fmt::print("{}\n", reply.text);
+      std::fflush(stdout);
       co_return Status();
     }
     if (!reply.await_at.empty()) {
@@ -48,6 +51,24 @@ runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::strin
   if (request.command == node::AdminCommand::kAwaitDecommission)
     missing += "; the decommission goes on";
   co_return deadline_exceeded("timed out: " + missing);
+}
+
+runtime::Task<Status> run_recovery(runtime::Env* env, runtime::Rpc* rpc, std::string address,
+                                   node::AdminRequest request, runtime::Duration timeout) {
+  const node::AdminCommand asked =
+      std::exchange(request.command, node::AdminCommand::kPlanRecovery);
+  CO_RETURN_IF_ERROR(co_await run_admin(env, rpc, address, request, timeout));
+  if (asked == request.command) {
+    fmt::print("Nothing was changed. --apply removes the lost nodes and cannot be undone.\n");
+    co_return Status();
+  }
+  request.command = asked;
+  const Status applied = co_await run_admin(env, rpc, address, request, timeout);
+  if (applied.code() == StatusCode::kDeadlineExceeded)
+    co_return Status(applied).with_hint("Run the same command again; it goes on where it stopped.");
+  CO_RETURN_IF_ERROR(applied);
+  request.command = node::AdminCommand::kVerify;
+  co_return co_await run_admin(env, rpc, address, request, kVerifyPatience);
 }
 
 }  // namespace quorate::server

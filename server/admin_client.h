@@ -9,5 +9,8 @@ namespace quorate::server {
 // standard error and the result to standard output.
 runtime::Task<Status> run_admin(runtime::Env* env, runtime::Rpc* rpc, std::string address,
                                 node::AdminRequest request, runtime::Duration timeout);
+// Prints the plan. For kRecover it then applies that, and verifies all databases.
+runtime::Task<Status> run_recovery(runtime::Env* env, runtime::Rpc* rpc, std::string address,
+                                   node::AdminRequest request, runtime::Duration timeout);
 
 }  // namespace quorate::server

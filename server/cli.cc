@@ -332,6 +332,7 @@ struct AdminFlags {
   std::string rpc = StartFlags().rpc;
   uint64_t node = 0;
   std::vector<uint64_t> nodes;
+  bool accept_empty = false;
   uint32_t timeout = 0;                       // seconds; 0: the command's default
   std::optional<node::AdminCommand> variant;  // that a flag has chosen
 };
@@ -389,15 +390,25 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
   CLI::Option* pause = variant(balance, "--pause", Command::kPause,
                                "start no such move; repairs and decommissions go on");
   variant(balance, "--resume", Command::kResume, "start them again")->excludes(pause);
+  CLI::App* recover = add(cluster, "recover", Command::kPlanRecovery, 300,
+                          "serve again after a quorum is lost for good; this can lose commits");
+  recover->add_option("--lost", flags.nodes, "ids of the nodes that will never run again")
+      ->required()
+      ->delimiter(',')
+      ->check(CLI::Range(1, INT32_MAX));
+  variant(recover, "--apply", Command::kRecover, "carry the plan out; this cannot be undone");
+  recover->add_flag("--accept-empty", flags.accept_empty, "give up rows that no survivor has");
 }
 
 int administer(const AdminFlags& flags, const std::string& certs) {
   node::AdminRequest request{*flags.command, NodeId(flags.node)};
   for (const uint64_t id : flags.nodes) request.nodes.emplace_back(id);
+  request.accept_empty = flags.accept_empty;
+  const auto run = is_of_recovery(request.command) ? run_recovery : run_admin;
   const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
   return as_client(
       certs, [&](runtime::Env& env, runtime::Rpc& rpc, Status* out, runtime::RealEnv* real) {
-        return ClientCall::run(run_admin(&env, &rpc, flags.rpc, request, timeout), out, real);
+        return ClientCall::run(run(&env, &rpc, flags.rpc, request, timeout), out, real);
       });
 }
 

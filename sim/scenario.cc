@@ -8,6 +8,7 @@
 #include "sim/checkers/borders.h"
 #include "sim/checkers/policies.h"
 #include "sim/checkers/watch.h"
+#include "sim/disaster.h"
 #include "sim/nemesis.h"
 #include "sim/sim_cluster.h"
 #include "sim/sql_node.h"
@@ -84,6 +85,7 @@ SimCluster::Options draw_cluster(Random& random, const Workload& workload,
   SimCluster::Options o;
   if (dynamic_cast<const check::SqlWorkload*>(&workload) != nullptr) o.make_node = make_sql_node;
   o.nodes = random.chance(0.75) ? 3 : 5;
+  if (workload.name() == "recover" && random.chance(0.6)) o.nodes = 5;
   o.restart_after = ms(50 + random.below(2'000));
   o.clients = random.below(3);
   node::KvNodeOptions& n = o.node;
@@ -181,7 +183,7 @@ class Scenario {
         cluster_(world_, draw_cluster(random_, *workload_, options)),
         profile_(Nemesis::draw_profile(random_)),
         nemesis_(cluster_, *workload_, profile_, random_.fork("nemesis")),
-        watch_(cluster_),
+        watch_(std::in_place, cluster_),
         served_(cluster_.size()) {
     draw_points();
     if (options.workload.name == Upgrader::kWorkload)
@@ -202,6 +204,8 @@ class Scenario {
     if (options.plan != nullptr) nemesis_.follow(options.plan, options.filter);
     nemesis_.record(options.record);
     nemesis_.favor(options.often);
+    if (workload_->name() == "recover" && options.often.empty())
+      nemesis_.favor(std::array{"split", "merge", "merge", "move"}[random_.below(4)]);
     if (sql_ == nullptr) return;
     outside_ = std::make_unique<runtime::SimNodeEnv>(world_, "clients");
     clients_ = std::make_unique<runtime::TaskScope>(outside_->executor());
@@ -223,7 +227,7 @@ class Scenario {
     out.committed = workload_->counts().committed;
     out.failed = workload_->counts().failed;
     out.unknown = workload_->counts().unknown;
-    out.ranges = watch_.ranges();
+    out.ranges = watch_->ranges();
     out.faults = nemesis_.done();
     for (const runtime::FaultPointInfo& info : runtime::fault_point_infos()) {
       if (points_.fired(info.point) > 0)
@@ -245,7 +249,7 @@ class Scenario {
   void look();
   void serve();
   const std::string& violation() const {
-    return upgrade_violation_.empty() ? watch_.violation() : upgrade_violation_;
+    return upgrade_violation_.empty() ? watch_->violation() : upgrade_violation_;
   }
   // Until `done`, or a violation, or the limit.
   bool run_until(const std::function<bool()>& done, runtime::Duration limit) {
@@ -278,7 +282,8 @@ class Scenario {
   std::unique_ptr<runtime::TaskScope> clients_;
   const Nemesis::Profile profile_;
   Nemesis nemesis_;
-  Watch watch_;
+  std::optional<Watch> watch_;
+  bool in_disaster_ = false;  // which breaks what the watch remembers; for good, if it is fatal
   std::optional<Upgrader> upgrader_;
   std::string upgrade_violation_;
   std::unique_ptr<ReplicaSampler> sampler_;
@@ -300,10 +305,11 @@ void Scenario::draw_points() {
 }
 
 void Scenario::look() {
-  watch_.look();
+  if (!in_disaster_) watch_->look();
   if (upgrader_ && upgrade_violation_.empty()) upgrade_violation_ = upgrader_->look();
-  watch_.look_for_damage(nemesis_.rotten());
-  if (const auto rotten = nemesis_.rotten_checkpoint()) watch_.look_at_old_versions(*rotten);
+  watch_->look_for_damage(nemesis_.rotten());
+  if (const auto rotten = nemesis_.rotten_checkpoint(); rotten && !in_disaster_)
+    watch_->look_at_old_versions(*rotten);
   if (sampler_ != nullptr) sampler_->look();
   world_.after(kLookEvery, [this, alive = alive_] {
     if (*alive) look();
@@ -360,7 +366,7 @@ std::string Scenario::judge() {
   run_until([] { return false; }, ms(2'000));
   wrong = break_and_heal();
   if (options_.record != nullptr) return {};
-  if (wrong.empty() && violation().empty()) wrong = final_check();
+  if (wrong.empty() && violation().empty() && !in_disaster_) wrong = final_check();
   return violation().empty() ? wrong : violation();
 }
 
@@ -377,6 +383,16 @@ std::string Scenario::break_and_heal() {
               std::min<runtime::Duration>(kSequenceLimit, options_.until - faults));
   }
   if (options_.record != nullptr) return {};
+  if (auto* inserts = dynamic_cast<Inserts*>(kv_); inserts != nullptr && violation().empty()) {
+    phase("nodes are lost for good");
+    in_disaster_ = true;
+    points_.stop();
+    Disaster disaster(cluster_, *inserts, random_.fork("disaster"));
+    const std::string wrong = disaster.run(nemesis_);
+    if (!wrong.empty() || disaster.is_fatal() || !violation().empty()) return wrong;
+    watch_.emplace(cluster_);
+    in_disaster_ = false;
+  }
   phase("everything heals");
   nemesis_.heal();
   points_.stop();

@@ -12,6 +12,7 @@
 #include "node/catalog_notice.h"
 #include "node/index_size.h"
 #include "node/page/feed_request.h"
+#include "range/recovery/messages.h"
 #include "range/trace_reports.h"
 #include "range/wire/messages.h"
 #include "range/wire/placement_messages.h"
@@ -81,6 +82,9 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"Order", through<range::placement::Order>},
     {"AllocatorRequest", through<range::AllocatorRequest>},
     {"AllocatorAnswer", through<range::AllocatorAnswer>},
+    {"NodeSurvey", through<range::recovery::NodeSurvey>},
+    {"RecoveryStep", through<range::recovery::RecoveryStep>},
+    {"EntryList", through<std::vector<raft::Entry>>},
     {"MoveRowList", through<std::vector<sql::MoveRow>>},
     {"LockRowList", through<std::vector<sql::LockRow>>}};
 
@@ -216,8 +220,9 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
         "range/concurrency/lock_table.h", "range/store/store.h", "range/store/replica_checksum.h",
         "range/command.h", "range/eval/records.h", "node/admin.h", "sql/system/cluster_info.h"})
     source += read_file(kTop / header);
-  for (const char* header : {"range/trace_event.h", "range/trace_reports.h",
-                             "range/wire/placement_messages.h", "range/placement/plan.h"})
+  for (const char* header :
+       {"range/trace_event.h", "range/trace_reports.h", "range/wire/placement_messages.h",
+        "range/placement/plan.h", "range/recovery/messages.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();
@@ -326,7 +331,8 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kOrder = 71",
                         "kAllocator = 72",
                         "kMoves = 73",
-                        "kSize = 74"};
+                        "kSize = 74",
+                        "kRecoveryStep = 80"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

@@ -119,9 +119,11 @@ void NodeVersion::activate(Version version) {
 
 void NodeVersion::learn(const pb::ClusterVersion& known) {
   activate(Version(known.active()));
-  for (uint64_t id : known.removed()) {
-    if (removed_.insert(NodeId(id)).second && NodeId(id) == node_) on_refused(removed_error(node_));
-  }
+  for (uint64_t id : known.removed()) learn_removed(NodeId(id));
+}
+
+void NodeVersion::learn_removed(NodeId node) {
+  if (removed_.insert(node).second && node == node_) on_refused(removed_error(node_));
 }
 
 void NodeVersion::tell(pb::ClusterVersion* out) const {
@@ -189,6 +191,8 @@ void NodeVersion::on_refusal(runtime::PeerId from, BytesView frame) {
     strangers_[from] = refusal.sender().cluster();
     return;
   }
+  // Before it was lost, it may have removed the survivor (safety: recover-fenced).
+  if (removed(NodeId(refusal.sender().node()))) return;
   pb::ClusterVersion known;
   known.set_active(refusal.sender().versions().active());
   if (refusal.removed() != 0) known.add_removed(refusal.removed());

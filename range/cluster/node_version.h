@@ -64,6 +64,7 @@ class NodeVersion final : public runtime::Greeter {
   bool removed(NodeId node) const { return removed_.contains(node); }
   // The active version and the removed nodes. Both only grow, so any copy may be merged.
   void learn(const pb::ClusterVersion& known);
+  void learn_removed(NodeId node);
   void tell(pb::ClusterVersion* out) const;
   // Durable when it returns (safety: version-promise).
   runtime::Task<Status> promise(Version version);

@@ -15,9 +15,20 @@ Bytes receipts_at(BytesView start) {
   return keys::system_key(fmt::format("merged-at/{:08x}/", crc32c(start)));
 }
 
-runtime::Task<Status> put_if_absent(SystemKv* system, Bytes key, Bytes value) {
+Bytes recovered_key() { return keys::system_key("recovered"); }
+
+// T() where there is no row.
+template <class T>
+runtime::Task<Result<T>> read_receipt_row(SystemKv* system, Bytes key) {
   CO_ASSIGN_OR_RETURN(const SystemKv::Entry entry, co_await system->get(key));
-  if (!entry.value.empty()) co_return Status();
+  T value{};
+  if (!entry.value.empty()) CO_RETURN_IF_ERROR(decode(entry.value, value));
+  co_return value;
+}
+
+runtime::Task<Status> put_if_other(SystemKv* system, Bytes key, Bytes value) {
+  CO_ASSIGN_OR_RETURN(const SystemKv::Entry entry, co_await system->get(key));
+  if (entry.value == value) co_return Status();
   co_return co_await system->put(std::move(key), std::move(value), entry.version);
 }
 
@@ -25,13 +36,16 @@ runtime::Task<Status> put_if_absent(SystemKv* system, Bytes key, Bytes value) {
 
 runtime::Task<Status> write_receipt(SystemKv* system, MergeReceipt receipt) {
   const Bytes by_start = receipts_at(receipt.start) + receipt.range.to_string();
-  CO_RETURN_IF_ERROR(co_await put_if_absent(system, by_start, encode(receipt)));
-  co_return co_await put_if_absent(system, receipt_key(receipt.range), encode(receipt.generation));
+  CO_RETURN_IF_ERROR(co_await put_if_other(system, by_start, encode(receipt)));
+  co_return co_await put_if_other(system, receipt_key(receipt.range), encode(receipt.generation));
 }
 
-runtime::Task<Result<bool>> has_receipt(SystemKv* system, RangeId range) {
-  CO_ASSIGN_OR_RETURN(const SystemKv::Entry entry, co_await system->get(receipt_key(range)));
-  co_return !entry.value.empty();
+runtime::Task<Result<uint64_t>> absorbed_at(SystemKv* system, RangeId range) {
+  return read_receipt_row<uint64_t>(system, receipt_key(range));
+}
+
+runtime::Task<Status> note_lost_receipts(SystemKv* system, Timestamp until) {
+  return put_if_other(system, recovered_key(), encode(until));
 }
 
 runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest query) {
@@ -45,8 +59,11 @@ runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest q
         receipt.generation > owner.generation)
       owner = std::move(receipt);
   }
-  if (!owner.range) co_return unavailable("the range of a part has no receipt");
-  co_return owner.has_part(query.term, query.stamp);
+  if (owner.range) co_return owner.has_part(query.term, query.stamp);
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered,
+                      co_await read_receipt_row<Timestamp>(system, recovered_key()));
+  if (query.stamp > recovered) co_return unavailable("the range of a part has no receipt");
+  co_return true;  // its commit may have been acknowledged (safety: recover-whole-log)
 }
 
 }  // namespace quorate::range

@@ -21,6 +21,13 @@ std::vector<RangeDescriptor> KeptRows::decided() const {
   return out;
 }
 
+std::vector<RangeDescriptor> KeptRows::awaited() const {
+  std::vector<RangeDescriptor> out;
+  for (const auto& [range, kept] : kept_)
+    if (is_awaited(kept)) out.push_back(kept.right);
+  return out;
+}
+
 bool KeptRows::has_later(const RangeDescriptor& removed) const {
   return std::ranges::any_of(kept_, [&](const auto& entry) {
     const RangeDescriptor& right = entry.second.right;

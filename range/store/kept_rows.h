@@ -26,6 +26,7 @@ class KeptRows {
   bool empty() const { return kept_.empty(); }
   // Those that no left range will absorb any more. They may go after the next checkpoint.
   std::vector<RangeDescriptor> decided() const;
+  std::vector<RangeDescriptor> awaited() const;  // the others
   // Whether a later range's rows lie in this one's span.
   bool has_later(const RangeDescriptor& removed) const;
   // Only the left range may take a snapshot over them.

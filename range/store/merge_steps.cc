@@ -77,6 +77,10 @@ Status check_pair(const Replica* left, const Replica* right) {
   return Status();
 }
 
+bool is_absorbed(const Replica* replica, uint64_t receipt) {
+  return receipt > 0 && (replica == nullptr || replica->descriptor().generation <= receipt);
+}
+
 Command state_command(const Replica& replica, MergeState state) {
   MergeTrigger step{replica.descriptor().generation, replica.descriptor(), std::move(state)};
   ++step.descriptor.generation;

@@ -9,6 +9,9 @@ Result<std::optional<MergeState>> stored_merge_state(storage::ReadView& view, Ra
 // Why `left` cannot absorb `right` now. Both must be led here, and have their voters on the same
 // stores. `right` may be frozen.
 Status check_pair(const Replica* left, const Replica* right);
+// Whether a receipt of this generation ends the replica, which may be null. Not if a recovery has
+// revived it since.
+bool is_absorbed(const Replica* replica, uint64_t receipt);
 
 Command state_command(const Replica& replica, MergeState state);
 Result<Command> freeze_command(const Replica* left, const Replica& right, uint64_t left_generation);

@@ -118,6 +118,10 @@ class Store {
   // The same for a range that another has absorbed. A frozen replica may lead.
   runtime::Task<Status> remove_absorbed(RangeId range);
   const KeptRows& kept_rows() const { return kept_; }
+  // For a recovery: starts the replica again from what is staged in its log, or makes one whose log is
+  // these committed entries. Durable with the log's next sync.
+  runtime::Task<Status> restart_replica(RangeId range);
+  runtime::Task<Status> create_replica(RangeDescriptor descriptor, std::vector<LogEntry> entries);
 
   // Ranges of whose replicas here a row was damaged when it was read; the scrubber takes them out.
   std::set<RangeId>& suspects() { return suspects_; }

@@ -7,6 +7,8 @@ namespace quorate::range {
 
 // A range that is spoken to for so long, and is not here, is answered that it needs a snapshot.
 inline constexpr auto kStrayPatience = std::chrono::milliseconds(500);
+// As a tombstone: no replica of the range may come again.
+inline constexpr ReplicaId kNoReplicaEver{UINT32_MAX};
 
 inline ReplicaId own_replica(const RangeDescriptor& descriptor, StoreId store) {
   const ReplicaDescriptor* own = descriptor.find(store);

@@ -6,8 +6,6 @@
 namespace quorate::range {
 namespace {
 
-// As a tombstone: no replica of the range may come again.
-constexpr ReplicaId kNoReplicaEver{UINT32_MAX};
 // The merges of this time share a checkpoint.
 constexpr auto kReleasePause = std::chrono::milliseconds(500);
 constexpr size_t kAbsorbedStartsMax = 10'000;

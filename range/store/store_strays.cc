@@ -18,6 +18,8 @@ void Store::on_stray(StoreId from, raft::Message message) {
   const bool append = message.type == raft::MessageType::kAppend;
   const bool asks = message.type == raft::MessageType::kPreVote;
   if (!append && !asks && message.type != raft::MessageType::kHeartbeat) return;
+  // Its connection may be older than its removal (safety: recover-fenced).
+  if (cluster_.version().removed(NodeId(from.value))) return;
   if (unborn_.contains(message.range) || clearing_.contains(message.range)) return;
   if (engine_->log().tombstone(message.range) > message.to) return;
   const ReplicaId known = engine_->log().replica(message.range);

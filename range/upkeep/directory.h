@@ -10,5 +10,8 @@ namespace quorate::range {
 runtime::Task<Status> publish(Store* store, SystemKv* system, RangeDescriptor descriptor);
 // Removes the row of an absorbed range. No late publish() brings it back.
 runtime::Task<Status> unpublish(SystemKv* system, MergeReceipt absorbed);
+// After a recovery: gives each of `ranges` its row, and removes older rows in their spans. kUnavailable
+// if it had to add one, whose range may have been absorbed meanwhile: call again with a new list.
+runtime::Task<Status> rebuild_directory(SystemKv* system, std::vector<RangeDescriptor> ranges);
 
 }  // namespace quorate::range

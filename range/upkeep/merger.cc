@@ -212,8 +212,9 @@ runtime::Task<Status> Merger::thaw(RangeDescriptor right, Freeze freeze) {
         MergeRequest{MergeStep::kPass, freeze.left_start, right.id, freeze.left_generation});
     const Result<BatchResponse> passed = co_await system_.send(freeze.left_start, std::move(pass));
     CO_RETURN_IF_ERROR(passed.status());
-    CO_ASSIGN_OR_RETURN(const bool absorbed, co_await has_receipt(&system_, right.id));
-    if (absorbed) co_return co_await store_.remove_absorbed(right.id);
+    CO_ASSIGN_OR_RETURN(const uint64_t absorbed, co_await absorbed_at(&system_, right.id));
+    if (is_absorbed(store_.find(right.id), absorbed))
+      co_return co_await store_.remove_absorbed(right.id);
   }
   MARK("range: a frozen range thaws");
   store_.env().log.info("r{}: the merge into r{} was given up", right.id.value, freeze.left.value);

@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/route/receipts.h"
+#include "range/store/merge_steps.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
@@ -222,8 +223,8 @@ runtime::Task<void> Retirement::end_after_own_removal(RangeId range) {
 
 runtime::Task<void> Retirement::end_if_absorbed(RangeId range) {
   if (!cluster_.version().gate().active(Version::kThirdRelease)) co_return;
-  const Result<bool> absorbed = co_await has_receipt(&system_, range);
-  if (!absorbed.ok() || !*absorbed) co_return;
+  const Result<uint64_t> absorbed = co_await absorbed_at(&system_, range);
+  if (!absorbed.ok() || !is_absorbed(store_.find(range), *absorbed)) co_return;
   MARK("range: a replica finds the receipt of its range");
   const Status ended = co_await store_.remove_absorbed(range);
   if (!ended.ok()) env_.log.debug("r{}: {}", range.value, ended.message());

@@ -145,7 +145,8 @@ bool LessonRunner::fits(const LessonAction& action, const std::string& output) {
 
 std::string LessonRunner::fill_in(std::string text) const {
   for (const auto& [name, value] : kept_)
-    if (const size_t at = text.find(name); at != text.npos) text.replace(at, name.size(), value);
+    for (size_t at = 0; (at = text.find(name, at)) != text.npos; at += value.size())
+      text.replace(at, name.size(), value);
   return text;
 }
 

@@ -310,6 +310,43 @@ Lesson lost_zone() {
       .on_map = true};
 }
 
+// On nodes of its own: those that it loses never return, and the other lessons need nodes 1 to 3.
+Lesson recovery() {
+  const std::string range = "quorate.range_of('lesson_vault', 1)";
+  const auto moves_to = [&](Text node) {
+    return soon(1,
+                fmt::format("SELECT replicas, CASE WHEN {0} <> ALL (replicas)\n"
+                            "THEN quorate.move_replica(range_id, replicas[1], {0}) END\n"
+                            "FROM quorate.ranges WHERE range_id = {1}",
+                            node, range),
+                "," + node + "[,}]");
+  };
+  const std::string recover = "cluster recover {cluster} --lost {first},{second}";
+  const std::string read = "SELECT gold FROM lesson_vault WHERE id = 1";
+  return {
+      .title = "Recovering a lost quorum",
+      .steps =
+          {{"We add two nodes, and give them two of the three replicas of a new table.",
+            {demo("add", "node ([0-9]+)", "{first}"), demo("add", "node ([0-9]+)", "{second}"),
+             soon(1, "CREATE TABLE IF NOT EXISTS lesson_vault (id int PRIMARY KEY, gold int)"),
+             soon(1, "ALTER TABLE lesson_vault SPLIT AT VALUES (0), (100)"),
+             soon(1,
+                  "INSERT INTO lesson_vault VALUES (1, 100) ON CONFLICT (id) DO UPDATE SET gold = "
+                  "100"),
+             moves_to("{first}"), moves_to("{second}")}},
+           {"Both machines burn. The third replica cannot tell that from a cut cable, so it waits "
+            "for ever. Only you can know. Ask what is left: the plan changes nothing.",
+            {demo("kill {first}"), demo("kill {second}"), program(recover, "node .*lesson_vault")}},
+           {"The survivors shut the lost nodes out, and the best replica becomes the only voter. "
+            "This breaks Raft's promise: a commit that only the lost quorum had is gone.",
+            {program(recover + " --apply", "recovered: "), soon(1, read, value("100"))}},
+           {"Ordinary repair makes three replicas of the one. A lost node that starts again is "
+            "refused.",
+            {program("node wait {cluster}", "up to date"), demo("heal"),
+             soon(1, "SELECT replicas FROM quorate.ranges WHERE range_id = " + range, ",.*,")}}},
+      .on_map = true};
+}
+
 // Balance leaves a range alone whose lease was placed by hand.
 LessonAction holds(Text which_range) {
   return soon(1,
@@ -348,9 +385,9 @@ LessonStep setup() {
 }
 
 std::vector<Lesson> all() {
-  return {quorum(),        failover(),   no_quorum(),       partition(),
-          stale_read(),    write_skew(), unknown_outcome(), hot_range(),
-          slow_follower(), replay(),     adding_nodes(),    lost_zone()};
+  return {quorum(),       failover(),        no_quorum(), partition(),     stale_read(),
+          write_skew(),   unknown_outcome(), hot_range(), slow_follower(), replay(),
+          adding_nodes(), lost_zone(),       recovery()};
 }
 
 }  // namespace

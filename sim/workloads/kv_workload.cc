@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
+#include "sim/workloads/inserts.h"
 #include "sim/workloads/load.h"
 #include "sim/workloads/overwrite.h"
 #include "sim/workloads/register.h"
@@ -155,7 +156,8 @@ namespace {
 constexpr WorkloadKind kKinds[] = {
     {"bank", check::make_workload<Bank>},           {"register", check::make_workload<Register>},
     {"append", check::make_workload<Append>},       {"load", check::make_workload<Load>},
-    {"overwrite", check::make_workload<Overwrite>}, {"upgrade", check::make_workload<Append>}};
+    {"overwrite", check::make_workload<Overwrite>}, {"upgrade", check::make_workload<Append>},
+    {"recover", check::make_workload<Inserts>}};
 }  // namespace
 
 std::span<const WorkloadKind> kv_workload_kinds() { return kKinds; }

@@ -88,7 +88,9 @@ size_t place_in_range(const std::string& path) {
       "range/allocator/", "range/upkeep/",
       // These need the store or the router, unlike the rest of their folders.
       "range/cluster/cluster_version.", "range/cluster/membership.", "range/tracing/log_summary.",
-      "range/wire/messages.cc"};
+      "range/wire/messages.cc",
+      // Above all of them.
+      "range/recovery/"};
   size_t best = 0;
   for (size_t i = 0; i < order.size(); ++i) {
     if (path.starts_with(order[i]) && order[i].size() > order[best].size()) best = i;

@@ -1,0 +1,16 @@
+// The entries that a recovery puts into a log without a quorum. They are ordinary splits and changes of
+// members, so a store that crashes applies them again like any other.
+#pragma once
+
+#include "range/recovery/messages.h"
+#include "range/store/store.h"
+
+namespace quorate::range::recovery {
+
+// For a replica that has applied its whole log. They turn it into the step's pieces.
+Result<std::vector<LogEntry>> revival_entries(Store& store, const Replica& replica,
+                                              const RecoveryStep& step);
+// The first entries of the step's only piece.
+Result<std::vector<LogEntry>> creation_entries(Store& store, const RecoveryStep& step);
+
+}  // namespace quorate::range::recovery
