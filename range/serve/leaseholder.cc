@@ -7,6 +7,7 @@
 #include "range/check_rule.h"
 #include "range/eval/evaluation.h"
 #include "range/eval/runs.h"
+#include "range/interleaving.h"
 #include "range/keys.h"
 #include "range/serve/admission.h"
 #include "range/serve/commit_parts.h"
@@ -526,6 +527,9 @@ Bytes LeaseholderImpl::split_point(const Bytes& wanted) {
       lease_.context.engine().span_stats(span).bytes < lease_.state.runs.bytes();
   if (wanted.empty() && (at.empty() || mostly_runs || lease_.state.runs.crossed_by(at)))
     at = lease_.state.runs.middle(span);
+  if (const BytesView prefix = keys::through_prefix(at);
+      wanted.empty() && prefix > span.start && !lease_.state.runs.crossed_by(prefix))
+    at.resize(prefix.size());
   // The replica would shorten it too, and perhaps into a run.
   at = keys::split_point(std::move(at), lease_.context.key_bytes_max());
   return lease_.state.runs.crossed_by(at) ? Bytes() : at;
