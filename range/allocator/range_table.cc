@@ -64,6 +64,7 @@ bool RangeTable::take(NodeReport report, Instant now) {
   }
   sender.incarnation = report.incarnation;
   sender.sequence = report.sequence;
+  commits_.add(report.commits, report.node);
   if (report.complete) changed = !std::exchange(sender.complete_at, now);
   for (RangeId range : report.released) {
     const auto found = ranges_.find(range);
@@ -159,6 +160,7 @@ std::map<NodeId, double> RangeTable::counted_loads() const {
 }
 
 void RangeTable::average_loads(double scale, runtime::Duration elapsed) {
+  commits_.age(elapsed);
   for (auto& [range, entry] : ranges_) {
     if (!entry.leaseholder) continue;
     entry.lease_load.add(scale * lease_cost(entry.report), elapsed);
@@ -247,7 +249,9 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
     range.may_split = entry.lease_load.has_settled() && now >= entry.whole_until;
     range.lease_load = entry.lease_load.load();
     range.replica_load = entry.replica_load.load();
+    range.group = commits_.group_of(id);
     if (report.requests > 0) {
+      range.client_border = commits_.client_border(report.span);
       range.gateway = report.gateway;
       range.gateway_share =
           static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);

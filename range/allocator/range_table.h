@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "range/allocator/commit_table.h"
 #include "range/allocator/options.h"
 #include "range/wire/placement_messages.h"
 
@@ -92,6 +93,7 @@ class RangeTable {
   std::map<NodeId, Sender> senders_;
   std::map<RangeId, Entry> ranges_;
   std::map<Bytes, RangeId> starts_;
+  CommitTable commits_{options_};
 };
 
 }  // namespace quorate::range

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "range/placement/fit.h"
+#include "range/placement/groups.h"
 #include "range/placement/steps.h"
 #include "runtime/random.h"
 
@@ -38,13 +39,7 @@ bool has_rested(const Range& range) {
   return range.can_change() && !range.state->held && range.state->since_move >= kRangeRest;
 }
 
-// A restart looks like imbalance, so its node and all ranges on it are left out.
-bool movable(const Range& range) {
-  return has_rested(range) && std::ranges::all_of(range.voters, [](const Voter& v) {
-           return v.node->status == NodeStatus::kDead ||
-                  (v.node->status == NodeStatus::kLive && !v.node->closed);
-         });
-}
+bool movable(const Range& range) { return has_rested(range) && range.has_steady_nodes(); }
 
 class Balance {
  public:
@@ -94,7 +89,7 @@ class Balance {
       Node* const from = range->lease;
       const Load load = range->state->lease_load;
       if (from->leases <= most || range->changing || moves_ == kMovesMax ||
-          std::max(load.recent, load.steady) > kIdleLoad)
+          std::max(load.recent, load.steady) > kIdleLoad || groups_.of(*range) != nullptr)
         continue;
       Node* to = nullptr;
       for (const Voter& v : range->voters) {
@@ -207,36 +202,52 @@ class Balance {
 
   void consider_replica(Range& range, Node* from, Node* to, bool with_lease) {
     if (leases_only_ || range.lease->sending >= kSnapshotsMax || !receives(*to) ||
-        !is_harmless(range, *from, *to))
+        !may_balance(range, *from, *to))
       return;
-    // A read replica would come or go with it, which the cost does not see.
-    if (range.standing(*from).read_localities != range.standing(*to).read_localities) return;
     consider(replace(range, from, to, with_lease));
   }
 
   void consider(const Move& move) {
     if (move.lease != nullptr && is_less_preferred(*move.range, *move.lease)) return;
-    const double profit = cost_.profit(move);
+    moves_tried_.assign(1, move);
+    if (move.lease != nullptr && !add_followers(move)) return;
+    const double profit = cost_.profit(moves_tried_);
     if (profit <= best_profit_) return;
-    best_ = move;
+    best_ = moves_tried_;
     best_profit_ = profit;
   }
 
+  // False if the move would part a group.
+  bool add_followers(const Move& move) {
+    const Group* group = groups_.of(*move.range);
+    if (group == nullptr) return true;
+    if (group->head != move.range || group->heavy) return false;
+    for (Range* follower : group->followers) {
+      if (!has_rested(*follower)) return false;
+      moves_tried_.push_back(bring_lease(*follower, *move.lease));
+      if (moves_tried_.back().range == nullptr) return false;
+    }
+    return true;
+  }
+
+  // Followers get their orders when the head has arrived.
   bool start_best() {
     if (std::exchange(best_profit_, 0) == 0) return false;
     ++moves_;
-    layout_.start(best_, cost_.reason(best_));
+    layout_.start(best_.front(), cost_.reason(best_));
+    for (const Move& move : std::span(best_).subspan(1)) layout_.apply(move);
     return true;
   }
 
   Layout& layout_;
   const Cost& cost_;
   const bool leases_only_;
+  const Groups groups_{layout_, leases_only_};
   runtime::Random random_;
   std::vector<Range*> movable_;
   absl::flat_hash_map<const Domain*, Means> means_;
   absl::flat_hash_set<const Node*> sorted_;
-  Move best_;
+  std::vector<Move> moves_tried_, best_;  // one, and those that would follow it
   double best_profit_ = 0;
   size_t moves_ = 0;
 };

@@ -6,7 +6,8 @@
 //
 // A node's terms are weighted by its size, so the cost is least where all shares are equal.
 // A move must gain more than its price under both averages of load. The cost cannot fall for ever,
-// so under a steady load the moves end.
+// so under a steady load the moves end. The one exception is that disks neither keep a lease from its
+// clients nor take it from them.
 #pragma once
 
 #include "range/placement/layout.h"
@@ -25,6 +26,9 @@ inline constexpr double kGatewayMajority = 0.6;
 
 inline double busy_gap(const Node& from) { return from.in_motion ? kBusyGapInMotion : kBusyGap; }
 
+// One move, and those of the leases that follow it from the same node to the same node.
+using Moves = std::span<const Move>;
+
 class Cost {
  public:
   explicit Cost(Layout& layout);
@@ -34,15 +38,16 @@ class Cost {
   // By how much the move lowers the cost, under the average that shows less.
   double gain(const Move& move) const;
   // The same, less the price.
-  double profit(const Move& move) const;
-  // Names the term that gains most.
-  std::string reason(const Move& move) const;
+  double profit(Moves moves) const;
+  // Names the clients if they draw the lease, else the term that gains most.
+  std::string reason(Moves moves) const;
 
  private:
   struct Gains;
-  Gains gains(const Move& move, double Load::* average) const;
+  Gains gains(Moves moves, double Load::* average) const;
+  void put_clients_first(Moves moves, Gains& gains, double Load::* average) const;
   double disk_gain(const Node& node, double added) const;
-  double price(const Move& move, const Gains& gains, double Load::* average) const;
+  double price(Moves moves, const Gains& gains, double Load::* average) const;
 
   double mean_cores_ = 1, mean_disk_bytes_ = 1, mean_share_ = 1;
 };

@@ -62,6 +62,11 @@ bool is_harmless(const Range& range, const Node& from, const Node& to) {
          misfit(range, to, &from) <= misfit(range, from);
 }
 
+bool may_balance(const Range& range, const Node& from, const Node& to) {
+  return is_harmless(range, from, to) &&
+         range.standing(from).read_localities == range.standing(to).read_localities;
+}
+
 std::string describe_misfit(const Range& range, const Node& node, const Node& to) {
   const Breach now = misfit(range, node).breach, then = misfit(range, to, &node).breach;
   if (now.outvotes || (now == then && crowding(range, node) == crowding(range, to, &node)))

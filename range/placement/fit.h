@@ -33,6 +33,8 @@ Misfit misfit(const Range& range, const Node& node, const Node* without = nullpt
 bool has_better_fit(const Range& range, const Node& node);
 // Whether the voter may move for another reason than its fit: nothing would take that back.
 bool is_harmless(const Range& range, const Node& from, const Node& to);
+// The same for balance. A read replica must not come or go with it, which the cost does not see.
+bool may_balance(const Range& range, const Node& from, const Node& to);
 // For a voter that fits better on `to`.
 std::string describe_misfit(const Range& range, const Node& node, const Node& to);
 

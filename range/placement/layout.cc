@@ -135,6 +135,13 @@ bool Range::has_room_for_witness(const Node* from) const {
   return (others + 1) * 2 < std::min(voters.size() + (from == nullptr), state->voters_wanted);
 }
 
+bool Range::has_steady_nodes() const {
+  return std::ranges::all_of(voters, [](const Voter& v) {
+    return v.node->status == NodeStatus::kDead ||
+           (v.node->status == NodeStatus::kLive && !v.node->closed);
+  });
+}
+
 bool Range::can_add(const Node& node, const Node* from) const {
   if (node.witness && !has_room_for_witness(from)) return false;
   return node.takes_replica(state->bytes) && find(&node) == nullptr && !has_failed(*state, node);
@@ -318,9 +325,9 @@ void Layout::order(Order::Kind kind, const Move& move, std::string reason) {
                      move.lease != nullptr, std::move(reason)});
 }
 
-void Layout::split_at_border(Range& range) {
-  order(Order::Kind::kSplit, {.range = &range}, "the range is in several tablespaces");
-  orders_.back().key = range.state->border;
+void Layout::split_at(Range& range, Bytes key, std::string reason) {
+  order(Order::Kind::kSplit, {.range = &range}, std::move(reason));
+  orders_.back().key = std::move(key);
   range.changing = true;
 }
 

@@ -80,6 +80,8 @@ struct Range {
   bool is_led() const {
     return lease != nullptr && lease->live() && live_voters() * 2 > voters.size();
   }
+  // None is restarting or draining, which would look like imbalance.
+  bool has_steady_nodes() const;
   bool can_change() const { return !changing && is_led(); }
   // A voter, in place of that on `from`, if that is set.
   bool can_add(const Node& node, const Node* from) const;
@@ -133,7 +135,7 @@ class Layout {
   // Gives the first order of a move, and counts the move as done.
   void start(const Move& move, std::string reason);
   void order(Order::Kind kind, const Move& move, std::string reason);
-  void split_at_border(Range& range);
+  void split_at(Range& range, Bytes key, std::string reason);
   void add_non_voter(Range& range, Node& to, std::string reason);
   // Call when all moves under way are counted.
   void find_open_nodes();

@@ -5,8 +5,9 @@
 //   3. policy            borders, voters and their localities, leases         (repair.cc, fit.h)
 //                        read replicas                                        (read_replicas.cc)
 //   4. merges            of small and quiet neighbors                         (merges.cc)
-//   5. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
-//   6. splits            of ranges that are too hot to move whole             (splits.cc)
+//   5. clients           splits between them; leases that commit together     (splits.cc, groups.h)
+//   6. balance           processor, disk and gateways, by one cost            (balance.cc, cost.h)
+//   7. splits            of ranges that are too hot to move whole             (splits.cc)
 //
 // A later step never undoes an earlier one. plan() has no clock, I/O or memory, so any node can take
 // over: a learner in a descriptor is the move. The constants are in decision 35.
@@ -98,6 +99,8 @@ struct RangeState {
   Load lease_load;     // of the leaseholder, on top of that
   NodeId gateway;      // the node that sent the most requests in the last seconds
   double gateway_share = 0;
+  Bytes client_border;  // a key inside it between the clients of two nodes; empty: none
+  RangeId group;        // the same for ranges that commit together; none for the others
   std::chrono::seconds since_move = kRangeRest;
   // Nodes that failed to take a replica or the lease in the last minute. They are passed over.
   std::vector<NodeId> failed_targets;

@@ -5,7 +5,7 @@
 //   n1 [zone=a ...] [returned|down|dead] [leaving] [closed] [busy:RECENT[/STEADY]] [used:PERCENT]
 //      [unmeasured] [witness]
 //   r1 1 2! 3+ 4++ [want:N] [system] [mib:N] [load:RECENT[/STEADY]] [gateway:NODE/PERCENT] [rests]
-//      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE]
+//      [failed:NODE] [held] [changing] [small] [may_split] [absorbs:RANGE] [group:N] [client_border]
 //   tablespace [replicas:N] [nodes:LIST] [survive:KIND] [leases:LIST] [read_replicas:LIST] | unknown
 //   running r1 add|promote|remove|lease [from:NODE] [to:NODE] [reported]
 //
@@ -90,6 +90,10 @@ void read_word(const Word& w, RangeState& range) {
     range.may_split = true;
   } else if (w.name == "absorbs") {
     range.may_absorb = RangeId(w.number());
+  } else if (w.name == "group") {
+    range.group = RangeId(w.number());
+  } else if (w.name == "client_border") {
+    range.client_border = "k";
   } else if (w.name == "mib") {
     range.bytes = w.number() << 20;
   } else if (w.name == "load") {

@@ -118,6 +118,32 @@ TEST(Plan, zones_of_different_sizes_are_each_even) {
             0.15);
 }
 
+TEST(Plan, groups_come_together_spread_as_wholes_and_rest_under_noise) {
+  constexpr uint64_t kGroups = 30, kRanges = 4 * kGroups;
+  for (const bool zones : {false, true}) {
+    ModelCluster cluster({.noise = 0.3, .late = 0.3, .failing = 0.05});
+    add_nodes(cluster, 9, zones);
+    add_ranges(cluster, kRanges, 6, 1);
+    for (uint64_t i = 0; i < kRanges; ++i) {
+      RangeState& range = cluster.range(RangeId(1 + i));
+      range.group = RangeId(1 + i % kGroups);
+      range.leaseholder = NodeId(1 + i / kGroups % 3);
+    }
+    cluster.replace_allocator();
+    cluster.run(20 * kMinute);
+    const size_t moves = cluster.take_counts().replica_moves;
+    cluster.run(20 * kMinute);
+    const size_t later = cluster.take_counts().moved.size();
+    const double busy = deviation(cluster.busy());
+    fmt::print("groups: processor {:.1f} %, {} moves, then {} in 20 minutes\n", 100 * busy, moves,
+               later);
+    EXPECT_LE(busy, 0.25);  // a node leads only three or four groups
+    EXPECT_LE(later, kRanges / kGroups);
+    for (const RangeState& range : cluster.truth().ranges)
+      EXPECT_EQ(range.leaseholder, cluster.range(range.group).leaseholder);
+  }
+}
+
 TEST(Plan, a_quiet_cluster_keeps_its_leases_together) {
   ModelCluster cluster({.noise = 0.5});
   add_nodes(cluster, 3, false);
@@ -200,6 +226,17 @@ class RandomHistory {
     policy_.read_replicas = {"t0=0", "t1=1"};
     for (const RangeState& range : cluster_.truth().ranges)
       cluster_.range(range.id).policy = &policy_;
+  }
+
+  // Of about three ranges each. Some ranges get clients, which may draw a group apart.
+  void form_groups() {
+    const std::vector<RangeState>& ranges = cluster_.truth().ranges;
+    for (const RangeState& range : ranges) {
+      RangeState& member = cluster_.range(range.id);
+      member.group = RangeId(random_.below(2 + ranges.size() / 3));
+      member.gateway = any_node();
+      member.gateway_share = random_.chance(0.5) ? random_.uniform() : 0;
+    }
   }
 
   void run(int rounds) {
@@ -339,7 +376,9 @@ class RandomHistory {
 TEST(Plan, random_clusters_are_mended_and_come_to_rest) {
   for (uint64_t seed = 1; seed <= 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
-    RandomHistory(seed, 1 + seed % 16, 1 + seed % 61).run(100);
+    RandomHistory history(seed, 1 + seed % 16, 1 + seed % 61);
+    if (seed % 3 == 0) history.form_groups();
+    history.run(100);
   }
 }
 
@@ -371,6 +410,10 @@ TEST(Plan, random_policies_are_met_where_the_nodes_allow_it) {
       RangeState& range = cluster.range(
           cluster.add_range({NodeId(1), NodeId(2), NodeId(3)}, kRangeBytes, random.uniform()));
       range.policy = &policy;
+      if (seed % 3 == 0) {
+        range.group = RangeId(1 + range.id.value % 2);
+        range.lease_load.steady /= 4;
+      }
       range.voters_wanted = policy.replicas;
     }
     cluster.replace_allocator();

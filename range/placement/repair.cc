@@ -63,7 +63,8 @@ class Repair {
   void mend(Range& range) {
     mend_voters(range);
     if (range.changing) return;
-    if (!range.state->border.empty()) return layout_.split_at_border(range);
+    if (!range.state->border.empty())
+      return layout_.split_at(range, range.state->border, "the range is in several tablespaces");
     if (has_better_leaseholder(range))
       pass_lease(range, fmt::format("the tablespace prefers leases in {}",
                                     fmt::join(range.state->policy->leases, ", ")));

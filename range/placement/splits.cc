@@ -1,5 +1,5 @@
-// A split makes some commits slower. So a range splits only where its node is busy, another has
-// time, and the range is too large a piece to even them out.
+// A split makes some commits slower. So a range splits only where its node is busy, and either its
+// halves can go to their clients, or it is too large a piece to even out the nodes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,7 +10,8 @@ namespace quorate::range::placement {
 namespace {
 
 constexpr double kSplitBusyLeast = 0.6;
-constexpr double kSplitLoadLeast = 0.1;  // of the node's capacity
+// Of the node's capacity. Half of the second is enough for a lease to follow its clients.
+constexpr double kSplitLoadLeast = 0.1, kClientSplitLoadLeast = 0.03;
 
 double lasting(Load load) { return std::min(load.recent, load.steady); }
 double lasting_busy(const Node& node) { return lasting(node.load) / node.cores; }
@@ -18,7 +19,23 @@ double highest_busy(const Node& node) {
   return std::max(node.load.recent, node.load.steady) / node.cores;
 }
 
+bool is_hot(const Range& range, double least) {
+  const RangeState& state = *range.state;
+  return state.may_split && !state.held && range.can_change() &&
+         lasting_busy(*range.lease) >= kSplitBusyLeast &&
+         lasting(state.lease_load) >= least * range.lease->cores;
+}
+
 }  // namespace
+
+// Also where all nodes are as busy, since it saves work.
+void split_between_clients(Layout& layout) {
+  for (Range& range : layout.ranges()) {
+    if (!range.state->client_border.empty() && is_hot(range, kClientSplitLoadLeast))
+      layout.split_at(range, range.state->client_border,
+                      "its prefixes have their clients on different nodes");
+  }
+}
 
 void split_hot_ranges(Layout& layout) {
   const Node* idlest = nullptr;
@@ -30,14 +47,12 @@ void split_hot_ranges(Layout& layout) {
   const double low = highest_busy(*idlest);
   for (Range& range : layout.ranges()) {
     const RangeState& state = *range.state;
-    if (!state.may_split || state.held || !range.can_change()) continue;
+    if (!is_hot(range, kSplitLoadLeast)) continue;
     // Both halves would stay with their clients.
     if (state.gateway_share > kGatewayMajority) continue;
     const double high = lasting_busy(*range.lease);
     const double load = lasting(state.lease_load) / range.lease->cores;
-    if (high < kSplitBusyLeast || high - low < kBusyGap * (high + low) / 2 ||
-        load < std::max(kSplitLoadLeast, (high - low) / 2))
-      continue;
+    if (high - low < kBusyGap * (high + low) / 2 || load < (high - low) / 2) continue;
     layout.order(Order::Kind::kSplit, {.range = &range},
                  fmt::format("n{} is {:.0f} % busy, n{} {:.0f} %", range.lease->id.value,
                              100 * high, idlest->id.value, 100 * low));

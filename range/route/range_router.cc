@@ -46,7 +46,7 @@ bool locks_rows(const BatchRequest& request) {
   });
 }
 
-bool commits(const BatchRequest& request) {
+bool has_commit(const BatchRequest& request) {
   return std::any_of(request.requests.begin(), request.requests.end(),
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
 }
@@ -271,6 +271,8 @@ runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::Canc
     for (const RangeDescriptor& d : response.descriptors) learn(d);
     switch (response.outcome) {
       case Outcome::kOk:
+        commits_.note(*request, cache_);
+        [[fallthrough]];
       case Outcome::kNeedTimestamp:
         cache_.set_leaseholder(range, to);
         co_return response;
@@ -343,7 +345,7 @@ NodeId RangeRouter::with_cache_faults(RangeId range, NodeId hint) {
 runtime::Task<BatchResponse> RangeRouter::deliver_with_faults(
     NodeId to, std::shared_ptr<const BatchRequest> request, runtime::Instant deadline,
     runtime::CancelToken token) {
-  if (env_.faults != nullptr && to != cluster_.self() && commits(*request))
+  if (env_.faults != nullptr && to != cluster_.self() && has_commit(*request))
     return deliver_unreliably(to, std::move(request), deadline, std::move(token));
   return deliver(to, std::move(request), deadline, std::move(token));
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "range/cluster/cluster.h"
+#include "range/route/commit_sampler.h"
 #include "range/route/range_cache.h"
 #include "range/route/router.h"
 #include "range/route/system_kv.h"
@@ -29,6 +30,7 @@ class RangeRouter : public Router {
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
   SystemKv& system() { return system_; }
+  CommitSampler& commits() { return commits_; }
   // As those of RangeCache.
   void learn(const RangeDescriptor& descriptor);
   void forget(RangeId range) { cache_.forget(range); }
@@ -71,6 +73,7 @@ class RangeRouter : public Router {
   Store& store_;
   SystemKv system_;
   RangeCache cache_;
+  CommitSampler commits_;
   std::multimap<NodeId, Call*> calls_;  // remote ones in progress
   runtime::TaskScope scope_;
 };

@@ -103,7 +103,7 @@ runtime::Task<Status> Orders::carry_out(Order order) {
   if (order.kind == Order::Kind::kAddNonVoter)
     co_return co_await changes_.add(order.range, order.to, ReplicaRole::kNonVoter, order.reason);
   if (order.kind == Order::Kind::kSplit && !order.key.empty())
-    co_return co_await split_at_border(&store_, &system_, order.range, order.key);
+    co_return co_await split_at_border(&store_, &system_, order.range, order.key, order.reason);
   if (order.kind == Order::Kind::kSplit)
     co_return co_await split_for_load(&store_, &system_, order.range, 2 * options_.round);
   if (order.kind == Order::Kind::kRemove)

@@ -19,12 +19,13 @@ uint64_t rounded(double rate) { return static_cast<uint64_t>(std::llround(rate))
 }  // namespace
 
 Reporter::Reporter(Store& store, Retirement& retirement, MemberChanges& changes,
-                   const PlacementOptions& options)
+                   CommitSampler& commits, const PlacementOptions& options)
     : executor_(*store.env().executor),
       store_(store),
       cluster_(store.cluster()),
       retirement_(retirement),
       changes_(changes),
+      commits_(commits),
       options_(options),
       started_(executor_.now()),
       answered_(started_),
@@ -141,6 +142,7 @@ runtime::Task<void> Reporter::loop() {
 NodeReport Reporter::next_report(Term allocator) {
   if (std::exchange(allocator_, allocator) != allocator) {
     unsent_.clear();
+    (void)commits_.take();  // they may be of any age
     for (const auto& [range, led] : led_) unsent_.insert(range);
   }
   NodeReport report{allocator, cluster_.self(), cluster_.mutable_self().incarnation, ++sequence_};
@@ -151,6 +153,7 @@ NodeReport Reporter::next_report(Term allocator) {
     else
       report.released.push_back(range);
   }
+  report.commits = commits_.take();
   report.complete = unsent_.empty();
   if (!report.complete) wake_.set();
   return report;

@@ -1,10 +1,11 @@
 // Tells the allocator of the ranges that this store leads, and gossip of this node's capacity.
 //
 // A report leaves each round, and at once when members or leases have changed. Only what has
-// changed is in it.
+// changed is in it, and a sample of the commits that this node has coordinated.
 #pragma once
 
 #include "range/allocator/options.h"
+#include "range/route/commit_sampler.h"
 #include "range/upkeep/lease_balance.h"
 #include "range/upkeep/member_changes.h"
 #include "range/wire/placement_messages.h"
@@ -13,7 +14,7 @@ namespace quorate::range {
 
 class Reporter {
  public:
-  Reporter(Store& store, Retirement& retirement, MemberChanges& changes,
+  Reporter(Store& store, Retirement& retirement, MemberChanges& changes, CommitSampler& commits,
            const PlacementOptions& options);
   void start();
 
@@ -45,6 +46,7 @@ class Reporter {
   Cluster& cluster_;
   Retirement& retirement_;
   MemberChanges& changes_;
+  CommitSampler& commits_;
   const PlacementOptions& options_;
   std::map<RangeId, Led> led_;
   std::set<RangeId> unsent_;  // changed or released

@@ -66,12 +66,13 @@ runtime::Task<Status> split_for_load(Store* store, SystemKv* system, RangeId ran
   co_return Status();
 }
 
-runtime::Task<Status> split_at_border(Store* store, SystemKv* system, RangeId range, Bytes border) {
+runtime::Task<Status> split_at_border(Store* store, SystemKv* system, RangeId range, Bytes border,
+                                      std::string reason) {
   const RangeDescriptor descriptor = store->find(range)->descriptor();
   CO_ASSIGN_OR_RETURN(const RangeId right, co_await split_range(store, system, descriptor, border));
   if (!right) co_return unavailable("the range has changed");
-  MARK("range: a range is split between two policies");
-  store->env().log.info("r{}: split between tablespaces; the right half is r{}", range.value,
+  MARK("range: a range is split at a given border");
+  store->env().log.info("r{}: split because {}; the right half is r{}", range.value, reason,
                         right.value);
   co_return Status();
 }

@@ -16,7 +16,8 @@ runtime::Task<Result<RangeId>> split_range(Store* store, SystemKv* system, Range
 runtime::Task<Status> split_for_load(Store* store, SystemKv* system, RangeId range,
                                      runtime::Duration apart);
 
-// Where the policy changes.
-runtime::Task<Status> split_at_border(Store* store, SystemKv* system, RangeId range, Bytes border);
+// At a key that the allocator has chosen.
+runtime::Task<Status> split_at_border(Store* store, SystemKv* system, RangeId range, Bytes border,
+                                      std::string reason);
 
 }  // namespace quorate::range

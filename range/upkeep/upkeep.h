@@ -145,7 +145,7 @@ class Upkeep {
   Merger merger_{store_, router_.system(), options_.placement, options_.merge_bytes()};
   Orders orders_{store_, router_.system(), changes_, merger_, options_.placement};
   Allocator allocator_;
-  Reporter reporter_{store_, retirement_, changes_, options_.placement};
+  Reporter reporter_{store_, retirement_, changes_, router_.commits(), options_.placement};
   RangeQueue directory_ = queue_for(&Upkeep::update_directory);
   RangeQueue replicas_ = queue_for(&Upkeep::replicate);
   RangeQueue splits_ = queue_for(&Upkeep::split_if_large);

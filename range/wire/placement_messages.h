@@ -8,6 +8,7 @@
 #include "base/proto.h"
 #include "base/span.h"
 #include "range/placement/plan.h"
+#include "range/wire/commit_sample.h"
 
 namespace quorate::range {
 
@@ -53,9 +54,10 @@ struct NodeReport {
   std::vector<RangeReport> ranges;
   std::vector<RangeId> released;  // it no longer leads these
   bool complete = false;          // nothing is left for the next report
+  CommitSample commits;           // since the last report
   template <class A>
   void serialize(A& a) {
-    a(allocator, node, incarnation, sequence, ranges, released, complete);
+    a(allocator, node, incarnation, sequence, ranges, released, complete, commits);
   }
 };
 

@@ -1,0 +1,51 @@
+// What the sampled commits of the last seconds tell: which ranges commit together, and which node's
+// clients write an interleaved prefix (docs/decisions/0044).
+#pragma once
+
+#include <map>
+
+#include "range/allocator/options.h"
+#include "range/wire/commit_sample.h"
+
+namespace quorate::range {
+
+class CommitTable {
+ public:
+  // Of pairs, and of prefixes. At the limit, new ones are passed over until others have faded.
+  static constexpr size_t kEntriesMax = 20'000;
+
+  explicit CommitTable(const PlacementOptions& options);
+
+  void add(const CommitSample& sample, NodeId gateway);
+  // Lets the counts fade, and forms the groups anew.
+  void age(runtime::Duration elapsed);
+
+  // The least range of its group; none if it is in no group.
+  RangeId group_of(RangeId range) const;
+  // A key between two busy prefixes that different nodes write; empty: none.
+  Bytes client_border(const KeySpan& span) const;
+
+ private:
+  struct Count {
+    void add(uint64_t weight);
+    bool fade(double factor);  // false: nothing is left
+    double commits = 0, samples = 0;
+  };
+  struct Pair {
+    Count count;
+    bool tied = false;
+  };
+  using Gateways = std::map<NodeId, Count>;
+
+  bool is_frequent(const Count& count, double leniency = 1) const;
+  NodeId home_of(const Gateways& gateways) const;
+  void join(RangeId a, RangeId b);
+
+  const double commits_least_;
+  std::map<RangeId, Count> ranges_;
+  std::map<std::pair<RangeId, RangeId>, Pair> pairs_;
+  std::map<Bytes, Gateways> prefixes_;
+  std::map<RangeId, RangeId> parents_;  // a lesser range of its group, or itself
+};
+
+}  // namespace quorate::range
