@@ -81,7 +81,7 @@ def main() -> None:
     parser.add_argument("--warehouses", type=int, help="of TPC-C; default: one for each of the last nodes")
     parser.add_argument("--settle", type=int, help="seconds of load before each measurement; default: "
                         f"{SingleRows.settle}, and {Tpcc.settle} for TPC-C")
-    parser.add_argument("--seconds", type=int, default=20, help="of each measurement")
+    parser.add_argument("--seconds", type=int, default=30, help="of each measurement")
     parser.add_argument("--moves", action="store_true", help="print quorate.moves after each workload")
     parser.add_argument("--svg", default=os.path.join(systems.BUILD, "scale.svg"), help="where the plot goes")
     args = parser.parse_args()

@@ -71,7 +71,7 @@ class Workload(Protocol):
 
 class SingleRows:
     table = r"\mt\M"
-    settle = 60
+    settle = 45
 
     def __init__(self, statement: str) -> None:
         self.statement = statement
@@ -105,7 +105,7 @@ class Tpcc:
     """Interleaved tables, and no waits. The terminals of a warehouse share a node."""
 
     table = "warehouse|item|stock|order|customer"
-    settle = 180
+    settle = 130
 
     def __init__(self, warehouses: int) -> None:
         self.warehouses = warehouses

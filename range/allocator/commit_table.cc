@@ -113,7 +113,9 @@ Bytes CommitTable::client_border(const KeySpan& span) const {
        it != prefixes_.end() && (it->first == cut || span.contains(it->first)); ++it) {
     const NodeId home = home_of(it->second);
     if (!home) continue;
-    if (last && home != last) borders.emplace_back(it->first);
+    // Plain tables lie before all prefixes, and the clients of all nodes may read them.
+    const bool after_plain_tables = span.start < it->first.substr(0, 1);
+    if (last ? home != last : after_plain_tables) borders.emplace_back(it->first);
     last = home;
   }
   return borders.empty() ? Bytes() : Bytes(borders[borders.size() / 2]);

@@ -59,6 +59,7 @@ TEST_F(CommitTableTest, a_border_lies_between_prefixes_of_different_nodes) {
   EXPECT_EQ(table.client_border({"a", "z"}), "e");
   EXPECT_EQ(table.client_border({"a", "e"}), "");
   EXPECT_EQ(table.client_border({"e", "z"}), "");
+  EXPECT_EQ(table.client_border({"", "e"}), "a");
 }
 
 TEST_F(CommitTableTest, a_bounded_sample_stands_for_all_commits_and_omits_what_they_read) {

@@ -17,6 +17,8 @@ constexpr double kEntryCost = 0.6;
 // Of a node's capacity. A range that takes less is quiet.
 constexpr double kQuietShare = 0.01;
 constexpr int kEmptySooner = 20;
+// A range that gets this share of its requests from one node gains nothing by a split for clients.
+constexpr double kSoleGatewayShare = 0.9;
 // In rounds.
 constexpr int kPassedOverFor = 5, kResultAwaitedFor = 5, kLeftWholeFor = 30;
 
@@ -251,10 +253,11 @@ void RangeTable::fill(placement::ClusterState& state, Instant now) {
     range.replica_load = entry.replica_load.load();
     range.group = commits_.group_of(id);
     if (report.requests > 0) {
-      range.client_border = commits_.client_border(report.span);
       range.gateway = report.gateway;
       range.gateway_share =
           static_cast<double>(report.gateway_requests) / static_cast<double>(report.requests);
+      if (range.gateway_share < kSoleGatewayShare)
+        range.client_border = commits_.client_border(report.span);
     }
     if (now < entry.rests_until || !entry.lease_load.has_settled()) range.since_move = {};
     for (const auto& [node, until] : entry.failed_targets) range.failed_targets.push_back(node);
