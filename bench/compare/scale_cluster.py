@@ -71,7 +71,7 @@ class Workload(Protocol):
 
 class SingleRows:
     table = r"\mt\M"
-    settle = 45
+    settle = 60
 
     def __init__(self, statement: str) -> None:
         self.statement = statement
