@@ -134,8 +134,9 @@ Answer heal_one_link(const Order& o) {
   return o.say("the link between nodes {0} and {1} is healed");
 }
 
+template <bool kWitness>
 Answer add_node(const Order& o) {
-  ASSIGN_OR_RETURN(const DemoNode* node, o.cluster.add(o.locality));
+  ASSIGN_OR_RETURN(const DemoNode* node, o.cluster.add(o.locality, kWitness));
   return fmt::format("node {} serves at {}", node->view().id, o.cluster.sql_address(*node));
 }
 
@@ -174,8 +175,9 @@ constexpr DemoCommand kDemoCommands[] = {
     {"unfill N", unfill_disk, "give the space back"},
     {"heal", heal_all, "end all faults and start all nodes"},
     {"heal A B", heal_one_link, "end the faults of one link"},
-    {"add", add_node, "add a node"},
-    {"add LOCALITY", add_node, "add it there, as in: add region=us,zone=us-b"},
+    {"add", add_node<false>, "add a node"},
+    {"add LOCALITY", add_node<false>, "add it there, as in: add region=us,zone=us-b"},
+    {"witness LOCALITY", add_node<true>, "add a witness there, which votes but keeps no rows"},
     {"drain N", drain_node, "move all leases away from node N"},
     {"status", show_status, "show nodes and links"},
     {"state", show_state, "the same as JSON, with the latest faults"},

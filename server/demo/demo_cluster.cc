@@ -115,15 +115,17 @@ Status DemoCluster::start_all(sql::DemoControl* control) {
 
 Status DemoCluster::wait_replicated(const std::function<void(const std::string&)>& show) {
   const std::vector<DemoNode*> all = nodes();
-  const auto wanted = std::min<std::ptrdiff_t>(3, std::ssize(all));
+  const size_t witnesses = std::ranges::count_if(
+      all, [this](const DemoNode* n) { return fs::exists(witness_mark(n->slot())); });
+  const auto wanted =
+      std::min<size_t>(3, range::placement::voters_possible(all.size() - witnesses, witnesses));
   const auto deadline = std::chrono::steady_clock::now() + kStartPatience;
   for (;;) {
     size_t ranges = 0, ready = 0;
     for (DemoNode* node : all) {
       for (const range::RangeStatus& s : node->led_ranges()) {
         ++ranges;
-        ready += std::ranges::count(s.descriptor.replicas, range::ReplicaRole::kVoter,
-                                    &range::ReplicaDescriptor::role) >= wanted;
+        ready += s.descriptor.voters() >= wanted;
       }
     }
     show(fmt::format("{} nodes serving, {} of {} ranges replicated on {} nodes", all.size(), ready,
@@ -175,6 +177,7 @@ Status DemoCluster::start(DemoNode& node) {
   kv.version = kVersion;
   for (size_t slot = 0; slot < count; ++slot) kv.join.push_back(board_.hosts[slot].rpc_address);
   kv.single = count == 1;
+  kv.witness = fs::exists(witness_mark(node.slot()));
   kv.upkeep.step = std::chrono::milliseconds(100);
   kv.upkeep.placement.rest = kv.upkeep.placement.restart_grace = kDemoRest;
   kv.upkeep.placement.locality = localities_.of(node.slot());
@@ -213,7 +216,7 @@ Status DemoCluster::join(DemoNode& node) {
   return failed_precondition("the node at " + sql_address(node) + " did not start in time");
 }
 
-Result<DemoNode*> DemoCluster::add(const std::string& locality) {
+Result<DemoNode*> DemoCluster::add(const std::string& locality, bool witness) {
   std::lock_guard lock(adding_);
   const std::vector<DemoNode*> others = nodes();
   const auto unused = std::ranges::find_if(slots_, [](const DemoNode& node) {
@@ -226,6 +229,10 @@ Result<DemoNode*> DemoCluster::add(const std::string& locality) {
     return failed_precondition("a node can only join a cluster that has a quorum; heal it first");
   DemoNode& node = *unused;
   RETURN_IF_ERROR(localities_.give(node.slot(), locality));
+  const fs::path mark = witness_mark(node.slot());
+  std::error_code ignored;
+  fs::remove(mark, ignored);
+  if (witness && !std::ofstream(mark)) return unavailable("could not write " + mark.string());
   RETURN_IF_ERROR(join(node));
   for (const DemoNode* other : others) heal_link(node, *other);
   return &node;
@@ -280,6 +287,8 @@ std::string DemoCluster::certs() const { return fs::absolute(directory_ / "certs
 fs::path DemoCluster::directory(size_t slot) const {
   return directory_ / fmt::format("n{}", slot + 1);
 }
+
+fs::path DemoCluster::witness_mark(size_t slot) const { return directory(slot) += ".witness"; }
 
 std::string DemoCluster::database() const {
   if (!flags_.secure) return "postgres";

@@ -27,7 +27,7 @@ class DemoCluster {
   Status start(DemoNode& node);
   // False: it runs, but does not serve yet. Waits only briefly where faults are in its way.
   Result<bool> wait_serving(DemoNode& node);
-  Result<DemoNode*> add(const std::string& locality);  // empty: the next in turn
+  Result<DemoNode*> add(const std::string& locality, bool witness);  // empty: the next in turn
 
   FaultBoard::Host& host(const DemoNode& node) { return board_.hosts[node.slot()]; }
   FaultBoard::Link& link(const DemoNode& from, const DemoNode& to) {
@@ -60,6 +60,7 @@ class DemoCluster {
  private:
   std::string certs() const;
   std::filesystem::path directory(size_t slot) const;
+  std::filesystem::path witness_mark(size_t slot) const;  // a file that is there for a witness
   bool hindered(const DemoNode& node);
   Status join(DemoNode& node);
   Status wait_replicated(const std::function<void(const std::string&)>& show);

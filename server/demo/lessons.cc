@@ -355,6 +355,58 @@ LessonAction holds(Text which_range) {
               value("t"));
 }
 
+Lesson witness() {
+  const std::string range = "range_id = quorate.range_of('lesson_notes', 1)";
+  const auto zone_of = [](int node, Text keep) {
+    return soon(3, fmt::format("SELECT locality FROM quorate.nodes WHERE node_id = {}", node),
+                "(zone=.+)$", keep);
+  };
+  const auto replica_in = [&](Text zone, Text keep) {
+    return soon(3,
+                "SELECT node_id FROM quorate.ranges JOIN quorate.nodes ON node_id = ANY "
+                "(replicas)\nWHERE " +
+                    range + " AND locality LIKE '%" + zone + "'",
+                value("([0-9]+)"), keep);
+  };
+  const LessonAction drops_table = soon(3, "DROP TABLE IF EXISTS lesson_notes");
+  const LessonAction drops_space = soon(3, "DROP TABLESPACE IF EXISTS lesson_pair");
+  return {
+      .title = "Two machines and a witness",
+      .steps =
+          {{"Two machines cannot form a quorum when one is gone. A witness is a cheap third voter: "
+            "it keeps the log, but no rows. We add one, and allow a table only there and in two "
+            "zones.",
+            {drops_table, drops_space, zone_of(1, "{zone1}"), zone_of(2, "{zone2}"),
+             demo("witness zone=w", "node ([0-9]+)", "{new}"),
+             soon(3,
+                  "CREATE TABLESPACE lesson_pair LOCATION '' WITH (nodes = '{zone1}, {zone2}, "
+                  "zone=w')"),
+             soon(3,
+                  "CREATE TABLE lesson_notes (id int PRIMARY KEY, note text) TABLESPACE "
+                  "lesson_pair"),
+             soon(3, "SELECT replicas, witnesses FROM quorate.ranges WHERE " + range,
+                  "[{][0-9]+[}]$"),
+             holds(range), replica_in("{zone1}", "{first}"), replica_in("{zone2}", "{second}")}},
+           {"One machine stops. The other and the witness are a quorum, and take a row.",
+            {demo("kill {second}"),
+             soon(3, "INSERT INTO lesson_notes VALUES (1, 'kept') ON CONFLICT DO NOTHING")}},
+           {"Now the only machine with that row stops, and the one that missed it returns. The "
+            "witness has the longer log, so it wins the election. It sends the missing entries, "
+            "and hands over.",
+            {demo("kill {first}"), demo("start {second}"),
+             soon(3, "SELECT note FROM lesson_notes", value("kept")),
+             soon(3,
+                  "SELECT node_id, kind, detail FROM quorate.events\nWHERE " + range +
+                      " AND kind = 'elected' ORDER BY time",
+                  " {second} +[|] elected[^\n]*$")}},
+           {"That works as far as the witness's log reaches, 1 GiB. A machine that has missed more "
+            "needs the other one. We take the witness out again.",
+            {demo("heal"), drops_table, drops_space,
+             program("node decommission {new} {cluster}", "decommissioned"), demo("kill {new}"),
+             demo("heal")}}},
+      .on_map = true};
+}
+
 // Each run moves one replica of a larger demo to nodes 1 to 3.
 LessonAction on_first_nodes(Text which_range) {
   return soon(1,
@@ -387,7 +439,7 @@ LessonStep setup() {
 std::vector<Lesson> all() {
   return {quorum(),       failover(),        no_quorum(), partition(),     stale_read(),
           write_skew(),   unknown_outcome(), hot_range(), slow_follower(), replay(),
-          adding_nodes(), lost_zone(),       recovery()};
+          adding_nodes(), lost_zone(),       recovery(),  witness()};
 }
 
 }  // namespace
