@@ -33,13 +33,15 @@ constexpr bool is_of_recovery(AdminCommand command) {
 
 struct AdminRequest {
   AdminCommand command = AdminCommand::kStatus;
-  NodeId node;                // of kRemove
-  std::vector<NodeId> nodes;  // to decommission or recommission, or that are lost
-  bool accept_empty = false;  // of kRecover
+  NodeId node;                 // of kRemove
+  std::vector<NodeId> nodes;   // to decommission or recommission, or that are lost
+  bool accept_empty = false;   // of kRecover
+  uint64_t snapshot_rate = 0;  // of kBalance, kPause and kResume; zero: it stays
   template <class A>
   void serialize(A& a) {
     a(command, node, proto::since(Version::kThirdRelease, nodes),
-      proto::since(Version::kThirdRelease, accept_empty));
+      proto::since(Version::kThirdRelease, accept_empty),
+      proto::since(Version::kThirdRelease, snapshot_rate));
   }
 };
 
@@ -77,7 +79,7 @@ class Admin {
   // admin_placement.cc: through the allocator
   runtime::Task<Result<AdminReply>> place(AdminRequest request);
   runtime::Task<Result<AdminReply>> wait_balanced();
-  runtime::Task<Result<AdminReply>> balance(AdminCommand command);
+  runtime::Task<Result<AdminReply>> balance(AdminCommand command, uint64_t snapshot_rate);
   runtime::Task<Result<AdminReply>> begin_decommission(std::vector<NodeId> nodes);
   runtime::Task<Result<AdminReply>> await_decommission(std::vector<NodeId> nodes);
   runtime::Task<Result<AdminReply>> recommission(std::vector<NodeId> nodes);

@@ -39,7 +39,7 @@ runtime::Task<Result<AdminReply>> Admin::place(AdminRequest request) {
       case AdminCommand::kRecommission:
         return recommission(request.nodes);
       default:
-        return balance(request.command);
+        return balance(request.command, request.snapshot_rate);
     }
   };
   runtime::Task<Result<AdminReply>> work = begin();
@@ -60,7 +60,13 @@ runtime::Task<Result<AdminReply>> Admin::wait_balanced() {
   co_return reply;
 }
 
-runtime::Task<Result<AdminReply>> Admin::balance(AdminCommand command) {
+runtime::Task<Result<AdminReply>> Admin::balance(AdminCommand command, uint64_t snapshot_rate) {
+  if (snapshot_rate != 0) {
+    const AllocatorRequest set{.command = AllocatorCommand::kSetRate,
+                               .snapshot_rate = snapshot_rate};
+    const Result<AllocatorAnswer> done = co_await range::ask_allocator(&node_.store(), set);
+    CO_RETURN_IF_ERROR(done.status());
+  }
   const AllocatorCommand asked = command == AdminCommand::kPause    ? AllocatorCommand::kPause
                                  : command == AdminCommand::kResume ? AllocatorCommand::kResume
                                                                     : AllocatorCommand::kLook;
@@ -69,6 +75,8 @@ runtime::Task<Result<AdminReply>> Admin::balance(AdminCommand command) {
   std::string text = answer.paused ? "balance is paused" : "balance is on";
   if (asked == AllocatorCommand::kLook)
     text += ": " + (answer.pending.empty() ? "nothing to do" : answer.pending);
+  if (answer.snapshot_rate != 0)
+    text += fmt::format("\neach node copies up to {} MiB a second", answer.snapshot_rate >> 20);
   co_return AdminReply{std::move(text)};
 }
 

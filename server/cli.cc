@@ -333,6 +333,7 @@ struct AdminFlags {
   uint64_t node = 0;
   std::vector<uint64_t> nodes;
   bool accept_empty = false;
+  uint64_t snapshot_rate = 0;
   uint32_t timeout = 0;                       // seconds; 0: the command's default
   std::optional<node::AdminCommand> variant;  // that a flag has chosen
 };
@@ -390,6 +391,12 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
   CLI::Option* pause = variant(balance, "--pause", Command::kPause,
                                "start no such move; repairs and decommissions go on");
   variant(balance, "--resume", Command::kResume, "start them again")->excludes(pause);
+  balance
+      ->add_option(
+          "--rate", flags.snapshot_rate,
+          "bytes a second at which each node copies replicas, also for repairs; 64MB at first")
+      ->transform(CLI::AsSizeValue(false))
+      ->check(CLI::Range(uint64_t{8} << 20, uint64_t{16} << 30));
   CLI::App* recover = add(cluster, "recover", Command::kPlanRecovery, 300,
                           "serve again after a quorum is lost for good; this can lose commits");
   recover->add_option("--lost", flags.nodes, "ids of the nodes that will never run again")
@@ -404,6 +411,7 @@ int administer(const AdminFlags& flags, const std::string& certs) {
   node::AdminRequest request{*flags.command, NodeId(flags.node)};
   for (const uint64_t id : flags.nodes) request.nodes.emplace_back(id);
   request.accept_empty = flags.accept_empty;
+  request.snapshot_rate = flags.snapshot_rate;
   const auto run = is_of_recovery(request.command) ? run_recovery : run_admin;
   const runtime::Duration timeout = std::chrono::seconds(flags.timeout);
   return as_client(

@@ -110,6 +110,21 @@ TEST_F(AllocatorTest, a_node_that_was_replaced_drops_its_replicas_soon) {
   EXPECT_EQ(replicas_on(2), 0u);
 }
 
+TEST_F(AllocatorTest, a_rate_that_is_set_outlives_the_allocator_and_paces_a_repair) {
+  SimCluster::Options options;
+  options.node.engine.snapshot_chunk_bytes = 20'000;
+  form_split(options, 0);
+  ASSERT_TRUE(write_rows(0, 100, 200, Bytes(10'000, 'x')).ok());
+  ASSERT_TRUE(
+      ask_allocator(*cluster, {.command = AllocatorCommand::kSetRate, .snapshot_rate = 40'000})
+          .ok());
+  const size_t lost = allocator_host();
+  cluster->wipe(lost);
+  cluster->start(lost);
+  EXPECT_NE(cluster->wait_healthy(seconds(20)), "");
+  EXPECT_EQ(cluster->wait_healthy(seconds(60)), "");
+}
+
 TEST_F(AllocatorTest, voters_spread_over_zones_and_outlive_one) {
   form_split(
       {.nodes = 6, .localities = {"zone=a", "zone=a", "zone=b", "zone=b", "zone=c", "zone=c"}}, 17);
@@ -190,7 +205,7 @@ TEST_F(AllocatorTest, a_pause_outlives_a_restart_and_lets_repairs_pass) {
   const auto row =
       cluster->run(0, cluster->node(0)->system().get(range::keys::system_key("placement")));
   ASSERT_TRUE(row.ok());
-  EXPECT_EQ(row->value, Bytes("\1\1\0", 3)) << "a stored format";
+  EXPECT_EQ(row->value, Bytes("\1\1\0\0", 4)) << "a stored format";
   for (size_t i = 0; i < 3; ++i) cluster->kill(i, runtime::SimCrash::kPower);
   cluster->start_all();
   join(1);

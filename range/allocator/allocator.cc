@@ -193,7 +193,8 @@ runtime::Task<Result<Bytes>> Allocator::on_report(Bytes request) {
   if (tenure_->ranges.take(std::move(report), executor_.now())) plan_soon(*tenure_);
   // An allocator that can't plan must not keep the leaseholders from deciding.
   if (!tenure_->intent_read) co_return unavailable("the allocator is starting");
-  const ReportAnswer answer{tenure_->intent.leaves(node), tenure_->emptied.contains(node)};
+  const ReportAnswer answer{tenure_->intent.leaves(node), tenure_->emptied.contains(node),
+                            tenure_->intent.snapshot_rate};
   co_return proto::encode(answer);
 }
 

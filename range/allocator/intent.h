@@ -13,11 +13,12 @@ struct PlacementIntent {
   uint8_t format = kFormat;
   bool paused = false;
   std::vector<NodeId> leaving;  // sorted
+  uint64_t snapshot_rate = 0;   // bytes a second; zero: as in RangeLimits
   Timestamp written;            // the row's version; not stored
   bool leaves(NodeId node) const { return std::ranges::binary_search(leaving, node); }
   template <class A>
   void serialize(A& a) {
-    a(format, paused, leaving);
+    a(format, paused, leaving, snapshot_rate);
   }
 };
 

@@ -74,6 +74,7 @@ runtime::Task<Result<Bytes>> Allocator::on_request(Bytes encoded) {
     CO_RETURN_IF_ERROR(co_await change_intent(tenure, request));
   }
   answer.paused = tenure->intent.paused;
+  answer.snapshot_rate = tenure->intent.snapshot_rate;
   answer.leaving = tenure->intent.leaving;
   std::erase_if(answer.leaving, [this](NodeId n) { return cluster_.version().removed(n); });
   co_return proto::encode(answer);
@@ -131,6 +132,8 @@ runtime::Task<Status> Allocator::change_intent(TenurePtr tenure, AllocatorReques
   } else if (request.command == AllocatorCommand::kRecommission) {
     CO_RETURN_IF_ERROR(check_recommission(*tenure, request.nodes));
     for (const NodeId node : request.nodes) leaving.erase(node);
+  } else if (request.command == AllocatorCommand::kSetRate) {
+    intent.snapshot_rate = request.snapshot_rate;
   } else {
     intent.paused = request.command == AllocatorCommand::kPause;
   }

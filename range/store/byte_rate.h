@@ -12,6 +12,7 @@ class ByteRate {
   ByteRate(runtime::Executor& executor, uint64_t bytes_per_second)
       : executor_(executor), bytes_per_second_(bytes_per_second) {}
 
+  void set(uint64_t bytes_per_second) { bytes_per_second_ = bytes_per_second; }
   // Returns when the bytes of all earlier calls have had their time.
   runtime::Task<void> pass(uint64_t bytes) {
     const runtime::Instant now = executor_.now();
@@ -22,7 +23,7 @@ class ByteRate {
 
  private:
   runtime::Executor& executor_;
-  const uint64_t bytes_per_second_;
+  uint64_t bytes_per_second_;
   runtime::Instant next_;
 };
 

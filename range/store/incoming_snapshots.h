@@ -27,6 +27,7 @@ class IncomingSnapshots {
   };
 
   IncomingSnapshots(runtime::Env& env, uint64_t bytes_per_second);
+  ByteRate& rate() { return rate_; }
 
   // Takes the place of the range's earlier stream.
   void begin(const SnapshotChunk& first, std::unique_ptr<storage::Engine::SnapshotWriter> writer);

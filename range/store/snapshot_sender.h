@@ -19,6 +19,7 @@ class SnapshotSender {
  public:
   // Runs its tasks in the store's scope.
   SnapshotSender(runtime::Env& env, Store& store, uint64_t bytes_per_second);
+  ByteRate& rate() { return rate_; }
   // `message` is Raft's request. Raft is told the outcome.
   void send(RangeId range, raft::Message message);
   // Of the snapshot that is on its way to the replica; zero without one.

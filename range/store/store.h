@@ -83,6 +83,10 @@ class Store {
   // Hands every lease to another node; ok when none is left or nobody could take the rest in time.
   runtime::Task<Status> drain(runtime::Instant deadline);
   Status health() const;
+  void set_snapshot_rate(uint64_t bytes_per_second) {
+    sender_.rate().set(bytes_per_second);
+    incoming_.rate().set(bytes_per_second);
+  }
   // The store has failed and must not be used any more; called once.
   std::function<void(Status)> on_failure;
   // Whether several clients wait for this node's executor (raft/driver/multi_raft.h). Before

@@ -177,6 +177,7 @@ runtime::Task<Status> Reporter::send(NodeId to, Term allocator) {
 
 void Reporter::follow(const ReportAnswer& answer) {
   answered_ = executor_.now();
+  if (answer.snapshot_rate != 0) store_.set_snapshot_rate(answer.snapshot_rate);
   // A decommission that was begun at this node itself is not the allocator's to cancel.
   NodeInfo& self = cluster_.mutable_self();
   if (std::exchange(told_to_leave_, answer.leaving) != answer.leaving)

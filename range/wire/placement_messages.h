@@ -63,10 +63,11 @@ struct NodeReport {
 
 struct ReportAnswer {
   bool leaving = false;
-  bool emptied = false;  // no range needs the leaving node any more
+  bool emptied = false;        // no range needs the leaving node any more
+  uint64_t snapshot_rate = 0;  // as in PlacementIntent
   template <class A>
   void serialize(A& a) {
-    a(leaving, emptied);
+    a(leaving, emptied, snapshot_rate);
   }
 };
 
@@ -79,16 +80,18 @@ enum class AllocatorCommand : uint8_t {
   kHold = 5,   // `range`, whose lease an operator has placed
   kMove = 6,   // the replica of `range` from the first of `nodes` to the second
   kAwait = 7,  // the end of the decommission of `nodes`
+  kSetRate = 8,
 };
-constexpr AllocatorCommand last_value(AllocatorCommand) { return AllocatorCommand::kAwait; }
+constexpr AllocatorCommand last_value(AllocatorCommand) { return AllocatorCommand::kSetRate; }
 
 struct AllocatorRequest {
   AllocatorCommand command = AllocatorCommand::kLook;
   std::vector<NodeId> nodes;
   RangeId range;
+  uint64_t snapshot_rate = 0;
   template <class A>
   void serialize(A& a) {
-    a(command, nodes, range);
+    a(command, nodes, range, snapshot_rate);
   }
 };
 
@@ -96,9 +99,10 @@ struct AllocatorAnswer {
   bool paused = false;
   std::vector<NodeId> leaving;
   std::string pending;  // for kLook and kAwait: what is left to do; empty: nothing
+  uint64_t snapshot_rate = 0;
   template <class A>
   void serialize(A& a) {
-    a(paused, leaving, pending);
+    a(paused, leaving, pending, snapshot_rate);
   }
 };
 

@@ -38,6 +38,7 @@ u||f|node|needs a third zone in zone=a or zone=b
 w|w_v|t|zone|
 w||t|zone|"
 soon "SELECT min(cardinality(replicas)) FROM quorate.ranges WHERE range_id <= 3" 5
+says "$(admin cluster balance --rate 32MB)" "up to 32 MiB a second"
 says "$(admin node wait)" "up to date"
 says "$(admin node decommission 2)" "a tablespace needs 5 replicas"
 
