@@ -7,7 +7,7 @@ namespace quorate::node {
 namespace {
 
 constexpr runtime::Duration kHealthInterval = std::chrono::milliseconds(500);
-constexpr size_t kRangesAnUpdate = 1000;
+constexpr size_t kRangesAnUpdate = 1000, kRangesAQuietUpdate = 100;
 
 }  // namespace
 
@@ -49,7 +49,12 @@ class HealthReport {
   }
 
   void update_ranges() {
-    const range::ReplicaRound::Piece piece = round_.next(node_.store(), kRangesAnUpdate);
+    const bool quiet = node_.store().replicas().size() > kRangesAnUpdate &&
+                       live_nodes_.value() == nodes_.value() &&
+                       replicas_.value() == node_.store().replicas().size() &&
+                       under_replicated_.value() + without_quorum_.value() == 0;
+    const range::ReplicaRound::Piece piece =
+        round_.next(node_.store(), quiet ? kRangesAQuietUpdate : kRangesAnUpdate);
     for (RangeId id : piece.ranges) count(*node_.store().find(id));
     if (piece.ends_round) publish(std::exchange(counts_, RangeCounts()));
   }

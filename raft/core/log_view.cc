@@ -144,7 +144,7 @@ void LogView::on_persisted(WriteId id) {
   LogIndex stable;
   while (!in_flight_.empty() && in_flight_.front().id <= id) {
     const Write write = in_flight_.front();
-    in_flight_.pop_front();
+    in_flight_.erase(in_flight_.begin());
     stable = std::max(stable, write.last);
     if (!write.snapshot_index) continue;
     // It is installed, also if a newer snapshot has arrived meanwhile.

@@ -10,7 +10,6 @@
 // what in-flight writes held of it: a late acknowledgement then proves only what still stands.
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <vector>
 
@@ -84,7 +83,7 @@ class LogView {
   LogIndex offset_;  // index of tail_[0], or of the next entry
   std::vector<Entry> tail_;
   LogIndex written_;  // handed out to be written up to this
-  std::deque<Write> in_flight_;
+  std::vector<Write> in_flight_;
   std::optional<SnapshotMeta> snapshot_;
   bool unwritten_snapshot_ = false;
   LogIndex committed_, applying_, applied_;

@@ -13,13 +13,15 @@ void InflightWindow::add(LogIndex last, size_t bytes) {
 }
 
 void InflightWindow::free_to(LogIndex index) {
-  while (!sent_.empty() && sent_.front().last <= index) free_first();
+  auto kept = sent_.begin();
+  for (; kept != sent_.end() && kept->last <= index; ++kept) bytes_ -= kept->bytes;
+  sent_.erase(sent_.begin(), kept);
 }
 
 void InflightWindow::free_first() {
   if (sent_.empty()) return;
   bytes_ -= sent_.front().bytes;
-  sent_.pop_front();
+  sent_.erase(sent_.begin());
 }
 
 void InflightWindow::clear() {

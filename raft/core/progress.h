@@ -7,7 +7,7 @@
 //     └────────────────────────────────────────────────────────────┘ received, or failed
 #pragma once
 
-#include <deque>
+#include <vector>
 
 #include "raft/core/types.h"
 
@@ -34,7 +34,7 @@ class InflightWindow {
     size_t bytes;
   };
   size_t messages_max_, bytes_max_;
-  std::deque<Sent> sent_;
+  std::vector<Sent> sent_;  // an empty deque would take 650 bytes, for each peer of each range
   size_t bytes_ = 0;
 };
 

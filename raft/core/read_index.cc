@@ -21,7 +21,7 @@ std::vector<ReadIndexQueue::Read> ReadIndexQueue::acknowledged(ReplicaId from, u
   }
   while (!reads_.empty() && quorum_vote(conf, reads_.front().acks) == VoteResult::kWon) {
     done.push_back(std::move(reads_.front()));
-    reads_.pop_front();
+    reads_.erase(reads_.begin());
   }
   return done;
 }

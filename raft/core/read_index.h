@@ -4,7 +4,6 @@
 // answers confirm it and every read before it. Bounded; a leader that stops forgets them all.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <vector>
 
@@ -34,7 +33,7 @@ class ReadIndexQueue {
   void clear() { reads_.clear(); }
 
  private:
-  std::deque<Read> reads_;
+  std::vector<Read> reads_;
   uint64_t next_number_ = 1;
 };
 
