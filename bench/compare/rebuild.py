@@ -135,29 +135,38 @@ def catch_up(system: systems.System, first_mb: int, end_mb: int) -> Iterator[tup
     yield "snapshots for that", snapshots_installed(system) - before
 
 
-def drop(system: systems.System) -> Iterator[tuple[str, float]]:
+def count_ranges(system: systems.System) -> int:
+    return int(psql(system, "SELECT count(*) FROM quorate.ranges"))
+
+
+def drop(system: systems.System, first_ranges: int) -> Iterator[tuple[str, float]]:
     def largest() -> float:
         return max(disk_megabytes(f"{system.directory}/node{i}/**") for i in range(3))
 
     yield "MB on disk before DROP TABLE", largest()
+    yield "ranges before DROP TABLE", count_ranges(system)
     psql(system, "DROP TABLE big")
     began = time.monotonic()
     time.sleep(45)
     system.kill(1)
     system.restart(1)
-    time.sleep(120 - (time.monotonic() - began))
-    yield "two minutes later, with a kill -9", largest()
+    wait_until(lambda: largest() < 500)
+    yield "until all are below 500 MB, with a kill -9, s", time.monotonic() - began
+    wait_until(lambda: count_ranges(system) <= first_ranges + 2)
+    yield "until the ranges are as many as at first, or two more, s", time.monotonic() - began
 
 
 def measure(system: systems.System, args: argparse.Namespace) -> Iterator[tuple[str, float]]:
     psql(system, "CREATE TABLE small (id int PRIMARY KEY, v int); CREATE TABLE big (id int PRIMARY KEY, v text);"
          "INSERT INTO small SELECT i, 0 FROM generate_series(1, 10000) i")
     wait_until(lambda: psql(system, "SELECT bool_and(cardinality(replicas) = 3) FROM quorate.ranges") == "t")
+    first_ranges = count_ranges(system)
     load(system, 0, args.mb)
     time.sleep(10)
     yield from rebuild(system, args.rate)
     yield from catch_up(system, args.mb, args.mb + args.missed)
-    yield from drop(system)
+    load(system, args.mb + args.missed, args.dropped)
+    yield from drop(system, first_ranges)
 
 
 def main() -> None:
@@ -165,6 +174,7 @@ def main() -> None:
     parser.add_argument("--system", default="q3", help="q3, or q3=BINARY")
     parser.add_argument("--mb", type=int, default=1500, help="of the table")
     parser.add_argument("--missed", type=int, default=500, help="MB written while the node is away")
+    parser.add_argument("--dropped", type=int, default=3000, help="MB to which the table grows before it is dropped")
     parser.add_argument("--rate", type=int, default=400, help="updates a second")
     args = parser.parse_args()
     print(f"| {args.mb:,} MB | {args.system} |\n|---|---|")
