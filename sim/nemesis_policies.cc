@@ -18,8 +18,10 @@ range::Policy Nemesis::draw_policy() {
   if (policy.replicas > 1 && random_.chance(0.4)) policy.survive = range::Survival::kZone;
   if (random_.chance(0.4)) policy.nodes = {zone(), zone()};
   if (random_.chance(0.5)) policy.leases = {zone(), zone()};
-  if (runtime::Random own = own_draw("read replicas"); own.chance(0.5))
+  if (runtime::Random own = own_draw("read replicas"); own.chance(0.5)) {
     policy.read_replicas = {"zone=a", "zone=b", "zone=c"};
+    if (own.chance(0.5)) policy.nodes = {"zone=a", "zone=b"};
+  }
   return policy;
 }
 

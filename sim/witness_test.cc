@@ -61,7 +61,8 @@ TEST_F(WitnessTest, passes_on_what_only_it_and_a_lost_node_had) {
 TEST_F(WitnessTest, a_replica_behind_its_log_serves_nothing_until_the_other_returns) {
   const Bytes value(30'000, 'x');
   write_without_follower(value);
-  EXPECT_FALSE(range::has_second_copy(*cluster->node(0)->store().find(kRange)));
+  EXPECT_FALSE(
+      range::has_second_copy(*cluster->node(0)->store().find(kRange), cluster->node(0)->cluster()));
   cluster->kill(0, runtime::SimCrash::kPower);
   cluster->start(1);
   world->run_for(seconds(20));
@@ -69,9 +70,20 @@ TEST_F(WitnessTest, a_replica_behind_its_log_serves_nothing_until_the_other_retu
   EXPECT_TRUE(follower_is_stranded());
   cluster->start(0);
   ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
-  EXPECT_TRUE(range::has_second_copy(*cluster->node(0)->store().find(kRange)));
+  EXPECT_TRUE(
+      range::has_second_copy(*cluster->node(0)->store().find(kRange), cluster->node(0)->cluster()));
   cluster->kill(0, runtime::SimCrash::kPower);
   expect_rows(1, value);
+}
+
+TEST_F(WitnessTest, a_full_disk_stops_growth_rather_than_leave_one_copy) {
+  form(1, {.witnesses = {kWitness}});
+  cluster->checkpoint(1).capacity = cluster->options().node.engine.disk_reserve_bytes * 3 / 4;
+  world->run_for(seconds(3));
+  EXPECT_EQ(write_rows(0, 0, 1, "value").code(), StatusCode::kResourceExhausted);
+  cluster->kill(1, runtime::SimCrash::kPower);
+  world->run_for(seconds(5));
+  EXPECT_TRUE(write_rows(0, 0, 1, "value").ok());
 }
 
 TEST_F(WitnessTest, a_new_one_gets_no_rows) {

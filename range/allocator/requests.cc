@@ -166,6 +166,12 @@ Status Allocator::check_decommission(const PlacementIntent& intent, const Tenure
   }
   const size_t staying = placement::voters_possible(with_rows, witnesses);
   if (staying >= options_.replicas) return check_nodes_left(options_.placement.policies(), staying);
+  if (staying < with_rows + witnesses) {
+    return failed_precondition(
+               fmt::format("each range needs {} replicas, and most of them must hold rows",
+                           options_.replicas))
+        .with_hint("Add a node that is no witness first.");
+  }
   return failed_precondition(
              fmt::format("each range needs {} replicas, but only {} live nodes would remain",
                          options_.replicas, staying))

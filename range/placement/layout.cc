@@ -131,6 +131,10 @@ const NonVoter* Range::find_non_voter(const Node* node) const {
 }
 
 bool Range::has_room_for_witness(const Node* from) const {
+  const auto is_copy = [&](const Voter& v) {
+    return v.node != from && v.live() && !v.node->witness;
+  };
+  if (std::ranges::count_if(voters, is_copy) < 2) return false;
   const size_t others = witnesses() - (from != nullptr && from->witness);
   return (others + 1) * 2 < std::min(voters.size() + (from == nullptr), state->voters_wanted);
 }
@@ -253,8 +257,6 @@ void Layout::add_range(const RangeState& state, const Order* running) {
     if (state.since_move < kRangeRest) n->in_motion = true;
     if (replica.node == state.leaseholder) give_lease(range, n);
   }
-  for (const NonVoter& r : range.non_voters)
-    if (!r.caught_up && r.live() && !r.node->closed) count_snapshot(range, *r.node);
 
   const bool reported =
       running == nullptr || state.generation > running->generation ||
@@ -334,6 +336,13 @@ void Layout::split_at(Range& range, Bytes key, std::string reason) {
 void Layout::add_non_voter(Range& range, Node& to, std::string reason) {
   order(Order::Kind::kAddNonVoter, {.range = &range, .to = &to}, std::move(reason));
   count_running(range, orders_.back());
+}
+
+void Layout::count_snapshots_of_non_voters() {
+  for (const Range& range : ranges_) {
+    for (const NonVoter& r : range.non_voters)
+      if (!r.caught_up && r.live() && !r.node->closed) count_snapshot(range, *r.node);
+  }
 }
 
 void Layout::find_open_nodes() {

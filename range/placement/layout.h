@@ -137,6 +137,8 @@ class Layout {
   void order(Order::Kind kind, const Move& move, std::string reason);
   void split_at(Range& range, Bytes key, std::string reason);
   void add_non_voter(Range& range, Node& to, std::string reason);
+  // Call after repair, which must not wait for them.
+  void count_snapshots_of_non_voters();
   // Call when all moves under way are counted.
   void find_open_nodes();
   std::vector<Order> take_orders() { return std::move(orders_); }

@@ -51,6 +51,7 @@ void mend_non_voters(Range& range, Layout& layout, const Cost& cost, bool repair
 }  // namespace
 
 void place_read_replicas(Layout& layout, const Cost& cost, bool repair_waits) {
+  layout.count_snapshots_of_non_voters();
   for (Range& range : layout.ranges()) {
     if ((range.state->policy != nullptr || !range.non_voters.empty()) && range.can_change())
       mend_non_voters(range, layout, cost, repair_waits);

@@ -25,6 +25,20 @@ bool lives(const Cluster& cluster, NodeId node) {
   return cluster.alive(node) && cluster.reachable(node);
 }
 
+// The value that a quorum reaches. With witnesses, no more than the best live follower with rows.
+// Else a full disk would leave one copy while all nodes are up.
+template <class Value>
+int of_quorum(const Replica& leader, const Cluster& cluster, Value value, int most) {
+  std::optional<int> second_copy;
+  for (const ReplicaDescriptor& r : leader.descriptor().replicas) {
+    if (r.may_hold_lease() && r.replica != leader.id() && lives(cluster, r.node))
+      second_copy = std::max(second_copy.value_or(0), value(r.replica));
+  }
+  const int of_all = raft::quorum_value(leader.conf(), value, most);
+  return leader.descriptor().witnesses() > 0 ? std::min(of_all, second_copy.value_or(most))
+                                             : of_all;
+}
+
 }  // namespace
 
 Space space_at(const Cluster& cluster, NodeId node) {
@@ -51,7 +65,7 @@ Space room_of(const Replica& replica, const Cluster& cluster, Space own) {
     if (node == replica.node()) return room(own);
     return lives(cluster, node) ? room(space_at(cluster, node)) : 0;
   };
-  const int most = raft::quorum_value(conf, room_at, room(Space::kPlenty));
+  const int most = of_quorum(replica, cluster, room_at, room(Space::kPlenty));
   return most == 0 ? own : static_cast<Space>(3 - most);
 }
 
@@ -127,7 +141,7 @@ std::set<ReplicaId> FullStores::held_back(const Replica& replica) {
     const auto takes = [&](ReplicaId other) {
       return !held.contains(other) && lives(cluster_, NodeId(conf.store_of(other).value)) ? 1 : 0;
     };
-    if (raft::quorum_value(conf, takes, 1) == 1) continue;
+    if (of_quorum(replica, cluster_, takes, 1) == 1) continue;
     MARK("range: a full follower is needed");
     held.erase(id);
   }

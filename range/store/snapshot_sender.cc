@@ -4,6 +4,7 @@
 
 #include "base/mark.h"
 #include "range/store/store.h"
+#include "range/store/witness.h"
 #include "range/wire/messages.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
@@ -108,6 +109,10 @@ runtime::Task<Status> SnapshotSender::copy_and_send(RangeId range, raft::Message
     MARK("range: a range has changed while it was copied");
     co_return unavailable("the range changed during snapshot creation");
   }
+  // The log of a new witness must continue that of a second copy (safety: witness-minority).
+  if (!with_rows && conf.learners.contains(message.to) &&
+      (replica == nullptr || copied_until(*replica, store_.cluster()) < info.index))
+    co_return unavailable("the other replicas with rows are behind");
   // A small one is made again sooner than it is resumed.
   const bool resumes = info.bytes >= store_.options().limits.large_snapshot_bytes &&
                        store_.cluster().version().gate().active(Version::kThirdRelease);

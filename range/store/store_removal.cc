@@ -37,7 +37,8 @@ runtime::Task<bool> Store::give_up_replica(RangeId range, bool useless) {
     if (r.store == options_.id) continue;
     if (useless || liveness_->supported_until(r.store) > clock_.peek()) ++living;
   }
-  if (living * 2 <= voters || (!useless && !has_second_copy(*replica))) {
+  if (living * 2 <= voters ||
+      (!useless && replica->descriptor().witnesses() > 0 && !has_second_copy(*replica, cluster_))) {
     MARK("range: a damaged replica is needed");
     co_return false;
   }

@@ -55,16 +55,23 @@ runtime::Task<void> pass_leadership_on(Store* store, RangeId range, Term term) {
   }
 }
 
-bool has_second_copy(const Replica& replica) {
-  if (replica.descriptor().witnesses() == 0 || !replica.started()) return true;
+LogIndex copied_until(const Replica& leader, const Cluster& cluster, NodeId without) {
+  const auto& progress = leader.group().core().progress();
+  LogIndex furthest;
+  for (const ReplicaDescriptor& r : leader.descriptor().replicas) {
+    if (r.may_hold_lease() && r.replica != leader.id() && r.node != without &&
+        cluster.alive(r.node) && progress.contains(r.replica))
+      furthest = std::max(furthest, progress.at(r.replica).match);
+  }
+  return furthest;
+}
+
+bool has_second_copy(const Replica& replica, const Cluster& cluster, NodeId without) {
+  if (!replica.started()) return false;
   const raft::Raft& core = replica.group().core();
-  return std::ranges::any_of(replica.descriptor().replicas, [&](const ReplicaDescriptor& r) {
-    if (!r.may_hold_lease() || r.replica == replica.id()) return false;
-    if (!core.leads()) return r.replica == core.leader();
-    const auto progress = core.progress().find(r.replica);
-    return progress != core.progress().end() && progress->second.match &&
-           progress->second.match.value + kCopyLagMax >= core.log().committed().value;
-  });
+  if (!core.leads()) return replica.leader_node() && !cluster.is_witness(replica.leader_node());
+  const LogIndex copied = copied_until(replica, cluster, without);
+  return copied && copied.value + kCopyLagMax >= core.log().committed().value;
 }
 
 }  // namespace quorate::range

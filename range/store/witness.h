@@ -5,6 +5,7 @@
 // hands over.
 #pragma once
 
+#include "range/cluster/cluster.h"
 #include "range/store/replica.h"
 
 namespace quorate::range {
@@ -15,7 +16,9 @@ Bytes range_records_of(BytesView operations);
 // Runs for as long as the witness leads the range in this term.
 runtime::Task<void> pass_leadership_on(Store* store, RangeId range, Term term);
 
+// The last entry that the leader knows to be on another live voter with rows, but for that on `without`.
+LogIndex copied_until(const Replica& leader, const Cluster& cluster, NodeId without = {});
 // False if, for all that this replica knows, only witnesses share its newest rows.
-bool has_second_copy(const Replica& replica);
+bool has_second_copy(const Replica& replica, const Cluster& cluster, NodeId without = {});
 
 }  // namespace quorate::range

@@ -70,7 +70,7 @@ bool MemberChanges::may_vote(const Replica& leader, NodeId node, NodeId leaving)
   std::erase_if(rest.replicas, [&](const ReplicaDescriptor& r) { return r.node == leaving; });
   // A new witness lacks the entries that an old one keeps for a replica that is behind.
   return leaving != cluster_.self() && (rest.witnesses() + 1) * 2 <= rest.voters() &&
-         has_second_copy(leader);
+         has_second_copy(leader, cluster_, leaving);
 }
 
 RangeDescriptor MemberChanges::promoted(RangeDescriptor descriptor, NodeId learner) const {
@@ -84,6 +84,7 @@ runtime::Task<Status> MemberChanges::add(RangeId range, NodeId node, ReplicaRole
   Replica* replica = store_.find(range);
   RangeDescriptor after = replica->descriptor();
   const ReplicaDescriptor* non_voter = replica_on(replica->descriptor(), node);
+  MARK_IF(role == ReplicaRole::kNonVoter, "range: a read replica is added");
   const ReplicaId added = non_voter != nullptr ? non_voter->replica : after.next_replica;
   if (non_voter != nullptr) {
     MARK("range: a read replica is to vote");
