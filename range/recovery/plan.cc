@@ -48,6 +48,8 @@ ReplicaDescriptor member_on(NodeId node, ReplicaId id, ReplicaRole role = Replic
 }
 
 bool continues(const ReplicaSurvey& witness, const ReplicaSurvey& replica) {
+  // Splits and merges after its removal would give it keys whose rows it lacks, or take its own.
+  if (witness.applied > replica.applied && !witness.conf.member(replica.id)) return false;
   const LogEnd& from = witness.truncated;
   return from.index <= replica.applied ||
          (from.index <= replica.end.index && from.term == replica.end.term);
@@ -61,8 +63,11 @@ class Planner {
     for (const NodeSurvey& node : in_.survivors) take_stock(node);
     for (auto& [range, replicas] : ranges_) judge(replicas);
     std::ranges::stable_sort(candidates_, std::greater(), &Candidate::rank);
-    for (const Candidate& candidate : candidates_) share_out(candidate);
-    adopt_kept_rows();
+    for (const Candidate& candidate : candidates_) {
+      adopt_kept_rows(std::get<0>(candidate.rank));
+      share_out(candidate);
+    }
+    adopt_kept_rows(0);
     fill_gaps();
     std::ranges::sort(out_.losses, {}, [](const Loss& l) { return BytesView(l.span.start); });
     order_stages();
@@ -79,6 +84,8 @@ class Planner {
 
   void take_stock(const NodeSurvey& node) {
     stores_.emplace(node.node.value);
+    for (const RangeDescriptor& d : node.kept)
+      kept_.emplace(d.generation, std::pair(&d, node.node));
     for (const NodeId id : node.known) next_node_ = std::max(next_node_, id.value + kNodeSkip);
     for (const RangeId id : node.absorbed) note_range(*absorbed_.insert(id).first);
     for (const ReplicaSurvey& replica : node.replicas) {
@@ -212,14 +219,13 @@ class Planner {
     (shares.size() > 1 ? cuts_ : is_system ? last_ : revivals_).push_back(std::move(step));
   }
 
-  void adopt_kept_rows() {
-    for (const NodeSurvey& node : in_.survivors) {
-      for (const RangeDescriptor& kept : node.kept) {
-        for (const Share& share : claims_.claim(kept.span)) {
-          if (!share.won) continue;
-          out_.losses.push_back({share.span, kept.id, node.node});
-          adoptions_.emplace_back(creation(new_range(), share.span, node.node)).range = kept.id;
-        }
+  void adopt_kept_rows(uint64_t above_generation) {
+    for (; !kept_.empty() && kept_.begin()->first > above_generation; kept_.erase(kept_.begin())) {
+      const auto [kept, node] = kept_.begin()->second;
+      for (const Share& share : claims_.claim(kept->span)) {
+        if (!share.won) continue;
+        out_.losses.push_back({share.span, kept->id, node});
+        adoptions_.emplace_back(creation(new_range(), share.span, node)).range = kept->id;
       }
     }
   }
@@ -279,6 +285,7 @@ class Planner {
   ReplicaId next_replica_{kReplicaSkip};
   uint64_t next_range_ = kRangeSkip, next_node_ = 0;
   std::vector<Candidate> candidates_;
+  std::multimap<uint64_t, std::pair<const RangeDescriptor*, NodeId>, std::greater<>> kept_;
   KeyClaims claims_;
   Stage extensions_, commits_, adoptions_, discards_, cuts_, revivals_, last_;
   Plan out_;

@@ -108,6 +108,8 @@ TEST_F(RecoveryPlan, takes_kept_rows_before_it_makes_an_empty_range) {
   situation.survivors[0].witness = true;
   EXPECT_EQ(steps(), "create r6 n2 f-m; revive r5 n2 a-f; create r0 n2 m-z");
   EXPECT_FALSE(plan(situation).losses.back().survivor);
+  add(3, 6, {"f", "m"}, 1);  // older than the kept rows
+  EXPECT_EQ(steps(), "create r6 n2 f-m; discard r6 n3; revive r5 n2 a-f; create r0 n2 m-z");
 }
 
 TEST_F(RecoveryPlan, takes_the_entries_of_a_witness_where_they_connect) {
@@ -117,6 +119,12 @@ TEST_F(RecoveryPlan, takes_the_entries_of_a_witness_where_they_connect) {
   witness.truncated = {Term(5), LogIndex(10)};
   EXPECT_EQ(steps(), "extend r5 n1 10");
   witness.truncated.index = LogIndex(11);
+  EXPECT_EQ(steps(), "discard r5 n2; revive r5 n1 a-z");
+}
+
+TEST_F(RecoveryPlan, gives_a_removed_replica_no_entries_of_a_witness) {
+  add(1, 5, {"a", "z"}, 1);
+  add(2, 5, {"a", "m"}, 3, {2, 7, 8}).has_rows = false;
   EXPECT_EQ(steps(), "discard r5 n2; revive r5 n1 a-z");
 }
 

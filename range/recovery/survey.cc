@@ -48,6 +48,7 @@ runtime::Task<Status> read_tail(Store* store, ReplicaSurvey* out) {
   for (LogIndex done = std::max(out->truncated.index, back); done < out->end.index;) {
     const auto entries =
         co_await log.fetch(range, done.next(), out->end.index.next(), kLogChunkBytes);
+    if (!entries.ok() && std::exchange(done, out->applied) < out->applied) continue;
     if (!entries.ok()) co_return unavailable(entries.status().message());
     for (const LogEntry& entry : *entries) CO_RETURN_IF_ERROR(note_entry(*store, entry, *out));
     done = entries->back().index;
