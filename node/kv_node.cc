@@ -105,6 +105,8 @@ Task<Status> KvNode::save_place(const range::Membership::Joined* place) {
   const range::Identity& identity = place->identity;
   CO_RETURN_IF_ERROR(
       co_await version_.enter(identity.cluster, identity.node, active, place->promised));
+  for (const NodeId id : place->removed) version_.learn_removed(id);  // safety: recover-fenced
+  CO_RETURN_IF_ERROR(co_await version_.save());
   co_return co_await membership_.save(identity);
 }
 

@@ -15,6 +15,16 @@ constexpr size_t kWholeGossips = 2;
 // Asking and answering take a round each, and must end within Cluster::kSilence.
 constexpr auto kMissedAfter = std::chrono::milliseconds(1200);
 
+// The latest node that has spoken from this address.
+NodeId sender_of(const pb::Gossip& gossip, std::string_view address) {
+  NodeId sender;
+  for (const pb::NodeInfo& node : gossip.nodes()) {
+    if (node.incarnation() != 0 && node.address() == address)
+      sender = std::max(sender, NodeId(node.id()));
+  }
+  return sender;
+}
+
 }  // namespace
 
 Cluster::Cluster(runtime::Env& env, runtime::Hlc& clock, NodeVersion& version, Identity identity,
@@ -149,6 +159,8 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
     return;
   }
   if (g.cluster() != identity_.cluster) return;  // a stray node of another cluster
+  // Its connection may be older than its removal (safety: recover-fenced).
+  if (version_.removed(sender_of(g, env_.network->address(from)))) return;
   if (Status s = clock_.update(Timestamp(g.clock())); !s.ok()) {
     env_.log.warning("gossip refused: {}", s.message());
     return;

@@ -82,6 +82,7 @@ runtime::Task<Result<Membership::Joined>> Membership::join(std::vector<std::stri
         joined.root = root_of(known);
         joined.active = Version(known.version().active());
         joined.promised = Version(known.version().promised());
+        for (const uint64_t id : known.version().removed()) joined.removed.emplace_back(id);
         co_return joined;
       }
       if (is_wrong_binary(answer.status())) co_return answer.status();

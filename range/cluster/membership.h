@@ -34,6 +34,7 @@ class Membership {
     std::vector<NodeInfo> nodes;
     std::optional<RangeDescriptor> root;
     Version active = Version::kNone, promised = Version::kNone;  // the cluster's; none if first
+    std::vector<NodeId> removed;
   };
   runtime::Task<Result<Joined>> join(std::vector<std::string> addresses, NodeInfo self,
                                      runtime::CancelToken token);
