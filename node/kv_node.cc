@@ -6,6 +6,7 @@
 
 #include "base/mark.h"
 #include "base/proto.h"
+#include "node/catalog_recovery.h"
 #include "range/concurrency/deadlock.h"
 #include "range/recovery/steps.h"
 #include "range/wire/rpc_methods.h"
@@ -235,7 +236,7 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
     else
       scope_.spawn(leave_when_emptied());
   };
-  range::recovery::serve_steps(*store_);
+  range::recovery::serve_steps(*store_, skip_oids);
   membership_.serve(*cluster_, *cluster_version_);
   if (!options_.join.empty() && place.nodes.empty() && !place.first)
     scope_.spawn(confirm_cluster());

@@ -3,6 +3,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "node/catalog_recovery.h"
 #include "pgwire/row_encoder.h"
 #include "range/keys.h"
 #include "range/recovery/coordinator.h"
@@ -19,8 +20,6 @@ namespace {
 using range::recovery::Loss;
 using runtime::Task;
 
-// Of the catalog's versions, its claims and its OIDs.
-constexpr uint32_t kCatalogSkip = 100'000;
 constexpr size_t kFindingsShown = 20;  // of a database
 
 constexpr char kWhatMayBeMissing[] =
@@ -73,30 +72,6 @@ std::string losses_table(const std::vector<Loss>& losses, const sql::CatalogSnap
     rows.back().push_back(loss.span.start < catalog_keys().end ? "-" : names.key(loss.span.start));
   }
   return aligned(rows);
-}
-
-// A node takes no catalog that is older than the one it has, and the rows of a table whose creation
-// is lost may still be there (safety: recover-skips-ahead).
-Task<Status> skip_catalog_ahead(txn::Client* client) {
-  const auto txn = client->begin({});
-  txn->begin_statement();
-  const std::vector<Bytes> keys{sql::catalog_store::head_key(), sql::locks::claims_key()};
-  const txn::ReadOptions plain;
-  CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->get(keys, plain));
-  CO_ASSIGN_OR_RETURN(sql::catalog_store::HeadRow row, sql::catalog_store::head_in(rows));
-  if (!row.present) co_return Status();
-  sql::locks::Claims claims;
-  if (rows.present(1)) CO_RETURN_IF_ERROR(decode(rows.value(1), claims));
-  row.head.version += kCatalogSkip;
-  claims.sequence += kCatalogSkip;
-  if (!row.head.table_locks) row.head.next_oid += kCatalogSkip;
-  CO_RETURN_IF_ERROR(txn->put(keys[0], encode(row.head), range::kAllColumns, rows.ts(0)));
-  CO_RETURN_IF_ERROR(txn->put(keys[1], encode(claims), range::kAllColumns, rows.ts(1)));
-  CO_RETURN_IF_ERROR(co_await txn->commit());
-  if (!row.head.table_locks) co_return Status();
-  sql::OidPool unused;
-  const runtime::CancelToken never;
-  co_return co_await unused.reserve(client, kCatalogSkip, false, never);
 }
 
 // Keeps the first column of each row.

@@ -107,10 +107,11 @@ Status drop_what_crosses(storage::ReadView& view, const RecoveryStep& step,
 }  // namespace
 
 Result<std::vector<LogEntry>> revival_entries(Store& store, const Replica& replica,
-                                              const RecoveryStep& step) {
+                                              const RecoveryStep& step, SkipCounters skip) {
   EntryWriter out(store, Term(replica.group().core().term().value + kTermSkip), replica.applied());
   RangeDescriptor left = replica.descriptor();
   RETURN_IF_ERROR(raise_counters(store, step, left.span, out.writes));
+  RETURN_IF_ERROR(skip(store, left.span, out.writes));
   if (step.pieces.size() > 1)
     RETURN_IF_ERROR(drop_what_crosses(store.engine().view_now(), step, out.writes));
   for (size_t i = step.pieces.size() - 1; i > 0; --i) {
@@ -134,12 +135,14 @@ Result<std::vector<LogEntry>> revival_entries(Store& store, const Replica& repli
   return out.take();
 }
 
-Result<std::vector<LogEntry>> creation_entries(Store& store, const RecoveryStep& step) {
+Result<std::vector<LogEntry>> creation_entries(Store& store, const RecoveryStep& step,
+                                               SkipCounters skip) {
   const RangeDescriptor& range = step.pieces[0];
   EntryWriter out(store, Term(kTermSkip), kBirthIndex);
   const Timestamp now = store.clock().now();
   const GcTrigger no_past{now, now};
   RETURN_IF_ERROR(raise_counters(store, step, range.span, out.writes));
+  RETURN_IF_ERROR(skip(store, range.span, out.writes));
   out.put(range.id, RangeRecord::kConf, conf_of(range));
   out.add_state(range, {.pinned = false, .born = now});
   out.put(range.id, RangeRecord::kGc, no_past);

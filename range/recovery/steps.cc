@@ -4,7 +4,6 @@
 
 #include "base/mark.h"
 #include "range/allocator/calls.h"
-#include "range/recovery/forced_entries.h"
 #include "range/recovery/survey.h"
 #include "range/store/store_internal.h"
 #include "range/wire/rpc_methods.h"
@@ -113,11 +112,12 @@ Task<Status> discard(Store* store, RecoveryStep step) {
   co_return co_await store->remove_replica(step.range, step.replica.next());
 }
 
-Task<Status> revive(Store* store, RecoveryStep step) {
+Task<Status> revive(Store* store, RecoveryStep step, SkipCounters skip) {
   CO_ASSIGN_OR_RETURN(const Replica* replica, as_surveyed(*store, step));
   if (step.pieces.empty() || replica->applied() != step.end.index)
     co_return has_changed(step.range);
-  CO_ASSIGN_OR_RETURN(const std::vector<LogEntry> entries, revival_entries(*store, *replica, step));
+  CO_ASSIGN_OR_RETURN(const std::vector<LogEntry> entries,
+                      revival_entries(*store, *replica, step, skip));
   for (const RangeDescriptor& piece : step.pieces) {
     if (!is_given_up(piece))
       store->env().log.warning("r{}: recovered as {}", step.range.value, piece.to_string());
@@ -126,7 +126,7 @@ Task<Status> revive(Store* store, RecoveryStep step) {
 }
 
 // `step.range` names the kept rows, if there are any.
-Task<Status> create(Store* store, RecoveryStep step) {
+Task<Status> create(Store* store, RecoveryStep step, SkipCounters skip) {
   if (step.pieces.size() != 1) co_return invalid_argument("a new range needs one descriptor");
   const RangeDescriptor& range = step.pieces[0];
   if (step.range) {
@@ -137,13 +137,13 @@ Task<Status> create(Store* store, RecoveryStep step) {
     MARK("range: a recovery makes an empty range");
     CO_RETURN_IF_ERROR(store->kept_rows().check_free(range.id, range.span));
   }
-  CO_ASSIGN_OR_RETURN(const std::vector<LogEntry> entries, creation_entries(*store, step));
+  CO_ASSIGN_OR_RETURN(const std::vector<LogEntry> entries, creation_entries(*store, step, skip));
   CO_RETURN_IF_ERROR(co_await store->create_replica(range, entries));
   store->env().log.warning("recovery has made {}", range.to_string());
   co_return co_await store->engine().log().sync();
 }
 
-Task<Status> change_by(Store* store, RecoveryStep step) {
+Task<Status> change_by(Store* store, RecoveryStep step, SkipCounters skip) {
   switch (step.kind) {
     case StepKind::kFence:
       return fence(store, std::move(step));
@@ -154,13 +154,13 @@ Task<Status> change_by(Store* store, RecoveryStep step) {
     case StepKind::kDiscard:
       return discard(store, std::move(step));
     case StepKind::kRevive:
-      return revive(store, std::move(step));
+      return revive(store, std::move(step), skip);
     default:
-      return create(store, std::move(step));
+      return create(store, std::move(step), skip);
   }
 }
 
-Task<Result<Bytes>> on_step(Store* store, Bytes request) {
+Task<Result<Bytes>> on_step(Store* store, Bytes request, SkipCounters skip) {
   RecoveryStep step;
   CO_RETURN_IF_ERROR(proto::decode(request, step));
   if (step.node != store->cluster().self()) co_return unavailable("another node has its address");
@@ -170,16 +170,17 @@ Task<Result<Bytes>> on_step(Store* store, Bytes request) {
     CO_ASSIGN_OR_RETURN(const NodeSurvey found, co_await survey(store, step.lost));
     co_return proto::encode(found);
   }
-  runtime::Shield<Status> change(store->scope(), change_by(store, std::move(step)));
+  runtime::Shield<Status> change(store->scope(), change_by(store, std::move(step), skip));
   CO_RETURN_IF_ERROR(co_await change);
   co_return Bytes();
 }
 
 }  // namespace
 
-void serve_steps(Store& store) {
-  store.rpc().handle(Method::kRecoveryStep,
-                     [&store](runtime::PeerId, Bytes r) { return on_step(&store, std::move(r)); });
+void serve_steps(Store& store, SkipCounters skip) {
+  store.rpc().handle(Method::kRecoveryStep, [&store, skip](runtime::PeerId, Bytes r) {
+    return on_step(&store, std::move(r), skip);
+  });
 }
 
 Task<Result<Bytes>> send_step(Store* store, RecoveryStep step) {

@@ -3,6 +3,7 @@
 #include "base/sqlstate.h"
 #include "runtime/sync.h"
 #include "sql/catalog/catalog_store.h"
+#include "sql/catalog/next_oid.h"
 #include "txn/retry.h"
 #include "values/types/user_oid.h"
 
@@ -15,16 +16,6 @@ namespace {
 constexpr Oid kOidStepMax = 256;
 constexpr size_t kUnpublishedOidsMax = 4096;
 constexpr uint64_t kReserveAttempts = 30;
-
-// Frozen: on disk. Without the row, the catalog's head has the number.
-struct NextOid {
-  uint8_t format = 1;
-  Oid oid = 0;
-  template <class A>
-  void serialize(A& a) {
-    a(format, oid);
-  }
-};
 
 }  // namespace
 
