@@ -29,6 +29,19 @@ constexpr char kWhatCatalogMayMiss[] =
     "\nThe catalog is among them: the last schema changes may be undone, and sequences may repeat "
     "values.";
 
+// Gives a query for each rising sequence that an integer column owns.
+constexpr char kSequenceChecks[] = R"sql(
+SELECT format('SELECT %L || max(%I) FROM %s HAVING max(%2$I) > '
+              '(SELECT last_value - (NOT is_called)::int FROM %4$s)',
+              concat_ws(' | ', 'sequence is behind', attrelid::regclass, seqrelid::regclass,
+                        'the column has '),
+              attname, attrelid::regclass, seqrelid::regclass)
+FROM pg_sequence JOIN pg_depend ON objid = seqrelid
+JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid
+JOIN pg_class c ON c.oid = attrelid
+WHERE seqincrement > 0 AND NOT seqcycle AND relkind IN ('r', 'p') AND relpersistence <> 't'
+  AND atttypid IN ('int2'::regtype, 'int4'::regtype, 'int8'::regtype))sql";
+
 KeySpan catalog_keys() {
   return {range::keys::tables_span().start,
           range::keys::table_prefix(range::keys::kFirstUserTable)};
@@ -118,8 +131,15 @@ Task<Status> verify_database(sql::NodeServices* services, sql::SessionOptions lo
   auto opening = runtime::contained(&env, "a login", sql::Session::open(services, login));
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<sql::Session> session, co_await opening);
   sql::Slices slices(env, [running = session.get()] { return running->running_token(); });
-  auto query = runtime::contained(&env, "verifying", slices.run(session->run_query(text, out)));
-  co_return co_await query;
+  const auto run = [&](const std::string& query, LineSink* sink) {
+    return runtime::contained(&env, "verifying", slices.run(session->run_query(query, sink)));
+  };
+  CO_RETURN_IF_ERROR(co_await run(text, out));
+  LineSink checks;
+  const std::string listing = kSequenceChecks;
+  CO_RETURN_IF_ERROR(co_await run(listing, &checks));
+  for (const std::string& check : checks.lines) CO_RETURN_IF_ERROR(co_await run(check, out));
+  co_return Status();
 }
 
 std::string verdict_of(const Status& outcome, const std::vector<std::string>& findings) {
@@ -195,7 +215,7 @@ Task<Result<std::string>> RecoveryCommand::verify(sql::NodeServices* services) {
     LineSink findings;
     const Status outcome = co_await verify_database(trusting_.get(), login, &findings);
     if (outcome.code() == StatusCode::kUnavailable) co_return outcome;
-    text += fmt::format("database {}: quorate.verify() {}\n", database->name,
+    text += fmt::format("database {}: the check {}\n", database->name,
                         verdict_of(outcome, findings.lines));
   }
   co_return text +

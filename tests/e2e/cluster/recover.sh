@@ -21,7 +21,7 @@ for n in 1 2 3; do node_flags="$secure --locality host=h$n" node_start $n; done
 cluster_init
 wait_replicated
 sql 1 "CREATE TABLESPACE third LOCATION '' WITH (replicas = 1, nodes = 'host=h3')" >/dev/null || fail tablespace
-sql 1 "CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL);
+sql 1 "CREATE TABLE accounts (id serial PRIMARY KEY, balance int NOT NULL);
   CREATE TABLE scratch (id int PRIMARY KEY) TABLESPACE third; CREATE TABLE notes (id int PRIMARY KEY REFERENCES scratch);
   INSERT INTO accounts SELECT g, 100 FROM generate_series(1, 100) g; INSERT INTO scratch VALUES (7); INSERT INTO notes VALUES (7)" || fail create
 "$quorate" node wait --balanced "${rpc[@]}" >/dev/null 2>&1 || fail "the table does not move"
@@ -43,9 +43,10 @@ node_kill 3
 recover 1 'node 3 does not answer' --lost 2 --apply --timeout "$(within 4)"
 recover 0 'node 1 .*UTC +\(catalog\), accounts.*all rows are lost +scratch.*Nothing was changed' --lost 2,3
 recover 1 'quorate: some keys have no surviving replica' --lost 2,3 --apply
-recover 0 'recovered: .*foreign key violation \| notes' --lost 2,3 --apply --accept-empty
+recover 0 'recovered: .*foreign key violation \| notes.*sequence is behind \| public.accounts .* has 100' --lost 2,3 --apply --accept-empty
 expect "$(sql 1 'SELECT count(*), sum(balance), min(balance) < 100 FROM accounts')" "100|10000|t" accounts
 expect "$(sql 1 'INSERT INTO scratch VALUES (7) RETURNING id')" 7 "the empty table"
+expect "$(sql 1 "SELECT setval('accounts_id_seq', 100)")" 100 setval
 recover 0 'without a quorum: 0 of.*finds nothing' --lost 2,3 --apply
 
 node_flags=$secure
