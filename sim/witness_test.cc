@@ -18,15 +18,17 @@ class WitnessTest : public ClusterFixture {
   static constexpr size_t kWitness = 2;
 
   // Host 1 misses these rows, and is still down.
-  void write_without_follower(const Bytes& value) {
+  void write_without_follower(const Bytes& value, size_t log_held_bytes = 0) {
     SimCluster::Options options{.witnesses = {kWitness}};
     options.node.engine.segment_bytes = 128u << 10;
     options.node.engine.log_retained_bytes = 1u << 20;
-    options.node.engine.log_held_bytes = 0;
+    options.node.engine.log_held_bytes = log_held_bytes;
     options.node.upkeep.log_entries_kept = 10;
     options.node.engine.memtable_age = seconds(1);
+    options.node.upkeep.placement.restart_grace = {};
     form(1, std::move(options));
     cluster->kill(1, runtime::SimCrash::kPower);
+    world->run_for(seconds(5));
     ASSERT_TRUE(write_rows(0, 0, 100, value).ok());
     world->run_for(seconds(5));
   }
@@ -73,6 +75,19 @@ TEST_F(WitnessTest, a_replica_behind_its_log_serves_nothing_until_the_other_retu
   EXPECT_TRUE(
       range::has_second_copy(*cluster->node(0)->store().find(kRange), cluster->node(0)->cluster()));
   cluster->kill(0, runtime::SimCrash::kPower);
+  expect_rows(1, value);
+}
+
+TEST_F(WitnessTest, keeps_a_long_log_over_a_restart_and_until_the_replica_has_caught_up) {
+  const Bytes value(30'000, 'x');
+  write_without_follower(value, 10u << 20);
+  cluster->kill(kWitness, runtime::SimCrash::kPower);
+  cluster->start(kWitness);
+  world->network().cut(cluster->host(0), cluster->host(1));
+  cluster->start(1);
+  world->run_for(seconds(5));
+  cluster->wipe(0);
+  world->run_for(seconds(10));
   expect_rows(1, value);
 }
 

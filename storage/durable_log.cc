@@ -84,7 +84,11 @@ runtime::Task<Status> DurableLog::recover(LogCheckpoint checkpoint) {
   }
   for (const auto& [key, value] : locals_) dirty_locals_.insert(key);
   CO_RETURN_IF_ERROR(recall_damage());
-  co_return co_await seal_recovered_tail(&segments);
+  // Nothing is dropped for room before the owner could say what it holds.
+  reclaiming_ = true;
+  const Status sealed = co_await seal_recovered_tail(&segments);
+  reclaiming_ = false;
+  co_return sealed;
 }
 
 // What was damaged stays so, though the segment that shows it may go and be written over: without

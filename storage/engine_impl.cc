@@ -71,8 +71,11 @@ runtime::Task<Status> EngineImpl::open() {
   log_options.planted = options_.planted;
   CO_ASSIGN_OR_RETURN(
       log_, co_await DurableLog::open(env_, std::move(log_options), std::move(state.log)));
+  // The caller may yet hold entries, so the checkpoints below must drop none.
+  for (RangeId range : log_->ranges()) log_->hold(range, log_->first_index(range).prev());
   CO_RETURN_IF_ERROR(co_await finish_clears(std::move(state.clears)));
   CO_RETURN_IF_ERROR(co_await empty_spool());
+  for (RangeId range : log_->ranges()) log_->hold(range, std::nullopt);
   scope_.spawn(age_loop());
   co_return Status();
 }

@@ -6,6 +6,7 @@ namespace quorate::range {
 namespace {
 
 constexpr uint64_t kTruncatedAtOnce = 200'000;  // entries
+constexpr auto kWitnessCatchUpTime = std::chrono::minutes(2);
 
 // The last entry that the peer is known to have, or will have by a snapshot; zero: unknown.
 LogIndex position_of(const raft::Progress& peer, LogIndex truncated) {
@@ -23,7 +24,8 @@ void LogKeeper::truncate(const Replica& replica) {
                                                     ? replica.applied()
                                                     : store_.engine().checkpointed_index(range));
   if (store_.options().engine.log_held_bytes > 0) {
-    const std::optional<LogIndex> lacked = lacked_after(replica);
+    const std::optional<LogIndex> lacked =
+        store_.cluster().is_witness() ? held_by_witness(replica) : lacked_after(replica);
     log.hold(range, lacked);
     MARK_IF(lacked && *lacked < upto, "range: entries are held for a peer");
     upto = std::min(upto, lacked.value_or(upto));
@@ -66,10 +68,7 @@ std::optional<LogIndex> LogKeeper::lacked_after(const Replica& replica) {
     }
   } else {
     unknown = std::ranges::any_of(replica.descriptor().replicas, [&](const ReplicaDescriptor& r) {
-      const Cluster& cluster = store_.cluster();
-      if (r.node == replica.node()) return false;
-      // One that has just returned is still catching up.
-      return !cluster.alive(r.node) || (cluster.is_witness() && cluster.find(r.node)->restarted);
+      return r.node != replica.node() && !store_.cluster().alive(r.node);
     });
   }
   if (unknown)
@@ -77,6 +76,21 @@ std::optional<LogIndex> LogKeeper::lacked_after(const Replica& replica) {
   else
     unknown_since_.erase(range);
   return least;
+}
+
+// All that it has, while a voter with rows is away and for its time to catch up. No snapshot could
+// make up for it.
+std::optional<LogIndex> LogKeeper::held_by_witness(const Replica& replica) {
+  const runtime::Instant now = store_.env().executor->now();
+  // After a restart it does not know who was away.
+  if (holds_until_ == runtime::Instant() && store_.liveness().has_restarted())
+    holds_until_ = now + kWitnessCatchUpTime;
+  for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
+    if (r.may_hold_lease() && !store_.cluster().alive(r.node))
+      holds_until_ = now + kWitnessCatchUpTime;
+  }
+  if (now >= holds_until_) return std::nullopt;
+  return store_.engine().log().first_index(replica.range()).prev();
 }
 
 void LogKeeper::forget_removed() {

@@ -17,12 +17,14 @@ class LogKeeper {
 
  private:
   std::optional<LogIndex> lacked_after(const Replica& replica);
+  std::optional<LogIndex> held_by_witness(const Replica& replica);
   LogIndex kept_after(const Replica& replica) const;
 
   Store& store_;
   const uint64_t entries_kept_;
   // Where the log began when a peer's position became unknown.
   std::map<RangeId, LogIndex> unknown_since_;
+  runtime::Instant holds_until_;  // of a witness
 };
 
 }  // namespace quorate::range
