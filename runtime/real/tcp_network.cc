@@ -105,6 +105,7 @@ class TcpNetwork::Connection final : public IoHandler {
 
   // Bytes sent, 0 when the socket is full; an error breaks the connection.
   size_t send(const iovec* parts, size_t count) {
+    if (!judge_again()) return 0;
     return tls_ == nullptr ? send_to_socket(parts, count) : encrypt_and_send(parts, count);
   }
 
@@ -222,6 +223,7 @@ class TcpNetwork::Connection final : public IoHandler {
   // Bytes that are done with.
   size_t parse(BytesView bytes) {
     size_t at = 0;
+    if (!judge_again()) return at;
     while (fd_.valid()) {
       BytesView rest = bytes.substr(at);
       size_t taken = from == 0 ? parse_hello(rest) : parse_frame(rest);
@@ -255,7 +257,20 @@ class TcpNetwork::Connection final : public IoHandler {
     }
     network_.on_hello(this, hello.address);
     welcome_ = network_.greeter == nullptr || network_.greeter->welcome(from, hello.greeting);
+    if (network_.greeter != nullptr) judged_under_ = network_.greeter->greeting();
+    their_greeting_ = std::move(hello.greeting);
     return kHelloHeaderBytes + length;
+  }
+
+  // A node that had no cluster may have founded another since. False: the connection is closed, so
+  // that the peer gets the new greeting too.
+  bool judge_again() {
+    Greeter* const greeter = network_.greeter;
+    if (!welcome_ || greeter == nullptr || judged_under_ == greeter->greeting()) return true;
+    judged_under_ = greeter->greeting();
+    if (greeter->welcome(from, their_greeting_)) return true;
+    network_.broke(this, failed_precondition("the peer is no longer welcome"));
+    return false;
   }
 
   size_t parse_frame(BytesView in) {
@@ -328,6 +343,8 @@ class TcpNetwork::Connection final : public IoHandler {
   bool writable_ = true;
   bool hung_up_ = false;
   bool welcome_ = false;
+  Bytes their_greeting_;
+  std::shared_ptr<const Bytes> judged_under_;       // our own greeting at that time
   Bytes in_;                                        // bounded by one frame and one read
   Bytes large_;                                     // the pieces so far of a large message
   size_t large_at_ = 0;                             // where its next piece begins

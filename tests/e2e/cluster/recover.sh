@@ -41,6 +41,15 @@ done
 node_kill 2
 node_kill 3
 recover 1 'node 3 does not answer' --lost 2 --apply --timeout "$(within 4)"
+# By mistake, a new cluster is founded at a lost node's address, after the survivor has connected to it.
+mv "$cluster_dir"/{n3,n3.lost}
+node_flags=$secure node_start 3
+sleep 1
+"$quorate" init --rpc "127.0.0.1:$(rpc_port 3)" >/dev/null || fail "a second cluster"
+wait_sql 3
+for _ in $(seq "$(within 50)"); do grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || sleep 0.1; done
+grep -q 'belongs to another cluster' "$cluster_dir/n1.log" || fail "the other cluster is not refused"
+node_kill 3
 recover 0 'node 1 .*UTC +\(catalog\), accounts.*all rows are lost +scratch.*Nothing was changed' --lost 2,3
 recover 1 'quorate: some keys have no surviving replica' --lost 2,3 --apply
 recover 0 'recovered: .*foreign key violation \| notes.*sequence is behind \| public.accounts .* has 100' --lost 2,3 --apply --accept-empty
