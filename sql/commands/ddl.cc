@@ -50,7 +50,7 @@ Task<void> warn_of_shortfall(CommandContext call, std::string tablespace, range:
   call.session.notice(
       call.sink, "WARNING",
       failed_precondition("tablespace \"" + tablespace + "\" " + lack, sqlstate::kWarning)
-          .with_detail("Its ranges keep their replicas until there are better places."));
+          .with_detail("Its ranges use other nodes until there are better places."));
 }
 
 // --- CREATE SCHEMA with statements within it: all in one transaction ---
