@@ -150,7 +150,13 @@ def drop(system: systems.System, first_ranges: int) -> Iterator[tuple[str, float
     time.sleep(45)
     system.kill(1)
     system.restart(1)
-    wait_until(lambda: largest() < 500)
+    for _ in range(30):
+        if (megabytes := largest()) < 500:
+            break
+        yield f"MB on disk after {time.monotonic() - began:.0f} s", megabytes
+        time.sleep(30)
+    else:
+        raise SystemExit("the disk space did not come back")
     yield "until all are below 500 MB, with a kill -9, s", time.monotonic() - began
     wait_until(lambda: count_ranges(system) <= first_ranges + 2)
     yield "until the ranges are as many as at first, or two more, s", time.monotonic() - began
