@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/status.h"
@@ -46,10 +47,17 @@ class CheckpointReader {
 };
 
 // Given to the writer function, on a helper thread in the real world.
+using StoredRecords = std::vector<std::pair<Bytes, Bytes>>;  // keys and values
+
 class CheckpointWriter {
  public:
   virtual ~CheckpointWriter() = default;
   virtual Status put(BytesView key, BytesView value) = 0;
+  // As put() for each. They take less space if they ascend and no stored key lies between them.
+  virtual Status put_packed(const StoredRecords& records) {
+    for (const auto& [key, value] : records) RETURN_IF_ERROR(put(key, value));
+    return Status();
+  }
   virtual Status remove(BytesView key) = 0;
   virtual Status remove_span(BytesView start, BytesView end) = 0;
   virtual std::optional<BytesView> get(BytesView key) = 0;  // sees this write's own changes

@@ -301,6 +301,25 @@ TEST_P(CheckpointStoreTest, long_keys_agree_with_an_ordered_map) {
   EXPECT_EQ(walk(*store_->read()).size(), 0u) << "pieces are left behind";
 }
 
+TEST_P(CheckpointStoreTest, packed_records_of_any_size_and_order_are_as_if_put) {
+  runtime::Random random(1);
+  std::map<Bytes, Bytes> expected;
+  for (int round = 0; round < 10; ++round) {
+    StoredRecords records;
+    for (int i = 0; i < 200; ++i) {
+      const uint64_t n = random.below(500);
+      const Bytes key = fmt::format("d{:03}", n) + Bytes(n % 5 == 0 ? 507 : 0, 'k');
+      expected[key] = Bytes(random.below(random.chance(0.2) ? 5000 : 50), 'v');
+      records.emplace_back(key, expected[key]);
+    }
+    if (round % 2 == 0) std::ranges::stable_sort(records, {}, &std::pair<Bytes, Bytes>::first);
+    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_packed(records); }).ok());
+    Strings all;
+    for (const auto& [key, value] : expected) all.push_back(key + "=" + value);
+    ASSERT_TRUE(walk(*store_->read()) == all) << round;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Both, CheckpointStoreTest, ::testing::Values(Kind::kMap, Kind::kLmdb),
                          [](const auto& p) { return p.param == Kind::kMap ? "map" : "lmdb"; });
 
@@ -338,6 +357,19 @@ TEST_P(LmdbTest, a_limit_of_address_space_is_the_stores_limit_or_a_clear_error) 
   EXPECT_EXIT(open_within(rlim_t{1} << 29), ::testing::ExitedWithCode(0), "^53200 0 .*ulimit -v");
 }
 #endif
+
+TEST_P(LmdbTest, packed_records_fill_their_pages_before_other_keys) {
+  constexpr size_t kBytes = 1u << 20;
+  ASSERT_TRUE(write([](CheckpointWriter& w) { return w.put("m", "later"); }).ok());
+  for (const size_t size : {100, 300, 1300}) {
+    StoredRecords records;
+    for (size_t i = 0; i < kBytes / size; ++i)
+      records.emplace_back(fmt::format("d{:04}{:05}", size, i), Bytes(size - 10, 'v'));
+    const uint64_t before = store_->used_bytes();
+    ASSERT_TRUE(write([&](CheckpointWriter& w) { return w.put_packed(records); }).ok());
+    EXPECT_LT(store_->used_bytes() - before, kBytes * 13 / 10) << size;
+  }
+}
 
 TEST_P(LmdbTest, scattered_free_pages_are_no_room_for_large_values) {
   store_.reset();

@@ -34,7 +34,7 @@ bool any_contains(std::span<const StoredSpan> spans, BytesView key) {
 Status move_in(CheckpointWriter& w, const Bytes& prefix, const std::vector<StoredSpan>& spans) {
   // A cursor does not live over writes: a bounded run of keys at a time.
   for (Bytes at = prefix;;) {
-    std::vector<std::pair<Bytes, Bytes>> run;
+    StoredRecords run;
     {
       std::unique_ptr<CheckpointCursor> cursor = w.cursor();
       bool more = cursor->seek(at);
@@ -47,12 +47,12 @@ Status move_in(CheckpointWriter& w, const Bytes& prefix, const std::vector<Store
     }
     if (run.empty()) return w.remove_span(prefix, prefix_successor(prefix));
     at = key_successor(run.back().first);
-    for (const auto& [staged, value] : run) {
-      const BytesView key = BytesView(staged).substr(prefix.size());
+    for (auto& [key, value] : run) {
+      key.erase(0, prefix.size());
       if (!any_contains(spans, key))
         return invalid_argument("a snapshot holds keys outside its range");
-      RETURN_IF_ERROR(w.put(key, value));
     }
+    RETURN_IF_ERROR(w.put_packed(run));
   }
 }
 
@@ -164,12 +164,13 @@ runtime::Task<Status> EngineImpl::Receiver::add_chunk(Bytes bytes) {
             "half a snapshot may be swept (safety: snapshot-in-place)");
   auto write = [this, &chunk](CheckpointWriter& w, BucketEditor& buckets) {
     const std::unique_ptr<SnapshotChunk> own = std::move(chunk);  // freed on the helper
-    for (const auto& [key, value] : own->records) {
-      const bool placed = any_contains(row_spans_, key);
-      RETURN_IF_ERROR(placed ? w.put(key, value) : w.put(prefix_ + key, value));
-      if (placed) buckets.add(key, value);
+    for (auto& [key, value] : own->records) {
+      if (any_contains(row_spans_, key))
+        buckets.add(key, value);
+      else
+        key.insert(0, prefix_);
     }
-    return Status();
+    return w.put_packed(own->records);
   };
   CO_RETURN_IF_ERROR(co_await store_.write_extra(write, {}, {}));
   ++next_;

@@ -155,6 +155,13 @@ class ChainWriter final : public CheckpointWriter {
     return pieces_.put(last, value);
   }
 
+  Status put_packed(const StoredRecords& records) override {
+    const bool all_short = std::ranges::all_of(records, [](const auto& record) {
+      return record.first.size() < kLinkBytes && !record.first.starts_with(kNodes);
+    });
+    return all_short ? pieces_.put_packed(records) : CheckpointWriter::put_packed(records);
+  }
+
   // safety: key-chain
   Status remove(BytesView key) override {
     if (key.size() < kLinkBytes) return pieces_.remove(key);

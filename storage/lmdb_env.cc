@@ -16,6 +16,7 @@
 #include "storage/lmdb_free_pages.h"
 #include "storage/lmdb_guard.h"
 #include "storage/lmdb_holes.h"
+#include "storage/lmdb_packing.h"
 
 namespace quorate::storage {
 namespace {
@@ -246,6 +247,12 @@ class LmdbWriter : public CheckpointWriter {
     largest_value_ = std::max<uint64_t>(largest_value_, value.size());
     MDB_val k = to_val(key), v = to_val(value);
     return error(mdb_put(txn_, dbi_, &k, &v, 0), "write the checkpoint");
+  }
+  Status put_packed(const StoredRecords& records) override {
+    MDB_stat stat;
+    RETURN_IF_ERROR(error(mdb_stat(txn_, dbi_, &stat), "write the checkpoint"));
+    RETURN_IF_ERROR(put_page_fillers(*this, records, stat.ms_psize));
+    return CheckpointWriter::put_packed(records);
   }
   Status remove(BytesView key) override {
     MDB_val k = to_val(key);
