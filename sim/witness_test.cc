@@ -91,6 +91,28 @@ TEST_F(WitnessTest, keeps_a_long_log_over_a_restart_and_until_the_replica_has_ca
   expect_rows(1, value);
 }
 
+TEST_F(WitnessTest, keeps_what_a_live_replica_lacks_for_any_time) {
+  const Bytes value(30'000, 'x');
+  write_without_follower("old", 50u << 20);
+  world->network().cut(cluster->host(0), cluster->host(1));
+  cluster->start(1);
+  world->run_for(seconds(150));
+  ASSERT_TRUE(write_rows(0, 0, 100, value).ok());
+  world->run_for(seconds(10));
+  cluster->wipe(0);
+  world->run_for(seconds(10));
+  expect_rows(1, value);
+}
+
+TEST_F(WitnessTest, lets_its_log_go_once_both_replicas_have_it) {
+  write_without_follower(Bytes(30'000, 'x'), 10u << 20);
+  const storage::LogStore& log = cluster->node(kWitness)->store().engine().log();
+  const LogIndex first = log.first_index(kRange);
+  cluster->start(1);
+  world->run_for(seconds(15));
+  EXPECT_GT(log.first_index(kRange), first);
+}
+
 TEST_F(WitnessTest, a_full_disk_stops_growth_rather_than_leave_one_copy) {
   form(1, {.witnesses = {kWitness}});
   cluster->checkpoint(1).capacity = cluster->options().node.engine.disk_reserve_bytes * 3 / 4;

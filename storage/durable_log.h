@@ -34,6 +34,7 @@ struct LogOptions {
   uint64_t held_bytes = 1u << 30;
   uint64_t held_entries = 4'000'000;
   uint64_t held_free_bytes = 0;  // that the disk must have left for them
+  bool holds_all = false;
   size_t cache_bytes = 32u << 20;
   runtime::Duration closing_delay = std::chrono::milliseconds(50);
   // Syncs in place that take longer on the average tell that the disk is slow: helpers do it for a

@@ -309,6 +309,19 @@ TEST(DurableLog, a_hold_ends_for_good_at_each_of_its_limits) {
   }
 }
 
+TEST(DurableLog, one_that_holds_all_drops_only_what_is_over_its_limit) {
+  LogWorld w(6);
+  w.options.holds_all = true;
+  w.options.held_entries = 200;
+  ASSERT_TRUE(w.open().ok());
+  grow_log(w, 1, 600);
+  EXPECT_GT(w.log->first_index(RangeId(1)), LogIndex(380));
+  EXPECT_LT(w.log->first_index(RangeId(1)), LogIndex(430));
+  w.log->hold(RangeId(1), LogIndex(600));
+  w.world.run_for(std::chrono::seconds(1));
+  EXPECT_GT(w.log->first_index(RangeId(1)), LogIndex(500));
+}
+
 TEST(DurableLog, a_damaged_middle_is_reported_and_never_taken_for_a_torn_tail) {
   LogWorld w(7);
   ASSERT_TRUE(w.open().ok());

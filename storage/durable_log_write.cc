@@ -194,18 +194,21 @@ bool DurableLog::over_limit() const { return segments_.live_bytes() > options_.r
 
 // Whether the segment has the first entry that a peer lacks, and there is room to keep it.
 bool DurableLog::is_held(uint32_t slot) {
-  const auto begins_there = [&](const std::pair<const RangeId, LogIndex>& held) {
-    const LogGroup* group = find(held.first);
-    const LogIndex first = held.second.next();
-    return group != nullptr && group->holds(first) && group->at(first).segment == slot;
+  const auto begins_there = [&](const auto& entry) {
+    const auto& [range, group] = entry;
+    const auto held = held_after_.find(range);
+    if (held == held_after_.end() && !options_.holds_all) return false;
+    LogIndex after = held != held_after_.end() ? held->second : LogIndex();
+    if (options_.holds_all) after = std::max(after, group.meta.truncated);
+    return group.holds(after.next()) && group.at(after.next()).segment == slot;
   };
-  auto held = held_after_.find(std::exchange(holder_, RangeId()));
+  auto held = groups_.find(std::exchange(holder_, RangeId()));
   if (segments_.live_bytes() > options_.held_bytes ||
       segments_.live_entries() > options_.held_entries || runtime::memory_is_short())
     return false;
-  if (held == held_after_.end() || !begins_there(*held))
-    held = std::ranges::find_if(held_after_, begins_there);
-  if (held == held_after_.end() || env_.disk->free_bytes() < options_.held_free_bytes) return false;
+  if (held == groups_.end() || !begins_there(*held))
+    held = std::ranges::find_if(groups_, begins_there);
+  if (held == groups_.end() || env_.disk->free_bytes() < options_.held_free_bytes) return false;
   MARK("storage: a segment stays for a peer");
   holder_ = held->first;
   return true;

@@ -92,9 +92,10 @@ struct EngineOptions {
   size_t segment_bytes = 16u << 20;   // of the log
   size_t memtable_bytes = 32u << 20;  // frozen above this
   runtime::Duration memtable_age = std::chrono::seconds(60);
-  size_t checkpoint_rows = 8192;           // in one of its transactions (storage/checkpoint.h)
-  size_t log_retained_bytes = 64u << 20;   // the log's usual size
-  size_t log_held_bytes = 1u << 30;        // its size while a peer lacks entries (LogStore::hold)
+  size_t checkpoint_rows = 8192;          // in one of its transactions (storage/checkpoint.h)
+  size_t log_retained_bytes = 64u << 20;  // the log's usual size
+  size_t log_held_bytes = 1u << 30;       // its size while a peer lacks entries (LogStore::hold)
+  bool log_holds_all = false;  // entries are held until a hold() lets them go, as on a witness
   size_t snapshot_chunk_bytes = 1u << 20;  // about
   size_t entry_cache_bytes = 32u << 20;
   uint64_t disk_reserve_bytes = 256u << 20;  // less is Space::kLow, less than half of it kOut

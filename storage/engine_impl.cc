@@ -65,6 +65,7 @@ runtime::Task<Status> EngineImpl::open() {
   log_options.segment_bytes = options_.segment_bytes;
   log_options.retained_bytes = options_.log_retained_bytes;
   log_options.held_bytes = options_.log_held_bytes;
+  log_options.holds_all = options_.log_holds_all;
   log_options.held_free_bytes = 2 * options_.disk_reserve_bytes;
   log_options.cache_bytes = options_.entry_cache_bytes;
   log_options.wants_checkpoint = [this] { start_checkpoint(); };

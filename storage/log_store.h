@@ -48,7 +48,8 @@ class LogStore {
   // none).
   virtual void remove(RangeId range, ReplicaId least_replica) = 0;
   // A peer lacks the entries after this index; nullopt: none does. They are kept beyond the log's
-  // usual size, within a larger one. Void once one of them is gone. Not stored.
+  // usual size, within a larger one. Not stored. Void once one of them is gone, unless
+  // EngineOptions::log_holds_all is set.
   virtual void hold(RangeId range, std::optional<LogIndex> after) = 0;
   // One of the store's own records (epoch, clock bound, promises); an empty value deletes it.
   virtual void put_local(BytesView key, BytesView value) = 0;

@@ -62,6 +62,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"TxnList", through<std::vector<TxnId>>},
     {"RangeSizeList", through<std::vector<range::RangeSize>>},
     {"DamagedReplicaList", through<std::vector<range::DamagedReplica>>},
+    {"ReplicaPositionList", through<std::vector<range::ReplicaPosition>>},
     {"LockList", through<std::vector<range::LockInfo>>},
     {"RangeStatusList", through<std::vector<range::RangeStatus>>},
     {"Activity", through<sql::Activity>},
@@ -332,6 +333,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kAllocator = 72",
                         "kMoves = 73",
                         "kSize = 74",
+                        "kPositions = 75",
                         "kRecoveryStep = 80"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");

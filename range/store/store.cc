@@ -130,11 +130,9 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
                                   ConflictResolver& resolver) {
   resolver_ = &resolver;
   storage::EngineOptions engine_options = options_.engine;
+  engine_options.log_holds_all = cluster_.is_witness();
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));
-  // Until upkeep has looked who lacks entries (range/upkeep/log_keeper.h).
-  if (storage::LogStore& log = engine_->log(); cluster_.is_witness())
-    for (RangeId range : log.ranges()) log.hold(range, log.first_index(range).prev());
   births_ = std::make_unique<Births>(engine_->log());
   Liveness::Options liveness_options = options_.liveness;
   liveness_options.store = options_.id;

@@ -6,7 +6,6 @@ namespace quorate::range {
 namespace {
 
 constexpr uint64_t kTruncatedAtOnce = 200'000;  // entries
-constexpr auto kWitnessCatchUpTime = std::chrono::minutes(2);
 
 // The last entry that the peer is known to have, or will have by a snapshot; zero: unknown.
 LogIndex position_of(const raft::Progress& peer, LogIndex truncated) {
@@ -18,14 +17,15 @@ LogIndex position_of(const raft::Progress& peer, LogIndex truncated) {
 
 void LogKeeper::truncate(const Replica& replica) {
   if (!replica.started()) return;
+  // Its log is all that it can give, so only the store's limits cut it.
+  if (store_.cluster().is_witness()) return copies_.update(replica);
   storage::LogStore& log = store_.engine().log();
   const RangeId range = replica.range();
   LogIndex upto = std::min(kept_after(replica), store_.options().planted.truncate_applied
                                                     ? replica.applied()
                                                     : store_.engine().checkpointed_index(range));
   if (store_.options().engine.log_held_bytes > 0) {
-    const std::optional<LogIndex> lacked =
-        store_.cluster().is_witness() ? held_by_witness(replica) : lacked_after(replica);
+    const std::optional<LogIndex> lacked = lacked_after(replica);
     log.hold(range, lacked);
     MARK_IF(lacked && *lacked < upto, "range: entries are held for a peer");
     upto = std::min(upto, lacked.value_or(upto));
@@ -37,8 +37,6 @@ void LogKeeper::truncate(const Replica& replica) {
 
 // What stays for peers that are not far behind. A follower may have to lead and serve them.
 LogIndex LogKeeper::kept_after(const Replica& replica) const {
-  // Its log is all that it can give, so only the store's limit cuts it.
-  if (store_.cluster().is_witness()) return LogIndex();
   const LogIndex last = store_.engine().log().last_index(replica.range());
   const raft::Raft& core = replica.group().core();
   if (!core.leads()) return LogIndex(last.value - std::min(last.value, entries_kept_));
@@ -78,22 +76,8 @@ std::optional<LogIndex> LogKeeper::lacked_after(const Replica& replica) {
   return least;
 }
 
-// All that it has, while a voter with rows is away and for its time to catch up. No snapshot could
-// make up for it.
-std::optional<LogIndex> LogKeeper::held_by_witness(const Replica& replica) {
-  const runtime::Instant now = store_.env().executor->now();
-  // After a restart it does not know who was away.
-  if (holds_until_ == runtime::Instant() && store_.liveness().has_restarted())
-    holds_until_ = now + kWitnessCatchUpTime;
-  for (const ReplicaDescriptor& r : replica.descriptor().replicas) {
-    if (r.may_hold_lease() && !store_.cluster().alive(r.node))
-      holds_until_ = now + kWitnessCatchUpTime;
-  }
-  if (now >= holds_until_) return std::nullopt;
-  return store_.engine().log().first_index(replica.range()).prev();
-}
-
 void LogKeeper::forget_removed() {
+  copies_.forget_removed();
   std::erase_if(unknown_since_,
                 [this](const auto& entry) { return store_.find(entry.first) == nullptr; });
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "range/store/store.h"
+#include "range/upkeep/copy_positions.h"
 
 namespace quorate::range {
 
@@ -17,14 +18,13 @@ class LogKeeper {
 
  private:
   std::optional<LogIndex> lacked_after(const Replica& replica);
-  std::optional<LogIndex> held_by_witness(const Replica& replica);
   LogIndex kept_after(const Replica& replica) const;
 
   Store& store_;
   const uint64_t entries_kept_;
   // Where the log began when a peer's position became unknown.
   std::map<RangeId, LogIndex> unknown_since_;
-  runtime::Instant holds_until_;  // of a witness
+  CopyPositions copies_{store_};
 };
 
 }  // namespace quorate::range

@@ -70,6 +70,7 @@ QUORATE_MESSAGE(std::vector<RangeId>);
 QUORATE_MESSAGE(std::vector<TxnId>);
 QUORATE_MESSAGE(std::vector<range::RangeSize>);
 QUORATE_MESSAGE(std::vector<range::DamagedReplica>);
+QUORATE_MESSAGE(std::vector<range::ReplicaPosition>);
 QUORATE_MESSAGE(std::vector<range::LockInfo>);
 QUORATE_MESSAGE(std::vector<range::RangeStatus>);
 

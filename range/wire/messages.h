@@ -49,6 +49,16 @@ struct DamagedReplica {
   }
 };
 
+struct ReplicaPosition {
+  RangeId range;
+  ReplicaId replica;
+  LogIndex index;  // committed, and synced there
+  template <class A>
+  void serialize(A& a) {
+    a(range, replica, index);
+  }
+};
+
 struct SnapshotChunk {
   StoreId to;
   RangeId range;

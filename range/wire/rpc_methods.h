@@ -44,6 +44,7 @@ struct Method {
     kAllocator = 72,        // an operator's request to the allocator
     kMoves = 73,            // the moves that a node has carried out
     kSize = 74,             // the bytes of an index in a store's replicas
+    kPositions = 75,        // a witness asks how far the logs of replicas reach
     kRecoveryStep = 80,     // a step of `quorate cluster recover`
   };
 };
