@@ -192,8 +192,8 @@ Task<Result<std::string>> RecoveryCommand::apply(AdminRequest request) {
     const Status skipped = co_await skip_catalog_ahead(&node_.txn());
     if (!skipped.ok()) co_return unavailable("the catalog: " + skipped.message());
   }
-  co_return fmt::format("recovered: all {} ranges serve, and the lost nodes are removed",
-                        ranges.size());
+  co_return fmt::format("recovered: all {} ranges serve{}", ranges.size(),
+                        request.nodes.empty() ? "" : ", and the lost nodes are removed");
 }
 
 Task<Result<std::string>> RecoveryCommand::verify(sql::NodeServices* services) {

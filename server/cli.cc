@@ -362,7 +362,8 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
   };
   const auto variant = [&flags](CLI::App* sub, const char* name, Command command,
                                 const char* help) {
-    return sub->add_flag_callback(name, [&flags, command] { flags.variant = command; }, help);
+    return sub->add_flag_callback(
+        name, [&flags, command] { flags.variant = command; }, help);
   };
   const auto ids = [&flags](CLI::App* sub) {
     return sub->add_option("nodes", flags.nodes, "their ids")->check(CLI::Range(1, INT32_MAX));
@@ -399,8 +400,7 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
       ->check(CLI::Range(uint64_t{8} << 20, uint64_t{16} << 30));
   CLI::App* recover = add(cluster, "recover", Command::kPlanRecovery, 300,
                           "serve again after a quorum is lost for good; this can lose commits");
-  recover->add_option("--lost", flags.nodes, "ids of the nodes that will never run again")
-      ->required()
+  recover->add_option("--lost", flags.nodes, "ids of the nodes that will never run again, if any")
       ->delimiter(',')
       ->check(CLI::Range(1, INT32_MAX));
   variant(recover, "--apply", Command::kRecover, "carry the plan out; this cannot be undone");

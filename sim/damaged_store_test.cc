@@ -2,6 +2,8 @@
 // what the old one held is made anew from its peers.
 #include <gtest/gtest.h>
 
+#include "range/wire/placement_messages.h"
+#include "range/wire/rpc_methods.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
 #include "storage/damage.h"
@@ -65,6 +67,19 @@ TEST_F(DamagedStoreTest, it_stays_where_the_others_are_no_quorum) {
   cluster->start(2);
   ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "");
   EXPECT_GT(cluster->node(1)->id(), NodeId(3));
+}
+
+TEST_F(DamagedStoreTest, a_leaseholder_with_damaged_rows_removes_no_sound_replica) {
+  form(34, nodes(3));
+  range::Store& store = cluster->node(0)->store();
+  const range::Replica& replica = *store.find(RangeId(3));
+  store.kept_damaged()[replica.range()] = replica.id();
+  using range::placement::Order;
+  const Order order{Order::Kind::kRemove, replica.range(), replica.descriptor().generation,
+                    NodeId(2)};
+  const Result<Bytes> answer =
+      cluster->run(0, store.rpc().call_own(range::Method::kOrder, proto::encode(order)));
+  EXPECT_EQ(answer.status().message(), "the replica on n2 is needed: rows are damaged on n1");
 }
 
 }  // namespace

@@ -62,10 +62,10 @@ class RecoveryTest : public ClusterFixture {
     }
     return outcome;
   }
-  std::string recover() {
+  std::string recover(bool accept_empty = false) {
     node::KvNode& node = *cluster->node(1);
     range::recovery::Coordinator coordinator(node.store(), node.system(), node.cluster_version());
-    return insist([&] { return cluster->run(1, coordinator.apply(lost, false)).status(); })
+    return insist([&] { return cluster->run(1, coordinator.apply(lost, accept_empty)).status(); })
         .message();
   }
   // The lost nodes are refused, and join again with new disks.
@@ -107,6 +107,22 @@ class RecoveryTest : public ClusterFixture {
 
   std::vector<NodeId> lost;
 };
+
+TEST_F(RecoveryTest, gives_up_a_range_whose_replicas_are_damaged_on_live_nodes) {
+  form_with_rows({});
+  split();
+  for (size_t host = 0; host < 3; ++host) {
+    store(host).engine().log().set_damaged(kRight);
+    ASSERT_TRUE(cluster->run(host, store(host).engine().log().sync()).ok());
+    cluster->kill(host, runtime::SimCrash::kProcess);
+  }
+  for (size_t host = 0; host < 3; ++host) cluster->start(host);
+  world->run_for(seconds(10));
+  EXPECT_EQ(recover(), "some keys have no surviving replica");
+  ASSERT_EQ(recover(true), "");
+  ASSERT_TRUE(write_rows(1, 10, kRows, "new").ok());
+  expect_repaired("first", "new");
+}
 
 TEST_F(RecoveryTest, a_replica_from_before_a_split_gives_the_half_that_nobody_else_has) {
   for (const RangeId gone : {kLeft, kRight}) {

@@ -85,7 +85,6 @@ Status check_losses(const std::vector<Loss>& losses, bool accept_empty) {
 Task<Status> Coordinator::check_silent(std::vector<NodeId> lost) {
   if (!store_.cluster().version().gate().active(Version::kThirdRelease))
     co_return failed_precondition("recovery needs cluster version 4");
-  if (lost.empty()) co_return invalid_argument("no node is named as lost");
   std::vector<Task<Result<Bytes>>> probes;
   for (const NodeId node : lost) {
     const RecoveryStep nothing{StepKind::kReadLog, node};

@@ -41,11 +41,12 @@ struct ReplicaSurvey {
   // These are read from the log, where the range may need recovery.
   uint64_t logged_generation = 0;
   LoggedMerge merge;
-  Timestamp written;  // zero: unknown
+  Timestamp written;              // zero: unknown
+  bool has_damaged_rows = false;  // as far as its store knows
   template <class A>
   void serialize(A& a) {
     a(node, id, descriptor, conf, has_rows, damaged, serves, busy, applied, truncated, end,
-      logged_generation, merge, written);
+      logged_generation, merge, written, has_damaged_rows);
   }
 };
 

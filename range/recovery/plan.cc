@@ -110,8 +110,9 @@ class Planner {
   }
 
   void judge(Replicas& replicas) {
-    std::ranges::stable_sort(replicas, {},
-                             [](auto* r) { return std::tuple(r->end, r->serves, r->applied); });
+    std::ranges::stable_sort(replicas, {}, [](auto* r) {
+      return std::tuple(r->end, !r->has_damaged_rows, r->serves, r->applied);
+    });
     const auto is_here = [&](ReplicaId id, StoreId) {
       return std::ranges::any_of(replicas, [id](auto* r) { return r->id == id && !r->damaged; });
     };
@@ -120,7 +121,8 @@ class Planner {
     const ReplicaSurvey* newest = std::ranges::max(replicas, {}, &ReplicaSurvey::applied);
     if (is_quorum(newest->conf, [this](ReplicaId, StoreId s) { return stores_.contains(s); }))
       wait_for(*newest);
-    extend_from_witness(replicas);
+    // A replica with damaged rows gives its entries to a sound one, as a witness does.
+    if (!extend_from_witness(replicas, true)) extend_from_witness(replicas, false);
     for (const ReplicaSurvey* replica : replicas)
       if (!replica->has_rows) discards_.push_back(step_for(StepKind::kDiscard, *replica));
     nominate(replicas, false);
@@ -154,20 +156,22 @@ class Planner {
     }
   }
 
-  void extend_from_witness(const Replicas& worst_first) {
+  bool extend_from_witness(const Replicas& worst_first, bool only_sound) {
     Replicas with_rows = worst_first;
-    std::erase_if(with_rows, [](auto* r) { return !r->has_rows; });
+    std::erase_if(with_rows,
+                  [&](auto* r) { return !r->has_rows || (only_sound && r->has_damaged_rows); });
     for (const ReplicaSurvey* witness : std::views::reverse(worst_first)) {
-      if (with_rows.empty() || witness->end <= with_rows.back()->end) return;
+      if (with_rows.empty() || witness->end <= with_rows.back()->end) break;
       for (const ReplicaSurvey* replica : std::views::reverse(with_rows)) {
         if (!continues(*witness, *replica)) continue;
         RecoveryStep& step = extensions_.emplace_back(step_for(StepKind::kExtend, *replica));
         step.witness = witness->node;
         step.index = std::max(replica->applied, witness->truncated.index);
         extended_until_[step.range] = witness->written;
-        return;
+        return true;
       }
     }
+    return false;
   }
 
   void share_out(const Candidate& candidate) {
@@ -211,7 +215,7 @@ class Planner {
       if (!share.won) {
         piece.generation = 0;
         piece.replicas = {member_on(replica.node, replica.id, ReplicaRole::kLearner),
-                          member_on(in_.lost[0], next_replica_)};
+                          member_on(kNobody, next_replica_)};
       }
       step.pieces.push_back(std::move(piece));
     }

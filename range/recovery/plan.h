@@ -17,12 +17,14 @@ inline constexpr uint64_t kGenerationSkip = 1'000'000, kTermSkip = 100'000, kRep
                           kRangeSkip = 100'000, kNodeSkip = 10;
 // Ranges that a recovery makes are numbered from here, since the counter may be out of reach.
 inline constexpr RangeId kFirstRecoveryRange{1'000'000'000};
+// The only voter of a piece that is given up.
+inline constexpr NodeId kNobody{INT32_MAX};
 
 using RangeAt = std::pair<RangeId, uint64_t>;  // a generation
 
 struct Situation {
   std::vector<NodeSurvey> survivors;  // all nodes that are not lost
-  std::vector<NodeId> lost;           // at least one
+  std::vector<NodeId> lost;
   Timestamp now;
   PlantedBugs planted;
 };

@@ -72,6 +72,17 @@ TEST_F(RecoveryPlan, commits_the_best_log_before_it_deletes_another) {
   EXPECT_EQ(steps(), "discard r5 n2; revive r5 n1 a-z");
 }
 
+TEST_F(RecoveryPlan, prefers_sound_rows_and_gives_them_the_newer_entries) {
+  add(1, 5, {"a", "z"}, 1);
+  ReplicaSurvey& damaged = add(2, 5, {"a", "z"}, 1);
+  damaged.has_damaged_rows = true;
+  EXPECT_EQ(steps(), "discard r5 n2; revive r5 n1 a-z");
+  damaged.applied = damaged.end.index = LogIndex(20);
+  EXPECT_EQ(steps(), "extend r5 n1 10");
+  damaged.truncated = damaged.end;
+  EXPECT_EQ(steps(), "discard r5 n1; revive r5 n2 a-z");
+}
+
 TEST_F(RecoveryPlan, cuts_a_replica_that_has_missed_splits) {
   add(1, 5, {"a", "z"}, 1);
   add(2, 5, {"a", "f"}, 2);

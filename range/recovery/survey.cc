@@ -21,6 +21,7 @@ ReplicaSurvey survey_of(Store& store, const Replica& replica) {
   out.truncated = {log.term(replica.range(), truncated), truncated};
   out.end = log_end(store, replica.range());
   out.written = replica.last_written();
+  out.has_damaged_rows = store.kept_damaged().contains(replica.range());
   return out;
 }
 
@@ -63,6 +64,7 @@ void list_nodes(const Cluster& cluster, const std::vector<NodeId>& lost, NodeSur
     if (node.incarnation != 0 || std::ranges::count(lost, id) > 0) known.insert(id);
   for (const ReplicaSurvey& replica : out.replicas)
     for (const auto& [id, store] : replica.conf.stores) known.emplace(store.value);
+  known.erase(kNobody);
   for (const NodeId id : lost)
     if (cluster.version().removed(id)) known.insert(id);
   for (const NodeId id : known) {

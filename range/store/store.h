@@ -129,6 +129,8 @@ class Store {
 
   // Ranges of whose replicas here a row was damaged when it was read; the scrubber takes them out.
   std::set<RangeId>& suspects() { return suspects_; }
+  // Replicas with damaged rows that stay, since the others were no quorum.
+  std::map<RangeId, ReplicaId>& kept_damaged() { return kept_damaged_; }
   // Rounds of the scrubber over all replicas, in this life, that found nothing.
   uint64_t scrubs() const { return scrubs_; }
   void note_scrubbed() { ++scrubs_; }
@@ -220,6 +222,7 @@ class Store {
   KeptRows kept_{*this};
   std::map<RangeId, Bytes> absorbed_starts_;  // of the latest, for senders that still name them
   std::set<RangeId> suspects_;
+  std::map<RangeId, ReplicaId> kept_damaged_;
   std::set<RangeId> contended_;  // a request has waited for a lock there, and perhaps still does
   runtime::WaitList child_leases_;
   uint64_t scrubs_ = 0;

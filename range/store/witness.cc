@@ -8,8 +8,6 @@ namespace {
 
 constexpr runtime::Duration kSuccessorLook = std::chrono::milliseconds(2);
 constexpr runtime::Duration kSuccessorLookMax = std::chrono::milliseconds(250);
-// Entries by which a copy may lag. A witness's log has many more.
-constexpr uint64_t kCopyLagMax = 100;
 
 // A voter with rows and the whole log; rather one whose node stays.
 ReplicaId successor_of(const Replica& witness, const Cluster& cluster) {
@@ -71,7 +69,7 @@ bool has_second_copy(const Replica& replica, const Cluster& cluster, NodeId with
   const raft::Raft& core = replica.group().core();
   if (!core.leads()) return replica.leader_node() && !cluster.is_witness(replica.leader_node());
   const LogIndex copied = copied_until(replica, cluster, without);
-  return copied && copied.value + kCopyLagMax >= core.log().committed().value;
+  return copied && copied.value + kCaughtUpEntries >= core.log().committed().value;
 }
 
 }  // namespace quorate::range

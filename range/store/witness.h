@@ -10,6 +10,9 @@
 
 namespace quorate::range {
 
+// A replica so close to the end of the log may vote, take the lease, and count as a second copy.
+inline constexpr uint64_t kCaughtUpEntries = 100;
+
 // The operations on Keyspace::kRange among these.
 Bytes range_records_of(BytesView operations);
 

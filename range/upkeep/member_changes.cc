@@ -13,8 +13,6 @@ namespace {
 
 // A learner that is not heard of for so long makes room for another.
 constexpr auto kLearnerPatience = std::chrono::seconds(30);
-// A replica so close to the end of the log may vote, or take the lease.
-constexpr uint64_t kCaughtUpEntries = 100;
 
 }  // namespace
 
@@ -141,6 +139,11 @@ runtime::Task<Status> MemberChanges::remove(RangeId range, NodeId leaving, std::
     co_return unavailable(fmt::format("the replica on n{} is needed", leaving.value));
   }
   const ReplicaDescriptor left = *replica_on(after, leaving);
+  if (store_.kept_damaged().contains(range) && left.may_hold_lease() && cluster_.alive(leaving) &&
+      !retirement_.damaged(range, left.replica)) {
+    co_return unavailable(fmt::format("the replica on n{} is needed: rows are damaged on n{}",
+                                      leaving.value, cluster_.self().value));
+  }
   raft::ConfChange change;
   change.steps.push_back({raft::ConfChangeOp::kRemove, left.replica, left.store});
   std::erase(after.replicas, left);

@@ -34,14 +34,14 @@ runtime::Task<void> Scrubber::step() {
     Status looked = co_await look_at_suspect(range);
     if (looked.code() == StatusCode::kCorruption) co_await found(range, std::move(looked));
   }
-  if (!needed_.empty() && env_.executor->now() >= next_look_) {
+  if (!store_.kept_damaged().empty() && env_.executor->now() >= next_look_) {
     next_look_ = env_.executor->now() + kLookEvery;
-    const auto needed = needed_;
+    const auto needed = store_.kept_damaged();
     for (auto [range, id] : needed) {
       if (store_.replica_id(range) == id)
         co_await give_up(range);
       else
-        needed_.erase(range);
+        store_.kept_damaged().erase(range);
     }
   }
   if (env_.executor->now() < next_round_) co_return;
@@ -105,7 +105,7 @@ runtime::Task<void> Scrubber::give_up(RangeId range) {
   if (!id) co_return;  // removed meanwhile
   const bool given_up = co_await store_.give_up_replica(range, false);
   if (!given_up) {
-    if (needed_.emplace(range, id).second)
+    if (store_.kept_damaged().emplace(range, id).second)
       env_.log.error("r{}: keeping the damaged replica because the others do not form a quorum",
                      range.value);
   } else if (store_.on_failure) {

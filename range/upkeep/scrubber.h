@@ -39,10 +39,9 @@ class Scrubber {
   RangeId range_;  // where the round stands: the next one is this or a greater one
   Bytes from_;     // and in it
   bool clean_ = true;
-  uint64_t stored_bytes_ = 0;            // when the round began
-  runtime::Instant last_step_;           // of the round
-  std::map<RangeId, ReplicaId> needed_;  // damaged, and the others were no quorum
-  runtime::Instant next_look_;           // at those
+  uint64_t stored_bytes_ = 0;   // when the round began
+  runtime::Instant last_step_;  // of the round
+  runtime::Instant next_look_;  // at the damaged replicas that were kept
 };
 
 }  // namespace quorate::range
