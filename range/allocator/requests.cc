@@ -107,7 +107,12 @@ Result<std::string> Allocator::find_undecommissioned(const Tenure& tenure,
     replicas += tenure.ranges.ranges_on(node);
   }
   if (!member) return std::string();
-  if (!tenure.ranges.leaseholders()) return std::string("a range has no leaseholder");
+  const std::optional<std::set<NodeId>> leaseholders = tenure.ranges.leaseholders();
+  const std::string remedy = "; if that lasts, see `quorate cluster recover`";
+  if (!leaseholders) return "a range has no leaseholder" + remedy;
+  for (const NodeId node : *leaseholders)
+    if (!cluster_.alive(node))
+      return fmt::format("a range waits for node {}, which is down{}", node.value, remedy);
   if (replicas > 0) return fmt::format("replicas left to move: {}", replicas);
   return fmt::format("node {} is about to leave", member.value);
 }

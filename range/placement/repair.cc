@@ -82,10 +82,11 @@ class Repair {
     if (voters < wanted && add(range, nullptr, [&](const Node&) { return count_voters(range); }))
       return;
     for (const Trouble trouble : {Trouble::kLeaving, Trouble::kFull}) {
-      const auto v = std::ranges::find(range.voters, trouble, &Voter::trouble);
-      if (v != range.voters.end() &&
-          add(range, v->node, [&](const Node&) { return v->describe_trouble(); }))
-        return;
+      for (const Voter v : range.voters) {
+        if (v.trouble() == trouble &&
+            add(range, v.node, [&](const Node&) { return v.describe_trouble(); }))
+          return;
+      }
     }
     spread(range);
   }
@@ -112,8 +113,9 @@ class Repair {
   void remove_one(Range& range) {
     const Voter& leaving = *std::ranges::max_element(range.voters, {}, [&](const Voter& v) {
       const Move move{.range = &range, .from = v.node};
-      return std::tuple(move.keeps_quorum(), !v.live(), v.trouble(), misfit(range, *v.node),
-                        v.node != range.lease, cost_.gain(move));
+      const bool has_no_heir = v.node == range.lease && v.node->leaving;  // see mend_voters()
+      return std::tuple(move.keeps_quorum(), !v.live(), !has_no_heir, v.trouble(),
+                        misfit(range, *v.node), v.node != range.lease, cost_.gain(move));
     });
     std::string reason =
         leaving.trouble() != Trouble::kNone ? leaving.describe_trouble() : count_voters(range);
@@ -175,9 +177,9 @@ class Repair {
     }
     if (found) looks_ += open_.size();
     if (found && waits_for_return(range, from, least)) return true;
-    if (best != nullptr && best->witness && from == range.lease) {
-      pass_lease(range, reason(*best));
-    } else if (best != nullptr) {
+    if (best != nullptr && best->witness && from == range.lease)
+      return pass_lease(range, reason(*best));
+    if (best != nullptr) {
       layout_.start(replace(range, from, best), reason(*best));
     } else if (found) {
       waits_ = true;
