@@ -339,6 +339,7 @@ TEST(TimestampCache, never_answers_below_a_read_that_counts) {
       const TimestampCache part = cache.part({std::min(written, key), {}});
       ASSERT_GE(part.floor(written, changed, writer), least) << "seed " << seed;
       ASSERT_EQ(part.slots(), 16u);
+      ASSERT_LE(part.spans(), 4u);
     }
     EXPECT_GT(cache.slots(), 16u);
   }

@@ -10,6 +10,7 @@ namespace quorate::range {
 
 namespace {
 constexpr size_t kFirstSlots = 16;
+constexpr ptrdiff_t kInheritedSpansMax = 4;  // each range of a chain of splits has a copy
 
 // Ordered as the keys are, or equal.
 uint64_t head_of(BytesView key) {
@@ -132,8 +133,16 @@ TimestampCache TimestampCache::part(const KeySpan& span) const {
       for (const Mark& m : slot.marks) out.raise_low_water(m.newest);
     }
   }
+  const auto concerns = [&](const Interval& i) {
+    return i.mark.newest > out.low_water_ && i.span.overlaps(span);
+  };
+  const bool too_many = std::ranges::count_if(spans_, concerns) > kInheritedSpansMax;
   for (const Interval& i : spans_) {
-    if (i.mark.newest > out.low_water_ && i.span.overlaps(span)) out.add_interval(i);
+    if (!concerns(i)) continue;
+    if (too_many)
+      out.raise_low_water(i.mark.newest);
+    else
+      out.add_interval(i);
   }
   return out;
 }

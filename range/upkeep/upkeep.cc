@@ -15,9 +15,22 @@ constexpr auto kLeaseRest = std::chrono::seconds(10);
 // A gateway this close to attracting a lease counts as dominant, or the two rules would take turns.
 constexpr double kDominanceMargin = 0.05;
 constexpr int kPiecesAStep = 20;  // of the records that are collected
+constexpr size_t kRestingRangesLeast = 1000, kRestingRangesAStep = 64;
 
 Timestamp before(Timestamp now, runtime::Duration d) {
   return now.add_micros(-std::chrono::duration_cast<std::chrono::microseconds>(d).count());
+}
+
+// Whether the store has many ranges, and no sign of work for them. A step that finds some wakes
+// their groups. On a witness, a range that waits for its turn would hold the whole log.
+bool is_at_rest(Store& store) {
+  const Cluster& cluster = store.cluster();
+  return store.replicas().size() >= kRestingRangesLeast && !cluster.is_witness() &&
+         store.raft().awake().size() < kRestingRangesAStep / 4 &&
+         store.engine().space() == storage::Space::kPlenty &&
+         std::ranges::all_of(cluster.nodes(), [&](const auto& node) {
+           return cluster.alive(node.first) || cluster.displaced(node.first);
+         });
 }
 
 }  // namespace
@@ -112,7 +125,9 @@ runtime::Task<void> Upkeep::scrub_loop() {
 void Upkeep::step() {
   for (RangeQueue* queue : {&directory_, &replicas_, &splits_, &merges_, &leases_, &collections_})
     queue->next_step();
-  ReplicaRound::Piece piece = round_.next(store_, options_.idle_ranges_a_step);
+  const bool rests = reporter_.has_allocator() && is_at_rest(store_);
+  ReplicaRound::Piece piece =
+      round_.next(store_, rests ? kRestingRangesAStep : options_.idle_ranges_a_step);
   MARK_IF(!piece.ends_round, "range: upkeep leaves idle ranges to a later step");
   const std::vector<Replica*> replicas = to_look_at(std::move(piece.ranges));
   busy_.clear();

@@ -19,7 +19,7 @@ constexpr size_t kSampleRowsMax = 20'000, kSampleBytesMax = 8u << 20;
 constexpr size_t kSampledValueBytesMax = 256;   // longer values count as all different
 constexpr size_t kListMax = 100;                // common values, and parts of a histogram
 constexpr size_t kListedBytesMax = 128u << 10;  // of all lists of a table
-constexpr size_t kSampleChunkRows = 1024;
+constexpr size_t kSampleChunkRows = 1024, kSampleChunkBytes = 64u << 10, kSampleChunkRanges = 100;
 constexpr int kRestFactor = 50;  // background work rests this many times as long as it took
 constexpr runtime::Duration kRestMax = std::chrono::milliseconds(250);
 
@@ -199,10 +199,18 @@ Task<Result<StatisticsPtr>> sample_table(txn::Client* client, TablePtr table,
   KeySpan rest = KeySpan::prefix(primary_prefix(*table));
   while (!rest.empty()) {
     const runtime::Instant begun = executor->now();
-    CO_ASSIGN_OR_RETURN(const range::RowSet rows,
-                        co_await read_sample_chunk(client, &options, &rest));
-    for (size_t i = 0; i < rows.size(); ++i)
-      CO_RETURN_IF_ERROR(sample.add(rows.key(i), rows.value(i)));
+    // A read ends with its range. To rest after each of many small ones would take minutes.
+    for (size_t reads = 0, count = 0, bytes = 0;
+         !rest.empty() && reads < kSampleChunkRanges && count < kSampleChunkRows &&
+         bytes < kSampleChunkBytes;
+         ++reads) {
+      CO_ASSIGN_OR_RETURN(const range::RowSet rows,
+                          co_await read_sample_chunk(client, &options, &rest));
+      for (size_t i = 0; i < rows.size(); ++i, ++count) {
+        CO_RETURN_IF_ERROR(sample.add(rows.key(i), rows.value(i)));
+        bytes += rows.value(i).size();
+      }
+    }
     CO_RETURN_IF_ERROR(co_await rest_after(executor, begun, &options));
   }
   out->rows = sample.rows_seen();
