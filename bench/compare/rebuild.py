@@ -2,7 +2,8 @@
 """Loads a table on three nodes. The third loses its disk and is rebuilt, is away and catches up; the table is dropped.
 
 During the rebuild pgbench updates a small table at a fixed rate through the other two nodes. Bytes are those that
-the nodes wrote to the device, less what that load alone writes in the same time.
+the device wrote, less what it writes for that load alone in the same time. So nothing else may write to it. The kernel's
+count for the processes is given too: it charges a whole folio of the page cache for one changed page.
 """
 
 import argparse
@@ -27,7 +28,16 @@ def load(system: systems.System, first_mb: int, end_mb: int) -> None:
                          for mb in range(first_mb, end_mb)))
 
 
-def device_megabytes(pids: list[int]) -> float:
+def device_megabytes(directory: str) -> float:
+    device = os.stat(directory).st_dev
+    try:
+        with open(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat", encoding="utf-8") as counts:
+            return int(counts.read().split()[6]) * 512 / 1e6
+    except FileNotFoundError:  # no block device
+        return float("nan")
+
+
+def charged_megabytes(pids: list[int]) -> float:
     total = 0
     for pid in pids:
         with open(f"/proc/{pid}/io", encoding="utf-8") as io:
@@ -52,7 +62,7 @@ def snapshots_installed(system: systems.System) -> int:
 def wait_until(done: Callable[[], bool]) -> float:
     began = time.monotonic()
     while not done():
-        if time.monotonic() - began > 300:
+        if time.monotonic() - began > 900:
             raise SystemExit("the cluster did not heal")
         time.sleep(1)
     return time.monotonic() - began
@@ -89,15 +99,18 @@ class Updates:
 
 
 def rebuild(system: systems.System, rate: int) -> Iterator[tuple[str, float]]:
+    def counts(nodes: int = 3) -> tuple[float, float]:
+        return device_megabytes(system.directory), charged_megabytes(system.pids()[:nodes])
+
     updates = Updates(system, rate)
-    began, before = time.time(), device_megabytes(system.pids())
+    began, before = time.time(), counts()
     time.sleep(USUAL_SECONDS)
-    usual_rate = (device_megabytes(system.pids()) - before) / USUAL_SECONDS
+    usual_rates = [(now - then) / USUAL_SECONDS for now, then in zip(counts(), before)]
     usual = (began, time.time())
     system.kill(2)
     shutil.rmtree(os.path.join(system.directory, "node2"))
     time.sleep(8)  # for its leases to move
-    began, before, spools = time.time(), device_megabytes(system.pids()[:2]), [0.0]
+    began, before, spools = time.time(), counts(2), [0.0]
     system.restart(2)
 
     def is_whole() -> bool:
@@ -106,10 +119,12 @@ def rebuild(system: systems.System, rate: int) -> Iterator[tuple[str, float]]:
         return psql(system, whole) == "t"
 
     seconds = wait_until(is_whole)
-    written, during = device_megabytes(system.pids()) - before - usual_rate * seconds, (began, time.time())
+    written, charged = (now - then - each * seconds for now, then, each in zip(counts(), before, usual_rates))
+    during = (began, time.time())
     updates.stop()
     yield "rebuild, s", seconds
     yield "rebuild, MB written", written
+    yield "rebuild, MB charged to the processes", charged
     yield "the new store, MB on disk", disk_megabytes(f"{system.directory}/node2/**")
     yield "rebuild, MB of one node's spool", max(spools)
     yield "p99 before, ms", updates.p99(*usual)
