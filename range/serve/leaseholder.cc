@@ -128,6 +128,7 @@ class LeaseholderImpl final : public Leaseholder {
   Verdict evaluate(ServedBatch& batch);
   Verdict evaluate_one(ServedBatch& batch);
   Task<Status> wait_out(ServedBatch& batch, CancelToken token);
+  bool copy_may_have_committed(const BatchRequest& batch);
   Task<void> propose(ServedBatch& batch);
   void take_effect(ServedBatch& batch);
   void take_runs_effect(ServedBatch& batch);
@@ -191,7 +192,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     }
     batch.trace.blocked();
     Status waited = co_await wait_out(batch, token);
-    if (!waited.ok()) {
+    if (!waited.ok() && !copy_may_have_committed(batch.request)) {
       batch.eval.conflict = batch.eval.blocked.key;
       answer_error(batch, std::move(waited));
       break;
@@ -439,6 +440,15 @@ Task<Status> LeaseholderImpl::wait_out(ServedBatch& batch, CancelToken token) {
   co_return s;
 }
 
+// That ends the waits of the other copies, which must not be refused (safety: commit-once).
+bool LeaseholderImpl::copy_may_have_committed(const BatchRequest& batch) {
+  const auto* commit = std::get_if<CommitRequest>(&batch.requests.front());
+  if (commit == nullptr || commit->kind != CommitKind::kOnePhase) return false;
+  if (lease_.closed) return true;  // the next leaseholder looks
+  const auto record = load_record(*lease_.context.engine().view(), batch.txn.anchor, batch.txn.id);
+  return record.ok() && *record && (*record)->status == TxnStatus::kCommitted;
+}
+
 Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
   const bool changes = !batch.eval.writes.empty() || batch.eval.trigger.index() != 0;
   if (!changes) {
@@ -468,9 +478,7 @@ Task<void> LeaseholderImpl::propose(ServedBatch& batch) {
     // It may still be applied: nobody reads around it under this lease.
     lease_.state.intents_uncertain = true;
     runs_uncertain_ = true;
-    {
-      Latches::Guard kept = std::move(batch.claim.guard);
-    }
+    { Latches::Guard kept = std::move(batch.claim.guard); }
     if (applied.code() != StatusCode::kAmbiguous)
       applied = ambiguous("a write may have happened: " + applied.to_string());
     answer_error(batch, std::move(applied));
