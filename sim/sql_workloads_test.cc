@@ -78,6 +78,11 @@ TEST(SqlPartition, the_judge_waits_for_the_start_of_a_child) {
   EXPECT_EQ(violation_of("sql-partition", 633456667), "");
 }
 
+// A witness leads a joint configuration, and two incoming voters are behind its log.
+TEST(SqlAdvisory, a_witness_that_can_commit_nothing_hands_over) {
+  EXPECT_EQ(violation_of("sql-advisory", 102430), "");
+}
+
 // A row lock is lost, and another transaction holds it before its first holder commits.
 TEST(SqlSnapshots, a_commit_notices_a_gap_in_its_lock) {
   EXPECT_EQ(violation_of("sql-snapshots", 43), "");

@@ -98,7 +98,11 @@ Refusal Raft::transfer_leader(ReplicaId to) {
     MARK("raft: a second transfer of leadership");
     return Refusal::kTransferring;
   }
-  if (pending_conf_index_ > log_.applied()) return Refusal::kConfChangePending;
+  // A voter may need a snapshot that only the successor can send. Until then nothing commits.
+  const bool may_be_stuck = std::ranges::any_of(progress_, [this](const auto& peer) {
+    return conf_.votes(peer.first) && peer.second.state == Progress::State::kSnapshot;
+  });
+  if (pending_conf_index_ > log_.applied() && !may_be_stuck) return Refusal::kConfChangePending;
   if (held_back_.contains(to) && progress_.at(to).match != log_.last_index())
     return Refusal::kHeldBack;
   transferee_ = to;
