@@ -196,10 +196,12 @@ runtime::Task<Result<AdminReply>> Admin::decommission() {
   range::NodeInfo& self = node_.cluster().mutable_self();
   const size_t wanted = node_.options().upkeep.replicas;
   if (staying_nodes() < wanted) {
-    co_return failed_precondition(
+    std::string why =
         fmt::format("each range needs {} replicas, but only {} live nodes would remain", wanted,
-                    staying_nodes()))
-        .with_hint("Add a node first.");
+                    staying_nodes());
+    // Once it has begun it goes on, and the other node may only be restarting.
+    if (self.leaving) co_return pending(std::move(why));
+    co_return failed_precondition(std::move(why)).with_hint("Add a node first.");
   }
   self.leaving = true;
   // The allocator or the new leaseholders replace the replicas.

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 
+#include "node/admin.h"
 #include "range/cluster/membership.h"
 #include "range/wire/rpc_methods.h"
 #include "sim/checkers/watch.h"
+#include "sim/sql_node.h"
 #include "sim/testing/cluster_fixture.h"
 
 namespace quorate::sim {
@@ -661,6 +663,26 @@ TEST_F(ReplacementTest, a_store_that_has_stopped_serves_nothing) {
   EXPECT_FALSE(replica->look_at_lease(Timestamp()).held);
   ASSERT_EQ(cluster->wait_healthy(std::chrono::seconds(60)), "");
   EXPECT_EQ(count(host, "value"), kRows);
+}
+
+using DecommissionTest = ClusterFixture;
+
+TEST_F(DecommissionTest, one_that_has_begun_waits_for_a_node_that_is_down) {
+  form(1, {.nodes = 4, .make_node = make_sql_node});
+  world->run_for(std::chrono::seconds(3));
+  const auto ask = [&](size_t host) {
+    const Bytes request = proto::encode(node::AdminRequest{node::AdminCommand::kDecommission});
+    return cluster->run(host, cluster->node(host)->rpc().call_own(range::Method::kAdmin, request));
+  };
+  ASSERT_TRUE(ask(0).ok());
+  cluster->kill(1, SimCrash::kProcess);
+  world->run_for(std::chrono::seconds(5));
+  const Result<Bytes> answer = ask(0);
+  ASSERT_TRUE(answer.ok()) << answer.status().to_string();
+  node::AdminReply reply;
+  ASSERT_TRUE(proto::decode(*answer, reply).ok());
+  EXPECT_TRUE(reply.pending);
+  EXPECT_EQ(ask(2).status().code(), StatusCode::kFailedPrecondition);
 }
 
 }  // namespace
