@@ -208,6 +208,13 @@ bool DurableLog::is_held(uint32_t slot) {
     return false;
   if (held == groups_.end() || !begins_there(*held))
     held = std::ranges::find_if(groups_, begins_there);
+  if (held == groups_.end() && options_.holds_all) {
+    // The first one may have been copied to a later segment.
+    for (const auto& [range, index] : entries_in(slot)) {
+      const auto after = held_after_.find(range);
+      if (after == held_after_.end() || index > after->second) held = groups_.find(range);
+    }
+  }
   if (held == groups_.end() || env_.disk->free_bytes() < options_.held_free_bytes) return false;
   MARK("storage: a segment stays for a peer");
   holder_ = held->first;

@@ -92,16 +92,17 @@ void Raft::leave_joint_if_due() {
 
 Refusal Raft::transfer_leader(ReplicaId to) {
   if (!leads()) return Refusal::kNotLeader;
-  if (to == config_.self || !conf_.voters.contains(to)) return Refusal::kUnknownReplica;
+  // A voter may need a snapshot that only the successor can send. Until then nothing commits.
+  const bool may_be_stuck = std::ranges::any_of(progress_, [this](const auto& peer) {
+    return conf_.votes(peer.first) && peer.second.state == Progress::State::kSnapshot;
+  });
+  const bool may_lead = may_be_stuck ? conf_.votes(to) : conf_.voters.contains(to);
+  if (to == config_.self || !may_lead) return Refusal::kUnknownReplica;
   if (transferee_ == to) return Refusal::kNone;
   if (stopped_serving_) {
     MARK("raft: a second transfer of leadership");
     return Refusal::kTransferring;
   }
-  // A voter may need a snapshot that only the successor can send. Until then nothing commits.
-  const bool may_be_stuck = std::ranges::any_of(progress_, [this](const auto& peer) {
-    return conf_.votes(peer.first) && peer.second.state == Progress::State::kSnapshot;
-  });
   if (pending_conf_index_ > log_.applied() && !may_be_stuck) return Refusal::kConfChangePending;
   if (held_back_.contains(to) && progress_.at(to).match != log_.last_index())
     return Refusal::kHeldBack;

@@ -9,16 +9,20 @@ namespace {
 constexpr runtime::Duration kSuccessorLook = std::chrono::milliseconds(2);
 constexpr runtime::Duration kSuccessorLookMax = std::chrono::milliseconds(250);
 
-// A voter with rows and the whole log; rather one whose node stays.
+// A voter with rows and the whole log; rather one whose node stays, and an outgoing one last.
 ReplicaId successor_of(const Replica& witness, const Cluster& cluster) {
   const raft::Raft& core = witness.group().core();
   ReplicaId found;
-  for (const ReplicaDescriptor& r : witness.descriptor().replicas) {
-    const auto progress = core.progress().find(r.replica);
-    if (!r.may_hold_lease() || progress == core.progress().end() ||
-        progress->second.match != core.log().last_index() || !cluster.alive(r.node))
+  int best = 0;
+  for (const auto& [id, progress] : core.progress()) {
+    const NodeId node(core.conf().store_of(id).value);
+    if (!core.conf().votes(id) || progress.match != core.log().last_index() ||
+        !cluster.alive(node) || cluster.is_witness(node))
       continue;
-    if (!found || !cluster.newest(r.node)->draining) found = r.replica;
+    const int rank = !core.conf().voters.contains(id) ? 1 : cluster.newest(node)->draining ? 2 : 3;
+    if (rank < best) continue;
+    found = id;
+    best = rank;
   }
   return found;
 }
