@@ -111,9 +111,11 @@ class Repair {
   }
 
   void remove_one(Range& range) {
+    const bool all_leave = std::ranges::all_of(
+        range.voters, [](const Voter& v) { return v.node->leaving || v.node->witness; });
     const Voter& leaving = *std::ranges::max_element(range.voters, {}, [&](const Voter& v) {
       const Move move{.range = &range, .from = v.node};
-      const bool has_no_heir = v.node == range.lease && v.node->leaving;  // see mend_voters()
+      const bool has_no_heir = v.node == range.lease && all_leave;
       return std::tuple(move.keeps_quorum(), !v.live(), !has_no_heir, v.trouble(),
                         misfit(range, *v.node), v.node != range.lease, cost_.gain(move));
     });
