@@ -648,6 +648,24 @@ TEST_F(ReplacementTest, a_needed_replica_writes_over_damaged_rows_until_others_d
   EXPECT_EQ(count(host, "newer"), kRows);
 }
 
+TEST_F(ReplacementTest, a_needed_replica_is_known_as_damaged_after_a_restart) {
+  form(35, 3, std::chrono::minutes(5));
+  size_t host = 0, down = 0;
+  keep_rows({"value", "value that is newer"}, &host, &down);
+  cluster->kill(3 - host - down, SimCrash::kPower);
+  // The second flip restores the bit, so that no round finds the damage anew.
+  for (int start = 0; start < 2; ++start) {
+    cluster->kill(down, SimCrash::kProcess);
+    runtime::Random random(7);
+    ASSERT_TRUE(cluster->checkpoint(down).flip_random_bit(random, "h"));
+    cluster->start(down);
+    world->run_for(std::chrono::seconds(5));
+    range::Store& store = cluster->node(down)->store();
+    EXPECT_EQ(store.scrubs() > 0, start == 1);
+    EXPECT_TRUE(store.kept_damaged().contains(RangeId(3))) << start;
+  }
+}
+
 // Seen by `append` 12 with rotten checkpoints: until its node had noticed, a store that had stopped
 // applying answered reads, and an acknowledged append was written over.
 TEST_F(ReplacementTest, a_store_that_has_stopped_serves_nothing) {

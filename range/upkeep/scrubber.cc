@@ -1,5 +1,6 @@
 #include "range/upkeep/scrubber.h"
 
+#include "base/archive.h"
 #include "base/mark.h"
 #include "runtime/sync.h"
 
@@ -7,6 +8,20 @@ namespace quorate::range {
 namespace {
 
 constexpr auto kLookEvery = std::chrono::seconds(5);
+
+// A recovery after a restart must still know them.
+constexpr char kKeptDamagedKey[] = "kept-damaged";
+
+void save_kept_damaged(Store& store) {
+  if (!store.cluster().version().gate().active(Version::kThirdRelease)) return;
+  const auto& kept = store.kept_damaged();
+  store.engine().log().put_local(kKeptDamagedKey, kept.empty() ? Bytes() : encode(kept));
+}
+
+void load_kept_damaged(Store& store) {
+  if (const Bytes saved = store.engine().log().local(kKeptDamagedKey); !saved.empty())
+    (void)decode(saved, store.kept_damaged());  // else a round finds them again
+}
 
 }  // namespace
 
@@ -27,6 +42,7 @@ uint64_t Scrubber::bytes_of_step() {
 }
 
 runtime::Task<void> Scrubber::step() {
+  if (store_.kept_damaged().empty()) load_kept_damaged(store_);
   ask_engine();
   if (!store_.suspects().empty()) {
     const RangeId range = *store_.suspects().begin();
@@ -38,10 +54,12 @@ runtime::Task<void> Scrubber::step() {
     next_look_ = env_.executor->now() + kLookEvery;
     const auto needed = store_.kept_damaged();
     for (auto [range, id] : needed) {
-      if (store_.replica_id(range) == id)
+      if (store_.replica_id(range) == id) {
         co_await give_up(range);
-      else
+      } else {
         store_.kept_damaged().erase(range);
+        save_kept_damaged(store_);
+      }
     }
   }
   if (env_.executor->now() < next_round_) co_return;
@@ -105,9 +123,10 @@ runtime::Task<void> Scrubber::give_up(RangeId range) {
   if (!id) co_return;  // removed meanwhile
   const bool given_up = co_await store_.give_up_replica(range, false);
   if (!given_up) {
-    if (store_.kept_damaged().emplace(range, id).second)
-      env_.log.error("r{}: keeping the damaged replica because the others do not form a quorum",
-                     range.value);
+    if (!store_.kept_damaged().emplace(range, id).second) co_return;
+    save_kept_damaged(store_);
+    env_.log.error("r{}: keeping the damaged replica because the others do not form a quorum",
+                   range.value);
   } else if (store_.on_failure) {
     store_.on_failure(
         corruption("rows of range " + range.to_string() + " are damaged on this node"));
