@@ -24,8 +24,9 @@ TEST_P(SqlSeeds, hold_every_promise_under_faults) {
   }
 }
 
-std::string violation_of(std::string_view workload, uint64_t seed) {
+std::string violation_of(std::string_view workload, uint64_t seed, std::string often = "") {
   ScenarioOptions options;
+  options.often = std::move(often);
   for (const WorkloadKind& kind : all_workload_kinds()) {
     if (kind.name == workload) options.workload = kind;
   }
@@ -81,6 +82,10 @@ TEST(SqlPartition, the_judge_waits_for_the_start_of_a_child) {
 // A witness leads a joint configuration, and two incoming voters are behind its log.
 TEST(SqlAdvisory, a_witness_that_can_commit_nothing_hands_over) {
   EXPECT_EQ(violation_of("sql-advisory", 102430), "");
+}
+
+TEST(Overwrite, a_new_leader_does_not_count_older_entries_as_its_proposals) {
+  EXPECT_EQ(violation_of("overwrite", 103665, "merge"), "");
 }
 
 // A row lock is lost, and another transaction holds it before its first holder commits.

@@ -389,7 +389,8 @@ void Raft::collect_committed(Ready& out) {
   out.committed = std::move(*entries);
   log_.start_apply(out.committed.back().index);
   size_t bytes = 0;
-  for (const Entry& entry : out.committed) bytes += entry.bytes();
+  for (const Entry& entry : out.committed)
+    if (entry.term == hard_.term) bytes += entry.bytes();
   uncommitted_bytes_ -= std::min(uncommitted_bytes_, bytes);
 }
 
@@ -397,7 +398,8 @@ void Raft::take_back(std::span<const Entry> unapplied) {
   CHECK(unapplied.front().index == log_.applied().next());
   log_.stop_apply();
   if (!leads()) return;
-  for (const Entry& entry : unapplied) uncommitted_bytes_ += entry.bytes();
+  for (const Entry& entry : unapplied)
+    if (entry.term == hard_.term) uncommitted_bytes_ += entry.bytes();
 }
 
 }  // namespace quorate::raft
