@@ -133,7 +133,7 @@ runtime::Task<Result<std::vector<LogEntry>>> DurableLog::fetch(RangeId range, Lo
     const LogSlot& slot = groups_.at(range).at(i);
     if (slot.payload == nullptr) {
       if (!out.empty() && bytes + slot.place.bytes > bytes_max) break;
-      CO_RETURN_IF_ERROR(co_await load(range, i, high, bytes_max));
+      CO_RETURN_IF_ERROR(co_await load(range, i, high, bytes_max - bytes));
       continue;
     }
     LogEntry entry = make_entry(slot, i);
