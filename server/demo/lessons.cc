@@ -313,13 +313,18 @@ Lesson lost_zone() {
 // On nodes of its own: those that it loses never return, and the other lessons need nodes 1 to 3.
 Lesson recovery() {
   const std::string range = "quorate.range_of('lesson_vault', 1)";
+  // In place of the replica in its zone, if there is one.
   const auto moves_to = [&](Text node) {
-    return soon(1,
-                fmt::format("SELECT replicas, CASE WHEN {0} <> ALL (replicas)\n"
-                            "THEN quorate.move_replica(range_id, replicas[1], {0}) END\n"
-                            "FROM quorate.ranges WHERE range_id = {1}",
-                            node, range),
-                "," + node + "[,}]");
+    return soon(
+        1,
+        fmt::format("SELECT replicas, CASE WHEN {0} <> ALL (replicas)\n"
+                    "THEN quorate.move_replica(range_id, (SELECT a.node_id\n"
+                    "  FROM quorate.nodes a, quorate.nodes b\n"
+                    "  WHERE a.node_id = ANY (replicas) AND b.node_id = {0}\n"
+                    "  ORDER BY (a.locality = b.locality) IS NOT TRUE, 1 LIMIT 1), {0}) END\n"
+                    "FROM quorate.ranges WHERE range_id = {1}",
+                    node, range),
+        "," + node + "[,}]");
   };
   const std::string recover = "cluster recover {cluster} --lost {first},{second}";
   const std::string read = "SELECT gold FROM lesson_vault WHERE id = 1";
