@@ -362,8 +362,7 @@ void add_admin_commands(CLI::App& app, CLI::App* nodes, const CLI::Validator& ad
   };
   const auto variant = [&flags](CLI::App* sub, const char* name, Command command,
                                 const char* help) {
-    return sub->add_flag_callback(
-        name, [&flags, command] { flags.variant = command; }, help);
+    return sub->add_flag_callback(name, [&flags, command] { flags.variant = command; }, help);
   };
   const auto ids = [&flags](CLI::App* sub) {
     return sub->add_option("nodes", flags.nodes, "their ids")->check(CLI::Range(1, INT32_MAX));
