@@ -2,8 +2,8 @@
 """Loads a table on three nodes. The third loses its disk and is rebuilt, is away and catches up; the table is dropped.
 
 During the rebuild pgbench updates a small table at a fixed rate through the other two nodes. Bytes are those that
-the device wrote, less what it writes for that load alone in the same time. So nothing else may write to it. The kernel's
-count for the processes is given too: it charges a whole folio of the page cache for one changed page.
+the device wrote, less what it writes for that load alone in the same time. So nothing else may write to it.
+The kernel's count for the processes is given too: it charges a whole folio of the page cache for one changed page.
 """
 
 import argparse
