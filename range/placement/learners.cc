@@ -15,14 +15,16 @@ namespace {
 const Voter* voter_to_replace(const Layout::Learner& learner, const Cost& cost) {
   Range& range = *learner.range;
   Node* const to = learner.replica.node;
+  const bool all_live = std::ranges::all_of(range.voters, &Voter::live);
   const auto rank = [&](const Voter& v) {
     const bool meant = learner.added_by != nullptr && learner.added_by->from == v.node->id;
     const Trouble trouble = v.trouble();
     const bool possible =
         !to->witness || (v.node != range.lease && range.has_room_for_witness(v.node));
-    return std::tuple(possible, trouble == Trouble::kLost, meant && trouble != Trouble::kNone,
-                      misfit(range, *v.node, nullptr, to), trouble, meant, !v.live(),
-                      cost.gain(replace(range, v.node, to)));
+    Misfit fit = misfit(range, *v.node, nullptr, to);
+    fit.witness &= all_live;  // a witness that votes is worth more than a replica that does not
+    return std::tuple(possible, trouble == Trouble::kLost, meant && trouble != Trouble::kNone, fit,
+                      trouble, meant, !v.live(), cost.gain(replace(range, v.node, to)));
   };
   const Voter& first = *std::ranges::max_element(range.voters, {}, rank);
   const bool too_few = range.voters.size() < range.state->voters_wanted;
