@@ -375,6 +375,21 @@ TEST_F(ReplacementTest, a_wiped_node_takes_its_place_among_nodes_that_have_resta
   EXPECT_EQ(count(0, "value"), kRows);
 }
 
+// The allocator may run on any node, also on one that never heard from the node that is gone.
+TEST_F(ReplacementTest, a_wiped_node_learns_whom_it_displaces_from_nodes_that_have_restarted) {
+  form(32, 3, std::chrono::hours(1));
+  world->run_for(std::chrono::seconds(2));
+  cluster->wipe(0);
+  for (size_t i : {1, 2}) cluster->kill(i, SimCrash::kProcess);
+  cluster->start_all();
+  ASSERT_TRUE(wait_up(0));
+  world->run_for(std::chrono::seconds(3));
+  for (size_t i = 0; i < 3; ++i) {
+    EXPECT_TRUE(cluster->node(i)->cluster().displaced(NodeId(1))) << i;
+    EXPECT_FALSE(cluster->node(i)->cluster().displaced(NodeId(2))) << i;
+  }
+}
+
 TEST_F(ReplacementTest, a_request_to_join_that_comes_twice_displaces_nobody) {
   form(26, 3, std::chrono::minutes(5));
   cluster->wipe(1);

@@ -84,6 +84,11 @@ TEST(SqlAdvisory, a_witness_that_can_commit_nothing_hands_over) {
   EXPECT_EQ(violation_of("sql-advisory", 102430), "");
 }
 
+// A damaged node rejoins after all have restarted, and becomes the allocator.
+TEST(SqlAdvisory, an_allocator_replaces_the_node_whose_address_it_took) {
+  EXPECT_EQ(violation_of("sql-advisory", 820403863), "");
+}
+
 TEST(Overwrite, a_new_leader_does_not_count_older_entries_as_its_proposals) {
   EXPECT_EQ(violation_of("overwrite", 103665, "merge"), "");
 }

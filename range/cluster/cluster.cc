@@ -47,7 +47,10 @@ Cluster::~Cluster() {
   env_.network->receive(runtime::Channel::kGossip, nullptr);
 }
 
-void Cluster::start() { scope_.spawn(loop()); }
+void Cluster::start() {
+  settle_address(self_);  // it may have rejoined under a new id
+  scope_.spawn(loop());
+}
 
 const NodeInfo* Cluster::find(NodeId id) const {
   auto it = nodes_.find(id);
@@ -166,6 +169,9 @@ void Cluster::on_gossip(runtime::PeerId from, BytesView frame) {
     return;
   }
   for (const pb::NodeInfo& node : g.nodes()) merge(from_message(node));
+  for (const uint64_t id : g.displaced()) {
+    if (!nodes_.contains(NodeId(id))) displaced_.insert(NodeId(id));
+  }
   heard_directly_[from] = env_.executor->now();
   if (g.wants_all()) wanting_all_.insert(from);
   version_.learn(g.version());
@@ -194,15 +200,19 @@ void Cluster::gossip() {
   }
   pb::Gossip message = gossip_of(*this);
   message.set_clock(clock_.now().packed);
-  const bool may_thin = version_.gate().active(Version::kThirdRelease);
-  if (may_thin && misses_a_peer_) message.set_wants_all(true);
+  const bool new_gossip = version_.gate().active(Version::kThirdRelease);
+  if (new_gossip && misses_a_peer_) message.set_wants_all(true);
+  for (const NodeId id : displaced_) {
+    if (new_gossip && !nodes_.contains(id)) message.add_displaced(id.value);
+  }
   std::set<runtime::PeerId> chosen = std::exchange(wanting_all_, {});
   const Bytes whole = message.SerializeAsString();
-  if (peers.size() <= kFewPeers || !may_thin) {
+  if (peers.size() <= kFewPeers || !new_gossip) {
     for (runtime::PeerId to : peers) env_.network->send(to, runtime::Channel::kGossip, whole);
     return;
   }
   message.clear_nodes();
+  message.clear_displaced();
   *message.add_nodes() = to_message(self_);
   if (root_ && root_->find(StoreId(self_.id.value)) == nullptr) message.clear_root();
   const Bytes own = message.SerializeAsString();
