@@ -191,6 +191,9 @@ runtime::Task<Status> EngineImpl::Receiver::install(RangeId range, KeySpan span,
   // brings it back (safety: install-snapshot).
   if (!in_place() && !planted.install_over_memtable)
     CO_RETURN_IF_ERROR(co_await store_.flush_all());
+  // A start replays what the log syncs later. The record that began this replica would empty its
+  // log again (safety: checkpoint-whole).
+  if (in_place()) CO_RETURN_IF_ERROR(co_await store_.log_->sync());
   const ReplicaId replica = store_.log_->replica(range);
   auto work = [&](CheckpointWriter& w, BucketEditor& buckets) {
     const std::vector<StoredSpan> spans = stored_spans(range, span);

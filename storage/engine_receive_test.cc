@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "runtime/sync.h"
 #include "storage/engine_format.h"
 #include "storage/testing/store_world.h"
 
@@ -83,6 +84,19 @@ TEST_F(InPlaceTest, rows_are_written_once_and_the_own_records_last) {
   EXPECT_EQ(stored("r"), 1u);
   EXPECT_EQ(stored("x") + stored("mc"), 0u);
   EXPECT_EQ(to_.engine->view()->get(key(11), Timestamp(6))->value().value, Bytes(200, 'o'));
+}
+
+TEST_F(InPlaceTest, the_record_that_began_the_replica_is_not_replayed_over_its_snapshot) {
+  add(0, chunks_.size());
+  to_.engine->log().reset(kMoved, ReplicaId(6), LogIndex(0), Term(0));
+  std::vector<runtime::Task<Status>> both;
+  both.push_back(writer_->install(kMoved, span_, LogIndex(40), Term(3)));
+  both.push_back(to_.engine->log().sync());
+  auto running = runtime::when_all(*to_.env->env().executor, std::move(both));
+  for (const Status& done : to_.env->run(std::move(running))) ASSERT_TRUE(done.ok());
+  crash_and_open();
+  EXPECT_TRUE(to_.engine->log().damaged().empty());
+  EXPECT_EQ(to_.engine->log().first_index(kMoved), LogIndex(41));
 }
 
 TEST_F(InPlaceTest, a_start_clears_half_a_snapshot) {
