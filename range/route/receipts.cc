@@ -44,6 +44,10 @@ runtime::Task<Result<uint64_t>> absorbed_at(SystemKv* system, RangeId range) {
   return read_receipt_row<uint64_t>(system, receipt_key(range));
 }
 
+runtime::Task<Result<Timestamp>> last_recovery(SystemKv* system) {
+  return read_receipt_row<Timestamp>(system, recovered_key());
+}
+
 runtime::Task<Status> note_lost_receipts(SystemKv* system, Timestamp until) {
   return put_if_other(system, recovered_key(), encode(until));
 }
@@ -60,8 +64,7 @@ runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest q
       owner = std::move(receipt);
   }
   if (owner.range) co_return owner.has_part(query.term, query.stamp);
-  CO_ASSIGN_OR_RETURN(const Timestamp recovered,
-                      co_await read_receipt_row<Timestamp>(system, recovered_key()));
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered, co_await last_recovery(system));
   if (query.stamp > recovered) co_return unavailable("the range of a part has no receipt");
   co_return true;  // its commit may have been acknowledged (safety: recover-whole-log)
 }

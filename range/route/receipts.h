@@ -18,6 +18,8 @@ runtime::Task<Status> write_receipt(SystemKv* system, MergeReceipt receipt);
 runtime::Task<Result<uint64_t>> absorbed_at(SystemKv* system, RangeId range);
 // From now on an earlier part whose range has no receipt counts as applied.
 runtime::Task<Status> note_lost_receipts(SystemKv* system, Timestamp until);
+// That time; zero: there has been no recovery.
+runtime::Task<Result<Timestamp>> last_recovery(SystemKv* system);
 // Whether an absorbed range has applied the part. That range must have its receipt.
 runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest query);
 

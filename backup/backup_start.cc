@@ -1,0 +1,172 @@
+// The statement's part of a backup: all that can be refused at once, or needs the passphrase.
+#include "backup/backup_job.h"
+#include "backup/own_folder.h"
+#include "backup/probe.h"
+#include "base/archive.h"
+#include "range/route/receipts.h"
+#include "runtime/until_cancelled.h"
+#include "txn/protection.h"
+
+namespace quorate::backup {
+namespace {
+
+Status destination_is_busy(const std::string& url) {
+  return failed_precondition("another backup into \"" + url + "\" is in progress",
+                             sqlstate::kObjectInUse);
+}
+
+runtime::Task<Status> read_idle_destination(txn::Transaction* txn, std::string url,
+                                            Destination* out) {
+  CO_ASSIGN_OR_RETURN(const auto jobs, co_await sql::unfinished_jobs(txn));
+  for (const sql::JobRecord& job : jobs) {
+    if (job.type == sql::JobType::kBackup && job.description == url)
+      co_return destination_is_busy(url).with_hint(
+          fmt::format("Wait for job {}, or cancel it.", job.id));
+  }
+  CO_ASSIGN_OR_RETURN(*out, co_await read_destination(txn, url));
+  co_return Status();
+}
+
+class BackupStart {
+ public:
+  BackupStart(const Context& context, objects::Store& store, const sql::BackupRequest& request,
+              runtime::CancelToken cancel)
+      : context_(context),
+        store_(store),
+        request_(request),
+        passphrase_(passphrase_of(request.location)),
+        cancel_(std::move(cancel)) {
+    plan_.url = store.url();
+    plan_.layer.id = new_layer_id(context.env);
+    plan_.layer.cluster_version = version_number(context.cluster.version().gate().version());
+    plan_.retention_micros = request.retention_micros.value_or(0);
+    plan_.bytes_per_second = request.bytes_per_second;
+  }
+
+  runtime::Task<Result<uint64_t>> create() {
+    const sql::TransactionBody look = [this](txn::Transaction* txn) {
+      return read_idle_destination(txn, plan_.url, &found_);
+    };
+    CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context_.client, &look, cancel_));
+    auto reading = runtime::until_cancelled(
+        *context_.env.executor, range::last_recovery(&context_.router.system()), cancel_);
+    CO_ASSIGN_OR_RETURN(plan_.recovered, co_await reading);
+    CO_RETURN_IF_ERROR(co_await check_shared(&context_, &store_, cancel_));
+    CO_ASSIGN_OR_RETURN(const bool kept, co_await keep_folder());
+    auto choosing = kept ? choose_kind() : make_folder();
+    CO_RETURN_IF_ERROR(co_await choosing);
+    CO_RETURN_IF_ERROR(cancel_.status());
+    const sql::TransactionBody write = [this](txn::Transaction* txn) { return write_rows(txn); };
+    const runtime::CancelToken never;
+    CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context_.client, &write, never));
+    co_return job_;
+  }
+
+ private:
+  void warn(std::string_view outcome, const Status& cause) {
+    plan_.notices.push_back(fmt::format("{}: {}", outcome, cause.message()));
+    context_.env.log.error("backup into {}: {}", plan_.url, plan_.notices.back());
+  }
+
+  runtime::Task<Result<bool>> keep_folder() {
+    if (found_.key.name.empty()) co_return false;
+    const Folder locked = context_.folder(store_, found_.key);
+    const Status ours = co_await confirm_folder(locked, &found_, cancel_);
+    if (ours.code() == StatusCode::kAlreadyExists || ours.code() == StatusCode::kCorruption) {
+      warn("starting a new folder", ours);
+      co_return false;
+    }
+    CO_RETURN_IF_ERROR(ours);
+    Result<FolderKey> key =
+        co_await unlock_folder_key(context_.env, found_.key.path, found_.key.object, passphrase_);
+    // Until the first backup has succeeded, the passphrase may change.
+    if (!key.ok() && found_.number == 0) co_return false;
+    if (!key.ok())
+      co_return Status(key.status())
+          .with_hint("All backups into one URL have the same passphrase, or none.");
+    plan_.key = std::move(*key);
+    co_return true;
+  }
+
+  runtime::Task<Status> make_folder() {
+    CO_ASSIGN_OR_RETURN(const auto others, co_await list_folders(store_, cancel_));
+    if (!others.empty() && others.back().empty()) {
+      co_return invalid_argument("\"" + plan_.url + "\" is the folder of a backup")
+          .with_hint("Leave out the last part of the URL.");
+    }
+    CO_ASSIGN_OR_RETURN(plan_.key, co_await make_folder_key(context_.env, passphrase_,
+                                                            context_.options.scrypt_cost));
+    if (!others.empty()) {
+      plan_.notices.push_back(
+          fmt::format("this URL has other backups too; read this one from \"{}/{}\"", plan_.url,
+                      plan_.key.path));
+    }
+    const Folder folder = context_.folder(store_, plan_.key);
+    co_return co_await folder.write_key(cancel_);
+  }
+
+  // A recovery may bring back versions that the last layer has not seen (safety: as-before).
+  runtime::Task<Status> choose_kind() {
+    if (request_.full || found_.number == 0 || found_.recovered != plan_.recovered)
+      co_return Status();
+    const Folder folder = context_.folder(store_, plan_.key);
+    CO_ASSIGN_OR_RETURN(const Manifest last,
+                        co_await folder.decode(found_.number, found_.manifest));
+    const size_t chain = image_of(last, last.layers.size() - 1).size();
+    if (chain > context_.options.incrementals_max ||
+        last.layers.back().cluster_version != plan_.layer.cluster_version)
+      co_return Status();
+    for (size_t i = last.layers.size() - chain; i < last.layers.size(); ++i) {
+      const auto stock = co_await take_stock(folder, last.layers[i], cancel_);
+      if (stock.status().code() == StatusCode::kCorruption) {
+        warn("taking a full backup", stock.status());
+        co_return Status();
+      }
+      CO_RETURN_IF_ERROR(stock.status());
+    }
+    plan_.layer.kind = LayerKind::kIncremental;
+    plan_.layer.after = last.layers.back().as_of;
+    co_return Status();
+  }
+
+  runtime::Task<Status> write_rows(txn::Transaction* txn) {
+    Destination now;
+    CO_RETURN_IF_ERROR(co_await read_idle_destination(txn, plan_.url, &now));
+    if (now.key.name != found_.key.name || now.number != found_.number)
+      co_return destination_is_busy(plan_.url);
+    if (plan_.key.name != now.key.name) {
+      Destination fresh{.url = plan_.url, .key = plan_.key, .encrypted = passphrase_.has_value()};
+      fresh.key.secret.clear();
+      CO_RETURN_IF_ERROR(put_destination(txn, fresh));
+    }
+    // Above every acknowledged commit. A whole microsecond, as AS OF SYSTEM TIME names them.
+    plan_.layer.as_of = Timestamp::from_micros(context_.client.now().micros() +
+                                               context_.clock.max_offset_micros() + 1);
+    const sql::NewJob job{sql::JobType::kBackup, request_.role, plan_.url, encode(plan_),
+                          context_.cluster.self()};
+    CO_ASSIGN_OR_RETURN(job_, co_await sql::create_job(txn, job));
+    const std::string protection = protection_of(job_);
+    co_return co_await txn::protect(&context_.client, txn, protection, plan_.layer.as_of);
+  }
+
+  const Context& context_;
+  objects::Store& store_;
+  const sql::BackupRequest& request_;
+  const Passphrase passphrase_;
+  const runtime::CancelToken cancel_;
+  Destination found_;
+  BackupPlan plan_;
+  uint64_t job_ = 0;
+};
+
+}  // namespace
+
+runtime::Task<Result<uint64_t>> create_backup_job(const Context* context,
+                                                  sql::BackupRequest request,
+                                                  runtime::CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(const auto store, context->open(request.location.url));
+  BackupStart start(*context, *store, request, std::move(cancel));
+  co_return co_await start.create();
+}
+
+}  // namespace quorate::backup

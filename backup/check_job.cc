@@ -1,0 +1,126 @@
+#include "backup/check_job.h"
+
+#include "base/archive.h"
+
+namespace quorate::backup {
+namespace {
+
+constexpr runtime::Duration kCheckReportInterval = std::chrono::seconds(1);
+
+runtime::Task<Status> create_check_row(txn::Transaction* txn, sql::NewJob job, uint64_t* id) {
+  CO_ASSIGN_OR_RETURN(*id, co_await sql::create_job(txn, job));
+  co_return Status();
+}
+
+runtime::Task<Result<std::vector<Layer>>> layers_to_check(Folder folder,
+                                                          runtime::CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(std::optional<Manifest> manifest, co_await folder.newest_manifest(cancel));
+  if (!manifest)
+    co_return corruption("backup folder \"" + folder.key().name + "\" has no manifest");
+  co_return std::move(manifest->layers);
+}
+
+// Retention may have removed a layer under a slow check.
+runtime::Task<Result<bool>> is_still_listed(Folder folder, Timestamp layer,
+                                            runtime::CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(const std::vector<Layer> layers, co_await layers_to_check(folder, cancel));
+  co_return std::ranges::count(layers, layer, &Layer::as_of) != 0;
+}
+
+runtime::Task<Status> save_findings(const Context* context, const sql::JobRun* run,
+                                    const CheckFindings* findings, uint64_t total) {
+  const sql::JobProgress progress{.position = encode(*findings),
+                                  .phase = "reading objects",
+                                  .done = findings->bytes,
+                                  .total = std::max(total, findings->bytes)};
+  const sql::TransactionBody body = [run, &progress](txn::Transaction* txn) {
+    return sql::save_job_progress(txn, run->claim, progress);
+  };
+  co_return co_await sql::in_transaction(&context->client, &body, run->cancel);
+}
+
+runtime::Task<Status> check_objects(const Context* context, const sql::JobRun* run, Folder folder,
+                                    CheckFindings* findings) {
+  CO_ASSIGN_OR_RETURN(std::vector<Layer> layers, co_await layers_to_check(folder, run->cancel));
+  uint64_t total = 0;
+  for (const Layer& layer : layers) total += layer.root.totals.stored_bytes;
+  Checker checker(folder, std::move(layers), findings->position);
+  runtime::Executor& executor = *context->env.executor;
+  for (runtime::Instant report = executor.now();;) {
+    CO_ASSIGN_OR_RETURN(const auto object, co_await checker.next(run->cancel));
+    if (!object) co_return Status();
+    findings->position = checker.position();
+    if (!object->problem.ok()) {
+      CO_ASSIGN_OR_RETURN(const bool listed,
+                          co_await is_still_listed(folder, findings->position.layer, run->cancel));
+      if (!listed) continue;
+      context->env.log.error("job {}: {}", run->claim.id, object->problem.message());
+      if (++findings->bad_objects <= CheckFindings::kProblemsMax)
+        findings->problems.push_back(object->problem.message());
+    }
+    ++findings->objects;
+    findings->bytes += object->bytes;
+    if (executor.now() < report) continue;
+    CO_RETURN_IF_ERROR(co_await save_findings(context, run, findings, total));
+    report = executor.now() + kCheckReportInterval;
+  }
+}
+
+Status damage_found(const CheckFindings& findings) {
+  Status damage = corruption(findings.problems.front());
+  if (findings.bad_objects == 1) return damage;
+  std::string detail =
+      fmt::format("{} of {} objects are bad:", findings.bad_objects, findings.objects);
+  for (const std::string& problem : findings.problems) detail += "\n" + problem;
+  if (findings.bad_objects > findings.problems.size())
+    detail += "\nThe server's log names the rest.";
+  return std::move(damage).with_detail(std::move(detail));
+}
+
+}  // namespace
+
+runtime::Task<Result<uint64_t>> create_check_job(const Context* context,
+                                                 sql::CheckBackupRequest request,
+                                                 runtime::CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(const auto store, context->open(request.location.url));
+  CO_ASSIGN_OR_RETURN(const std::string path, co_await find_folder(*store, cancel));
+  const Passphrase passphrase = passphrase_of(request.location);
+  CheckPlan plan;
+  plan.url = store->url();
+  CO_ASSIGN_OR_RETURN(plan.key,
+                      co_await read_folder_key(context->env, *store, path, passphrase, cancel));
+  const sql::NewJob job{sql::JobType::kCheckBackup, request.role, plan.url, encode(plan),
+                        context->cluster.self()};
+  uint64_t id = 0;
+  const sql::TransactionBody body = [&job, &id](txn::Transaction* txn) {
+    return create_check_row(txn, job, &id);
+  };
+  const runtime::CancelToken never;
+  CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context->client, &body, never));
+  co_return id;
+}
+
+runtime::Task<Status> CheckWorker::run(const sql::JobRun* run) {
+  CheckPlan plan;
+  CO_RETURN_IF_ERROR(decode(run->job.record.specification, plan));
+  CheckFindings findings;
+  if (!run->job.progress.position.empty())
+    CO_RETURN_IF_ERROR(decode(run->job.progress.position, findings));
+  CO_ASSIGN_OR_RETURN(const auto store, context_.open(plan.url));
+  const Folder folder = context_.folder(*store, plan.key);
+  CO_RETURN_IF_ERROR(co_await check_objects(&context_, run, folder, &findings));
+  if (findings.bad_objects != 0)
+    co_return damage_found(findings).with_hint("Take a new backup WITH (full).");
+  const sql::BackupOutcome outcome{.objects = findings.objects, .bytes = findings.bytes};
+  const sql::TransactionBody body = [run, &outcome](txn::Transaction* txn) {
+    return sql::end_job(txn, run->claim, encode(outcome));
+  };
+  co_return co_await sql::in_transaction(&context_.client, &body, run->cancel);
+}
+
+runtime::Task<Status> CheckWorker::undo(const sql::JobRun* run) {
+  if (run->job.record.error.code() != StatusCode::kCancelled) metrics_.check_failures.add();
+  co_return Status();
+}
+
+}  // namespace quorate::backup

@@ -1,0 +1,51 @@
+// What the jobs in backup/ need of their node. All of it outlives them, on the store's reactor.
+#pragma once
+
+#include <functional>
+
+#include "backup/options.h"
+#include "objects/store.h"
+#include "range/route/range_router.h"
+#include "sql/catalog/catalog_manager.h"
+#include "sql/context/backups.h"
+#include "sql/system/cluster_info.h"
+
+namespace quorate::backup {
+
+struct Context {
+  runtime::Env& env;
+  runtime::Hlc& clock;
+  runtime::Rpc& rpc;
+  range::Cluster& cluster;
+  range::RangeRouter& router;
+  txn::Client& client;
+  sql::CatalogManager& catalog;
+  objects::Stores* stores;  // null: the node has none
+  // With their sizes. They may overlap, or leave gaps.
+  std::function<runtime::Task<Result<std::vector<sql::RangeRow>>>()> ranges;
+  Options options;
+  // Makes a range begin at the key. It may merge again.
+  std::function<runtime::Task<Status>(Bytes)> split;
+
+  Result<std::unique_ptr<objects::Store>> open(std::string_view url) const {
+    if (stores == nullptr) return failed_precondition("this node has no object storage");
+    return stores->open(url);
+  }
+  Folder folder(objects::Store& store, FolderKey key) const {
+    return Folder(env, store, std::move(key), client.planted);
+  }
+  // Read-only, with a statement begun.
+  std::unique_ptr<txn::Transaction> begin_reading(runtime::CancelToken cancel,
+                                                  std::optional<Timestamp> as_of = {}) const {
+    auto txn = client.begin({.read_only = true, .as_of = as_of});
+    txn->set_cancel(std::move(cancel));
+    txn->begin_statement();
+    return txn;
+  }
+};
+
+inline Passphrase passphrase_of(const sql::BackupLocation& location) {
+  return location.passphrase.empty() ? Passphrase() : location.passphrase;
+}
+
+}  // namespace quorate::backup

@@ -1,0 +1,65 @@
+#include "backup/service.h"
+
+#include "backup/backup_job.h"
+#include "backup/check_job.h"
+#include "backup/listing.h"
+#include "backup/probe.h"
+#include "backup/restore.h"
+
+namespace quorate::backup {
+
+struct Service::Workers {
+  explicit Workers(const Context& context)
+      : metrics(context),
+        backup(context, metrics),
+        check(context, metrics),
+        restore(make_restore_worker(context)) {}
+
+  BackupMetrics metrics;
+  BackupWorker backup;
+  CheckWorker check;
+  const std::unique_ptr<sql::JobWorker> restore;
+};
+
+Service::Service(Context context, sql::JobRunner& jobs)
+    : context_(std::move(context)), jobs_(jobs), workers_(std::make_unique<Workers>(context_)) {
+  jobs.add(sql::JobType::kBackup, &workers_->backup);
+  jobs.add(sql::JobType::kCheckBackup, &workers_->check);
+  jobs.add(sql::JobType::kRestore, workers_->restore.get());
+  serve_probes(&context_);
+}
+
+Service::~Service() = default;
+
+// Also after an error, which may be a commit of unknown outcome.
+runtime::Task<Result<uint64_t>> Service::wake_after(runtime::Task<Result<uint64_t>> creation) {
+  const Result<uint64_t> job = co_await creation;
+  jobs_.wake();
+  co_return job;
+}
+
+runtime::Task<Result<uint64_t>> Service::start_backup(sql::BackupRequest request,
+                                                      runtime::CancelToken cancel) {
+  auto starting = wake_after(create_backup_job(&context_, std::move(request), cancel));
+  const Result<uint64_t> job = co_await starting;
+  if (!job.ok() && !cancel.cancelled()) workers_->metrics.failures.add();
+  co_return job;
+}
+
+runtime::Task<Result<uint64_t>> Service::start_check(sql::CheckBackupRequest request,
+                                                     runtime::CancelToken cancel) {
+  return wake_after(create_check_job(&context_, std::move(request), std::move(cancel)));
+}
+
+runtime::Task<Result<uint64_t>> Service::start_restore(sql::RestoreRequest request,
+                                                       runtime::CancelToken cancel) {
+  return wake_after(start_restore_job(&context_, std::move(request), std::move(cancel)));
+}
+
+runtime::Task<Result<ListedBackups>> Service::list(std::optional<sql::BackupLocation> location,
+                                                   runtime::CancelToken cancel) {
+  if (!location) return list_own_backups(&context_, std::move(cancel));
+  return list_backups_in(&context_, std::move(*location), std::move(cancel));
+}
+
+}  // namespace quorate::backup

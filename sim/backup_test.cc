@@ -1,0 +1,414 @@
+// The backup job on bad days. What it leaves in the bucket is read without the cluster.
+#include <gmock/gmock.h>
+
+#include "backup/format/reader.h"
+#include "backup/saved_keys.h"
+#include "base/archive.h"
+#include "check/sql_client.h"
+#include "objects/sim/s3_server.h"
+#include "objects/testing/memory_store.h"
+#include "range/route/receipts.h"
+#include "sim/sql_node.h"
+#include "sim/testing/cluster_fixture.h"
+#include "txn/protection.h"
+
+namespace quorate::sim {
+namespace {
+
+using SavedRows = std::map<Bytes, Bytes>;
+
+runtime::Task<Result<SavedRows>> rows_of_all_tables(txn::Client* client) {
+  const auto txn = client->begin({});
+  txn->begin_statement();
+  SavedRows out;
+  for (KeySpan rest = backup::saved_tables(); !rest.empty();) {
+    txn::ScanOptions scan;
+    scan.span = rest;
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->scan(scan, &rest));
+    for (size_t i = 0; i < rows.size(); ++i) out.emplace(rows.key(i), rows.value(i));
+  }
+  co_return std::move(out);
+}
+
+runtime::Task<Result<SavedRows>> rows_of_newest_image(runtime::Env* env, objects::Store* store,
+                                                      std::string path, KeySpan span) {
+  const runtime::CancelToken never;
+  const backup::Passphrase none;
+  CO_ASSIGN_OR_RETURN(const auto key,
+                      co_await backup::read_folder_key(*env, *store, path, none, never));
+  const backup::Folder folder(*env, *store, key);
+  CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(never));
+  if (!manifest) co_return not_found("no manifest");
+  backup::Reader reader(folder, image_of(*manifest, manifest->layers.size() - 1), span, never);
+  for (SavedRows out;;) {
+    CO_ASSIGN_OR_RETURN(const backup::RowChunk rows, co_await reader.next());
+    if (rows.empty()) co_return std::move(out);
+    for (size_t i = 0; i < rows.size(); ++i) out.emplace(rows.key(i), rows.value(i));
+  }
+}
+
+class BackupJob : public ClusterFixture {
+ protected:
+  static constexpr size_t kStays = 2;  // the host of the clients
+  static constexpr std::chrono::seconds kPatience{200};
+  static constexpr char kSlowly[] = "BACKUP INTO 's3://bucket/b' WITH (detached, rate = 4000)";
+
+  // About 30 kB, in three ranges.
+  void begin(PlantedBugs planted = {}) {
+    SimCluster::Options options;
+    options.node.planted = planted;
+    options.make_node = adjusted_sql_nodes([](node::NodeOptions& o) {
+      o.catalog = {};
+      o.backup = {.writer = {1'000, 500, 600}, .scrypt_cost = 1, .piece_bytes = 2'000};
+      o.backup.grace = std::chrono::seconds(5);
+      o.jobs.patience = std::chrono::seconds(60);
+    });
+    form(1, options);
+    s3.emplace(*world);
+    pass(2);
+    run("CREATE TABLE t (id serial PRIMARY KEY, v text)");
+    run("INSERT INTO t (v) SELECT md5(g::text) FROM generate_series(1, 300) g");
+    run("ALTER TABLE t SPLIT AT VALUES (100), (200)");
+    run("CREATE TABLE woven (id int PRIMARY KEY) WITH (interleave = 'w')");
+    run("INSERT INTO woven SELECT generate_series(1, 100)");
+  }
+
+  void pass(int seconds) { world->run_for(std::chrono::seconds(seconds)); }
+  node::KvNode& kv() { return *cluster->node(kStays); }
+
+  std::unique_ptr<check::SqlClient> connect(size_t to) {
+    auto client = std::make_unique<check::SqlClient>(kv().env());
+    const std::string address = cluster->host(to) + ":" + std::string(kSqlPort);
+    EXPECT_TRUE(cluster->run(kStays, client->connect(address, kPatience)).ok());
+    return client;
+  }
+
+  // One column's values, with blanks between them; or the error.
+  std::string ask(check::SqlClient& client, const std::string& sql, size_t column = 0) {
+    const auto answer = cluster->run(kStays, client.query(sql, kPatience));
+    if (!answer.ok()) return "error " + answer.status().to_string();
+    std::string text;
+    for (const auto& values : answer->rows)
+      text += (text.empty() ? "" : " ") + values[column].value_or("");
+    return text;
+  }
+  std::string run(const std::string& sql, size_t column = 0, size_t on = kStays) {
+    const std::string text = ask(*connect(on), sql, column);
+    EXPECT_FALSE(text.starts_with("error ")) << sql << ": " << text;
+    return text;
+  }
+  void expect_error(const std::string& sql, const std::string& part) {
+    EXPECT_THAT(ask(*connect(kStays), sql), testing::HasSubstr(part)) << sql;
+  }
+
+  std::string back_up(const std::string& with = "") {
+    return run("BACKUP INTO 's3://bucket/b' " + with, 1);
+  }
+  std::string kinds() { return run("SHOW BACKUPS IN 's3://bucket/b'", 2); }
+  std::string own_folder() {
+    const std::string folders = run("SHOW BACKUPS", 1);
+    return folders.substr(0, folders.find(' '));
+  }
+  std::string of_job(const std::string& job, const std::string& column) {
+    return run("SELECT " + column + " FROM quorate.jobs WHERE job_id = " + job);
+  }
+  std::string end_of(const std::string& job) {
+    for (int i = 0; i < 300 && of_job(job, "ended_at").empty(); ++i) pass(1);
+    return of_job(job, "state");
+  }
+
+  SavedRows tables() { return *cluster->run(kStays, rows_of_all_tables(&kv().txn())); }
+  SavedRows saved(const KeySpan& span = backup::saved_tables()) {
+    objects::MemoryStore store;
+    store.objects = s3->objects;
+    const auto rows =
+        cluster->run(kStays, rows_of_newest_image(&kv().env(), &store, "b/" + own_folder(), span));
+    EXPECT_TRUE(rows.ok()) << rows.status().to_string();
+    return rows.ok() ? *rows : SavedRows();
+  }
+  std::set<std::string> names(std::string_view part) {
+    std::set<std::string> out;
+    for (const auto& [name, bytes] : s3->objects)
+      if (name.find(part) != name.npos) out.insert(name);
+    return out;
+  }
+  void expect_nothing_left_over() {
+    EXPECT_EQ(run("CHECK BACKUP 's3://bucket/b'", 1), std::to_string(names("/data/").size()));
+    const auto txn = kv().txn().begin({});
+    txn->begin_statement();
+    EXPECT_TRUE(cluster->run(kStays, txn::list_protections(txn.get()))->empty());
+  }
+  uint64_t metric(const std::string& name, size_t host = kStays) {
+    return cluster->node(host)->env().metrics->counter("quorate_" + name).value();
+  }
+
+  // Stops all nodes, and starts them on `disks` if given. Gives the disks that they had.
+  std::vector<SimCluster::Copy> restart_all(const std::vector<SimCluster::Copy>& disks = {}) {
+    std::vector<SimCluster::Copy> had;
+    for (size_t i = 0; i < cluster->size(); ++i) {
+      cluster->kill(i, runtime::SimCrash::kProcess);
+      had.push_back(cluster->copy(i));
+      if (!disks.empty()) cluster->put_back(i, disks[i]);
+    }
+    cluster->start_all();
+    pass(20);
+    return had;
+  }
+
+  // Each of these three is true unless its planted bug is in.
+  bool sequence_is_ahead_of_a_late_row(const std::string& afterwards) {
+    run("CREATE TABLE late (id serial PRIMARY KEY) WITH (interleave = 'w')");
+    run("SELECT setval('late_id_seq', 7000)");
+    const size_t rows = tables().size();
+    const auto writer = connect(kStays);
+    EXPECT_EQ(ask(*writer, "BEGIN; SELECT count(*) FROM late"), "0");
+    const std::string job = run(kSlowly);
+    pass(1);
+    EXPECT_EQ(ask(*writer, "INSERT INTO late DEFAULT VALUES; COMMIT"), "");
+    run(afterwards);
+    EXPECT_EQ(end_of(job), "succeeded");
+    EXPECT_EQ(saved().size(), rows + 1) << "the row must commit below the image's time";
+    return std::ranges::any_of(saved(backup::saved_sequences()), [](const auto& sequence) {
+      sql::SequenceState state;
+      return decode(sequence.second, state).ok() && state.last_value > 7000;
+    });
+  }
+  bool outage_costs_no_row() {
+    const std::string job = run(kSlowly);
+    pass(3);
+    s3->faults.outage = true;
+    pass(40);
+    s3->faults = objects::S3Faults::passing(0.03);
+    EXPECT_EQ(end_of(job), "succeeded");
+    return saved() == tables();
+  }
+  bool next_backup_keeps_its_objects() {
+    EXPECT_EQ(end_of(run(kSlowly, 0, 0)), "succeeded");
+    return end_of(run(kSlowly)) == "succeeded";
+  }
+
+  std::optional<objects::S3Server> s3;
+};
+
+TEST_F(BackupJob, six_incrementals_follow_a_full_and_each_has_all_rows) {
+  begin();
+  EXPECT_EQ(metric("backup_recovery_point_age_seconds"), 0u);
+  EXPECT_EQ(back_up(), "full");
+  for (const char* change :
+       {"UPDATE t SET v = 'new' WHERE id % 50 = 0", "DELETE FROM t WHERE id % 7 = 0",
+        "INSERT INTO t VALUES (7, 'again')", "CREATE INDEX CONCURRENTLY ON t (v)",
+        "ALTER TABLE t ALTER id TYPE bigint",
+        "INSERT INTO woven SELECT generate_series(101, 3500)"}) {
+    run(change);
+    EXPECT_EQ(back_up(), "incremental") << change;
+    EXPECT_TRUE(saved() == tables()) << change;
+  }
+  EXPECT_EQ(back_up(), "full");
+  EXPECT_EQ(run("SHOW BACKUPS", 2), kinds());
+  uint64_t full = 0, incremental = 0;
+  std::istringstream(run("SHOW BACKUPS", 7)) >> full >> incremental;
+  EXPECT_LT(incremental + 4'000, full) << "the hashes alone take that much";
+  expect_nothing_left_over();
+  EXPECT_EQ(metric("backups_total"), 8u);
+  pass(70);
+  EXPECT_NEAR(metric("backup_recovery_point_age_seconds", 0), 70, 10);
+}
+
+TEST_F(BackupJob, another_node_goes_on_from_the_recorded_pieces) {
+  begin();
+  const SavedRows before = tables();
+  const std::string job = run(kSlowly, 0, 0);
+  pass(3);
+  const std::set<std::string> early = names("/data/");
+  ASSERT_FALSE(early.empty());
+  run("UPDATE t SET v = 'later'");
+  pass(2);
+  EXPECT_EQ(of_job(job, "fraction BETWEEN 0.2 AND 0.9"), "t");
+  cluster->kill(0, runtime::SimCrash::kProcess);
+  pass(5);
+  EXPECT_EQ(end_of(job), "succeeded");
+  EXPECT_TRUE(saved() == before);
+  EXPECT_THAT(names("/data/"), testing::IsSupersetOf(early));
+  expect_nothing_left_over();
+}
+
+TEST_F(BackupJob, a_pause_outlasts_the_history_but_not_the_protection) {
+  begin();
+  const SavedRows before = tables();
+  std::string job = run(kSlowly);
+  pass(2);
+  run("PAUSE JOB " + job);
+  run("DELETE FROM woven");
+  pass(70);
+  run("RESUME JOB " + job);
+  EXPECT_EQ(end_of(job), "succeeded");
+  EXPECT_TRUE(saved() == before);
+
+  run("ALTER SYSTEM SET quorate.max_protection = '1min'");
+  job = run(kSlowly);
+  run("PAUSE JOB " + job);
+  pass(80);
+  run("RESUME JOB " + job);
+  EXPECT_EQ(end_of(job), "failed");
+  EXPECT_THAT(of_job(job, "error"), testing::HasSubstr("no longer keeps the history"));
+}
+
+TEST_F(BackupJob, a_cancel_or_a_full_bucket_leaves_nothing) {
+  begin();
+  back_up();
+  for (const bool full : {false, true}) {
+    const auto before = names("");
+    const std::string job = run(kSlowly);
+    pass(3);
+    EXPECT_NE(names(""), before);
+    s3->faults.full = full;
+    if (!full) run("CANCEL JOB " + job);
+    EXPECT_EQ(end_of(job), full ? "failed" : "canceled");
+    EXPECT_EQ(names(""), before);
+    EXPECT_EQ(metric("backup_failures_total"), full ? 1u : 0u);
+  }
+  EXPECT_EQ(run("SHOW BACKUPS", 2), "full");
+  expect_nothing_left_over();
+}
+
+TEST_F(BackupJob, a_cancel_after_the_manifest_comes_too_late) {
+  begin();
+  const std::string job = run(kSlowly, 0, 0);
+  ASSERT_TRUE(world->run_until([&] { return !names("/manifest/").empty(); }, kPatience));
+  cluster->kill(0, runtime::SimCrash::kProcess);
+  // As if the node had died just before the write.
+  const auto manifest = s3->objects.extract(*names("/manifest/").begin());
+  s3->faults.outage = true;
+  pass(4);
+  run("CANCEL JOB " + job);
+  pass(2);
+  s3->faults.outage = false;
+  EXPECT_EQ(end_of(job), "succeeded");
+  EXPECT_EQ(s3->objects[manifest.key()], manifest.mapped());
+  EXPECT_TRUE(saved() == tables());
+}
+
+TEST_F(BackupJob, a_long_outage_fails_it_and_the_next_removes_its_objects) {
+  begin();
+  const std::string job = run(kSlowly);
+  pass(3);
+  s3->faults.outage = true;
+  EXPECT_EQ(end_of(job), "failed");
+  s3->faults.outage = false;
+  EXPECT_EQ(kinds(), "");
+  EXPECT_FALSE(names("/data/").empty());
+  EXPECT_EQ(back_up(), "full");
+  expect_nothing_left_over();
+}
+
+TEST_F(BackupJob, retention_drops_a_chain_and_later_its_objects) {
+  begin();
+  back_up();
+  back_up();
+  const auto old = names("/data/");
+  back_up("WITH (full, retention = '10s')");
+  EXPECT_EQ(kinds(), "full incremental full");
+  pass(10);
+  back_up("WITH (retention = '10s')");
+  back_up();
+  EXPECT_EQ(kinds(), "full incremental incremental");
+  EXPECT_THAT(names("/data/"), testing::IsSupersetOf(old));
+  pass(5);
+  for (int i = 0; i < 4; ++i) back_up();
+  EXPECT_EQ(names("/manifest/").size(), 8u);
+  expect_nothing_left_over();
+}
+
+TEST_F(BackupJob, a_full_one_follows_a_lost_object_a_recovery_and_an_emptied_bucket) {
+  begin();
+  back_up();
+  const std::string lost = *names("/data/").begin();
+  EXPECT_EQ(back_up(), "incremental");
+  s3->objects.erase(lost);
+  expect_error("CHECK BACKUP 's3://bucket/b'", lost.substr(2));
+  EXPECT_EQ(metric("backup_check_failures_total"), 1u);
+  EXPECT_EQ(back_up(), "full");
+  const std::string job = run(kSlowly);
+  ASSERT_TRUE(
+      cluster->run(kStays, range::note_lost_receipts(&kv().system(), kv().clock().now())).ok());
+  EXPECT_EQ(end_of(job), "failed");
+  EXPECT_EQ(back_up(), "full");
+  EXPECT_EQ(back_up(), "incremental");
+  s3->objects.clear();
+  EXPECT_EQ(back_up(), "full");
+  EXPECT_TRUE(saved() == tables());
+}
+
+TEST_F(BackupJob, a_copy_of_the_cluster_leaves_the_folder_to_the_winner) {
+  begin();
+  back_up();
+  const std::string folder = own_folder(), job = run(kSlowly);
+  pass(3);
+  const auto copy = restart_all();
+  EXPECT_EQ(end_of(job), "succeeded");
+  const auto won = names(folder);
+
+  restart_all(copy);
+  EXPECT_EQ(end_of(job), "failed");
+  run("DELETE FROM woven");
+  EXPECT_EQ(back_up(), "full");
+  EXPECT_NE(own_folder(), folder);
+  EXPECT_TRUE(saved() == tables());
+  EXPECT_EQ(names(folder), won);
+  run("CHECK BACKUP 's3://bucket/b/" + folder + "'");
+}
+
+TEST_F(BackupJob, what_is_wrong_is_refused_before_there_is_a_job) {
+  begin();
+  back_up("WITH (passphrase = 'right')");
+  expect_error("BACKUP INTO 's3://bucket/b' WITH (detached, passphrase = 'wrong')", "28P01");
+  expect_error("BACKUP INTO 's3://bucket/b' WITH (detached)", "28P01");
+  expect_error("CHECK BACKUP 's3://bucket/b' WITH (detached)", "28P01");
+  expect_error("BACKUP INTO 's3://other/b' WITH (detached)", "other");
+  expect_error("BACKUP INTO 's3://bucket/b/" + own_folder() + "'", "is the folder of a backup");
+  EXPECT_EQ(run("SELECT count(*) FROM quorate.jobs"), "1");
+  const std::string job = run("BACKUP INTO 's3://bucket/b' WITH (detached, passphrase = 'right')");
+  expect_error("BACKUP INTO 's3://bucket/b/' WITH (passphrase = 'right')", "55006");
+  EXPECT_EQ(end_of(job), "succeeded");
+  EXPECT_EQ(run("SHOW BACKUPS", 2), "full incremental");
+}
+
+TEST_F(BackupJob, a_sequence_is_ahead_though_it_is_set_back) {
+  begin();
+  EXPECT_TRUE(sequence_is_ahead_of_a_late_row("SELECT setval('late_id_seq', 1)"));
+}
+
+TEST_F(BackupJob, a_sequence_is_ahead_though_it_is_dropped) {
+  begin();
+  EXPECT_TRUE(sequence_is_ahead_of_a_late_row("DROP TABLE late"));
+}
+
+TEST_F(BackupJob, waits_out_an_outage) {
+  begin();
+  EXPECT_TRUE(outage_costs_no_row());
+}
+
+TEST_F(BackupJob, removes_nothing_of_the_next_backup) {
+  begin();
+  EXPECT_TRUE(next_backup_keeps_its_objects());
+}
+
+#ifdef QUORATE_PLANTED_BUGS
+TEST_F(BackupJob, planted_sequences_at_image_time) {
+  begin({.sequences_at_image_time = true});
+  EXPECT_FALSE(sequence_is_ahead_of_a_late_row("SELECT 1"));
+}
+
+TEST_F(BackupJob, planted_manifest_before_objects) {
+  begin({.manifest_before_objects = true});
+  EXPECT_FALSE(outage_costs_no_row());
+}
+
+TEST_F(BackupJob, planted_orphans_listed_late) {
+  begin({.orphans_listed_late = true});
+  EXPECT_FALSE(next_backup_keeps_its_objects());
+}
+#endif
+
+}  // namespace
+}  // namespace quorate::sim
