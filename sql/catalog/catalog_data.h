@@ -58,6 +58,8 @@ class CatalogData final : public CatalogSnapshot {
   std::vector<Oid> changed_since(const CatalogData& earlier) const;
   // Whether the cluster has switched from leases on versions to table locks.
   bool uses_table_locks() const { return table_locks_; }
+  // When it rises, the ids below it may go to the objects of a backup.
+  Oid oid_floor() const { return oid_floor_; }
   const LeaseTermPtr& lease() const { return lease_; }
 
   // Since when, at the latest, a table's parts are as they are. An older snapshot finds them empty.
@@ -78,6 +80,7 @@ class CatalogData final : public CatalogSnapshot {
   void set_stored_at(Oid oid, Timestamp at);
   // After all descriptors of a stored version have been put.
   void set_published(uint64_t version, Timestamp at, bool table_locks = false);
+  void set_oid_floor(Oid floor) { oid_floor_ = floor; }
   void set_lease(std::shared_ptr<const LeaseTerm> lease) { lease_ = std::move(lease); }
   // Adds or replaces; the name may have changed.
   void put(DatabaseDescriptor d);
@@ -107,6 +110,7 @@ class CatalogData final : public CatalogSnapshot {
   LastChanges last_changes_;
   LeaseTermPtr lease_;
   bool table_locks_ = false;
+  Oid oid_floor_ = 0;
   std::map<Oid, std::shared_ptr<const Dates>> dates_;  // of tables that were seen to change
   std::map<Oid, std::shared_ptr<const DatabaseDescriptor>> databases_;
   std::map<Oid, std::shared_ptr<const SchemaDescriptor>> schemas_;

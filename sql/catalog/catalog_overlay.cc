@@ -28,6 +28,12 @@ bool needs_no_lock_from_temporary(const CatalogData& data, Oid oid) {
 // --- following others ---
 
 Status CatalogWriter::move_onto(std::shared_ptr<const CatalogData> newer) {
+  // safety: oid-floor
+  if (base_ != nullptr && newer->oid_floor() != base_->oid_floor() &&
+      !client_.planted.oid_floor_ignored) {
+    if (!changes_.empty() || !own_oids_.empty()) return concurrent_schema_change();
+    spare_oids_.clear();
+  }
   if (!changes_.empty() && !client_.planted.changes_overlap) {
     const Footprint theirs(*base_, *newer);
     for (const Change& c : changes_) {

@@ -205,6 +205,7 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Cat
     complete = rest.empty();
   }
   data.set_published(head.head.version, head.base.value_or(Timestamp()), head.head.table_locks);
+  data.set_oid_floor(head.head.oid_floor);
   co_return std::move(data);
 }
 

@@ -34,7 +34,14 @@ struct CatalogHead {
   Oid next_oid = kFirstUserOid;  // it stays as it is after the switch
   // Since format 2, which needs cluster version 4. False: transactions lease versions instead.
   bool table_locks = false;
+  // Since format 3, which only a restore writes, after the switch (backup/restore_target.h).
+  Oid oid_floor = 0;      // no new object gets an id below it (safety: oid-floor)
+  bool restored = false;  // the cluster has got the catalog of a backup
 
+  void raise_oid_floor(Oid floor) {
+    format = 3;
+    oid_floor = floor;
+  }
   void switch_to_table_locks() {
     format = 2;
     table_locks = true;
@@ -43,6 +50,7 @@ struct CatalogHead {
   void serialize(A& a) {
     a(format, version, next_oid);
     if (format >= 2) a(table_locks);
+    if (format >= 3) a(oid_floor, restored);
   }
 };
 

@@ -1,7 +1,6 @@
 #include "sql/catalog/catalog_writer.h"
 
 #include "base/mark.h"
-#include "base/ordered_encoding.h"
 #include "base/sqlstate.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
@@ -203,10 +202,7 @@ Status CatalogWriter::write_garbage() {
         RETURN_IF_ERROR(refuse(*data_->table(users[0].second)));
       continue;
     }
-    Bytes value;
-    if (c.garbage->group != 0) put_ordered_u32(c.garbage->group, value);
-    RETURN_IF_ERROR(
-        txn_->put(catalog_store::garbage_key(storage), value, range::kAllColumns, std::nullopt));
+    RETURN_IF_ERROR(put_garbage(txn_, *c.garbage));
   }
   return {};
 }
@@ -250,7 +246,8 @@ Result<Oid> CatalogWriter::allocate_oid() {
     oid = spare_oids_.back();
     spare_oids_.pop_back();
   } else if (side_by_side_) {
-    oid = manager_.oids().take(temporary_oids_);
+    const Oid floor = client_.planted.oid_floor_ignored ? 0 : base_->oid_floor();
+    oid = manager_.oids().take(temporary_oids_, floor);
   } else if (head_.next_oid <= kObjectOidMax) {
     oid = head_.next_oid++;
   }

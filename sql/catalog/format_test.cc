@@ -351,6 +351,9 @@ TEST(CatalogFormats, table_locks) {
   CatalogHead head{.version = 2, .next_oid = 3};
   head.switch_to_table_locks();
   expect_golden(head, "02020301");
+  head.raise_oid_floor(4);
+  head.restored = true;
+  expect_golden(head, "030203010401");
   EXPECT_EQ(to_hex(catalog_store::next_oid_key()), "10000000010004");
   EXPECT_EQ(to_hex(locks::claims_key()), "10000000070004");
   EXPECT_EQ(to_hex(locks::lease_key({2, 3})), "1000000007000500000000000000020000000000000003");

@@ -63,8 +63,10 @@ Task<Status> OidPool::reserve(txn::Client* client, Oid count, bool temporary,
   }
 }
 
-Oid OidPool::take(bool temporary) {
+Oid OidPool::take(bool temporary, Oid floor) {
   const auto s = state_.lock();
+  s->unpublished.erase(s->unpublished.begin(), s->unpublished.lower_bound(floor));
+  s->next = std::clamp(floor, s->next, s->end);
   if (temporary && !s->unpublished.empty())
     return s->unpublished.extract(s->unpublished.begin()).value();
   return s->next < s->end ? s->next++ : 0;

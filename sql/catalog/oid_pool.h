@@ -18,8 +18,8 @@ class OidPool {
   // Makes sure that so many are at hand, unless other sessions take them. 54000 when none is left.
   runtime::Task<Status> reserve(txn::Client* client, Oid count, bool temporary,
                                 runtime::CancelToken cancel);
-  // 0: none is at hand.
-  Oid take(bool temporary);
+  // 0: none is at hand. Those below `floor` are dropped (safety: oid-floor).
+  Oid take(bool temporary, Oid floor);
   void give_back(std::span<const Oid> unpublished);
 
  private:

@@ -26,6 +26,13 @@ runtime::Task<Result<std::vector<Garbage>>> list_garbage(txn::Transaction* txn) 
   co_return std::move(out);
 }
 
+Status put_garbage(txn::Transaction* txn, const Garbage& garbage) {
+  Bytes value;
+  if (garbage.group != 0) put_ordered_u32(garbage.group, value);
+  return txn->put(catalog_store::garbage_key(garbage.storage), value, range::kAllColumns,
+                  std::nullopt);
+}
+
 std::multimap<TableId, TablePtr> tables_by_storage(const CatalogSnapshot& catalog) {
   std::multimap<TableId, TablePtr> out;
   for (const DatabaseDescriptor* database : catalog.databases())

@@ -18,6 +18,8 @@ struct Garbage {
 };
 // All of it at the transaction's timestamp, by storage id.
 runtime::Task<Result<std::vector<Garbage>>> list_garbage(txn::Transaction* txn);
+// It counts from the next version of the catalog on.
+Status put_garbage(txn::Transaction* txn, const Garbage& garbage);
 
 inline bool has_storage(const TableDescriptor& t) {
   return !t.view && !t.composite && !t.partition_key;
