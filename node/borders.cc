@@ -47,7 +47,8 @@ class BorderSender {
 };
 
 // `id` may be none. Unless it `pins`, it believes the cache that a range begins there.
-runtime::Task<Status> make_border(KvNode* node, Bytes key, RangeId id, bool pins) {
+runtime::Task<Status> make_border(KvNode* node, Bytes key, RangeId id, bool pins,
+                                  bool may_merge = false) {
   for (BorderSender sender(*node);;) {
     CO_ASSIGN_OR_RETURN(const range::RangeDescriptor now, co_await node->router().locate(key, {}));
     if (now.span.start == key && !pins) co_return Status();
@@ -57,7 +58,7 @@ runtime::Task<Status> make_border(KvNode* node, Bytes key, RangeId id, bool pins
         CO_ASSIGN_OR_RETURN(id.value, co_await take_range_ids(node, 1));
       }
       // Each id once: an attempt that fails may still be applied.
-      request = range::SplitRequest{key, std::exchange(id, RangeId())};
+      request = range::SplitRequest{key, std::exchange(id, RangeId()), may_merge};
     }
     CO_ASSIGN_OR_RETURN(const bool done, co_await sender.send(now, std::move(request)));
     if (done) co_return Status();
@@ -110,6 +111,11 @@ runtime::Task<Status> ClusterView::split_at(std::vector<Bytes> keys) {
   for (size_t i = keys.size(); i-- > 0;)
     CO_RETURN_IF_ERROR(co_await make_border(&node_, keys[i], RangeId(), true));
   co_return Status();
+}
+
+runtime::Task<Status> ClusterView::split_unpinned(Bytes key) {
+  key = range::keys::split_point(std::move(key), range::keys::written_bytes_max(node_.txn().gate));
+  return make_border(&node_, std::move(key), RangeId(), /*pins=*/false, /*may_merge=*/true);
 }
 
 runtime::Task<Status> ClusterView::unsplit(std::vector<Bytes> keys, KeySpan all) {

@@ -42,6 +42,8 @@ class ClusterView {
   // As those of sql/context/node_interface.h; in borders.cc.
   runtime::Task<Status> split_at(std::vector<Bytes> keys);
   runtime::Task<Status> unsplit(std::vector<Bytes> keys, KeySpan all);
+  // A border that a merge may take away again.
+  runtime::Task<Status> split_unpinned(Bytes key);
 
   // cluster_view_sizes.cc
   // From this node's own replicas; looked at anew every few seconds. If it lacks some, the other

@@ -10,17 +10,6 @@
 namespace quorate::server {
 namespace {
 
-Result<std::string> read_auth_file(const std::string& path) {
-  constexpr size_t kBytesMax = 1 << 20;
-  std::ifstream in(path, std::ios::binary);
-  std::string text(kBytesMax, 0);
-  in.read(text.data(), kBytesMax);
-  if (!in.eof() || in.bad())
-    return invalid_argument(path + (in ? ": larger than 1 MiB" : ": could not be read"),
-                            sqlstate::kConfigFileError);
-  return text.substr(0, static_cast<size_t>(in.gcount()));
-}
-
 Bytes secret_bytes(size_t size) {
   Bytes out(size, 0);
   CHECK(RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(size)) == 1);
@@ -54,6 +43,22 @@ class HbaFile {
 
 }  // namespace
 
+Result<std::string> read_auth_file(const std::string& path) {
+  constexpr size_t kBytesMax = 1 << 20;
+  std::ifstream in(path, std::ios::binary);
+  std::string text(kBytesMax, 0);
+  in.read(text.data(), kBytesMax);
+  if (!in.eof() || in.bad())
+    return invalid_argument(path + (in ? ": larger than 1 MiB" : ": could not be read"),
+                            sqlstate::kConfigFileError);
+  return text.substr(0, static_cast<size_t>(in.gcount()));
+}
+
+Result<std::string> read_first_line(const std::string& path) {
+  ASSIGN_OR_RETURN(const std::string text, read_auth_file(path));
+  return text.substr(0, text.find_first_of("\r\n"));
+}
+
 Result<sql::AuthConfig> load_auth_files(const std::string& hba, const std::string& password_file) {
   sql::AuthConfig out;
   if (hba.empty()) return out;
@@ -63,8 +68,7 @@ Result<sql::AuthConfig> load_auth_files(const std::string& hba, const std::strin
   out.reload = [file] { return file->load(); };
   out.secret = secret_bytes(sql::scram::kKeyBytes);
   if (password_file.empty()) return out;
-  ASSIGN_OR_RETURN(const std::string text, read_auth_file(password_file));
-  const std::string line = text.substr(0, text.find_first_of("\r\n"));
+  ASSIGN_OR_RETURN(const std::string line, read_first_line(password_file));
   if (line.empty() || line.size() > sql::scram::kPasswordBytesMax)
     return invalid_argument(password_file +
                             ": the first line must be a password of 1 to 1024 bytes");

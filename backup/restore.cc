@@ -1,0 +1,212 @@
+#include "backup/restore.h"
+
+#include "backup/format/reader.h"
+#include "backup/restore_copy.h"
+#include "backup/saved_keys.h"
+#include "sql/catalog/storage_use.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/schema/temporary.h"
+#include "sql/statistics/store.h"
+
+namespace quorate::backup {
+
+using runtime::Task;
+
+namespace {
+
+// The name of the piece that commits with the catalog. It holds the job's result, and sorts behind
+// those of the copy. Frozen: on disk.
+constexpr std::string_view kPublishedPiece = "published";
+// For the switch to table locks, which follows an upgrade.
+constexpr auto kSwitchPatience = std::chrono::minutes(1);
+
+Task<Status> wait_for_table_locks(const Context* context, runtime::CancelToken cancel) {
+  const runtime::Instant until = context->env.executor->now() + kSwitchPatience;
+  while (!context->catalog.uses_table_locks() && context->env.executor->now() < until) {
+    co_await context->catalog.wait_for_news(cancel);
+    CO_RETURN_IF_ERROR(cancel.status());
+  }
+  co_return Status();
+}
+
+struct NewRestore {
+  const Context& context;
+  const ImageAddress& source;
+  const ImageCatalog& saved;
+  sql::Oid role = 0;
+  bool only_first = false;
+  uint64_t id = 0;
+
+  Task<Status> create(txn::Transaction* txn) {
+    RestoreTarget target(context.catalog, txn);
+    CO_RETURN_IF_ERROR(co_await target.begin());
+    CO_ASSIGN_OR_RETURN(const uint64_t other, co_await unfinished_restore(txn));
+    if (other != 0)
+      co_return failed_precondition(fmt::format("another restore has not ended yet: job {}", other),
+                                    sqlstate::kObjectInUse);
+    if (only_first && target.was_restored())
+      co_return failed_precondition("the cluster has been restored already");
+    RestoreSpecification specification;
+    specification.source = source;
+    CO_ASSIGN_OR_RETURN(specification.storage, co_await target.reserve(&saved));
+    sql::NewJob job{sql::JobType::kRestore, role, source.url, encode(specification),
+                    context.catalog.node()};
+    CO_ASSIGN_OR_RETURN(id, co_await sql::create_job(txn, std::move(job)));
+    co_return Status();
+  }
+};
+
+Task<Status> restore_statistics(txn::Transaction* txn, const OpenImage* source,
+                                const RestoredKeys* keys, runtime::CancelToken cancel) {
+  Reader reader(source->folder, source->image, saved_statistics(), cancel);
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const RowChunk rows, co_await reader.next());
+    if (rows.empty()) co_return Status();
+    for (size_t i = 0; i < rows.size(); ++i) {
+      sql::TableStatistics statistics;
+      CO_RETURN_IF_ERROR(decode(rows.value(i), statistics));
+      statistics.storage = keys->new_storage(statistics.storage);
+      // The latest ones count, and the other cluster's clock may have been ahead.
+      statistics.taken = std::min(statistics.taken, txn->read_timestamp());
+      if (statistics.storage) CO_RETURN_IF_ERROR(sql::statistics_store::add(txn, statistics));
+    }
+    CO_RETURN_IF_ERROR(co_await txn->relieve());
+    co_await runtime::yield(*source->folder.env().executor);
+  }
+}
+
+// The job under one claim.
+class RestoreRun {
+ public:
+  RestoreRun(const Context& context, const sql::JobRun& run) : context_(context), run_(run) {}
+
+  Task<Status> go(bool undoes) {
+    CO_RETURN_IF_ERROR(decode(run_.job.record.specification, specification_));
+    CO_RETURN_IF_ERROR(co_await commit(&RestoreRun::read_result));
+    if (result_.empty() && undoes) co_return co_await commit(&RestoreRun::discard);
+    if (result_.empty()) {
+      CO_RETURN_IF_ERROR(co_await copy());
+      CO_RETURN_IF_ERROR(co_await commit(&RestoreRun::publish));
+    }
+    CO_RETURN_IF_ERROR(co_await make_known());
+    co_return co_await commit(&RestoreRun::end);
+  }
+
+ private:
+  Task<Status> commit(Task<Status> (RestoreRun::*step)(txn::Transaction*)) {
+    const sql::TransactionBody body = std::bind_front(step, this);
+    co_return co_await sql::in_transaction(&context_.client, &body, run_.cancel);
+  }
+
+  // No earlier claim can publish after this read.
+  Task<Status> read_result(txn::Transaction* txn) {
+    CO_RETURN_IF_ERROR(co_await sql::check_job_claim(txn, run_.claim));
+    const Bytes name(kPublishedPiece);
+    CO_ASSIGN_OR_RETURN(const auto found,
+                        co_await sql::read_job_pieces(txn, run_.claim.id, name, 1));
+    if (!found.empty()) result_ = found[0].value;
+    co_return Status();
+  }
+
+  Task<Status> copy() {
+    CO_ASSIGN_OR_RETURN(OpenImage opened, OpenImage::open(context_, specification_.source));
+    source_.emplace(std::move(opened));
+    CO_ASSIGN_OR_RETURN(saved_, co_await read_image_catalog(&*source_, run_.cancel));
+    const std::vector<sql::TablePtr> tables = saved_.tables();
+    keys_.emplace(tables, TableId(specification_.storage.first));
+    for (const sql::TablePtr& table : tables)
+      if (sql::has_storage(*table) && !sql::is_temporary_schema(saved_.data, table->schema))
+        keys_->include(*table);
+    CO_ASSIGN_OR_RETURN(copied_, co_await copy_image_rows(&context_, &run_, &*source_, &*keys_));
+    co_return Status();
+  }
+
+  Task<Status> publish(txn::Transaction* txn) {
+    // Whoever sees a table sees all its rows.
+    CO_RETURN_IF_ERROR(co_await txn->advance(copied_.until));
+    CO_RETURN_IF_ERROR(co_await restore_statistics(txn, &*source_, &*keys_, run_.cancel));
+    RestoreTarget target(context_.catalog, txn);
+    CO_RETURN_IF_ERROR(co_await target.begin());
+    sql::BackupOutcome outcome;
+    outcome.as_of = specification_.source.as_of;
+    outcome.rows = copied_.rows;
+    for (const ObjectRef& layer : source_->image) outcome.bytes += layer.totals.stored_bytes;
+    CO_ASSIGN_OR_RETURN(outcome.notices, co_await target.publish(&saved_, &*keys_));
+    result_ = encode(outcome);
+    sql::JobPiece piece{Bytes(kPublishedPiece), result_};
+    co_return co_await sql::put_job_piece(txn, run_.claim, std::move(piece));
+  }
+
+  // safety: known-before-answer
+  Task<Status> make_known() {
+    sql::CatalogManager& catalog = context_.catalog;
+    CO_RETURN_IF_ERROR(co_await catalog.catch_up(run_.cancel));
+    Task<Status> dropping = runtime::contained(&context_.env, "dropping temporary schemas",
+                                               sql::drop_orphaned_schemas(&catalog));
+    (void)co_await dropping;  // else the background work does
+    const uint64_t version = catalog.newest()->version();
+    CO_RETURN_IF_ERROR(co_await catalog.announce(version));
+    co_return co_await catalog.wait_until_known(version, run_.cancel);
+  }
+
+  Task<Status> discard(txn::Transaction* txn) {
+    RestoreTarget target(context_.catalog, txn);
+    CO_RETURN_IF_ERROR(co_await target.begin());
+    CO_RETURN_IF_ERROR(target.discard(specification_.storage));
+    co_return co_await end(txn);
+  }
+
+  Task<Status> end(txn::Transaction* txn) { return sql::end_job(txn, run_.claim, result_); }
+
+  const Context& context_;
+  const sql::JobRun& run_;
+  RestoreSpecification specification_;
+  std::optional<OpenImage> source_;
+  ImageCatalog saved_;
+  std::optional<RestoredKeys> keys_;
+  CopiedRows copied_;
+  Bytes result_;
+};
+
+class RestoreWorker final : public sql::JobWorker {
+ public:
+  explicit RestoreWorker(const Context& context) : context_(context) {}
+  Task<Status> run(const sql::JobRun* run) override { return go(run, false); }
+  Task<Status> undo(const sql::JobRun* run) override { return go(run, true); }
+
+ private:
+  Task<Status> go(const sql::JobRun* run, bool undoes) {
+    RestoreRun restore(context_, *run);
+    co_return co_await restore.go(undoes);
+  }
+
+  const Context& context_;
+};
+
+}  // namespace
+
+Task<Result<uint64_t>> unfinished_restore(txn::Transaction* txn) {
+  CO_ASSIGN_OR_RETURN(const std::vector<sql::JobRecord> jobs, co_await sql::unfinished_jobs(txn));
+  const auto found = std::ranges::find(jobs, sql::JobType::kRestore, &sql::JobRecord::type);
+  co_return found != jobs.end() ? found->id : uint64_t{0};
+}
+
+Task<Result<uint64_t>> start_restore_job(const Context* context, sql::RestoreRequest request,
+                                         runtime::CancelToken cancel, bool only_first) {
+  CO_ASSIGN_OR_RETURN(const ImageAddress address,
+                      co_await find_image(context, request.location, request.as_of, cancel));
+  CO_ASSIGN_OR_RETURN(const OpenImage source, OpenImage::open(*context, address));
+  CO_ASSIGN_OR_RETURN(const ImageCatalog saved, co_await read_image_catalog(&source, cancel));
+  CO_RETURN_IF_ERROR(co_await wait_for_table_locks(context, cancel));
+  NewRestore restore{*context, address, saved, request.role, only_first};
+  const sql::TransactionBody create = std::bind_front(&NewRestore::create, &restore);
+  const runtime::CancelToken never;
+  CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context->client, &create, never));
+  co_return restore.id;
+}
+
+std::unique_ptr<sql::JobWorker> make_restore_worker(const Context& context) {
+  return std::make_unique<RestoreWorker>(context);
+}
+
+}  // namespace quorate::backup

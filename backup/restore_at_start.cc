@@ -1,0 +1,126 @@
+#include "backup/restore_at_start.h"
+
+#include "backup/restore.h"
+
+namespace quorate::backup {
+
+using runtime::Task;
+
+namespace {
+
+constexpr auto kRestoreLookPause = std::chrono::milliseconds(500);
+constexpr auto kRestoreReportInterval = std::chrono::seconds(10);
+// The other nodes need this one to join, and to learn of the failure.
+constexpr auto kStayAfterFailure = std::chrono::seconds(3);
+constexpr int kRestoreStartsMax = 10;
+
+class FirstRestore {
+ public:
+  FirstRestore(const Context& context, sql::JobRunner& jobs, runtime::CancelToken cancel)
+      : context_(context), jobs_(jobs), cancel_(std::move(cancel)) {}
+
+  Task<Status> run(const sql::RestoreRequest* request, bool may_start) {
+    if (!context_.client.active(Version::kThirdRelease))
+      co_return failed_precondition("a restore needs cluster version 4",
+                                    sqlstate::kFeatureNotSupported);
+    for (int tries = 1;; ++tries) {
+      CO_RETURN_IF_ERROR(co_await look());
+      if (is_due() && may_start) {
+        const Status s = co_await start(request);
+        // The job of another node may have failed since. This one's will tell why.
+        const bool passes = sql::is_passing(s) || s.sqlstate() == sqlstate::kObjectInUse;
+        if (!s.ok() && (!passes || tries >= kRestoreStartsMax)) co_return s;
+        if (!s.ok()) context_.env.log.warning("cannot start the restore yet: {}", s.message());
+      }
+      if (restored_) co_return Status();
+      Task<Status> waiting = job_ != 0 ? follow() : pause(kRestoreLookPause);
+      CO_RETURN_IF_ERROR(co_await waiting);
+    }
+  }
+
+ private:
+  bool is_due() const { return !restored_ && job_ == 0; }
+
+  // Succeeds also if another node was faster.
+  Task<Status> start(const sql::RestoreRequest* request) {
+    const Result<uint64_t> id =
+        co_await start_restore_job(&context_, *request, cancel_, /*only_first=*/true);
+    jobs_.wake();
+    if (id.ok())
+      job_ = *id;
+    else
+      CO_RETURN_IF_ERROR(co_await look());
+    co_return is_due() ? id.status() : Status();
+  }
+
+  Task<Status> pause(runtime::Duration time) const {
+    return runtime::sleep_for(*context_.env.executor, time, cancel_);
+  }
+
+  // Waits for a quorum without a limit, as the rest of a node's start does.
+  Task<Status> look() {
+    const sql::TransactionBody body = std::bind_front(&FirstRestore::read_state, this);
+    for (;;) {
+      const Status read = co_await sql::in_transaction(&context_.client, &body, cancel_);
+      if (!sql::is_passing(read)) co_return read;
+      CO_RETURN_IF_ERROR(co_await pause(kRestoreLookPause));
+    }
+  }
+
+  Task<Status> read_state(txn::Transaction* txn) {
+    CO_ASSIGN_OR_RETURN(job_, co_await unfinished_restore(txn));
+    CO_ASSIGN_OR_RETURN(const auto row,
+                        co_await sql::catalog_store::read_head(txn, txn::LockMode::kNone));
+    restored_ = row.head.restored;
+    co_return co_await context_.catalog.catch_up(cancel_, txn->read_timestamp());
+  }
+
+  Task<Status> follow() {
+    context_.env.log.info("clients are refused until restore job {} is done", job_);
+    for (;;) {
+      const runtime::Instant until = context_.env.executor->now() + kRestoreReportInterval;
+      const Result<sql::StoredJob> job = co_await jobs_.wait(job_, until, cancel_);
+      CO_RETURN_IF_ERROR(cancel_.status());
+      if (!job.ok() && !sql::is_passing(job.status())) co_return job.status();
+      if (!job.ok()) continue;
+      if (job->record.state == sql::JobState::kSucceeded) co_return report(job->record);
+      if (job->record.has_ended()) co_return job->record.error;
+      const Status& setback = job->progress.setback;
+      context_.env.log.info("restore: {:.0f} % done{}", 100 * job->fraction().value_or(0),
+                            setback.ok() ? "" : "; trying again: " + setback.message());
+    }
+  }
+
+  Status report(const sql::JobRecord& job) const {
+    sql::BackupOutcome outcome;
+    RETURN_IF_ERROR(decode(job.result, outcome));
+    context_.env.log.info("restored the backup of {} from {}", image_time_text(outcome.as_of),
+                          job.description);
+    for (const std::string& notice : outcome.notices)
+      context_.env.log.warning("restore: {}", notice);
+    return {};
+  }
+
+  const Context& context_;
+  sql::JobRunner& jobs_;
+  const runtime::CancelToken cancel_;
+  bool restored_ = false;
+  uint64_t job_ = 0;
+};
+
+}  // namespace
+
+Task<Status> restore_at_start(const Context* context, sql::JobRunner* jobs,
+                              const sql::RestoreRequest* request, bool may_start,
+                              runtime::CancelToken cancel) {
+  FirstRestore restore(*context, *jobs, cancel);
+  const Status done = co_await restore.run(request, may_start);
+  if (done.ok() || cancel.cancelled()) co_return done;
+  (void)co_await runtime::sleep_for(*context->env.executor, kStayAfterFailure, cancel);
+  // A cancelled job too is a failure of the node's start.
+  std::string message = "--restore-from: " + done.message();
+  if (!done.fields().detail.empty()) message += ". " + done.fields().detail;
+  co_return failed_precondition(std::move(message), done.sqlstate()).with_hint(done.fields().hint);
+}
+
+}  // namespace quorate::backup

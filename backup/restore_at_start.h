@@ -1,0 +1,18 @@
+// `quorate start --restore-from`. All nodes of a new cluster try to start the job. One succeeds, and
+// all wait for it, also after a restart.
+#pragma once
+
+#include "backup/context.h"
+#include "sql/context/backups.h"
+#include "sql/jobs/job_runner.h"
+
+namespace quorate::backup {
+
+// Returns when this node has the restored catalog: at once, and without a look at the backup, if the
+// cluster has ever finished a restore. After an error, another call starts another job.
+// Without `may_start` it leaves the start to other nodes.
+runtime::Task<Status> restore_at_start(const Context* context, sql::JobRunner* jobs,
+                                       const sql::RestoreRequest* request, bool may_start,
+                                       runtime::CancelToken cancel);
+
+}  // namespace quorate::backup

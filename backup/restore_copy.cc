@@ -1,0 +1,182 @@
+#include "backup/restore_copy.h"
+
+#include "backup/format/reader.h"
+#include "backup/saved_keys.h"
+#include "base/ordered_encoding.h"
+
+namespace quorate::backup {
+
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kCopiesAtOnce = 3;
+// Each index takes a run, and a range holds only so many (limits::kRangeRunsMax).
+constexpr size_t kIndexesInPieceMax = 256;
+// So a range has half the size at which it splits, and two are too large to merge.
+constexpr size_t kCutsInRange = 4;
+
+struct PieceToCopy {
+  KeySpan span;
+  size_t range = 0;  // ascending
+};
+
+// No piece reaches over a cut, and each begins and ends in what is wanted.
+std::vector<PieceToCopy> pieces_to_copy(const std::vector<KeySpan>& wanted,
+                                        const std::vector<Bytes>& cuts) {
+  std::vector<PieceToCopy> out;
+  size_t cut = 0, room = 0;
+  for (KeySpan rest : wanted) {
+    while (!rest.empty()) {
+      for (; cut < cuts.size() && cuts[cut] <= rest.start; ++cut) room = 0;
+      if (room == 0) {
+        out.push_back({rest, cut / kCutsInRange});
+        room = kIndexesInPieceMax;
+      }
+      --room;
+      rest.start = cut < cuts.size() ? std::min(cuts[cut], rest.end) : rest.end;
+      out.back().span.end = rest.start;
+    }
+  }
+  return out;
+}
+
+Bytes copied_piece_name(size_t number) {
+  Bytes name("c");
+  put_ordered_u64(number, name);
+  return name;
+}
+
+class ImageCopy {
+ public:
+  ImageCopy(const Context& context, const sql::JobRun& run, const OpenImage& source,
+            const RestoredKeys& keys)
+      : context_(context), run_(run), source_(source), keys_(keys) {}
+
+  Task<Result<CopiedRows>> run() {
+    const KeySpan tables = saved_tables();
+    CO_ASSIGN_OR_RETURN(const std::vector<Bytes> cuts,
+                        co_await cut_points(source_.folder, source_.image, tables,
+                                            context_.options.restore_piece_bytes, run_.cancel));
+    pieces_ = pieces_to_copy(keys_.spans(), cuts);
+    const sql::TransactionBody resume = [this](txn::Transaction* txn) { return find_missing(txn); };
+    CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context_.client, &resume, run_.cancel));
+    std::vector<Task<bool>> workers;
+    for (size_t i = 0; i < kCopiesAtOnce; ++i) workers.push_back(work());
+    (void)co_await runtime::when_all(*context_.env.executor, std::move(workers));
+    CO_RETURN_IF_ERROR(failure_);
+    co_return copied_;
+  }
+
+ private:
+  Task<Status> find_missing(txn::Transaction* txn) {
+    const Bytes first = copied_piece_name(0);
+    CO_ASSIGN_OR_RETURN(const auto records,
+                        co_await sql::read_job_pieces(txn, run_.claim.id, first));
+    copied_ = {0, txn->read_timestamp()};
+    missing_.clear();
+    for (size_t number = 0; number < pieces_.size(); ++number) {
+      const Bytes name = copied_piece_name(number);
+      const auto record = std::ranges::lower_bound(records, name, {}, &sql::JobPiece::name);
+      CopiedPiece piece;
+      if (record != records.end() && record->name == name)
+        CO_RETURN_IF_ERROR(decode(record->value, piece));
+      if (piece.span == pieces_[number].span)
+        copied_.rows += piece.rows;
+      else
+        missing_.push_back(number);
+    }
+    done_ = pieces_.size() - missing_.size();
+    co_return co_await save_progress(txn);
+  }
+
+  // After a failure the others finish their pieces, so a shortage that they share ends.
+  Task<bool> work() {
+    while (failure_.ok() && !missing_.empty()) {
+      const size_t number = missing_.front();
+      missing_.pop_front();
+      Status copied = co_await copy(number);
+      if (copied.sqlstate() == sqlstate::kOutOfMemory)
+        copied = unavailable(copied.message(), sqlstate::kOutOfMemory);
+      if (failure_.ok()) failure_ = std::move(copied);
+    }
+    co_return failure_.ok();
+  }
+
+  // Only now, since empty ranges merge soon. The part that is split off is still empty.
+  Task<void> split_behind(size_t number) {
+    const auto next =
+        std::ranges::upper_bound(pieces_, pieces_[number].range, {}, &PieceToCopy::range);
+    if (next == pieces_.end() || std::exchange(split_before_, next->range) == next->range)
+      co_return;
+    Task<Status> splitting = context_.split(keys_.border(next->span.start));
+    const Status split = co_await splitting;
+    // Then the range splits when it has grown.
+    if (!split.ok()) context_.env.log.debug("restore: could not split: {}", split.message());
+  }
+
+  Task<Status> copy(size_t number) {
+    co_await split_behind(number);
+    const txn::TxnOptions options;
+    const auto txn = context_.client.begin(options);
+    txn->set_cancel(run_.cancel);
+    txn->begin_statement();
+    CopiedPiece piece;
+    piece.span = pieces_[number].span;
+    CO_ASSIGN_OR_RETURN(piece.rows, co_await load(txn.get(), piece.span));
+    sql::JobPiece record{copied_piece_name(number), encode(piece)};
+    CO_RETURN_IF_ERROR(co_await sql::put_job_piece(txn.get(), run_.claim, std::move(record)));
+    CO_RETURN_IF_ERROR(co_await txn->commit());
+    ++done_;
+    copied_.rows += piece.rows;
+    copied_.until.forward(txn->commit_timestamp());
+    // Apart, or the pieces would wait for each other's runs.
+    const sql::TransactionBody report = [this](txn::Transaction* t) { return save_progress(t); };
+    co_return co_await sql::in_transaction(&context_.client, &report, run_.cancel);
+  }
+
+  Task<Result<uint64_t>> load(txn::Transaction* txn, KeySpan span) {
+    Reader reader(source_.folder, source_.image, std::move(span), run_.cancel);
+    uint64_t loaded = 0;
+    for (Bytes key;;) {
+      CO_RETURN_IF_ERROR(run_.cancel.status());
+      CO_ASSIGN_OR_RETURN(const RowChunk rows, co_await reader.next());
+      if (rows.empty()) break;
+      for (size_t i = 0; i < rows.size(); ++i) {
+        if (!keys_.translate(rows.key(i), &key)) continue;
+        CO_RETURN_IF_ERROR(txn->load(key, rows.value(i), /*must_be_absent=*/false));
+        ++loaded;
+      }
+      CO_RETURN_IF_ERROR(co_await txn->relieve());
+      co_await runtime::yield(*context_.env.executor);
+    }
+    CO_RETURN_IF_ERROR(co_await txn->settle());
+    co_return loaded;
+  }
+
+  Task<Status> save_progress(txn::Transaction* txn) const {
+    return sql::save_job_progress(
+        txn, run_.claim,
+        {.phase = "copying rows", .done = done_, .total = pieces_.size(), .rows = copied_.rows});
+  }
+
+  const Context& context_;
+  const sql::JobRun& run_;
+  const OpenImage& source_;
+  const RestoredKeys& keys_;
+  std::vector<PieceToCopy> pieces_;
+  std::deque<size_t> missing_;
+  size_t done_ = 0, split_before_ = 0;
+  CopiedRows copied_;
+  Status failure_;
+};
+
+}  // namespace
+
+Task<Result<CopiedRows>> copy_image_rows(const Context* context, const sql::JobRun* run,
+                                         const OpenImage* source, const RestoredKeys* keys) {
+  ImageCopy copy(*context, *run, *source, *keys);
+  co_return co_await copy.run();
+}
+
+}  // namespace quorate::backup

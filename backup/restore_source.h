@@ -1,0 +1,54 @@
+// The image that is restored, and its catalog.
+#pragma once
+
+#include <map>
+
+#include "backup/context.h"
+#include "backup/format/folder.h"
+#include "sql/context/backups.h"
+
+namespace quorate::backup {
+
+// Lets any node read an image, without the passphrase. Frozen: on disk.
+struct ImageAddress {
+  std::string url;
+  FolderKey key;
+  Image image;
+  Timestamp as_of;
+  template <class A>
+  void serialize(A& a) {
+    a(url, key, image, as_of);
+  }
+};
+
+// The newest one at or before `as_of`. 22023 if all are later; 0A000 if it is of a cluster version
+// that is not active here.
+runtime::Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocation location,
+                                               std::optional<Timestamp> as_of,
+                                               runtime::CancelToken cancel);
+
+struct OpenImage {
+  static Result<OpenImage> open(const Context& context, const ImageAddress& address);
+
+  std::unique_ptr<objects::Store> store;
+  Folder folder;
+  Image image;
+};
+
+// As it was at the image's time, but without schema changes that were half done.
+struct ImageCatalog {
+  sql::CatalogData data;
+  std::vector<sql::Oid> oids;           // of all descriptors, ascending
+  std::map<sql::Oid, Bytes> sequences;  // their states
+  sql::Oid next_oid = 0;
+  std::vector<std::string> unfinished_indexes;  // that were left out
+
+  std::vector<sql::TablePtr> tables() const;  // of all databases
+};
+runtime::Task<Result<ImageCatalog>> read_image_catalog(const OpenImage* source,
+                                                       runtime::CancelToken cancel);
+
+// "2027-01-05 10:00:00.25+00"
+std::string image_time_text(Timestamp time);
+
+}  // namespace quorate::backup

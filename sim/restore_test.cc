@@ -1,0 +1,453 @@
+// RESTORE CLUSTER and --restore-from, into clusters that have a past of their own.
+#include "backup/restore.h"
+
+#include <gmock/gmock.h>
+
+#include "backup/restore_copy.h"
+#include "backup/saved_keys.h"
+#include "check/sql_client.h"
+#include "objects/sim/s3_server.h"
+#include "sim/sql_node.h"
+#include "sim/testing/cluster_fixture.h"
+
+namespace quorate::sim {
+namespace {
+
+class Restore : public ClusterFixture {
+ protected:
+  using Client = std::unique_ptr<check::SqlClient>;
+  using Seconds = std::chrono::seconds;
+  static constexpr Seconds kPatience{120};
+  static constexpr int kEntries = 3'000;  // of fill()
+  const std::string restore = "RESTORE CLUSTER FROM 's3://bucket/b'";
+  const std::string back_up = "BACKUP INTO 's3://bucket/b'";
+
+  void SetUp() override {
+    SimCluster::Options options;
+    options.nodes = 1;
+    options.make_node = make_sql_node;
+    form(1, options);
+    bucket.emplace(*world);
+    outside.emplace(*world, "clients");
+    main = connect(0);
+  }
+
+  void lose_cluster(size_t nodes, SimCluster::Options options) {
+    main.reset();
+    for (size_t i = 0; i < cluster->size(); ++i) cluster->kill(i, runtime::SimCrash::kProcess);
+    lost.push_back(std::move(cluster));
+    options.nodes = nodes;
+    options.host_prefix = fmt::format("c{}n", lost.size());
+    options.node.upkeep.history = Seconds(5);
+    cluster = std::make_unique<SimCluster>(*world, std::move(options));
+    ASSERT_EQ(cluster->form(kPatience), "");
+  }
+
+  void move_to(size_t nodes, PlantedBugs planted = {}) {
+    SimCluster::Options options;
+    options.make_node = make_sql_node;
+    options.node.planted = planted;
+    lose_cluster(nodes, options);
+    main = connect(0);
+    // Some simulated nodes switch late, and only then have pools of OIDs.
+    EXPECT_TRUE(soon([this] { return head().table_locks; }));
+    world->run_for(Seconds(1));
+  }
+
+  sql::CatalogHead head() {
+    const auto txn = cluster->node(0)->txn().begin({});
+    txn->begin_statement();
+    return cluster->run(0, sql::catalog_store::read_head(txn.get(), txn::LockMode::kNone))->head;
+  }
+
+  bool soon(const std::function<bool()>& holds) {
+    for (const runtime::Instant end = world->now() + kPatience; world->now() < end;) {
+      if (holds()) return true;
+      world->run_for(std::chrono::milliseconds(250));
+    }
+    return false;
+  }
+
+  Status log_in(check::SqlClient& client, size_t host) {
+    return outside->run(client.connect(sql_addresses(*cluster)[host], kPatience));
+  }
+  Client connect(size_t host, check::SqlLogin login = {}) {
+    auto client = std::make_unique<check::SqlClient>(outside->env(), std::move(login));
+    EXPECT_TRUE(soon([&] { return log_in(*client, host).ok(); }));
+    return client;
+  }
+
+  // The values with blanks between them.
+  std::string run(const Client& client, const std::string& text) {
+    const auto answer = outside->run(client->query(text, kPatience));
+    EXPECT_TRUE(answer.ok()) << text << ": " << answer.status().to_string();
+    std::string out;
+    for (size_t i = 0; answer.ok() && i < answer->rows.size(); ++i)
+      for (const auto& value : answer->rows[i])
+        out += (out.empty() ? "" : " ") + value.value_or("null");
+    return out;
+  }
+  std::string run(const std::string& text) { return run(main, text); }
+  std::string error(const Client& client, const std::string& text) {
+    return outside->run(client->query(text, kPatience)).status().to_string();
+  }
+  void expect_error(const std::string& text, const std::string& pattern) {
+    EXPECT_THAT(error(main, text), testing::ContainsRegex(pattern));
+  }
+  void expect_state(const std::string& job, const std::string& state) {
+    const std::string query = "SELECT state FROM quorate.jobs WHERE job_id = " + job;
+    EXPECT_TRUE(soon([&] { return run(query) == state; })) << run("TABLE quorate.jobs");
+  }
+
+  void fill() {
+    run("CREATE TABLE t (id serial PRIMARY KEY, v text UNIQUE)");
+    run("CREATE TABLE woven (a int, b int, PRIMARY KEY (a, b)) WITH (interleave = g)");
+    run("INSERT INTO t (v) SELECT md5(n::text) FROM generate_series(1, 1000) n");
+    run("INSERT INTO woven SELECT n / 100, n FROM generate_series(1, 1000) n");
+    filled = digest(main);
+  }
+  std::string digest(const Client& client) {
+    return run(client,
+               "SELECT md5(string_agg(t::text, '' ORDER BY id)), (SELECT sum(a * b) FROM woven), "
+               "'t'::regclass::oid FROM t");
+  }
+  void expect_filled() {
+    EXPECT_EQ(digest(main), filled);
+    EXPECT_EQ(run("SELECT * FROM quorate.verify()"), "");
+  }
+  std::string tables() {
+    return run("SELECT relname FROM pg_class WHERE oid >= 16384 AND relkind = 'r' ORDER BY 1");
+  }
+
+  // Live entries of user tables on the first host, whether or not the catalog names them.
+  int entries(Timestamp written_before = Timestamp::max()) {
+    storage::RowIteratorOptions options;
+    options.span = backup::saved_tables();
+    options.ts = Timestamp::max();
+    int count = 0;
+    for (auto it = cluster->node(0)->store().engine().view_now().rows(options); it->valid();
+         it->next())
+      count += it->ts() < written_before;
+    return count;
+  }
+  // The bucket goes away when so many have arrived.
+  void stall_at(int count) {
+    for (int ms = 0; entries() < count && ms < 100'000; ++ms)
+      world->run_for(std::chrono::milliseconds(1));
+    bucket->faults.outage = true;
+    world->run_for(Seconds(1));
+    EXPECT_GE(entries(), count);
+    EXPECT_LT(entries(), kEntries);
+  }
+  std::string restore_in_part(const Client& client) {
+    const std::string job = run(client, restore + " WITH (detached)");
+    stall_at(300);
+    return job;
+  }
+
+  std::optional<objects::S3Server> bucket;
+  std::optional<runtime::SimNodeEnv> outside;
+  std::vector<std::unique_ptr<SimCluster>> lost;
+  Client main;
+  std::string filled;
+};
+
+TEST(RestoreFormat, is_frozen) {
+  const backup::RestoreSpecification job{.source = {"u",
+                                                    {"n", "p", "o", "s"},
+                                                    {{"d", 1, "a", "z", 2, 3, "h", {4, 5, 6}}},
+                                                    Timestamp(7)},
+                                         .storage = {8, {0, 9}}};
+  EXPECT_EQ(to_hex(encode(job)),
+            "010175016e0170016f0173010164010161017a02030168040506070000000000000008020009");
+  EXPECT_EQ(to_hex(encode(backup::CopiedPiece{.span = {"a", "b"}, .rows = 2})), "010161016202");
+}
+
+TEST_F(Restore, all_nodes_of_a_larger_cluster_have_it_at_once) {
+  fill();
+  run("CREATE TABLESPACE far LOCATION '' WITH (replicas = 5, nodes = 'region=moon')");
+  run("ALTER TABLE t SET TABLESPACE far");
+  run("CREATE TABLE sampled AS SELECT n, 0 AS v FROM generate_series(1, 50) n");
+  run("ANALYZE sampled");
+  run("UPDATE sampled SET v = n");  // new statistics would differ
+  run(back_up);
+  move_to(3);
+  const Client second = connect(1), third = connect(2);
+  run(restore);
+  EXPECT_EQ(digest(third), filled);
+  EXPECT_EQ(digest(second), filled);
+  expect_filled();
+  EXPECT_EQ(run("SELECT count(*) > 1 FROM quorate.ranges WHERE range_id > 3"), "t");
+  EXPECT_EQ(run("SELECT is_met FROM quorate.placement WHERE table_name = 't'"), "f");
+  EXPECT_EQ(run(third, "INSERT INTO t (v) VALUES ('new') RETURNING id > 1000"), "t");
+  EXPECT_TRUE(soon([this] {
+    return run("SELECT min(n_distinct), max(n_distinct) FROM pg_stats WHERE tablename = "
+               "'sampled'") == "-1 1";
+  }));
+}
+
+TEST_F(Restore, takes_the_newest_image_at_or_before_the_time) {
+  run("CREATE TABLE t AS SELECT 1 AS n");
+  const auto first = outside->run(main->query(back_up, kPatience));
+  const std::string time = *first->rows[0][2];
+  run("UPDATE t SET n = 2");
+  run(back_up);
+  move_to(1);
+  const std::string before = run("SELECT '" + time + "'::timestamptz - interval '1 microsecond'");
+  expect_error(restore + " AS OF SYSTEM TIME '" + before + "'", "22023.*the oldest is of");
+  EXPECT_THAT(run(restore + " AS OF SYSTEM TIME '" + time + "'"), testing::HasSubstr(time));
+  EXPECT_EQ(run("TABLE t"), "1");
+  expect_error(restore, "55000.*table \"postgres.public.t\"");
+  run("DROP TABLE t");
+  run(restore);
+  EXPECT_EQ(run("TABLE t"), "2");
+}
+
+TEST_F(Restore, garbage_and_caches_of_dropped_objects_with_the_same_ids_do_no_harm) {
+  move_to(1);
+  fill();
+  const std::string oid = run("SELECT 't'::regclass::oid");
+  run(back_up);
+  move_to(1);
+  run("CREATE TABLE t (id serial PRIMARY KEY, v bigint UNIQUE, w bool)");
+  ASSERT_EQ(run("SELECT 't'::regclass::oid"), oid);
+  run("CREATE TABLE woven (a int, b int, PRIMARY KEY (a, b)) WITH (interleave = g)");
+  run("ALTER SEQUENCE t_id_seq CACHE 100");
+  run("INSERT INTO t (v) VALUES (1); INSERT INTO woven VALUES (1, 5000)");
+  digest(main);
+  run("DROP TABLE t, woven");
+  run(restore);
+  expect_filled();
+  EXPECT_TRUE(soon([this] { return entries() == kEntries; }));
+  world->run_for(Seconds(30));
+  expect_filled();
+}
+
+TEST_F(Restore, a_block_of_a_dropped_sequence_is_void) {
+  run("CREATE SEQUENCE s START 500 CACHE 100");
+  const std::string oid = run("SELECT 's'::regclass::oid");
+  run(back_up);
+  move_to(1);
+  run("CREATE SEQUENCE s CACHE 100");
+  ASSERT_EQ(run("SELECT nextval('s'), 's'::regclass::oid"), "1 " + oid);
+  run("DROP SEQUENCE s");
+  run(restore);
+  EXPECT_EQ(run("SELECT nextval('s')"), "500");
+}
+
+TEST_F(Restore, pooled_ids_go_to_no_new_object) {
+  run("CREATE TABLE a (); CREATE TABLE b (); CREATE TABLE c (); CREATE TABLE d ()");
+  run(back_up);
+  const auto tables_after = [this](PlantedBugs planted) {
+    move_to(1, planted);
+    run("BEGIN; CREATE TABLE x (); ROLLBACK");
+    run(restore);
+    error(main, "CREATE TEMP TABLE x ()");
+    main = connect(0);
+    return run("SELECT count(*) FROM pg_tables WHERE schemaname = 'public'");
+  };
+  EXPECT_EQ(tables_after({}), "4");
+#ifdef QUORATE_PLANTED_BUGS
+  EXPECT_NE(tables_after({.oid_floor_ignored = true}), "4");
+#endif
+}
+
+TEST_F(Restore, open_schema_changes_fail) {
+  run("CREATE TABLE t (a int PRIMARY KEY CHECK (a > 0))");
+  run(back_up);
+  move_to(1);
+  const Client other = connect(0);
+  // The next id is that of a part of t, which has no descriptor to conflict with.
+  run("CREATE TABLE x (); DROP TABLE x");
+  run(other, "BEGIN; CREATE TABLE early ()");
+  run(restore);
+  EXPECT_THAT(error(other, "COMMIT"), testing::StartsWith("40001"));
+  run(other, "CREATE TABLE early ()");
+  EXPECT_EQ(tables(), "early t");
+}
+
+TEST_F(Restore, the_session_of_a_dropped_role_does_not_become_a_restored_role) {
+  run("CREATE USER boss SUPERUSER; CREATE TABLE secret ()");
+  const std::string oid = run("SELECT 'boss'::regrole::oid");
+  run(back_up);
+  move_to(1);
+  run("CREATE USER guest");
+  ASSERT_EQ(run("SELECT 'guest'::regrole::oid"), oid);
+  const Client guest = connect(0, {.user = "guest"});
+  expect_error(restore, "55000.*role \"guest\"");
+  run("DROP USER guest");
+  run(restore);
+  EXPECT_THAT(error(guest, "TABLE secret"), testing::StartsWith("57P01"));
+  run(connect(0, {.user = "boss"}), "TABLE secret");
+}
+
+TEST_F(Restore, built_in_objects_are_replaced_also_the_database_of_the_session) {
+  run("CREATE DATABASE shop");
+  main = connect(0, {.database = "shop"});
+  run("DROP DATABASE postgres");
+  run("CREATE TABLE t ()");
+  run(back_up);
+  move_to(1);
+  run("DROP SCHEMA public; CREATE SCHEMA public");
+  run("ALTER ROLE postgres PASSWORD 'here'; ALTER ROLE postgres SET work_mem = '7MB'");
+  run(restore);
+  expect_error("SELECT * FROM pg_class", "3D000");
+  main = connect(0, {.database = "shop"});
+  EXPECT_EQ(tables(), "t");
+  EXPECT_NE(run("SHOW work_mem"), "7MB");
+  EXPECT_EQ(run("SELECT rolpassword IS NULL FROM pg_authid WHERE oid = 10"), "f");
+}
+
+TEST_F(Restore, leaves_out_what_was_dropped_temporary_or_half_done) {
+  move_to(1);
+  fill();
+  run("CREATE INDEX gone ON woven (a, b DESC); CREATE TABLE old AS TABLE t");
+  run("DROP INDEX gone; DROP TABLE old");
+  run("CREATE TEMP TABLE scratch AS TABLE t; CREATE DOMAIN pg_temp.brief AS int");
+  run("CREATE TABLE leaning (a int, b pg_temp.brief)");
+  const Client writer = connect(0), builder = connect(0);
+  run(writer, "BEGIN; INSERT INTO t (v) VALUES ('open')");
+  auto building = [](check::SqlClient* client) -> runtime::Task<void> {
+    auto query = client->query("CREATE INDEX CONCURRENTLY half ON t (v, id)", kPatience);
+    (void)co_await query;
+  };
+  runtime::TaskScope scope(outside->executor());
+  scope.spawn(building(builder.get()));
+  const std::string invalid = "SELECT count(*) FROM pg_index WHERE NOT indisvalid";
+  ASSERT_TRUE(soon([&] { return run(invalid) == "1"; }));
+  run(back_up);
+  move_to(1);
+  run(restore);
+  EXPECT_EQ(tables(), "leaning t woven");
+  EXPECT_EQ(run("SELECT column_name FROM information_schema.columns WHERE table_name = 'leaning'"),
+            "a");
+  EXPECT_EQ(run(invalid), "0");
+  expect_filled();
+  EXPECT_EQ(entries(), kEntries);
+  run("CREATE INDEX half ON t (v, id)");
+}
+
+TEST_F(Restore, a_permanent_object_that_is_made_meanwhile_fails_it_and_the_space_returns) {
+  fill();
+  run(back_up);
+  move_to(1);
+  const std::string job = restore_in_part(main);
+  EXPECT_EQ(tables(), "");
+  run("CREATE TABLE mine AS SELECT 7");
+  bucket->faults.outage = false;
+  expect_state(job, "failed");
+  EXPECT_THAT(run("SELECT error FROM quorate.jobs"), testing::HasSubstr("mine"));
+  EXPECT_TRUE(soon([this] { return entries() == 1; }));
+  EXPECT_EQ(tables(), "mine");
+  EXPECT_EQ(run("TABLE mine"), "7");
+}
+
+TEST_F(Restore, goes_on_after_a_pause_and_beside_a_temporary_table) {
+  fill();
+  run(back_up);
+  move_to(1);
+  const std::string job = restore_in_part(main);
+  run("PAUSE JOB " + job);
+  world->run_for(Seconds(2));
+  bucket->faults.outage = false;
+  expect_error(restore, "55006");
+  run("CREATE TEMP TABLE mine AS SELECT 7");
+  const int copied = entries();
+  const Timestamp paused = cluster->node(0)->txn().now();
+  run("RESUME JOB " + job);
+  expect_state(job, "succeeded");
+  expect_filled();
+  EXPECT_EQ(entries(paused), copied);
+  EXPECT_EQ(run("TABLE mine"), "7");
+}
+
+TEST_F(Restore, may_be_tried_again_at_once_after_a_cancel) {
+  fill();
+  run(back_up);
+  move_to(1);
+  const std::string job = restore_in_part(main);
+  run("CANCEL JOB " + job);
+  expect_state(job, "canceled");
+  bucket->faults.outage = false;
+  run(restore);
+  expect_filled();
+  EXPECT_GT(entries(), kEntries);
+  EXPECT_TRUE(soon([this] { return entries() == kEntries; }));
+  expect_filled();
+}
+
+TEST_F(Restore, a_cancel_after_the_last_commit_is_too_late) {
+  fill();
+  run(back_up);
+  move_to(3);
+  connect(2);
+  const std::string job = run(restore + " WITH (detached)");
+  // The job then waits until this node's lease has ended.
+  while (entries() < kEntries - 500) world->run_for(std::chrono::milliseconds(1));
+  cluster->kill(2, runtime::SimCrash::kProcess);
+  ASSERT_TRUE(soon([this] { return head().restored; }));
+  run("CANCEL JOB " + job);
+  expect_state(job, "succeeded");
+  world->run_for(Seconds(30));
+  EXPECT_EQ(digest(main), filled);
+}
+
+TEST_F(Restore, names_a_missing_object_and_shows_nothing) {
+  fill();
+  run(back_up);
+  move_to(1);
+  const auto largest =
+      std::ranges::max_element(bucket->objects, {}, [](const auto& o) { return o.second.size(); });
+  auto object = bucket->objects.extract(largest);
+  expect_error(restore, "XX001.*" + object.key().substr(2));
+  EXPECT_EQ(tables(), "");
+  bucket->objects.insert(std::move(object));
+  run(restore);
+  expect_filled();
+}
+
+TEST_F(Restore, another_node_takes_it_over) {
+  fill();
+  run(back_up + " WITH (passphrase = 'p')");
+  move_to(3);
+  const std::string job = run(connect(1), restore + " WITH (detached, passphrase = 'p')");
+  stall_at(300);
+  cluster->kill(1, runtime::SimCrash::kProcess);
+  bucket->faults.outage = false;
+  world->run_for(Seconds(10));
+  expect_state(job, "succeeded");
+  EXPECT_EQ(digest(main), filled);
+}
+
+TEST_F(Restore, at_start_runs_once_across_restarts_and_admits_no_client_before) {
+  fill();
+  run(back_up);
+  bucket->faults.outage = true;
+  SimCluster::Options options;
+  options.make_node = restoring_sql_nodes({{"s3://bucket/b"}, sql::kPostgresRole});
+  lose_cluster(3, options);
+  const auto restart_all = [this] {
+    for (size_t i = 0; i < 3; ++i) cluster->kill(i, runtime::SimCrash::kProcess);
+    cluster->start_all();
+    world->run_for(Seconds(10));
+  };
+  bucket->faults.outage = false;
+  stall_at(300);
+  restart_all();
+  for (size_t i = 0; i < 3; ++i) {
+    check::SqlClient early(outside->env());
+    EXPECT_THAT(log_in(early, i).to_string(), testing::ContainsRegex("57P03.*being restored"));
+  }
+  bucket->faults.outage = false;
+  for (size_t i = 0; i < 3; ++i) EXPECT_EQ(digest(connect(i)), filled);
+  run(connect(0), "DROP TABLE t, woven");
+  const uint64_t requests = bucket->requests;
+  restart_all();
+  main = connect(1);
+  EXPECT_EQ(tables(), "");
+  EXPECT_EQ(run("SELECT count(*) FROM quorate.jobs"), "1");
+  EXPECT_EQ(bucket->requests, requests);
+}
+
+}  // namespace
+}  // namespace quorate::sim
