@@ -1,0 +1,107 @@
+#include "backup/format/block.h"
+
+#include <zstd.h>
+
+#include <algorithm>
+#include <new>
+
+namespace quorate::backup::format {
+namespace {
+
+// A row's kind. 1 is kept for a deletion in a log. A value's size is added to kValueRow.
+constexpr size_t kAsBeforeRow = 0, kValueRow = 2;
+constexpr int kZstdLevel = 1;
+
+inline void put_length(Bytes& out, size_t length) {
+  for (; length >= 0x80; length >>= 7) out.push_back(static_cast<char>(length | 0x80));
+  out.push_back(static_cast<char>(length));
+}
+
+inline bool take_length(BytesView& in, size_t& length) {
+  length = 0;
+  for (int shift = 0; shift < 35 && !in.empty(); shift += 7) {
+    const size_t byte = static_cast<uint8_t>(in.front());
+    in.remove_prefix(1);
+    length |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return true;
+  }
+  return false;
+}
+
+// Whether a key that first differs from `previous` after `shared` bytes, with `rest`, is above it.
+inline bool ascends(BytesView previous, size_t shared, BytesView rest) {
+  return !rest.empty() && (shared == previous.size() ||
+                           static_cast<uint8_t>(rest[0]) > static_cast<uint8_t>(previous[shared]));
+}
+
+}  // namespace
+
+bool Block::add(BytesView key, std::optional<BytesView> value) {
+  const size_t shared = std::ranges::mismatch(key, last_key).in1 - key.begin();
+  const BytesView rest = key.substr(shared);
+  if (rows > 0 && !ascends(last_key, shared, rest)) return false;
+  if (rows++ == 0) first_key = key;
+  put_length(content, shared);
+  put_length(content, rest.size());
+  content.append(rest);
+  put_length(content, value ? kValueRow + value->size() : kAsBeforeRow);
+  if (value) content.append(*value);
+  last_key.erase(shared).append(rest);
+  return true;
+}
+
+bool BlockParser::next() {
+  BytesView in = rest_;
+  size_t shared = 0, more = 0, kind = 0;
+  if (!take_length(in, shared) || !take_length(in, more) || shared > key_.size() ||
+      more > in.size() || shared + more > kRowKeyBytesMax)
+    return false;
+  const BytesView rest = in.substr(0, more);
+  in.remove_prefix(more);
+  if ((started_ && !ascends(key_, shared, rest)) || !take_length(in, kind)) return false;
+  value_.reset();
+  if (kind != kAsBeforeRow) {
+    if (kind < kValueRow || kind - kValueRow > in.size()) return false;
+    value_ = in.substr(0, kind - kValueRow);
+    in.remove_prefix(value_->size());
+  }
+  key_.erase(shared).append(rest);
+  started_ = true;
+  rest_ = in;
+  return true;
+}
+
+Status check_block(BytesView content, BytesView first_key, BytesView limit) {
+  BlockParser parser(content);
+  bool good = parser.next() && parser.key() == first_key;
+  while (good && !parser.at_end()) good = parser.next();
+  return good && parser.key() < limit ? Status() : corruption("a block has malformed rows");
+}
+
+BlockCompressor::~BlockCompressor() {
+  ZSTD_freeCCtx(compressing_);
+  ZSTD_freeDCtx(decompressing_);
+}
+
+void BlockCompressor::compress(BytesView content, Bytes& append_to) {
+  if (compressing_ == nullptr) compressing_ = ZSTD_createCCtx();
+  if (compressing_ == nullptr) throw std::bad_alloc();
+  const size_t start = append_to.size(), room = ZSTD_compressBound(content.size());
+  append_to.resize(start + room);
+  const size_t size = ZSTD_compressCCtx(compressing_, append_to.data() + start, room,
+                                        content.data(), content.size(), kZstdLevel);
+  if (ZSTD_isError(size)) throw std::bad_alloc();  // with that much room, nothing else fails
+  append_to.resize(start + size);
+}
+
+Result<Bytes> BlockCompressor::decompress(BytesView compressed, size_t size) {
+  if (decompressing_ == nullptr) decompressing_ = ZSTD_createDCtx();
+  if (decompressing_ == nullptr) throw std::bad_alloc();
+  Bytes content(size, '\0');
+  if (ZSTD_decompressDCtx(decompressing_, content.data(), size, compressed.data(),
+                          compressed.size()) != size)
+    return corruption("a block does not decompress");
+  return content;
+}
+
+}  // namespace quorate::backup::format
