@@ -21,5 +21,7 @@ inline constexpr TableId kStatistics{12};    // sql/statistics/store.h
 inline constexpr TableId kIndexBuilds{15};   // sql/catalog/index_build.h
 inline constexpr TableId kLoginSecret{19};   // sql/auth/login_secret.h
 inline constexpr TableId kJobRequests{30};   // sql/jobs/job_control.h
+inline constexpr TableId kJobs{31};          // sql/jobs/job_table.h
+inline constexpr TableId kBackups{32};       // backup/destination.h
 
 }  // namespace quorate::sql::reserved_table

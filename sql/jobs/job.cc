@@ -15,9 +15,13 @@ Task<Result<bool>> is_orphan(CatalogManager* manager, const Job* job) {
   co_return job->claims > 0 || job->started < manager->began() || job->abandoned;
 }
 
-bool is_passing(StatusCode code) {
+}  // namespace
+
+bool is_passing(const Status& error) {
+  const StatusCode code = error.code();
   return code == StatusCode::kUnavailable || code == StatusCode::kAborted ||
-         code == StatusCode::kAmbiguous || code == StatusCode::kCancelled;
+         code == StatusCode::kAmbiguous || code == StatusCode::kCancelled ||
+         code == StatusCode::kDeadlineExceeded;
 }
 
 Task<Status> take_over_job(CatalogManager* manager, const JobKind* kind, Job* job) {
@@ -33,12 +37,11 @@ Task<Status> take_over_job(CatalogManager* manager, const JobKind* kind, Job* jo
     const runtime::CancelToken stop = control.token();
     failure = co_await kind->run(manager, job, stop);
     if (failure.ok() || control.seen() == JobRequest::kPause) co_return Status();
-    if (control.seen() == JobRequest::kRun && is_passing(failure.code())) co_return failure;
+    if (control.seen() == JobRequest::kRun && is_passing(failure)) co_return failure;
+    if (control.seen() == JobRequest::kCancel) failure = job_cancelled();
   }
   co_return co_await kind->undo(manager, job, failure);
 }
-
-}  // namespace
 
 Task<Status> take_over_jobs(CatalogManager* manager, const JobKind* kind) {
   CO_ASSIGN_OR_RETURN(std::vector<Job> jobs, co_await kind->list(manager));

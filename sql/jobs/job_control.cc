@@ -4,7 +4,7 @@
 #include "range/keys.h"
 #include "runtime/contain.h"
 #include "sql/catalog/reserved_tables.h"
-#include "txn/retry.h"
+#include "sql/jobs/job_table.h"
 
 namespace quorate::sql {
 
@@ -13,7 +13,6 @@ using runtime::Task;
 namespace {
 
 constexpr char kJobRequestFormat = 1;
-constexpr uint64_t kJobRequestAttemptsMax = 30;
 
 Bytes job_request_key(uint64_t id) {
   Bytes key = range::keys::index_prefix(reserved_table::kJobRequests, IndexId(1));
@@ -39,14 +38,19 @@ Task<Result<StoredRequest>> get_job_request(txn::Transaction* txn, uint64_t id) 
 }
 
 // It reads the record, so no request is left behind by a job that ends meanwhile.
-Task<Status> write_request_in(txn::Transaction* txn, const JobOrder* order) {
+Task<Status> write_request_in(const JobOrder* order, txn::Transaction* txn) {
   const std::string name = "job " + std::to_string(order->id);
+  CO_ASSIGN_OR_RETURN(const auto general, co_await find_job(txn, order->id));
   std::optional<Job> job;
+  if (general) job = general->record.as_job();
   for (size_t i = 0; !job && i < order->kinds.size(); ++i) {
     CO_ASSIGN_OR_RETURN(job, co_await order->kinds[i]->find(txn, order->id));
   }
-  if (!job) co_return not_found(name + " does not exist", sqlstate::kUndefinedObject);
+  if (!job) co_return no_such_job(order->id);
   CO_RETURN_IF_ERROR(order->check(*job));
+  if (general && general->record.has_ended()) co_return not_found(name + " has ended");
+  if (job->abandoned && order->request != JobRequest::kCancel)
+    co_return failed_precondition(name + " is being undone");
   CO_ASSIGN_OR_RETURN(const StoredRequest stored, co_await get_job_request(txn, order->id));
   if (stored.request == order->request) co_return Status();
   if (stored.request == JobRequest::kCancel)
@@ -63,14 +67,19 @@ Task<Status> write_request_in(txn::Transaction* txn, const JobOrder* order) {
 
 Status job_cancelled() { return cancelled("canceling job due to user request"); }
 
+Status no_such_job(uint64_t id) {
+  return not_found("job " + std::to_string(id) + " does not exist");
+}
+
+std::string_view job_state_name(JobRequest request) {
+  constexpr std::string_view kNames[] = {"running", "paused", "canceling"};
+  return kNames[static_cast<size_t>(request)];
+}
+
 Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t id,
                                           runtime::CancelToken cancel) {
   if (!client->active(Version::kThirdRelease)) co_return JobRequest::kRun;
-  txn::TxnOptions reading;
-  reading.read_only = true;
-  const auto txn = client->begin(reading);
-  txn->set_cancel(cancel);
-  txn->begin_statement();
+  const auto txn = begin_reading_jobs(client, cancel);
   CO_ASSIGN_OR_RETURN(const StoredRequest stored, co_await get_job_request(txn.get(), id));
   co_return stored.request;
 }
@@ -82,17 +91,8 @@ Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint
 
 Task<Status> write_job_request(txn::Client* client, const JobOrder* order) {
   CHECK(client->active(Version::kThirdRelease));
-  runtime::Env& env = client->env();
-  for (uint64_t attempt = 0;; ++attempt) {
-    const auto txn = client->begin({});
-    txn->set_cancel(order->cancel);
-    txn->begin_statement();
-    Status s = co_await write_request_in(txn.get(), order);
-    if (s.ok()) s = co_await txn->commit();
-    if (s.code() != StatusCode::kAborted || attempt == kJobRequestAttemptsMax) co_return s;
-    const runtime::Duration pause = txn::backoff(attempt, *env.random);
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, order->cancel));
-  }
+  const TransactionBody body = std::bind_front(write_request_in, order);
+  co_return co_await in_transaction(client, &body, order->cancel);
 }
 
 JobControl::JobControl(txn::Client& client, uint64_t id, runtime::CancelToken cancel)

@@ -20,6 +20,10 @@ inline constexpr runtime::Duration kJobPollInterval = std::chrono::milliseconds(
 
 // 57014.
 Status job_cancelled();
+// 42704.
+Status no_such_job(uint64_t id);
+// "running", "paused" or "canceling"
+std::string_view job_state_name(JobRequest request);
 
 runtime::Task<Result<JobRequest>> read_job_request(txn::Client* client, uint64_t id,
                                                    runtime::CancelToken cancel);
@@ -29,7 +33,7 @@ Status remove_job_request(const txn::Client& client, txn::Transaction* txn, uint
 struct JobOrder {
   uint64_t id = 0;
   JobRequest request = JobRequest::kRun;
-  std::span<const JobKind* const> kinds;
+  std::span<const JobKind* const> kinds;    // besides the job table
   std::function<Status(const Job&)> check;  // of the caller's rights
   runtime::CancelToken cancel;
 };

@@ -1,4 +1,4 @@
-// Every kind of job.
+// The kinds of job that have records of their own. They are stateless, and shared by all threads.
 #pragma once
 
 #include <span>

@@ -2,10 +2,12 @@
 
 #include <bit>
 
+#include "sql/jobs/job_table.h"
 #include "sql/services/advisory/session_part.h"
 #include "sql/services/functions.h"
 #include "sql/services/notify/session_part.h"
 #include "sql/services/other_sessions.h"
+#include "sql/settings/cluster_settings.h"
 #include "sql/system/catalog_functions.h"
 
 namespace quorate::sql {
@@ -69,7 +71,7 @@ std::string SessionServices::session_user() {
 }
 
 Result<std::string> SessionServices::setting(std::string_view name) {
-  Result<Settings::Shown> shown = session.settings.show(name);
+  Result<Settings::Shown> shown = show_setting(session.settings, node.client, name);
   if (!shown.ok()) return shown.status();
   return shown->value;
 }
@@ -100,18 +102,19 @@ Result<std::string> SessionServices::set_setting(std::string_view name, std::str
 std::vector<SettingRow> SessionServices::all_settings() {
   static constexpr std::string_view kTypes[] = {"bool", "integer", "real", "enum", "string"};
   static constexpr std::string_view kUnits[] = {"", "ms", "s", "kB", "8kB"};
-  static constexpr std::string_view kContexts[] = {"user", "postmaster", "internal"};
+  static constexpr std::string_view kContexts[] = {"user", "postmaster", "internal", "sighup"};
   std::vector<SettingRow> out;
   for (const SettingInfo& i : sql::all_settings()) {
     SettingRow r;
     r.name = i.name;
-    r.value = session.settings.find(i.name).value_or(std::string(i.initial));
+    r.value = show_setting(session.settings, node.client, i.name)->value;
     r.unit = kUnits[static_cast<size_t>(i.unit)];
     r.description = i.description;
     r.context = kContexts[static_cast<size_t>(i.context)];
     if (r.context == "user" && is_superuser_setting(i.name)) r.context = "superuser";
     r.type = kTypes[static_cast<size_t>(i.kind)];
     r.boot_value = r.reset_value = i.initial;
+    if (i.context == SettingContext::kSighup) r.reset_value = r.value;
     out.push_back(std::move(r));
   }
   return out;
@@ -145,6 +148,10 @@ Task<Result<std::vector<AdvisoryLockRow>>> SessionServices::advisory_locks() {
 
 Task<ActivityPtr> SessionServices::activity(ActivityRequest request) {
   return gather_activity(this, request);
+}
+
+runtime::Task<Result<std::vector<StoredJob>>> SessionServices::stored_jobs() const {
+  return recent_jobs(&node.client, session.cancel);
 }
 
 }  // namespace quorate::sql

@@ -71,6 +71,7 @@ class SessionServices final : public CatalogSession, public SessionLists {
   runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const override {
     return list_index_builds(&node.client, session.cancel);
   }
+  runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const override;
   runtime::Task<Result<JobRequest>> job_request(uint64_t id) const override {
     return read_job_request(&node.client, id, session.cancel);
   }

@@ -1,8 +1,10 @@
-// quorate.jobs and pg_stat_progress_create_index: the index builds of the cluster.
+// quorate.jobs and pg_stat_progress_create_index: the jobs of the cluster.
+#include "sql/jobs/job_table.h"
 #include "sql/system/access/access.h"
 #include "sql/system/cluster_tables.h"
 #include "sql/system/session_lists.h"
 #include "values/types/date_time.h"
+#include "values/types/interval.h"
 
 namespace quorate::sql::system {
 namespace {
@@ -13,6 +15,10 @@ struct ShownBuild {
   Datum database_name, table, index, command, phase, done, total;
 };
 
+bool may_see_job(const Rights& rights, Oid role) {
+  return rights.acts_as(role) || rights.acts_as(kReadAllStatsRole);
+}
+
 // Those that the role may see.
 runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableContext* context) {
   std::vector<ShownBuild> out;
@@ -22,8 +28,7 @@ runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableCon
   const Rights rights = rights_of(context->eval);
   for (const IndexBuild& build : builds) {
     const IndexDescriptor* index = build.unfinished_in(*context->catalog);
-    if (index == nullptr || !(rights.acts_as(build.role) || rights.acts_as(kReadAllStatsRole)))
-      continue;
+    if (index == nullptr || !may_see_job(rights, build.role)) continue;
     const TablePtr table = context->catalog->table(build.table);
     ShownBuild& s = out.emplace_back();
     s.build = build;
@@ -41,17 +46,53 @@ runtime::Task<Result<std::vector<ShownBuild>>> shown_builds(const SystemTableCon
   co_return std::move(out);
 }
 
+Datum job_time(Timestamp time) {
+  return time ? num(static_cast<int64_t>(time.micros()) - kEpochMicros) : null();
+}
+
+void add_build_job(const ShownBuild& s, JobRequest request, Rows* out) {
+  const auto done = static_cast<double>(s.done.as_int());
+  const auto total = static_cast<double>(s.total.as_int());
+  out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
+            num(static_cast<int64_t>(s.build.node.value)), s.done, s.total, num(s.build.resumed),
+            job_time(s.build.started), text(job_state_name(request)), null(),
+            total > 0 ? real(done / total) : null(), null(), null(), null()});
+}
+
+void add_stored_job(const StoredJob& job, JobRequest request, Rows* out) {
+  const JobRecord& r = job.record;
+  const JobProgress& p = job.progress;
+  const std::optional<double> fraction = job.fraction();
+  const std::optional<int64_t> left = job.micros_left();
+  const Status& error = r.error.ok() ? p.setback : r.error;
+  std::string message = error.message();
+  if (!error.fields().detail.empty()) message += "\n" + error.fields().detail;
+  if (!r.error.ok() && !p.setback.ok()) message += "\nUndoing it: " + p.setback.message();
+  out->add({num(static_cast<int64_t>(r.id)), text(job_command(r.type)), null(), null(), null(),
+            r.has_ended() || p.phase.empty() ? null() : text(p.phase),
+            num(static_cast<int64_t>(r.node.value)), num(static_cast<int64_t>(p.rows)), null(),
+            num(r.takeovers), job_time(r.started), text(job_state_name(r, request)),
+            text(r.description), fraction ? real(*fraction) : null(),
+            left && request == JobRequest::kRun ? Interval{.micros = *left}.to_datum() : null(),
+            job_time(r.ended), error.ok() ? null() : text(message)});
+}
+
 runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
+  if (context.session == nullptr) co_return Status();
+  CO_ASSIGN_OR_RETURN(const auto jobs, co_await context.session->stored_jobs());
+  for (const StoredJob& job : jobs) {
+    if (!may_see_job(rights_of(context.eval), job.record.role)) continue;
+    JobRequest request = JobRequest::kRun;
+    if (!job.record.has_ended()) {
+      CO_ASSIGN_OR_RETURN(request, co_await context.session->job_request(job.record.id));
+    }
+    add_stored_job(job, request, out);
+  }
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
-  static constexpr std::string_view kStates[] = {"running", "paused",
-                                                 "canceling"};  // by JobRequest
   for (const ShownBuild& s : builds) {
     CO_ASSIGN_OR_RETURN(const JobRequest request,
                         co_await context.session->job_request(s.build.index));
-    out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
-              num(static_cast<int64_t>(s.build.node.value)), s.done, s.total, num(s.build.resumed),
-              num(static_cast<int64_t>(s.build.started.micros()) - kEpochMicros),
-              text(kStates[static_cast<size_t>(request)])});
+    add_build_job(s, request, out);
   }
   co_return Status();
 }
@@ -69,7 +110,8 @@ constexpr SystemRelation kJobTables[] = {
     {kQuorateSchema, 13935, "jobs", 'v',
      "job_id oid, command text, database_name text, table_name text, index_name text, "
      "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
-     "started_at timestamptz, state text",
+     "started_at timestamptz, state text, description text, fraction float8, "
+     "time_left interval, ended_at timestamptz, error text",
      nullptr, fill_jobs},
     {kPgCatalog, 12047, "pg_stat_progress_create_index", 'v',
      "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, "

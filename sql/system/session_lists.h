@@ -14,6 +14,8 @@
 
 namespace quorate::sql {
 
+struct StoredJob;  // sql/jobs/job_table.h
+
 // Times in microseconds since 2000-01-01.
 struct PreparedRow {
   std::string name, statement;
@@ -54,6 +56,7 @@ class SessionLists {
   virtual std::vector<HbaRow> hba_rules() const = 0;
   // Of the whole cluster.
   virtual runtime::Task<Result<std::vector<IndexBuild>>> index_builds() const = 0;
+  virtual runtime::Task<Result<std::vector<StoredJob>>> stored_jobs() const = 0;
   virtual runtime::Task<Result<JobRequest>> job_request(uint64_t id) const = 0;
   virtual double estimated_rows(const TableDescriptor& table) const = 0;
   virtual runtime::Task<Result<std::vector<AdvisoryLockRow>>> advisory_locks() = 0;

@@ -253,6 +253,7 @@ class MapTransaction : public Transaction {
       client_.rows[w.key][ts] = {w.deleted, std::move(w.value)};
     }
     commit_ts_ = ts;
+    if (client_.loses_answer && client_.loses_answer()) return ambiguous("the answer was lost");
     return Status();
   }
 
@@ -274,7 +275,7 @@ class MapTransaction : public Transaction {
 
 }  // namespace
 
-MapClient::MapClient() : hlc_(executor_, 500'000) {
+MapClient::MapClient(PlantedBugs planted) : Client(planted), hlc_(executor_, 500'000) {
   env_.executor = &executor_;
   env_.clock = &executor_;
   env_.random = &random_;

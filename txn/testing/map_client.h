@@ -24,7 +24,8 @@ namespace quorate::txn {
 
 class MapClient : public Client {
  public:
-  MapClient();
+  MapClient() : MapClient(PlantedBugs()) {}
+  explicit MapClient(PlantedBugs planted);
   // Over another environment: executor() is then not to be used.
   explicit MapClient(const runtime::Env& env);
   std::unique_ptr<Transaction> begin(TxnOptions options) override;
@@ -46,6 +47,8 @@ class MapClient : public Client {
   std::optional<Bytes> changed_since(const KeySpan& span, Timestamp since) const;
   // The next commits fail with this status, each once.
   std::vector<Status> fail_commits;
+  // Asked after each commit that has written. True: its outcome is told as unknown.
+  std::function<bool()> loses_answer;
 
  private:
   LocalExecutor executor_;
