@@ -83,6 +83,8 @@ struct PlantedBugs {
   QUORATE_PLANTED(ignore_uncertainty);  // observed: what was written just above a read is not seen
   QUORATE_PLANTED(observed_before_lease);  // observed: what another leaseholder's clock said counts
   QUORATE_PLANTED(gc_threshold_unchecked);  // gc-threshold: reads go below it
+  QUORATE_PLANTED(protection_ignored);      // gc-limit: collection passes a protection
+  QUORATE_PLANTED(protect_late);            // gc-limit: a protection commits without a deadline
   QUORATE_PLANTED(removed_replica_stays);   // replica-id: one that its range removed goes on
   QUORATE_PLANTED(propose_again);       // commit-once: a proposal that takes long is made once more
   QUORATE_PLANTED(split_in_flight);     // child-lease: a split does not wait for what is in flight
@@ -171,6 +173,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(failed_block_commits);  // a failed block says COMMIT
   QUORATE_PLANTED(attach_unchecked);      // ATTACH PARTITION does not check the rows
   QUORATE_PLANTED(resume_skips_rows);     // a resumed backfill starts past its last row
+  QUORATE_PLANTED(ignore_job_claim);      // job-claim: a job's former owner can still commit
   QUORATE_PLANTED(undo_keeps_index);      // jobs-end: a cancelled build leaves its index unfinished
   QUORATE_PLANTED(deferred_unique_unchecked);  // COMMIT does not check a deferred UNIQUE
   QUORATE_PLANTED(gin_entry_missing);          // an update leaves out a new GIN entry
@@ -211,10 +214,22 @@ struct PlantedBugs {
   QUORATE_PLANTED(changes_overlap);       // side-by-side: blocks change one object without a lock
   QUORATE_PLANTED(table_waits_unseen);    // a table waiter misses cycles through row locks
   QUORATE_PLANTED(temporary_plans_kept);  // plans outlive a change of their temporary tables
+  // follower reads
+  QUORATE_PLANTED(close_unnoted);       // closed-is-final: a commit lands below a closed time
+  QUORATE_PLANTED(close_past_intents);  // closed-is-final: closing waits for no intent or run
+  QUORATE_PLANTED(follower_unapplied);  // follower-applied: a follower serves ahead of its log
   // pgwire
   QUORATE_PLANTED(copy_fail_ends);  // a COPY that its client breaks off counts as whole
   // notifications
   QUORATE_PLANTED(notify_skips_late_commit);  // a listener passes over a commit still under way
+  // taking backups
+  QUORATE_PLANTED(sequences_at_image_time);  // sequence-ahead: sequences are saved like other rows
+  QUORATE_PLANTED(manifest_before_objects);  // manifest-last: an upload that failed counts as done
+  QUORATE_PLANTED(orphans_listed_late);      // delete-after-win: the list follows the job's end
+  // reading backups
+  QUORATE_PLANTED(block_unchecked);  // object-checked: a block is used without its checksum
+  // restoring
+  QUORATE_PLANTED(oid_floor_ignored);  // oid-floor: ids from before a restore go to new objects
   // cluster versions
   QUORATE_PLANTED(finalize_without_promise);  // version-promise: a version opens unpromised
   QUORATE_PLANTED(join_unfenced);  // version-join: an old binary joins while a version is prepared

@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include "backup/restore_at_start.h"
 #include "base/proto.h"
 #include "node/background_work.h"
 #include "node/catalog_service.h"
@@ -42,6 +43,20 @@ KvNodeOptions Node::kv_options() {
   return kv;
 }
 
+backup::Context Node::backup_context() {
+  return {.env = env_,
+          .clock = kv_.clock(),
+          .rpc = kv_.rpc(),
+          .cluster = kv_.cluster(),
+          .router = kv_.router(),
+          .client = kv_.txn(),
+          .catalog = *catalog_,
+          .stores = options_.stores,
+          .ranges = [this] { return view_->ranges(); },
+          .options = options_.backup,
+          .split = [this](Bytes key) { return view_->split_unpinned(std::move(key)); }};
+}
+
 Node::Node(runtime::Env& env, NodeOptions options)
     : env_(env), options_(std::move(options)), kv_(env, kv_options()), scope_(*env.executor) {
   kv_.clients = [this] { return listener_ == nullptr ? 0 : listener_->connections(); };
@@ -54,6 +69,7 @@ Node::Node(runtime::Env& env, NodeOptions options)
 // From the outside in: clients first, then what serves them.
 Node::~Node() {
   scope_.cancel_all();
+  if (jobs_ != nullptr) jobs_->stop();
   kv_.rpc().stop();
   http_.reset();
   if (reactors_ != nullptr) reactors_->stop();
@@ -63,12 +79,15 @@ Node::~Node() {
   recovery_.reset();
   services_.reset();
   server_.reset();
+  backups_.reset();
+  jobs_.reset();
   view_.reset();
   catalog_.reset();
 }
 
 Status Node::health() const {
   if (!kv_.clock().standing().ok()) return kv_.clock().standing();
+  if (restoring_ && serving()) return unavailable("the cluster is being restored from a backup");
   return serving() ? Status() : unavailable("not serving yet");
 }
 
@@ -106,9 +125,13 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   space.disk_kept_free += engine.disk_reserve_bytes + 2 * engine.segment_bytes;
   services_ = std::make_unique<sql::NodeServices>(kv_.txn(), *catalog_, space);
   services_->auth = options_.auth;
+  if (options_.kv.witness) options_.jobs.takes_over = false;
+  jobs_ = std::make_unique<sql::JobRunner>(*catalog_, options_.jobs);
+  backups_ = std::make_unique<backup::Service>(backup_context(), *jobs_);
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
-  server_ = std::make_unique<SqlInterface>(
-      kv_, SqlInterface::Parts{*view_, *activity_, options_.demo, options_.write_span});
+  server_ =
+      std::make_unique<SqlInterface>(kv_, SqlInterface::Parts{*view_, *activity_, *jobs_, *backups_,
+                                                              options_.demo, options_.write_span});
   services_->server = server_.get();
   auto listener = std::make_unique<pgwire::PgListener>(env_, [this](sql::SessionOptions o) {
     return open_session(health(), services_.get(), std::move(o));
@@ -118,12 +141,18 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   CO_RETURN_IF_ERROR(listener->listen(options_.sql_listen));
   listener_ = std::move(listener);
   cancel_forwarder_ = std::make_unique<CancelForwarder>(kv_, listener_->cancels());
-  page_.attach(*services_, *activity_, *listener_);
+  page_.attach(*services_, *activity_, *listener_, *jobs_);
   if (options_.cores != nullptr)
     reactors_ =
         std::make_unique<SessionReactors>(*options_.cores, kv_, *server_, *services_, *listener_);
   activity_->set_reactors(reactors_.get());
+  jobs_->start();
   start_background_work(&scope_, services_.get());
+  if (restoring_) {
+    CO_RETURN_IF_ERROR(co_await backup::restore_at_start(
+        &backups_->context(), jobs_.get(), &*options_.restore_from, !options_.kv.witness, token));
+    restoring_ = false;
+  }
   co_return Status();
 }
 

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "backup/service.h"
 #include "node/activity_service.h"
 #include "node/admin.h"
 #include "node/cancel_forwarder.h"
@@ -20,8 +21,11 @@
 #include "node/page/live_page.h"
 #include "node/recovery_command.h"
 #include "node/session_reactors.h"
+#include "objects/store.h"
 #include "pgwire/listener.h"
 #include "sql/catalog/catalog_manager.h"
+#include "sql/context/backups.h"
+#include "sql/jobs/job_runner.h"
 #include "sql/session/session.h"
 #include "sql/system/demo_control.h"
 
@@ -34,9 +38,13 @@ struct NodeOptions {
   bool insecure = false;    // the live page warns of --insecure
   sql::StatementSpace space;
   sql::CatalogOptions catalog;
+  sql::JobRunnerOptions jobs;
+  backup::Options backup;
   std::function<void(std::string)> write_span;  // takes a line of JSON, on any reactor
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node
+  objects::Stores* stores = nullptr;            // for backups; outlives the node
+  std::optional<sql::RestoreRequest> restore_from;  // backup/restore_at_start.h
   sql::AuthConfig auth;
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
@@ -48,8 +56,8 @@ class Node {
   ~Node();
   Node(const Node&) = delete;
 
-  // Returns when clients are served; that may wait for `quorate init` at another node, or for a
-  // quorum.
+  // Returns when clients are served; that may wait for `quorate init` at another node, for a
+  // quorum, or for `restore_from`.
   runtime::Task<Status> start(runtime::CancelToken token);
   bool serving() const { return listener_ != nullptr; }
   // Ok while clients are served; else why they are not.
@@ -66,6 +74,7 @@ class Node {
 
  private:
   KvNodeOptions kv_options();
+  backup::Context backup_context();
   runtime::Task<Result<Bytes>> on_drain();
   runtime::Task<Result<Bytes>> on_admin(Bytes request);
   runtime::Task<void> wait_until_dispensable(runtime::Instant deadline);
@@ -84,6 +93,9 @@ class Node {
   std::unique_ptr<Admin> admin_;
   std::unique_ptr<RecoveryCommand> recovery_;
   bool stopping_ = false, leaving_ = false;
+  bool restoring_ = options_.restore_from.has_value();
+  std::unique_ptr<sql::JobRunner> jobs_;
+  std::unique_ptr<backup::Service> backups_;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<SqlInterface> server_;

@@ -8,13 +8,15 @@ namespace quorate::node {
 SqlInterface::SqlInterface(KvNode& node, Parts parts)
     : parts_(std::move(parts)),
       consensus_(make_consensus_view(node, parts_.activity)),
-      port_(*node.env().executor, parts_.view, nullptr) {}
+      port_(*node.env().executor, parts_.view, nullptr),
+      jobs_(*node.env().executor, parts_.jobs, parts_.backups, nullptr) {}
 
 SqlInterface::SqlInterface(const SqlInterface& first, runtime::Executor& executor,
                            runtime::Inbox& store, runtime::StoreLock& lock)
     : parts_(first.parts_),
       consensus_(make_consensus_port(executor, *first.consensus_, store)),
       port_(executor, parts_.view, &store),
+      jobs_(executor, parts_.jobs, parts_.backups, &store),
       lock_(&lock) {}
 
 sql::ClusterActivity* SqlInterface::activity() { return &parts_.activity; }

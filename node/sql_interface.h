@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "node/cluster_view_port.h"
+#include "node/jobs_port.h"
 #include "sql/context/node_interface.h"
 #include "sql/monitor/consensus_info.h"
 
@@ -19,6 +20,8 @@ class SqlInterface final : public sql::NodeInterface {
   struct Parts {
     ClusterView& view;
     ActivityService& activity;
+    sql::JobRunner& jobs;
+    sql::Backups& backups;
     sql::DemoControl* demo = nullptr;             // null outside `quorate demo`
     std::function<void(std::string)> write_span;  // empty: spans are not written
   };
@@ -33,6 +36,12 @@ class SqlInterface final : public sql::NodeInterface {
   sql::ClusterActivity* activity() override;
   sql::ConsensusInfo* consensus() override { return consensus_.get(); }
   sql::DemoControl* demo() override { return parts_.demo; }
+  sql::Backups* backups() override { return &jobs_; }
+
+  runtime::Task<Result<sql::StoredJob>> await_job(uint64_t id, runtime::Duration limit,
+                                                  runtime::CancelToken token) override {
+    return jobs_.await_job(id, limit, std::move(token));
+  }
 
   double table_rows(const sql::TableDescriptor& table) override;
   bool counted_whole(const sql::TableDescriptor& table) override {
@@ -55,6 +64,7 @@ class SqlInterface final : public sql::NodeInterface {
   const Parts parts_;
   const std::unique_ptr<sql::ConsensusInfo> consensus_;
   ClusterViewPort port_;
+  JobsPort jobs_;
   runtime::StoreLock* const lock_ = nullptr;  // only on a session reactor
 };
 

@@ -7,6 +7,9 @@
 #include <set>
 #include <sstream>
 
+#include "backup/format/envelope.h"
+#include "backup/format/index.h"
+#include "backup/probe.h"
 #include "node/admin.h"
 #include "node/cancel_request.h"
 #include "node/catalog_notice.h"
@@ -72,6 +75,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"CatalogNotice", through<node::CatalogNotice>},
     {"ClaimsQuestion", through<node::ClaimsQuestion>},
     {"SizeRequest", through<node::SizeRequest>},
+    {"BackupProbe", through<backup::Probe>},
+    {"BackupProbeAnswer", through<backup::ProbeAnswer>},
     {"SizeAnswer", through<node::SizeAnswer>},
     {"ClaimsAnswer", through<sql::locks::Answer>},
     {"AdminRequest", through<node::AdminRequest>},
@@ -85,6 +90,9 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"AllocatorAnswer", through<range::AllocatorAnswer>},
     {"NodeSurvey", through<range::recovery::NodeSurvey>},
     {"RecoveryStep", through<range::recovery::RecoveryStep>},
+    {"Manifest", through<backup::Manifest>},
+    {"ObjectIndex", through<backup::format::ObjectIndex>},
+    {"KeyRecord", through<backup::format::KeyRecord>},
     {"EntryList", through<std::vector<raft::Entry>>},
     {"MoveRowList", through<std::vector<sql::MoveRow>>},
     {"LockRowList", through<std::vector<sql::LockRow>>}};
@@ -223,7 +231,8 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
     source += read_file(kTop / header);
   for (const char* header :
        {"range/trace_event.h", "range/trace_reports.h", "range/wire/placement_messages.h",
-        "range/placement/plan.h", "range/recovery/messages.h"})
+        "range/placement/plan.h", "range/recovery/messages.h", "backup/format/manifest.h",
+        "backup/format/index.h", "backup/format/envelope.h"})
     source += read_file(kTop / header);
   const auto names_after = [&](size_t at, const std::string& start, const char* pattern) {
     at = source.find(start, at) + start.size();
@@ -259,11 +268,11 @@ TEST_F(Contract, fields_have_the_names_of_the_members) {
 
 // A new table is added here too.
 TEST_F(Contract, reserved_tables_keep_their_numbers_in_one_place) {
-  const Names frozen = {"kHead{1}",        "kDescriptors{2}",   "kLeases{3}",
-                        "kSequences{4}",   "kGarbage{5}",       "kTxnOutcomes{6}",
-                        "kTableLocks{7}",  "kAdvisoryLocks{8}", "kNotifications{9}",
-                        "kStatistics{12}", "kIndexBuilds{15}",  "kLoginSecret{19}",
-                        "kJobRequests{30}"};
+  const Names frozen = {"kHead{1}",         "kDescriptors{2}",   "kLeases{3}",
+                        "kSequences{4}",    "kGarbage{5}",       "kTxnOutcomes{6}",
+                        "kTableLocks{7}",   "kAdvisoryLocks{8}", "kNotifications{9}",
+                        "kStatistics{12}",  "kIndexBuilds{15}",  "kLoginSecret{19}",
+                        "kJobRequests{30}", "kJobs{31}",         "kBackups{32}"};
   const std::filesystem::path list = kTop / "sql/catalog/reserved_tables.h";
   EXPECT_EQ(all_of(read_file(list), R"(TableId (\w+\{\d+\}))"), frozen);
   Names numbers = all_of(read_file(list), R"(\{(\d+)\})");
@@ -334,7 +343,9 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kMoves = 73",
                         "kSize = 74",
                         "kPositions = 75",
-                        "kRecoveryStep = 80"};
+                        "kClosable = 76",
+                        "kRecoveryStep = 80",
+                        "kBackupProbe = 90"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");
   const std::string code = std::regex_replace(header, std::regex("//.*"), "");
   EXPECT_EQ(all_of(code, R"((\bk[A-Z][^,}]*))"), frozen);

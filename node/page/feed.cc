@@ -67,6 +67,21 @@ Json moves_json(const std::vector<sql::MoveRow>& moves) {
   return out;
 }
 
+Json jobs_json(const sql::JobRunner* runner) {
+  Json out = Json::array();
+  if (runner == nullptr) return out;
+  for (const sql::StoredJob& job : runner->running()) {
+    Json row = Json::object();
+    row.set("id", job.record.id).set("command", sql::job_command(job.record.type));
+    row.set("description", job.record.description).set("phase", job.progress.phase);
+    row.set("state", sql::job_state_name(job.record, sql::JobRequest::kRun));
+    row.set("done", job.progress.done).set("total", job.progress.total);
+    row.set("left", job.micros_left().value_or(0));
+    out.add(row.set("error", job.progress.setback.message()));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string page_address(const std::string& http, const std::string& rpc) {
@@ -135,7 +150,7 @@ Json Feed::read(FeedRequest request) {
   out.set("clients", kv_.clients()).set("completed", completed_transactions(*kv_.env().metrics));
   const std::vector<sql::MoveRow> moves = latest_moves(kv_);
   refresh_facts(listed_ranges(moves));
-  out.set("store", store()).set("moves", moves_json(moves));
+  out.set("store", store()).set("moves", moves_json(moves)).set("jobs", jobs_json(jobs));
   out.set("nodes", nodes()).set("ranges", ranges());
   out.set("more_ranges", kv_.store().replicas().size() > kRangesMax);
   out.set("events", events(request.events)).set("messages", messages(request.messages));

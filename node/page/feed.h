@@ -12,6 +12,7 @@
 #include "node/page/json.h"
 #include "node/page/message_tap.h"
 #include "pgwire/sampler.h"
+#include "sql/jobs/job_runner.h"
 #include "sql/services/node_services.h"
 #include "sql/system/activity.h"
 #include "sql/system/cluster_info.h"
@@ -38,6 +39,7 @@ class Feed {
 
   pgwire::Sampler sampler;
   sql::NodeServices* services = nullptr;  // null until the node has read the catalog
+  const sql::JobRunner* jobs = nullptr;   // likewise
 
  private:
   // Costly to compute, so kept for a few seconds.

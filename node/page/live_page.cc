@@ -70,7 +70,8 @@ runtime::Task<void> LivePage::load_token() {
 }
 
 void LivePage::attach(sql::NodeServices& services, ActivityService& activity,
-                      pgwire::PgListener& listener) {
+                      pgwire::PgListener& listener, const sql::JobRunner& jobs) {
+  feed_.jobs = &jobs;
   feed_.services = &services;
   activity_ = &activity;
   listener_ = &listener;

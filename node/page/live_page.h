@@ -36,7 +36,8 @@ class LivePage {
   // Reads the token from the data directory, or writes a new one.
   runtime::Task<void> load_token();
   // Before the listener accepts clients.
-  void attach(sql::NodeServices& services, ActivityService& activity, pgwire::PgListener& listener);
+  void attach(sql::NodeServices& services, ActivityService& activity, pgwire::PgListener& listener,
+              const sql::JobRunner& jobs);
   runtime::Task<HttpResponse> answer(HttpRequest request);
 
  private:

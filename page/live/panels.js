@@ -80,6 +80,17 @@ function slowPanel() {
   ]))];
 }
 
+const runningJobs = () => answering().flatMap((n) => (n.feed.jobs ?? []).map((job) => ({ ...job, node: n.id })));
+
+function jobsPanel() {
+  const jobs = runningJobs().sort((a, b) => a.id - b.id);
+  return [jobs.length > 0 && grid(["#Job", "Command", "Location", "Node", "Phase", "#Done", "#Time left", "Last error"], jobs.map((j) => {
+    const share = Math.min(1, j.done / j.total);
+    return [String(j.id), j.command, code(j.description), "n" + j.node, j.state === "running" ? j.phase : pill(j.state, "warn"),
+      j.total ? meter(percent(share), share) : "–", j.left ? `${number(j.left / SECOND)} s` : "–", j.error];
+  })), note(jobs.length ? "" : "No backup or restore is running. ", "Index builds, and paused or ended jobs, are in ", code("quorate.jobs"), ".")];
+}
+
 const TABS = [
   { name: "Try it", offered: () => seen.demo },
   { name: "Ranges", make: rangesPanel },
@@ -87,6 +98,7 @@ const TABS = [
   { name: "Statements", make: statementsPanel, details: true },
   { name: "Locks", make: locksPanel, details: true },
   { name: "Slow statements", make: slowPanel, details: true },
+  { name: "Jobs", make: jobsPanel },
   { name: "Lessons", make: lessonsPanel, offered: () => seen.lessons.length },
 ];
 let tabName = saved?.tabName, saving = false;

@@ -593,7 +593,14 @@ Result<StatementBody> body(const ParsedStatement& parsed, AnalyzeContext& contex
       return transaction(*n.transaction_stmt);
     case PG_QUERY__NODE__NODE_VARIABLE_SET_STMT:
       return set_variable(*n.variable_set_stmt, a);
+    case PG_QUERY__NODE__NODE_ALTER_SYSTEM_STMT: {
+      ASSIGN_OR_RETURN(StatementBody set, set_variable(*n.alter_system_stmt->setstmt, a));
+      std::get<SetStatement>(set).is_system = true;
+      return set;
+    }
     case PG_QUERY__NODE__NODE_VARIABLE_SHOW_STMT:
+      if (lower(text_of(n.variable_show_stmt->name)) == "backups")
+        return StatementBody(BackupStatement{.verb = BackupStatement::Verb::kShow});
       return StatementBody(ShowStatement{lower(text_of(n.variable_show_stmt->name))});
     case PG_QUERY__NODE__NODE_CONSTRAINTS_SET_STMT: {
       SetStatement out;

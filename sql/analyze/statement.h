@@ -22,6 +22,7 @@ struct TransactionModes {
   bool uncommitted = false;  // READ UNCOMMITTED, which is READ COMMITTED by another name
   std::optional<bool> read_only, deferrable;
   std::optional<Timestamp> as_of;  // reads what was there then; never in a statement's tree
+  bool stale = false;              // quorate.max_staleness has chosen `as_of`
 };
 
 struct TransactionStatement {
@@ -50,6 +51,7 @@ struct SetStatement {
   std::string name;                 // lower case as written: "search_path", "timezone"
   std::vector<std::string> values;  // a list for search_path and its like
   bool is_local = false;
+  bool is_system = false;  // ALTER SYSTEM
   TransactionModes modes;
   bool deferred = false;                // kConstraints
   std::vector<ObjectName> constraints;  // kConstraints; empty: ALL
@@ -166,7 +168,7 @@ using StatementBody =
                  ShowStatement, PrepareStatement, ExecuteStatement, DeallocateStatement,
                  ExplainStatement, CopyStatement, DeclareStatement, FetchStatement, CloseStatement,
                  VacuumStatement, LockTableStatement, DiscardStatement, NothingStatement,
-                 CreateTableAsStatement, SplitAtStatement, JobStatement>;
+                 CreateTableAsStatement, SplitAtStatement, JobStatement, BackupStatement>;
 
 struct Statement {
   std::string_view tag;  // PostgreSQL's command tag, static

@@ -5,6 +5,7 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/role.h"
+#include "sql/parse/passphrase.h"
 #include "values/types/date_time.h"
 #include "values/types/date_time_fields.h"
 
@@ -139,6 +140,7 @@ std::string logged_text(std::string_view text) {
 }
 
 std::string without_password(std::string text) {
+  text = without_passphrase(std::move(text));
   const std::string upper = ascii_upper(text);
   const auto word = [&](std::string_view wanted, size_t at) {
     const auto letter = [&](size_t i) {

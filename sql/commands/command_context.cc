@@ -12,6 +12,7 @@ Task<Status> CommandContext::finish(std::string tag) const {
 
 Status CommandContext::tell_rows(const std::vector<PlanColumn>& columns,
                                  const std::vector<std::vector<Datum>>& rows) const {
+  RETURN_IF_ERROR(check_result_formats(formats.size(), columns.size()));
   ResultShape shape{.columns = columns, .formats = formats};
   if (describe) sink->describe(shape);
   RowBatch batch;

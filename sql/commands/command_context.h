@@ -17,6 +17,9 @@ struct CommandContext : Invocation {
   runtime::Task<Status> finish() const { return finish(std::string(statement->tag)); }
   Status tell_rows(const std::vector<PlanColumn>& columns,
                    const std::vector<std::vector<Datum>>& rows) const;
+  void inform(std::string message) const {
+    session.notice(sink, "NOTICE", failed_precondition(std::move(message), sqlstate::kSuccess));
+  }
   void warn(SqlState code, std::string message) const {
     session.warn(sink, code, std::move(message));
   }

@@ -40,6 +40,7 @@ constexpr CommandRow row_with_result(CommandRules rules) {
   return out;
 }
 
+bool alters_system(const SetStatement& s) { return s.is_system; }
 bool sets_role(const SetStatement& s) {
   return s.name == "role" || s.name == "session_authorization";
 }
@@ -48,14 +49,29 @@ bool with_consensus(const ExplainStatement& s) { return s.consensus; }
 bool is_copy_from(const CopyStatement& s) { return s.from; }
 bool is_notify(const ChannelStatement& s) { return s.kind == ChannelStatement::Kind::kNotify; }
 bool is_vacuum(const VacuumStatement& s) { return s.vacuum; }
+template <BackupStatement::Verb kVerb>
+bool has_verb(const BackupStatement& s) {
+  return s.verb == kVerb;
+}
 bool materializes(const Ddl& d) {
   const auto* view = std::get_if<CreateView>(&d);
   return (view != nullptr && view->materialized) || std::holds_alternative<RefreshView>(d);
 }
 
+template <BackupStatement::Verb kVerb, auto kRun = run_backup_job>
+constexpr CommandRow backup_command(std::string_view tag) {
+  return row_with_result<BackupStatement, kRun, describe_backup, has_verb<kVerb>>(
+      {.tag = tag,
+       .writes = kVerb == BackupStatement::Verb::kRestore,
+       .in_block = InBlock::kAlone,
+       .audited = true});
+}
+
 // The first row that applies counts.
 constexpr CommandRow kCommands[] = {
     row<TransactionStatement, transaction_control>(),
+    row<SetStatement, alter_system, alters_system>(
+        {.in_block = InBlock::kRefused, .audited = true}),
     row<SetStatement, set_variable, sets_role>({.audited = true}),
     row<SetStatement, set_variable>(),
     row_with_result<ShowStatement, show_variable, describe_show>({.tag = "SHOW"}),
@@ -92,6 +108,10 @@ constexpr CommandRow kCommands[] = {
     row<VacuumStatement, vacuum>(),
     row<NothingStatement, checkpoint>(),
     row<SplitAtStatement, split_at>({.writes = true, .audited = true}),
+    backup_command<BackupStatement::Verb::kBackup>("BACKUP"),
+    backup_command<BackupStatement::Verb::kShow, show_backups>("SHOW BACKUPS"),
+    backup_command<BackupStatement::Verb::kCheck>("CHECK BACKUP"),
+    backup_command<BackupStatement::Verb::kRestore>("RESTORE"),
     row<JobStatement, control_job>(
         {.writes = true, .in_block = InBlock::kRefused, .audited = true}),
 };

@@ -5,7 +5,8 @@
 
 namespace quorate::sql::commands {
 
-enum class InBlock : uint8_t { kAllowed, kRefused, kRequired };
+// kAlone: refused also in a routine, beside others in one string, and after a query of a pipeline.
+enum class InBlock : uint8_t { kAllowed, kRefused, kAlone, kRequired };
 
 // dispatch.cc enforces these before the statement runs.
 struct CommandRules {

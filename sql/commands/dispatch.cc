@@ -73,7 +73,10 @@ Status check_rules(const SessionContext& session, const CommandRules& rules,
   // Several statements in one string count as a block.
   const bool in_string = session.transaction.block == Block::kImplicit && !extended;
   if (rules.in_block == InBlock::kRequired && !in_block && !in_string) return outside_of_block(tag);
-  if (rules.in_block == InBlock::kRefused && in_block)
+  const bool alone =
+      !in_block && !in_string && !session.in_routine() && session.transaction.txn == nullptr;
+  if ((rules.in_block == InBlock::kRefused && in_block) ||
+      (rules.in_block == InBlock::kAlone && !alone))
     return failed_precondition(std::string(tag) + " cannot run inside a transaction block",
                                sqlstate::kActiveSqlTransaction);
   if (rules.writes && would_be_read_only(session))

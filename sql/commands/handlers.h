@@ -5,6 +5,14 @@
 
 namespace quorate::sql::commands {
 
+// alter_system.cc
+runtime::Task<Status> alter_system(CommandContext call, const SetStatement* s);
+
+// backup.cc
+runtime::Task<Status> run_backup_job(CommandContext call, const BackupStatement* s);
+runtime::Task<Status> show_backups(CommandContext call, const BackupStatement* s);
+runtime::Task<Result<Columns>> describe_backup(SessionContext* session, const BackupStatement* s);
+
 // checkpoint.cc
 runtime::Task<Status> checkpoint(CommandContext call, const NothingStatement* s);
 
@@ -34,6 +42,8 @@ runtime::Task<Status> explain_consensus(CommandContext call, const ExplainStatem
 runtime::Task<Result<Columns>> describe_explain(SessionContext* session, const ExplainStatement* s);
 
 // job.cc
+// 0A000 below cluster version 4.
+Status require_jobs(const SessionContext& session, std::string_view statement);
 runtime::Task<Status> control_job(CommandContext call, const JobStatement* s);
 
 // listen.cc
@@ -54,7 +64,7 @@ runtime::Task<Result<Columns>> describe_execute(SessionContext* session, const E
 runtime::Task<Status> deallocate(CommandContext call, const DeallocateStatement* s);
 runtime::Task<Result<StatementRef>> execute_target(SessionContext* session,
                                                    const ExecuteStatement* s,
-                                                   std::vector<Datum>* params);
+                                                   std::vector<Datum>* params, bool alone);
 
 // set.cc
 runtime::Task<Status> set_variable(CommandContext call, const SetStatement* s);

@@ -7,12 +7,16 @@ namespace quorate::sql::commands {
 
 using runtime::Task;
 
+Status require_jobs(const SessionContext& session, std::string_view statement) {
+  if (session.node.client.active(Version::kThirdRelease)) return Status();
+  return failed_precondition(std::string(statement) + " needs cluster version 4",
+                             sqlstate::kFeatureNotSupported)
+      .with_hint("Finalize the upgrade first.");
+}
+
 Task<Status> control_job(CommandContext call, const JobStatement* s) {
   SessionContext& session = call.session;
-  if (!session.node.client.active(Version::kThirdRelease))
-    co_return failed_precondition(std::string(call.statement->tag) + " needs cluster version 4",
-                                  sqlstate::kFeatureNotSupported)
-        .with_hint("Finalize the upgrade first.");
+  CO_RETURN_IF_ERROR(require_jobs(session, call.statement->tag));
   JobOrder order;
   order.id = s->id;
   order.request = s->verb == JobStatement::Verb::kPause    ? JobRequest::kPause

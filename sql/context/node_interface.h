@@ -14,10 +14,12 @@
 
 namespace quorate::sql {
 
+class Backups;          // sql/context/backups.h
 class ClusterActivity;  // sql/system/activity.h
 class ClusterInfo;      // sql/system/cluster_info.h
 class ConsensusInfo;    // sql/monitor/consensus_info.h
 class DemoControl;      // sql/system/demo_control.h
+struct StoredJob;       // sql/jobs/job_table.h
 
 class NodeInterface {
  public:
@@ -28,6 +30,12 @@ class NodeInterface {
   virtual ClusterActivity* activity() { return nullptr; }
   virtual ConsensusInfo* consensus() { return nullptr; }
   virtual DemoControl* demo() { return nullptr; }
+  virtual Backups* backups() { return nullptr; }
+
+  // --- jobs ---
+  // As JobRunner::wait(), for at most `limit`.
+  virtual runtime::Task<Result<StoredJob>> await_job(uint64_t id, runtime::Duration limit,
+                                                     runtime::CancelToken cancel);
 
   // --- storage ---
   // An estimate, for the planner.

@@ -6,8 +6,11 @@
 
 #include "base/mark.h"
 #include "sql/context/context.h"
+#include "sql/context/staleness.h"
+#include "sql/settings/cluster_settings.h"
 #include "values/types/date_time.h"
 #include "values/types/interval.h"
+#include "values/types/text_io.h"
 
 namespace quorate::sql {
 
@@ -15,6 +18,33 @@ namespace {
 
 constexpr int64_t kDaysOfMonth = 30;
 constexpr SqlState kSnapshotTooOld("72000");
+
+// The index of the parameter that a moment of the form $n names.
+Result<size_t> moment_parameter(std::string_view moment, size_t count) {
+  size_t number = 0;
+  std::from_chars(moment.data() + 1, moment.data() + moment.size(), number);
+  if (number > 0 && number <= count) return number - 1;
+  return invalid_argument("there is no parameter " + std::string(moment),
+                          sqlstate::kUndefinedParameter);
+}
+
+Result<std::string> moment_text(std::string_view moment, MomentParameters params) {
+  if (!moment.starts_with('$')) return std::string(moment);
+  ASSIGN_OR_RETURN(const size_t at, moment_parameter(moment, params.values.size()));
+  if (params.values[at].is_null()) return bad_moment("the time must not be null");
+  std::string text;
+  output_text(params.types[at], params.values[at], IoContext(), text);
+  if (params.types[at].oid == oid::kInterval && !text.starts_with('-'))
+    return bad_moment("an interval must be negative");
+  return text;
+}
+
+// The clause is of the transaction, or of the statement that is prepared.
+bool passes_as_of_on(const ParsedStatement& parsed) {
+  return parsed.is_transaction_control() || parsed.tag() == "SET" || parsed.tag() == "PREPARE";
+}
+
+}  // namespace
 
 // '-10s' counts from now, by the clock that rows are written with; everything else is a timestamp
 // with time zone.
@@ -30,25 +60,46 @@ Result<int64_t> moment_of(const SessionContext& session, std::string_view text) 
   return moment.as_int();
 }
 
-}  // namespace
-
 Status bad_moment(std::string message) {
   return invalid_argument("AS OF SYSTEM TIME: " + std::move(message),
                           sqlstate::kInvalidParameterValue);
 }
 
-Status set_as_of(SessionContext& session, std::string_view text) {
-  if (text.empty()) return Status();
+Status check_as_of(const ParsedStatement& parsed) {
+  const std::string_view tag = parsed.tag();
+  if (parsed.as_of().empty() || passes_as_of_on(parsed) || tag == "SELECT" || tag == "EXPLAIN")
+    return Status();
+  return unimplemented("AS OF SYSTEM TIME in " + std::string(tag));
+}
+
+Status declare_as_of(const ParsedStatement& parsed, std::vector<Type>* params) {
+  if (!parsed.as_of().starts_with('$') || parsed.tag() == "PREPARE") return Status();
+  ASSIGN_OR_RETURN(const size_t at, moment_parameter(parsed.as_of(), UINT16_MAX));
+  if (params->size() <= at) params->resize(at + 1, Type{oid::kUnknown, -1});
+  Oid& type = (*params)[at].oid;
+  if (type == oid::kUnknown) type = oid::kText;
+  for (const Oid allowed :
+       {oid::kText, oid::kVarchar, oid::kTimestamp, oid::kTimestamptz, oid::kInterval})
+    if (type == allowed) return Status();
+  return invalid_argument(
+      "AS OF SYSTEM TIME: the parameter must be text, a timestamp or an interval",
+      sqlstate::kDatatypeMismatch);
+}
+
+Status set_as_of(SessionContext& session, const ParsedStatement& parsed, MomentParameters params) {
+  if (parsed.as_of().empty()) return Status();
   if (session.transaction.txn != nullptr) {
     return failed_precondition("AS OF SYSTEM TIME must be given before any query",
                                sqlstate::kActiveSqlTransaction);
   }
+  ASSIGN_OR_RETURN(const std::string text, moment_text(parsed.as_of(), params));
   ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, text));
   if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
   // A Timestamp ends in 2112, and would wrap around.
   const auto moment = Timestamp::from_micros(
       std::min(static_cast<uint64_t>(micros) + kEpochMicros, Timestamp::max().micros()));
   if (moment >= session.node.client.now()) return bad_moment("the timestamp is in the future");
+  withdraw_stale(session);
   session.transaction.modes.as_of = moment;
   session.transaction.modes.read_only = true;
   session.versions.drop_catalog();
@@ -77,26 +128,30 @@ Status import_snapshot(SessionContext& session, const std::string& identifier) {
 }
 
 // Before a statement of its own is analyzed; transactions are told when they begin.
-Status look_back(SessionContext& session, const ParsedStatement& parsed) {
-  const std::string_view tag = parsed.tag();
+Status look_back(SessionContext& session, const ParsedStatement& parsed, MomentParameters params) {
   if (parsed.as_of().empty() || session.transaction.block == Block::kFailed ||
-      parsed.is_transaction_control() || tag == "SET")
+      passes_as_of_on(parsed))
     return Status();
-  if (tag != "SELECT" && tag != "EXPLAIN")
-    return unimplemented("AS OF SYSTEM TIME in " + std::string(tag));
+  RETURN_IF_ERROR(check_as_of(parsed));
+  if (session.in_routine()) return unimplemented("AS OF SYSTEM TIME in a routine");
   if (session.transaction.block == Block::kExplicit) {
     return unimplemented("AS OF SYSTEM TIME of one statement in a transaction block")
         .with_hint("Begin the block with BEGIN AS OF SYSTEM TIME.");
   }
-  return set_as_of(session, parsed.as_of());
+  return set_as_of(session, parsed, params);
 }
 
 // What is gone stays gone: no client should try again.
 Status past_error(const SessionContext& session, Status failure) {
   if (!session.transaction.modes.as_of || failure.code() != StatusCode::kAborted) return failure;
+  if (session.transaction.modes.stale) return failure;  // the next try has a later moment
   MARK("sql: the past that is asked for is gone");
   return Status(StatusCode::kFailedPrecondition, kSnapshotTooOld, "snapshot too old")
-      .with_detail("Row versions at that timestamp may have been garbage collected.");
+      .with_detail("Row versions at that timestamp may have been garbage collected.")
+      .with_hint(fmt::format(
+          "Versions are kept for {}. ALTER SYSTEM SET quorate.history keeps them longer, but "
+          "brings none back.",
+          show_setting(session.settings, session.node.client, "quorate.history")->value));
 }
 
 }  // namespace quorate::sql

@@ -4,10 +4,13 @@
 #include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
+#include "sql/catalog/temporary_schema.h"
 #include "sql/context/changed_result.h"
 #include "sql/context/context.h"
 #include "sql/context/literals.h"
+#include "sql/context/past.h"
 #include "sql/parse/lift.h"
+#include "sql/parse/passphrase.h"
 #include "sql/parse/statement_shape.h"
 
 namespace quorate::sql {
@@ -28,6 +31,13 @@ Status check_same_result(const CachedStatement* before, const CachedStatement& n
                  now.plan->columns.begin(), now.plan->columns.end(), same))
     return Status();
   return changed_result();
+}
+
+bool are_permanent_tables(const CatalogSnapshot& catalog, const TableUses& used) {
+  return std::ranges::all_of(used, [&](const TableUse& use) {
+    const TablePtr table = catalog.table(use.table);
+    return table != nullptr && !is_temporary_schema(catalog, table->schema);
+  });
 }
 }  // namespace
 
@@ -123,6 +133,7 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
     if (is_user_type(t.oid) && s_.types.name(t.oid & ~Oid{1}).empty())
       return not_found(fmt::format("type with OID {} does not exist", t.oid),
                        sqlstate::kUndefinedObject);
+  if (infer) RETURN_IF_ERROR(declare_as_of(parsed, &params));
   auto out = std::make_shared<CachedStatement>();
   out->parsed = parsed;
   out->tag = parsed.tag();
@@ -167,6 +178,10 @@ Result<StatementRef> Preparer::make_now(const ParsedStatement& parsed, std::vect
                    within_limits(s_.eval.io.memory_limit, [&] { return plan(*query, planning); }));
   out->only_verifies = compiled_so_far().verify_calls != before.verify_calls &&
                        compiled_so_far().volatile_calls == before.volatile_calls && used->empty();
+  out->only_reads_tables = out->plan->read_only && !out->plan->calls_routines &&
+                           !out->plan->waits &&
+                           compiled_so_far().volatile_calls == before.volatile_calls &&
+                           !used->empty() && are_permanent_tables(*s_.transaction.catalog, *used);
   out->params = std::move(context.params);
   s_.node.statements.count_planned();
   out->reusable = !context.uncacheable;
@@ -400,6 +415,10 @@ Task<Result<StatementRef>> Preparer::current(PreparedStatement* prepared) {
 // current() where nothing has changed.
 const CachedStatement* Preparer::current_now(const PreparedStatement& prepared) {
   const CachedStatement* known = prepared.current.get();
+  // It may need a moment first (prepared_moment.h).
+  if (s_.settings.typed().max_staleness_ms > 0 || s_.transaction.modes.stale ||
+      (known != nullptr && !prepared.parsed.as_of().empty()))
+    return nullptr;
   if (known == nullptr || s_.transaction.block == Block::kFailed || !s_.versions.catalog_now())
     return nullptr;
   if (known->utility != nullptr) return known;
@@ -428,7 +447,7 @@ std::vector<PreparedRow> Preparer::list_prepared() const {
   for (const auto& [name, p] : s_.state.prepared) {
     if (name.empty()) continue;
     PreparedRow row{.name = name, .prepared = p->made, .from_sql = !p->statement.empty()};
-    row.statement = row.from_sql ? p->statement : p->text;
+    row.statement = row.from_sql ? p->statement : without_passphrase(p->text);
     if (p->current != nullptr)
       for (const Type& t : p->current->params) row.parameters.push_back(t.oid);
     out.push_back(std::move(row));

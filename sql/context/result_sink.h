@@ -24,6 +24,15 @@ struct ResultShape {
   }
 };
 
+// Of a Bind message.
+inline Status check_result_formats(size_t formats, size_t columns) {
+  if (formats <= 1 || formats == columns) return Status();
+  return invalid_argument("bind message has " + std::to_string(formats) +
+                              " result formats but query has " + std::to_string(columns) +
+                              " columns",
+                          sqlstate::kProtocolViolation);
+}
+
 class ResultSink {
  public:
   virtual ~ResultSink() = default;

@@ -2,6 +2,7 @@
 
 #include "sql/context/context.h"
 #include "sql/exec/explain.h"
+#include "sql/parse/passphrase.h"
 #include "sql/parse/statement_shape.h"
 
 namespace quorate::sql {
@@ -126,7 +127,8 @@ void StatementMeter::record_statement(const CachedStatement* statement, const St
       .retries = cost.retries,
       .round_trips = cost.round_trips,
       .query = row != nullptr ? row->query
-                              : without_password(statement_shape(s_.state.query, true).text),
+                              : without_password(
+                                    statement_shape(without_passphrase(s_.state.query), true).text),
       .plan = {},
       .sqlstate = outcome.ok() ? std::string("00000") : std::string(outcome.sqlstate().view()),
       .trace_id = std::string(trace_ ? trace_->trace_id() : "")};

@@ -1,81 +1,11 @@
 #include "sql/parse/own_statements.h"
 
-extern "C" {
-#include <pg_query/pg_query.pb-c.h>
-}
-
-#include <algorithm>
-#include <charconv>
-#include <optional>
-#include <span>
-
 #include "base/work_meter.h"
-#include "sql/parse/parse.h"
-#include "sql/parse/tokens.h"
+#include "sql/parse/backup_statements.h"
+#include "sql/parse/token_reader.h"
 
 namespace quorate::sql {
 namespace {
-
-// The tokens of one statement, with its semicolon if it has one.
-class TokenReader {
- public:
-  TokenReader(std::string_view sql, std::span<const ScannedToken> tokens)
-      : sql_(sql), tokens_(tokens) {}
-
-  bool at_end() const { return at_ == tokens_.size() || is(PG_QUERY__TOKEN__ASCII_59); }
-  bool is(int kind) const { return at_ < tokens_.size() && tokens_[at_].kind == kind; }
-  // Where the next token begins, and where the last one ended.
-  size_t position() const { return at_ < tokens_.size() ? tokens_[at_].start : sql_.size(); }
-  size_t last_end() const { return tokens_[at_ - 1].end; }
-  std::string_view text_since(size_t begin) const { return sql_.substr(begin, last_end() - begin); }
-
-  // These pass over the next token if it is what they name.
-  bool take(int kind) { return advance_if(is(kind)); }
-  // `word` is in lower case. It need not be a keyword of PostgreSQL, and may not be quoted.
-  bool take_word(std::string_view word) {
-    const auto same = [](char written, char letter) { return (written | 0x20) == letter; };
-    return advance_if(!at_end() && std::ranges::equal(text(), word, same));
-  }
-  // Any keyword counts: the grammar tells later which of them may be names.
-  bool take_identifier() {
-    return advance_if(is(PG_QUERY__TOKEN__IDENT) || is(PG_QUERY__TOKEN__UIDENT) ||
-                      (!at_end() && tokens_[at_].is_keyword));
-  }
-  // Digits alone.
-  bool take_number(uint64_t* out) {
-    if (at_end()) return false;
-    const std::string_view digits = text();
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *out);
-    return advance_if(error == std::errc() && end == digits.data() + digits.size());
-  }
-  void skip() { ++at_; }
-
-  // PostgreSQL's error at the next token.
-  Status unexpected() const {
-    const int32_t at = error_position(sql_, static_cast<int32_t>(position()));
-    if (at_ == tokens_.size()) return parse_error("syntax error at end of input", at);
-    return parse_error("syntax error at or near \"" + std::string(text()) + "\"", at);
-  }
-  // Of an error in a part of the text that was parsed behind `prefix_size` other characters.
-  Status placed(Status error, size_t begin, size_t prefix_size) const {
-    const int32_t inside = error.fields().position - 1 - static_cast<int32_t>(prefix_size);
-    const int32_t at = error_position(sql_, static_cast<int32_t>(begin)) + std::max(inside, 0);
-    return std::move(error).with_position(at);
-  }
-
- private:
-  std::string_view text() const {
-    return sql_.substr(tokens_[at_].start, tokens_[at_].end - tokens_[at_].start);
-  }
-  bool advance_if(bool matches) {
-    at_ += matches;
-    return matches;
-  }
-
-  const std::string_view sql_;
-  const std::span<const ScannedToken> tokens_;
-  size_t at_ = 0;
-};
 
 // --- parts of statements ---
 
@@ -156,6 +86,11 @@ Result<OwnReading> read_job_statement(TokenReader& in) {
   return OwnReading{out, kTags[static_cast<size_t>(out.verb)], std::nullopt};
 }
 
+Result<OwnReading> read_backup(TokenReader& in) {
+  ASSIGN_OR_RETURN(const BackupStatement out, read_backup_statement(in));
+  return OwnReading{out, out.tag(), std::nullopt};
+}
+
 struct OwnRule {
   // True only of what can't be a statement of PostgreSQL.
   bool (*begins)(TokenReader);
@@ -165,6 +100,7 @@ struct OwnRule {
 constexpr OwnRule kOwnRules[] = {
     {begins_split_at, read_split_at},
     {begins_job_statement, read_job_statement},
+    {begins_backup_statement, read_backup},
 };
 
 // Adds the statement if it is ours.

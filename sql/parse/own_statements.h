@@ -5,6 +5,7 @@
 // read the statements around it, and the expressions in it, at their own positions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -33,8 +34,18 @@ struct JobStatement {
   uint64_t id = 0;
 };
 
+// BACKUP INTO 'url' | SHOW BACKUPS [IN 'url'] | CHECK BACKUP 'url' |
+// RESTORE CLUSTER FROM 'url' [AS OF SYSTEM TIME 'time'], each with [WITH (option [[=] value], ...)]
+struct BackupStatement {
+  enum class Verb : uint8_t { kBackup, kShow, kCheck, kRestore } verb = Verb::kBackup;
+  std::optional<std::string> url, as_of, passphrase, retention, rate;
+  bool full = false, detached = false;
+
+  std::string_view tag() const;
+};
+
 struct OwnStatement {
-  using Syntax = std::variant<SplitAtSyntax, JobStatement>;
+  using Syntax = std::variant<SplitAtSyntax, JobStatement, BackupStatement>;
   Syntax syntax;
   std::string_view tag;       // static
   size_t begin = 0, end = 0;  // of its tokens in the text
@@ -43,7 +54,7 @@ struct OwnStatement {
 struct OwnStatements {
   std::vector<OwnStatement> list;  // in the order of the text
   std::string stand_ins;           // the text for the grammar; every other byte is where it was
-  // 42601 with its position, for the first statement that begins as one of ours and goes on
+  // Mostly 42601 with its position, for the first statement that begins as one of ours and goes on
   // otherwise. Then `list` and `stand_ins` end before that statement.
   Status error;
 };

@@ -74,6 +74,48 @@ TEST(OwnStatements, a_job_is_named_by_its_number) {
   EXPECT_EQ(own_outline("RESUME 1"), "syntax error at or near \"1\" @8");
 }
 
+TEST(OwnStatements, backup_statements_take_every_kind_of_string) {
+  const auto list = parse(
+      "backup INTO $$u;$$ WITH (Full = false, detached true, passphrase E'a\\'b', rate 7, "
+      "retention "
+      "= U&'\\0061'); RESTORE CLUSTER FROM 'it''s' AS OF SYSTEM TIME '-1h'; SELECT AS OF SYSTEM "
+      "TIME '-1s'");
+  ASSERT_TRUE(list.ok()) << list.status().to_string();
+  const auto& backup = std::get<BackupStatement>((*list)[0].own()->syntax);
+  EXPECT_EQ(*backup.url + *backup.passphrase + *backup.rate + *backup.retention, "u;a'b7a");
+  EXPECT_TRUE(backup.detached && !backup.full);
+  const auto& restore = std::get<BackupStatement>((*list)[1].own()->syntax);
+  EXPECT_EQ(*restore.url + *restore.as_of, "it's-1h");
+  EXPECT_EQ((*list)[1].as_of(), "");
+  EXPECT_EQ((*list)[2].as_of(), "-1s");
+  EXPECT_EQ(own_outline("SHOW BACKUPS; SHOW BACKUPS IN 'u'; CHECK BACKUP 'u'"),
+            "SHOW;SHOW;CHECK BACKUP;");
+}
+
+TEST(OwnStatements, no_part_of_a_backup_statement_is_ignored) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"BACKUP", "syntax error at end of input @7"},
+      {"BACKUP INTO 'u' WITH ()", "syntax error at or near \")\" @23"},
+      {"BACKUP INTO 'u' WITH (full =)", "syntax error at or near \")\" @29"},
+      {"BACKUP INTO 'u' 'v'", "syntax error @17"},
+      {"BACKUP INTO ''", "a URL must have 1 to 1024 bytes @13"},
+      {"BACKUP INTO 'u' WITH (full, FULL)", "conflicting or redundant options @29"},
+      {"CHECK BACKUP 'u' WITH (full)", "option \"full\" not recognized @24"},
+      {"SHOW BACKUPS IN 'u' WITH (detached)", "option \"detached\" not recognized @27"},
+      {"RESTORE AS OF SYSTEM TIME '-1s' CLUSTER FROM 'u'", "syntax error at or near \"AS\" @9"},
+      {"BACKUP INTO $1", "a parameter in a backup statement is not supported yet @13"},
+      {"BACKUP INTO 'u' WITH (continuous)",
+       "BACKUP option \"continuous\" is not supported yet @23"},
+      {"BACKUP INTO 'u' WITH (period '5s')", "BACKUP option \"period\" is not supported yet @23"},
+      {"BACKUP INTO 'u' AS OF SYSTEM TIME '-1s'",
+       "AS OF SYSTEM TIME in BACKUP is not supported yet @0"},
+      {"RESTORE DATABASE d FROM 'u'", "RESTORE DATABASE is not supported yet @0"},
+      {"RESTORE TABLE t FROM 'u'", "RESTORE TABLE is not supported yet @0"},
+      {"ATTACH BACKUP 'u' AS OF SYSTEM TIME '-1h' AS old", "ATTACH BACKUP is not supported yet @0"},
+      {"DETACH BACKUP old", "DETACH BACKUP is not supported yet @0"}};
+  for (const auto& [sql, error] : cases) EXPECT_EQ(own_outline(sql), error);
+}
+
 TEST(OwnStatements, a_stand_in_is_never_part_of_another_statement) {
   EXPECT_FALSE(parse("CREATE PROCEDURE p() BEGIN ATOMIC SELECT 1; ALTER TABLE t SPLIT AT VALUES "
                      "(1); END")

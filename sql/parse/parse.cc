@@ -14,6 +14,7 @@ extern "C" {
 #include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
 #include "sql/parse/own_statements.h"
+#include "sql/parse/passphrase.h"
 #include "values/types/text_io.h"
 
 namespace quorate::sql {
@@ -164,7 +165,9 @@ Result<std::vector<ParsedStatement>> parse_here(std::string_view sql) {
   auto tree = parse_tree(std::string(sql));
   if (tree.ok()) return statements(*tree);
   if (tree.status().sqlstate() != sqlstate::kSyntaxError) return tree.status();
-  return parse_with_own_syntax(sql, tree.status());
+  auto own = parse_with_own_syntax(sql, tree.status());
+  if (!own.ok()) return without_passphrase(own.status(), sql);
+  return own;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "sql/parse/grammar.h"
 #include "sql/parse/length.h"
 #include "sql/parse/parse.h"
+#include "sql/parse/passphrase.h"
 extern "C" {
 #include <pg_query/pg_query.pb-c.h>
 }
@@ -75,7 +76,7 @@ std::vector<ScannedToken> scan_here(std::string_view sql, Status* error) {
     out = whole_tokens({result->tokens, result->n_tokens}, sql);
   }
   if (raw.error != nullptr && error != nullptr)
-    *error = parse_error(raw.error->message, raw.error->cursorpos);
+    *error = without_passphrase(parse_error(raw.error->message, raw.error->cursorpos), sql);
   return out;
 }
 

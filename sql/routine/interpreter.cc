@@ -2,6 +2,7 @@
 
 #include "base/defect.h"
 #include "base/work_meter.h"
+#include "sql/parse/passphrase.h"
 #include "values/types/array.h"
 
 namespace quorate::sql::routine {
@@ -25,7 +26,8 @@ std::string Interpreter::where() const {
                                            "PL/pgSQL assignment"};
   std::string out;
   if (running_ != nullptr)
-    out = fmt::format("{} \"{}\"\n", kKinds[static_cast<int>(running_->kind)], running_->text);
+    out = fmt::format("{} \"{}\"\n", kKinds[static_cast<int>(running_->kind)],
+                      without_passphrase(running_->text));
   out += "PL/pgSQL function " + program_->signature + phase_;
   if (phase_.empty() && step_ != nullptr)
     out += fmt::format(" line {} at {}", step_->line, step_->what);

@@ -3,6 +3,7 @@
 #include "base/work_meter.h"
 #include "sql/commands/dispatch.h"
 #include "sql/context/error_details.h"
+#include "sql/context/prepared_moment.h"
 #include "sql/parse/length.h"
 #include "sql/session/session_impl.h"
 #include "sql/session/session_running.h"
@@ -61,6 +62,7 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
   }));
   prepared->made = s_.eval.statement_micros;
   for (Oid t : types) prepared->declared.push_back(Type{t == 0 ? oid::kUnknown : t, -1});
+  TrialMoment moment(s_);
   // Drivers that parse the same text again and again find its plan without parsing.
   if (s_.transaction.block != Block::kFailed && s_.transaction.writer == nullptr) {
     s_.preparer.choose_catalog(text, prepared->declared);
@@ -81,13 +83,9 @@ Task<Status> SessionImpl::parse(std::string_view name, std::string_view text,
     prepared->empty = true;
   } else {
     prepared->parsed = std::move((*list)[0]);
-    if (prepared->parsed.is_query() && !prepared->parsed.as_of().empty()) {
-      co_return unimplemented("AS OF SYSTEM TIME in a prepared statement")
-          .with_hint("Begin a transaction with BEGIN AS OF SYSTEM TIME.");
-    }
     if (s_.transaction.block == Block::kFailed && !prepared->parsed.is_transaction_control())
       co_return in_failed_block();
-    Result<StatementRef> made = co_await s_.preparer.current(prepared.get());
+    Result<StatementRef> made = co_await moment.current(prepared.get());
     if (!made.ok()) co_return made.status();
     s_.preparer.tell_notices(sink);
   }
@@ -152,13 +150,9 @@ Status SessionImpl::bind_now(std::string_view portal_name, std::string_view stat
     if (!v.ok()) return of_parameter(v.status(), portal_name, i, params[i].format);
     portal->params.push_back(std::move(*v).own());
   }
-  if (result_formats.size() > 1 && prepared.current != nullptr &&
-      prepared.current->plan != nullptr &&
-      result_formats.size() != prepared.current->plan->columns.size()) {
-    return violation("bind message has " + std::to_string(result_formats.size()) +
-                     " result formats but query has " +
-                     std::to_string(prepared.current->plan->columns.size()) + " columns");
-  }
+  if (prepared.current != nullptr && prepared.current->plan != nullptr)
+    RETURN_IF_ERROR(
+        check_result_formats(result_formats.size(), prepared.current->plan->columns.size()));
   for (int16_t f : result_formats)
     if (f != 0 && f != 1) return invalid_argument("unsupported format code: " + std::to_string(f));
   if (!portal_name.empty()) RETURN_IF_ERROR(s_.portals.check_room_for_portal(*portal));
@@ -193,7 +187,8 @@ Task<Result<Session::Description>> SessionImpl::describe_statement(std::string_v
   if (found == s_.state.prepared.end()) co_return no_statement(name);
   std::shared_ptr<PreparedStatement> prepared = found->second;
   if (prepared->empty) co_return Description();
-  Result<StatementRef> s = co_await s_.preparer.current(prepared.get());
+  TrialMoment moment(s_);
+  Result<StatementRef> s = co_await moment.current(prepared.get());
   if (!s.ok()) co_return s.status();
   described_ = *s;
   Result<Description> d = co_await describe();
@@ -209,16 +204,19 @@ Task<Result<Session::Description>> SessionImpl::describe_portal(std::string_view
   if (found == s_.portals.open.end()) co_return no_portal(name);
   described_formats_ = found->second->formats;
   if (found->second->empty) co_return Description();
+  TrialMoment moment(s_);
   if (found->second->statement != nullptr) {
     described_ = found->second->statement;
   } else {
     std::shared_ptr<PreparedStatement> prepared = found->second->prepared;
-    Result<StatementRef> s = co_await s_.preparer.current(prepared.get());
+    Result<StatementRef> s = co_await moment.current(prepared.get(), found->second->params);
     if (!s.ok()) co_return s.status();
     described_ = *s;
   }
   Result<Description> d = co_await describe();
   if (!d.ok()) co_return d;
+  if (d->has_rows)
+    CO_RETURN_IF_ERROR(check_result_formats(described_formats_.size(), d->shape.columns.size()));
   d->shape.formats = described_formats_;
   co_return d;
 }
@@ -254,7 +252,7 @@ Task<Status> SessionImpl::execute_portal(std::string name, uint64_t rows_max, bo
   if (portal->is_cursor) co_return unimplemented("Execute of a cursor that SQL declared");
   if (!portal->started) {
     std::shared_ptr<PreparedStatement> prepared = portal->prepared;
-    Result<StatementRef> s = co_await s_.preparer.current(prepared.get());
+    Result<StatementRef> s = co_await current_to_run(&s_, prepared.get(), portal->params, commits);
     if (!s.ok()) co_return s.status();
     portal->statement = *s;
   }

@@ -1,10 +1,11 @@
 // Texts through the parser of the statements that PostgreSQL does not have. What could go wrong: a
 // stand-in moves or changes what stands around it, hides a statement that PostgreSQL's grammar
-// takes, or reaches the analyzer as a query; an error lies outside of the text.
+// takes, or reaches the analyzer as a query; an error lies outside of the text; a passphrase is shown.
 #include "sql/parse/own_statements.h"
 
 #include "sql/parse/grammar.h"
 #include "sql/parse/parse.h"
+#include "sql/parse/passphrase.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "values/types/text_io.h"
 
@@ -30,6 +31,12 @@ FUZZ_TARGET(own_statements) {
   if (!check_utf8(input).ok()) return;
   const OwnStatements own = parse_own_statements(input);
   check_stand_ins(input, own);
+  const std::string shown = without_passphrase(std::string(input));
+  CHECK(check_utf8(shown).ok());
+  for (const OwnStatement& s : parse_own_statements(shown).list) {
+    const auto* backup = std::get_if<BackupStatement>(&s.syntax);
+    CHECK(backup == nullptr || !backup->passphrase);
+  }
   if (own.list.empty() && own.error.ok()) return;
   std::pmr::monotonic_buffer_resource memory;
   CHECK(!run_grammar(std::string(input), &memory).ok());
@@ -56,6 +63,9 @@ FUZZ_SEEDS(own_statements) {
       "ALTER TABLE t SPLIT AT VALUES (1, 'x'), ((2), ';')",
       "/* c */ alter  index \"é\".U&\"\\0061\" split at values(1); SELECT 1 AS OF SYSTEM TIME "
       "'-1s'",
+      "BACKUP INTO 's3://b/é' WITH (full, detached = false, retention '1 day', rate = 5)",
+      "RESTORE CLUSTER FROM $$u$$ AS OF SYSTEM TIME E'-1h' WITH (passphrase = U&'\\0061')",
+      "SHOW BACKUPS; SHOW BACKUPS IN 'u'; CHECK BACKUP 'u' WITH (passphrase 'p'); DETACH BACKUP b",
       "PAUSE JOB 1; resume job 4294967296;CANCEL JOB -1",
       "ALTER TABLE t UNSPLIT ALL; ALTER INDEX i UNSPLIT AT VALUES (1), (2)",
       "BEGIN; ALTER TABLE a.b.c SPLIT AT VALUES (1);; ALTER TABLE t SPLIT AT VALUES (",

@@ -92,6 +92,17 @@ async function panels() {
   await page.uncheck("#writing");
 }
 
+async function jobs() {
+  await runSql("BACKUP INTO 'file://slow' WITH (detached, rate = 1)");
+  await tab("Jobs");
+  await shows("#panel tr", /BACKUP.*file:..slow/);
+  await tab("Try it");
+  await runSql("CANCEL JOB 1");
+  await tab("Jobs");
+  await shows("#panel", "No backup or restore is running");
+  await tab("Try it");
+}
+
 async function lessons() {
   await tab("Lessons");
   await page.click('[data-lesson="0"]');
@@ -195,7 +206,7 @@ async function main() {
     page.setDefaultTimeout(45000 * (process.env.QUORATE_SLOWER || 1));
     page.on("pageerror", (e) => errors.push(e.stack));
     page.on("console", (m) => /Content Security Policy/.test(m.text()) && errors.push(m.text()));
-    for (const part of [tour, panels, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
+    for (const part of [tour, panels, jobs, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
       await part();
       assert.deepEqual(errors, []);
       console.log(`${part.name}: ok after ${process.uptime().toFixed(0)} s`);

@@ -1,0 +1,38 @@
+#include "node/jobs_port.h"
+
+namespace quorate::node {
+
+using runtime::Task;
+
+template <class Work>
+auto JobsPort::on_store(Token token, Work work) {
+  if (store_ == nullptr) return work(std::move(token));
+  return store_->call(executor_, std::move(token), std::move(work));
+}
+
+Task<Result<uint64_t>> JobsPort::start_backup(sql::BackupRequest request, Token token) {
+  return on_store(token, std::bind_front(&Backups::start_backup, &backups_, std::move(request)));
+}
+
+Task<Result<uint64_t>> JobsPort::start_check(sql::CheckBackupRequest request, Token token) {
+  return on_store(token, std::bind_front(&Backups::start_check, &backups_, std::move(request)));
+}
+
+Task<Result<uint64_t>> JobsPort::start_restore(sql::RestoreRequest request, Token token) {
+  return on_store(token, std::bind_front(&Backups::start_restore, &backups_, std::move(request)));
+}
+
+Task<Result<std::vector<sql::ListedBackup>>> JobsPort::list(
+    std::optional<sql::BackupLocation> location, Token token) {
+  return on_store(token, std::bind_front(&Backups::list, &backups_, std::move(location)));
+}
+
+Task<Result<sql::StoredJob>> JobsPort::await_job(uint64_t id, runtime::Duration limit,
+                                                 Token token) {
+  runtime::Executor* there = store_ != nullptr ? &store_->executor() : &executor_;
+  return on_store(token, [jobs = &jobs_, there, id, limit](Token t) {
+    return jobs->wait(id, there->now() + limit, std::move(t));
+  });
+}
+
+}  // namespace quorate::node

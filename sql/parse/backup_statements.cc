@@ -1,0 +1,133 @@
+#include "sql/parse/backup_statements.h"
+
+#include <set>
+
+#include "values/types/date_time_fields.h"
+
+namespace quorate::sql {
+namespace {
+
+constexpr size_t kBackupStringBytesMax = 1024;
+
+// By BackupStatement::Verb.
+constexpr std::string_view kBackupForms[] = {
+    "BACKUP INTO 'url' [WITH (full, detached, retention = '14 days', rate = '50MB', passphrase = "
+    "'...')]",
+    "SHOW BACKUPS [IN 'url' [WITH (passphrase = '...')]]",
+    "CHECK BACKUP 'url' [WITH (detached, passphrase = '...')]",
+    "RESTORE CLUSTER FROM 'url' [AS OF SYSTEM TIME 'time'] [WITH (detached, passphrase = '...')]"};
+
+// The grammar knows the quotes and escapes.
+Status read_backup_string(TokenReader& in, std::string_view what, std::optional<std::string>* out) {
+  constexpr std::string_view kPrefix = "SELECT ";
+  const size_t begin = in.position();
+  if (in.is(PG_QUERY__TOKEN__PARAM))
+    return in.placed(unimplemented("a parameter in a backup statement"), begin, 0);
+  if (!in.take(PG_QUERY__TOKEN__SCONST) && !in.take(PG_QUERY__TOKEN__USCONST))
+    return in.unexpected();
+  const Result<ParsedStatement> parsed =
+      parse_one(std::string(kPrefix).append(in.text_since(begin)), nullptr);
+  if (!parsed.ok()) return in.placed(parsed.status(), begin, kPrefix.size());
+  const PgQuery__Node& constant = *parsed->node()->select_stmt->target_list[0]->res_target->val;
+  const char* value = constant.a_const->sval->sval;
+  const size_t size = out->emplace(value != nullptr ? value : "").size();
+  if (size > 0 && size <= kBackupStringBytesMax) return Status();
+  return in.placed(invalid_argument(std::string(what) + " must have 1 to " +
+                                    std::to_string(kBackupStringBytesMax) + " bytes"),
+                   begin, 0);
+}
+
+Status read_backup_flag(TokenReader& in, bool needs_value, bool* out) {
+  *out = !in.take_word("false");
+  return !*out || in.take_word("true") || !needs_value ? Status() : in.unexpected();
+}
+
+// name [[=] value]
+Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupStatement* out) {
+  const size_t begin = in.position();
+  if (!in.take_identifier()) return in.unexpected();
+  const std::string name = ascii_lower(in.text_since(begin));
+  if (!seen->insert(name).second)
+    return in.placed(parse_error("conflicting or redundant options", 0), begin, 0);
+  const bool equals = in.take(PG_QUERY__TOKEN__ASCII_61);
+  if (name == "passphrase") return read_backup_string(in, name, &out->passphrase);
+  if (name == "detached" && out->verb != BackupStatement::Verb::kShow)
+    return read_backup_flag(in, equals, &out->detached);
+  if (out->verb == BackupStatement::Verb::kBackup) {
+    if (name == "full") return read_backup_flag(in, equals, &out->full);
+    if (name == "retention") return read_backup_string(in, name, &out->retention);
+    if (uint64_t bytes = 0; name == "rate" && in.take_number(&bytes)) {
+      out->rate = std::to_string(bytes);
+      return Status();
+    }
+    if (name == "rate") return read_backup_string(in, name, &out->rate);
+    if (name == "continuous" || name == "period")
+      return in.placed(unimplemented("BACKUP option \"" + name + "\""), begin, 0);
+  }
+  return in.placed(parse_error("option \"" + name + "\" not recognized", 0), begin, 0);
+}
+
+// Up to the URL.
+Status read_backup_verb(TokenReader& in, BackupStatement* out) {
+  using enum BackupStatement::Verb;
+  if (in.take_word("attach")) return unimplemented("ATTACH BACKUP");
+  if (in.take_word("detach")) return unimplemented("DETACH BACKUP");
+  if (in.take_words({"show", "backups", "in"})) {
+    out->verb = kShow;
+  } else if (in.take_words({"check", "backup"})) {
+    out->verb = kCheck;
+  } else if (in.take_word("restore")) {
+    out->verb = kRestore;
+    if (in.take_word("database")) return unimplemented("RESTORE DATABASE");
+    if (in.take_word("table")) return unimplemented("RESTORE TABLE");
+    if (!in.take_words({"cluster", "from"})) return in.unexpected();
+  } else if (!in.take_words({"backup", "into"})) {
+    return in.unexpected();
+  }
+  return Status();
+}
+
+Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
+  RETURN_IF_ERROR(read_backup_verb(in, out));
+  RETURN_IF_ERROR(read_backup_string(in, "a URL", &out->url));
+  if (in.take_word("as")) {
+    if (!in.take_words({"of", "system", "time"})) return in.unexpected();
+    if (out->verb != BackupStatement::Verb::kRestore)
+      return unimplemented("AS OF SYSTEM TIME in " + std::string(out->tag()));
+    RETURN_IF_ERROR(read_backup_string(in, "a time", &out->as_of));
+  }
+  if (in.take_word("with")) {
+    if (!in.take(PG_QUERY__TOKEN__ASCII_40)) return in.unexpected();
+    std::set<std::string> seen;
+    do {
+      RETURN_IF_ERROR(read_backup_option(in, &seen, out));
+    } while (in.take(PG_QUERY__TOKEN__ASCII_44));
+    if (!in.take(PG_QUERY__TOKEN__ASCII_41)) return in.unexpected();
+  }
+  return in.at_end() ? Status() : in.unexpected();
+}
+
+}  // namespace
+
+std::string_view BackupStatement::tag() const {
+  constexpr std::string_view kTags[] = {"BACKUP", "SHOW", "CHECK BACKUP", "RESTORE"};
+  return kTags[static_cast<size_t>(verb)];
+}
+
+bool begins_backup_statement(TokenReader in) {
+  if (in.take_word("show")) return in.take_words({"backups", "in"});
+  if (in.take_word("check") || in.take_word("attach") || in.take_word("detach"))
+    return in.take_word("backup");
+  return in.take_word("backup") || in.take_word("restore");
+}
+
+Result<BackupStatement> read_backup_statement(TokenReader& in) {
+  BackupStatement out;
+  Status read = read_backup_clauses(in, &out);
+  if (read.ok()) return out;
+  if (read.sqlstate() != sqlstate::kSyntaxError) return read;
+  return std::move(read).with_hint("Write " +
+                                   std::string(kBackupForms[static_cast<size_t>(out.verb)]) + ".");
+}
+
+}  // namespace quorate::sql
