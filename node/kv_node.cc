@@ -9,6 +9,7 @@
 #include "node/catalog_recovery.h"
 #include "range/concurrency/deadlock.h"
 #include "range/recovery/steps.h"
+#include "range/upkeep/closer.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/sync.h"
 #include "storage/damage.h"
@@ -55,11 +56,14 @@ KvNode::~KvNode() {
   rpc_.stop();
   rpc_.on_loss = nullptr;
   scope_.cancel_all();
+  if (gc_limit_ != nullptr) gc_limit_->stop();
+  closer_.reset();
   txn_.reset();
   full_stores_.reset();
   upkeep_.reset();
   cluster_version_.reset();
   store_.reset();
+  gc_limit_.reset();
   pusher_.reset();
   router_.reset();
   clock_watch_.others = nullptr;
@@ -127,7 +131,7 @@ Task<Result<range::Membership::Joined>> KvNode::begin_anew(range::Identity old, 
   std::erase(others, options_.address);
   if (others.empty()) {
     co_return corruption("the store is damaged, and no other node has a copy: " + damage)
-        .with_hint("Restore the data directory from a backup.");
+        .with_hint("Restore a backup: start with an empty data directory and --restore-from.");
   }
   env_.log.warning("asking the cluster to replace the replicas of node {}", old.node.value);
   range::NodeInfo self = self_info();
@@ -224,7 +228,14 @@ Task<Status> KvNode::open(range::Membership::Joined place, runtime::CancelToken 
   txn_ = std::make_unique<txn::NodeClient>(*router_, clock_, env_, txn_options);
   upkeep_ =
       std::make_unique<range::Upkeep>(env_, clock_, *cluster_, *store_, *router_, options_.upkeep);
+  txn_->least_history = options_.upkeep.history;
+  gc_limit_ = std::make_unique<txn::GcLimit>(*txn_, options_.upkeep.collect_every, [this] {
+    return !options_.witness && store_->engine().space() != storage::Space::kPlenty;
+  });
+  upkeep_->gc_limit = std::bind_front(&txn::GcLimit::get, gc_limit_.get());
   full_stores_ = std::make_unique<range::FullStores>(env_, *cluster_, *store_);
+  closer_ = std::make_unique<range::Closer>(
+      *store_, *router_, [this](Timestamp after) { return oldest_snapshot(after); });
   router_->start();
   upkeep_->start();
   cluster_version_ =
@@ -313,6 +324,15 @@ Task<void> KvNode::leave_when_emptied() {
 Task<void> KvNode::stop_soon() {
   (void)co_await runtime::sleep_for(*env_.executor, kHandOverTime);
   report_failure(cancelled("the node was decommissioned"));
+}
+
+Task<Timestamp> KvNode::oldest_snapshot(Timestamp after) {
+  Timestamp oldest = txn_->oldest_snapshot(after);
+  if (!snapshots_elsewhere) co_return oldest;
+  Task<std::vector<Timestamp>> asking = snapshots_elsewhere(after);
+  const std::vector<Timestamp> others = co_await asking;
+  for (const Timestamp other : others) oldest = std::min(oldest, other);
+  co_return oldest;
 }
 
 // --- deadlocks

@@ -30,7 +30,12 @@
 #include "runtime/env.h"
 #include "runtime/hlc.h"
 #include "runtime/rpc.h"
+#include "txn/gc_limit.h"
 #include "txn/node_client.h"
+
+namespace quorate::range {
+class Closer;
+}
 
 namespace quorate::node {
 
@@ -95,6 +100,8 @@ class KvNode {
   // reactor), and the oldest read among them as last reported.
   std::function<runtime::Task<std::vector<TxnId>>(std::vector<TxnId>)> ended_elsewhere;
   Timestamp oldest_read_elsewhere;
+  // NodeClient::oldest_snapshot() of each session reactor; null likewise.
+  std::function<runtime::Task<std::vector<Timestamp>>(Timestamp)> snapshots_elsewhere;
   // Called once when the store has failed; the node must be destroyed, in a later step.
   std::function<void(Status)> on_failure;
 
@@ -131,6 +138,7 @@ class KvNode {
   std::vector<range::LockInfo> local_locks();
   runtime::Task<Result<Bytes>> on_locks();
   runtime::Task<Result<Bytes>> on_open(Bytes request);
+  runtime::Task<Timestamp> oldest_snapshot(Timestamp after);
   runtime::Task<void> detect_deadlocks();
   runtime::Task<void> drop_stray_locks();
   runtime::Task<std::vector<TxnId>> ended_here(std::vector<TxnId> txns);
@@ -159,6 +167,8 @@ class KvNode {
   std::unique_ptr<range::FullStores> full_stores_;
   std::unique_ptr<range::ClusterVersion> cluster_version_;
   std::unique_ptr<txn::NodeClient> txn_;
+  std::unique_ptr<range::Closer> closer_;
+  std::unique_ptr<txn::GcLimit> gc_limit_;
   runtime::TaskScope scope_;
 };
 

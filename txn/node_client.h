@@ -22,6 +22,8 @@ class NodeClient : public Client {
                &first.parts_.admission),
         env_(env) {
     gate = first.gate;
+    least_history = first.least_history;
+    history_settings = first.history_settings;
   }
   void share() { parts_.admission.share(); }
 
@@ -31,6 +33,9 @@ class NodeClient : public Client {
   bool try_get(std::span<const Bytes> keys, ColumnSet columns, range::RowSet* out) override;
   bool try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) override;
   runtime::Task<Result<KeySpan>> clear(KeySpan span, Timestamp dropped) override;
+  std::optional<Timestamp> closed_time(Timestamp oldest) override {
+    return parts_.sender.closed_time(oldest);
+  }
   Timestamp now() override { return parts_.sender.clock().now(); }
   runtime::Env& env() override { return env_; }
 
@@ -39,6 +44,8 @@ class NodeClient : public Client {
   bool is_open(const TxnId& txn) const { return parts_.open.contains(txn); }
   // Nothing that is open here reads below it; zero where nothing is open.
   Timestamp oldest_read() const;
+  // The oldest snapshot above `after` that is open here, or else now. Reads of the past don't count.
+  Timestamp oldest_snapshot(Timestamp after);
   // As a crash does it: what runs behind answers stops where it is.
   void stop_background() { parts_.background.cancel_all(); }
   const NodeCounters& counters() const { return parts_.counters; }

@@ -23,6 +23,7 @@
 #include "runtime/env.h"
 #include "runtime/task.h"
 #include "txn/commit_work.h"
+#include "txn/history_settings.h"
 
 namespace quorate::txn {
 
@@ -58,6 +59,7 @@ struct TxnOptions {
   uint64_t lock_timeout_ms = 0;
   Obstacle* obstacle = nullptr;      // kept up to date if given; outlives the transaction
   const ReadFence* fence = nullptr;  // likewise outlives it
+  range::ReadFrom read_from = range::ReadFrom::kLeaseholder;  // with `as_of`
 };
 
 struct ReadOptions {
@@ -207,6 +209,8 @@ class Transaction {
   virtual Timestamp read_timestamp() const = 0;
   // Makes a read-only transaction go on as if its present read timestamp were its `as_of`.
   virtual void fix_read_timestamp() {}
+  // Between two statements of a read of the past: a later `as_of`.
+  virtual void move_as_of(Timestamp) {}
   // Before the first read of one that may go on to any table (txn/observe_clocks.h). The read
   // timestamp may move. Does nothing after a read.
   virtual runtime::Task<Status> observe_all_nodes() { co_return Status(); }
@@ -222,6 +226,9 @@ class Client {
   virtual ~Client() = default;
   const PlantedBugs planted;          // for the rooms above
   const VersionGate* gate = nullptr;  // the node's; null where there is no cluster
+  // Old versions are kept so long at least. The same on all nodes.
+  runtime::Duration least_history = std::chrono::seconds(30);
+  std::shared_ptr<KnownHistorySettings> history_settings = std::make_shared<KnownHistorySettings>();
   bool active(Version version) const { return gate == nullptr || gate->active(version); }
   virtual std::unique_ptr<Transaction> begin(TxnOptions options) = 0;
   // commit(), but a cancel ends the wait for it. The commit then goes on in the background, so the
@@ -237,6 +244,8 @@ class Client {
   // Clears a piece of what a table's drop at `dropped` left in `span`, for good, and gives what is
   // left (empty: nothing). kUnavailable while reads from before the drop are allowed.
   virtual runtime::Task<Result<KeySpan>> clear(KeySpan span, Timestamp dropped) = 0;
+  // The best `as_of` from `oldest` on for reading this node's replicas. Nothing: they serve none.
+  virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }
   virtual Timestamp now() = 0;  // the node's HLC
   virtual runtime::Env& env() = 0;
 };

@@ -30,7 +30,8 @@ Status check_space(Evaluation& e, bool grows) {
                                 " has no space left on its device",
                             sqlstate::kDiskFull)
       .with_hint(
-          "Check free disk space and the maximum store size, which each node logs at startup.");
+          "Check free disk space and the maximum store size, which each node logs at startup. "
+          "Deleted rows keep their space for the time of quorate.history.");
 }
 
 bool lock_has_gap(const Evaluation& e, const Bytes& key, Timestamp locked_at) {

@@ -15,6 +15,7 @@ constexpr auto kLeaseRest = std::chrono::seconds(10);
 // A gateway this close to attracting a lease counts as dominant, or the two rules would take turns.
 constexpr double kDominanceMargin = 0.05;
 constexpr int kPiecesAStep = 20;  // of the records that are collected
+constexpr uint64_t kStridesOfHistory = 8;
 constexpr size_t kRestingRangesLeast = 1000, kRestingRangesAStep = 64;
 
 Timestamp before(Timestamp now, runtime::Duration d) {
@@ -281,15 +282,19 @@ runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
   co_return Status();
 }
 
-// What is younger than `history` is kept for everybody; older versions while an open transaction
-// may read them, which its node tells in time, since it tells it twice a second.
-Timestamp Upkeep::history_threshold() const {
-  const Timestamp now = clock_.peek();
-  Timestamp threshold = before(now, options_.history);
+// What is above the limit or younger than `history` is kept for everybody (safety: gc-limit); older
+// versions while an open transaction may read them, which its node tells in time, since it tells it
+// twice a second.
+Timestamp Upkeep::history_threshold(Timestamp limit) const {
+  if (!limit) return limit;
+  const Timestamp kept = std::min(limit, before(clock_.peek(), options_.history));
+  const Timestamp least = before(kept, options_.history_most - options_.history);
+  Timestamp threshold = kept;
   for (const auto& [id, node] : cluster_.nodes()) {
-    if (node.oldest_read && cluster_.alive(id)) threshold = std::min(threshold, node.oldest_read);
+    if (node.oldest_read && cluster_.alive(id))
+      threshold = std::min(threshold, std::max(node.oldest_read, least));
   }
-  return std::max(threshold, before(now, options_.history_most));
+  return threshold;
 }
 
 // Changes when a node of the range restarts.
@@ -301,26 +306,57 @@ uint64_t Upkeep::lives(const Replica& replica) const {
   return sum;
 }
 
-// Without a write there is no new garbage, and the range's log stands still. A restarted follower
-// gets one entry, too: it may have lost its last batch unawares, which only an append shows.
+// A threshold above it leaves no old version.
+Timestamp Upkeep::garbage_until(const Replica& replica) const {
+  return replica.last_written().add_micros(clock_.max_offset_micros());
+}
+
+// Even if the threshold stays. A restarted follower gets one entry: it may have lost its last batch
+// unawares, which only an append shows.
+bool Upkeep::needs_entry(const Replica& replica, const RangeState& state) const {
+  return state.collected_in != lives(replica) || replica.leaseholder()->has_leftovers();
+}
+
+// Without a write there is no new garbage, and the range's log stands still.
 bool Upkeep::needs_collection(const Replica& replica, const RangeState& state) const {
   const bool needs =
-      replica.gc_threshold() <= replica.last_written().add_micros(clock_.max_offset_micros()) ||
-      state.collected_in != lives(replica) || replica.leaseholder()->has_leftovers();
+      replica.gc_threshold() <= garbage_until(replica) || needs_entry(replica, state);
   MARK_IF(!needs, "range: an unwritten range is not collected");
   return needs;
 }
 
 runtime::Task<void> Upkeep::collect_for_clear(RangeId range, Timestamp dropped) {
   const Replica* replica = led(range);
-  if (replica == nullptr || replica->gc_threshold() > dropped || history_threshold() <= dropped)
+  if (replica == nullptr || replica->gc_threshold() > dropped ||
+      history_threshold(Timestamp::max()) <= dropped)
     co_return;
+  const Timestamp limit = co_await gc_limit();
+  const Timestamp threshold = history_threshold(limit);
+  if (threshold <= dropped) co_return;
   MARK("range: a range is collected for a dropped table");
-  co_await run(&Upkeep::collect, range);
+  const Status done = co_await collect_to(range, threshold);
+  if (!done.ok()) env_.log.info("r{}: upkeep: {}", range.value, done.to_string());
 }
 
+// Each rise of the threshold costs a log entry and a sweep over all old versions. So the further
+// back the limit is, the longer are the strides: one write is followed by a few entries at most.
 runtime::Task<Status> Upkeep::collect(RangeId range) {
-  const GcRequest gc{history_threshold(), before(clock_.peek(), options_.records)};
+  const Timestamp limit = co_await gc_limit();
+  const Replica* replica = led(range);
+  if (replica == nullptr) co_return Status();
+  const uint64_t usual = before(clock_.peek(), options_.history).micros();
+  const uint64_t stride = (usual - std::min(usual, limit.micros())) / kStridesOfHistory;
+  Timestamp threshold = history_threshold(limit);
+  if (threshold <= garbage_until(*replica) &&
+      threshold.micros() <= replica->gc_threshold().micros() + stride) {
+    if (!needs_entry(*replica, states_[range])) co_return Status();
+    threshold = replica->gc_threshold();
+  }
+  co_return co_await collect_to(range, threshold);
+}
+
+runtime::Task<Status> Upkeep::collect_to(RangeId range, Timestamp threshold) {
+  const GcRequest gc{threshold, before(clock_.peek(), options_.records)};
   for (int piece = 0; piece < kPiecesAStep; ++piece) {
     Replica* replica = led(range);
     if (replica == nullptr) co_return Status();

@@ -43,7 +43,7 @@ class Upkeep {
     uint64_t split_bytes = 512u << 20;  // docs/decisions/0013
     runtime::Duration step = std::chrono::milliseconds(500);
     size_t idle_ranges_a_step = 256;
-    runtime::Duration history = std::chrono::seconds(30);    // versions kept for readers
+    runtime::Duration history = std::chrono::seconds(30);    // versions kept at least
     runtime::Duration history_most = std::chrono::hours(1);  // the same, for open transactions
     runtime::Duration records = std::chrono::seconds(60);    // commit records kept for resends
     runtime::Duration collect_every = std::chrono::seconds(10);
@@ -69,6 +69,8 @@ class Upkeep {
   Reporter& reporter() { return reporter_; }
   Orders& orders() { return orders_; }
   Merger& merger() { return merger_; }
+  // No version above it is collected (txn/gc_limit.h). Set before start().
+  std::function<runtime::Task<Timestamp>()> gc_limit;
 
  private:
   enum class MoveReason : uint8_t { kTraffic, kLoad };
@@ -110,10 +112,13 @@ class Upkeep {
   bool has_grown_too_large(const Replica& replica, RangeState& state);
   runtime::Task<Status> split_if_large(RangeId range);
   uint64_t lives(const Replica& replica) const;
+  Timestamp garbage_until(const Replica& replica) const;
+  bool needs_entry(const Replica& replica, const RangeState& state) const;
   bool needs_collection(const Replica& replica, const RangeState& state) const;
   runtime::Task<void> collect_for_clear(RangeId range, Timestamp dropped);
   runtime::Task<Status> collect(RangeId range);
-  Timestamp history_threshold() const;
+  runtime::Task<Status> collect_to(RangeId range, Timestamp threshold);
+  Timestamp history_threshold(Timestamp limit) const;
   runtime::Task<Status> move_lease(RangeId range);
   void queue_move(RangeId range, NodeId to, MoveReason reason);
   void follow_traffic(const Replica& replica, RangeState& state, const RangeLoad& load);

@@ -19,6 +19,9 @@ class Bank : public KvWorkload {
   Bytes split_key(runtime::Random& random) const override;
 
  protected:
+  static constexpr uint64_t kAccounts = 100;
+  static constexpr uint64_t kReceipts = 101;
+  std::string judge_total(const std::map<Bytes, Bytes>& accounts) const;
   runtime::Task<void> operate(node::KvNode* node, runtime::Random* random) override;
 
  private:
@@ -27,7 +30,6 @@ class Bank : public KvWorkload {
     uint64_t from = 0, to = 0;
     int64_t amount = 0;
   };
-  static constexpr uint64_t kAccounts = 100, kReceipts = 101;
   static constexpr int64_t kEach = 1000;
   Bytes encode_balance(int64_t balance) const;
   runtime::Task<Status> transfer(node::KvNode* node, runtime::Random* random, txn::Transaction* txn,
@@ -36,7 +38,6 @@ class Bank : public KvWorkload {
   runtime::Task<void> run_snapshot(node::KvNode* node, runtime::Random* random);
   runtime::Task<void> run_past_of_one(node::KvNode* node, runtime::Random* random,
                                       txn::TxnOptions options);
-  std::string judge_total(const std::map<Bytes, Bytes>& accounts) const;
   std::string judge_receipts(const std::map<Bytes, Bytes>& accounts,
                              const std::map<Bytes, Bytes>& receipts) const;
 

@@ -7,10 +7,13 @@
 #include "runtime/sync.h"
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
+#include "sim/workloads/follower_bank.h"
 #include "sim/workloads/inserts.h"
 #include "sim/workloads/load.h"
 #include "sim/workloads/overwrite.h"
+#include "sim/workloads/protected_bank.h"
 #include "sim/workloads/register.h"
+#include "sim/workloads/sql_backup.h"
 
 namespace quorate::sim {
 
@@ -153,11 +156,15 @@ Task<bool> try_again(txn::Transaction* txn, Status failure) {
 }
 
 namespace {
-constexpr WorkloadKind kKinds[] = {
-    {"bank", check::make_workload<Bank>},           {"register", check::make_workload<Register>},
-    {"append", check::make_workload<Append>},       {"load", check::make_workload<Load>},
-    {"overwrite", check::make_workload<Overwrite>}, {"upgrade", check::make_workload<Append>},
-    {"recover", check::make_workload<Inserts>}};
+constexpr WorkloadKind kKinds[] = {{"bank", check::make_workload<Bank>},
+                                   {"register", check::make_workload<Register>},
+                                   {"append", check::make_workload<Append>},
+                                   {"load", check::make_workload<Load>},
+                                   {"overwrite", check::make_workload<Overwrite>},
+                                   {"upgrade", check::make_workload<Append>},
+                                   {"recover", check::make_workload<Inserts>},
+                                   {"protect", check::make_workload<ProtectedBank>},
+                                   {"follower-bank", check::make_workload<FollowerBank>}};
 }  // namespace
 
 std::span<const WorkloadKind> kv_workload_kinds() { return kKinds; }
@@ -166,6 +173,7 @@ std::span<const WorkloadKind> all_workload_kinds() {
   static const std::vector<WorkloadKind> all = [] {
     std::vector<WorkloadKind> kinds(std::begin(kKinds), std::end(kKinds));
     for (const WorkloadKind& kind : check::sql_workload_kinds()) kinds.push_back(kind);
+    kinds.push_back({"sql-backup", check::make_workload<SqlBackup>});
     return kinds;
   }();
   return all;

@@ -1,5 +1,6 @@
 // SHOW.
 #include "sql/commands/handlers.h"
+#include "sql/settings/cluster_settings.h"
 
 namespace quorate::sql::commands {
 
@@ -18,15 +19,24 @@ std::vector<PlanColumn> show_columns(const SessionContext& session, const ShowSt
 
 Task<Status> show_variable(CommandContext call, const ShowStatement* s) {
   SessionContext& session = call.session;
+  txn::Client& client = session.node.client;
+  // Another node may just have changed it.
+  if (cluster_setting_field(s->name) != nullptr) {
+    const auto txn = client.begin({});
+    txn->set_cancel(session.cancel);
+    txn->begin_statement();
+    const auto read = co_await txn::read_history_settings(&client, txn.get());
+    if (!read.ok()) co_return read.status();
+  }
   std::vector<std::vector<Datum>> rows;
   if (s->name == "all") {
     for (const SettingInfo& info : all_settings()) {
       rows.push_back({Datum::of_bytes(info.name),
-                      Datum::of_bytes(*session.settings.find(info.name)),
+                      Datum::of_bytes(show_setting(session.settings, client, info.name)->value),
                       Datum::of_bytes(info.description)});
     }
   } else {
-    Result<Settings::Shown> shown = session.settings.show(s->name);
+    Result<Settings::Shown> shown = show_setting(session.settings, client, s->name);
     if (!shown.ok()) co_return shown.status();
     rows.push_back({Datum::of_bytes(shown->value)});
   }

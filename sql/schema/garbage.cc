@@ -72,7 +72,11 @@ Task<Status> remove_garbage(CatalogManager* manager) {
   catalog = nullptr;  // schema changes would wait for it
   CO_ASSIGN_OR_RETURN(const std::vector<Garbage> list,
                       co_await garbage_up_to(&manager->client(), published));
+  // A long history holds many dropped tables. Their ranges need not refuse each in every round.
+  const int64_t history = manager->client().history_settings->get().history;
   for (const Garbage& table : list) {
+    if (history != 0 && table.since.add_micros(history * 1'000'000) > manager->client().now())
+      continue;
     if (users.contains(table.storage)) continue;
     Status removed = co_await remove_table(&manager->client(), &table);
     // Where it may still be read, another time.

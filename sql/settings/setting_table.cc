@@ -55,6 +55,12 @@ constexpr SettingInfo fixed(SettingInfo s, SettingContext context) {
   s.context = context;
   return s;
 }
+// sql/settings/cluster_settings.h
+constexpr SettingInfo cluster_time(std::string_view name, std::string_view initial,
+                                   std::string_view text) {
+  return fixed(integer(name, initial, 30, 30 * 86'400, SettingUnit::kSeconds, text),
+               SettingContext::kSighup);
+}
 constexpr SettingInfo only(const char* values, SettingInfo s) {
   s.only = values;
   return s;
@@ -189,8 +195,12 @@ constexpr SettingInfo kSettings[] = {
     only("|none", text("plpgsql.extra_errors", "none")),
     only("|none", text("plpgsql.extra_warnings", "none")),
     fixed(integer("port", "5432", 1, 65535), kPostmaster),
+    cluster_time("quorate.history", "30s", "How far back AS OF SYSTEM TIME can read."),
     integer("quorate.lock_queue_timeout", "5s", 0, kIntMax, kMs,
             "How long a waiting request for a table lock keeps later ones waiting."),
+    cluster_time("quorate.max_protection", "1d", "How long a job may keep old row versions."),
+    integer("quorate.max_staleness", "0", 0, kIntMax, kMs,
+            "How old the rows may be that read-only queries get from this node's replicas."),
     planned(integer("quorate.max_statement_memory", "0", 0, kIntMax, kKb,
                     "The most memory that a statement may take.")),
     integer("quorate.max_statement_time", "0", 0, kIntMax, kMs,

@@ -108,6 +108,10 @@ Status Settings::check_changeable(size_t at) const {
   if (info.context == SettingContext::kInternal && name != "session_authorization")
     return failed_precondition("parameter \"" + name + "\" cannot be changed",
                                sqlstate::kCantChangeRuntimeParam);
+  if (info.context == SettingContext::kSighup)
+    return failed_precondition("parameter \"" + name + "\" cannot be changed now",
+                               sqlstate::kCantChangeRuntimeParam)
+        .with_hint("ALTER SYSTEM sets it for the whole cluster.");
   if (info.context == SettingContext::kPostmaster)
     return failed_precondition(
         "parameter \"" + name + "\" cannot be changed without restarting the server",
@@ -285,6 +289,8 @@ void Settings::apply_typed(std::string_view name, const std::string& v) {
     t.skip_damaged_rows = v == "on";
   } else if (name == "quorate.trace_consensus") {
     t.trace_consensus = v == "on";
+  } else if (name == "quorate.max_staleness") {
+    t.max_staleness_ms = milliseconds(v);
   } else if (name == "quorate.lock_queue_timeout") {
     t.lock_queue_timeout_ms = milliseconds(v);
   } else if (name == "deadlock_timeout") {

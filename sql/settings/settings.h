@@ -25,7 +25,7 @@ namespace quorate::sql {
 enum class SettingKind : uint8_t { kBool, kInt, kReal, kEnum, kString };
 enum class SettingUnit : uint8_t { kNone, kMilliseconds, kSeconds, kKilobytes, kBlocks };
 // Who may change it, by PostgreSQL's words.
-enum class SettingContext : uint8_t { kUser, kPostmaster, kInternal };
+enum class SettingContext : uint8_t { kUser, kPostmaster, kInternal, kSighup };
 
 // One row of pg_settings.
 struct SettingInfo {
@@ -126,6 +126,7 @@ class Settings {
     int64_t lock_queue_timeout_ms = 5000, deadlock_timeout_ms = 1000;
     bool skip_damaged_rows = false;
     bool trace_consensus = false;
+    int64_t max_staleness_ms = 0;
     double hash_mem_multiplier = 1;
     size_t hash_mem() const {
       return static_cast<size_t>(static_cast<double>(work_mem) * hash_mem_multiplier);

@@ -11,13 +11,18 @@
 namespace quorate::sql::system {
 namespace {
 
+std::string_view setting_source(const SettingRow& r) {
+  if (r.value != r.reset_value) return "session";
+  return r.value == r.boot_value ? "default" : "configuration file";
+}
+
 void fill_settings(const Source& s, Rows* out) {
   if (s.eval == nullptr || s.eval->session == nullptr) return;
   for (const SettingRow& r : s.eval->session->all_settings())
     out->add({text(r.name), text(r.value), r.unit.empty() ? null() : text(r.unit), text(r.category),
-              text(r.description), null(), text(r.context), text(r.type),
-              text(r.value == r.reset_value ? "default" : "session"), null(), null(), null(),
-              text(r.boot_value), text(r.reset_value), null(), null(), flag(false)});
+              text(r.description), null(), text(r.context), text(r.type), text(setting_source(r)),
+              null(), null(), null(), text(r.boot_value), text(r.reset_value), null(), null(),
+              flag(false)});
 }
 
 void fill_prepared_statements(const Source& s, Rows* out) {

@@ -1,0 +1,18 @@
+// The settings that hold for the whole cluster. ALTER SYSTEM changes them, and no session has a
+// value of its own.
+#pragma once
+
+#include "sql/settings/settings.h"
+#include "txn/history_settings.h"
+
+namespace quorate::sql {
+
+// By the canonical name. Null for any other setting.
+txn::HistorySettings::Field cluster_setting_field(std::string_view name);
+// The seconds that `values` mean for such a setting. 22023.
+Result<uint32_t> parse_cluster_setting(std::string_view name, std::span<const std::string> values);
+// Settings::show(), with the cluster's settings as the node last read them.
+Result<Settings::Shown> show_setting(const Settings& settings, const txn::Client& client,
+                                     std::string_view name);
+
+}  // namespace quorate::sql
