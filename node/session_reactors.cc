@@ -105,6 +105,7 @@ SessionReactors::SessionReactors(runtime::Cores& cores, KvNode& kv, SqlInterface
   services.catalog.on_new_version = [this] { tell_all([](Parts& p) { p.catalog.last_known(); }); };
   services.catalog.node_locks().ask_reactors = [this] { return blocked_claims(); };
   kv.ended_elsewhere = [this](std::vector<TxnId> txns) { return ended_among(std::move(txns)); };
+  kv.snapshots_elsewhere = [this](Timestamp after) { return oldest_snapshots(after); };
   scope_.spawn(follow_spread());
 }
 
@@ -121,6 +122,7 @@ void SessionReactors::stop() {
   }
   store_.close();
   kv_.ended_elsewhere = nullptr;
+  kv_.snapshots_elsewhere = nullptr;
   services_.catalog.on_new_version = nullptr;
   services_.catalog.node_locks().ask_reactors = nullptr;
 }
@@ -260,6 +262,10 @@ Task<std::vector<TxnId>> SessionReactors::ended_among(std::vector<TxnId> txns) {
 
 Task<std::vector<std::vector<uint64_t>>> SessionReactors::blocked_claims() {
   return ask_all([](Parts& p) { return p.catalog.table_locks().blocked_claims(); });
+}
+
+Task<std::vector<Timestamp>> SessionReactors::oldest_snapshots(Timestamp after) {
+  return ask_all([after](Parts& p) { return p.client.oldest_snapshot(after); });
 }
 
 Task<void> SessionReactors::report_oldest_reads() {

@@ -45,6 +45,7 @@ class SessionReactors {
   runtime::Task<void> follow_spread();
   runtime::Task<Status> add_reactor();
   runtime::Task<std::vector<std::vector<uint64_t>>> blocked_claims();
+  runtime::Task<std::vector<Timestamp>> oldest_snapshots(Timestamp after);
   runtime::Task<void> report_oldest_reads();
   runtime::Task<pgwire::Departure> run_moved(pgwire::Departure moved);
   runtime::Task<void> stop_session(int32_t pid, bool terminates);

@@ -299,6 +299,24 @@ struct RefreshResponse {
   }
 };
 
+// From version 4. Closes the batch's read timestamp: it is answered when all commits at or below it
+// are decided, and no later one lands there (safety: closed-is-final).
+struct CloseRequest {
+  KeySpan span;
+  template <class A>
+  void serialize(A& a) {
+    a(span);
+  }
+};
+struct CloseResponse {
+  KeySpan span;      // the part that lies in the range
+  LogIndex applied;  // the range's log up to here holds those commits
+  template <class A>
+  void serialize(A& a) {
+    a(span, applied);
+  }
+};
+
 // --- commit ---
 
 struct RowWrite {
@@ -679,10 +697,17 @@ using Request = std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequ
                              ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest,
                              SplitRequest, TransferLeaseRequest, GcRequest, HeartbeatRequest,
                              LayRunRequest, ResolveRunsRequest, KeepPendingRequest, ClearRequest,
-                             QueryPartRequest, MergeRequest>;
+                             QueryPartRequest, MergeRequest, CloseRequest>;
 using Response = std::variant<EmptyResponse, GetResponse, ScanResponse, RefreshResponse,
                               CommitResponse, EndTxnResponse, PushResponse, QueryIntentResponse,
-                              LayRunResponse, ResolveRunsResponse, ClearResponse>;
+                              LayRunResponse, ResolveRunsResponse, ClearResponse, CloseResponse>;
+
+// Who may answer a plain read of the past (range/store/follower_reads.h).
+enum class ReadFrom : uint8_t {
+  kLeaseholder,
+  kClosedReplica,    // also this node's replica, if the range is closed that far
+  kFollowedReplica,  // the same, and the node keeps closing the range. From version 4
+};
 
 struct BatchRequest {
   RangeId range;
@@ -694,6 +719,8 @@ struct BatchRequest {
   NodeId gateway;
   std::vector<Request> requests;
   bool trace = false;  // asks for BatchResponse::trace
+  // Not on the wire.
+  ReadFrom read_from = ReadFrom::kLeaseholder;
   template <class A>
   void serialize(A& a) {
     a(range, generation, now, txn, lock_timeout_ms, patience_ms, gateway, requests,
@@ -724,6 +751,7 @@ struct BatchResponse {
   // Not on the wire. The router sent a copy before and got no answer. That copy may have been
   // served, or may still be.
   bool resent = false;
+  bool by_follower = false;  // not on the wire either: `store` does not hold the lease
   template <class A>
   void serialize(A& a) {
     a(outcome, now, store, error, leaseholder, need, descriptors, responses, proposals,

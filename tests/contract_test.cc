@@ -60,6 +60,7 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"ReplicationReport", through<range::ReplicationReport>},
     {"ReplicaLog", through<range::ReplicaLog>},
     {"ClockReading", through<uint64_t>},
+    {"ClosableTime", through<uint64_t>},
     {"RangeQuery", through<RangeId>},
     {"RangeList", through<std::vector<RangeId>>},
     {"TxnList", through<std::vector<TxnId>>},

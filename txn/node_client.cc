@@ -46,6 +46,15 @@ Timestamp NodeClient::oldest_read() const {
   return oldest;
 }
 
+Timestamp NodeClient::oldest_snapshot(Timestamp after) {
+  Timestamp oldest = now();
+  for (const auto& [id, header] : parts_.open) {
+    if (header->read_ts > after && header->read_ts >= header->began)
+      oldest = std::min(oldest, header->read_ts);
+  }
+  return oldest;
+}
+
 runtime::Task<Result<KeySpan>> NodeClient::clear(KeySpan span, Timestamp dropped) {
   CO_ASSIGN_OR_RETURN(const Target target, co_await parts_.sender.locate(span.start, {}));
   range::BatchRequest batch;

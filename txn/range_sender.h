@@ -58,6 +58,7 @@ class RangeSender {
   const range::RangeDescriptor* cached(BytesView key) { return router_.cached(key); }
   range::Router::Local local(BytesView key) { return router_.local(key); }
   NodeId likely_leaseholder(RangeId range) { return router_.likely_leaseholder(range); }
+  std::optional<Timestamp> closed_time(Timestamp oldest) { return router_.closed_time(oldest); }
   runtime::Hlc& clock() { return clock_; }
   const runtime::Hlc& clock() const { return clock_; }
   runtime::Env& env() { return env_; }

@@ -77,6 +77,7 @@ void Trace::answered(Request& request, const range::BatchResponse& response) {
   step.end = executor_.now();
   step.leaseholder = NodeId(response.store.value);  // a store has its node's number
   step.outcome = response.outcome;
+  step.by_follower = response.by_follower;
   step.text = response.error.message();
   step.events = response.trace;
   for (const range::Response& r : response.responses)

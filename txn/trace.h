@@ -43,6 +43,7 @@ struct TraceStep {
   Bytes key;           // the first one
   uint64_t count = 0;  // of keys, rows or reads
   bool locks = false, has_record = false;
+  bool by_follower = false;  // `leaseholder` is this node, which has answered without the lease
   range::Outcome outcome = range::Outcome::kOk;
   RoundTrips round_trips;
   std::vector<range::TraceEvent> events;  // their times count from `start`
@@ -71,7 +72,8 @@ class Trace {
   const NodeId node;
   const runtime::Instant began;
   int64_t uncertainty_micros = 0;
-  std::vector<TraceStep> steps;  // in the order in which they ended
+  std::optional<int64_t> staleness_micros;  // of a snapshot under quorate.max_staleness
+  std::vector<TraceStep> steps;             // in the order in which they ended
   uint64_t omitted = 0, retries = 0, uncertain_reads = 0;
   RoundTrips round_trips;
   uint64_t commit_round_trips = 0;  // of the last attempt

@@ -37,6 +37,7 @@ TransactionImpl::TransactionImpl(NodeParts& node, TxnOptions options)
   if (options_.as_of) options_.read_only = true;
   channel_.lock_timeout_ms = options_.lock_timeout_ms;
   channel_.obstacle = options_.obstacle;
+  channel_.read_from = options_.read_from;
   TxnHeader& h = channel_.header;
   h.isolation = options_.isolation;
   h.coordinator = node.options.node;
@@ -168,9 +169,19 @@ void TransactionImpl::renew_snapshot() {
   reads_.clear();
 }
 
+void TransactionImpl::move_as_of(Timestamp to) {
+  CHECK(options_.as_of && to >= *options_.as_of);
+  TxnHeader& h = channel_.header;
+  options_.as_of = h.uncertainty = h.read_ts = to;
+  h.began.forward(to.next());
+}
+
 void TransactionImpl::set_trace(std::shared_ptr<Trace> trace) {
   if (trace && !options_.as_of)
     trace->uncertainty_micros = channel_.node().sender.clock().max_offset_micros();
+  if (trace && options_.read_from == range::ReadFrom::kFollowedReplica && !trace->staleness_micros)
+    trace->staleness_micros =
+        channel_.node().sender.clock().peek().micros() - read_timestamp().micros();
   channel_.trace = std::move(trace);
 }
 

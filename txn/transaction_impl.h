@@ -93,6 +93,7 @@ class TransactionImpl : public Transaction {
     CHECK(options_.read_only);
     options_.as_of = channel_.header.uncertainty = channel_.header.read_ts;
   }
+  void move_as_of(Timestamp to) override;
   runtime::Task<Status> observe_all_nodes() override;
   Timestamp commit_timestamp() const override { return commit_ts_; }
   TxnId id() const override { return channel_.header.id; }

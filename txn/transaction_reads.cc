@@ -354,7 +354,7 @@ bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& op
 // Of keys that the transaction has not written.
 bool TransactionImpl::try_get_in_range(std::span<const Bytes> keys, const ReadOptions& options,
                                        RowSet* out) {
-  const range::Router::Local local = channel_.node().sender.local(keys[0]);
+  const range::Router::Local local = channel_.local(keys[0]);
   if (local.leaseholder == nullptr || must_yield()) return false;
   if (takes_lock(options)) {
     note_lock_sent(local.descriptor->id, local.descriptor->span, keys[0], options.lock);
@@ -701,7 +701,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
     return try_scan_interleaved(*this, options, rest, out);
   if (runs_.active() || options.span.empty() || !usable(options.lock != LockMode::kNone).ok())
     return false;
-  const range::Router::Local local = channel_.node().sender.local(options.span.start);
+  const range::Router::Local local = channel_.local(options.span.start);
   if (local.leaseholder == nullptr || span_to_observe(options, local.descriptor)) return false;
   scan_.span = options.span;
   if (!local.descriptor->span.contains(options.span)) {

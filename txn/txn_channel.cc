@@ -89,6 +89,7 @@ Task<BatchResponse> TxnChannel::send(RangeId range, uint64_t generation,
   batch.lock_timeout_ms = lock_timeout_ms;
   batch.patience_ms = patience_ms + lock_timeout_ms;  // so that the timeout is what ends a wait
   batch.requests = std::move(requests);
+  batch.read_from = read_from;
   const bool unbounded = !batch.txn.observed && is_plain_read(batch.requests.front());
   const auto traced = trace ? trace->sends(batch) : nullptr;
   ++stats.requests;

@@ -23,6 +23,7 @@ class TxnChannel {
   uint64_t lock_timeout_ms = 0;
   std::shared_ptr<Trace> trace;  // null: not traced
   Obstacle* obstacle = nullptr;
+  range::ReadFrom read_from = range::ReadFrom::kLeaseholder;
 
   void forget_obstacle() {
     if (obstacle != nullptr && (obstacle->range || !obstacle->key.empty())) *obstacle = Obstacle();
@@ -33,6 +34,11 @@ class TxnChannel {
                                            std::vector<range::Request> requests,
                                            runtime::CancelToken token,
                                            uint64_t patience_ms = kRequestPatienceMs);
+  // For a read in place. The router must see the reads that keep a range followed.
+  range::Router::Local local(BytesView key) {
+    if (read_from == range::ReadFrom::kFollowedReplica) return {};
+    return node_.sender.local(key);
+  }
   // The range's leaseholder is this node's own and is asked in place: what send() would put into
   // the header (the store's clock is ours, so a first meeting is observed before it), and what it
   // would note of the answer.

@@ -32,22 +32,6 @@ Rereads with_rereads(Rereads reads) {
   return {reads.begin(), other};
 }
 
-Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
-  if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
-  if (!e.look_for_intents() || e.planted.refresh_past_intents) return Verdict::kDone;
-  auto it = e.view->plains(storage::Keyspace::kIntent, span);
-  for (; it->valid(); it->next()) {
-    auto intent = parse_intent(it->value());
-    if (!intent.ok()) return e.fail(intent.status());
-    if (intent->txn != e.txn.id && !intent->lock_only && intent->ts <= to) {
-      MARK("range: a proof waits for an intent");
-      return e.block_on_intent(it->key(), *intent);
-    }
-  }
-  if (!it->status().ok()) return e.fail(it->status());
-  return Verdict::kDone;
-}
-
 // Rows that one request compares for reads with tests, which expect many changes in their spans.
 constexpr size_t kTestedComparesMax = 8192;
 // How often one request compares a row again for another read. A commit's proof can't yield.
@@ -164,6 +148,22 @@ Verdict prove_span(Evaluation& e, Rereads reads, Timestamp to, Progress& progres
 }
 
 }  // namespace
+
+Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to) {
+  if (const RunRecord* run = staged_run(e, span, to)) return block_on_run(e, run->first, *run);
+  if (!e.look_for_intents() || e.planted.refresh_past_intents) return Verdict::kDone;
+  auto it = e.view->plains(storage::Keyspace::kIntent, span);
+  for (; it->valid(); it->next()) {
+    auto intent = parse_intent(it->value());
+    if (!intent.ok()) return e.fail(intent.status());
+    if (intent->txn != e.txn.id && !intent->lock_only && intent->ts <= to) {
+      MARK("range: a proof waits for an intent");
+      return e.block_on_intent(it->key(), *intent);
+    }
+  }
+  if (!it->status().ok()) return e.fail(it->status());
+  return Verdict::kDone;
+}
 
 Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Timestamp to,
                         Progress& progress, std::optional<Bytes>* conflict) {

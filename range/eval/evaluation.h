@@ -164,6 +164,9 @@ Status concurrent_update(BytesView key, const char* what = "update");
 Verdict resolve_intents(Evaluation& e, const TxnId& txn, const std::vector<Bytes>& keys,
                         TxnStatus status, Timestamp commit_ts);
 
+// kBlocked by another's intent or staged run in the span that may commit at or below `to`.
+Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to);
+
 // Proves `reads` unchanged up to `to`, and leaves that in the timestamp cache. kDone with
 // `*conflict` set: this key changed.
 Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Timestamp to,
@@ -173,6 +176,7 @@ Verdict eval_get(Evaluation& e, const GetView& request, GetResponse& out);
 Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out, Progress& progress);
 Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshResponse& out,
                      Progress& progress);
+Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out);
 Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_end_txn(Evaluation& e, const EndTxnRequest& request, EndTxnResponse& out);

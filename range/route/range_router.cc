@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/keys.h"
+#include "range/store/follower_reads.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/rpc_methods.h"
 #include "runtime/fault_points.h"
@@ -74,6 +75,7 @@ RangeRouter::RangeRouter(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& r
       cluster_(cluster),
       store_(store),
       system_(env, clock, *this, cluster.self()),
+      follower_reads_(std::make_unique<FollowerReads>(store)),
       scope_(*env.executor) {}
 
 RangeRouter::~RangeRouter() { scope_.cancel_all(); }
@@ -211,7 +213,26 @@ runtime::Task<BatchResponse> RangeRouter::deliver(NodeId to,
   co_return response;
 }
 
+std::optional<Timestamp> RangeRouter::closed_time(Timestamp oldest) {
+  return follower_reads_->closed_time(oldest);
+}
+
 runtime::Task<BatchResponse> RangeRouter::send(BatchRequest batch, runtime::CancelToken token) {
+  if (batch.read_from == ReadFrom::kLeaseholder)
+    return send_to_leaseholder(std::move(batch), std::move(token));
+  return send_to_nearest(std::move(batch), std::move(token));
+}
+
+runtime::Task<BatchResponse> RangeRouter::send_to_nearest(BatchRequest batch,
+                                                          runtime::CancelToken token) {
+  CHECK(runtime::on_store_core());
+  std::optional<BatchResponse> here = co_await follower_reads_->serve(&batch);
+  if (here) co_return std::move(*here);
+  co_return co_await send_to_leaseholder(std::move(batch), std::move(token));
+}
+
+runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch,
+                                                              runtime::CancelToken token) {
   CHECK(runtime::on_store_core());
   auto request = std::make_shared<BatchRequest>(std::move(batch));
   runtime::Instant deadline =

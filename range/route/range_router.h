@@ -15,6 +15,8 @@
 
 namespace quorate::range {
 
+class FollowerReads;
+
 class RangeRouter : public Router {
  public:
   // `store` is this node's own; all outlive the router.
@@ -27,10 +29,12 @@ class RangeRouter : public Router {
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
   NodeId likely_leaseholder(RangeId range) override;
+  std::optional<Timestamp> closed_time(Timestamp oldest) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
   SystemKv& system() { return system_; }
   CommitSampler& commits() { return commits_; }
+  FollowerReads& follower_reads() { return *follower_reads_; }
   // As those of RangeCache.
   void learn(const RangeDescriptor& descriptor);
   void forget(RangeId range) { cache_.forget(range); }
@@ -42,6 +46,8 @@ class RangeRouter : public Router {
     runtime::CancelSource cancel;
     uint64_t incarnation = 0;
   };
+  runtime::Task<BatchResponse> send_to_nearest(BatchRequest batch, runtime::CancelToken token);
+  runtime::Task<BatchResponse> send_to_leaseholder(BatchRequest batch, runtime::CancelToken token);
   // In milliseconds, at least one.
   uint64_t patience_left(runtime::Instant deadline, runtime::Duration way_back) const;
   NodeId choose(const RangeDescriptor& descriptor, NodeId hint, size_t attempt) const;
@@ -74,6 +80,7 @@ class RangeRouter : public Router {
   SystemKv system_;
   RangeCache cache_;
   CommitSampler commits_;
+  const std::unique_ptr<FollowerReads> follower_reads_;
   std::multimap<NodeId, Call*> calls_;  // remote ones in progress
   runtime::TaskScope scope_;
 };

@@ -37,6 +37,8 @@ class Router {
   virtual Local local(BytesView) { return {}; }
   // The node that probably holds the lease; zero: not known.
   virtual NodeId likely_leaseholder(RangeId) { return {}; }
+  // As FollowerReads::closed_time().
+  virtual std::optional<Timestamp> closed_time(Timestamp /*oldest*/) { return std::nullopt; }
   // Outcome is kOk, kError, kRangeMismatch or kNeedTimestamp.
   virtual runtime::Task<BatchResponse> send(BatchRequest request, runtime::CancelToken token) = 0;
 };

@@ -19,6 +19,9 @@ class StorePort final : public Router {
   const RangeDescriptor* cached(BytesView key) override;
   Local local(BytesView key) override;
   NodeId likely_leaseholder(RangeId range) override;
+  std::optional<Timestamp> closed_time(Timestamp oldest) override {
+    return router_.closed_time(oldest);
+  }
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
  private:

@@ -227,7 +227,8 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
   if (!may_serve(batch, admitted)) return false;
   batch.out.responses.reserve(request.requests.size());
   // It would wait for the part's latches, and all commits behind it.
-  if (parts_.in_doubt() && latches_all_records(request.requests[0])) {
+  if (parts_.in_doubt() && (latches_all_records(request.requests[0]) ||
+                            std::holds_alternative<CloseRequest>(request.requests[0]))) {
     answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                     " is waiting for the outcome of a commit"));
     return false;
@@ -416,6 +417,8 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
   if (auto* r = std::get_if<UnlockRequest>(&request)) return eval_unlock(e, *r);
   if (auto* r = std::get_if<HeartbeatRequest>(&request)) return eval_heartbeat(e, *r);
   if (auto* r = std::get_if<GcRequest>(&request)) return eval_gc(e, *r);
+  if (auto* r = std::get_if<CloseRequest>(&request))
+    return eval_close(e, *r, into(std::in_place_type<CloseResponse>));
   if (auto* r = std::get_if<ClearRequest>(&request))
     return eval_clear(e, *r, into(std::in_place_type<ClearResponse>));
   return e.fail(internal_error("a split or lease transfer must be the only request in its batch"));

@@ -310,6 +310,18 @@ Replica* Store::find_by_key(BytesView key) {
   return replica != nullptr && replica->descriptor().span.contains(key) ? replica : nullptr;
 }
 
+Replica* Store::find_readable(RangeId range) {
+  Replica* replica = find(range);
+  if (replica == nullptr || !replica->started() || cluster_.is_witness()) return nullptr;
+  const auto kept = kept_damaged_.find(range);
+  const bool damaged = !engine_->health().ok() || suspects_.contains(range) ||
+                       (kept != kept_damaged_.end() && kept->second == replica->id());
+  // A snapshot's rows come before the replica knows their span and GC threshold.
+  const bool installs =
+      incoming_.complete(range) != nullptr || replica->group().core().log().pending_snapshot();
+  return damaged || installs ? nullptr : replica;
+}
+
 std::map<RangeId, std::shared_ptr<Leaseholder>> Store::contended() {
   std::erase_if(contended_, [this](RangeId range) {
     const Leaseholder* leaseholder = local_leaseholder(range);

@@ -75,6 +75,8 @@ class Store {
   const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
   Replica* find(RangeId range);
   Replica* find_by_key(BytesView key);
+  // The replica, if it has all rows up to its applied index and none is known to be damaged.
+  Replica* find_readable(RangeId range);
   // The leaseholders at which a request waits for a lock.
   std::map<RangeId, std::shared_ptr<Leaseholder>> contended();
   // Whose row, record or state lies at a key of the checkpoint; none where no replica here has it.

@@ -45,7 +45,9 @@ struct Method {
     kMoves = 73,            // the moves that a node has carried out
     kSize = 74,             // the bytes of an index in a store's replicas
     kPositions = 75,        // a witness asks how far the logs of replicas reach
+    kClosable = 76,         // up to which time closing pushes no transaction of a node
     kRecoveryStep = 80,     // a step of `quorate cluster recover`
+    kBackupProbe = 90,      // whether a node sees an object in a folder for backups
   };
 };
 

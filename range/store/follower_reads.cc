@@ -1,0 +1,173 @@
+#include "range/store/follower_reads.h"
+
+#include <algorithm>
+
+#include "base/mark.h"
+#include "range/eval/latch_plan.h"
+
+namespace quorate::range {
+namespace {
+
+constexpr int64_t kAwaitedMicrosMax = 30'000'000;
+
+bool is_one_past_read(const BatchRequest& batch) {
+  if (batch.requests.size() != 1 || !batch.txn.read_ts || batch.txn.uncertainty > batch.txn.read_ts)
+    return false;
+  if (const auto* get = std::get_if<GetRequest>(&batch.requests[0]))
+    return get->lock == LockMode::kNone;
+  const auto* scan = std::get_if<ScanRequest>(&batch.requests[0]);
+  return scan != nullptr && scan->lock == LockMode::kNone;
+}
+
+}  // namespace
+
+FollowerReads::FollowerReads(Store& store)
+    : store_(store),
+      executor_(*store.env().executor),
+      no_state_(
+          executor_, [](const TxnHeader&) { return true; }, Timestamp::max(),
+          store.options().limits),
+      served_(store.env().metrics->counter("quorate_follower_reads_total",
+                                           "Reads that a replica without the lease served")),
+      missed_(store.env().metrics->counter(
+          "quorate_follower_read_misses_total",
+          "Reads under quorate.max_staleness that needed another node")) {}
+
+// --- reading ---
+
+runtime::Task<std::optional<BatchResponse>> FollowerReads::serve(const BatchRequest* batch) {
+  if (!is_one_past_read(*batch)) co_return std::nullopt;
+  const bool follows = batch->read_from == ReadFrom::kFollowedReplica;
+  if (follows) follow(batch->range);
+  BatchResponse out;
+  Progress progress;
+  for (Replica* replica = replica_for(*batch); replica != nullptr; replica = replica_for(*batch)) {
+    const Verdict verdict = read_step(*replica, *batch, progress, out);
+    if (verdict == Verdict::kYield) {
+      co_await runtime::yield(executor_);
+      continue;
+    }
+    if (out.error.code() == StatusCode::kCorruption) {
+      store_.suspects().insert(batch->range);
+      break;
+    }
+    out.store = store_.options().id;
+    out.now = store_.clock().peek();
+    out.by_follower = replica->leaseholder() == nullptr;
+    if (verdict == Verdict::kFailed) {
+      out.outcome = Outcome::kError;
+      out.responses.clear();
+    } else if (out.by_follower) {
+      MARK("range: a follower serves a read");
+      served_.add();
+    }
+    co_return std::move(out);
+  }
+  if (follows && store_.local_leaseholder(batch->range) == nullptr) missed_.add();
+  co_return std::nullopt;
+}
+
+bool FollowerReads::has_applied(const Replica& replica, const Closed& closed) const {
+  return closed.upto &&
+         (replica.applied() >= closed.index || store_.options().planted.follower_unapplied);
+}
+
+// safety: follower-applied
+Replica* FollowerReads::replica_for(const BatchRequest& batch) {
+  const auto followed = followed_.find(batch.range);
+  if (followed == followed_.end()) return nullptr;
+  const Closed& closed = followed->second.reached;
+  const Timestamp at = batch.txn.read_ts;
+  Replica* replica = store_.find_readable(batch.range);
+  if (replica == nullptr || !has_applied(*replica, closed) || at > closed.upto) return nullptr;
+  if (at < replica->gc_threshold()) return nullptr;  // safety: gc-threshold
+  if (lies_in(batch, closed.span) && lies_in(batch, replica->descriptor().span)) return replica;
+  MARK("range: a followed range has split or merged");
+  return nullptr;
+}
+
+Verdict FollowerReads::read_step(Replica& replica, const BatchRequest& batch, Progress& progress,
+                                 BatchResponse& out) {
+  Evaluation e{.context = replica,
+               .state = no_state_,
+               .planted = store_.options().planted,
+               .txn = batch.txn,
+               .read_ts = batch.txn.read_ts,
+               .uncertainty = batch.txn.read_ts,
+               .may_yield = true};
+  const std::unique_ptr<storage::ReadView> view = store_.engine().view();
+  e.view = view.get();
+  Verdict verdict;
+  if (const auto* get = std::get_if<GetRequest>(&batch.requests[0])) {
+    verdict = eval_get(e, get->view(), out.responses.emplace_back().emplace<GetResponse>());
+  } else {
+    if (out.responses.empty()) out.responses.emplace_back().emplace<ScanResponse>();
+    verdict = eval_scan(e, std::get<ScanRequest>(batch.requests[0]),
+                        std::get<ScanResponse>(out.responses[0]), progress);
+  }
+  CHECK(verdict != Verdict::kBlocked && !e.need);
+  out.error = std::move(e.error);
+  return verdict;
+}
+
+std::optional<Timestamp> FollowerReads::closed_time(Timestamp oldest) const {
+  const auto times = times_.lock();
+  const auto least = std::ranges::lower_bound(*times, oldest);
+  if (least == times->end()) return std::nullopt;
+  return *least;
+}
+
+// --- following ---
+
+void FollowerReads::follow(RangeId range) {
+  const bool known = followed_.contains(range);
+  if (!known && (followed_.size() >= kFollowedMax || store_.find_readable(range) == nullptr))
+    return;
+  followed_[range].asked = executor_.now();
+  if (!known && on_followed) on_followed();
+}
+
+// A replica that lags gets no further index to wait for, or it might never reach one.
+std::vector<RangeId> FollowerReads::open_at(Timestamp time) const {
+  std::vector<RangeId> out;
+  for (const auto& [range, followed] : followed_) {
+    if (!followed.awaited.upto && followed.reached.upto < time) out.push_back(range);
+  }
+  return out;
+}
+
+void FollowerReads::note_closed(RangeId range, Timestamp upto, CloseResponse answer) {
+  if (const auto followed = followed_.find(range); followed != followed_.end())
+    followed->second.awaited = {upto, std::move(answer.span), answer.applied};
+}
+
+void FollowerReads::refresh() {
+  const runtime::Instant now = executor_.now();
+  // What a range has reached is kept while it can't advance: a node that is cut off has no more.
+  std::erase_if(followed_, [&](const auto& entry) {
+    const Followed& f = entry.second;
+    return store_.find(entry.first) == nullptr ||
+           (f.reached.upto ? f.advanced : now) > f.asked + kFollowedFor;
+  });
+  std::vector<Timestamp> times;
+  Timestamp collected;
+  for (auto& [range, followed] : followed_) {
+    const Replica* replica = store_.find_readable(range);
+    if (replica == nullptr) continue;
+    if (has_applied(*replica, followed.awaited)) {
+      followed.reached = std::exchange(followed.awaited, {});
+      followed.advanced = now;
+    }
+    // After a recovery the log may never get that far.
+    if (followed.awaited.upto.add_micros(kAwaitedMicrosMax) < store_.clock().peek())
+      followed.awaited = {};
+    collected.forward(replica->gc_threshold());
+    if (has_applied(*replica, followed.reached)) times.push_back(followed.reached.upto);
+  }
+  // A range that is stuck must not hold readers at a time that the others no longer have.
+  std::erase_if(times, [collected](Timestamp time) { return time < collected; });
+  std::ranges::sort(times);
+  times_.lock()->swap(times);
+}
+
+}  // namespace quorate::range
