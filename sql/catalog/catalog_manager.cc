@@ -189,6 +189,13 @@ CatalogPtr CatalogManager::snapshot() const {
   return now.data;
 }
 
+// The time comes first. If the view is newer than that poll, it was published later.
+CatalogManager::Known CatalogManager::known() const {
+  const Timestamp polled = load_shared(first_.polled_);
+  const std::shared_ptr<const CatalogData>& data = view().data;
+  return {data, std::max(polled, data->published_at())};
+}
+
 Task<void> CatalogManager::wait_for_news(runtime::CancelToken token) {
   (void)co_await news_.wait(token, executor_.now() + options_.poll);
 }
@@ -287,6 +294,8 @@ Task<Result<CatalogManager::Position>> CatalogManager::read_position(runtime::Ca
   const auto txn = begin_reading(client_, std::move(token));
   CO_RETURN_IF_ERROR(co_await txn->advance(after));
   CO_ASSIGN_OR_RETURN(const HeadAndClaims now, co_await read_head_and_claims(txn.get()));
+  if (inbox_ == nullptr && view_.data != nullptr && view_.data->version() == now.row.head.version)
+    store_shared(polled_, std::max(polled_, txn->read_timestamp()));
   co_await txn->rollback();
   co_return Position{now.row.head.version, now.claims.sequence};
 }

@@ -59,6 +59,12 @@ class CatalogManager {
   runtime::Task<Result<CatalogPtr>> acquire(runtime::CancelToken token = {});
   // What was read last, whether or not it may be used.
   CatalogPtr last_known() const { return view().data; }
+  // The same, and a time at which it was still the newest version.
+  struct Known {
+    std::shared_ptr<const CatalogData> data;
+    Timestamp until;
+  };
+  Known known() const;
   const CatalogData* newest() const { return view().data.get(); }
   bool uses_table_locks() const { return newest() != nullptr && newest()->uses_table_locks(); }
   const locks::ClaimsPtr& claims() const { return view().claims; }
@@ -176,6 +182,7 @@ class CatalogManager {
   runtime::Semaphore updating_{executor_, 1};
   bool stopped_ = false;
   uint64_t confirmed_ = 0;
+  Timestamp polled_;  // when the head last named the installed version. Followers read it
   std::atomic<bool> switch_complete_ = false;
   std::set<std::pair<Oid, Timestamp>> owed_;
   Guarded<std::set<std::string>> temporary_schemas_;

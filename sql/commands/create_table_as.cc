@@ -63,7 +63,9 @@ Task<Status> create_table_as(CommandContext call, const CreateTableAsStatement* 
   std::vector<Type> types;
   if (s.execute) {
     CO_ASSIGN_OR_RETURN(const StatementRef target,
-                        co_await execute_target(&session, &*s.execute, &arguments));
+                        co_await execute_target(&session, &*s.execute, &arguments, false));
+    if (session.transaction.modes.as_of)
+      co_return unimplemented("AS OF SYSTEM TIME in CREATE TABLE AS");
     s.prepared = target->parsed;
     call.params = arguments;
     AnalyzeContext context = session.preparer.analyze_context();

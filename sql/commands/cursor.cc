@@ -1,5 +1,6 @@
 // DECLARE, FETCH, MOVE and CLOSE.
 #include "sql/commands/handlers.h"
+#include "sql/context/prepared_moment.h"
 
 namespace quorate::sql::commands {
 
@@ -158,7 +159,8 @@ Task<Status> fetch(CommandContext call, const FetchStatement* s) {
   Portal* p = found->second.get();
   if (!p->is_cursor) {  // made by Bind; asyncpg skips rows this way
     if (!p->started && !p->empty) {
-      CO_ASSIGN_OR_RETURN(p->statement, co_await session.preparer.current(p->prepared.get()));
+      CO_ASSIGN_OR_RETURN(p->statement,
+                          co_await current_to_run(&session, p->prepared.get(), p->params, false));
     }
     const bool skips =
         s->move && s->direction == FetchStatement::Direction::kForward && s->count > 0;

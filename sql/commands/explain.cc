@@ -2,6 +2,7 @@
 #include "sql/exec/explain.h"
 
 #include "sql/commands/handlers.h"
+#include "sql/context/staleness.h"
 
 namespace quorate::sql::commands {
 
@@ -66,8 +67,7 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
   std::vector<Datum> params;
   StatementRef target;
   if (s->body.is_query()) {
-    Result<StatementRef> made = co_await session.preparer.make_statement(
-        s->body, std::vector<Type>(call.statement->params), false);
+    Result<StatementRef> made = co_await make_confirmed(&session, s->body, call.statement->params);
     if (!made.ok()) co_return made.status();
     target = *made;
     params.assign(call.params.begin(), call.params.end());
@@ -79,7 +79,8 @@ Task<Status> explain(CommandContext call, const ExplainStatement* s) {
     auto* execute = std::get_if<ExecuteStatement>(&body->body);
     if (execute == nullptr) co_return unimplemented("EXPLAIN of this statement");
     ExecuteStatement named = *execute;
-    Result<StatementRef> made = co_await execute_target(&session, &named, &params);
+    Result<StatementRef> made =
+        co_await execute_target(&session, &named, &params, call.ends_transaction());
     if (!made.ok()) co_return made.status();
     target = *made;
   }

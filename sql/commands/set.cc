@@ -57,6 +57,12 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
                   "SET LOCAL can only be used in transaction blocks");
       }
       CO_RETURN_IF_ERROR(set_value(session, *s));
+      if (s->name == "quorate.max_staleness" && session.settings.typed().max_staleness_ms > 0 &&
+          !session.node.client.active(Version::kThirdRelease)) {
+        co_return failed_precondition("quorate.max_staleness needs cluster version 4",
+                                      sqlstate::kFeatureNotSupported)
+            .with_hint("Finalize the upgrade first.");
+      }
       break;
     case Kind::kDefault:
       CO_RETURN_IF_ERROR(session.settings.reset(s->name, s->is_local));
@@ -71,7 +77,8 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
       } else {
         if (!s->values.empty()) CO_RETURN_IF_ERROR(import_snapshot(session, s->values[0]));
         CO_RETURN_IF_ERROR(session.block.set_modes(s->modes));
-        CO_RETURN_IF_ERROR(set_as_of(session, call.statement->parsed.as_of()));
+        CO_RETURN_IF_ERROR(
+            set_as_of(session, call.statement->parsed, {call.statement->params, call.params}));
         session.block.show_modes();
       }
       break;

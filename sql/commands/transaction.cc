@@ -1,6 +1,7 @@
 // BEGIN, COMMIT, ROLLBACK and savepoints.
 #include "sql/commands/handlers.h"
 #include "sql/context/past.h"
+#include "sql/context/staleness.h"
 
 namespace quorate::sql::commands {
 
@@ -16,6 +17,7 @@ Status no_savepoint(const std::string& name) {
 void begin_chained(SessionContext& session, const TransactionModes& modes) {
   session.transaction.block = Block::kExplicit;
   session.transaction.modes = modes;
+  withdraw_stale(session);
   session.block.show_modes();
 }
 
@@ -28,7 +30,8 @@ Task<Status> begin_block(CommandContext call, const TransactionStatement* t) {
     call.warn(sqlstate::kActiveSqlTransaction, "there is already a transaction in progress");
   session.block.begin_explicit();
   CO_RETURN_IF_ERROR(session.block.set_modes(t->modes));
-  CO_RETURN_IF_ERROR(set_as_of(session, call.statement->parsed.as_of()));
+  CO_RETURN_IF_ERROR(
+      set_as_of(session, call.statement->parsed, {call.statement->params, call.params}));
   session.block.show_modes();
   call.sink->complete(call.statement->tag);
   co_return Status();

@@ -4,6 +4,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/context/context.h"
 #include "sql/context/past.h"
+#include "sql/context/staleness.h"
 
 namespace quorate::sql {
 
@@ -36,6 +37,7 @@ Task<Status> CatalogVersions::need_catalog() {
     s_.statement.hidden_indexes_of.clear();
     t_.catalog = std::move(*got);
   }
+  if (meets_restore()) CO_RETURN_IF_ERROR(note_restore());
   CO_RETURN_IF_ERROR(note_switch());
   t_.visible = t_.catalog;
   const DatabaseDescriptor* d = t_.catalog->database(s_.state.about.database);
@@ -61,7 +63,7 @@ bool CatalogVersions::catalog_now() {
   t_.catalog = s_.node.catalog.snapshot();
   const DatabaseDescriptor* d =
       t_.catalog == nullptr ? nullptr : t_.catalog->database(s_.state.about.database);
-  if (d == nullptr || d->oid != s_.state.database) {
+  if (d == nullptr || d->oid != s_.state.database || meets_restore()) {
     drop_catalog();
     return false;
   }
@@ -79,6 +81,7 @@ void CatalogVersions::drop_catalog() {
 
 void CatalogVersions::leave_catalog() {
   if (t_.txn != nullptr || t_.writer != nullptr) return;
+  if (t_.modes.stale) withdraw_stale(s_);
   drop_catalog();
   if (t_.block == Block::kNone && !t_.locks.empty()) t_.locks.release_since(0);
 }
@@ -188,8 +191,13 @@ Task<Result<bool>> CatalogVersions::catch_up() {
   co_return t_.catalog->version() > before;
 }
 
-Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
+Task<Result<CatalogPtr>> CatalogVersions::load_past_catalog() {
+  PastCatalogs& kept = s_.node.past_catalogs;
+  if (const CatalogManager::Known known = s_.node.catalog.known();
+      known.data->published_at() <= *t_.modes.as_of && *t_.modes.as_of <= known.until)
+    co_return kept.copy_of(*known.data);
   txn::TxnOptions options;
+  options.read_from = range::ReadFrom::kClosedReplica;
   options.as_of = t_.modes.as_of;
   std::unique_ptr<txn::Transaction> txn = s_.node.client.begin(options);
   txn->begin_statement();
@@ -197,9 +205,15 @@ Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
   auto row = co_await catalog_store::read_head(txn.get(), txn::LockMode::kNone);
   if (!row.ok()) co_return past_error(s_, row.status());
   if (!row->present) co_return bad_moment("the timestamp is too far in the past");
+  if (CatalogPtr same = kept.find(row->head.version)) co_return same;
   auto loaded = co_await catalog_store::load(txn.get(), *row);
   if (!loaded.ok()) co_return past_error(s_, loaded.status());
   co_await txn->rollback();
+  co_return kept.keep(std::move(*loaded));
+}
+
+Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
+  CO_ASSIGN_OR_RETURN(const CatalogPtr loaded, co_await load_past_catalog());
   const CatalogPtr known = s_.node.catalog.last_known();
   // The name may have been another database's.
   const DatabaseDescriptor* then = loaded->database(s_.state.about.database);
@@ -208,7 +222,26 @@ Task<Result<CatalogPtr>> CatalogVersions::past_catalog() {
       !Rights(*known, 0, s_.roles.outer()).superuser())
     co_return denied_in_past("database", then->name);
   MARK_IF(known->version() != loaded->version(), "sql: the past is read by a catalog of its time");
-  co_return CatalogPtr(std::make_shared<const CatalogData>(std::move(*loaded)));
+  co_return loaded;
+}
+
+bool CatalogVersions::meets_restore() const {
+  return static_cast<const CatalogData&>(*t_.catalog).oid_floor() > s_.state.oid_floor;
+}
+
+// A restore finds only built-in roles. The id of any other may be a restored role's now (safety:
+// oid-floor).
+Status CatalogVersions::note_restore() {
+  const SessionRow& about = s_.state.about;
+  const bool logs_in = s_.state.database == 0 && role_name(*t_.catalog, about.role) == about.user;
+  if (logs_in || about.role < kFirstUserOid) {
+    s_.state.oid_floor = static_cast<const CatalogData&>(*t_.catalog).oid_floor();
+    return {};
+  }
+  drop_catalog();
+  if (s_.terminate) s_.terminate();
+  return failed_precondition("the role of this session was dropped before RESTORE CLUSTER",
+                             sqlstate::kAdminShutdown);
 }
 
 // Other nodes drop the schema if this one is cut off for long. The session must not go on then:

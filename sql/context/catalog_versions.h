@@ -60,7 +60,10 @@ class CatalogVersions final : public txn::ReadFence {
 
  private:
   runtime::Task<Result<CatalogPtr>> past_catalog();
+  runtime::Task<Result<CatalogPtr>> load_past_catalog();
   Status check_temporary_schema();
+  bool meets_restore() const;
+  Status note_restore();
   bool is_outdated() const;
   Status note_switch();
 

@@ -14,6 +14,7 @@
 #include "sql/catalog/catalog_manager.h"
 #include "sql/catalog/system_table.h"
 #include "sql/context/node_interface.h"
+#include "sql/context/past_catalogs.h"
 #include "sql/context/plan_cache.h"
 #include "sql/exec/memory_budget.h"
 #include "sql/exec/temporary_rows.h"
@@ -81,6 +82,7 @@ struct NodeContext {
   std::vector<SessionHandle*> sessions;
   AuthConfig auth;
   PlanCache plans;
+  PastCatalogs past_catalogs;
   StatementStats statements{client.env()};
   // Codecs of table versions, shared by plans.
   CodecCache codecs;

@@ -3,6 +3,7 @@
 #include "base/mark.h"
 #include "sql/catalog/types.h"
 #include "sql/context/context.h"
+#include "sql/context/staleness.h"
 #include "sql/schema/offline_change.h"
 #include "values/types/user_oid.h"
 
@@ -53,6 +54,7 @@ Task<Status> TransactionBlock::need_txn() {
   options.isolation = t_.modes.isolation.value_or(t.default_isolation);
   options.read_only = t_.modes.read_only.value_or(t.default_read_only);
   options.as_of = t_.modes.as_of;
+  if (options.as_of) options.read_from = past_read_from(s_);
   options.lock_timeout_ms = static_cast<uint64_t>(t.lock_timeout_ms);
   options.obstacle = &obstacle_;
   options.fence = &s_.versions;
@@ -76,6 +78,7 @@ Task<Status> TransactionBlock::need_txn() {
 void TransactionBlock::begin_statement() {
   s_.eval.journal.suspended = nullptr;
   s_.statement.seen_activity.reset();
+  if (t_.modes.stale) t_.txn->move_as_of(*t_.modes.as_of);
   t_.txn->begin_statement();
   if (s_.is_traced()) s_.tracer.attach_trace();
   t_.txn->set_cancel(s_.cancel);
@@ -114,7 +117,8 @@ Status TransactionBlock::check_modes(const TransactionModes& modes) const {
       return refused("SET TRANSACTION ISOLATION LEVEL must not be called in a subtransaction");
   }
   if (modes.read_only.value_or(true)) return Status();
-  if (t_.modes.as_of) return refused("an AS OF SYSTEM TIME transaction cannot be set read-write");
+  if (t_.modes.as_of && !t_.modes.stale)
+    return refused("an AS OF SYSTEM TIME transaction cannot be set read-write");
   if (!t_.modes.read_only.value_or(s_.settings.typed().default_read_only)) return Status();
   if (nested)
     return refused("cannot set transaction read-write mode inside a read-only transaction");

@@ -79,12 +79,14 @@ class StoryWriter {
     if (s.end > s.start) line.duration_ns = (s.end - s.start).count();
     if (!s.is_request()) return line;
     const std::string holder = s.leaseholder.to_string();
+    const std::string role = s.by_follower ? "follower on node " : "leaseholder node ";
     line.text += fmt::format(": range {}, {} ({})", s.range.value,
-                             s.leaseholder ? "leaseholder node " + holder : "no leaseholder",
+                             s.leaseholder ? role + holder : "no leaseholder",
                              counted_text(s.round_trips.total(), "round trip"));
     line.fields = {{"Range", s.range.to_string()},
-                   {"Leaseholder", s.leaseholder ? holder : "null"},
+                   {"Leaseholder", s.leaseholder && !s.by_follower ? holder : "null"},
                    {"Round Trips", std::to_string(s.round_trips.total())}};
+    if (s.by_follower) line.fields.emplace_back("Follower", holder);
     for (const TraceEvent& e : s.events) {
       if (e.kind == TraceKind::kServed) continue;
       StoryLine& event = line.events.emplace_back(event_line(e));

@@ -98,6 +98,8 @@ std::string story_text(const Story& story, bool timing) {
   }
   out += fmt::format("\n  Clock Uncertainty: {} ms; {} repeated because of it",
                      t.uncertainty_micros / 1000, counted_text(t.uncertain_reads, "read"));
+  if (timing && t.staleness_micros)
+    out += fmt::format("\n  Staleness: {} ms", *t.staleness_micros / 1000);
   if (!story.page.empty()) out += "\n  Timeline: " + story.page;
   return out;
 }
@@ -117,6 +119,7 @@ std::string story_json(const Story& story, bool timing) {
   o.add("Retries", t.retries);
   o.add("Clock Uncertainty", millis(t.uncertainty_micros * 1000));
   o.add("Uncertain Reads", t.uncertain_reads);
+  if (timing && t.staleness_micros) o.add("Staleness", millis(*t.staleness_micros * 1000));
   if (timing) {
     JsonLines links(o.inner());
     for (const auto& [ends, time] : story.links)

@@ -21,6 +21,8 @@ struct CachedStatement {
   bool reusable = true;  // as long as the catalog snapshot stays, be it a transaction's own
   // It calls quorate.verify(), uses no table and changes nothing.
   bool only_verifies = false;
+  // It reads tables, none of them temporary, and locks and changes nothing.
+  bool only_reads_tables = false;
   uint64_t catalog_version = 0;
   // Literals (positions in NormalizedText::literals) that are lifted, one a parameter; and those
   // that belong to the key. Where `plan` and `parsed` are empty this is a signpost.

@@ -5,6 +5,7 @@
 #include "sql/commands/dispatch.h"
 #include "sql/context/error_details.h"
 #include "sql/context/past.h"
+#include "sql/context/staleness.h"
 #include "sql/parse/length.h"
 #include "sql/session/session_running.h"
 #include "values/types/date_time.h"
@@ -140,6 +141,11 @@ Task<Status> SessionImpl::run(Invocation r) {
 
 // --- simple queries ---
 
+static Task<Status> take_catalog(SessionContext* session, std::string_view text) {
+  session->preparer.choose_catalog(text, {});
+  return session->versions.need_catalog();
+}
+
 Task<Status> SessionImpl::run_query(std::string_view text, ResultSink* sink) {
   Running running(*this);
   s_.client = sink;
@@ -162,9 +168,13 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   // In a failed block nothing is looked up, and nothing may be left of the text before.
   s_.preparer.forget_text();
   if (s_.transaction.block != Block::kFailed) {
-    s_.preparer.choose_catalog(text, {});
-    CO_RETURN_IF_ERROR(co_await s_.versions.need_catalog());
+    propose_stale(s_);
+    CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
     StatementRef known = s_.preparer.find_simple(text);
+    if (known != nullptr && !confirm_stale(s_, known.get())) {
+      CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
+      known = s_.preparer.find_simple(text);
+    }
     if (known != nullptr && s_.preparer.literal_params(text, *known).ok()) {
       Invocation r{
           .statement = known, .params = s_.preparer.literals(), .sink = sink, .describe = true};
@@ -186,7 +196,16 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
     s_.preparer.forget_text();
     CO_RETURN_IF_ERROR(look_back(s_, (*list)[0]));
   }
+  // It may be large, and would be planned twice.
+  if (s_.transaction.modes.stale && (*list)[0].tag() == "INSERT") {
+    withdraw_stale(s_);
+    CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
+  }
   Result<StatementRef> statement = co_await s_.preparer.simple_statement(text, (*list)[0]);
+  if (!confirm_stale(s_, statement.ok() ? statement->get() : nullptr)) {
+    CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
+    statement = co_await s_.preparer.simple_statement(text, (*list)[0]);
+  }
   if (!statement.ok()) co_return statement.status();
   if (!s_.preparer.literal_params(text, **statement).ok()) {
     // The analyzer reads literals in an order of its own: it says what is wrong with the text.
@@ -210,9 +229,10 @@ Task<Status> SessionImpl::run_many(std::vector<ParsedStatement> list, ResultSink
       running.begin_statement();
     }
     s_.block.begin_implicit();
+    propose_stale(s_);
     CO_RETURN_IF_ERROR(look_back(s_, list[i]));
     Result<StatementRef> statement =
-        co_await s_.preparer.make_statement(std::move(list[i]), std::vector<Type>(), false);
+        co_await make_confirmed(&s_, std::move(list[i]), std::vector<Type>());
     if (!statement.ok()) co_return statement.status();
     Invocation r{.statement = *statement, .sink = sink, .describe = true};
     r.commits = i + 1 == list.size() && s_.transaction.block == Block::kImplicit;

@@ -36,7 +36,7 @@ refused 22007 "SELECT * FROM t AS OF SYSTEM TIME '-1 moment'"
 refused 42601 "SELECT * FROM (SELECT * FROM t AS OF SYSTEM TIME '$moment') x"
 refused 0A000 "INSERT INTO t SELECT id + 5, v FROM t AS OF SYSTEM TIME '$moment'"
 refused 0A000 "BEGIN; SELECT * FROM t AS OF SYSTEM TIME '$moment'"
-refused 0A000 "PREPARE p AS SELECT * FROM t AS OF SYSTEM TIME '$moment'"
+refused 0A000 "PREPARE p AS INSERT INTO t SELECT * FROM t AS OF SYSTEM TIME '$moment'"
 sql 1 "DROP TABLE t" || fail "drop"
 expect "$(sql 1 "SELECT * FROM t AS OF SYSTEM TIME '$moment' ORDER BY id")" "$before" "a table that is gone"
 
