@@ -34,7 +34,7 @@ TEST_P(Seeds, hold_every_promise_under_faults) {
 }
 INSTANTIATE_TEST_SUITE_P(Workloads, Seeds,
                          testing::Values("bank", "register", "append", "load", "overwrite",
-                                         "upgrade", "recover", "protect"));
+                                         "upgrade", "recover", "protect", "follower-bank"));
 
 // A read restarts here, and misses writes that began after its first attempt. That is allowed.
 TEST(Overwrite, judges_a_restarted_read_from_its_first_attempt) {

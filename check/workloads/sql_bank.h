@@ -18,6 +18,7 @@ class SqlBank : public SqlWorkload {
   std::vector<std::string> table_names() const override { return {"accounts", "receipts"}; }
   runtime::Task<void> step(SqlClient* client, runtime::Random* random) override;
   runtime::Task<Result<std::string>> judge(SqlClient* client) override;
+  std::string judge_total(const SqlAnswer& accounts) const;
 
  private:
   struct Transfer {
@@ -31,7 +32,6 @@ class SqlBank : public SqlWorkload {
   runtime::Task<void> transfer(SqlClient* client, runtime::Random* random);
   runtime::Task<void> snapshot(SqlClient* client, runtime::Random* random);
   runtime::Task<void> past(SqlClient* client, runtime::Random* random);
-  std::string judge_total(const SqlAnswer& accounts) const;
   std::string judge_receipts(const SqlAnswer& accounts, const SqlAnswer& receipts) const;
 
   uint64_t accounts_;

@@ -17,6 +17,7 @@
 #include "check/workloads/sql_schema.h"
 #include "check/workloads/sql_skew.h"
 #include "check/workloads/sql_snapshots.h"
+#include "check/workloads/sql_stale.h"
 #include "check/workloads/sql_tables.h"
 #include "check/workloads/sql_ternary.h"
 #include "check/workloads/sql_tpcc.h"
@@ -27,6 +28,7 @@ std::span<const WorkloadKind> sql_workload_kinds() {
   static constexpr WorkloadKind kKinds[] = {
       {"sql-append", make_workload<SqlAppend>},
       {"sql-bank", make_workload<SqlBank>},
+      {"sql-stale", make_workload<SqlStale>},
       {"sql-copy", make_workload<SqlCopy>},
       {"sql-counter", make_workload<SqlCounter>},
       {"sql-keys", make_workload<SqlKeys>},

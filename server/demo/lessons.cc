@@ -412,6 +412,29 @@ Lesson witness() {
       .on_map = true};
 }
 
+Lesson follower_read() {
+  const std::string explain = std::string("EXPLAIN (ANALYZE, CONSENSUS) ") + kRead;
+  const LessonAction allows = once(3, "SET quorate.max_staleness = '1min'");
+  const LessonAction reads_here = soon(3, explain, "follower on node 3");
+  return {
+      "Read from a follower",
+      {{"Node 3 has a replica of the accounts, but it asks the leaseholder. It cannot know whether "
+        "it has missed a write.",
+        {lease_is_at("2"), soon(3, explain, "leaseholder node 2")}},
+       {"A session may accept older rows. Its node then has the leaseholder close a timestamp: "
+        "nothing will commit below it any more. Once the replica has the log up to there, it "
+        "answers by itself.",
+        {allows, reads_here}},
+       {"That needs no other node. We cut node 3 off, and change the balance. Node 3 still "
+        "answers, with the old one.",
+        {allows, reads(3, 100), reads_here, demo("isolate 3"), writes(2, 70), reads(3, 100)}},
+       {"But it never goes beyond the bound. Asked for newer rows than it has, it waits for the "
+        "leaseholder.",
+        {demo("heal"), reads(3, 70), allows, reads_here,
+         once(3, "SET quorate.max_staleness = '1s'; SET statement_timeout = '2s'"),
+         demo("isolate 3"), soon(3, kRead, "ERROR 57"), demo("heal"), reads(3, 70)}}}};
+}
+
 // Each run moves one replica of a larger demo to nodes 1 to 3.
 LessonAction on_first_nodes(Text which_range) {
   return soon(1,
@@ -444,7 +467,7 @@ LessonStep setup() {
 std::vector<Lesson> all() {
   return {quorum(),       failover(),        no_quorum(), partition(),     stale_read(),
           write_skew(),   unknown_outcome(), hot_range(), slow_follower(), replay(),
-          adding_nodes(), lost_zone(),       recovery(),  witness()};
+          adding_nodes(), lost_zone(),       recovery(),  witness(),       follower_read()};
 }
 
 }  // namespace

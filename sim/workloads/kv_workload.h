@@ -46,6 +46,7 @@ class KvWorkload : public Workload {
   // Now and then options of a transaction that reads as of some seconds ago, when the rows of the
   // set-up were there.
   txn::TxnOptions perhaps_past(node::KvNode* node, runtime::Random* random) const;
+  Timestamp past_from() const { return past_from_; }
 
  private:
   Timestamp past_from_;
