@@ -14,64 +14,10 @@
 #include <cstring>
 
 #include "runtime/real/fd.h"
+#include "runtime/real/posix_calls.h"
 
 namespace quorate::runtime {
 namespace {
-
-Status errno_status(std::string_view what, const std::string& path, int error) {
-  std::string message = fmt::format("could not {} \"{}\": {}", what, path, std::strerror(error));
-  switch (error) {
-    case ENOENT:
-    case ENOTDIR:
-      return not_found(std::move(message), sqlstate::kIoError);
-    case ENOSPC:
-    case EDQUOT:
-      return resource_exhausted(std::move(message), sqlstate::kDiskFull);
-    case EMFILE:
-    case ENFILE:
-      return resource_exhausted(std::move(message), sqlstate::kInsufficientResources);
-    case EEXIST:
-    case ENOTEMPTY:
-      return failed_precondition(std::move(message));
-    default:
-      return Status(StatusCode::kInternal, sqlstate::kIoError, std::move(message));
-  }
-}
-
-std::string parent_of(const std::string& path) {
-  size_t slash = path.rfind('/');
-  return slash == std::string::npos ? std::string(".") : path.substr(0, std::max<size_t>(slash, 1));
-}
-
-Status sync_directory(const std::string& path) {
-  Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!fd.valid()) return errno_status("open directory", path, errno);
-  if (::fsync(fd.get()) != 0) return errno_status("fsync directory", path, errno);
-  return Status();
-}
-
-// Whether a call that failed is to be made again. A file system may take O_DIRECT at open() and
-// refuse the first read or write, since its blocks are larger than ours or those of another one lie
-// beneath: from then on this file goes through the page cache.
-bool again(int fd) {
-  if (errno != EINVAL) return errno == EINTR;
-  const int flags = ::fcntl(fd, F_GETFL);
-  const bool dropped =
-      flags >= 0 && (flags & O_DIRECT) != 0 && ::fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
-  errno = EINVAL;
-  return dropped;
-}
-
-Status write_all(int fd, uint64_t offset, BytesView bytes, const std::string& path) {
-  while (!bytes.empty()) {
-    ssize_t n = ::pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (n < 0 && again(fd)) continue;
-    if (n < 0) return errno_status("write file", path, errno);
-    bytes.remove_prefix(n);
-    offset += n;
-  }
-  return Status();
-}
 
 // Writes and syncs in one system call where that exists; what is left after a short count, or where
 // it does not, in two.
@@ -80,7 +26,7 @@ Status write_all_and_sync(int fd, uint64_t offset, BytesView bytes, const std::s
   ssize_t n;
   do {
     n = ::pwritev2(fd, &part, 1, static_cast<off_t>(offset), RWF_DSYNC);
-  } while (n < 0 && again(fd));
+  } while (n < 0 && call_again(fd));
   if (n == static_cast<ssize_t>(bytes.size())) return Status();
   if (n < 0 && errno != EOPNOTSUPP && errno != ENOSYS) {
     return errno_status("write file", path, errno);
@@ -92,29 +38,6 @@ Status write_all_and_sync(int fd, uint64_t offset, BytesView bytes, const std::s
   RETURN_IF_ERROR(write_all(fd, offset, bytes, path));
   if (::fdatasync(fd) != 0) return errno_status("fsync file", path, errno);
   return Status();
-}
-
-Result<Bytes> read_some(int fd, uint64_t offset, size_t length, bool direct,
-                        const std::string& path) {
-  // Direct reads need aligned offsets, lengths and memory: read around what is asked for.
-  constexpr uint64_t kAlign = AlignedBuffer::kAlignment;
-  uint64_t begin = direct ? offset / kAlign * kAlign : offset;
-  uint64_t end = offset + length;
-  if (direct) end = (end + kAlign - 1) / kAlign * kAlign;
-  AlignedBuffer buffer(end - begin);
-  size_t have = 0;
-  while (have < end - begin) {
-    ssize_t n =
-        ::pread(fd, buffer.data() + have, end - begin - have, static_cast<off_t>(begin + have));
-    if (n < 0 && again(fd)) continue;
-    if (n < 0) return errno_status("read file", path, errno);
-    if (n == 0) break;
-    have += n;
-    if (direct && have % kAlign != 0) break;  // the file's end
-  }
-  size_t skip = offset - begin;
-  if (have <= skip) return Bytes();
-  return Bytes(buffer.data() + skip, std::min<size_t>(length, have - skip));
 }
 
 Result<Bytes> read_whole(const std::string& path) {
@@ -135,25 +58,6 @@ Status replace_whole(const std::string& path, BytesView content) {
   }
   if (::rename(aside.c_str(), path.c_str()) != 0) return errno_status("rename file", aside, errno);
   return sync_directory(parent_of(path));
-}
-
-// Makes `path` below `root` with its parents; each new name is synced before the next.
-Status make_directories(const std::string& root, const std::string& path) {
-  for (size_t at = 0; at < path.size();) {
-    size_t slash = std::min(path.find('/', at), path.size());
-    std::string part = root + "/" + path.substr(0, slash);
-    if (::mkdir(part.c_str(), 0700) == 0) {
-      RETURN_IF_ERROR(sync_directory(parent_of(part)));
-    } else if (errno != EEXIST) {
-      return errno_status("create directory", part, errno);
-    }
-    at = slash + 1;
-  }
-  struct stat st{};
-  std::string whole = root + "/" + path;
-  if (::stat(whole.c_str(), &st) != 0) return errno_status("stat", whole, errno);
-  if (!S_ISDIR(st.st_mode)) return errno_status("create directory", whole, EEXIST);
-  return Status();
 }
 
 Result<std::vector<std::string>> list_names(const std::string& path) {
@@ -221,7 +125,7 @@ Status write_zeros(int fd, uint64_t from, uint64_t to, const std::string& path) 
   for (uint64_t at = from; at < to;) {
     const size_t n = static_cast<size_t>(std::min<uint64_t>(kChunk, to - at));
     const ssize_t written = ::pwrite(fd, zeros.data(), n, static_cast<off_t>(at));
-    if (written < 0 && again(fd)) continue;
+    if (written < 0 && call_again(fd)) continue;
     if (written < 0) return errno_status("write file", path, errno);
     at += static_cast<uint64_t>(written);
   }

@@ -200,7 +200,10 @@ class MemorySession final : public TlsSession {
   bool expect_host(const std::string& host) {
     SSL* ssl = ssl_.get();
     SSL_set_verify(ssl, SSL_VERIFY_PEER, [](int verified, X509_STORE_CTX*) { return verified; });
-    return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1;
+    // SNI is for names only.
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1) return true;
+    return !host.empty() && SSL_set1_host(ssl, host.c_str()) == 1 &&
+           SSL_set_tlsext_host_name(ssl, host.c_str()) == 1;
   }
 
   Status decrypt(BytesView received, Bytes& plain) override {
@@ -290,19 +293,25 @@ class Directory final : public Certificates {
 
 }  // namespace tls_internal
 
-Result<std::unique_ptr<TlsSession>> client_session(const std::string& ca_file,
-                                                   const std::string& host) {
+Result<ClientSessions> client_sessions(const std::string& ca_file) {
   namespace ssl = boost::asio::ssl;
-  RETURN_IF_ERROR(tls_internal::check_file(ca_file, false));
   auto context = std::make_shared<ssl::context>(ssl::context::tls_client);
   SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_2_VERSION);
+  SSL_CTX_set_options(context->native_handle(), SSL_OP_NO_RENEGOTIATION);
   tls_internal::ErrorCode error;
-  context->load_verify_file(ca_file, error);
-  if (error) return tls_internal::bad_file(ca_file, error.message());
-  auto session =
-      std::make_unique<tls_internal::MemorySession>(std::move(context), TlsRole::kDialNode);
-  if (!session->expect_host(host)) return invalid_argument("invalid host name \"" + host + "\"");
-  return std::unique_ptr<TlsSession>(std::move(session));
+  if (ca_file.empty()) {
+    context->set_default_verify_paths(error);
+  } else {
+    RETURN_IF_ERROR(tls_internal::check_file(ca_file, false));
+    context->load_verify_file(ca_file, error);
+  }
+  if (error)
+    return tls_internal::bad_file(ca_file.empty() ? "system CAs" : ca_file, error.message());
+  return ClientSessions([context](const std::string& host) -> Result<std::unique_ptr<TlsSession>> {
+    auto session = std::make_unique<tls_internal::MemorySession>(context, TlsRole::kDialNode);
+    if (!session->expect_host(host)) return invalid_argument("invalid host name \"" + host + "\"");
+    return std::unique_ptr<TlsSession>(std::move(session));
+  });
 }
 
 Result<std::shared_ptr<Certificates>> Certificates::load(const std::string& directory) {

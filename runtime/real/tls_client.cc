@@ -11,6 +11,10 @@ class ClientStream final : public Stream {
   Task<Status> handshake(CancelToken token) {
     ended_ = tls_->decrypt(BytesView(), plain_);
     while (!tls_->established()) {
+      if (!ended_.ok()) {
+        (void)co_await flush(token);  // the alert
+        co_return failed_precondition(ended_.message(), sqlstate::kConnectionFailure);
+      }
       CO_RETURN_IF_ERROR(co_await flush(token));
       CO_RETURN_IF_ERROR(co_await receive(token));
     }
@@ -29,6 +33,7 @@ class ClientStream final : public Stream {
  private:
   static constexpr size_t kChunkBytes = 64u << 10;
 
+  // Never writes, as a write may be running.
   Task<Status> read_plain(Bytes* into, size_t limit, CancelToken token) {
     while (plain_.empty()) CO_RETURN_IF_ERROR(co_await receive(token));
     into->append(plain_, 0, limit);
@@ -53,17 +58,37 @@ class ClientStream final : public Stream {
   Status ended_;  // what follows plain_
 };
 
+class Dialer final : public TlsDialer {
+ public:
+  explicit Dialer(ClientSessions sessions) : sessions_(std::move(sessions)) {}
+
+  Task<Result<std::unique_ptr<Stream>>> encrypt(std::unique_ptr<Stream> plain,
+                                                CancelToken token) override {
+    const std::string address = plain->peer_address();
+    std::string host = address.substr(0, address.rfind(':'));
+    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+    CO_ASSIGN_OR_RETURN(auto tls, sessions_(host));
+    auto stream = std::make_unique<ClientStream>(std::move(plain), std::move(tls));
+    CO_RETURN_IF_ERROR(co_await stream->handshake(token));
+    co_return std::unique_ptr<Stream>(std::move(stream));
+  }
+
+ private:
+  const ClientSessions sessions_;
+};
+
 }  // namespace tls_internal
+
+Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const std::string& ca_file) {
+  ASSIGN_OR_RETURN(ClientSessions sessions, client_sessions(ca_file));
+  return std::unique_ptr<TlsDialer>(std::make_unique<tls_internal::Dialer>(std::move(sessions)));
+}
 
 Task<Result<std::unique_ptr<Stream>>> encrypt_stream(std::unique_ptr<Stream> plain,
                                                      std::string ca_file, CancelToken token) {
-  const std::string address = plain->peer_address();
-  std::string host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  CO_ASSIGN_OR_RETURN(auto tls, client_session(ca_file, host));
-  auto stream = std::make_unique<tls_internal::ClientStream>(std::move(plain), std::move(tls));
-  CO_RETURN_IF_ERROR(co_await stream->handshake(token));
-  co_return std::unique_ptr<Stream>(std::move(stream));
+  CO_ASSIGN_OR_RETURN(const auto dialer, make_tls_dialer(ca_file));
+  Task<Result<std::unique_ptr<Stream>>> handshake = dialer->encrypt(std::move(plain), token);
+  co_return co_await handshake;
 }
 
 }  // namespace quorate::runtime

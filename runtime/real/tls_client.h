@@ -2,15 +2,19 @@
 #pragma once
 
 #include "runtime/real/tls.h"
+#include "runtime/tls_dialer.h"
 
 namespace quorate::runtime {
 
-// Accepts only a certificate for `host` that a CA in `ca_file` has signed. In tls.cc.
-Result<std::unique_ptr<TlsSession>> client_session(const std::string& ca_file,
-                                                   const std::string& host);
+// Makes sessions that accept only a certificate for `host`. In tls.cc.
+using ClientSessions = std::function<Result<std::unique_ptr<TlsSession>>(const std::string& host)>;
+Result<ClientSessions> client_sessions(const std::string& ca_file);
 
-// Runs the handshake, and checks the certificate against the address that `plain` has dialled. The
-// new stream takes one read or write at a time.
+// Trusts the CAs in `ca_file`. If that is empty: the system's, or those of SSL_CERT_FILE and
+// SSL_CERT_DIR. Blocks while it reads them.
+Result<std::unique_ptr<TlsDialer>> make_tls_dialer(const std::string& ca_file);
+
+// A dialer for one stream.
 Task<Result<std::unique_ptr<Stream>>> encrypt_stream(std::unique_ptr<Stream> plain,
                                                      std::string ca_file, CancelToken token);
 
