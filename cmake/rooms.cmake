@@ -3,12 +3,12 @@
 
 # Folders whose code no transaction waits for. They are compiled with -O1.
 set(QUORATE_COLD bench server check sim.* node.* range/allocator range/cluster range/recovery range/tracing range/upkeep sql/analyze sql/auth sql/jobs
-                 sql/schema sql/statistics sql/system sql/verify .*/testing)
+                 sql/schema sql/statistics sql/system sql/verify objects.* backup .*/testing)
 list(JOIN QUORATE_COLD "|" QUORATE_COLD)
 # Folders that read the same headers as their parent, and are part of its unit.
 set(QUORATE_WITH_PARENT "(check|server|sql/(analyze|schema|services|system))/.*|node/(consensus|page)")
 # Files that are mostly a header-only library (Beast, CLI11): units of their own, not optimized.
-set(QUORATE_APART "^(node/http|check/check|.*[/_]cli)\\.cc$")
+set(QUORATE_APART "^((node|objects)/http|check/check|.*[/_]cli)\\.cc$")
 
 function(quorate_target_common target)
   target_include_directories(${target} PUBLIC ${CMAKE_SOURCE_DIR})

@@ -30,7 +30,7 @@ Architecture: $(dpkg --print-architecture)
 Maintainer: ${DEBFULLNAME:-Quorate}${DEBEMAIL:+ <$DEBEMAIL>}
 Installed-Size: $(du -sk "$root" | cut -f1)
 Depends: adduser, tzdata, ${libraries#*=}
-Recommends: postgresql-client, chrony | time-daemon
+Recommends: ca-certificates, postgresql-client, chrony | time-daemon
 Section: database
 Priority: optional
 Description: distributed SQL database that speaks PostgreSQL's protocol

@@ -26,6 +26,7 @@
 #include "server/demo/lessons.h"
 #include "server/inspect.h"
 #include "server/node_thread.h"
+#include "server/restore_flags.h"
 #include "server/span_file.h"
 
 namespace quorate::server {
@@ -79,6 +80,8 @@ struct StartFlags {
   std::vector<std::string> join;
   std::string hba, password_file, certs;
   std::string log_format = "text", trace_file;
+  ObjectStorageFlags storage;
+  RestoreFlags restore;
   bool audit = false;
   bool witness = false;
   bool single = false, insecure = false;
@@ -171,6 +174,7 @@ int start(const StartFlags& flags) {
   if (flags.spread == "always") options.env.spread = runtime::SpreadMode::kAlways;
   if (flags.spread == "shuffle") options.env.spread = runtime::SpreadMode::kShuffle;
   options.first = flags.single;
+  options.storage = flags.storage;
   options.node.sql_listen = flags.sql;
   options.node.http_listen = flags.http;
   options.node.insecure = flags.insecure;
@@ -203,6 +207,11 @@ int start(const StartFlags& flags) {
   options.node.auth.audit = flags.audit;
   if (Status s = load_certificates(flags.certs, options.env, &options.node.auth); !s.ok())
     return messages.failure(s);
+  if (!flags.restore.from.empty()) {
+    const Result<sql::RestoreRequest> request = flags.restore.request();
+    if (!request.ok()) return messages.failure(request.status());
+    options.node.restore_from = *request;
+  }
   const Logger log(sink.get(), options.env.log_least);
   if (!flags.trace_file.empty()) {
     const auto spans = open_span_file(flags.trace_file, log);
@@ -307,6 +316,27 @@ void add_cpu_limit(CLI::App& command, double& cores) {
       });
 }
 
+void add_storage_flags(CLI::App* start, ObjectStorageFlags& flags) {
+  start
+      ->add_option("--backup-dir", flags.directory,
+                   "existing directory for file:// backups, which all nodes share")
+      ->type_name("DIR");
+  CLI::Option* endpoint =
+      start
+          ->add_option("--s3-endpoint", flags.endpoint,
+                       "server for s3:// backups, as https://HOST[:PORT] or http://HOST[:PORT]")
+          ->type_name("URL");
+  start->add_option("--s3-region", flags.region, "region of the buckets")
+      ->capture_default_str()
+      ->needs(endpoint);
+  start
+      ->add_option("--s3-credentials", flags.credentials_file,
+                   "AWS credentials file; changes need no restart. Default: the variables "
+                   "AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN")
+      ->type_name("FILE")
+      ->needs(endpoint);
+}
+
 void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
   start
       ->add_option("--drain-wait", flags.drain_wait,
@@ -325,6 +355,25 @@ void add_upgrade_flags(CLI::App* start, StartFlags& flags) {
       ->add_option("--newest", flags.newest,
                    "for tests: act as a binary that knows no later cluster version")
       ->check(CLI::Range(version_number(kOldestVersion), version_number(kNewestVersion)));
+}
+
+void add_restore_flags(CLI::App* start, RestoreFlags& flags) {
+  // An unset variable of a script must not give an empty cluster, or the newest backup.
+  const auto given = [](const std::string& text) { return text.empty() ? "is empty" : ""; };
+  CLI::Option* from =
+      start
+          ->add_option("--restore-from", flags.from,
+                       "URL of a backup that a new cluster restores first; for all its nodes")
+          ->check(given);
+  start
+      ->add_option("--restore-to", flags.to,
+                   "take the newest backup at or before this time; UTC unless it names a zone")
+      ->check(given)
+      ->needs(from);
+  start
+      ->add_option("--passphrase-file", flags.passphrase_file,
+                   "file with the passphrase of that backup")
+      ->needs(from);
 }
 
 struct AdminFlags {
@@ -519,6 +568,7 @@ int run_command_line(int argc, char** argv) {
       ->add_option("--password-file", flags.password_file,
                    "file with the password of postgres, used until ALTER ROLE sets one")
       ->needs(hba);
+  add_restore_flags(start_command, flags.restore);
   start_command->add_flag("--audit", flags.audit, "log logins, DDL and changes of roles");
   start_command->add_flag("--insecure", flags.insecure,
                           "listen beyond loopback without --hba and --certs");
@@ -564,6 +614,7 @@ int run_command_line(int argc, char** argv) {
       ->add_option("--trace-file", flags.trace_file,
                    "append a span in OTLP JSON for each statement that has a sampled traceparent")
       ->type_name("FILE");
+  add_storage_flags(start_command, flags.storage);
   add_upgrade_flags(start_command, flags);
 
   std::string target;

@@ -14,6 +14,7 @@ NodeThread::~NodeThread() {
 
 Status NodeThread::open() {
   ASSIGN_OR_RETURN(auto env, runtime::RealEnv::open(options_.env));
+  ASSIGN_OR_RETURN(auto stores, open_object_storage(env->env(), options_.storage));
   {
     std::lock_guard lock(opening_);
     if (stop_before_open_) return cancelled("the node is stopping");
@@ -30,6 +31,8 @@ Status NodeThread::open() {
   placement.processor_time = runtime::cpu_time_of_thread;
   if (options_.env.cpu_limit > 0) placement.cores = std::min(1.0, options_.env.cpu_limit);
   if (options_.wrap_env) options_.wrap_env(env_->env());
+  stores_ = std::move(stores);
+  options_.node.stores = stores_.get();
   options_.node.cores = env_->cores();
   thread_ = std::thread([this] { run(); });
   adopted_.acquire();
@@ -57,6 +60,7 @@ void NodeThread::run() {
     node_ = nullptr;
     scope_ = nullptr;
   }
+  stores_.reset();  // its connections belong to this thread
 }
 
 runtime::Task<void> NodeThread::start_node(node::Node* node, runtime::TaskScope*) {

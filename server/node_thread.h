@@ -10,6 +10,7 @@
 
 #include "node/node.h"
 #include "runtime/real/real_env.h"
+#include "server/object_storage.h"
 
 namespace quorate::server {
 
@@ -18,6 +19,7 @@ class NodeThread {
   struct Options {
     runtime::RealEnvOptions env;
     node::NodeOptions node;
+    ObjectStorageFlags storage;
     bool first = false;  // makes the cluster, as `quorate init` would tell it to
     runtime::Duration drain = std::chrono::seconds(8);
     std::function<void(runtime::Env&)> wrap_env;  // called by open(), before the node exists
@@ -54,6 +56,7 @@ class NodeThread {
   std::mutex opening_;  // guards the next two until open() has returned
   bool stop_before_open_ = false;
   std::unique_ptr<runtime::RealEnv> env_;
+  std::unique_ptr<objects::Stores> stores_;
   std::thread thread_;
   std::binary_semaphore adopted_{0};  // the reactor is thread_'s: others may post now
   std::promise<Status> started_;

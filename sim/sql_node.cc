@@ -1,5 +1,6 @@
 #include "sim/sql_node.h"
 
+#include "objects/sim/s3_server.h"
 #include "runtime/sim/sim_cores.h"
 #include "runtime/sim/sim_temporary.h"
 
@@ -24,7 +25,10 @@ bool breaks_leases_on_versions(const PlantedBugs& p) {
 class SqlNode : public SimNode {
  public:
   SqlNode(runtime::Env& env, node::NodeOptions options)
-      : files_(env), cores_(draw_cores(env)), node_(env, with_parts(std::move(options))) {}
+      : files_(env),
+        cores_(draw_cores(env)),
+        stores_(objects::make_stores(env, objects::S3Server::client_options())),
+        node_(env, with_parts(std::move(options))) {}
   node::KvNode& kv() override { return node_.kv(); }
   runtime::Task<Status> start() override { return node_.start({}); }
   // With session reactors clients are drained too, and no call to the store may get lost in that.
@@ -42,16 +46,28 @@ class SqlNode : public SimNode {
   node::NodeOptions with_parts(node::NodeOptions options) {
     options.space.files = &files_;
     options.cores = cores_.get();
+    options.stores = stores_.get();
     return options;
   }
   runtime::SimTemporarySpace files_;
   std::unique_ptr<runtime::SimCores> cores_;
+  std::unique_ptr<objects::Stores> stores_;
   node::Node node_;
 };
 
-}  // namespace
+// So that a few hundred rows make many blocks, objects and pieces.
+void draw_backup_sizes(runtime::Random random, backup::Options& o) {
+  o.scrypt_cost = 1;
+  o.writer.block_bytes = size_t{128} << random.below(6);
+  o.writer.object_bytes = size_t{1'024} << random.below(5);
+  o.writer.list_bytes = size_t{512} << random.below(5);
+  o.piece_bytes = size_t{2'048} << random.below(5);
+  o.restore_piece_bytes = size_t{512} << random.below(5);
+  o.incrementals_max = static_cast<uint32_t>(2 + random.below(5));
+  o.grace = std::chrono::milliseconds(random.below(8'000));
+}
 
-std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions options) {
+node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions options) {
   node::NodeOptions o;
   o.sql_listen = runtime::sim_host_of(options.address) + ":" + std::string(kSqlPort);
   options.sql_address = o.sql_listen;
@@ -72,8 +88,33 @@ std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions op
   if (lease.chance(0.2))
     o.catalog.switch_after = std::chrono::milliseconds(1 + lease.below(40'000));
   if (breaks_leases_on_versions(options.planted)) o.catalog.switch_after = runtime::Duration::max();
+  draw_backup_sizes(copy.fork("backups"), o.backup);
   o.kv = std::move(options);
-  return std::make_unique<SqlNode>(env, std::move(o));
+  return o;
+}
+
+}  // namespace
+
+std::unique_ptr<SimNode> make_sql_node(runtime::Env& env, node::KvNodeOptions options) {
+  return std::make_unique<SqlNode>(env, draw_node_options(env, std::move(options)));
+}
+
+SimCluster::MakeNode adjusted_sql_nodes(std::function<void(node::NodeOptions&)> adjust) {
+  return [adjust = std::move(adjust)](runtime::Env& env, node::KvNodeOptions options) {
+    node::NodeOptions o = draw_node_options(env, std::move(options));
+    adjust(o);
+    return std::make_unique<SqlNode>(env, std::move(o));
+  };
+}
+
+SimCluster::MakeNode restoring_sql_nodes(sql::RestoreRequest request) {
+  return adjusted_sql_nodes([request](node::NodeOptions& o) { o.restore_from = request; });
+}
+
+std::vector<std::string> sql_addresses(const SimCluster& cluster) {
+  std::vector<std::string> out = cluster.hosts();
+  for (std::string& host : out) host += ":" + std::string(kSqlPort);
+  return out;
 }
 
 }  // namespace quorate::sim

@@ -10,6 +10,7 @@ foreach(f ${sources})
   quorate_test(${name} ${f})
   target_link_libraries(${name} PRIVATE server PkgConfig::libpq)
 endforeach()
+target_link_libraries(object_store_test PRIVATE objects_sim)
 
 # Built on request: the micro-benchmarks, and SQL over a map in memory for trying clients out.
 file(GLOB sources CONFIGURE_DEPENDS micro/*_bench.cc mini_server_main.cc)
@@ -67,4 +68,4 @@ else()
 endif()
 quorate_sources(${fuzz_program} ${fuzz_sources})
 quorate_test_common(${fuzz_program})
-target_link_libraries(${fuzz_program} PRIVATE pgwire_testing)
+target_link_libraries(${fuzz_program} PRIVATE objects pgwire_testing backup)

@@ -163,6 +163,9 @@ Status DemoCluster::start(DemoNode& node) {
   options.env.log_least = LogLevel::kInfo;
   options.env.log_tag = fmt::format("n{}", node.slot() + 1);
   options.first = node.slot() == 0;
+  options.storage.directory = (directory_ / "backups").string();
+  std::error_code ignored;  // a backup will report it
+  fs::create_directories(options.storage.directory, ignored);
   if (flags_.secure) {
     ASSIGN_OR_RETURN(options.node.auth, load_auth_files(certs() + "/hba.conf", ""));
     RETURN_IF_ERROR(load_certificates(certs(), options.env, &options.node.auth));

@@ -38,6 +38,9 @@ const std::vector<Room>& rooms() {
         {"runtime/", {"base/"}},
         {"runtime/real/", {"base/", "runtime/"}},
         {"runtime/sim/", {"base/", "runtime/"}},
+        {"objects/", {"base/", "runtime/"}},
+        {"backup/format/", {"base/", "runtime/", "objects/"}},
+        {"backup/", {"base/", "runtime/", "objects/", "range/", "txn/", "values/", "sql/"}},
         {"storage/", {"base/", "runtime/"}},
         {"raft/core/", {"base/"}},
         {"raft/", {"base/", "runtime/", "storage/"}},
@@ -69,8 +72,8 @@ const std::vector<Room>& rooms() {
            "sql/routine/", "sql/verify/",   "sql/monitor/",    "sql/settings/", "sql/auth/",
            "sql/context/", "sql/services/", "sql/commands/",   "sql/session/",  "sql/testing/",
            "sql/"});
-    Strings product = {"base/", "runtime/", "storage/", "raft/",  "range/",
-                       "txn/",  "values/",  "sql/",     "pgwire/"};
+    Strings product = {"base/",   "runtime/", "storage/", "raft/",    "range/", "txn/",
+                       "values/", "sql/",     "pgwire/",  "objects/", "backup/"};
     t.push_back({"node/", product});
     product.insert(product.end(), {"node/", "check/", "bench/"});
     stack(product, {"sim/", "server/", "tests/"});
@@ -107,14 +110,15 @@ struct Foreign {
 
 const std::vector<Foreign>& foreign() {
   static const std::vector<Foreign> table = {
-      {"boost/", std::regex("runtime/real/.*|node/http\\.cc|bench/floor/.*"),
+      {"boost/", std::regex("runtime/real/.*|(node|objects)/http\\.cc|bench/floor/.*"),
        "sockets and timers come from runtime"},
       {"lmdb.h", std::regex("storage/lmdb_[a-z_]*\\.cc"),
        "LMDB stands behind the checkpoint store"},
       {"pg_query", std::regex("sql/(parse|analyze)/.*\\.cc"),
        "135,000 lines that no header may drag along"},
       {"openssl/",
-       std::regex("runtime/real/.*|(values|pgwire|server)/.*\\.cc|storage/key_chain\\.cc"),
+       std::regex("runtime/real/.*|(objects|values|pgwire|server)/.*\\.cc|storage/key_chain\\.cc|"
+                  "backup/format/crypto\\.cc"),
        "TLS is runtime's, digests are values' and long keys', passwords are pgwire's"},
       {"google/protobuf/", std::regex("server/inspect\\.cc|tests/.*"),
        "messages are plain structs"},
@@ -181,8 +185,8 @@ const Strings& banned_names() {
   return table;
 }
 
-const Strings kAboveSeam = {"storage/", "raft/", "range/",  "txn/",
-                            "values/",  "sql/",  "pgwire/", "node/"};
+const Strings kAboveSeam = {"objects/", "storage/", "raft/",   "range/", "txn/",
+                            "values/",  "sql/",     "pgwire/", "node/"};
 // LMDB opens its own file: its wrapper makes the directory and may ask the file system.
 const std::regex kSeamExempt("storage/(sim/)?lmdb_[a-z_]*\\.(cc|h)");
 
