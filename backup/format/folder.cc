@@ -90,8 +90,11 @@ Task<Result<std::optional<Manifest>>> Folder::newest_manifest(CancelToken cancel
     Result<Bytes> bytes =
         co_await format::fetch(*store_, path, 0, format::kEnvelopeBytesMax, cancel);
     if (bytes.ok()) {
-      CO_ASSIGN_OR_RETURN(Manifest manifest, co_await decode(tried, std::move(*bytes)));
-      co_return std::optional<Manifest>(std::move(manifest));
+      Result<Manifest> manifest = co_await decode(tried, std::move(*bytes));
+      if (manifest.ok()) co_return std::optional<Manifest>(std::move(*manifest));
+      failure = manifest.status();
+      if (failure.code() != StatusCode::kCorruption || numbers.size() == 1) co_return failure;
+      co_return std::move(failure).with_hint("Move it away to read the earlier backups.");
     }
     failure = bytes.status();
     if (failure.code() != StatusCode::kCorruption) co_return failure;
