@@ -81,6 +81,7 @@ class BackupRun {
   }
 
   runtime::Task<Status> add_layer() {
+    co_await remove_expired();
     ImageWriter image(context_, run_, *folder_, plan_.layer, plan_.bytes_per_second);
     CO_ASSIGN_OR_RETURN(plan_.layer.root, co_await image.write());
     CO_ASSIGN_OR_RETURN(const Timestamp recovered,
@@ -100,6 +101,17 @@ class BackupRun {
     co_return Status();
   }
 
+  // No later manifest can name them again. First, because the store may have no other room.
+  runtime::Task<void> remove_expired() {
+    Leftovers expired;
+    for (const DroppedLayer& layer : manifest_.dropped) expired.layers.push_back(layer.id);
+    forget_dropped_layers(manifest_, context_.client.now(),
+                          context_.options.grace / std::chrono::microseconds(1));
+    expired.layers = unnamed_layers(manifest_, std::move(expired.layers));
+    const Status removed = co_await remove_leftovers(*folder_, expired, run_.cancel);
+    log_if_left(removed);
+  }
+
   void extend_manifest() {
     // The scan may have met rows of a version that became active after the statement.
     plan_.layer.cluster_version = version_number(context_.cluster.version().gate().version());
@@ -107,9 +119,8 @@ class BackupRun {
     manifest_.cluster_version = plan_.layer.cluster_version;
     ++manifest_.number;
     manifest_.layers.push_back(plan_.layer);
-    const Timestamp now = context_.client.now();
-    forget_dropped_layers(manifest_, now, context_.options.grace / std::chrono::microseconds(1));
-    if (plan_.retention_micros != 0) expire_layers(manifest_, plan_.retention_micros, now);
+    if (plan_.retention_micros != 0)
+      expire_layers(manifest_, plan_.retention_micros, context_.client.now());
   }
 
   // safety: manifest-last

@@ -140,8 +140,9 @@ class BackupStart {
       CO_RETURN_IF_ERROR(put_destination(txn, fresh));
     }
     // Above every acknowledged commit. A whole microsecond, as AS OF SYSTEM TIME names them.
-    plan_.layer.as_of = Timestamp::from_micros(context_.client.now().micros() +
-                                               context_.clock.max_offset_micros() + 1);
+    const bool alone = context_.cluster.nodes().size() == 1 && context_.cluster.others().empty();
+    const int64_t offset = alone ? 0 : context_.clock.max_offset_micros();
+    plan_.layer.as_of = Timestamp::from_micros(context_.client.now().micros() + offset + 1);
     const sql::NewJob job{sql::JobType::kBackup, request_.role, plan_.url, encode(plan_),
                           context_.cluster.self()};
     CO_ASSIGN_OR_RETURN(job_, co_await sql::create_job(txn, job));

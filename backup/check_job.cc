@@ -1,5 +1,6 @@
 #include "backup/check_job.h"
 
+#include "backup/restore_source.h"
 #include "base/archive.h"
 
 namespace quorate::backup {
@@ -54,9 +55,11 @@ runtime::Task<Status> check_objects(const Context* context, const sql::JobRun* r
       CO_ASSIGN_OR_RETURN(const bool listed,
                           co_await is_still_listed(folder, findings->position.layer, run->cancel));
       if (!listed) continue;
-      context->env.log.error("job {}: {}", run->claim.id, object->problem.message());
+      const std::string problem = fmt::format("{} (backup of {})", object->problem.message(),
+                                              image_time_text(findings->position.layer));
+      context->env.log.error("job {}: {}", run->claim.id, problem);
       if (++findings->bad_objects <= CheckFindings::kProblemsMax)
-        findings->problems.push_back(object->problem.message());
+        findings->problems.push_back(problem);
     }
     ++findings->objects;
     findings->bytes += object->bytes;
@@ -110,7 +113,8 @@ runtime::Task<Status> CheckWorker::run(const sql::JobRun* run) {
   const Folder folder = context_.folder(*store, plan.key);
   CO_RETURN_IF_ERROR(co_await check_objects(&context_, run, folder, &findings));
   if (findings.bad_objects != 0)
-    co_return damage_found(findings).with_hint("Take a new backup WITH (full).");
+    co_return damage_found(findings).with_hint(
+        "Unless a later full backup is sound, take one WITH (full).");
   const sql::BackupOutcome outcome{.objects = findings.objects, .bytes = findings.bytes};
   const sql::TransactionBody body = [run, &outcome](txn::Transaction* txn) {
     return sql::end_job(txn, run->claim, encode(outcome));

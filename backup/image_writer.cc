@@ -125,11 +125,12 @@ runtime::Task<void> ImageWriter::report_progress() {
 // The first failure ends the other scans.
 runtime::Task<Status> ImageWriter::copy_tables() {
   runtime::OneShot<Status> outcome(executor_);
-  size_t running = context_.options.scans_at_once;
+  const bool short_of_memory = run_.job.progress.setback.sqlstate() == sqlstate::kOutOfMemory;
+  const size_t scans = short_of_memory ? 1 : context_.options.scans_at_once;
+  size_t running = scans;
   runtime::TaskScope scope(executor_);
   scope.spawn(report_progress());
-  for (size_t i = 0; i < context_.options.scans_at_once; ++i)
-    scope.spawn(copy_spans(&running, &outcome));
+  for (size_t i = 0; i < scans; ++i) scope.spawn(copy_spans(&running, &outcome));
   CO_RETURN_IF_ERROR(co_await outcome.wait(run_.cancel));
   co_return outcome.take();
 }

@@ -18,12 +18,12 @@ runtime::Task<Result<uint64_t>> newest_number(Folder folder, runtime::CancelToke
   co_return numbers.empty() ? 0 : numbers.front();
 }
 
-Status folder_is_taken(const Folder& folder) {
+Status folder_is_taken(const Folder& folder, uint64_t number) {
+  const std::string name = folder.path_of(format::manifest_name(number));
   return Status(
              StatusCode::kAlreadyExists, sqlstate::kObjectInUse,
-             fmt::format("backup folder \"{}/{}\" has a manifest that this cluster did not write",
-                         folder.store().url(), folder.key().path))
-      .with_hint("A copy of this cluster may be running. The next BACKUP starts a new folder.");
+             "backup object \"" + name + "\" was written by a copy of this cluster, or is damaged")
+      .with_hint("The next BACKUP starts a new folder.");
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ runtime::Task<Status> confirm_folder(Folder folder, const Destination* destinati
   CO_ASSIGN_OR_RETURN(uint64_t newest, co_await newest_number(folder, cancel));
   if (newest < ours) {
     const Status written = co_await folder.write_manifest(ours, destination->manifest, cancel);
-    if (written.code() == StatusCode::kAlreadyExists) co_return folder_is_taken(folder);
+    if (written.code() == StatusCode::kAlreadyExists) co_return folder_is_taken(folder, ours);
     CO_RETURN_IF_ERROR(written);
     // After a stall, the number may have been free because it was removed.
     CO_ASSIGN_OR_RETURN(newest, co_await newest_number(folder, cancel));
@@ -44,9 +44,9 @@ runtime::Task<Status> confirm_folder(Folder folder, const Destination* destinati
     const std::string name = folder.path_of(format::manifest_name(ours));
     CO_ASSIGN_OR_RETURN(const Bytes stored, co_await folder.store().get(
                                                 name, 0, destination->manifest.size() + 1, cancel));
-    if (stored != destination->manifest) co_return folder_is_taken(folder);
+    if (stored != destination->manifest) co_return folder_is_taken(folder, ours);
   }
-  co_return newest > ours ? folder_is_taken(folder) : Status();
+  co_return newest > ours ? folder_is_taken(folder, newest) : Status();
 }
 
 runtime::Task<Result<std::vector<std::string>>> take_stock(Folder folder, Layer layer,

@@ -155,7 +155,7 @@ class BackupJob : public ClusterFixture {
     return had;
   }
 
-  // Each of these three is true unless its planted bug is in.
+  // Each of these is true unless its planted bug is in.
   bool sequence_is_ahead_of_a_late_row(const std::string& afterwards) {
     run("CREATE TABLE late (id serial PRIMARY KEY) WITH (interleave = 'w')");
     run("SELECT setval('late_id_seq', 7000)");
@@ -172,6 +172,44 @@ class BackupJob : public ClusterFixture {
       sql::SequenceState state;
       return decode(sequence.second, state).ok() && state.last_value > 7000;
     });
+  }
+  // Blocks from before the image's time write by definitions from after it, ahead of the scan.
+  bool has_no_row_of_a_later_catalog(const std::string& level) {
+    const std::string changes[] = {"DROP INDEX {}_a_idx",
+                                   "ALTER TABLE {0} DROP CONSTRAINT {0}_a_check",
+                                   "ALTER TABLE {} ALTER a DROP NOT NULL",
+                                   "ALTER TABLE {} ADD b int DEFAULT 1",
+                                   "ALTER TYPE {}_e ADD VALUE 'y'",
+                                   "ALTER TABLE {} ALTER a TYPE bigint",
+                                   "TRUNCATE {}"};
+    std::vector<std::string> made;
+    std::vector<std::unique_ptr<check::SqlClient>> writers;
+    for (size_t i = 0; i < std::size(changes); ++i) {
+      made.push_back(level.substr(0, 3) + std::to_string(i));
+      run(
+          fmt::format("CREATE TYPE {0}_e AS ENUM ('x'); CREATE TABLE {0} (a int NOT NULL CHECK (a "
+                      "> 0), e {0}_e); CREATE INDEX ON {0} (a); CREATE TABLE {0}_log (a int)",
+                      made[i]));
+      writers.push_back(connect(i % 3));
+    }
+    const SavedRows before = tables();
+    for (const auto& writer : writers)
+      EXPECT_EQ(ask(*writer, "BEGIN ISOLATION LEVEL " + level + "; SELECT id FROM t WHERE id = 1"),
+                "1");
+    const std::string job = run("BACKUP INTO 's3://bucket/b' WITH (detached)");
+    run("PAUSE JOB " + job);
+    pass(2);
+    for (size_t i = 0; i < writers.size(); ++i) {
+      run(fmt::format(fmt::runtime(changes[i]), made[i]));
+      ask(*writers[i],
+          fmt::format("INSERT INTO {0}_log VALUES (1); INSERT INTO {0} VALUES (1); COMMIT",
+                      made[i]));
+      EXPECT_EQ(run("SELECT count(*) FROM " + made[i]), "1") << changes[i];
+    }
+    EXPECT_EQ(of_job(job, "state || ' ' || coalesce(rows_done, 0)"), "paused 0");
+    run("RESUME JOB " + job);
+    EXPECT_EQ(end_of(job), "succeeded");
+    return saved() == before;
   }
   bool outage_costs_no_row() {
     const std::string job = run(kSlowly);
@@ -314,6 +352,10 @@ TEST_F(BackupJob, retention_drops_a_chain_and_later_its_objects) {
   EXPECT_EQ(kinds(), "full incremental incremental");
   EXPECT_THAT(names("/data/"), testing::IsSupersetOf(old));
   pass(5);
+  s3->faults.full = true;
+  expect_error("BACKUP INTO 's3://bucket/b'", "53100");
+  expect_nothing_left_over();
+  s3->faults.full = false;
   for (int i = 0; i < 4; ++i) back_up();
   EXPECT_EQ(names("/manifest/").size(), 8u);
   expect_nothing_left_over();
@@ -383,6 +425,12 @@ TEST_F(BackupJob, a_sequence_is_ahead_though_it_is_dropped) {
   EXPECT_TRUE(sequence_is_ahead_of_a_late_row("DROP TABLE late"));
 }
 
+TEST_F(BackupJob, rows_fit_the_catalog_of_their_image) {
+  begin();
+  for (const char* level : {"serializable", "repeatable read", "read committed"})
+    EXPECT_TRUE(has_no_row_of_a_later_catalog(level)) << level;
+}
+
 TEST_F(BackupJob, waits_out_an_outage) {
   begin();
   EXPECT_TRUE(outage_costs_no_row());
@@ -407,6 +455,11 @@ TEST_F(BackupJob, planted_manifest_before_objects) {
 TEST_F(BackupJob, planted_orphans_listed_late) {
   begin({.orphans_listed_late = true});
   EXPECT_FALSE(next_backup_keeps_its_objects());
+}
+
+TEST_F(BackupJob, planted_commit_below_catalog) {
+  begin({.commit_below_catalog = true});
+  EXPECT_FALSE(has_no_row_of_a_later_catalog("serializable"));
 }
 #endif
 
