@@ -10,6 +10,7 @@
 #include "sim/checkers/watch.h"
 #include "sim/disaster.h"
 #include "sim/nemesis.h"
+#include "sim/restoration.h"
 #include "sim/sim_cluster.h"
 #include "sim/sql_node.h"
 #include "sim/timeline/replica_sampler.h"
@@ -209,9 +210,9 @@ class Scenario {
     if (sql_ == nullptr) return;
     outside_ = std::make_unique<runtime::SimNodeEnv>(world_, "clients");
     clients_ = std::make_unique<runtime::TaskScope>(outside_->executor());
-    std::vector<std::string> addresses;
-    for (const std::string& host : cluster_.hosts()) addresses.push_back(host + ":5432");
-    sql_->attach(&outside_->env(), std::move(addresses));
+    sql_->attach(&outside_->env(), sql_addresses(cluster_));
+    if (backups_ != nullptr)
+      backups_->use(&bucket_.emplace(world_, random_.fork("bucket")), &cluster_);
   }
   ~Scenario() {
     *alive_ = false;
@@ -235,7 +236,8 @@ class Scenario {
     }
     out.last_lines.assign(world_.recent_lines().begin(), world_.recent_lines().end());
     if (!out.violation.empty()) {
-      for (std::string& line : cluster_.describe()) out.last_lines.push_back(std::move(line));
+      SimCluster& last = restoration_ ? restoration_->cluster() : cluster_;
+      for (std::string& line : last.describe()) out.last_lines.push_back(std::move(line));
     }
     return out;
   }
@@ -246,6 +248,7 @@ class Scenario {
   std::string judge();
   std::string break_and_heal();
   std::string final_check();
+  std::string lose_and_restore();
   void look();
   void serve();
   const std::string& violation() const {
@@ -277,6 +280,8 @@ class Scenario {
   // It is one of these two.
   KvWorkload* const kv_ = dynamic_cast<KvWorkload*>(workload_.get());
   check::SqlWorkload* const sql_ = dynamic_cast<check::SqlWorkload*>(workload_.get());
+  SqlBackup* const backups_ = dynamic_cast<SqlBackup*>(sql_);
+  std::optional<Bucket> bucket_;  // with backups
   SimCluster cluster_;
   std::unique_ptr<runtime::SimNodeEnv> outside_;  // of clients that are no part of a node
   std::unique_ptr<runtime::TaskScope> clients_;
@@ -284,6 +289,7 @@ class Scenario {
   Nemesis nemesis_;
   std::optional<Watch> watch_;
   bool in_disaster_ = false;  // which breaks what the watch remembers; for good, if it is fatal
+  std::optional<Restoration> restoration_;
   std::optional<Upgrader> upgrader_;
   std::string upgrade_violation_;
   std::unique_ptr<ReplicaSampler> sampler_;
@@ -367,6 +373,7 @@ std::string Scenario::judge() {
   wrong = break_and_heal();
   if (options_.record != nullptr) return {};
   if (wrong.empty() && violation().empty() && !in_disaster_) wrong = final_check();
+  if (wrong.empty() && violation().empty() && bucket_) wrong = lose_and_restore();
   return violation().empty() ? wrong : violation();
 }
 
@@ -375,6 +382,7 @@ std::string Scenario::break_and_heal() {
   serving_ = true;
   serve();
   nemesis_.start();
+  if (bucket_) bucket_->start();
   if (upgrader_) upgrader_->start();
   const runtime::Duration faults = ms(8'000 + random_.below(22'000));
   run_until([] { return false; }, std::min(faults, options_.until));
@@ -394,6 +402,10 @@ std::string Scenario::break_and_heal() {
     in_disaster_ = false;
   }
   phase("everything heals");
+  if (bucket_) {
+    backups_->keep_remains();
+    bucket_->heal();
+  }
   nemesis_.heal();
   points_.stop();
   if (upgrader_) {
@@ -473,6 +485,16 @@ std::string Scenario::final_check() {
   if (!run_until([&] { return cluster_.unhealthy().empty(); }, kHealLimit))
     return "the idle cluster stays unhealthy: " + cluster_.unhealthy();
   return judge_agreement(cluster_);
+}
+
+std::string Scenario::lose_and_restore() {
+  phase("the cluster is lost, and a new one restores a backup");
+  in_disaster_ = true;
+  for (size_t i = 0; i < cluster_.size(); ++i) cluster_.wipe(i);
+  SimCluster::Options next = draw_cluster(random_, *workload_, options_);
+  restoration_.emplace(world_, std::move(next), *backups_, *bucket_, points_,
+                       random_.fork("restoration"));
+  return restoration_->run(options_.log);
 }
 
 }  // namespace

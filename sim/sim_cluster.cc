@@ -39,7 +39,7 @@ SimCluster::SimCluster(runtime::SimWorld& world, Options options)
 
 size_t SimCluster::add_host() {
   auto slot = std::make_unique<Slot>();
-  slot->host = "n" + std::to_string(size() + 1);
+  slot->host = options_.host_prefix + std::to_string(size() + 1);
   slot->binary = options_.node.newest;
   slot->checkpoint = std::make_shared<storage::MapCheckpointDisk>();
   if (options_.lmdb) slot->lmdb = std::make_shared<storage::LmdbCheckpointDisk>();

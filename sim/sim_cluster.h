@@ -10,6 +10,7 @@
 // with empty disks, as a new node.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,7 +36,7 @@ class SimNode {
 
 class SimCluster {
  public:
-  using MakeNode = std::unique_ptr<SimNode> (*)(runtime::Env& env, node::KvNodeOptions options);
+  using MakeNode = std::function<std::unique_ptr<SimNode>(runtime::Env&, node::KvNodeOptions)>;
   struct Options {
     size_t nodes = 3;
     MakeNode make_node = nullptr;  // null: the key-value half alone
@@ -47,6 +48,7 @@ class SimCluster {
     bool has_own_policies = false;        // policies() stands in for the catalog
     bool measures_steps = false;          // nodes are as busy as their steps say, at the least cost
     size_t clients = 0;  // that each node says it has: several keep log syncs off the executor
+    std::string host_prefix = "n";
   };
 
   SimCluster(runtime::SimWorld& world, Options options);

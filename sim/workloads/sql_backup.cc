@@ -1,0 +1,130 @@
+#include "sim/workloads/sql_backup.h"
+
+#include <absl/time/time.h>
+#include <fmt/format.h>
+
+namespace quorate::sim {
+
+using check::SqlAnswer;
+using check::SqlClient;
+using runtime::Random;
+using runtime::Task;
+
+SqlBackup::SqlBackup(Random random)
+    : LedgerBank(random),
+      random_(random.fork("backups")),
+      passphrase_(random.chance(0.3) ? "open sesame" : ""),
+      retention_millis_(random.chance(0.5) ? random.between(1, 8'000) : 0),
+      operate_chance_(random.chance(0.3) ? 0.5 : 0.1) {}
+
+void SqlBackup::keep_remains() {
+  bucket_->copy(kLive, kRemains);
+  acknowledged_in_remains_ = acknowledged_.size();
+}
+
+SqlBackup::Backup SqlBackup::shown_backup(const std::string& kind, const std::string& as_of) {
+  constexpr int64_t kMarginMicros = 1'000'000;  // twice the greatest bound on clocks
+  absl::Time time;
+  CHECK(absl::ParseTime("%Y-%m-%d %H:%M:%E*S%Ez", as_of, &time, nullptr));
+  const int64_t micros = absl::ToUnixMicros(time);
+  return {as_of, micros, kind == "full", {micros - kMarginMicros, micros + kMarginMicros}};
+}
+
+std::string SqlBackup::with(std::vector<std::string> options) const {
+  if (!passphrase_.empty()) options.push_back(fmt::format("passphrase = '{}'", passphrase_));
+  return options.empty() ? "" : fmt::format(" WITH ({})", fmt::join(options, ", "));
+}
+
+std::string SqlBackup::check_statement(std::string_view folder) const {
+  return fmt::format("CHECK BACKUP '{}'{}", Bucket::url(folder), with());
+}
+
+std::string SqlBackup::draw_backup(Random* random, bool detached) const {
+  std::vector<std::string> options;
+  if (detached) options.emplace_back("detached");
+  if (random->chance(0.2)) options.emplace_back("full");
+  if (random->chance(0.4)) options.push_back(fmt::format("rate = {}", 8'192 << random->below(3)));
+  if (retention_millis_ > 0)
+    options.push_back(fmt::format("retention = '{} ms'", retention_millis_));
+  return fmt::format("BACKUP INTO '{}'{}", Bucket::url(kLive), with(std::move(options)));
+}
+
+void SqlBackup::acknowledge(const SqlAnswer& answer, int64_t began) {
+  const auto& row = answer.rows.at(0);
+  Backup& backup = acknowledged_.emplace_back(shown_backup(row.at(1).value(), row.at(2).value()));
+  backup.taken = {began, true_time()};
+  env().log.info("a backup is acknowledged: {}, as of {}", *row[1], backup.as_of);
+}
+
+bool SqlBackup::blames_object(const Status& failure) {
+  return !failure.ok() && failure.sqlstate() == sqlstate::kDataCorrupted &&
+         failure.message().find("backup object") != std::string::npos;
+}
+
+void SqlBackup::judge_failure(const Status& failure) {
+  if (failure.code() == StatusCode::kInternal || blames_object(failure))
+    violated("no object was damaged, but a statement fails: " + std::string(failure.message()));
+}
+
+Task<void> SqlBackup::step(SqlClient* client, Random* random) {
+  if (operators_ >= 2 || !random->chance(operators_ == 0 ? operate_chance_ : 0.02)) {
+    co_await LedgerBank::step(client, random);
+    co_return;
+  }
+  ++operators_;
+  co_await operate(client, random);
+  --operators_;
+}
+
+Task<void> SqlBackup::operate(SqlClient* client, Random* random) {
+  const bool checks = random->chance(0.05), detached = random->chance(0.25);
+  std::string text = checks ? check_statement(kLive) : draw_backup(random, detached);
+  const int64_t began = true_time();
+  const Result<SqlAnswer> answer = co_await once(client, std::move(text));
+  judge_failure(answer.status());
+  if (!answer.ok() || checks) co_return;
+  if (detached) {
+    std::string job = answer->rows.at(0).at(0).value();
+    co_await disturb(client, random, std::move(job));
+  } else {
+    acknowledge(*answer, began);
+  }
+}
+
+// A pause may outlast the history that the cluster keeps.
+Task<void> SqlBackup::disturb(SqlClient* client, Random* random, std::string job) {
+  co_await rest(random->below(1'000));
+  std::string text = "PAUSE JOB " + job;
+  if (random->chance(0.7)) {
+    (void)co_await once(client, text);
+    co_await rest(random->below(random->chance(0.3) ? 10'000 : 500));
+  }
+  text = (random->chance(0.4) ? "CANCEL JOB " : "RESUME JOB ") + job;
+  (void)co_await once(client, text);
+}
+
+Task<void> SqlBackup::stall_owner(std::string job) {
+  const std::string ask =
+      "SELECT node_id FROM quorate.jobs WHERE ended_at IS NULL AND job_id = " + job;
+  SqlClient client(env(), login());
+  const Result<SqlAnswer> first = co_await insist(&client, ask);
+  if (!first.ok() || first->rows.empty() || cluster_->size() == 1) co_return;
+  const NodeId owner(static_cast<uint32_t>(check::sql_int(first->rows[0].at(0))));
+  size_t host = 0;
+  while (cluster_->node(host) == nullptr || cluster_->node(host)->id() != owner)
+    if (++host == cluster_->size()) co_return;
+  env().log.info("{} stalls with job {}", cluster_->host(host), job);
+  const std::string other = addresses()[host == 0 ? 1 : 0];
+  client.close();
+  const runtime::Instant end = env().executor->now() + std::chrono::seconds(25);
+  while (env().executor->now() < end && cluster_->up(host)) {
+    if (auto& executor = cluster_->env(host).executor(); !executor.paused()) executor.pause();
+    co_await rest(300);
+    if (!client.connected()) (void)co_await client.connect(other, std::chrono::seconds(1));
+    const Result<SqlAnswer> now = co_await client.query(ask, std::chrono::seconds(5));
+    if (now.ok() && now->rows != first->rows) break;
+  }
+  if (cluster_->up(host)) cluster_->env(host).executor().resume();
+}
+
+}  // namespace quorate::sim
