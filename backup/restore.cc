@@ -3,6 +3,7 @@
 #include "backup/format/reader.h"
 #include "backup/restore_copy.h"
 #include "backup/saved_keys.h"
+#include "range/route/receipts.h"
 #include "sql/catalog/storage_use.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/temporary.h"
@@ -35,9 +36,11 @@ struct NewRestore {
   const ImageCatalog& saved;
   sql::Oid role = 0;
   bool only_first = false;
+  runtime::CancelToken cancel;  // ends all waits but that of the commit
   uint64_t id = 0;
 
   Task<Status> create(txn::Transaction* txn) {
+    txn->set_cancel(cancel);
     RestoreTarget target(context.catalog, txn);
     CO_RETURN_IF_ERROR(co_await target.begin());
     CO_ASSIGN_OR_RETURN(const uint64_t other, co_await unfinished_restore(txn));
@@ -48,10 +51,13 @@ struct NewRestore {
       co_return failed_precondition("the cluster has been restored already");
     RestoreSpecification specification;
     specification.source = source;
+    CO_ASSIGN_OR_RETURN(specification.recovered,
+                        co_await range::last_recovery(&context.router.system()));
     CO_ASSIGN_OR_RETURN(specification.storage, co_await target.reserve(&saved));
     sql::NewJob job{sql::JobType::kRestore, role, source.url, encode(specification),
                     context.catalog.node()};
     CO_ASSIGN_OR_RETURN(id, co_await sql::create_job(txn, std::move(job)));
+    txn->set_cancel({});
     co_return Status();
   }
 };
@@ -122,6 +128,10 @@ class RestoreRun {
   }
 
   Task<Status> publish(txn::Transaction* txn) {
+    CO_ASSIGN_OR_RETURN(const Timestamp recovered,
+                        co_await range::last_recovery(&context_.router.system()));
+    if (recovered != specification_.recovered)
+      co_return failed_precondition("the cluster was recovered during the restore");
     // Whoever sees a table sees all its rows.
     CO_RETURN_IF_ERROR(co_await txn->advance(copied_.until));
     CO_RETURN_IF_ERROR(co_await restore_statistics(txn, &*source_, &*keys_, run_.cancel));
@@ -177,7 +187,10 @@ class RestoreWorker final : public sql::JobWorker {
  private:
   Task<Status> go(const sql::JobRun* run, bool undoes) {
     RestoreRun restore(context_, *run);
-    co_return co_await restore.go(undoes);
+    const Status s = co_await restore.go(undoes);
+    // Memory, and the room for runs in a range, come back.
+    if (s.sqlstate() == sqlstate::kOutOfMemory) co_return unavailable(s.message(), s.sqlstate());
+    co_return s;
   }
 
   const Context& context_;
@@ -198,7 +211,7 @@ Task<Result<uint64_t>> start_restore_job(const Context* context, sql::RestoreReq
   CO_ASSIGN_OR_RETURN(const OpenImage source, OpenImage::open(*context, address));
   CO_ASSIGN_OR_RETURN(const ImageCatalog saved, co_await read_image_catalog(&source, cancel));
   CO_RETURN_IF_ERROR(co_await wait_for_table_locks(context, cancel));
-  NewRestore restore{*context, address, saved, request.role, only_first};
+  NewRestore restore{*context, address, saved, request.role, only_first, cancel};
   const sql::TransactionBody create = std::bind_front(&NewRestore::create, &restore);
   const runtime::CancelToken never;
   CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context->client, &create, never));

@@ -19,9 +19,10 @@ struct RestoreSpecification {
   uint8_t format = 1;
   ImageAddress source;
   ReservedStorage storage;
+  Timestamp recovered;  // range::last_recovery(). A later one may have lost rows of recorded pieces
   template <class A>
   void serialize(A& a) {
-    a(format, source, storage);
+    a(format, source, storage, recovered);
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include "backup/format/reader.h"
 #include "backup/saved_keys.h"
+#include "base/memory_claim.h"
 #include "base/ordered_encoding.h"
 
 namespace quorate::backup {
@@ -11,6 +12,7 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kCopiesAtOnce = 3;
+constexpr size_t kReaderBytesALayer = 8u << 20;
 // Each index takes a run, and a range holds only so many (limits::kRangeRunsMax).
 constexpr size_t kIndexesInPieceMax = 256;
 // So a range has half the size at which it splits, and two are too large to merge.
@@ -96,8 +98,6 @@ class ImageCopy {
       const size_t number = missing_.front();
       missing_.pop_front();
       Status copied = co_await copy(number);
-      if (copied.sqlstate() == sqlstate::kOutOfMemory)
-        copied = unavailable(copied.message(), sqlstate::kOutOfMemory);
       if (failure_.ok()) failure_ = std::move(copied);
     }
     co_return failure_.ok();
@@ -136,6 +136,8 @@ class ImageCopy {
   }
 
   Task<Result<uint64_t>> load(txn::Transaction* txn, KeySpan span) {
+    MemoryClaim memory;  // the transaction claims its own
+    CO_RETURN_IF_ERROR(memory.raise_to(kReaderBytesALayer * source_.image.size()));
     Reader reader(source_.folder, source_.image, std::move(span), run_.cancel);
     uint64_t loaded = 0;
     for (Bytes key;;) {

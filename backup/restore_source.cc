@@ -83,7 +83,7 @@ Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocatio
   const Folder folder = context->folder(*store, out.key);
   CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(cancel));
   if (!manifest || manifest->layers.empty())
-    co_return not_found("there is no backup in " + out.url, SqlState("58P01"));
+    co_return not_found("there is no backup in " + out.url, sqlstate::kUndefinedFile);
   CO_ASSIGN_OR_RETURN(const size_t chosen,
                       layer_at_or_before(*manifest, as_of.value_or(Timestamp::max())));
   const Layer& layer = manifest->layers[chosen];

@@ -52,6 +52,7 @@ struct SessionState {
   SessionRow about;  // what does not change of its row in pg_stat_activity
   SessionDirectory::Listing listing;
   Oid database = 0;
+  Oid oid_floor = 0;  // of the last catalog that it used
   Settings settings;
   RoleState roles;
   // Their plans are replaced by outlines before a move.
