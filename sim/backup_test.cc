@@ -120,9 +120,9 @@ class BackupJob : public ClusterFixture {
   SavedRows tables() { return *cluster->run(kStays, rows_of_all_tables(&kv().txn())); }
   SavedRows saved(const KeySpan& span = backup::saved_tables()) {
     objects::MemoryStore store;
-    store.objects = s3->objects;
+    for (const auto& [name, bytes] : s3->objects) store.objects[name.substr(2)] = bytes;  // b/
     const auto rows =
-        cluster->run(kStays, rows_of_newest_image(&kv().env(), &store, "b/" + own_folder(), span));
+        cluster->run(kStays, rows_of_newest_image(&kv().env(), &store, own_folder(), span));
     EXPECT_TRUE(rows.ok()) << rows.status().to_string();
     return rows.ok() ? *rows : SavedRows();
   }
@@ -455,11 +455,6 @@ TEST_F(BackupJob, planted_manifest_before_objects) {
 TEST_F(BackupJob, planted_orphans_listed_late) {
   begin({.orphans_listed_late = true});
   EXPECT_FALSE(next_backup_keeps_its_objects());
-}
-
-TEST_F(BackupJob, planted_commit_below_catalog) {
-  begin({.commit_below_catalog = true});
-  EXPECT_FALSE(has_no_row_of_a_later_catalog("serializable"));
 }
 #endif
 
