@@ -54,7 +54,7 @@ node_start 1
 wait "${node_pid[1]}"
 expect $? 1 "the exit code of its next start"
 case "$(tail -2 "$cluster_dir/n1.log")" in
-  *'no other node has a copy'*'Restore the data directory from a backup'*) ;; *) fail "no clear error" ;;
+  *'no other node has a copy'*'an empty data directory and --restore-from'*) ;; *) fail "no clear error" ;;
 esac
 "$quorate" start --nonsense >/dev/null 2>&1 && fail "a bad flag was no error"
 "$quorate" --help >/dev/null || fail "--help"
