@@ -186,6 +186,8 @@ runtime::Task<Status> Node::drain(runtime::Duration limit) {
   if (options_.keep_quorum) co_await wait_until_dispensable(deadline);
   // Leases first, while clients are still served: they follow to the other nodes without an outage.
   Status drained = co_await kv_.drain(executor.now() + for_leases);
+  // A session would wait for its job until the deadline. While restoring there is none.
+  if (jobs_ != nullptr && !restoring_) jobs_->stop();
   if (reactors_ != nullptr)
     co_await reactors_->drain(deadline);
   else if (listener_ != nullptr)

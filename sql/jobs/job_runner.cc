@@ -294,6 +294,8 @@ class JobRunner::Impl {
       const runtime::Instant now = env.executor->now();
       const bool is_final =
           job.ok() ? job->record.has_ended() && !driven.contains(id) : !is_passing(job.status());
+      if (!is_final && stopped)
+        co_return failed_precondition("this node is shutting down", sqlstate::kAdminShutdown);
       if (is_final || now >= until) co_return std::move(job);
       if (here && !driven.contains(id)) continue;
       const runtime::Instant next = std::min(until, now + kJobLookInterval);
@@ -307,6 +309,7 @@ class JobRunner::Impl {
   runtime::Env& env = client.env();
   std::map<uint64_t, DrivenJob> driven;
   StoredJobs kind{client, options.patience, driven};
+  bool stopped = false;
   runtime::Event woken{*env.executor};
   runtime::WaitList released{*env.executor};  // a job has left `driven`
   runtime::TaskScope scope{*env.executor};
@@ -324,6 +327,7 @@ void JobRunner::start() { impl_->scope.spawn(impl_->keep_looking()); }
 void JobRunner::stop() {
   impl_->scope.cancel_all();
   impl_->driven.clear();
+  impl_->stopped = true;
 }
 
 void JobRunner::wake() { impl_->woken.set(); }

@@ -30,7 +30,7 @@ class JobWorker {
 };
 
 struct JobRunnerOptions {
-  runtime::Duration patience = std::chrono::minutes(5);
+  runtime::Duration patience = std::chrono::hours(2);
   runtime::Duration retry_pause_max = std::chrono::seconds(10);  // it doubles from 0.1 s
   runtime::Duration idle_interval = std::chrono::seconds(5);     // between looks without a job
   bool takes_over = true;                                        // the jobs of other nodes
@@ -45,7 +45,7 @@ class JobRunner {
   // Before start(). The worker lives until stop().
   void add(JobType type, JobWorker* worker);
   void start();
-  // Destroys the calls of workers.
+  // Destroys the calls of workers, and ends waits for unfinished jobs with 57P01.
   void stop();
 
   // Looks at the jobs now.

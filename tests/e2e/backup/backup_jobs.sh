@@ -50,16 +50,19 @@ job 2 state running
 node_kill client
 expect_soon 1 "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'Job'" 0
 job 2 "state, resumed" "running|0"
+begin "BACKUP INTO 'file://other' WITH (rate = '100kB')"
+job 3 state running
 kill "${node_pid[1]}"
+is_told 'Job 3 may go on'
 wait "${node_pid[1]}" || fail "the node did not stop cleanly"
 node_start 1
 job 2 "state, resumed" "running|1"
-expect "$(sql 1 "CANCEL JOB 2")" "" "CANCEL JOB"
+expect "$(sql 1 "CANCEL JOB 2; CANCEL JOB 3")" "" "CANCEL JOB"
 job 2 state canceled
 
 begin "BACKUP INTO 'file://b' WITH (passphrase = 'sesame')"
-is_told '^3|full|'
-job 3 "state, fraction, error" "succeeded|1|"
+is_told '^4|full|'
+job 4 "state, fraction, error" "succeeded|1|"
 look
 for file in n1.log spans shown; do
   grep -q passphrase "$d/$file" || fail "$file lacks the statement"
@@ -68,4 +71,4 @@ done
 
 expect "$(sql 1 "CREATE ROLE reader IN ROLE pg_read_all_data; CREATE ROLE monitor IN ROLE pg_monitor")" "" "roles"
 expect "$(sql 1 "SET ROLE reader; SELECT count(*) FROM quorate.jobs")" 0 "the jobs of others"
-expect "$(sql 1 "SET ROLE monitor; SELECT count(*) FROM quorate.jobs")" 3 "all jobs"
+expect "$(sql 1 "SET ROLE monitor; SELECT count(*) FROM quorate.jobs")" 4 "all jobs"
