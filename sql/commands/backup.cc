@@ -15,7 +15,7 @@ namespace {
 
 using BackupVerb = BackupStatement::Verb;
 
-constexpr int64_t kRetentionMicrosMax = 36'525 * kMicrosPerDay;
+constexpr int64_t kRetentionMicrosMax = 36'600 * kMicrosPerDay;
 
 // One row, with the columns that it stands in.
 struct BackupRow {
@@ -90,12 +90,15 @@ Result<Backups*> enter_backups(const CommandContext& call, const BackupStatement
 
 Result<int64_t> backup_retention(const SessionContext& session, const std::string& text) {
   ASSIGN_OR_RETURN(const Interval kept, parse_interval(text, -1, session.eval.io.interval_style));
-  if (kept.length() <= 0 || kept.length() > kRetentionMicrosMax)
+  // Years and months count at their longest, so that nothing goes early.
+  const __int128 days = __int128{366} * (kept.months / 12) + 31 * (kept.months % 12) + kept.days;
+  const __int128 micros = days * kMicrosPerDay + kept.micros;
+  if (micros <= 0 || micros > kRetentionMicrosMax)
     return invalid_argument("retention must be above zero and at most 100 years");
   // As an interval, '14' would be 14 seconds.
   if (text.find_first_not_of("0123456789.+ ") == std::string::npos)
     return invalid_argument("retention needs a unit").with_hint("For example: '14 days'.");
-  return static_cast<int64_t>(kept.length());
+  return static_cast<int64_t>(micros);
 }
 
 Result<uint64_t> backup_rate(SessionContext& session, const std::string& text) {
