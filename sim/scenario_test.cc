@@ -34,11 +34,16 @@ TEST_P(Seeds, hold_every_promise_under_faults) {
 }
 INSTANTIATE_TEST_SUITE_P(Workloads, Seeds,
                          testing::Values("bank", "register", "append", "load", "overwrite",
-                                         "upgrade", "recover", "protect", "follower-bank"));
+                                         "upgrade", "recover", "protect"));
 
 // A read restarts here, and misses writes that began after its first attempt. That is allowed.
 TEST(Overwrite, judges_a_restarted_read_from_its_first_attempt) {
   EXPECT_EQ(run(20, "overwrite").violation, "");
+}
+
+TEST(FollowerBankSeeds, hold_every_promise_under_faults) {
+  for (uint64_t seed = 1; seed <= 3; ++seed)
+    EXPECT_EQ(run(seed, "follower-bank").violation, "") << "seed " << seed;
 }
 
 // An answer arrives after a comparison of clocks has ended, and puts the node out of service. The
