@@ -206,7 +206,7 @@ async function main() {
     page.setDefaultTimeout(45000 * (process.env.QUORATE_SLOWER || 1));
     page.on("pageerror", (e) => errors.push(e.stack));
     page.on("console", (m) => /Content Security Policy/.test(m.text()) && errors.push(m.text()));
-    for (const part of [tour, panels, jobs, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
+    for (const part of [tour, jobs, panels, lessons, timeline, controls, savedFile, login, manyRanges, simulatedRun]) {
       await part();
       assert.deepEqual(errors, []);
       console.log(`${part.name}: ok after ${process.uptime().toFixed(0)} s`);
