@@ -1,0 +1,41 @@
+#!/bin/bash
+# Backups in MinIO: a wrong key, an absent bucket, a server that is away for a moment, and a new node from the bucket alone.
+set -u
+NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
+source "$fixture/minio.bash"
+source "$fixture/refusals.bash"
+trap 'minio_stop; cluster_remove' EXIT
+start_s3() { minio_start "$cluster_dir/minio" $((base_port + 60)); }
+start_s3 || skip "$no_minio"
+keys=$cluster_dir/keys
+sed 's/dummy-secret/a-wrong-secret/' "$minio_keys" >"$keys"
+node_flags="--s3-endpoint $minio_endpoint --s3-credentials $keys"
+cluster_start
+sum="SELECT count(*), sum(hashtext(t::text)) FROM t"
+expect "$(sql 1 "CREATE TABLE t (id serial PRIMARY KEY, v text UNIQUE); INSERT INTO t (v) SELECT md5(i::text) FROM generate_series(1, 20000) i")" ""
+
+refused 1 "BACKUP INTO 's3://bucket/prod'" 28000 "does not accept this node's access key"
+refused 1 "BACKUP INTO 'file://prod'" 55000 "needs --backup-dir"
+cp "$minio_keys" "$keys"
+expect_soon 1 "SHOW BACKUPS IN 's3://bucket/prod'" ""
+refused 1 "BACKUP INTO 's3://absent/prod'" 42704 'bucket "absent" does not exist'
+refused 1 "CHECK BACKUP 's3://bucket/prod'" 58P01 "there is no backup"
+
+out=$(sql 1 "BACKUP INTO 's3://bucket/prod'") || fail "$out"
+expect "$(sql 1 "DELETE FROM t WHERE id % 7 = 0; UPDATE t SET v = upper(v) WHERE id % 100 = 1")" ""
+wanted=$(sql 1 "$sum")
+job=$(sql 1 "BACKUP INTO 's3://bucket/prod' WITH (detached)")
+minio_stop
+sleep 1
+expect "$(sql 1 "$sum")" "$wanted" "a query without the server"
+start_s3
+expect_soon 1 "SELECT state FROM quorate.jobs WHERE job_id = $job" succeeded
+
+node_kill 1
+rm -r "$cluster_dir/n1"
+node_flags="$node_flags --restore-from s3://bucket/prod" cluster_start
+expect "$(sql 1 "$sum")" "$wanted" "the restored rows"
+expect "$(sql 1 "SHOW BACKUPS IN 's3://bucket/prod'" | cut -d'|' -f3 | xargs)" "full incremental" "the list"
+out=$(sql 1 "CHECK BACKUP 's3://bucket/prod'") || fail "$out"
+! grep -e dummy-secret -e wrong-secret "$cluster_dir/n1.log" "$cluster_dir/errors" || fail "a key is shown"
+echo "backups in S3: passed"
