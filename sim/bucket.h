@@ -19,6 +19,7 @@ class Bucket {
   // No request is answered, until one of those.
   void close();
 
+  size_t size() const { return server_.objects.size(); }
   // The names of all objects in or below `folder`.
   std::vector<std::string> names(const std::string& folder) const;
   void copy(const std::string& folder, const std::string& to);

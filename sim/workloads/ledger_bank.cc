@@ -146,6 +146,22 @@ Task<void> LedgerBank::step(SqlClient* client, Random* random) {
                  fmt::format("SELECT FROM marks WHERE name = ''; SELECT pg_sleep({} / 1000.0)",
                              random->below(1'000)));
   }
+  co_await book(client, random, number, std::move(texts));
+}
+
+Task<void> LedgerBank::book_late(Random* random) {
+  SqlClient client(env(), login());
+  const std::string address = addresses().front();
+  (void)co_await client.connect(address, std::chrono::seconds(1));
+  entries_.emplace_back().began = true_time();
+  std::vector<std::string> texts{
+      "SELECT FROM marks WHERE name = ''", "SELECT pg_sleep(1.5)",
+      "SELECT max(nextval('ledger_id_seq')) FROM generate_series(1, 300)"};
+  co_await book(&client, random, entries_.size() - 1, std::move(texts));
+}
+
+Task<void> LedgerBank::book(SqlClient* client, Random* random, size_t number,
+                            std::vector<std::string> texts) {
   texts.push_back(fmt::format("INSERT INTO ledger (entry, amount) VALUES ({}, {})", number,
                               entries_[number].amount));
   Statements script(std::move(texts));

@@ -32,6 +32,8 @@ class LedgerBank : public check::SqlWorkload {
     return {"accounts", "ledger", "slips", "scratch", "spare", "marks"};
   }
   runtime::Task<void> step(check::SqlClient* client, runtime::Random* random) override;
+  // On a connection of its own: takes its snapshot now, and a key of a new block 1.5 s later.
+  runtime::Task<void> book_late(runtime::Random* random);
   // What is wrong with the tables, or nothing. Nobody may write meanwhile.
   runtime::Task<Result<std::string>> judge_state(check::SqlClient* client, Window taken);
 
@@ -47,6 +49,9 @@ class LedgerBank : public check::SqlWorkload {
   // These give the statements of the newest entry.
   std::vector<std::string> draw_transfer(runtime::Random* random);
   std::vector<std::string> draw_refill(runtime::Random* random) const;
+  // Runs them, and writes its row of the ledger.
+  runtime::Task<void> book(check::SqlClient* client, runtime::Random* random, size_t number,
+                           std::vector<std::string> texts);
   std::string judge_ledger(const std::set<size_t>& booked, Window taken) const;
   std::string judge_transfers(const std::set<size_t>& booked, const check::SqlAnswer& accounts,
                               const check::SqlAnswer& slips) const;

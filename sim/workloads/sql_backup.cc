@@ -3,6 +3,8 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
+#include "runtime/sync.h"
+
 namespace quorate::sim {
 
 using check::SqlAnswer;
@@ -15,7 +17,8 @@ SqlBackup::SqlBackup(Random random)
       random_(random.fork("backups")),
       passphrase_(random.chance(0.3) ? "open sesame" : ""),
       retention_millis_(random.chance(0.5) ? random.between(1, 8'000) : 0),
-      operate_chance_(random.chance(0.3) ? 0.5 : 0.1) {}
+      operate_chance_(random.chance(0.3) ? 0.5 : 0.1),
+      long_fault_(random.chance(0.4)) {}
 
 void SqlBackup::keep_remains() {
   bucket_->copy(kLive, kRemains);
@@ -113,6 +116,11 @@ Task<void> SqlBackup::stall_owner(std::string job) {
   size_t host = 0;
   while (cluster_->node(host) == nullptr || cluster_->node(host)->id() != owner)
     if (++host == cluster_->size()) co_return;
+  // It has stored an object, and not yet recorded that.
+  const size_t objects = bucket_->size();
+  for (int looks = 0; drawn_folder_.empty() && bucket_->size() == objects && looks < 30'000;
+       ++looks)
+    (void)co_await runtime::sleep_for(*env().executor, std::chrono::microseconds(100));
   env().log.info("{} stalls with job {}", cluster_->host(host), job);
   const std::string other = addresses()[host == 0 ? 1 : 0];
   client.close();

@@ -60,6 +60,7 @@ class SqlBackup : public LedgerBank {
   runtime::Task<void> stall_owner(std::string job);
 
   runtime::Task<Result<std::string>> back_up_through_long_fault(check::SqlClient* client);
+  runtime::Task<Result<std::string>> back_up_in_peace(check::SqlClient* client);
   runtime::Task<Result<std::string>> finish_jobs(check::SqlClient* client);
   // Draws one of the folder's backups. It must have the first `acknowledged` of them.
   runtime::Task<Result<std::string>> judge_folder(check::SqlClient* client, std::string folder,
@@ -76,6 +77,7 @@ class SqlBackup : public LedgerBank {
   const std::string passphrase_;
   const int64_t retention_millis_;  // 0: none
   const double operate_chance_;
+  const bool long_fault_;  // hits the last backup, which is then the one to restore
   Bucket* bucket_ = nullptr;
   SimCluster* cluster_ = nullptr;
   size_t operators_ = 0;

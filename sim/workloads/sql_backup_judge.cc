@@ -11,14 +11,11 @@ using runtime::Task;
 
 Task<Result<std::string>> SqlBackup::judge(SqlClient* client) {
   CO_ASSIGN_OR_RETURN(std::string wrong, co_await finish_jobs(client));
-  if (wrong.empty() && random_.chance(0.3)) {
-    CO_ASSIGN_OR_RETURN(wrong, co_await back_up_through_long_fault(client));
-  }
+  if (!wrong.empty()) co_return wrong;
+  auto last = long_fault_ ? back_up_through_long_fault(client) : back_up_in_peace(client);
+  CO_ASSIGN_OR_RETURN(wrong, co_await last);
   if (!wrong.empty()) co_return wrong;
   const Window now{true_time(), true_time()};
-  const std::string last = draw_backup(&random_, false);
-  CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, last));
-  acknowledge(answer, now.from);
   CO_ASSIGN_OR_RETURN(wrong, co_await judge_state(client, now));
   if (!wrong.empty()) co_return wrong;
 
@@ -26,7 +23,7 @@ Task<Result<std::string>> SqlBackup::judge(SqlClient* client) {
   std::string folder = "last";
   bucket_->copy(kLive, folder);
   CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, acknowledged_.size()));
-  if (wrong.empty() && acknowledged_in_remains_ > 0 && random_.chance(0.7)) {
+  if (wrong.empty() && !long_fault_ && acknowledged_in_remains_ > 0 && random_.chance(0.7)) {
     folder = kRemains;
     CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, acknowledged_in_remains_));
   }
@@ -34,16 +31,35 @@ Task<Result<std::string>> SqlBackup::judge(SqlClient* client) {
   co_return co_await judge_damage(client);
 }
 
+Task<Result<std::string>> SqlBackup::back_up_in_peace(SqlClient* client) {
+  const int64_t began = true_time();
+  const std::string text = draw_backup(&random_, false);
+  CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, text));
+  acknowledge(answer, began);
+  co_return std::string();
+}
+
 // Few of the nemesis's faults outlast a node's lease, and none the retries of a request.
 Task<Result<std::string>> SqlBackup::back_up_through_long_fault(SqlClient* client) {
+  runtime::TaskScope writer(*env().executor);
+  writer.spawn(book_late(&random_));
   std::vector<std::string> options{"detached", "rate = 4096"};
   std::string text =
       fmt::format("BACKUP INTO '{}'{}", Bucket::url(kLive), with(std::move(options)));
   CO_ASSIGN_OR_RETURN(const SqlAnswer started, co_await insist(client, text));
   const std::string job = started.rows.at(0).at(0).value();
+  // The writer commits below the backup's time, after that time and before the scan.
+  const std::string pause = "PAUSE JOB " + job, resume = "RESUME JOB " + job;
+  (void)co_await client->query(pause, std::chrono::seconds(20));
+  while (writer.size() > 0) co_await rest(100);
+  (void)co_await client->query(resume, std::chrono::seconds(20));
   co_await rest(random_.below(1'500));
-  if (random_.chance(0.7)) {
+  if (random_.chance(0.6)) {
     co_await stall_owner(job);
+    // The job then reads what both owners have recorded (safety: job-claim).
+    co_await rest(1'000);
+    (void)co_await client->query(pause, std::chrono::seconds(20));
+    co_await rest(1'500);
   } else {
     bucket_->close();
     co_await rest(40'000);
@@ -67,7 +83,7 @@ Task<Result<std::string>> SqlBackup::finish_jobs(SqlClient* client) {
     if (job[1] == "failed" || looks == 200)
       co_return fmt::format("job {} is {}: {}", *job[0], *job[1], job[2].value_or("no error"));
     const std::string resume = "RESUME JOB " + *job[0];
-    if (job[1] == "paused") (void)co_await once(client, resume);
+    if (job[1] == "paused") (void)co_await client->query(resume, std::chrono::seconds(20));
     co_await rest(500);
   }
 }
@@ -81,7 +97,7 @@ Task<Result<std::string>> SqlBackup::judge_folder(SqlClient* client, std::string
   for (const auto& row : shown.rows) listed.push_back(shown_backup(*row.at(2), *row.at(4)));
   std::string wrong = judge_list(&listed, acknowledged);
   if (!wrong.empty()) co_return wrong;
-  const size_t drawn = random_.below(listed.size());
+  const size_t drawn = long_fault_ ? listed.size() - 1 : random_.below(listed.size());
   drawn_folder_ = std::move(folder);
   drawn_ = listed[drawn];
   names_time_ = drawn + 1 < listed.size() || random_.chance(0.5);

@@ -86,7 +86,7 @@ Task<Result<std::string>> SqlBackup::judge_restored() {
   for (const std::string& address : addresses()) {
     const std::string passing = "CREATE TEMP TABLE t (id serial UNIQUE); DROP TABLE t";
     (void)co_await client.connect(address, std::chrono::seconds(1));
-    for (int n = 0; n < 2; ++n) (void)co_await once(&client, passing);
+    for (int n = 0; n < 2; ++n) (void)co_await client.query(passing, std::chrono::seconds(20));
   }
   std::string text = "CREATE TABLE IF NOT EXISTS fresh AS SELECT generate_series(1, 20) AS id";
   CO_RETURN_IF_ERROR(co_await insist(&client, text));
