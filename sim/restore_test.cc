@@ -157,9 +157,11 @@ TEST(RestoreFormat, is_frozen) {
                                                     {"n", "p", "o", "s"},
                                                     {{"d", 1, "a", "z", 2, 3, "h", {4, 5, 6}}},
                                                     Timestamp(7)},
-                                         .storage = {8, {0, 9}}};
+                                         .storage = {8, {0, 9}},
+                                         .recovered = Timestamp(10)};
   EXPECT_EQ(to_hex(encode(job)),
-            "010175016e0170016f0173010164010161017a02030168040506070000000000000008020009");
+            "010175016e0170016f0173010164010161017a020301680405060700000000000000080200090a00000000"
+            "000000");
   EXPECT_EQ(to_hex(encode(backup::CopiedPiece{.span = {"a", "b"}, .rows = 2})), "010161016202");
 }
 
@@ -260,7 +262,12 @@ TEST_F(Restore, open_schema_changes_fail) {
   // The next id is that of a part of t, which has no descriptor to conflict with.
   run("CREATE TABLE x (); DROP TABLE x");
   run(other, "BEGIN; CREATE TABLE early ()");
+  const Client undoing = connect(0), reading = connect(0);
+  run(undoing, "BEGIN; CREATE TABLE undone ()");
+  run(reading, "BEGIN; CREATE TABLE unread ()");
   run(restore);
+  run(undoing, "ROLLBACK");
+  EXPECT_THAT(error(reading, "TABLE unread"), testing::StartsWith("40001"));
   EXPECT_THAT(error(other, "COMMIT"), testing::StartsWith("40001"));
   run(other, "CREATE TABLE early ()");
   EXPECT_EQ(tables(), "early t");

@@ -169,7 +169,10 @@ Task<Status> SessionImpl::run_query_inner(std::string_view text, ResultSink* sin
   s_.preparer.forget_text();
   if (s_.transaction.block != Block::kFailed) {
     propose_stale(s_);
-    CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
+    const Status taken = co_await take_catalog(&s_, text);
+    // COMMIT and ROLLBACK must end a block whose schema changes conflict. Others meet that again.
+    if (taken.code() != StatusCode::kAborted || s_.transaction.writer == nullptr)
+      CO_RETURN_IF_ERROR(taken);
     StatementRef known = s_.preparer.find_simple(text);
     if (known != nullptr && !confirm_stale(s_, known.get())) {
       CO_RETURN_IF_ERROR(co_await take_catalog(&s_, text));
