@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+// Boost 1.81 wrongly asserts that an empty chunked body does not pause before its last byte.
+#define BOOST_DISABLE_ASSERTS
 #include <boost/beast/http.hpp>
 #include <sstream>
 #include <utility>
