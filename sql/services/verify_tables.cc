@@ -74,8 +74,6 @@ class Verifier final : public verify::Host {
     past_ = s_.node.client.begin(options);
     past_->begin_statement();
     past_->set_cancel(s_.cancel);
-    catalog_ = s_.transaction.catalog;
-    if (s_.transaction.modes.as_of) return {};
     ASSIGN_OR_RETURN(CatalogData definitions, read_definitions());
     // A function that is called for a finding may change schemas, and would wait for the lease.
     definitions.set_lease(nullptr);
@@ -88,7 +86,8 @@ class Verifier final : public verify::Host {
     if (s_.transaction.writer != nullptr) return known;
     ASSIGN_OR_RETURN(const auto row, runtime::Fiber::wait(catalog_store::read_head(
                                          past_.get(), txn::LockMode::kNone)));
-    if (row.head.version == known.version()) return known;
+    // A read of the past has a cached catalog too, but it is the stored one that is checked.
+    if (!s_.transaction.modes.as_of && row.head.version == known.version()) return known;
     return runtime::Fiber::wait(catalog_store::load(past_.get(), row));
   }
 
