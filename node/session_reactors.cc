@@ -50,7 +50,7 @@ bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates)
 //   the node's, by its constructor: memory own_memory directory sequences system_tables
 //     table_statistics
 //   the reactor's own: core files sessions plans codecs advisory_locks notifications statements
-//     no_server
+//     no_server past_catalogs
 struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),

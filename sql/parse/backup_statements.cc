@@ -1,5 +1,9 @@
 #include "sql/parse/backup_statements.h"
 
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
 #include <set>
 
 #include "values/types/date_time_fields.h"

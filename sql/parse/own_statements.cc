@@ -1,5 +1,9 @@
 #include "sql/parse/own_statements.h"
 
+extern "C" {
+#include <pg_query/pg_query.pb-c.h>
+}
+
 #include "base/work_meter.h"
 #include "sql/parse/backup_statements.h"
 #include "sql/parse/token_reader.h"

@@ -1,10 +1,6 @@
 // For the statements that we parse by hand (own_statements.h).
 #pragma once
 
-extern "C" {
-#include <pg_query/pg_query.pb-c.h>
-}
-
 #include <algorithm>
 #include <charconv>
 #include <span>
@@ -20,7 +16,7 @@ class TokenReader {
   TokenReader(std::string_view sql, std::span<const ScannedToken> tokens)
       : sql_(sql), tokens_(tokens) {}
 
-  bool at_end() const { return at_ == tokens_.size() || is(PG_QUERY__TOKEN__ASCII_59); }
+  bool at_end() const;
   bool is(int kind) const { return at_ < tokens_.size() && tokens_[at_].kind == kind; }
   // Where the next token begins, and where the last one ended.
   size_t position() const { return at_ < tokens_.size() ? tokens_[at_].start : sql_.size(); }
@@ -39,10 +35,7 @@ class TokenReader {
     return std::ranges::all_of(words, [this](std::string_view word) { return take_word(word); });
   }
   // Any keyword counts: the grammar tells later which of them may be names.
-  bool take_identifier() {
-    return advance_if(is(PG_QUERY__TOKEN__IDENT) || is(PG_QUERY__TOKEN__UIDENT) ||
-                      (!at_end() && tokens_[at_].is_keyword));
-  }
+  bool take_identifier();
   // Digits alone.
   bool take_number(uint64_t* out) {
     if (at_end()) return false;
