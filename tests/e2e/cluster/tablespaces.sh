@@ -42,6 +42,10 @@ says "$(admin cluster balance --rate 32MB)" "up to 32 MiB a second"
 says "$(admin node wait)" "up to date"
 says "$(admin node decommission 2)" "a tablespace needs 5 replicas"
 
+# A removed replica gives sizes until it learns of its removal, which may take over half a minute.
+removed="SELECT ranges - (SELECT count(*) FROM quorate.ranges WHERE 1 = ANY (replicas)) FROM quorate.nodes WHERE node_id = 1"
+for _ in $(seq 100); do [ "$(sql 1 "$removed")" = 0 ] && break; sleep 0.3; done
+soon "$removed" 0
 node_kill 3
 soon "SELECT ($(zones_of w '*')) LIKE '%b*%'" t
 run "INSERT INTO w VALUES (2, 2)"
