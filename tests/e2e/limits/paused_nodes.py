@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 import time
+from pathlib import Path
 
 from sessions import Error, Session
 
@@ -35,6 +36,11 @@ def insist(session, text):
     return answer
 
 
+def has_stopped(pid):
+    """Threads run on until one of them has taken the signal."""
+    return all("\nState:\tT" in status.read_text() for status in Path(f"/proc/{pid}/task").glob("*/status"))
+
+
 admin = Session(PORT)
 tables = [f"{SCHEMA}.t{i}" for i in range(len(STATEMENTS))]
 insist(admin, f"CREATE SCHEMA {SCHEMA}")
@@ -51,6 +57,8 @@ for session in sessions:
 for pid in PAUSED:
     os.kill(pid, signal.SIGSTOP)
 try:
+    while not all(map(has_stopped, PAUSED)):
+        time.sleep(0.01)
     for session, text, t in zip(sessions, STATEMENTS, tables):
         session.send(text.format(t=t))
     end = time.time() + PATIENCE
