@@ -178,8 +178,13 @@ Result<AlterAction> DdlAnalyzer::alter(const PgQuery__AlterTableCmd& c, const Ta
       return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kAlways});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaTrig:
       return AlterAction(SetTriggerMode{text_of(c.name), TriggerMode::kReplica});
-    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn:
-      return add_column(c, table);
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddColumn: {
+      Result<AlterAction> added = add_column(c, table);
+      // This comes before any fault of the definition. A sound one is refused after the check of rights.
+      if (!added.ok() && table->partition_of != 0)
+        return a_.fail(sqlstate::kWrongObjectType, "cannot add column to a partition");
+      return added;
+    }
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropColumn:
       return AlterAction(DropColumn{text_of(c.name), c.missing_ok != 0, cascade});
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ColumnDefault: {

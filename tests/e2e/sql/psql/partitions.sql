@@ -71,6 +71,8 @@ ALTER TABLE sales ALTER note TYPE text, DROP CONSTRAINT sales_cents_check;
 ALTER TABLE sales DROP shop;
 ALTER TABLE jan DROP note;
 ALTER TABLE jan ADD x int;
+ALTER TABLE jan ADD x missing;
+ALTER TABLE jan ADD x int DEFAULT missing();
 ALTER TABLE jan DROP CONSTRAINT jan_pkey;
 ALTER TABLE ONLY sales ADD CHECK (id > 0);
 DROP INDEX jan_cents_idx;
