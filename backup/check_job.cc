@@ -1,6 +1,6 @@
 #include "backup/check_job.h"
 
-#include "backup/restore_source.h"
+#include "backup/restore/restore_source.h"
 #include "base/archive.h"
 
 namespace quorate::backup {

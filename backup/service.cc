@@ -4,7 +4,7 @@
 #include "backup/check_job.h"
 #include "backup/listing.h"
 #include "backup/probe.h"
-#include "backup/restore.h"
+#include "backup/restore/restore.h"
 
 namespace quorate::backup {
 

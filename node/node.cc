@@ -1,6 +1,6 @@
 #include "node/node.h"
 
-#include "backup/restore_at_start.h"
+#include "backup/restore/restore_at_start.h"
 #include "base/proto.h"
 #include "node/background_work.h"
 #include "node/catalog_service.h"

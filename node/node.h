@@ -44,7 +44,7 @@ struct NodeOptions {
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node
   objects::Stores* stores = nullptr;            // for backups; outlives the node
-  std::optional<sql::RestoreRequest> restore_from;  // backup/restore_at_start.h
+  std::optional<sql::RestoreRequest> restore_from;  // backup/restore/restore_at_start.h
   sql::AuthConfig auth;
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`

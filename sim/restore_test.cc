@@ -1,9 +1,9 @@
 // RESTORE CLUSTER and --restore-from, into clusters that have a past of their own.
-#include "backup/restore.h"
+#include "backup/restore/restore.h"
 
 #include <gmock/gmock.h>
 
-#include "backup/restore_copy.h"
+#include "backup/restore/restore_copy.h"
 #include "backup/saved_keys.h"
 #include "check/sql_client.h"
 #include "objects/sim/s3_server.h"

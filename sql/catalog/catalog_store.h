@@ -34,7 +34,7 @@ struct CatalogHead {
   Oid next_oid = kFirstUserOid;  // it stays as it is after the switch
   // Since format 2, which needs cluster version 4. False: transactions lease versions instead.
   bool table_locks = false;
-  // Since format 3, which only a restore writes, after the switch (backup/restore_target.h).
+  // Since format 3, which only a restore writes, after the switch (backup/restore/restore_target.h).
   Oid oid_floor = 0;      // no new object gets an id below it (safety: oid-floor)
   bool restored = false;  // the cluster has got the catalog of a backup
 

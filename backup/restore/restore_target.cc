@@ -1,4 +1,4 @@
-#include "backup/restore_target.h"
+#include "backup/restore/restore_target.h"
 
 #include "sql/catalog/next_oid.h"
 #include "sql/catalog/role.h"

@@ -1,6 +1,6 @@
-#include "backup/restore_at_start.h"
+#include "backup/restore/restore_at_start.h"
 
-#include "backup/restore.h"
+#include "backup/restore/restore.h"
 
 namespace quorate::backup {
 

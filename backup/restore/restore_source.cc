@@ -1,4 +1,4 @@
-#include "backup/restore_source.h"
+#include "backup/restore/restore_source.h"
 
 #include "backup/format/reader.h"
 #include "backup/saved_keys.h"

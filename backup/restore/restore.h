@@ -8,7 +8,7 @@
 #pragma once
 
 #include "backup/context.h"
-#include "backup/restore_target.h"
+#include "backup/restore/restore_target.h"
 #include "sql/context/backups.h"
 #include "sql/jobs/job_runner.h"
 

@@ -6,8 +6,8 @@
 // and drop their plans.
 #pragma once
 
-#include "backup/restore_keys.h"
-#include "backup/restore_source.h"
+#include "backup/restore/restore_keys.h"
+#include "backup/restore/restore_source.h"
 
 namespace quorate::backup {
 

@@ -1,4 +1,4 @@
-#include "backup/restore_keys.h"
+#include "backup/restore/restore_keys.h"
 
 #include "base/ordered_encoding.h"
 #include "range/interleaving.h"

@@ -5,8 +5,8 @@
 // the runs on their way, whatever its size.
 #pragma once
 
-#include "backup/restore_keys.h"
-#include "backup/restore_source.h"
+#include "backup/restore/restore_keys.h"
+#include "backup/restore/restore_source.h"
 #include "sql/jobs/job_runner.h"
 
 namespace quorate::backup {

@@ -1,7 +1,7 @@
-#include "backup/restore.h"
+#include "backup/restore/restore.h"
 
 #include "backup/format/reader.h"
-#include "backup/restore_copy.h"
+#include "backup/restore/restore_copy.h"
 #include "backup/saved_keys.h"
 #include "range/route/receipts.h"
 #include "sql/catalog/storage_use.h"
