@@ -41,10 +41,16 @@ math(EXPR e2e_timeout "600 * ${QUORATE_SLOWER}")
 # End-to-end scripts (e2e/README.md): real processes; a script that lacks what it needs leaves with 77.
 # These have limits of a second or a few, and nothing runs beside them.
 set(alone activity locks membership three_nodes)
+# These take minutes. `./dev soak` runs them, and so does `./dev test -C slow`.
+set(slow before_switch check full_history lost_disks many_large_rows tpcc_check tpcc_split upgrade_from_2)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/*/*.sh)
 foreach(f ${scripts})
   get_filename_component(name ${f} NAME_WE)
-  add_test(NAME e2e_${name} COMMAND ${f} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set(only_in)
+  if(name IN_LIST slow)
+    set(only_in CONFIGURATIONS slow)
+  endif()
+  add_test(NAME e2e_${name} COMMAND ${f} ${only_in} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(e2e_${name} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT ${e2e_timeout} LABELS e2e
                        ENVIRONMENT "QUORATE_BUILD_DIR=${CMAKE_BINARY_DIR};${QUORATE_TEST_ENVIRONMENT}")
   if(name IN_LIST alone)

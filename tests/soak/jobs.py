@@ -71,17 +71,34 @@ def upgrades() -> Iterator[Job]:
               STORE + SERVER + ("sql/catalog/", "sql/schema/", "tests/e2e/upgrade/upgrade"), released, alone=True)
 
 
+def ctests(*options: str) -> dict[str, bool]:
+    """The names of the tests, and whether each must run alone."""
+    tests = json.loads(output("ctest", "--test-dir", "build", "--show-only=json-v1", *options))["tests"]
+    return {test["name"]: any(p["name"] == "RUN_SERIAL" for p in test["properties"]) for test in tests}
+
+
+def ctest_job(family: str, name: str, preset: str, alone: bool) -> Job:
+    folders = [path.rpartition("/")[0] + "/" for path in glob.glob(f"tests/e2e/*/{name[4:]}.sh")]
+    touched_by = ((*folders, "runtime/real/", *SERVER) if name.startswith("e2e_")
+                  else (f"{name.removesuffix('_test')}/", f"tests/{name.split('_')[0]}"))
+    directory = "build" if preset == "release" else f"build/{preset}"
+    return Job(f"{family}/{name}",
+               f"ctest --test-dir {directory} -C slow --output-on-failure --no-tests=error -R '^{name}$'",
+               touched_by, build(preset), alone=alone)
+
+
+def slow_tests() -> Iterator[Job]:
+    usual = ctests()
+    for name, alone in ctests("-C", "slow").items():
+        if name not in usual:
+            yield ctest_job("slow", name, "release", alone)
+
+
 def sanitized_tests() -> Iterator[Job]:
-    tests = json.loads(output("ctest", "--test-dir", "build", "--show-only=json-v1"))["tests"]
     for preset in "asan", "tsan":
-        for test in (t for t in tests if t["name"] not in NOT_SANITIZED):
-            name = test["name"]
-            folders = [path.rpartition("/")[0] + "/" for path in glob.glob(f"tests/e2e/*/{name[4:]}.sh")]
-            touched_by = ((*folders, "runtime/real/", *SERVER) if name.startswith("e2e_")
-                          else (f"{name.removesuffix('_test')}/", f"tests/{name.split('_')[0]}"))
-            yield Job(f"{preset}/{name}",
-                      f"ctest --test-dir build/{preset} --output-on-failure --no-tests=error -R '^{name}$'",
-                      touched_by, build(preset), alone=any(p["name"] == "RUN_SERIAL" for p in test["properties"]))
+        for name, alone in ctests("-C", "slow").items():
+            if name not in NOT_SANITIZED:
+                yield ctest_job(preset, name, preset, alone)
 
 
 def planted_bugs() -> Iterator[Job]:
@@ -113,5 +130,6 @@ def presets() -> Iterator[Job]:
 
 def all_jobs() -> list[Job]:
     """Needs RELEASE, which knows the workloads and the tests."""
-    families = comparisons, simulations, real_faults, upgrades, sanitized_tests, planted_bugs, fuzzers, presets
+    families = (comparisons, simulations, real_faults, upgrades, slow_tests, sanitized_tests, planted_bugs, fuzzers,
+                presets)
     return [job for family in families for job in family()]
