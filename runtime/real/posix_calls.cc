@@ -38,10 +38,10 @@ std::string parent_of(const std::string& path) {
   return slash == std::string::npos ? std::string(".") : path.substr(0, std::max<size_t>(slash, 1));
 }
 
-Status sync_directory(const std::string& path) {
+Status sync_directory(const std::string& path, ErrnoStatus failure) {
   Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!fd.valid()) return errno_status("open directory", path, errno);
-  if (::fsync(fd.get()) != 0) return errno_status("fsync directory", path, errno);
+  if (!fd.valid()) return failure("open directory", path, errno);
+  if (::fsync(fd.get()) != 0) return failure("fsync directory", path, errno);
   return Status();
 }
 
@@ -56,11 +56,12 @@ bool call_again(int fd) {
   return dropped;
 }
 
-Status write_all(int fd, uint64_t offset, BytesView bytes, const std::string& path) {
+Status write_all(int fd, uint64_t offset, BytesView bytes, const std::string& path,
+                 ErrnoStatus failure) {
   while (!bytes.empty()) {
     ssize_t n = ::pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (n < 0 && call_again(fd)) continue;
-    if (n < 0) return errno_status("write file", path, errno);
+    if (n < 0) return failure("write file", path, errno);
     bytes.remove_prefix(n);
     offset += n;
   }
@@ -68,7 +69,7 @@ Status write_all(int fd, uint64_t offset, BytesView bytes, const std::string& pa
 }
 
 Result<Bytes> read_some(int fd, uint64_t offset, size_t length, bool direct,
-                        const std::string& path) {
+                        const std::string& path, ErrnoStatus failure) {
   // Direct reads need aligned offsets, lengths and memory: read around what is asked for.
   constexpr uint64_t kAlign = AlignedBuffer::kAlignment;
   uint64_t begin = direct ? offset / kAlign * kAlign : offset;
@@ -80,7 +81,7 @@ Result<Bytes> read_some(int fd, uint64_t offset, size_t length, bool direct,
     ssize_t n =
         ::pread(fd, buffer.data() + have, end - begin - have, static_cast<off_t>(begin + have));
     if (n < 0 && call_again(fd)) continue;
-    if (n < 0) return errno_status("read file", path, errno);
+    if (n < 0) return failure("read file", path, errno);
     if (n == 0) break;
     have += n;
     if (direct && have % kAlign != 0) break;  // the file's end
@@ -90,21 +91,21 @@ Result<Bytes> read_some(int fd, uint64_t offset, size_t length, bool direct,
   return Bytes(buffer.data() + skip, std::min<size_t>(length, have - skip));
 }
 
-Status make_directories(const std::string& root, const std::string& path) {
+Status make_directories(const std::string& root, const std::string& path, ErrnoStatus failure) {
   for (size_t at = 0; at < path.size();) {
     size_t slash = std::min(path.find('/', at), path.size());
     std::string part = root + "/" + path.substr(0, slash);
     if (::mkdir(part.c_str(), 0700) == 0) {
-      RETURN_IF_ERROR(sync_directory(parent_of(part)));
+      RETURN_IF_ERROR(sync_directory(parent_of(part), failure));
     } else if (errno != EEXIST) {
-      return errno_status("create directory", part, errno);
+      return failure("create directory", part, errno);
     }
     at = slash + 1;
   }
   struct stat st{};
   std::string whole = root + "/" + path;
-  if (::stat(whole.c_str(), &st) != 0) return errno_status("stat", whole, errno);
-  if (!S_ISDIR(st.st_mode)) return errno_status("create directory", whole, EEXIST);
+  if (::stat(whole.c_str(), &st) != 0) return failure("stat", whole, errno);
+  if (!S_ISDIR(st.st_mode)) return failure("create directory", whole, EEXIST);
   return Status();
 }
 

@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstring>
 #include <ctime>
 #include <set>
 
@@ -29,11 +28,12 @@ constexpr time_t kAsideSecondsMax = 3600;
 // A remove() may take the empty directory that a create() has just made.
 constexpr int kCreateTries = 10;
 
-// errno_status() is for the node's own disk, where nothing is tried again. It ends with strerror().
-bool may_pass(const Status& failure) {
-  return std::ranges::any_of(
-      std::array{EMFILE, ENFILE, ENOMEM, ESTALE, ETIMEDOUT, ENOTCONN, EHOSTDOWN},
-      [&](int error) { return failure.message().ends_with(std::strerror(error)); });
+// kUnavailable for what may pass.
+Status shared_status(std::string_view what, const std::string& path, int error) {
+  Status failure = errno_status(what, path, error);
+  for (const int passing : {EMFILE, ENFILE, ENOMEM, ESTALE, ETIMEDOUT, ENOTCONN, EHOSTDOWN})
+    if (error == passing) return unavailable(failure.message(), sqlstate::kIoError);
+  return failure;
 }
 
 // The blocking calls, for any thread.
@@ -58,10 +58,10 @@ class Tree {
     const Fd fd(::open(file.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));  // a FIFO would block
     struct stat st{};
     if (!fd.valid() || ::fstat(fd.get(), &st) != 0) return failure("open file", file, errno);
-    if (!S_ISREG(st.st_mode)) return errno_status("open file", file, ENOENT);
+    if (!S_ISREG(st.st_mode)) return shared_status("open file", file, ENOENT);
     const auto size = static_cast<uint64_t>(st.st_size);
     if (offset >= size || length == 0) return Bytes();
-    return read_some(fd.get(), offset, std::min(length, size - offset), false, file);
+    return read_some(fd.get(), offset, std::min(length, size - offset), false, file, shared_status);
   }
 
   Result<Names> list(const std::string& path, bool (*wanted)(std::string_view),
@@ -84,7 +84,7 @@ class Tree {
       first.insert(folder ? name + "/" : name);
       if (first.size() > limit) first.erase(std::prev(first.end()));
     }
-    if (errno != 0) return errno_status("read directory", place, errno);
+    if (errno != 0) return shared_status("read directory", place, errno);
     if (swept) prune(path);
     return Names(first.begin(), first.end());
   }
@@ -92,7 +92,7 @@ class Tree {
   Status remove(const std::string& path) const {
     const std::string file = full(path);
     const Status removed = ::unlink(file.c_str()) == 0 || errno == EISDIR
-                               ? sync_directory(parent_of(file))
+                               ? sync_directory(parent_of(file), shared_status)
                                : failure("remove", file, errno);
     prune(parent_of(path));
     return removed.code() == StatusCode::kNotFound ? Status() : removed;
@@ -115,14 +115,15 @@ class Tree {
   Status check_root() const {
     const std::string inside = full(".");
     if (::access(inside.c_str(), F_OK) == 0) return {};
-    return failed_precondition(errno_status("open directory", root_, errno).message(),
-                               sqlstate::kIoError);
+    Status failed = shared_status("open directory", root_, errno);
+    if (failed.code() == StatusCode::kUnavailable) return failed;
+    return failed_precondition(failed.message(), sqlstate::kIoError);
   }
 
   // A file counts as absent only while the root is there.
   Status failure(std::string_view what, const std::string& file, int error) const {
     RETURN_IF_ERROR(check_root());
-    return errno_status(what, file, error);
+    return shared_status(what, file, error);
   }
 
   void prune(std::string directory) const {
@@ -131,7 +132,7 @@ class Tree {
   }
 
   Status create_once(const std::string& path, BytesView content) const {
-    RETURN_IF_ERROR(make_directories(root_, parent_of(path)));
+    RETURN_IF_ERROR(make_directories(root_, parent_of(path), shared_status));
     const std::string aside =
         fmt::format("{}/{}{:016x}", full(parent_of(path)), kAside, random_seed());
     Status made = write_new(aside, content);
@@ -141,23 +142,23 @@ class Tree {
     // All parents: another process may have made one, and not synced it yet.
     for (std::string above = path; above != ".";) {
       above = parent_of(above);
-      RETURN_IF_ERROR(sync_directory(full(above)));
+      RETURN_IF_ERROR(sync_directory(full(above), shared_status));
     }
     return {};
   }
 
   static Status write_new(const std::string& file, BytesView content) {
     const Fd fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (!fd.valid()) return errno_status("create file", file, errno);
-    RETURN_IF_ERROR(write_all(fd.get(), 0, content, file));
-    return ::fsync(fd.get()) == 0 ? Status() : errno_status("fsync file", file, errno);
+    if (!fd.valid()) return shared_status("create file", file, errno);
+    RETURN_IF_ERROR(write_all(fd.get(), 0, content, file, shared_status));
+    return ::fsync(fd.get()) == 0 ? Status() : shared_status("fsync file", file, errno);
   }
 
   // link() never replaces a file. That holds on NFS too, which lacks RENAME_NOREPLACE.
   Status publish(const std::string& aside, const std::string& path, BytesView content) const {
     const std::string file = full(path);
     if (::link(aside.c_str(), file.c_str()) == 0) return {};
-    if (errno != EEXIST) return errno_status("make the hard link", file, errno);
+    if (errno != EEXIST) return shared_status("make the hard link", file, errno);
     ASSIGN_OR_RETURN(const Bytes present, read(path, 0, content.size() + 1));
     if (present == content) return {};
     return Status(StatusCode::kAlreadyExists, sqlstate::kIoError, file + " has other bytes");
@@ -216,9 +217,6 @@ class PosixSharedFiles final : public SharedFiles {
     Task<void> done = helpers_.run(&reactor_, std::move(job));
     co_await done;
     free_threads_.release(1);
-    const Status status = status_internal::to_status(*result);
-    if (!status.ok() && may_pass(status))
-      result.emplace(unavailable(status.message(), sqlstate::kIoError));
     answer->set(std::move(*result));
   }
 
