@@ -30,6 +30,10 @@ constexpr DebugTable kDebugTables[] = {
     {"locks.csv", "quorate.locks", "range_id, transaction, mode, granted, since"},
     {"sessions.csv", "pg_catalog.pg_stat_activity",
      "pid, state, wait_event_type, wait_event, backend_start, xact_start, query_start"},
+    // A description has a URL, and an error can quote a key.
+    {"jobs.csv", "quorate.jobs",
+     "job_id, command, state, phase, rows_done, fraction, node_id, resumed, started_at, ended_at, "
+     "error IS NOT NULL AS has_error"},
 };
 
 // A ZIP archive in memory, without compression.

@@ -52,6 +52,7 @@ curl -fsS --noproxy '*' "http://$http/metrics" >"$cluster_dir/metrics" || fail "
 grep -q '^quorate_backup_recovery_point_age_seconds [1-9]' "$cluster_dir/metrics" || fail "no recovery point in /metrics"
 "$quorate" debug zip "$cluster_dir/report.zip" --sql "127.0.0.1:$(sql_port 1)" >/dev/null &&
   python3 -m zipfile -e "$cluster_dir/report.zip" "$cluster_dir/report" || fail "the bug report"
+grep -q "^$job,BACKUP," "$cluster_dir/report/jobs.csv" || fail "no job in the bug report"
 works 1 "CANCEL JOB $job"
 ! wait $slow || fail "a canceled backup has succeeded"
 expect "$(sql 2 "SHOW BACKUPS IN $url $secret" | cut -d'|' -f3,9 | xargs)" "full|t incremental|t" "the list"
