@@ -17,6 +17,7 @@
 // look(), trust(), distrust(), go_by() and on_doubt are the store reactor's.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 
@@ -27,6 +28,12 @@
 #include "runtime/executor.h"
 
 namespace quorate::runtime {
+
+// Stops at 1970.
+inline Timestamp earlier_by(Timestamp time, Duration d) {
+  const int64_t micros = d / std::chrono::microseconds(1);
+  return time.add_micros(-std::min(micros, static_cast<int64_t>(time.micros())));
+}
 
 class Hlc {
  public:

@@ -1,6 +1,7 @@
 #include "txn/gc_limit.h"
 
 #include "base/mark.h"
+#include "runtime/hlc.h"
 
 namespace quorate::txn {
 
@@ -10,11 +11,6 @@ namespace {
 
 constexpr int kReadingsAPeriodMax = 10;
 constexpr runtime::Duration kReadingPatience = std::chrono::seconds(1);
-
-Timestamp earlier_by(Timestamp time, runtime::Duration d) {
-  const auto micros = static_cast<uint64_t>(d / std::chrono::microseconds(1));
-  return Timestamp::from_micros(time.micros() - std::min(time.micros(), micros));
-}
 
 }  // namespace
 
@@ -39,7 +35,7 @@ GcLimit::GcLimit(Client& client, runtime::Duration period, std::function<bool()>
 bool GcLimit::applies() const { return client_.gate->may_be_active(Version::kThirdRelease); }
 
 Task<Timestamp> GcLimit::get() {
-  if (!applies()) co_return earlier_by(client_.now(), client_.least_history);
+  if (!applies()) co_return runtime::earlier_by(client_.now(), client_.least_history);
   const runtime::Instant now = env_.executor->now();
   if (rests_.is_set() && now - began_ >= period_ / kReadingsAPeriodMax) {
     began_ = now;
@@ -78,7 +74,7 @@ Task<Status> GcLimit::read() {
   CO_ASSIGN_OR_RETURN(const std::vector<Protection> all, co_await list_protections(txn.get()));
   const Timestamp now = txn->read_timestamp();
   const runtime::Duration history = std::chrono::seconds(settings.history);
-  const Timestamp kept = earlier_by(now, std::max(history, client_.least_history));
+  const Timestamp kept = runtime::earlier_by(now, std::max(history, client_.least_history));
   const Timestamp oldest = all.empty() ? now : std::min(now, all.front().at);
   limit_ = client_.planted.protection_ignored ? kept : std::min(kept, oldest);
   oldest_age_.set((now.micros() - oldest.micros()) / 1'000'000);
@@ -89,7 +85,7 @@ Task<Status> GcLimit::read() {
                                          ? settings.max_protection
                                          : HistorySettings::kDefaultMaxProtection);
   std::string_view reason;
-  if (oldest < earlier_by(now, longest))
+  if (oldest < runtime::earlier_by(now, longest))
     reason = "it is older than quorate.max_protection";
   else if (oldest < kept && is_short_of_space_())
     reason = "the store is short of space";

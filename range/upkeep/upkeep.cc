@@ -18,10 +18,6 @@ constexpr int kPiecesAStep = 20;  // of the records that are collected
 constexpr uint64_t kStridesOfHistory = 8;
 constexpr size_t kRestingRangesLeast = 1000, kRestingRangesAStep = 64;
 
-Timestamp before(Timestamp now, runtime::Duration d) {
-  return now.add_micros(-std::chrono::duration_cast<std::chrono::microseconds>(d).count());
-}
-
 // Whether the store has many ranges, and no sign of work for them. A step that finds some wakes
 // their groups. On a witness, a range that waits for its turn would hold the whole log.
 bool is_at_rest(Store& store) {
@@ -287,8 +283,8 @@ runtime::Task<Status> Upkeep::split_if_large(RangeId range) {
 // twice a second.
 Timestamp Upkeep::history_threshold(Timestamp limit) const {
   if (!limit) return limit;
-  const Timestamp kept = std::min(limit, before(clock_.peek(), options_.history));
-  const Timestamp least = before(kept, options_.history_most - options_.history);
+  const Timestamp kept = std::min(limit, runtime::earlier_by(clock_.peek(), options_.history));
+  const Timestamp least = runtime::earlier_by(kept, options_.history_most - options_.history);
   Timestamp threshold = kept;
   for (const auto& [id, node] : cluster_.nodes()) {
     if (node.oldest_read && cluster_.alive(id))
@@ -344,7 +340,7 @@ runtime::Task<Status> Upkeep::collect(RangeId range) {
   const Timestamp limit = co_await gc_limit();
   const Replica* replica = led(range);
   if (replica == nullptr) co_return Status();
-  const uint64_t usual = before(clock_.peek(), options_.history).micros();
+  const uint64_t usual = runtime::earlier_by(clock_.peek(), options_.history).micros();
   const uint64_t stride = (usual - std::min(usual, limit.micros())) / kStridesOfHistory;
   Timestamp threshold = history_threshold(limit);
   if (threshold <= garbage_until(*replica) &&
@@ -356,7 +352,7 @@ runtime::Task<Status> Upkeep::collect(RangeId range) {
 }
 
 runtime::Task<Status> Upkeep::collect_to(RangeId range, Timestamp threshold) {
-  const GcRequest gc{threshold, before(clock_.peek(), options_.records)};
+  const GcRequest gc{threshold, runtime::earlier_by(clock_.peek(), options_.records)};
   for (int piece = 0; piece < kPiecesAStep; ++piece) {
     Replica* replica = led(range);
     if (replica == nullptr) co_return Status();
