@@ -2,21 +2,21 @@
 
 #include "server/auth_files.h"
 #include "sql/catalog/object.h"
+#include "sql/context/past.h"
 #include "values/types/date_time.h"
 
 namespace quorate::server {
 namespace {
 
 // No time that counts from now: it would be another one for each node and at each start.
-Result<Timestamp> restore_moment(const std::string& text) {
+Result<Timestamp> parse_restore_to(const std::string& text) {
   const bool has_year = text.find_first_not_of("0123456789") == 4;
   const Result<sql::Datum> parsed = sql::timestamp_input(text, -1, true, sql::IoContext());
-  const int64_t latest = static_cast<int64_t>(Timestamp::max().micros()) - sql::kEpochMicros;
-  if (!has_year || !parsed.ok() || parsed->as_int() < 0 || parsed->as_int() >= latest)
-    return invalid_argument("--restore-to: \"" + text +
-                            "\" is no time such as \"2027-01-05 10:00:00+00\"");
-  const auto micros = static_cast<uint64_t>(parsed->as_int() + sql::kEpochMicros);
-  return Timestamp::from_micros(micros + 1).prev();
+  if (has_year && parsed.ok()) {
+    if (Result<Timestamp> end = sql::end_of_moment(parsed->as_int()); end.ok()) return end;
+  }
+  return invalid_argument("--restore-to: \"" + text +
+                          "\" is no time such as \"2027-01-05 10:00:00+00\"");
 }
 
 }  // namespace
@@ -24,7 +24,7 @@ Result<Timestamp> restore_moment(const std::string& text) {
 Result<sql::RestoreRequest> RestoreFlags::request() const {
   sql::RestoreRequest out{.location = {.url = from}, .role = sql::kPostgresRole};
   if (!to.empty()) {
-    ASSIGN_OR_RETURN(out.as_of, restore_moment(to));
+    ASSIGN_OR_RETURN(out.as_of, parse_restore_to(to));
   }
   if (passphrase_file.empty()) return out;
   ASSIGN_OR_RETURN(out.location.passphrase, read_first_line(passphrase_file));

@@ -17,7 +17,6 @@ namespace quorate::sql {
 namespace {
 
 constexpr int64_t kDaysOfMonth = 30;
-constexpr SqlState kSnapshotTooOld("72000");
 
 // The index of the parameter that a moment of the form $n names.
 Result<size_t> moment_parameter(std::string_view moment, size_t count) {
@@ -60,6 +59,14 @@ Result<int64_t> moment_of(const SessionContext& session, std::string_view text) 
   return moment.as_int();
 }
 
+Result<Timestamp> end_of_moment(int64_t micros) {
+  if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
+  const uint64_t since_1970 = static_cast<uint64_t>(micros) + kEpochMicros;
+  if (since_1970 >= Timestamp::max().micros())
+    return bad_moment("the timestamp is too far in the future");
+  return Timestamp::from_micros(since_1970 + 1).prev();
+}
+
 Status bad_moment(std::string message) {
   return invalid_argument("AS OF SYSTEM TIME: " + std::move(message),
                           sqlstate::kInvalidParameterValue);
@@ -67,7 +74,8 @@ Status bad_moment(std::string message) {
 
 Status check_as_of(const ParsedStatement& parsed) {
   const std::string_view tag = parsed.tag();
-  if (parsed.as_of().empty() || passes_as_of_on(parsed) || tag == "SELECT" || tag == "EXPLAIN")
+  if (parsed.as_of().empty() || passes_as_of_on(parsed) || tag == "SELECT" || tag == "EXPLAIN" ||
+      tag == "COPY")
     return Status();
   return unimplemented("AS OF SYSTEM TIME in " + std::string(tag));
 }
@@ -146,7 +154,7 @@ Status past_error(const SessionContext& session, Status failure) {
   if (!session.transaction.modes.as_of || failure.code() != StatusCode::kAborted) return failure;
   if (session.transaction.modes.stale) return failure;  // the next try has a later moment
   MARK("sql: the past that is asked for is gone");
-  return Status(StatusCode::kFailedPrecondition, kSnapshotTooOld, "snapshot too old")
+  return Status(StatusCode::kFailedPrecondition, sqlstate::kSnapshotTooOld, "snapshot too old")
       .with_detail("Row versions at that timestamp may have been garbage collected.")
       .with_hint(fmt::format(
           "Versions are kept for {}. ALTER SYSTEM SET quorate.history keeps them longer, but "

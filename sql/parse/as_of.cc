@@ -45,16 +45,22 @@ std::optional<TextWithoutAsOf> without_as_of(std::string_view sql) {
   bool begins = true;        // the next token is a statement's first
   bool transaction = false;  // this statement's modes may follow
   bool of_backup = false;    // it reads the clause itself
+  int query_depth = 0;       // 1 in COPY (query)
   for (size_t i = 0; i < tokens.size(); ++i) {
     const int token = tokens[i].kind;
     if (begins) of_backup = begins_backup_statement(TokenReader(sql, std::span(tokens).subspan(i)));
+    if (begins)
+      query_depth = token == PG_QUERY__TOKEN__COPY && i + 1 < tokens.size() &&
+                            tokens[i + 1].kind == PG_QUERY__TOKEN__ASCII_40
+                        ? 1
+                        : 0;
     if (std::exchange(begins, false))
       transaction = token == PG_QUERY__TOKEN__BEGIN_P || token == PG_QUERY__TOKEN__START ||
                     token == PG_QUERY__TOKEN__SET;
     if (token == PG_QUERY__TOKEN__ASCII_40) ++depth;
     if (token == PG_QUERY__TOKEN__ASCII_41) --depth;
     begins = token == PG_QUERY__TOKEN__ASCII_59;
-    if (depth != 0 || of_backup || !is_clause(tokens, i)) continue;
+    if (depth > query_depth || of_backup || !is_clause(tokens, i)) continue;
     const ScannedToken& last = tokens[i + std::size(kClause)];
     const auto from = tokens[i].start;
     const size_t value = last.start, end = last.end;

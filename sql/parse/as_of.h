@@ -1,6 +1,7 @@
 // AS OF SYSTEM TIME 'moment', which PostgreSQL's grammar does not know (CockroachDB's does): at the
 // end of a statement's FROM, of BEGIN, START TRANSACTION and SET TRANSACTION, outside of
-// parentheses. A parameter may stand for the moment, which then reads "$n".
+// parentheses other than those of COPY (query). A parameter may stand for the moment,
+// which then reads "$n".
 #pragma once
 
 #include <optional>

@@ -39,6 +39,10 @@ refused 0A000 "BEGIN; SELECT * FROM t AS OF SYSTEM TIME '$moment'"
 refused 0A000 "PREPARE p AS INSERT INTO t SELECT * FROM t AS OF SYSTEM TIME '$moment'"
 sql 1 "DROP TABLE t" || fail "drop"
 expect "$(sql 1 "SELECT * FROM t AS OF SYSTEM TIME '$moment' ORDER BY id")" "$before" "a table that is gone"
+expect "$(sql 1 "COPY (SELECT * FROM t AS OF SYSTEM TIME '$moment' ORDER BY id) TO STDOUT (DELIMITER '|')")" "$before" "COPY"
+refused 42601 "COPY (SELECT * FROM (SELECT * FROM t AS OF SYSTEM TIME '$moment') x) TO STDOUT"
+refused 25006 "COPY (DELETE FROM t AS OF SYSTEM TIME '$moment' RETURNING id) TO STDOUT"
+refused 25006 "COPY t FROM STDIN AS OF SYSTEM TIME '$moment'"
 
 # The past gives no role more than it has now.
 sql 1 "CREATE ROLE clerk; CREATE ROLE other; CREATE SCHEMA locked; GRANT CREATE ON SCHEMA public TO clerk;
