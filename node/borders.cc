@@ -1,6 +1,7 @@
 // SPLIT AT and UNSPLIT: borders between ranges that a user makes, which no merge takes away.
 #include <algorithm>
 
+#include "base/version_refusal.h"
 #include "node/cluster_view.h"
 #include "range/keys.h"
 
@@ -120,8 +121,7 @@ runtime::Task<Status> ClusterView::split_unpinned(Bytes key) {
 
 runtime::Task<Status> ClusterView::unsplit(std::vector<Bytes> keys, KeySpan all) {
   if (!node_.txn().active(Version::kThirdRelease)) {
-    co_return failed_precondition("UNSPLIT needs cluster version 4")
-        .with_hint("Finalize the upgrade: `quorate cluster version --finalize`.");
+    co_return refused_before(Version::kThirdRelease, "UNSPLIT");
   }
   to_borders(node_, keys);
   std::vector<KeySpan> spans(1, all);

@@ -251,7 +251,8 @@ TEST_F(FollowerReadsTest, the_setting_needs_version_4) {
   options.node.newest = Version::kFullCatalog;
   start(options);
   EXPECT_EQ(ask(kReader, "SET quorate.max_staleness = '5s'"), "ERROR 0A000");
-  run(kReader, "SELECT set_config('quorate.max_staleness', '5s', false)");
+  EXPECT_EQ(ask(kReader, "SELECT set_config('Quorate.max_staleness', '5s', false)"), "ERROR 0A000");
+  EXPECT_EQ(ask(kReader, "SHOW quorate.max_staleness"), "0");
   EXPECT_EQ(ask(kReader, std::string(kSum) + " AS OF SYSTEM TIME '-1ms'"), "6");
   EXPECT_EQ(ask(kReader, kSum), "6");
   EXPECT_FALSE(follows());

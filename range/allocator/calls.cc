@@ -1,5 +1,6 @@
 #include "range/allocator/calls.h"
 
+#include "base/version_refusal.h"
 #include "range/wire/rpc_methods.h"
 
 namespace quorate::range {
@@ -17,6 +18,14 @@ const NodeInfo* find_allocator(const Cluster& cluster) {
   return best;
 }
 
+std::vector<NodeId> nodes_in_reach(const Cluster& cluster) {
+  std::vector<NodeId> out{cluster.self()};
+  for (const auto& [id, node] : cluster.nodes()) {
+    if (id != cluster.self() && cluster.alive(id) && cluster.reachable(id)) out.push_back(id);
+  }
+  return out;
+}
+
 runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
                                        Bytes request, runtime::Duration patience) {
   if (node == store->cluster().self()) return store->rpc().call_own(method, std::move(request));
@@ -26,8 +35,7 @@ runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMe
 
 runtime::Task<Result<AllocatorAnswer>> ask_allocator(Store* store, AllocatorRequest request) {
   if (!store->cluster().version().gate().active(Version::kThirdRelease)) {
-    co_return failed_precondition("this needs cluster version 4")
-        .with_hint("Finalize the upgrade: `quorate cluster version --finalize`.");
+    co_return refused_before(Version::kThirdRelease, "this");
   }
   const NodeInfo* allocator = find_allocator(store->cluster());
   if (allocator == nullptr)

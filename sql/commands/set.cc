@@ -1,6 +1,7 @@
 // SET and RESET.
 #include "sql/commands/handlers.h"
 #include "sql/context/past.h"
+#include "sql/context/staleness.h"
 
 namespace quorate::sql::commands {
 
@@ -57,12 +58,7 @@ Task<Status> set_variable(CommandContext call, const SetStatement* s) {
                   "SET LOCAL can only be used in transaction blocks");
       }
       CO_RETURN_IF_ERROR(set_value(session, *s));
-      if (s->name == "quorate.max_staleness" && session.settings.typed().max_staleness_ms > 0 &&
-          !session.node.client.active(Version::kThirdRelease)) {
-        co_return failed_precondition("quorate.max_staleness needs cluster version 4",
-                                      sqlstate::kFeatureNotSupported)
-            .with_hint("Finalize the upgrade first.");
-      }
+      CO_RETURN_IF_ERROR(check_staleness_setting(session, s->name));
       break;
     case Kind::kDefault:
       CO_RETURN_IF_ERROR(session.settings.reset(s->name, s->is_local));

@@ -1,5 +1,6 @@
 #include "sql/context/staleness.h"
 
+#include "base/version_refusal.h"
 #include "sql/context/context.h"
 
 namespace quorate::sql {
@@ -109,6 +110,13 @@ range::ReadFrom past_read_from(const SessionContext& session) {
   if (!session.node.client.active(Version::kThirdRelease)) return range::ReadFrom::kLeaseholder;
   return session.settings.typed().max_staleness_ms > 0 ? range::ReadFrom::kFollowedReplica
                                                        : range::ReadFrom::kClosedReplica;
+}
+
+Status check_staleness_setting(const SessionContext& session, std::string_view name) {
+  if (name != "quorate.max_staleness" || session.settings.typed().max_staleness_ms == 0 ||
+      session.node.client.active(Version::kThirdRelease))
+    return Status();
+  return refused_before(Version::kThirdRelease, name);
 }
 
 }  // namespace quorate::sql

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/version_refusal.h"
 #include "sql/context/context.h"
 #include "sql/monitor/story.h"
 
@@ -34,9 +35,7 @@ Status check_traceable(const NodeContext& node) {
   if (node.server->consensus() == nullptr)
     return unimplemented("EXPLAIN (CONSENSUS) on this server");
   if (node.client.active(Version::kFullCatalog)) return Status();
-  return failed_precondition("EXPLAIN (CONSENSUS) needs cluster version 3",
-                             sqlstate::kFeatureNotSupported)
-      .with_hint("Finalize the upgrade first.");
+  return refused_before(Version::kFullCatalog, "EXPLAIN (CONSENSUS)");
 }
 
 void Tracer::attach_trace() {
