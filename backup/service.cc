@@ -1,10 +1,12 @@
 #include "backup/service.h"
 
+#include "backup/attach/attach.h"
 #include "backup/backup_job.h"
 #include "backup/check_job.h"
 #include "backup/listing.h"
 #include "backup/probe.h"
 #include "backup/restore/restore.h"
+#include "runtime/contain.h"
 
 namespace quorate::backup {
 
@@ -33,7 +35,8 @@ Service::~Service() = default;
 
 // Also after an error, which may be a commit of unknown outcome.
 runtime::Task<Result<uint64_t>> Service::wake_after(runtime::Task<Result<uint64_t>> creation) {
-  const Result<uint64_t> job = co_await creation;
+  auto creating = runtime::contained(&context_.env, "creating a job", std::move(creation));
+  const Result<uint64_t> job = co_await creating;
   jobs_.wake();
   co_return job;
 }
@@ -56,10 +59,17 @@ runtime::Task<Result<uint64_t>> Service::start_restore(sql::RestoreRequest reque
   return wake_after(start_restore_job(&context_, std::move(request), std::move(cancel)));
 }
 
+runtime::Task<Result<sql::AttachOutcome>> Service::attach(sql::AttachRequest request,
+                                                          runtime::CancelToken cancel) {
+  return runtime::contained(&context_.env, "ATTACH BACKUP",
+                            attach_backup(&context_, std::move(request), std::move(cancel)));
+}
+
 runtime::Task<Result<ListedBackups>> Service::list(std::optional<sql::BackupLocation> location,
                                                    runtime::CancelToken cancel) {
-  if (!location) return list_own_backups(&context_, std::move(cancel));
-  return list_backups_in(&context_, std::move(*location), std::move(cancel));
+  auto listing = location ? list_backups_in(&context_, std::move(*location), std::move(cancel))
+                          : list_own_backups(&context_, std::move(cancel));
+  return runtime::contained(&context_.env, "SHOW BACKUPS", std::move(listing));
 }
 
 }  // namespace quorate::backup

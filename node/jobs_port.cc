@@ -22,6 +22,10 @@ Task<Result<uint64_t>> JobsPort::start_restore(sql::RestoreRequest request, Toke
   return on_store(token, std::bind_front(&Backups::start_restore, &backups_, std::move(request)));
 }
 
+Task<Result<sql::AttachOutcome>> JobsPort::attach(sql::AttachRequest request, Token token) {
+  return on_store(token, std::bind_front(&Backups::attach, &backups_, std::move(request)));
+}
+
 Task<Result<std::vector<sql::ListedBackup>>> JobsPort::list(
     std::optional<sql::BackupLocation> location, Token token) {
   return on_store(token, std::bind_front(&Backups::list, &backups_, std::move(location)));

@@ -5,6 +5,7 @@ extern "C" {
 }
 
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/parse/own_statements.h"
 
@@ -60,6 +61,20 @@ Result<StatementBody> analyze_own(SplitAtSyntax s, const Node& stand_in, Analyze
     }
   }
   return StatementBody(std::move(out));
+}
+
+// DETACH BACKUP is a DROP of what the attachment holds.
+Result<StatementBody> analyze_own(BackupStatement s, const Node&, Analyzer& a) {
+  if (s.verb != BackupStatement::Verb::kDetach) return StatementBody(std::move(s));
+  AnalyzeContext& context = a.context();
+  DropObjects drop{.cascade = s.cascade,
+                   .objects = attached_objects(*context.catalog, context.database, s.name)};
+  if (drop.objects.empty()) {
+    const std::string missing = "no backup is attached as \"" + s.name + "\"";
+    if (!s.if_exists) return a.fail(sqlstate::kUndefinedObject, missing);
+    context.notices.push_back(failed_precondition(missing + ", skipping", sqlstate::kSuccess));
+  }
+  return StatementBody(Ddl(std::move(drop)));
 }
 
 // A statement without names or expressions is its own analysis.

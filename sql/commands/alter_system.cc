@@ -1,4 +1,5 @@
 // ALTER SYSTEM (sql/settings/cluster_settings.h).
+#include "base/version_refusal.h"
 #include "sql/commands/handlers.h"
 #include "sql/settings/cluster_settings.h"
 
@@ -9,13 +10,6 @@ using runtime::Task;
 Task<Status> alter_system(CommandContext call, const SetStatement* s) {
   SessionContext& session = call.session;
   const bool all = s->kind == SetStatement::Kind::kResetAll;
-  // No rollback would undo it.
-  if (session.in_routine())
-    co_return failed_precondition("ALTER SYSTEM cannot be executed from a function",
-                                  sqlstate::kActiveSqlTransaction);
-  if (session.transaction.block == Block::kImplicit && !call.extended)
-    co_return failed_precondition("ALTER SYSTEM cannot run inside a transaction block",
-                                  sqlstate::kActiveSqlTransaction);
   if (!session.rights().superuser()) {
     if (all) co_return denied("permission denied to perform ALTER SYSTEM RESET ALL");
     co_return denied("permission denied to set parameter \"" + s->name + "\"");
@@ -27,9 +21,7 @@ Task<Status> alter_system(CommandContext call, const SetStatement* s) {
             "It takes quorate.history and quorate.max_protection. Set the defaults of sessions "
             "with ALTER DATABASE or ALTER ROLE.");
   if (!session.node.client.active(Version::kThirdRelease))
-    co_return failed_precondition("ALTER SYSTEM needs cluster version 4",
-                                  sqlstate::kFeatureNotSupported)
-        .with_hint("Finalize the upgrade first.");
+    co_return refused_before(Version::kThirdRelease, "ALTER SYSTEM");
   uint32_t seconds = 0;
   if (s->kind == SetStatement::Kind::kValue) {
     CO_ASSIGN_OR_RETURN(seconds, parse_cluster_setting(s->name, s->values));

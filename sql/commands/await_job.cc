@@ -41,7 +41,8 @@ Task<Result<StoredJob>> follow_job(CommandContext call, uint64_t id) {
   for (runtime::Instant seen = executor.now();;) {
     Result<StoredJob> job =
         co_await session.node.server->await_job(id, kJobNoticeInterval, session.cancel);
-    if (job.ok() && job->record.has_ended()) co_return std::move(job);
+    if (job.ok() && (job->record.has_ended() || job->record.has_answered()))
+      co_return std::move(job);
     CO_RETURN_IF_ERROR(session.cancel.status());
     if (!job.ok()) {
       if (is_passing(job.status()) && executor.now() - seen < kJobUnseenMax) continue;

@@ -1,5 +1,7 @@
-// BACKUP, SHOW BACKUPS, CHECK BACKUP and RESTORE (sql/context/backups.h).
+// BACKUP, SHOW BACKUPS, CHECK BACKUP, RESTORE and ATTACH BACKUP (sql/context/backups.h).
+#include "base/version_refusal.h"
 #include "sql/commands/await_job.h"
+#include "sql/commands/dispatch.h"
 #include "sql/commands/handlers.h"
 #include "sql/context/backups.h"
 #include "sql/context/past.h"
@@ -16,6 +18,7 @@ namespace {
 using BackupVerb = BackupStatement::Verb;
 
 constexpr int64_t kRetentionMicrosMax = 36'600 * kMicrosPerDay;
+constexpr int64_t kPeriodMicrosLeast = 100'000, kPeriodMicrosMax = 3600 * kMicrosPerSecond;
 
 // One row, with the columns that it stands in.
 struct BackupRow {
@@ -69,36 +72,52 @@ BackupRow backup_job_row(const BackupStatement& s, uint64_t id, const BackupOutc
   return row;
 }
 
+BackupRow attachment_row(const AttachOutcome& outcome) {
+  BackupRow row;
+  row.time("as_of", outcome.as_of);
+  row.number("tables", outcome.tables);
+  return row;
+}
+
+Status tell_backup_row(const CommandContext& call, const BackupRow& row,
+                       const std::vector<std::string>& notices) {
+  for (const std::string& notice : notices) call.inform(notice);
+  const std::vector<std::vector<Datum>> rows(1, row.values);
+  return call.tell_rows(row.columns, rows);
+}
+
 Columns backup_columns(const BackupStatement& s) {
+  if (s.verb == BackupVerb::kAttach) return attachment_row({}).columns;
   return (s.verb == BackupVerb::kShow ? listed_backup_row({}, {}) : backup_job_row(s, 0, {}))
       .columns;
 }
 
-// Afterwards the session holds nothing that a schema change would wait for.
+// Afterwards a statement that runs alone holds nothing that a schema change would wait for.
 Result<Backups*> enter_backups(const CommandContext& call, const BackupStatement& s) {
   SessionContext& session = call.session;
   const std::string name(s.verb == BackupVerb::kShow ? "SHOW BACKUPS" : call.statement->tag);
   if (!session.rights().superuser()) return denied("must be superuser to run " + name);
-  RETURN_IF_ERROR(require_jobs(session, name));
+  if (!session.node.client.active(Version::kThirdRelease))
+    return refused_before(Version::kThirdRelease, name);
   RETURN_IF_ERROR(check_result_formats(call.formats.size(), backup_columns(s).size()));
   Backups* backups = session.node.server->backups();
   if (backups == nullptr) return unimplemented(name + " on this server");
+  if (!runs_alone(call)) return backups;
   session.versions.drop_catalog();
   session.transaction.locks.release_since(0);
   return backups;
 }
 
-Result<int64_t> backup_retention(const SessionContext& session, const std::string& text) {
-  ASSIGN_OR_RETURN(const Interval kept, parse_interval(text, -1, session.eval.io.interval_style));
-  // Years and months count at their longest, so that nothing goes early.
-  const __int128 days = __int128{366} * (kept.months / 12) + 31 * (kept.months % 12) + kept.days;
-  const __int128 micros = days * kMicrosPerDay + kept.micros;
-  if (micros <= 0 || micros > kRetentionMicrosMax)
-    return invalid_argument("retention must be above zero and at most 100 years");
+Result<int64_t> backup_interval_micros(const SessionContext& session, const std::string& option,
+                                       const std::string& text) {
+  ASSIGN_OR_RETURN(const Interval span, parse_interval(text, -1, session.eval.io.interval_style));
   // As an interval, '14' would be 14 seconds.
   if (text.find_first_not_of("0123456789.+ ") == std::string::npos)
-    return invalid_argument("retention needs a unit").with_hint("For example: '14 days'.");
-  return static_cast<int64_t>(micros);
+    return invalid_argument(option + " needs a unit").with_hint("For example: '5s' or '14 days'.");
+  // Years and months count at their longest, so that nothing goes early.
+  const __int128 days = __int128{366} * (span.months / 12) + 31 * (span.months % 12) + span.days;
+  return static_cast<int64_t>(
+      std::clamp<__int128>(days * kMicrosPerDay + span.micros, 0, INT64_MAX));
 }
 
 Result<uint64_t> backup_rate(SessionContext& session, const std::string& text) {
@@ -110,34 +129,74 @@ Result<uint64_t> backup_rate(SessionContext& session, const std::string& text) {
 }
 
 // A backup's time may be ahead of this cluster's clock, so the future is not refused.
-Result<Timestamp> restore_moment(const SessionContext& session, const std::string& text) {
-  ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, text));
-  if (micros <= -kEpochMicros) return bad_moment("the timestamp is too far in the past");
-  const uint64_t since_1970 = static_cast<uint64_t>(micros) + kEpochMicros;
-  if (since_1970 >= Timestamp::max().micros())
-    return bad_moment("the timestamp is too far in the future");
-  return Timestamp::from_micros(since_1970 + 1).prev();
+Result<std::optional<Timestamp>> moment_in_backup(const SessionContext& session,
+                                                  const BackupStatement& s) {
+  std::optional<Timestamp> moment;
+  if (!s.as_of) return moment;
+  ASSIGN_OR_RETURN(const int64_t micros, moment_of(session, *s.as_of));
+  ASSIGN_OR_RETURN(moment, end_of_moment(micros));
+  return moment;
 }
 
-Result<Task<Result<uint64_t>>> start_backup_job(SessionContext& session, const BackupStatement& s,
-                                                Backups& backups) {
-  const BackupLocation location{*s.url, s.passphrase.value_or("")};
-  const Oid role = session.roles.current();
-  if (s.verb == BackupVerb::kCheck) return backups.start_check({location, role}, session.cancel);
-  if (s.verb == BackupVerb::kRestore) {
-    RestoreRequest request{location, role};
-    if (s.as_of) {
-      ASSIGN_OR_RETURN(request.as_of, restore_moment(session, *s.as_of));
-    }
-    return backups.start_restore(std::move(request), session.cancel);
-  }
-  BackupRequest request{location, role, s.full};
+BackupLocation backup_location(const BackupStatement& s) {
+  return {*s.url, s.passphrase.value_or("")};
+}
+
+Result<BackupRequest> backup_request(SessionContext& session, const BackupStatement& s) {
+  BackupRequest request{backup_location(s), session.roles.current(), s.full};
+  request.continuous = s.continuous;
   if (s.retention) {
-    ASSIGN_OR_RETURN(request.retention_micros, backup_retention(session, *s.retention));
+    ASSIGN_OR_RETURN(request.retention_micros,
+                     backup_interval_micros(session, "retention", *s.retention));
+    if (request.retention_micros <= 0 || request.retention_micros > kRetentionMicrosMax)
+      return invalid_argument("retention must be above zero and at most 100 years");
+  }
+  if (s.period) {
+    if (!s.continuous) return invalid_argument("period needs the option continuous");
+    ASSIGN_OR_RETURN(request.period_micros, backup_interval_micros(session, "period", *s.period));
+    if (request.period_micros < kPeriodMicrosLeast || request.period_micros > kPeriodMicrosMax)
+      return invalid_argument("period must be between 100 ms and 1 hour");
   }
   if (s.rate) {
     ASSIGN_OR_RETURN(request.bytes_per_second, backup_rate(session, *s.rate));
   }
+  return request;
+}
+
+Result<RestoreRequest> restore_request(const SessionContext& session, const BackupStatement& s) {
+  RestoreRequest request{backup_location(s), session.roles.current()};
+  ASSIGN_OR_RETURN(request.as_of, moment_in_backup(session, s));
+  if (s.database) request.scope = RestoreRequest::Scope::kDatabase;
+  if (!s.tables.empty()) request.scope = RestoreRequest::Scope::kTables;
+  request.database = s.database.value_or("");
+  request.target_database = session.state.database;
+  request.into = s.name;
+  const std::vector<std::string> path = session.search_path();
+  for (const QualifiedName& table : s.tables)
+    request.tables.push_back(
+        {table.database.empty() ? session.state.about.database : table.database,
+         table.schema.empty() ? path : std::vector{table.schema}, table.name});
+  return request;
+}
+
+Result<AttachRequest> attach_request(const SessionContext& session, const BackupStatement& s) {
+  AttachRequest request{backup_location(s), session.roles.current()};
+  ASSIGN_OR_RETURN(request.as_of, moment_in_backup(session, s));
+  request.database = s.database.value_or(session.state.about.database);
+  request.target_database = session.state.database;
+  request.name = s.name;
+  return request;
+}
+
+Result<Task<Result<uint64_t>>> start_backup_job(SessionContext& session, const BackupStatement& s,
+                                                Backups& backups) {
+  if (s.verb == BackupVerb::kCheck)
+    return backups.start_check({backup_location(s), session.roles.current()}, session.cancel);
+  if (s.verb == BackupVerb::kRestore) {
+    ASSIGN_OR_RETURN(RestoreRequest request, restore_request(session, s));
+    return backups.start_restore(std::move(request), session.cancel);
+  }
+  ASSIGN_OR_RETURN(BackupRequest request, backup_request(session, s));
   return backups.start_backup(std::move(request), session.cancel);
 }
 
@@ -156,10 +215,19 @@ Task<Status> run_backup_job(CommandContext call, const BackupStatement* s) {
     if (s->verb == BackupVerb::kRestore)
       (void)co_await session.node.catalog.catch_up(session.cancel);
   }
-  for (const std::string& notice : outcome.notices) call.inform(notice);
-  const BackupRow row = backup_job_row(*s, id, outcome);
-  const std::vector<std::vector<Datum>> rows(1, row.values);
-  CO_RETURN_IF_ERROR(call.tell_rows(row.columns, rows));
+  CO_RETURN_IF_ERROR(tell_backup_row(call, backup_job_row(*s, id, outcome), outcome.notices));
+  co_return co_await call.finish();
+}
+
+Task<Status> attach_backup(CommandContext call, const BackupStatement* s) {
+  SessionContext& session = call.session;
+  CO_ASSIGN_OR_RETURN(Backups* const backups, enter_backups(call, *s));
+  CO_ASSIGN_OR_RETURN(const AttachRequest request, attach_request(session, *s));
+  CO_ASSIGN_OR_RETURN(const AttachOutcome outcome,
+                      co_await backups->attach(request, session.cancel));
+  // It is attached, whatever comes of this.
+  (void)co_await session.node.catalog.catch_up(session.cancel);
+  CO_RETURN_IF_ERROR(tell_backup_row(call, attachment_row(outcome), outcome.notices));
   co_return co_await call.finish();
 }
 
@@ -167,7 +235,7 @@ Task<Status> show_backups(CommandContext call, const BackupStatement* s) {
   SessionContext& session = call.session;
   CO_ASSIGN_OR_RETURN(Backups* const backups, enter_backups(call, *s));
   std::optional<BackupLocation> location;
-  if (s->url) location = BackupLocation{*s->url, s->passphrase.value_or("")};
+  if (s->url) location = backup_location(*s);
   CO_ASSIGN_OR_RETURN(const auto listed, co_await backups->list(location, session.cancel));
   const Timestamp now = session.node.client.now();
   std::vector<std::vector<Datum>> rows;

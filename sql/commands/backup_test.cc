@@ -37,6 +37,13 @@ struct IdleBackups final : NodeInterface, Backups, JobWorker {
     restore = request;
     return start();
   }
+  Task<Result<AttachOutcome>> attach(AttachRequest request, Token) override {
+    attached = request;
+    AttachOutcome out;
+    out.as_of = kTime;
+    out.tables = 2;
+    co_return out;
+  }
   Task<Result<std::vector<ListedBackup>>> list(std::optional<BackupLocation> in, Token) override {
     std::vector<ListedBackup> out(1);
     out[0].url = in ? in->url + in->passphrase : "own";
@@ -60,6 +67,10 @@ struct IdleBackups final : NodeInterface, Backups, JobWorker {
     };
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(client.executor(), 1900ms, run->cancel));
     CO_RETURN_IF_ERROR(co_await in_transaction(&client, &save, run->cancel));
+    const TransactionBody tell = [run](txn::Transaction* txn) {
+      return answer_job(txn, run->claim, encode(BackupOutcome{1, "continuous", kTime}));
+    };
+    if (backup.continuous) CO_RETURN_IF_ERROR(co_await in_transaction(&client, &tell, run->cancel));
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(client.executor(), 6100ms, run->cancel));
     CO_RETURN_IF_ERROR(failure);
     co_return co_await in_transaction(&client, &end, run->cancel);
@@ -69,6 +80,7 @@ struct IdleBackups final : NodeInterface, Backups, JobWorker {
   txn::MapClient& client;
   BackupRequest backup;
   RestoreRequest restore;
+  AttachRequest attached;
   Status failure;
   JobRunner runner;
 };
@@ -114,6 +126,51 @@ TEST_F(BackupStatements, tell_their_progress_and_result) {
   EXPECT_EQ(state_of("CHECK BACKUP 'u'"), "XX001");
 }
 
+TEST_F(BackupStatements, a_continuous_backup_returns_while_its_job_runs) {
+  EXPECT_TRUE(s.run("BACKUP INTO 'u' WITH (continuous, period '100ms')")
+                  .rows.at(0)
+                  .starts_with("1|continuous|"));
+  EXPECT_EQ(server.backup.period_micros, 100'000);
+  s.set_up("CANCEL JOB 1");
+  pass(1s);
+  EXPECT_EQ(end_of(1), JobState::kCancelled);
+}
+
+TEST_F(BackupStatements, complete_their_names_by_the_session) {
+  const RestoreRequest& r = server.restore;
+  s.set_up("SET search_path = gone, public");
+  s.set_up("RESTORE TABLE a, d.s.b FROM 'u' INTO SCHEMA x");
+  EXPECT_EQ(r.scope, RestoreRequest::Scope::kTables);
+  std::string names;
+  for (const SavedTableName& t : r.tables)
+    for (const std::string& schema : t.schemas)
+      names += fmt::format("{}.{}.{} ", t.database, schema, t.name);
+  EXPECT_EQ(names + r.into, "postgres.gone.a postgres.public.a d.s.b x");
+  s.set_up("RESTORE DATABASE d FROM 'u' INTO e");
+  EXPECT_EQ(r.scope, RestoreRequest::Scope::kDatabase);
+  EXPECT_EQ(r.database + r.into, "de");
+
+  EXPECT_EQ(s.prepared("ATTACH BACKUP 'u' AS OF SYSTEM TIME '2000-01-01' AS old"),
+            "as_of:1184|tables:20\n2000-01-01 00:00:00.000001+00|2\nATTACH BACKUP\n");
+  EXPECT_EQ(server.attached.as_of, IdleBackups::kTime.prev());
+  EXPECT_EQ(server.attached.database + server.attached.name, "postgresold");
+  s.set_up("ATTACH BACKUP 'u' AS old WITH (database = 'd', passphrase = 'p')");
+  EXPECT_EQ(server.attached.database + server.attached.location.passphrase, "dp");
+  EXPECT_EQ(state_of("DETACH BACKUP public"), "42704");
+  EXPECT_EQ(s.prepared("DETACH BACKUP IF EXISTS x"),
+            "NOTICE: no backup is attached as \"x\", skipping\nDETACH BACKUP\n");
+}
+
+TEST_F(BackupStatements, are_listed_in_a_block_which_keeps_its_locks) {
+  s.set_up("CREATE TABLE t (a int)");
+  s.set_up("BEGIN; LOCK TABLE t; CREATE TABLE u (a int)");
+  EXPECT_EQ(s.run("SHOW BACKUPS").rows.size(), 1u);
+  EXPECT_TRUE(other.query("LOCK TABLE t NOWAIT; SELECT").starts_with("ERROR 55P03"));
+  s.set_up("TABLE u; COMMIT");
+  s.set_up("CREATE ROLE r; SET ROLE r");
+  EXPECT_EQ(state_of("SHOW BACKUPS"), "42501");
+}
+
 TEST_F(BackupStatements, can_be_prepared) {
   s.set_up("SET client_min_messages = warning");
   EXPECT_EQ(s.prepared("CHECK BACKUP 'u'"), "job_id:20|objects:20|bytes:20\n1|3|4\nCHECK BACKUP\n");
@@ -130,13 +187,14 @@ TEST_F(BackupStatements, can_be_prepared) {
 }
 
 TEST_F(BackupStatements, are_refused_before_a_job_begins) {
-  for (const char* option : {"retention '0s'", "retention '14'", "retention '101 years'", "rate 0",
-                             "rate 'fast'", "passphrase ''"})
+  for (const char* option :
+       {"retention '0s'", "retention '14'", "retention '101 years'", "rate 0", "rate 'fast'",
+        "passphrase ''", "period '5s'", "continuous, period '99ms'", "continuous, period '61 min'"})
     EXPECT_EQ(state_of(fmt::format("BACKUP INTO 'u' WITH ({})", option)), "22023") << option;
   EXPECT_EQ(state_of("RESTORE CLUSTER FROM 'u' AS OF SYSTEM TIME 'infinity'"), "22023");
   s.set_up("CREATE ROLE r");
-  for (const std::string sql :
-       {"BACKUP INTO 'u'", "SHOW BACKUPS", "CHECK BACKUP 'u'", "RESTORE CLUSTER FROM 'u'"}) {
+  for (const std::string sql : {"BACKUP INTO 'u'", "ATTACH BACKUP 'u' AS a", "CHECK BACKUP 'u'",
+                                "RESTORE CLUSTER FROM 'u'"}) {
     EXPECT_EQ(state_of(sql + "; SELECT"), "25001");
     EXPECT_EQ(state_of("DO $$BEGIN EXECUTE $x$" + sql + "$x$; END$$"), "25001");
     s.set_up("BEGIN");
@@ -147,6 +205,7 @@ TEST_F(BackupStatements, are_refused_before_a_job_begins) {
   }
   s.set_up("SET default_transaction_read_only = on");
   EXPECT_EQ(state_of("RESTORE CLUSTER FROM 'u'"), "25006");
+  EXPECT_EQ(state_of("ATTACH BACKUP 'u' AS a"), "25006");
   EXPECT_EQ(s.run("BACKUP INTO 'u' WITH (detached)").rows.at(0), "1");
 }
 
@@ -196,6 +255,11 @@ TEST_F(BackupStatements, never_show_a_passphrase) {
            "RESTORE TABLE t FROM 'u' WITH (passphrase = 'sesame')",
            "SHOW BACKUPS WITH (passphrase = 'sesame')",
            "CHECK BACKUP 'u' 'sesame'",
+           "BAKUP INTO 's3://b' WITH (pasphrase = 'sesame')",
+           "BAKUP INTO 's3://key:sesame@b'",
+           "SELECT 1; SHOW BAKUPS IN 'file://b' WIHT (key sesame)",
+           "ATACH BACKUP 'file://b' AS old WITH (pasphrase = 'sesame')",
+           "RESTORE TABLE t FORM 'u' WITH (pasphrase = sesame)",
            "EXPLAIN CHECK BACKUP 'u' WITH (passphrase = 'sesame')",
            "DO $$BEGIN BACKUP INTO 'u' WITH (passphrase = 'sesame); END$$",
            "DO $$BEGIN CHECK BACKUP 'u' WITH (passphrase = 'sesame'); END$$",
@@ -211,6 +275,9 @@ TEST_F(BackupStatements, never_show_a_passphrase) {
             "CHECK BACKUP 'u' WITH (passphrase = ********");
   for (const char* sql :
        {"BACKUP INTO 's3://b' WITH (detached, retention = '1 day', rate 5); SELECT 'x'",
+        "BACKUP INTO 's3://b' WITH (continuous, period = '1s', detached)",
+        "RESTORE TABLE a, \"B\".c FROM 's3://b' AS OF SYSTEM TIME '-1h' INTO SCHEMA s",
+        "ATTACH BACKUP 's3://b' AS old WITH (database = 'd')", "SELECT 's3://b', 'x'",
         "SELECT passphrase FROM backups WHERE note = 'restore from backup'"}) {
     s.run(sql);
     EXPECT_EQ(s.session().activity().query, sql);

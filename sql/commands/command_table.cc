@@ -60,18 +60,18 @@ bool materializes(const Ddl& d) {
 
 template <BackupStatement::Verb kVerb, auto kRun = run_backup_job>
 constexpr CommandRow backup_command(std::string_view tag) {
+  using Verb = BackupStatement::Verb;
   return row_with_result<BackupStatement, kRun, describe_backup, has_verb<kVerb>>(
       {.tag = tag,
-       .writes = kVerb == BackupStatement::Verb::kRestore,
-       .in_block = InBlock::kAlone,
+       .writes = kVerb == Verb::kRestore || kVerb == Verb::kAttach,
+       .in_block = kVerb == Verb::kShow ? InBlock::kAllowed : InBlock::kAlone,
        .audited = true});
 }
 
 // The first row that applies counts.
 constexpr CommandRow kCommands[] = {
     row<TransactionStatement, transaction_control>(),
-    row<SetStatement, alter_system, alters_system>(
-        {.in_block = InBlock::kRefused, .audited = true}),
+    row<SetStatement, alter_system, alters_system>({.in_block = InBlock::kAlone, .audited = true}),
     row<SetStatement, set_variable, sets_role>({.audited = true}),
     row<SetStatement, set_variable>(),
     row_with_result<ShowStatement, show_variable, describe_show>({.tag = "SHOW"}),
@@ -112,6 +112,7 @@ constexpr CommandRow kCommands[] = {
     backup_command<BackupStatement::Verb::kShow, show_backups>("SHOW BACKUPS"),
     backup_command<BackupStatement::Verb::kCheck>("CHECK BACKUP"),
     backup_command<BackupStatement::Verb::kRestore>("RESTORE"),
+    backup_command<BackupStatement::Verb::kAttach, attach_backup>("ATTACH BACKUP"),
     row<JobStatement, control_job>(
         {.writes = true, .in_block = InBlock::kRefused, .audited = true}),
 };

@@ -66,17 +66,22 @@ bool would_be_read_only(const SessionContext& session) {
   return session.settings.typed().default_read_only;
 }
 
-Status check_rules(const SessionContext& session, const CommandRules& rules,
-                   std::string_view own_tag, bool extended) {
-  const std::string_view tag = rules.tag.empty() ? own_tag : rules.tag;
-  const bool in_block = session.transaction.in_block();
-  // Several statements in one string count as a block.
-  const bool in_string = session.transaction.block == Block::kImplicit && !extended;
-  if (rules.in_block == InBlock::kRequired && !in_block && !in_string) return outside_of_block(tag);
-  const bool alone =
-      !in_block && !in_string && !session.in_routine() && session.transaction.txn == nullptr;
-  if ((rules.in_block == InBlock::kRefused && in_block) ||
-      (rules.in_block == InBlock::kAlone && !alone))
+// Several statements in one string count as a block.
+bool in_block_or_string(const CommandContext& call) {
+  const TransactionState& t = call.session.transaction;
+  return t.in_block() || (t.block == Block::kImplicit && !call.extended);
+}
+
+Status check_rules(const CommandContext& call, const CommandRules& rules) {
+  const SessionContext& session = call.session;
+  const std::string_view tag = rules.tag.empty() ? call.statement->tag : rules.tag;
+  if (rules.in_block == InBlock::kRequired && !in_block_or_string(call))
+    return outside_of_block(tag);
+  if (rules.in_block == InBlock::kAlone && session.in_routine())
+    return failed_precondition(std::string(tag) + " cannot be executed from a function",
+                               sqlstate::kActiveSqlTransaction);
+  if ((rules.in_block == InBlock::kRefused && session.transaction.in_block()) ||
+      (rules.in_block == InBlock::kAlone && !runs_alone(call)))
     return failed_precondition(std::string(tag) + " cannot run inside a transaction block",
                                sqlstate::kActiveSqlTransaction);
   if (rules.writes && would_be_read_only(session))
@@ -99,7 +104,7 @@ Task<Status> analyze_and_run(CommandContext call) {
   if (session.roles.restricted())
     CO_RETURN_IF_ERROR(check_restricted(bound, rules.stays_in_session));
   CO_RETURN_IF_ERROR(check_routine_body(session, &bound, statement.parsed));
-  Status outcome = check_rules(session, rules, statement.tag, call.extended);
+  Status outcome = check_rules(call, rules);
   if (outcome.ok()) {
     Task<Status> work = row->run(call, &bound.body);
     if (rules.evaluates && has_routines(*session.transaction.catalog))
@@ -117,6 +122,11 @@ Task<Status> analyze_and_run(CommandContext call) {
 }
 
 }  // namespace
+
+bool runs_alone(const CommandContext& call) {
+  return !in_block_or_string(call) && !call.session.in_routine() &&
+         call.session.transaction.txn == nullptr;
+}
 
 Task<Status> run_statement(CommandContext call) {
   SessionContext& session = call.session;

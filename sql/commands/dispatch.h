@@ -12,5 +12,7 @@ runtime::Task<Status> run_command(CommandContext call);
 // The columns of one without a plan. None: it gives no rows.
 runtime::Task<Result<Columns>> describe_command(SessionContext* session,
                                                 const CachedStatement* statement);
+// Whether its transaction has no other statement (InBlock::kAlone).
+bool runs_alone(const CommandContext& call);
 
 }  // namespace quorate::sql::commands

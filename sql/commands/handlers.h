@@ -10,6 +10,7 @@ runtime::Task<Status> alter_system(CommandContext call, const SetStatement* s);
 
 // backup.cc
 runtime::Task<Status> run_backup_job(CommandContext call, const BackupStatement* s);
+runtime::Task<Status> attach_backup(CommandContext call, const BackupStatement* s);
 runtime::Task<Status> show_backups(CommandContext call, const BackupStatement* s);
 runtime::Task<Result<Columns>> describe_backup(SessionContext* session, const BackupStatement* s);
 
@@ -42,8 +43,6 @@ runtime::Task<Status> explain_consensus(CommandContext call, const ExplainStatem
 runtime::Task<Result<Columns>> describe_explain(SessionContext* session, const ExplainStatement* s);
 
 // job.cc
-// 0A000 below cluster version 4.
-Status require_jobs(const SessionContext& session, std::string_view statement);
 runtime::Task<Status> control_job(CommandContext call, const JobStatement* s);
 
 // listen.cc

@@ -1,4 +1,5 @@
 // PAUSE JOB, RESUME JOB and CANCEL JOB (sql/jobs/job_control.h).
+#include "base/version_refusal.h"
 #include "sql/commands/handlers.h"
 #include "sql/jobs/job_control.h"
 #include "sql/services/job_kinds.h"
@@ -7,16 +8,10 @@ namespace quorate::sql::commands {
 
 using runtime::Task;
 
-Status require_jobs(const SessionContext& session, std::string_view statement) {
-  if (session.node.client.active(Version::kThirdRelease)) return Status();
-  return failed_precondition(std::string(statement) + " needs cluster version 4",
-                             sqlstate::kFeatureNotSupported)
-      .with_hint("Finalize the upgrade first.");
-}
-
 Task<Status> control_job(CommandContext call, const JobStatement* s) {
   SessionContext& session = call.session;
-  CO_RETURN_IF_ERROR(require_jobs(session, call.statement->tag));
+  if (!session.node.client.active(Version::kThirdRelease))
+    co_return refused_before(Version::kThirdRelease, call.statement->tag);
   JobOrder order;
   order.id = s->id;
   order.request = s->verb == JobStatement::Verb::kPause    ? JobRequest::kPause

@@ -26,6 +26,9 @@ struct BackupRequest {
   bool full = false;
   std::optional<int64_t> retention_micros;  // above 0
   uint64_t bytes_per_second = 0;            // 0: no limit
+  // The job goes on, and calls answer_job() once its first image can be restored.
+  bool continuous = false;
+  int64_t period_micros = 5'000'000;  // 100 ms to an hour
 };
 
 struct CheckBackupRequest {
@@ -33,28 +36,57 @@ struct CheckBackupRequest {
   Oid role = 0;
 };
 
+// A table of a backup.
+struct SavedTableName {
+  std::string database;              // the session's, if none was written
+  std::vector<std::string> schemas;  // the first that has it counts: as written, or the search path
+  std::string name;
+};
+
 struct RestoreRequest {
+  enum class Scope : uint8_t { kCluster, kDatabase, kTables };
+
   BackupLocation location;
   Oid role = 0;
   // The last Timestamp of the microsecond that was named, so that a time which SHOW BACKUPS has
   // shown is not before its backup. None: the newest.
   std::optional<Timestamp> as_of;
+  Scope scope = Scope::kCluster;
+  std::string database;                // of kDatabase: its name in the backup
+  std::vector<SavedTableName> tables;  // of kTables: 1 to 1,000, perhaps one twice
+  Oid target_database = 0;             // of kTables: the session's
+  std::string into;                    // the new database, or the schema. Empty: as in the backup
+};
+
+struct AttachRequest {
+  BackupLocation location;
+  Oid role = 0;
+  std::optional<Timestamp> as_of;  // as in RestoreRequest
+  std::string database;            // of the backup: the option, or the name of the session's
+  Oid target_database = 0;         // the session's
+  std::string name;
+};
+
+struct AttachOutcome {
+  Timestamp as_of;
+  uint64_t tables = 0;
+  std::vector<std::string> notices;
 };
 
 // A row of SHOW BACKUPS.
 struct ListedBackup {
   std::string url, folder;
-  std::string kind;  // "full" or "incremental"
+  std::string kind;  // "full", "incremental" or "continuous"
   Timestamp restorable_from, restorable_to;
   uint64_t rows = 0, bytes = 0;
   bool encrypted = false;
 };
 
-// Encoded, the result of each of the three jobs (end_job()). Frozen: on disk.
+// Encoded, the result of each job (end_job(), answer_job()). Frozen: on disk.
 // A check that finds damage fails instead: XX001, with the objects' names in message and detail.
 struct BackupOutcome {
   uint8_t format = 1;
-  std::string kind;                  // of BACKUP: "full" or "incremental"
+  std::string kind;                  // of BACKUP: as in ListedBackup
   Timestamp as_of;                   // of BACKUP and RESTORE
   uint64_t rows = 0;                 // likewise
   uint64_t objects = 0;              // of CHECK BACKUP
@@ -77,6 +109,9 @@ class Backups {
                                                       runtime::CancelToken cancel) = 0;
   virtual runtime::Task<Result<uint64_t>> start_restore(RestoreRequest request,
                                                         runtime::CancelToken cancel) = 0;
+  // No job: it commits a transaction of its own.
+  virtual runtime::Task<Result<AttachOutcome>> attach(AttachRequest request,
+                                                      runtime::CancelToken cancel) = 0;
   // In the order to be shown. Without a location: those that this cluster has made.
   virtual runtime::Task<Result<std::vector<ListedBackup>>> list(
       std::optional<BackupLocation> location, runtime::CancelToken cancel) = 0;

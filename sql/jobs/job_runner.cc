@@ -124,6 +124,7 @@ class StoredJobs final : public JobKind {
     const Status failure = co_await work(driven, cancel);
     if (cancel.cancelled() || !is_passing(failure)) co_return failure;
     CO_RETURN_IF_ERROR(co_await note_setback(driven, failure));
+    if (!driven->last.record.result.empty()) co_return failure;  // it has no end
     co_return driven->setbacks.began_before(env_.executor->now(), patience_) ? job_given_up(failure)
                                                                              : failure;
   }
@@ -293,7 +294,8 @@ class JobRunner::Impl {
       CO_RETURN_IF_ERROR(cancel.status());
       const runtime::Instant now = env.executor->now();
       const bool is_final =
-          job.ok() ? job->record.has_ended() && !driven.contains(id) : !is_passing(job.status());
+          job.ok() ? job->record.has_answered() || (job->record.has_ended() && !driven.contains(id))
+                   : !is_passing(job.status());
       if (!is_final && stopped)
         co_return failed_precondition("this node is shutting down", sqlstate::kAdminShutdown);
       if (is_final || now >= until) co_return std::move(job);

@@ -23,6 +23,7 @@ class JobWorker {
   virtual ~JobWorker() = default;
   // After kUnavailable, kAborted, kAmbiguous, kDeadlineExceeded or kCancelled it is called again,
   // until it has failed so for `patience` with no more done. Any other error leads to undo().
+  // After answer_job() there is no limit to the patience.
   virtual runtime::Task<Status> run(const JobRun* run) = 0;
   // Also of a job that never ran. Is called again after any error, without end: so it should not
   // insist on what lies outside the cluster.
@@ -50,8 +51,8 @@ class JobRunner {
 
   // Looks at the jobs now.
   void wake();
-  // The job when it has ended, on whichever node, or as it is at `until`. Passing errors are waited
-  // out until then. 42704: there is no such job.
+  // The job when it has ended or answered, on whichever node, or as it is at `until`. Passing errors
+  // are waited out until then. 42704: there is no such job.
   runtime::Task<Result<StoredJob>> wait(uint64_t id, runtime::Instant until,
                                         runtime::CancelToken cancel);
   // Those that this node works on, as last read.

@@ -96,17 +96,6 @@ Task<Result<JobRecord>> claimed_record(txn::Transaction* txn, JobClaim claim) {
   co_return std::move(*record);
 }
 
-Task<Status> remove_job_pieces(txn::Transaction* txn, uint64_t id) {
-  for (KeySpan rest = KeySpan::prefix(job_key(JobRows::kPieces, id));;) {
-    CO_ASSIGN_OR_RETURN(const auto rows,
-                        co_await scan_job_span(txn, rest, kPiecesRemovedAtOnce, false));
-    for (const JobPiece& row : rows) CO_RETURN_IF_ERROR(txn->remove(row.name, std::nullopt));
-    if (rows.size() < kPiecesRemovedAtOnce) co_return Status();
-    rest.start = rows.back().name + '\0';
-    CO_RETURN_IF_ERROR(co_await txn->relieve());
-  }
-}
-
 bool is_old_job(const StoredJob& job, Timestamp now) {
   return job.record.ended.add_micros(kEndedJobKeptMicros) < now;
 }
@@ -130,6 +119,8 @@ std::string_view job_command(JobType type) {
   switch (type) {
     case JobType::kBackup:
       return "BACKUP";
+    case JobType::kContinuousBackup:
+      return "CONTINUOUS BACKUP";
     case JobType::kCheckBackup:
       return "CHECK BACKUP";
     case JobType::kRestore:
@@ -289,6 +280,24 @@ Task<Result<std::vector<JobPiece>>> read_job_pieces(txn::Transaction* txn, uint6
   CO_ASSIGN_OR_RETURN(auto pieces, co_await scan_job_span(txn, span, limit, false));
   for (JobPiece& piece : pieces) piece.name.erase(0, prefix.size());
   co_return std::move(pieces);
+}
+
+Task<Status> remove_job_pieces(txn::Transaction* txn, uint64_t id) {
+  for (KeySpan rest = KeySpan::prefix(job_key(JobRows::kPieces, id));;) {
+    CO_ASSIGN_OR_RETURN(const auto rows,
+                        co_await scan_job_span(txn, rest, kPiecesRemovedAtOnce, false));
+    for (const JobPiece& row : rows) CO_RETURN_IF_ERROR(txn->remove(row.name, std::nullopt));
+    if (rows.size() < kPiecesRemovedAtOnce) co_return Status();
+    rest.start = rows.back().name + '\0';
+    CO_RETURN_IF_ERROR(co_await txn->relieve());
+  }
+}
+
+Task<Status> answer_job(txn::Transaction* txn, JobClaim claim, Bytes result) {
+  CO_ASSIGN_OR_RETURN(StoredJob job, co_await claimed_job(txn, claim));
+  if (!job.record.result.empty()) co_return Status();
+  job.record.result = std::move(result);
+  co_return put_job_row(txn, job_key(JobRows::kRecords, claim.id), job.record);
 }
 
 Task<Status> end_job(txn::Transaction* txn, JobClaim claim, Bytes result) {

@@ -21,7 +21,7 @@
 
 namespace quorate::sql {
 
-enum class JobType : uint8_t { kBackup = 1, kCheckBackup = 2, kRestore = 3 };
+enum class JobType : uint8_t { kBackup = 1, kCheckBackup = 2, kRestore = 3, kContinuousBackup = 4 };
 enum class JobState : uint8_t { kRunning, kUndoing, kSucceeded, kFailed, kCancelled };
 
 // "BACKUP"
@@ -49,6 +49,7 @@ struct JobRecord {
   }
 
   bool has_ended() const { return state > JobState::kUndoing; }
+  bool has_answered() const { return state == JobState::kRunning && !result.empty(); }
   Job as_job() const;
 };
 
@@ -60,13 +61,14 @@ struct JobProgress {
   std::string phase;             // for people: "copying rows"
   uint64_t done = 0, total = 0;  // in any one unit. A total of 0 is not known
   uint64_t rows = 0;
+  Timestamp recovery_point;  // of a continuous backup
   // save_job_progress() sets these.
   Timestamp saved;
   Status setback;  // the passing error that was met since
   uint8_t format = 1;
   template <class A>
   void serialize(A& a) {
-    a(format, position, phase, done, total, rows, saved, setback);
+    a(format, position, phase, done, total, rows, recovery_point, saved, setback);
   }
 };
 
@@ -135,6 +137,12 @@ runtime::Task<Status> put_job_piece(txn::Transaction* txn, JobClaim claim, JobPi
 runtime::Task<Result<std::vector<JobPiece>>> read_job_pieces(txn::Transaction* txn, uint64_t id,
                                                              Bytes first = {},
                                                              size_t limit = SIZE_MAX);
+// After check_job_claim().
+runtime::Task<Status> remove_job_pieces(txn::Transaction* txn, uint64_t id);
+
+// For a job that has no end: the statement that waits for it returns this result, which is not
+// empty. Only the first call counts.
+runtime::Task<Status> answer_job(txn::Transaction* txn, JobClaim claim, Bytes result);
 
 // A running job has succeeded. So has one that is being undone, if it has a result: that came too
 // late. Without one it has failed or is cancelled. Its pieces go.

@@ -12,14 +12,19 @@ namespace quorate::sql {
 namespace {
 
 constexpr size_t kBackupStringBytesMax = 1024;
+constexpr size_t kRestoredTablesMax = 1000;
 
 // By BackupStatement::Verb.
 constexpr std::string_view kBackupForms[] = {
-    "BACKUP INTO 'url' [WITH (full, detached, retention = '14 days', rate = '50MB', passphrase = "
-    "'...')]",
+    "BACKUP INTO 'url' [WITH (full, continuous, period = '5s', detached, retention = '14 days', "
+    "rate = '50MB', passphrase = '...')]",
     "SHOW BACKUPS [IN 'url' [WITH (passphrase = '...')]]",
     "CHECK BACKUP 'url' [WITH (detached, passphrase = '...')]",
-    "RESTORE CLUSTER FROM 'url' [AS OF SYSTEM TIME 'time'] [WITH (detached, passphrase = '...')]"};
+    "RESTORE {CLUSTER | DATABASE name | TABLE name, ...} FROM 'url' [AS OF SYSTEM TIME 'time'] "
+    "[INTO database | INTO SCHEMA schema] [WITH (detached, passphrase = '...')]",
+    "ATTACH BACKUP 'url' [AS OF SYSTEM TIME 'time'] AS name [WITH (database = 'name', passphrase = "
+    "'...')]",
+    "DETACH BACKUP [IF EXISTS] name [CASCADE | RESTRICT]"};
 
 // The grammar knows the quotes and escapes.
 Status read_backup_string(TokenReader& in, std::string_view what, std::optional<std::string>* out) {
@@ -46,8 +51,17 @@ Status read_backup_flag(TokenReader& in, bool needs_value, bool* out) {
   return !*out || in.take_word("true") || !needs_value ? Status() : in.unexpected();
 }
 
+Status read_plain_name(TokenReader& in, std::string* out) {
+  if (TokenReader ahead = in; ahead.take_identifier() && ahead.is(PG_QUERY__TOKEN__ASCII_46))
+    return ahead.unexpected();
+  ASSIGN_OR_RETURN(QualifiedName name, read_qualified_name(in));
+  *out = std::move(name.name);
+  return Status();
+}
+
 // name [[=] value]
 Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupStatement* out) {
+  using enum BackupStatement::Verb;
   const size_t begin = in.position();
   if (!in.take_identifier()) return in.unexpected();
   const std::string name = ascii_lower(in.text_since(begin));
@@ -55,9 +69,11 @@ Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupSt
     return in.placed(parse_error("conflicting or redundant options", 0), begin, 0);
   const bool equals = in.take(PG_QUERY__TOKEN__ASCII_61);
   if (name == "passphrase") return read_backup_string(in, name, &out->passphrase);
-  if (name == "detached" && out->verb != BackupStatement::Verb::kShow)
+  if (name == "database" && out->verb == kAttach)
+    return read_backup_string(in, name, &out->database);
+  if (name == "detached" && out->verb != kShow && out->verb != kAttach)
     return read_backup_flag(in, equals, &out->detached);
-  if (out->verb == BackupStatement::Verb::kBackup) {
+  if (out->verb == kBackup) {
     if (name == "full") return read_backup_flag(in, equals, &out->full);
     if (name == "retention") return read_backup_string(in, name, &out->retention);
     if (uint64_t bytes = 0; name == "rate" && in.take_number(&bytes)) {
@@ -65,41 +81,80 @@ Status read_backup_option(TokenReader& in, std::set<std::string>* seen, BackupSt
       return Status();
     }
     if (name == "rate") return read_backup_string(in, name, &out->rate);
-    if (name == "continuous" || name == "period")
-      return in.placed(unimplemented("BACKUP option \"" + name + "\""), begin, 0);
+    if (name == "continuous") return read_backup_flag(in, equals, &out->continuous);
+    if (name == "period") return read_backup_string(in, name, &out->period);
   }
   return in.placed(parse_error("option \"" + name + "\" not recognized", 0), begin, 0);
+}
+
+Status read_restored_objects(TokenReader& in, BackupStatement* out) {
+  if (in.take_word("cluster")) return Status();
+  if (in.take_word("database")) return read_plain_name(in, &out->database.emplace());
+  if (!in.take_word("table")) return in.unexpected();
+  do {
+    if (out->tables.size() == kRestoredTablesMax)
+      return invalid_argument(
+          "RESTORE TABLE can name at most " + std::to_string(kRestoredTablesMax) + " tables",
+          sqlstate::kProgramLimitExceeded);
+    ASSIGN_OR_RETURN(out->tables.emplace_back(), read_qualified_name(in));
+  } while (in.take(PG_QUERY__TOKEN__ASCII_44));
+  return Status();
 }
 
 // Up to the URL.
 Status read_backup_verb(TokenReader& in, BackupStatement* out) {
   using enum BackupStatement::Verb;
-  if (in.take_word("attach")) return unimplemented("ATTACH BACKUP");
-  if (in.take_word("detach")) return unimplemented("DETACH BACKUP");
   if (in.take_words({"show", "backups", "in"})) {
     out->verb = kShow;
   } else if (in.take_words({"check", "backup"})) {
     out->verb = kCheck;
+  } else if (in.take_words({"attach", "backup"})) {
+    out->verb = kAttach;
   } else if (in.take_word("restore")) {
     out->verb = kRestore;
-    if (in.take_word("database")) return unimplemented("RESTORE DATABASE");
-    if (in.take_word("table")) return unimplemented("RESTORE TABLE");
-    if (!in.take_words({"cluster", "from"})) return in.unexpected();
+    RETURN_IF_ERROR(read_restored_objects(in, out));
+    if (!in.take_word("from")) return in.unexpected();
   } else if (!in.take_words({"backup", "into"})) {
     return in.unexpected();
   }
   return Status();
 }
 
+Status read_backup_time(TokenReader& in, BackupStatement* out) {
+  using enum BackupStatement::Verb;
+  if (out->as_of || !TokenReader(in).take_words({"as", "of"})) return Status();
+  if (!in.take_words({"as", "of", "system", "time"})) return in.unexpected();
+  if (out->verb != kRestore && out->verb != kAttach)
+    return unimplemented("AS OF SYSTEM TIME in " + std::string(out->tag()));
+  return read_backup_string(in, "a time", &out->as_of);
+}
+
+// AS name, INTO name or INTO SCHEMA name, for the statements that have one.
+Status read_backup_target(TokenReader& in, BackupStatement* out) {
+  if (out->verb == BackupStatement::Verb::kAttach)
+    return in.take_word("as") ? read_plain_name(in, &out->name) : in.unexpected();
+  if ((!out->database && out->tables.empty()) || !in.take_word("into")) return Status();
+  if (!out->tables.empty() && !in.take_word("schema")) return in.unexpected();
+  return read_plain_name(in, &out->name);
+}
+
+Status read_detach_clauses(TokenReader& in, BackupStatement* out) {
+  out->verb = BackupStatement::Verb::kDetach;
+  // IF alone is a name.
+  out->if_exists = TokenReader(in).take_words({"if", "exists"}) && in.take_words({"if", "exists"});
+  RETURN_IF_ERROR(read_plain_name(in, &out->name));
+  out->cascade = !in.take_word("restrict") && in.take_word("cascade");
+  return in.at_end() ? Status() : in.unexpected();
+}
+
 Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
+  if (in.take_words({"detach", "backup"})) return read_detach_clauses(in, out);
   RETURN_IF_ERROR(read_backup_verb(in, out));
   RETURN_IF_ERROR(read_backup_string(in, "a URL", &out->url));
-  if (in.take_word("as")) {
-    if (!in.take_words({"of", "system", "time"})) return in.unexpected();
-    if (out->verb != BackupStatement::Verb::kRestore)
-      return unimplemented("AS OF SYSTEM TIME in " + std::string(out->tag()));
-    RETURN_IF_ERROR(read_backup_string(in, "a time", &out->as_of));
-  }
+  // The time may stand on either side of the target.
+  RETURN_IF_ERROR(read_backup_time(in, out));
+  RETURN_IF_ERROR(read_backup_target(in, out));
+  RETURN_IF_ERROR(read_backup_time(in, out));
   if (in.take_word("with")) {
     if (!in.take(PG_QUERY__TOKEN__ASCII_40)) return in.unexpected();
     std::set<std::string> seen;
@@ -114,7 +169,8 @@ Status read_backup_clauses(TokenReader& in, BackupStatement* out) {
 }  // namespace
 
 std::string_view BackupStatement::tag() const {
-  constexpr std::string_view kTags[] = {"BACKUP", "SHOW", "CHECK BACKUP", "RESTORE"};
+  constexpr std::string_view kTags[] = {"BACKUP",  "SHOW",          "CHECK BACKUP",
+                                        "RESTORE", "ATTACH BACKUP", "DETACH BACKUP"};
   return kTags[static_cast<size_t>(verb)];
 }
 

@@ -34,12 +34,18 @@ struct JobStatement {
   uint64_t id = 0;
 };
 
-// BACKUP INTO 'url' | SHOW BACKUPS [IN 'url'] | CHECK BACKUP 'url' |
-// RESTORE CLUSTER FROM 'url' [AS OF SYSTEM TIME 'time'], each with [WITH (option [[=] value], ...)]
+// BACKUP, SHOW BACKUPS, CHECK BACKUP, RESTORE, ATTACH BACKUP and DETACH BACKUP. Their forms stand at
+// the top of backup_statements.cc.
 struct BackupStatement {
-  enum class Verb : uint8_t { kBackup, kShow, kCheck, kRestore } verb = Verb::kBackup;
-  std::optional<std::string> url, as_of, passphrase, retention, rate;
-  bool full = false, detached = false;
+  enum class Verb : uint8_t { kBackup, kShow, kCheck, kRestore, kAttach, kDetach };
+  Verb verb = Verb::kBackup;
+  std::optional<std::string> url, as_of, passphrase, retention, rate, period;
+  // What is taken of the backup. RESTORE CLUSTER has neither.
+  std::optional<std::string> database;
+  std::vector<QualifiedName> tables;
+  std::string name;  // behind a restore's INTO, or the attachment's
+  bool full = false, detached = false, continuous = false;
+  bool if_exists = false, cascade = false;
 
   std::string_view tag() const;
 };

@@ -92,6 +92,24 @@ TEST(OwnStatements, backup_statements_take_every_kind_of_string) {
             "SHOW;SHOW;CHECK BACKUP;");
 }
 
+TEST(OwnStatements, backup_statements_read_names_as_the_grammar_does) {
+  const auto list = parse(
+      "RESTORE TABLE A, d.\"S\".b FROM 'u' INTO SCHEMA Schema AS OF SYSTEM TIME 't';"
+      "DETACH BACKUP If; DETACH BACKUP IF EXISTS \"Old\" CASCADE");
+  ASSERT_TRUE(list.ok()) << list.status().to_string();
+  const auto at = [&](size_t i) { return std::get<BackupStatement>(list->at(i).own()->syntax); };
+  const std::vector<QualifiedName> t = at(0).tables;
+  ASSERT_EQ(t.size(), 2u);
+  EXPECT_EQ(t[0].name + t[1].database + t[1].schema + t[1].name, "adSb");
+  EXPECT_EQ(at(0).as_of, "t");
+  EXPECT_EQ(at(0).name + at(1).name + at(2).name, "schemaifOld");
+  EXPECT_TRUE(!at(1).if_exists && !at(1).cascade && at(2).if_exists && at(2).cascade);
+  std::string many = "RESTORE TABLE t";
+  for (int i = 1; i < 1000; ++i) many += ",t";
+  EXPECT_TRUE(parse(many + " FROM 'u'").ok());
+  EXPECT_EQ(parse(many + ",t FROM 'u'").status().sqlstate(), sqlstate::kProgramLimitExceeded);
+}
+
 TEST(OwnStatements, no_part_of_a_backup_statement_is_ignored) {
   const std::pair<const char*, const char*> cases[] = {
       {"BACKUP", "syntax error at end of input @7"},
@@ -104,15 +122,21 @@ TEST(OwnStatements, no_part_of_a_backup_statement_is_ignored) {
       {"SHOW BACKUPS IN 'u' WITH (detached)", "option \"detached\" not recognized @27"},
       {"RESTORE AS OF SYSTEM TIME '-1s' CLUSTER FROM 'u'", "syntax error at or near \"AS\" @9"},
       {"BACKUP INTO $1", "a parameter in a backup statement is not supported yet @13"},
-      {"BACKUP INTO 'u' WITH (continuous)",
-       "BACKUP option \"continuous\" is not supported yet @23"},
-      {"BACKUP INTO 'u' WITH (period '5s')", "BACKUP option \"period\" is not supported yet @23"},
+      {"CHECK BACKUP 'u' WITH (period '5s')", "option \"period\" not recognized @24"},
       {"BACKUP INTO 'u' AS OF SYSTEM TIME '-1s'",
        "AS OF SYSTEM TIME in BACKUP is not supported yet @0"},
-      {"RESTORE DATABASE d FROM 'u'", "RESTORE DATABASE is not supported yet @0"},
-      {"RESTORE TABLE t FROM 'u'", "RESTORE TABLE is not supported yet @0"},
-      {"ATTACH BACKUP 'u' AS OF SYSTEM TIME '-1h' AS old", "ATTACH BACKUP is not supported yet @0"},
-      {"DETACH BACKUP old", "DETACH BACKUP is not supported yet @0"}};
+      {"RESTORE CLUSTER FROM 'u' INTO d", "syntax error at or near \"INTO\" @26"},
+      {"RESTORE DATABASE a.b FROM 'u'", "syntax error at or near \".\" @19"},
+      {"RESTORE DATABASE a, b FROM 'u'", "syntax error at or near \",\" @19"},
+      {"RESTORE DATABASE d FROM 'u' INTO SCHEMA s", "syntax error at or near \"s\" @41"},
+      {"RESTORE DATABASE d FROM 'u' WITH (database 'e')", "option \"database\" not recognized @35"},
+      {"RESTORE TABLE t, FROM 'u'", "syntax error at or near \"FROM\" @18"},
+      {"RESTORE TABLE t FROM 'u' INTO s", "syntax error at or near \"s\" @31"},
+      {"ATTACH BACKUP 'u' AS OF SYSTEM TIME '-1h'", "syntax error at end of input @42"},
+      {"ATTACH BACKUP 'u' AS OF SYSTEM TIME '-1h' AS a AS OF SYSTEM TIME '-2h'",
+       "syntax error at or near \"AS\" @48"},
+      {"ATTACH BACKUP 'u' AS a WITH (detached)", "option \"detached\" not recognized @30"},
+      {"DETACH BACKUP a RESTRICT CASCADE", "syntax error at or near \"CASCADE\" @26"}};
   for (const auto& [sql, error] : cases) EXPECT_EQ(own_outline(sql), error);
 }
 

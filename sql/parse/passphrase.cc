@@ -15,30 +15,71 @@ bool is_word_among(std::string_view word, std::initializer_list<std::string_view
   return std::ranges::find(words, word) != words.end();
 }
 
-// The first token of a backup statement that is not known to be harmless.
-size_t secret_by_tokens(std::string_view lower) {
-  bool ours = false;
-  size_t count = 0;         // of the statement's tokens
-  std::string_view before;  // the last one but "="
-  for (ShapeScanner s(lower); s.next();) {
-    if (s.kind == ShapeScanner::kSpace || s.text == "=") continue;
-    const std::string_view last = std::exchange(before, s.text);
-    if (!ours || (s.text == ";" && last != "passphrase")) {
-      count = s.text == ";" ? 0 : count + 1;
-      ours = (count == 1 && is_word_among(s.text, {"backup", "restore"})) ||
-             (count == 2 && is_word_among(last, {"show", "check", "attach"}) &&
-              is_word_among(s.text, {"backup", "backups"}));
-      continue;
+bool has_backup_url(std::string_view text) {
+  return text.find("s3://") != text.npos || text.find("file://") != text.npos;
+}
+
+// What has been read of one statement, in lower case and without "=".
+class StatementSoFar {
+ public:
+  // Whether the token is of a backup statement, and not known to be harmless.
+  bool take(const ShapeScanner& token) {
+    const std::string_view last = std::exchange(last_, token.text);
+    if (++count_ == 1) verb_ = token.text;
+    if (ours_ && last == "passphrase") return true;
+    if (token.text == ";") {
+      *this = {};
+      return false;
     }
-    const bool harmless =
-        s.kind == ShapeScanner::kString || s.kind == ShapeScanner::kNumber
-            ? is_word_among(last, {"into", "in", "from", "backup", "time", "retention", "rate"}) &&
-                  s.text.find_first_of("@?(,") == kNoSecret
-            : is_word_among(s.text, {"(", ")", ",", "into", "in", "cluster", "from", "as", "of",
-                                     "system", "time", "with", "full", "detached", "true", "false",
-                                     "retention", "rate", "passphrase"});
-    if (!harmless || last == "passphrase") return static_cast<size_t>(s.text.data() - lower.data());
+    if (ours_) return !is_harmless(token, last);
+    ours_ = is_word_among(verb_, {"backup", "restore"}) ||
+            (count_ == 2 && is_word_among(verb_, {"show", "check", "attach"}) &&
+             is_word_among(token.text, {"backup", "backups"})) ||
+            is_url_after_mistyped_verb(token);
+    return ours_ && !is_plain(token);
   }
+
+ private:
+  // No key in a URL, and no options behind a missing quote.
+  static bool is_plain(const ShapeScanner& token) {
+    return token.text.find_first_of("@?(,") == kNoSecret;
+  }
+
+  bool is_url_after_mistyped_verb(const ShapeScanner& token) const {
+    return has_backup_url(token.text) &&
+           !is_word_among(verb_,
+                          {"(",       "alter",  "call",    "comment", "copy",   "create", "declare",
+                           "delete",  "do",     "execute", "explain", "insert", "merge",  "notify",
+                           "prepare", "select", "set",     "update",  "values", "with"});
+  }
+
+  bool is_harmless(const ShapeScanner& token, std::string_view last) {
+    if (count_ == 2) in_names_ = is_word_among(token.text, {"table", "database"});
+    if (is_word_among(token.text, {"from", "with", "("})) in_names_ = false;
+    if (token.kind == ShapeScanner::kString || token.kind == ShapeScanner::kNumber)
+      return is_plain(token) && is_word_among(last, {"into", "in", "from", "backup", "time",
+                                                     "retention", "rate", "period", "database"});
+    if (token.kind != ShapeScanner::kSymbol &&
+        (in_names_ || is_word_among(last, {"into", "schema", "as"})))
+      return is_plain(token);
+    return is_word_among(
+        token.text,
+        {"(",     ")",         ",",    ".",      "into",     "in",        "cluster",    "from",
+         "as",    "system",    "time", "with",   "full",     "detached",  "continuous", "true",
+         "false", "retention", "rate", "period", "database", "passphrase"});
+  }
+
+  size_t count_ = 0;
+  std::string_view verb_, last_;
+  bool ours_ = false;
+  bool in_names_ = false;  // of what is restored
+};
+
+size_t secret_by_tokens(std::string_view lower) {
+  StatementSoFar statement;
+  for (ShapeScanner s(lower); s.next();)
+    if (s.kind != ShapeScanner::kSpace && s.text != "=" && statement.take(s))
+      return static_cast<size_t>(s.text.data() - lower.data());
   return kNoSecret;
 }
 
@@ -49,7 +90,7 @@ size_t secret_begins(std::string_view text) {
   // Also in a string or comment, and after a mistyped verb.
   size_t at = lower.find(kOption, lower.find("with", std::min(verb, lower.find("://"))));
   if (at != kNoSecret) at = lower.find_first_not_of(" =", at + kOption.size());
-  return verb == kNoSecret ? at : std::min(at, secret_by_tokens(lower));
+  return verb == kNoSecret && !has_backup_url(lower) ? at : std::min(at, secret_by_tokens(lower));
 }
 
 }  // namespace

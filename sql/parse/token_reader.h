@@ -5,6 +5,7 @@
 #include <charconv>
 #include <span>
 
+#include "sql/parse/own_statements.h"
 #include "sql/parse/parse.h"
 #include "sql/parse/tokens.h"
 
@@ -71,5 +72,8 @@ class TokenReader {
   const std::span<const ScannedToken> tokens_;
   size_t at_ = 0;
 };
+
+bool skip_qualified_name(TokenReader& in);
+Result<QualifiedName> read_qualified_name(TokenReader& in);
 
 }  // namespace quorate::sql
