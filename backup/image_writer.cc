@@ -5,6 +5,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/memory_claim.h"
+#include "runtime/contain.h"
 #include "runtime/until_cancelled.h"
 
 namespace quorate::backup {
@@ -114,11 +115,17 @@ runtime::Task<Status> ImageWriter::save_progress() {
   co_return co_await sql::in_transaction(&context_.client, &body, run_.cancel);
 }
 
+runtime::Task<Status> ImageWriter::contained(runtime::Task<Status> step) {
+  return runtime::contained(&context_.env, "a backup's scan", std::move(step));
+}
+
 runtime::Task<void> ImageWriter::report_progress() {
   for (progress_.done = progress_.rows;;) {
     const Status slept = co_await runtime::sleep_for(executor_, kImageReportInterval, run_.cancel);
     if (!slept.ok()) co_return;
-    if (progress_.rows != progress_.done) (void)co_await save_progress();
+    if (progress_.rows == progress_.done) continue;
+    auto saving = contained(save_progress());
+    (void)co_await saving;
   }
 }
 
@@ -140,7 +147,10 @@ runtime::Task<void> ImageWriter::copy_spans(size_t* running, runtime::OneShot<St
   while (copied.ok() && !to_scan_.empty()) {
     KeySpan rest = std::move(to_scan_.front());
     to_scan_.pop_front();
-    while (copied.ok() && !rest.empty()) copied = co_await copy_piece(&rest);
+    while (copied.ok() && !rest.empty()) {
+      auto copying = contained(copy_piece(&rest));
+      copied = co_await copying;
+    }
   }
   if (--*running == 0 || !copied.ok()) outcome->set(copied);
 }
@@ -157,8 +167,8 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
   do {
     range::RowSet rows;
     std::vector<runtime::Task<Status>> steps;
-    steps.push_back(writer.flush(run_.cancel));
-    steps.push_back(read_chunk(rest, &rows));
+    steps.push_back(contained(writer.flush(run_.cancel)));
+    steps.push_back(contained(read_chunk(rest, &rows)));
     const std::vector<Status> outcomes = co_await runtime::when_all(executor_, std::move(steps));
     for (const Status& outcome : outcomes) CO_RETURN_IF_ERROR(outcome);
     bytes += rows.bytes();

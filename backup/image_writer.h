@@ -40,6 +40,7 @@ class ImageWriter {
  private:
   runtime::Task<Status> find_work();
   runtime::Task<Status> save_progress();
+  runtime::Task<Status> contained(runtime::Task<Status> step);
   runtime::Task<void> report_progress();
   runtime::Task<Status> copy_tables();
   runtime::Task<void> copy_spans(size_t* running, runtime::OneShot<Status>* outcome);

@@ -2,6 +2,7 @@
 
 #include "base/proto_codec.h"
 #include "range/wire/rpc_methods.h"
+#include "runtime/contain.h"
 
 namespace quorate {
 QUORATE_MESSAGE(backup::Probe);
@@ -49,7 +50,7 @@ runtime::Task<Status> send_probe(const Context* context, NodeId node, Probe prob
 
 void serve_probes(const Context* context) {
   context->rpc.handle(range::Method::kBackupProbe, [context](runtime::PeerId, Bytes request) {
-    return answer_probe(context, std::move(request));
+    return runtime::contained(&context->env, "a probe", answer_probe(context, std::move(request)));
   });
 }
 
@@ -61,7 +62,8 @@ runtime::Task<Status> check_shared(const Context* context, objects::Store* store
   std::vector<runtime::Task<Status>> asks;
   for (const auto& [id, node] : cluster.nodes()) {
     if (id != cluster.self() && !node.witness && cluster.alive(id) && !cluster.displaced(id))
-      asks.push_back(send_probe(context, id, probe, cancel));
+      asks.push_back(
+          runtime::contained(&context->env, "a probe", send_probe(context, id, probe, cancel)));
   }
   if (asks.empty()) co_return Status();
   CO_RETURN_IF_ERROR(co_await store->create(probe.name, probe.name, cancel));

@@ -39,7 +39,7 @@ std::string_view room_of(std::string_view function) {
   const size_t end = function.find("::");
   if (end == std::string_view::npos) return {};
   for (std::string_view room : {"runtime", "storage", "raft", "range", "txn", "sql", "pgwire",
-                                "node", "server", "check", "sim", "bench"})
+                                "objects", "backup", "node", "server", "check", "sim", "bench"})
     if (function.substr(0, end) == room) return room;
   return {};
 }
@@ -65,7 +65,8 @@ std::string place_of(const char* file, int line) {
 
 bool is_statement_room(const char* file) {
   const std::string_view path = inner_path(file);
-  return path.starts_with("values/") || path.starts_with("sql/") || path.starts_with("pgwire/");
+  return path.starts_with("values/") || path.starts_with("sql/") || path.starts_with("pgwire/") ||
+         path.starts_with("backup/");
 }
 
 bool called_by_statement_room() {
@@ -74,7 +75,7 @@ bool called_by_statement_room() {
     room = room_of(name);
     return room.empty();
   });
-  return room == "sql" || room == "pgwire";
+  return room == "sql" || room == "pgwire" || room == "backup";
 }
 
 }  // namespace quorate

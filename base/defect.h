@@ -3,7 +3,8 @@
 //
 // Which failures are of this kind is told by the room (docs/dev/architecture.md, "When a check fails"):
 // sql/ and pgwire/ hold nothing that outlives their session, so a check there throws a Defect, and
-// so does one in base/ that they called. Everywhere else a failed check ends the process.
+// so does one in base/ that they called. So does one in backup/, or a job would end each node that
+// takes it over. Everywhere else a failed check ends the process.
 //
 // A Defect passes through the coroutines of those rooms (runtime/task.h) up to the connection, or
 // to the background job, whose work it was (runtime/contain.h).

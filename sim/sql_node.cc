@@ -46,7 +46,7 @@ class SqlNode : public SimNode {
   node::NodeOptions with_parts(node::NodeOptions options) {
     options.space.files = &files_;
     options.cores = cores_.get();
-    options.stores = stores_.get();
+    if (options.stores == nullptr) options.stores = stores_.get();
     return options;
   }
   runtime::SimTemporarySpace files_;

@@ -1,6 +1,7 @@
 // Keeps hashing, compression and encryption off the reactor.
 #pragma once
 
+#include <exception>
 #include <new>
 #include <optional>
 #include <type_traits>
@@ -15,14 +16,18 @@ namespace quorate::backup::format {
 template <class Work>
 runtime::Task<std::invoke_result_t<Work>> blocking(runtime::Env& env, Work work) {
   std::optional<std::invoke_result_t<Work>> result;
-  runtime::Task<void> running = env.disk->run_blocking([&] {
+  std::exception_ptr defect;
+  runtime::Task<void> running = env.disk->run_computing([&] {
     try {
       result.emplace(work());
     } catch (const std::bad_alloc&) {
       result.emplace(out_of_memory());
+    } catch (...) {
+      defect = std::current_exception();
     }
   });
   co_await running;
+  if (defect != nullptr) std::rethrow_exception(defect);
   co_return std::move(*result);
 }
 
