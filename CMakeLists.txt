@@ -26,7 +26,7 @@ quorate_room(objects ROOMS runtime PARTS sim PRIVATE_DEPS Boost::boost OpenSSL::
 target_link_libraries(objects_sim PUBLIC runtime_sim)
 quorate_room(storage ROOMS runtime PARTS sim PRIVATE_DEPS lmdb OpenSSL::Crypto)
 quorate_room(raft ROOMS storage)
-quorate_room(range ROOMS raft PRIVATE_DEPS cluster_proto)
+quorate_room(range ROOMS raft DEPS absl::btree PRIVATE_DEPS cluster_proto)
 quorate_room(txn ROOMS range)
 quorate_room(values ROOMS base DEPS absl::btree absl::inlined_vector
              PRIVATE_DEPS ICU::uc ICU::i18n re2::re2 gmp crypt OpenSSL::Crypto)

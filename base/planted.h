@@ -153,6 +153,7 @@ struct PlantedBugs {
   QUORATE_PLANTED(probe_unnoted);         // interleaved-scan: gaps between prefixes are not read
   QUORATE_PLANTED(savepoint_keeps_writes);  // savepoints: buffered writes are not taken back
   QUORATE_PLANTED(undone_runs_stay);        // flushed-writes: nor are those that were flushed
+  QUORATE_PLANTED(changes_gap_skipped);     // changes-complete: what no node has led is left out
   // sql
   QUORATE_PLANTED(half_row);        // whole-row: a write does not name what it was built from
   QUORATE_PLANTED(cursor_goes_on);  // buffer-above: a cursor sees what came after it
@@ -214,6 +215,11 @@ struct PlantedBugs {
   QUORATE_PLANTED(changes_overlap);       // side-by-side: blocks change one object without a lock
   QUORATE_PLANTED(table_waits_unseen);    // a table waiter misses cycles through row locks
   QUORATE_PLANTED(temporary_plans_kept);  // plans outlive a change of their temporary tables
+  // the change read
+  QUORATE_PLANTED(changes_of_short_list);    // changes-complete: the list of keys is always used
+  QUORATE_PLANTED(bucket_misses_deletion);   // changes-complete: a tombstone leaves a bucket old
+  QUORATE_PLANTED(changes_end_at_border);    // changes-complete: what was split off counts as read
+  QUORATE_PLANTED(changes_below_threshold);  // gc-limit: a change read does not check its start
   // follower reads
   QUORATE_PLANTED(close_unnoted);       // closed-is-final: a commit lands below a closed time
   QUORATE_PLANTED(close_past_intents);  // closed-is-final: closing waits for no intent or run
@@ -226,10 +232,19 @@ struct PlantedBugs {
   QUORATE_PLANTED(sequences_at_image_time);  // sequence-ahead: sequences are saved like other rows
   QUORATE_PLANTED(manifest_before_objects);  // manifest-last: an upload that failed counts as done
   QUORATE_PLANTED(orphans_listed_late);      // delete-after-win: the list follows the job's end
+  // continuous backups
+  QUORATE_PLANTED(log_sequences_behind);     // sequence-ahead: a log has sequences as they were
+  QUORATE_PLANTED(protection_ahead_of_log);  // gc-limit: a job protects the present
+  QUORATE_PLANTED(running_layer_removed);    // delete-after-win: an unfinished layer is an orphan
+  QUORATE_PLANTED(point_before_manifest);    // manifest-last: a decided manifest counts as written
   // reading backups
-  QUORATE_PLANTED(block_unchecked);  // object-checked: a block is used without its checksum
+  // merge-keeps-all: a merged log has only the newest version of each key
+  QUORATE_PLANTED(merge_drops_versions);
+  QUORATE_PLANTED(block_unchecked);         // object-checked: a block is used without its checksum
+  QUORATE_PLANTED(attached_moment_drifts);  // an attached backup is read at its newest moment
   // restoring
-  QUORATE_PLANTED(oid_floor_ignored);  // oid-floor: ids from before a restore go to new objects
+  QUORATE_PLANTED(oid_floor_ignored);   // oid-floor: ids from before a restore go to new objects
+  QUORATE_PLANTED(default_keeps_oids);  // renumbered: a restored default names the old objects
   // cluster versions
   QUORATE_PLANTED(finalize_without_promise);  // version-promise: a version opens unpromised
   QUORATE_PLANTED(join_unfenced);  // version-join: an old binary joins while a version is prepared

@@ -317,6 +317,32 @@ struct CloseResponse {
   }
 };
 
+// From version 4. Closes the batch's read timestamp likewise, and reads a page of the versions in
+// (after, read_ts]. It is alone in its batch, and goes to the range of `span.start`; the span may
+// reach beyond. kUnavailable while a part is in doubt. kFailedPrecondition with 72000 if versions
+// above `after` may have been collected.
+struct ChangesRequest {
+  KeySpan span;
+  Timestamp after;
+  uint64_t bytes_max = 0;  // of a page without its last version. 0, and at most: kScanBytesMax
+  Timestamp below = {};    // not zero: of the key `span.start` only versions below it
+  template <class A>
+  void serialize(A& a) {
+    a(span, after, bytes_max, below);
+  }
+};
+struct ChangesResponse {
+  // Keys ascend, and the timestamps of a key descend. A deletion is an absent row. A commit that
+  // was undone has left versions that repeat the ones before them.
+  RowSet versions;
+  // What is still to be asked, here or in the next range; also after a page without versions.
+  std::optional<ChangesRequest> resume;
+  template <class A>
+  void serialize(A& a) {
+    a(versions, resume);
+  }
+};
+
 // --- commit ---
 
 struct RowWrite {
@@ -697,10 +723,11 @@ using Request = std::variant<GetRequest, ScanRequest, RefreshRequest, CommitRequ
                              ResolveRequest, PushRequest, QueryIntentRequest, UnlockRequest,
                              SplitRequest, TransferLeaseRequest, GcRequest, HeartbeatRequest,
                              LayRunRequest, ResolveRunsRequest, KeepPendingRequest, ClearRequest,
-                             QueryPartRequest, MergeRequest, CloseRequest>;
-using Response = std::variant<EmptyResponse, GetResponse, ScanResponse, RefreshResponse,
-                              CommitResponse, EndTxnResponse, PushResponse, QueryIntentResponse,
-                              LayRunResponse, ResolveRunsResponse, ClearResponse, CloseResponse>;
+                             QueryPartRequest, MergeRequest, CloseRequest, ChangesRequest>;
+using Response =
+    std::variant<EmptyResponse, GetResponse, ScanResponse, RefreshResponse, CommitResponse,
+                 EndTxnResponse, PushResponse, QueryIntentResponse, LayRunResponse,
+                 ResolveRunsResponse, ClearResponse, CloseResponse, ChangesResponse>;
 
 // Who may answer a plain read of the past (range/store/follower_reads.h).
 enum class ReadFrom : uint8_t {

@@ -23,6 +23,7 @@ struct RangeLimits {
   size_t get_bytes = 4u << 20;    // of a get's answer, without its last row (range/large_gets.h)
   size_t snapshot_rate = 64u << 20;        // bytes a second that a store sends, and receives
   size_t large_snapshot_bytes = 8u << 20;  // a store sends only two of these at a time
+  size_t written_key_bytes = 64u << 20;    // of a store (range/concurrency/written_keys.h)
 };
 
 }  // namespace quorate::range

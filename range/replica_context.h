@@ -17,6 +17,8 @@
 
 namespace quorate::range {
 
+class WrittenKeys;
+
 // Valid for as long as this replica leads in `term` and the clock is below `until`.
 struct LeaseView {
   bool held = false;
@@ -32,6 +34,7 @@ class ReplicaContext {
   virtual runtime::Env& env() = 0;
   virtual runtime::Hlc& clock() = 0;
   virtual storage::Engine& engine() = 0;
+  virtual WrittenKeys& written_keys() = 0;  // of the whole store
   virtual NodeId node() const = 0;
   virtual StoreId store() const = 0;
   virtual const RangeDescriptor& descriptor() const = 0;

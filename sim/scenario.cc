@@ -62,6 +62,7 @@ void draw_limits(Random random, node::KvNodeOptions& n) {
   n.txn.colocated_commits = random.chance(0.75);
   if (random.chance(0.1)) l.get_bytes = size_t{64} << random.below(6);
   if (random.chance(0.1)) l.entry_bytes = size_t{1024} << random.below(3);
+  if (random.chance(0.4)) l.written_key_bytes = size_t{64} << random.below(8);
 }
 
 // Mostly an allocator in a hurry, to which a few requests are a heavy load.

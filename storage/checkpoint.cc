@@ -27,6 +27,7 @@ class RowWriter {
       : writer_(writer),
         thresholds_(*input.thresholds),
         hides_damage_(input.planted.hide_damage),
+        misses_deletions_(input.planted.bucket_misses_deletion),
         buckets_(buckets),
         output_(output) {}
 
@@ -36,6 +37,7 @@ class RowWriter {
     const StoredVersion& newest = versions_.front();
     const Timestamp threshold = thresholds_.at(row.key);
     uint64_t new_bytes = 0;
+    Timestamp written;
     if (newest.deleted && newest.ts <= threshold) {
       RETURN_IF_ERROR(writer_.remove(at));
       RETURN_IF_ERROR(remove_history(row.key));
@@ -43,13 +45,14 @@ class RowWriter {
       encode_version(row.key, newest, encoded_);
       RETURN_IF_ERROR(writer_.put(at, encoded_));
       if (!newest.deleted) new_bytes = row.key.size() + encoded_.size();
+      if (!newest.deleted || !misses_deletions_) written = newest.ts;
       // The reminder lets the sweep find the tombstone once its time has come.
       if (newest.deleted) RETURN_IF_ERROR(put_history(row.key, newest.ts));
       RETURN_IF_ERROR(write_history(row.key, threshold));
       if (damaged_ && versions_.back().ts > threshold && !hides_damage_)
         RETURN_IF_ERROR(set_aside(row.key, versions_.back().ts));
     }
-    buckets_.change(row.key, old_bytes_, new_bytes);
+    buckets_.change(row.key, old_bytes_, new_bytes, written);
     return Status();
   }
 
@@ -131,7 +134,7 @@ class RowWriter {
 
   CheckpointWriter& writer_;
   const GcThresholds& thresholds_;
-  const bool hides_damage_;
+  const bool hides_damage_, misses_deletions_;
   BucketEditor& buckets_;
   CheckpointOutput& output_;
   std::vector<StoredVersion> versions_;
@@ -243,7 +246,8 @@ Status write_log_changes(const DurableLog::Changes& changes, CheckpointWriter& w
 
 Status write_checkpoint(const CheckpointInput& input, CheckpointWriter& writer,
                         CheckpointOutput& output) {
-  BucketEditor buckets(*input.buckets);
+  BucketEditor buckets(*input.buckets, input.stores_times);
+  if (input.seal && input.stores_times) buckets.recount_untimed();
   RowWriter rows(input, writer, buckets, output);
   for (const MemRow* r = input.rows_from; r != input.rows_until; r = r->next)
     RETURN_IF_ERROR(rows.write(*r));

@@ -27,6 +27,7 @@ struct CheckpointInput {
   size_t sweep_entries = 0;                  // of history, to look at
   const GcThresholds* thresholds = nullptr;  // these two do not change while it runs
   const Buckets* buckets = nullptr;
+  bool stores_times = false;  // of buckets
   PlantedBugs planted;
 };
 

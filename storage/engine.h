@@ -8,6 +8,7 @@
 // One executor; apply() and reads never wait.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,8 @@
 #include "storage/write_batch.h"
 
 namespace quorate::storage {
+
+class ChangedKeys;
 
 // A row as a read at a timestamp finds it.
 struct Version {
@@ -100,6 +103,8 @@ struct EngineOptions {
   size_t entry_cache_bytes = 32u << 20;
   uint64_t disk_reserve_bytes = 256u << 20;  // less is Space::kLow, less than half of it kOut
   uint32_t session_reactors = 0;  // that may call view_now() and span_stats() under the store lock
+  // Whether release 0.2 is shut out of the store for good. It can't read the times of buckets.
+  std::function<bool()> may_store_times = [] { return false; };
   PlantedBugs planted;
 };
 
@@ -156,6 +161,15 @@ class Engine {
   // The same without making one: valid until the caller waits or anything is applied. What it gives
   // lives as long.
   virtual ReadView& view_now() = 0;
+
+  // These two read the present state, and are complete if `after` is not below the GC threshold.
+  // Adds at least the keys that have a version above `after`, as far as one step goes.
+  virtual Status find_changed(Timestamp after, ChangedKeys& out) = 0;
+  // Hands over the key's versions in (after, upto], the newest first, until `take` returns false.
+  // Gives the weight (storage/row_weight.h) of the other stored versions that it has read.
+  using TakeVersion = std::function<bool(const Version&)>;
+  virtual Result<size_t> read_versions(BytesView key, Timestamp after, Timestamp upto,
+                                       const TakeVersion& take) = 0;
 
   // Versions of the span that no read at or above `threshold` can see may be dropped from now on.
   virtual void set_gc_threshold(const KeySpan& span, Timestamp threshold) = 0;

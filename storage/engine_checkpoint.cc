@@ -163,6 +163,7 @@ runtime::Task<Status> EngineImpl::flush() {
 runtime::Task<Result<size_t>> EngineImpl::write_part(std::shared_ptr<CheckpointInput> input) {
   input->thresholds = &thresholds_;
   input->buckets = &buckets_;
+  input->stores_times = options_.may_store_times();
   input->planted = options_.planted;
   auto output = std::make_shared<CheckpointOutput>();
   auto fill = [input, output](CheckpointWriter& w) { return write_checkpoint(*input, w, *output); };
@@ -193,7 +194,7 @@ runtime::Task<Status> EngineImpl::write_extra(
     std::map<RangeId, LogIndex> applied, std::map<RangeId, LogGroupMeta> metas) {
   auto changes = std::make_shared<DurableLog::Changes>(log_->changes_for_checkpoint());
   for (auto& [range, meta] : metas) changes->groups[range] = std::move(meta);
-  auto editor = std::make_shared<BucketEditor>(buckets_);
+  auto editor = std::make_shared<BucketEditor>(buckets_, options_.may_store_times());
   auto work = [changes, editor, fill = std::move(fill), applied](CheckpointWriter& w) {
     RETURN_IF_ERROR(fill(w, *editor));
     for (auto [range, index] : applied) {

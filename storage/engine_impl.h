@@ -1,6 +1,7 @@
 // The engine itself (storage/engine.h): log, memtables and checkpoint of one store, put together.
 //
 //   engine_impl.cc        opening, applying, views, space
+//   engine_changes.cc     what was written after a time
 //   engine_checkpoint.cc  when a memtable is frozen and how it gets into the checkpoint
 //   engine_snapshot.cc    ranges copied out, verified and cleared
 //   engine_receive.cc     ranges taken in
@@ -31,6 +32,9 @@ class EngineImpl : public Engine {
                                       runtime::Instant deadline) override;
   std::unique_ptr<ReadView> view() override;
   ReadView& view_now() override;
+  Status find_changed(Timestamp after, ChangedKeys& out) override;
+  Result<size_t> read_versions(BytesView key, Timestamp after, Timestamp upto,
+                               const TakeVersion& take) override;
   void set_gc_threshold(const KeySpan& span, Timestamp threshold) override;
   runtime::Task<Status> clear_replica(RangeId range, KeySpan span) override;
   runtime::Task<Result<std::unique_ptr<SnapshotReader>>> make_snapshot(RangeId range,

@@ -29,9 +29,10 @@ class CheckpointRows {
   Result<std::optional<Version>> newest_again(BytesView key, Timestamp seen);
   // As get(), where the current version's bytes are at hand.
   Result<std::optional<Version>> resolve(BytesView key, BytesView current, Timestamp ts);
+  // As get(), where the current version is above `ts`.
+  Result<std::optional<Version>> from_history(BytesView key, Timestamp ts);
 
  private:
-  Result<std::optional<Version>> from_history(BytesView key, Timestamp ts);
   CheckpointReader& reader_;
   std::unique_ptr<CheckpointCursor> history_;
 };

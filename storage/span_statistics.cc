@@ -2,12 +2,14 @@
 
 #include "base/archive.h"
 #include "storage/engine_format.h"
+#include "storage/row_weight.h"
 
 namespace quorate::storage {
 namespace {
 
 // With so many more buckets, new ones hold another kBucketBytes.
 constexpr uint64_t kBucketsAStep = 65'536, kBucketStepsMax = 16;
+constexpr uint64_t kUntimedBytesMax = 16u << 20;  // counted anew in one transaction
 
 // What a stored record counts for; 0 unless it is a row that is not deleted.
 uint64_t counted_bytes(BytesView stored_key, BytesView value) {
@@ -18,7 +20,28 @@ uint64_t counted_bytes(BytesView stored_key, BytesView value) {
   return counts ? stored_key.size() - 1 + value.size() : 0;
 }
 
+Bytes encode_bucket(const Bucket& bucket, bool with_time) {
+  return encode(bucket.bytes) + encode(bucket.rows) + (with_time ? encode(bucket.newest) : Bytes());
+}
+
+Result<Bucket> decode_bucket(BytesView stored) {
+  Bucket bucket{.newest = Timestamp::max()};
+  Decoder in(stored);
+  in(bucket.bytes, bucket.rows);
+  if (!in.at_end()) in(bucket.newest);
+  if (!in.ok() || !in.at_end()) return corruption("bad statistics in the checkpoint");
+  return bucket;
+}
+
 }  // namespace
+
+Timestamp time_of_row(BytesView key, BytesView stored) {
+  Timestamp ts;
+  bool deleted = false;
+  const bool good = peek_version(stored, ts, deleted) &&
+                    (is_large_row(stored) || decode_version(key, stored).ok());
+  return good ? ts : Timestamp::max();
+}
 
 void apply_changes(const BucketChanges& changes, Buckets& buckets) {
   for (const auto& [start, bucket] : changes) {
@@ -34,9 +57,11 @@ uint64_t bucket_bytes(const Buckets& buckets) {
 }
 
 // Borders change only in finish().
-void BucketEditor::change(BytesView key, uint64_t old_bytes, uint64_t new_bytes) {
-  if (old_bytes == 0 && new_bytes == 0) return;
+void BucketEditor::change(BytesView key, uint64_t old_bytes, uint64_t new_bytes,
+                          Timestamp written) {
+  if (old_bytes == 0 && new_bytes == 0 && !written) return;
   Bucket& b = edit(std::prev(before_.upper_bound(key))->first);
+  b.newest.forward(written);
   b.bytes -= std::min(b.bytes, old_bytes);
   b.bytes += new_bytes;
   if (old_bytes == 0) ++b.rows;
@@ -44,11 +69,22 @@ void BucketEditor::change(BytesView key, uint64_t old_bytes, uint64_t new_bytes)
 }
 
 void BucketEditor::add(BytesView stored_key, BytesView value) {
-  change(stored_key.substr(1), 0, counted_bytes(stored_key, value));
+  if (!stored_key.starts_with(static_cast<char>(Keyspace::kRow))) return;
+  const BytesView key = stored_key.substr(1);
+  change(key, 0, counted_bytes(stored_key, value), time_of_row(key, value));
 }
 
 void BucketEditor::remove(BytesView stored_key, BytesView value) {
-  change(stored_key.substr(1), counted_bytes(stored_key, value), 0);
+  change(stored_key.substr(1), counted_bytes(stored_key, value), 0, Timestamp());
+}
+
+void BucketEditor::recount_untimed() {
+  uint64_t bytes = 0;
+  for (auto it = before_.begin(); it != before_.end() && bytes < kUntimedBytesMax; ++it) {
+    if (it->second.newest != Timestamp::max()) continue;
+    recount(KeySpan::point(it->first));
+    bytes += it->second.bytes;
+  }
 }
 
 Bucket& BucketEditor::edit(BytesView start) {
@@ -98,8 +134,9 @@ void BucketEditor::count(CheckpointWriter& writer, const Bytes& start, const Byt
     const BytesView stored = cursor->key();
     if (!stored.starts_with(prefix) || !inside(stored.substr(1))) break;
     const uint64_t bytes = counted_bytes(stored, cursor->value());
+    if (bytes > 0 && bucket->bytes >= size_) bucket = &changes_[Bytes(stored.substr(1))].emplace();
+    bucket->newest.forward(time_of_row(stored.substr(1), cursor->value()));
     if (bytes == 0) continue;
-    if (bucket->bytes >= size_) bucket = &changes_[Bytes(stored.substr(1))].emplace();
     bucket->bytes += bytes;
     ++bucket->rows;
   }
@@ -113,6 +150,7 @@ void BucketEditor::join_small() {
     Bucket& left = edit(start_before(start));
     left.bytes += bucket->bytes;
     left.rows += bucket->rows;
+    left.newest.forward(bucket->newest);
     bucket.reset();
   }
 }
@@ -130,7 +168,8 @@ Status BucketEditor::finish(CheckpointWriter& writer) {
   join_small();
   for (const auto& [start, bucket] : changes_) {
     const Bytes key = meta_bucket_key(start);
-    RETURN_IF_ERROR(bucket ? writer.put(key, encode(*bucket)) : writer.remove(key));
+    RETURN_IF_ERROR(bucket ? writer.put(key, encode_bucket(*bucket, stores_times_))
+                           : writer.remove(key));
   }
   return Status();
 }
@@ -139,11 +178,15 @@ Status load_buckets(CheckpointReader& reader, Buckets& out) {
   std::unique_ptr<CheckpointCursor> cursor = reader.cursor();
   for (bool more = cursor->seek(kMetaBuckets); more; more = cursor->next()) {
     if (!cursor->key().starts_with(kMetaBuckets)) break;
-    Bucket bucket;
-    RETURN_IF_ERROR(decode(cursor->value(), bucket));
+    ASSIGN_OR_RETURN(const Bucket bucket, decode_bucket(cursor->value()));
     out.emplace_hint(out.end(), cursor->key().substr(kMetaBuckets.size()), bucket);
   }
-  out.try_emplace(Bytes());  // an empty one may not be stored
+  // One without live rows may not be stored, but it may have tombstones.
+  if (!out.contains(BytesView())) {
+    const Bytes rows(1, static_cast<char>(Keyspace::kRow));
+    const bool has_rows = cursor->seek(rows) && cursor->key().starts_with(rows);
+    out[Bytes()].newest = has_rows ? Timestamp::max() : Timestamp();
+  }
   return reader.status();
 }
 

@@ -2,6 +2,8 @@
 // together are the whole key space. Kept up to date by checkpoints, in their transaction; read from
 // a copy in memory. So a span's size, and the key that halves it, cost a walk over buckets and are
 // off by a bucket at each end at most.
+//
+// A bucket also has a time, by which a search for changes passes it over.
 #pragma once
 
 #include <map>
@@ -9,6 +11,7 @@
 #include <vector>
 
 #include "base/span.h"
+#include "base/timestamp.h"
 #include "storage/checkpoint_store.h"
 
 namespace quorate::storage {
@@ -17,11 +20,12 @@ inline constexpr uint64_t kBucketBytes = 512u << 10;
 
 struct Bucket {
   uint64_t bytes = 0, rows = 0;
-  template <class A>
-  void serialize(A& a) {
-    a(bytes, rows);
-  }
+  // No version here is above it, tombstones included (safety: changes-complete). max(): not known.
+  Timestamp newest = {};
 };
+
+// Of a stored current version; max() if it is damaged. Of a large row only the head is read.
+Timestamp time_of_row(BytesView key, BytesView stored);
 
 // By start key; the first starts at the empty key; each ends where the next starts.
 using Buckets = std::map<Bytes, Bucket, std::less<>>;
@@ -37,15 +41,20 @@ uint64_t bucket_bytes(const Buckets& buckets);
 // must not change meanwhile.
 class BucketEditor {
  public:
-  explicit BucketEditor(const Buckets& before) : before_(before), size_(bucket_bytes(before)) {}
+  // Without `stores_times` the buckets that it writes have their times only in memory.
+  BucketEditor(const Buckets& before, bool stores_times)
+      : before_(before), size_(bucket_bytes(before)), stores_times_(stores_times) {}
 
   // The current version of a row goes from `old_bytes` to `new_bytes` (0: there is none).
-  void change(BytesView key, uint64_t old_bytes, uint64_t new_bytes);
+  // `written`: the time of the new version or tombstone; zero where nothing stays.
+  void change(BytesView key, uint64_t old_bytes, uint64_t new_bytes, Timestamp written);
   // The same for a stored record of any keyspace that is new, or goes.
   void add(BytesView stored_key, BytesView value);
   void remove(BytesView stored_key, BytesView value);
   // The rows of the span are no longer what they were: count anew what it touches.
   void recount(const KeySpan& span) { recounts_.push_back(span); }
+  // The same for a few buckets whose time is not known.
+  void recount_untimed();
   // Divides what has grown, counts anew, and writes what changed. No change may follow.
   Status finish(CheckpointWriter& writer);
 
@@ -62,6 +71,7 @@ class BucketEditor {
 
   const Buckets& before_;
   const uint64_t size_;
+  const bool stores_times_;
   BucketChanges changes_;
   std::vector<KeySpan> recounts_;
 };

@@ -18,7 +18,7 @@ class BucketTest : public ::testing::Test {
 
   // One transaction; gives the number of buckets that it changed.
   size_t edit(const std::function<void(CheckpointWriter&, BucketEditor&)>& work) {
-    BucketEditor editor(buckets_);
+    BucketEditor editor(buckets_, true);
     const Status written = env_.run(store_->write([&](CheckpointWriter& w) {
       work(w, editor);
       return editor.finish(w);

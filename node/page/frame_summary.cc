@@ -103,6 +103,7 @@ std::string_view method_name(runtime::RpcMethod method) {
   if (method == range::Method::kLockWaits) return "wait-for graph";
   if (method == range::Method::kOpenTransactions) return "open transactions?";
   if (method == range::Method::kClosable) return "oldest snapshot?";
+  if (method == range::Method::kLedChanges) return "changes?";
   if (method == range::Method::kDescribe) return "describe range";
   if (method == range::Method::kDescriptor) return "descriptor?";
   if (method == range::Method::kDamaged) return "damaged?";
@@ -133,6 +134,7 @@ struct Name {
   std::string_view operator()(const range::ClearRequest&) const { return "Clear"; }
   std::string_view operator()(const range::MergeRequest&) const { return "Merge"; }
   std::string_view operator()(const range::CloseRequest&) const { return "Close"; }
+  std::string_view operator()(const range::ChangesRequest&) const { return "Changes"; }
   std::string_view operator()(const range::SplitRequest&) const { return "Split"; }
   std::string_view operator()(const range::TransferLeaseRequest&) const { return "TransferLease"; }
   std::string_view operator()(const range::UnlockRequest&) const { return "Unlock"; }

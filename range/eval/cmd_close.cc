@@ -8,13 +8,17 @@
 
 namespace quorate::range {
 
+Verdict close_span(Evaluation& e, const KeySpan& span) {
+  // First, so that no further intent comes below it during a wait.
+  if (!e.planted.close_unnoted) e.state.reads.raise_low_water(e.read_ts);
+  return e.planted.close_past_intents ? Verdict::kDone : wait_for_intents(e, span, e.read_ts);
+}
+
 Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out) {
   const RangeDescriptor& range = e.context.descriptor();
   out.span = clip(request.span, range.span);
-  // First, so that no further intent comes below it during a wait.
-  if (!e.planted.close_unnoted) e.state.reads.raise_low_water(e.read_ts);
   out.applied = e.context.engine().applied_index(range.id);
-  return e.planted.close_past_intents ? Verdict::kDone : wait_for_intents(e, out.span, e.read_ts);
+  return close_span(e, out.span);
 }
 
 }  // namespace quorate::range

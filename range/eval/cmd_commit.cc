@@ -85,10 +85,7 @@ void write_rows(Evaluation& e, const CommitRows& rows, Timestamp ts) {
   CHECK_RULE("gc-threshold", e.planted, rows.writes.empty() || ts > e.context.gc_threshold());
   keep_locked_reads(e, rows.locked_reads, ts);
   for (const RowWrite& w : rows.writes) {
-    if (w.deleted)
-      e.writes.delete_version(w.key, ts);
-    else
-      e.writes.put_version(w.key, ts, w.value);
+    e.write_version(w.key, {ts, w.deleted, w.value});
     e.state.recent.add(w.key, ts, w.deleted ? kAllColumns : w.changed, e.txn.id, e.txn.coordinator);
   }
 }

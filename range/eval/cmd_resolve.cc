@@ -20,10 +20,7 @@ Verdict resolve_key(Evaluation& e, const TxnId& txn, const Bytes& key, TxnStatus
     // Readers between the two timestamps have passed it by.
     if (intent.ts > commit_ts)
       return e.fail(internal_error("an intent lies above its transaction's commit timestamp"));
-    if (intent.deleted)
-      e.writes.delete_version(key, commit_ts);
-    else
-      e.writes.put_version(key, commit_ts, intent.value);
+    e.write_version(key, {commit_ts, intent.deleted, intent.value});
     e.state.recent.add(key, commit_ts, intent.changed, txn, intent.coordinator);
   }
   e.writes.remove(storage::Keyspace::kIntent, key);

@@ -43,6 +43,7 @@ Verdict eval_resolve_runs(Evaluation& e, const ResolveRunsRequest& request,
   if (out.left == 0) e.effects.runs_ended = request.txn;
   if (bytes > 0) {
     e.state.recent.add_unlisted(request.commit_ts);
+    e.state.listed_above.forward(request.commit_ts);
     e.write_ts = request.commit_ts;
   }
   return Verdict::kDone;

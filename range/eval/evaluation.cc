@@ -1,5 +1,6 @@
 #include "range/eval/evaluation.h"
 
+#include "range/concurrency/written_keys.h"
 #include "range/interleaving.h"
 #include "runtime/fault_points.h"
 #include "runtime/store_lock.h"
@@ -45,6 +46,14 @@ Result<std::optional<Intent>> Evaluation::foreign_intent(BytesView key) {
   ASSIGN_OR_RETURN(std::optional<Intent> intent, load_intent(*view, key));
   if (intent && intent->txn == txn.id) intent.reset();
   return intent;
+}
+
+void Evaluation::write_version(BytesView key, const storage::Version& version) {
+  if (version.deleted)
+    writes.delete_version(key, version.ts);
+  else
+    writes.put_version(key, version.ts, version.value);
+  context.written_keys().add(key, version.ts);
 }
 
 void Evaluation::remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns) {

@@ -35,12 +35,15 @@ struct RangeState {
              const RangeLimits& limits)
       : locks(executor, std::move(alive), limits.lock_waiters),
         reads(low_water),
-        recent(low_water, limits.recent_commits) {}
+        recent(low_water, limits.recent_commits),
+        listed_above(low_water) {}
   // The transaction has ended here.
   void unlock(const TxnId& txn);
   LockTable locks;
   TimestampCache reads;
   RecentCommits recent;
+  // The range's versions above it were all added to the store's WrittenKeys.
+  Timestamp listed_above;
   // Intents in the range's span. Exact, unless a proposal's fate was unknown: then commands look
   // for them always.
   uint64_t intents = 0;
@@ -89,6 +92,8 @@ struct Progress {
   KeySpan rest;
   size_t index = 0;
   size_t rows = 0;
+  size_t steps = 0;
+  std::vector<Bytes> keys = {};  // those from `index` on are still to be read
 };
 
 struct Evaluation {
@@ -149,6 +154,8 @@ struct Evaluation {
   Verdict lock(BytesView key, LockMode mode, WaitPolicy policy, bool* skipped);
   // Another transaction's intent on the key; nullopt: none, or it is our own.
   Result<std::optional<Intent>> foreign_intent(BytesView key);
+  // Adds a committed version to `writes`, where a change read will find it.
+  void write_version(BytesView key, const storage::Version& version);
   void remember_read(const KeySpan& span, Timestamp ts, ColumnSet columns);
 };
 
@@ -167,6 +174,9 @@ Verdict resolve_intents(Evaluation& e, const TxnId& txn, const std::vector<Bytes
 // kBlocked by another's intent or staged run in the span that may commit at or below `to`.
 Verdict wait_for_intents(Evaluation& e, const KeySpan& span, Timestamp to);
 
+// Closes the read timestamp in a span of the range.
+Verdict close_span(Evaluation& e, const KeySpan& span);
+
 // Proves `reads` unchanged up to `to`, and leaves that in the timestamp cache. kDone with
 // `*conflict` set: this key changed.
 Verdict prove_unchanged(Evaluation& e, const std::vector<ReadSpan>& reads, Timestamp to,
@@ -177,6 +187,8 @@ Verdict eval_scan(Evaluation& e, const ScanRequest& request, ScanResponse& out, 
 Verdict eval_refresh(Evaluation& e, const RefreshRequest& request, RefreshResponse& out,
                      Progress& progress);
 Verdict eval_close(Evaluation& e, const CloseRequest& request, CloseResponse& out);
+Verdict eval_changes(Evaluation& e, const ChangesRequest& request, ChangesResponse& out,
+                     Progress& progress);
 Verdict eval_commit(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_stage(Evaluation& e, const CommitRequest& request, CommitResponse& out);
 Verdict eval_end_txn(Evaluation& e, const EndTxnRequest& request, EndTxnResponse& out);

@@ -41,6 +41,7 @@ struct Plan {
     for (const ReadSpan& s : r.reads) read(s.span, r.to);
   }
   void operator()(const CloseRequest& r) { read(clip(r.span, range), read_ts); }
+  void operator()(const ChangesRequest& r) { read(clip(r.span, range), read_ts); }
   // For a commit at a timestamp between the two.
   void rows(const CommitRows& r, Timestamp least, Timestamp most) {
     for (const RowWrite& w : r.writes) out.push_back(Latch::key(kRows, kWrite, w.key, least));
@@ -115,6 +116,7 @@ struct FreeToEvaluate {
   }
   bool operator()(const ScanRequest& r) const { return free(r.span, looks_at(r.lock, read_ts)); }
   bool operator()(const CloseRequest& r) const { return free(r.span, read_ts); }
+  bool operator()(const ChangesRequest& r) const { return free(r.span, read_ts); }
   bool operator()(const RefreshRequest& r) const {
     return std::all_of(r.reads.begin(), r.reads.end(),
                        [&](const ReadSpan& s) { return free(s.span, r.to); });
@@ -154,6 +156,7 @@ struct LiesIn {
   // Whatever of the span lies here; the answer tells where the rest begins.
   bool operator()(const ClearRequest& r) const { return span.overlaps(r.span); }
   bool operator()(const CloseRequest& r) const { return span.overlaps(r.span); }
+  bool operator()(const ChangesRequest& r) const { return span.contains(r.span.start); }
   bool operator()(const KeepPendingRequest&) const { return span.contains(txn.anchor); }
   bool operator()(const RefreshRequest& r) const { return reads(r.reads); }
   bool rows(const CommitRows& r) const {

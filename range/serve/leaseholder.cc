@@ -60,6 +60,10 @@ bool latches_all_records(const Request& request) {
          std::holds_alternative<GcRequest>(request) || (merge != nullptr && merge->latches_range());
 }
 
+bool reads_changes(const BatchRequest& batch) {
+  return batch.requests.size() == 1 && std::holds_alternative<ChangesRequest>(batch.requests[0]);
+}
+
 class LeaseholderImpl final : public Leaseholder {
  public:
   LeaseholderImpl(ReplicaContext& context, ConflictResolver& resolver, Timestamp low_water,
@@ -156,8 +160,10 @@ class LeaseholderImpl final : public Leaseholder {
 Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> request,
                                            CancelToken token) {
   CHECK(runtime::on_store_core());
-  count_request(request->gateway);
-  if (sample_ != nullptr) sample_->add(*request);
+  // A change read comes to every range, and is no load: an idle range stays idle.
+  const bool changes = reads_changes(*request);
+  if (!changes) count_request(request->gateway);
+  if (!changes && sample_ != nullptr) sample_->add(*request);
   ServedBatch batch(lease_, std::move(request));
   if (!arrive(batch)) co_return std::move(batch.out);
   if (std::holds_alternative<SplitRequest>(batch.request.requests[0]) ||
@@ -167,7 +173,8 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     co_return std::move(batch.out);
   }
   for (;;) {
-    Admitted admitted = batch.admission.try_enter();
+    const bool has_closed = changes && batch.progress.begun;
+    Admitted admitted = has_closed ? batch.admission.check() : batch.admission.try_enter();
     if (admitted == Admitted::kMustWait)
       admitted = co_await batch.admission.enter(token, &batch.trace);
     batch.trace.resumed();
@@ -186,7 +193,7 @@ Task<BatchResponse> LeaseholderImpl::serve(std::shared_ptr<const BatchRequest> r
     }
     if (verdict == Verdict::kYield) {
       MARK("range: a long read lets others run");
-      ++load_.yields;
+      if (!changes) ++load_.yields;
       co_await runtime::yield(lease_.executor);
       continue;
     }
@@ -227,7 +234,7 @@ bool LeaseholderImpl::arrive(ServedBatch& batch) {
   if (!may_serve(batch, admitted)) return false;
   batch.out.responses.reserve(request.requests.size());
   // It would wait for the part's latches, and all commits behind it.
-  if (parts_.in_doubt() && (latches_all_records(request.requests[0]) ||
+  if (parts_.in_doubt() && (latches_all_records(request.requests[0]) || reads_changes(request) ||
                             std::holds_alternative<CloseRequest>(request.requests[0]))) {
     answer_error(batch, unavailable("range " + lease_.context.descriptor().id.to_string() +
                                     " is waiting for the outcome of a commit"));
@@ -342,7 +349,7 @@ bool LeaseholderImpl::may_serve(ServedBatch& batch, Admitted admitted) {
     return std::holds_alternative<UnlockRequest>(r) || std::holds_alternative<HeartbeatRequest>(r);
   };
   if (!batch.admission.writes() && batch.eval.below_gc_threshold(batch.eval.read_ts) &&
-      !std::ranges::all_of(batch.request.requests, reads_no_row)) {
+      !reads_changes(batch.request) && !std::ranges::all_of(batch.request.requests, reads_no_row)) {
     MARK("range: a read of versions that are gone");
     answer_error(batch, aborted("could not serialize access: snapshot too old",
                                 sqlstate::kSerializationFailure)
@@ -419,9 +426,11 @@ Verdict LeaseholderImpl::evaluate_one(ServedBatch& batch) {
   if (auto* r = std::get_if<GcRequest>(&request)) return eval_gc(e, *r);
   if (auto* r = std::get_if<CloseRequest>(&request))
     return eval_close(e, *r, into(std::in_place_type<CloseResponse>));
+  if (auto* r = std::get_if<ChangesRequest>(&request); r != nullptr && reads_changes(batch.request))
+    return eval_changes(e, *r, into(std::in_place_type<ChangesResponse>), batch.progress);
   if (auto* r = std::get_if<ClearRequest>(&request))
     return eval_clear(e, *r, into(std::in_place_type<ClearResponse>));
-  return e.fail(internal_error("a split or lease transfer must be the only request in its batch"));
+  return e.fail(internal_error("this request must be the only one in its batch"));
 }
 
 // Somebody is in the way: a lock's holder, in whose queue we stand, or an intent's transaction,
@@ -655,6 +664,7 @@ std::unique_ptr<Leaseholder> LeaseholderImpl::split_off(ReplicaContext& right, B
   if (!lease_.planted.child_forgets_reads)
     child->lease_.state.reads = lease_.state.reads.part(right.descriptor().span);
   child->lease_.state.recent = lease_.state.recent.split_off(at);
+  child->lease_.state.listed_above = lease_.state.listed_above;
   child->lease_.state.intents_uncertain |= lease_.state.intents_uncertain;
   child->runs_uncertain_ |= runs_uncertain_;
   lease_.state.runs.cut(at);

@@ -85,7 +85,8 @@ void Reservations::end(TxnId txn) {
 std::optional<runtime::Instant> Reservations::delay(const BatchRequest& batch, Timestamp read_ts) {
   reserved_.remove_if([now = executor_.now()](const Reservation& r) { return r.until <= now; });
   const bool refreshes = has_only<RefreshRequest>(batch);
-  if (!refreshes && !has_only<GetRequest, ScanRequest, CloseRequest>(batch)) return std::nullopt;
+  if (!refreshes && !has_only<GetRequest, ScanRequest, CloseRequest, ChangesRequest>(batch))
+    return std::nullopt;
   for (const Reservation& r : reserved_) {
     // A refresh is a step of another commit, which may hold a reservation too: the older one goes.
     const bool older = std::tie(r.began, r.txn) < std::tie(batch.txn.began, batch.txn.id);

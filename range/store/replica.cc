@@ -91,6 +91,7 @@ bool Replica::coordinator_alive(NodeId node, uint64_t incarnation) const {
   if (store_.options().planted.orphan_locks_stay) return true;
   return store_.cluster().coordinator_alive(node, incarnation);
 }
+WrittenKeys& Replica::written_keys() { return store_.written_keys(); }
 const RangeLimits& Replica::limits() const { return store_.options().limits; }
 bool Replica::may_be_active(Version version) const {
   return store_.cluster().version().gate().may_be_active(version);

@@ -64,6 +64,7 @@ class Replica : public ReplicaContext, public raft::GroupClient {
   runtime::Env& env() override;
   runtime::Hlc& clock() override;
   storage::Engine& engine() override;
+  WrittenKeys& written_keys() override;
   NodeId node() const override;
   StoreId store() const override;
   const RangeDescriptor& descriptor() const override { return descriptor_; }

@@ -2,6 +2,7 @@
 
 #include "base/mark.h"
 #include "range/check_rule.h"
+#include "range/concurrency/written_keys.h"
 #include "range/eval/latch_plan.h"
 #include "range/keys.h"
 #include "range/serve/colocated_commit.h"
@@ -131,8 +132,12 @@ runtime::Task<Status> Store::open(std::unique_ptr<storage::CheckpointStore> chec
   resolver_ = &resolver;
   storage::EngineOptions engine_options = options_.engine;
   engine_options.log_holds_all = cluster_.is_witness();
+  engine_options.may_store_times = [this] {
+    return cluster_.version().gate().may_be_active(Version::kThirdRelease);
+  };
   CO_ASSIGN_OR_RETURN(engine_,
                       co_await storage::Engine::open(env_, engine_options, std::move(checkpoint)));
+  written_keys_ = std::make_unique<WrittenKeys>(*env_.executor, options_.limits.written_key_bytes);
   births_ = std::make_unique<Births>(engine_->log());
   Liveness::Options liveness_options = options_.liveness;
   liveness_options.store = options_.id;
@@ -308,6 +313,18 @@ Replica* Store::find_by_key(BytesView key) {
   if (it == by_start_.begin()) return nullptr;
   Replica* replica = find(std::prev(it)->second);
   return replica != nullptr && replica->descriptor().span.contains(key) ? replica : nullptr;
+}
+
+Replica* Store::first_led(const KeySpan& span) {
+  auto it = by_start_.upper_bound(span.start);
+  if (it != by_start_.begin()) --it;
+  for (; it != by_start_.end() && (span.end.empty() || it->first < span.end); ++it) {
+    Replica* replica = find(it->second);
+    if (replica != nullptr && replica->leaseholder() != nullptr &&
+        replica->descriptor().span.overlaps(span))
+      return replica;
+  }
+  return nullptr;
 }
 
 Replica* Store::find_readable(RangeId range) {

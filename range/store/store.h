@@ -75,6 +75,8 @@ class Store {
   const std::map<RangeId, std::unique_ptr<Replica>>& replicas() const { return replicas_; }
   Replica* find(RangeId range);
   Replica* find_by_key(BytesView key);
+  // The first range in the span whose leaseholder is here.
+  Replica* first_led(const KeySpan& span);
   // The replica, if it has all rows up to its applied index and none is known to be damaged.
   Replica* find_readable(RangeId range);
   // The leaseholders at which a request waits for a lock.
@@ -104,6 +106,7 @@ class Store {
   runtime::Env& env() { return env_; }
   runtime::Hlc& clock() { return clock_; }
   storage::Engine& engine() { return *engine_; }
+  WrittenKeys& written_keys() { return *written_keys_; }
   Cluster& cluster() { return cluster_; }
   Liveness& liveness() { return *liveness_; }
   raft::MultiRaft& raft() { return *raft_; }
@@ -207,6 +210,7 @@ class Store {
   const Options options_;
   ConflictResolver* resolver_ = nullptr;
   std::unique_ptr<storage::Engine> engine_;
+  std::unique_ptr<WrittenKeys> written_keys_;
   std::unique_ptr<Births> births_;
   std::unique_ptr<Liveness> liveness_;
   PeerStores peers_;

@@ -58,7 +58,7 @@ LocalRanges::LocalRanges(uint64_t seed, std::vector<Bytes> starts, PlantedBugs p
     d.generation = 1;
     d.span = {starts[i], i + 1 < starts.size() ? starts[i + 1] : Bytes()};
     auto one = std::make_unique<One>();
-    one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, d);
+    one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, written_, d);
     one->replica->lease_start = low_water;
     one->leaseholder = Leaseholder::create(*one->replica, pusher_, low_water, planted_);
     ranges_.push_back(std::move(one));
@@ -99,7 +99,7 @@ void LocalRanges::split(BytesView at) {
   left.mutable_descriptor().span.end = Bytes(at);
   right.generation = ++left.mutable_descriptor().generation;
   auto one = std::make_unique<One>();
-  one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, right);
+  one->replica = std::make_unique<LocalReplica>(env_.env(), clock_, engine_, written_, right);
   one->replica->lease_start = left.lease_start;
   one->leaseholder = ranges_[i]->leaseholder->split_off(*one->replica, Bytes(at));
   ranges_.insert(ranges_.begin() + static_cast<ptrdiff_t>(i) + 1, std::move(one));

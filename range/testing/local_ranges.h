@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "range/concurrency/written_keys.h"
 #include "range/replica_context.h"
 #include "range/route/pusher.h"
 #include "range/serve/leaseholder.h"
@@ -24,12 +25,13 @@ namespace quorate::range {
 // One range's replica. Proposals are applied in the order of the calls.
 class LocalReplica : public ReplicaContext {
  public:
-  LocalReplica(runtime::Env& env, runtime::Hlc& clock, MemoryEngine& engine,
+  LocalReplica(runtime::Env& env, runtime::Hlc& clock, MemoryEngine& engine, WrittenKeys& written,
                RangeDescriptor descriptor)
       : descriptor_(std::move(descriptor)),
         env_(env),
         clock_(clock),
         engine_(engine),
+        written_(written),
         turn_(*env.executor) {}
 
   // What a test turns.
@@ -57,6 +59,7 @@ class LocalReplica : public ReplicaContext {
   runtime::Env& env() override { return env_; }
   runtime::Hlc& clock() override { return clock_; }
   storage::Engine& engine() override { return engine_; }
+  WrittenKeys& written_keys() override { return written_; }
   NodeId node() const override { return NodeId(1); }
   StoreId store() const override { return StoreId(1); }
   const RangeDescriptor& descriptor() const override { return descriptor_; }
@@ -87,6 +90,7 @@ class LocalReplica : public ReplicaContext {
   runtime::Env& env_;
   runtime::Hlc& clock_;
   MemoryEngine& engine_;
+  WrittenKeys& written_;
   const RangeLimits limits_;
   runtime::WaitList turn_;
   uint64_t next_ticket_ = 0, next_apply_ = 0;
@@ -134,6 +138,7 @@ class LocalRanges : public Router {
   runtime::Hlc clock_;
   const PlantedBugs planted_;
   MemoryEngine engine_;
+  WrittenKeys written_{env_.executor(), RangeLimits().written_key_bytes};
   Pusher pusher_;
   std::vector<std::unique_ptr<One>> ranges_;  // by start key
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/changed_keys.h"
 #include "storage/run_body.h"
 
 namespace quorate::range {
@@ -141,6 +142,25 @@ void MemoryEngine::apply(RangeId, LogIndex index, std::shared_ptr<const Bytes>,
     }
   }
   CHECK(reader.status().ok());
+}
+
+Status MemoryEngine::find_changed(Timestamp after, storage::ChangedKeys& out) {
+  ++searches;
+  for (auto it = rows_.lower_bound(out.span().start); it != rows_.end() && out.look_at(it->first);
+       ++it) {
+    if (it->second.back().ts > after) out.add(it->first);
+  }
+  return Status();
+}
+
+Result<size_t> MemoryEngine::read_versions(BytesView key, Timestamp after, Timestamp upto,
+                                           const TakeVersion& take) {
+  const auto row = rows_.find(key);
+  if (row == rows_.end()) return size_t{0};
+  for (auto v = row->second.rbegin(); v != row->second.rend() && v->ts > after; ++v) {
+    if (v->ts <= upto && !take({v->ts, v->deleted, v->value})) break;
+  }
+  return size_t{0};
 }
 
 void MemoryEngine::collect(Timestamp threshold) {

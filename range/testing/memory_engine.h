@@ -26,6 +26,9 @@ class MemoryEngine : public storage::Engine {
              BytesView operations) override;
   std::unique_ptr<storage::ReadView> view() override;
   storage::ReadView& view_now() override;
+  Status find_changed(Timestamp after, storage::ChangedKeys& out) override;
+  Result<size_t> read_versions(BytesView key, Timestamp after, Timestamp upto,
+                               const TakeVersion& take) override;
   storage::Space space() const override { return storage::Space::kPlenty; }
   bool write_stalled() const override { return false; }
   bool apply_stalled() const override { return false; }
@@ -36,6 +39,8 @@ class MemoryEngine : public storage::Engine {
 
   // Drops the rows that were deleted at or below `threshold`, as a checkpoint would.
   void collect(Timestamp threshold);
+
+  size_t searches = 0;  // calls of find_changed()
 
   // For checks of a test's end.
   const std::map<Bytes, Versions, std::less<>>& rows() const { return rows_; }

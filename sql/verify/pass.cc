@@ -20,7 +20,7 @@ Result<range::RowSet> await_rows(const txn::Transaction& reader,
                                  runtime::Task<Result<range::RowSet>> read) {
   Result<range::RowSet> rows = Fiber::wait(std::move(read));
   if (rows.status().code() != StatusCode::kAborted || !reader.read_only()) return rows;
-  return Status(StatusCode::kFailedPrecondition, SqlState("72000"), "snapshot too old")
+  return Status(StatusCode::kFailedPrecondition, sqlstate::kSnapshotTooOld, "snapshot too old")
       .with_detail("Row versions at that timestamp may have been garbage collected.")
       .with_hint("Verify one table at a time.");
 }
