@@ -38,6 +38,7 @@ std::vector<std::string> Bucket::names(const std::string& folder) const {
 }
 
 void Bucket::copy(const std::string& folder, const std::string& to) {
+  for (const std::string& name : names(to)) server_.objects.erase(name);
   for (const std::string& name : names(folder))
     server_.objects[to + name.substr(folder.size())] = server_.objects.at(name);
 }

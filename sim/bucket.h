@@ -22,6 +22,7 @@ class Bucket {
   size_t size() const { return server_.objects.size(); }
   // The names of all objects in or below `folder`.
   std::vector<std::string> names(const std::string& folder) const;
+  // `to` then holds nothing else.
   void copy(const std::string& folder, const std::string& to);
   // One object at a time: any earlier damage is repaired.
   void damage(const std::string& name, Damage how);

@@ -65,6 +65,10 @@ void draw_backup_sizes(runtime::Random random, backup::Options& o) {
   o.restore_piece_bytes = size_t{512} << random.below(5);
   o.incrementals_max = static_cast<uint32_t>(2 + random.below(5));
   o.grace = std::chrono::milliseconds(random.below(8'000));
+  for (size_t& width : o.merge_widths) width = 2 + random.below(3);
+  o.idle_period = std::chrono::milliseconds(random.between(500, 5'000));
+  o.image_interval = std::chrono::seconds(3 << random.below(5));
+  o.manifests_per_sweep = static_cast<uint32_t>(1 + random.below(8));
 }
 
 node::NodeOptions draw_node_options(runtime::Env& env, node::KvNodeOptions options) {

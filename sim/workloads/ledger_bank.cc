@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "runtime/sync.h"
+#include "sim/workloads/shown_backups.h"
 
 namespace quorate::sim {
 
@@ -16,6 +17,7 @@ namespace {
 
 constexpr int kRefilledRows = 12;
 constexpr char kRefilledColumns[] = "(id int PRIMARY KEY, entry int NOT NULL)";
+constexpr char kUseUpKeys[] = "SELECT max(nextval('ledger_id_seq')) FROM generate_series(1, 300)";
 
 // Each leaves the rows as they are. Some fail, which is no matter.
 constexpr const char* kLedgerMigrations[] = {
@@ -32,14 +34,24 @@ constexpr const char* kLedgerMigrations[] = {
 };
 
 // Each finds what must not be.
-std::vector<std::string> ledger_searches() {
+std::vector<std::string> ledger_searches(bool has_sequence) {
   std::vector<std::string> out = {
       "SELECT 'the note of slip ' || entry || ' is wrong' FROM slips WHERE note <> "
-      "md5(entry::text)",
-      "SELECT format('nextval gives %s, and the ledger has the key %s', n, m) FROM "
-      "(SELECT nextval('ledger_id_seq') n, (SELECT max(id) FROM ledger) m) s WHERE n <= m",
+      "md5(entry::text) OR stamps || stamps[1] <> '{seen,paid,seen}'",
+      "SELECT 'a lookup misses entry ' || entry FROM (SELECT * FROM ledger ORDER BY id DESC LIMIT "
+      "5) l "
+      "WHERE id IS DISTINCT FROM (SELECT id FROM ledger WHERE entry = l.entry)",
       "SELECT name || ' was filled by no entry' FROM marks "
       "WHERE entry <> -1 AND entry NOT IN (SELECT entry FROM ledger)"};
+  if (has_sequence) {
+    out.emplace_back(
+        "SELECT format('nextval gives %s, and the ledger has the key %s', n, m) FROM "
+        "(SELECT nextval('ledger_id_seq') n, (SELECT max(id) FROM ledger) m) s WHERE n <= m");
+    out.emplace_back(
+        "SELECT 'keys come from ' || e FROM pg_attrdef, pg_get_expr(adbin, adrelid) e WHERE "
+        "adrelid = 'ledger'::regclass AND adnum = 1 AND e <> "
+        "'nextval(''ledger_id_seq''::regclass)'");
+  }
   for (const char* table : {"scratch", "spare"}) {
     out.push_back(fmt::format(
         "SELECT '{0} has the rows of {{' || coalesce(string_agg(t.entry::text, ','), '') || '}}' "
@@ -78,9 +90,10 @@ Task<void> LedgerBank::rest(uint64_t millis) {
 std::vector<std::string> LedgerBank::tables() const {
   const std::string group = interleaves() ? "" : " WITH (interleave = bank)";
   return {
+      "CREATE TYPE stamp AS ENUM ('seen', 'paid')",  // its OID stands in each array
       "CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL)" + group,
       "CREATE TABLE slips (account int REFERENCES accounts, entry int, note text NOT NULL, "
-      "PRIMARY KEY (account, entry))" +
+      "stamps stamp[] NOT NULL DEFAULT '{seen,paid}', PRIMARY KEY (account, entry))" +
           group,
       "CREATE TABLE ledger (id bigserial PRIMARY KEY, entry int UNIQUE, amount int)",
       "CREATE TABLE marks (name text PRIMARY KEY, entry int NOT NULL)",
@@ -128,6 +141,7 @@ std::vector<std::string> LedgerBank::draw_refill(Random* random) const {
 
 Task<void> LedgerBank::step(SqlClient* client, Random* random) {
   co_await rest(random->below(100));
+  if (random->chance(0.06)) co_await note_ledger(client, random);
   if (random->chance(ddl_chance_)) {
     std::string text = kLedgerMigrations[random->below(std::size(kLedgerMigrations))];
     (void)co_await once(client, std::move(text));
@@ -142,6 +156,8 @@ Task<void> LedgerBank::step(SqlClient* client, Random* random) {
   // Its snapshot is older than its key, and may be older than its tables' last change
   // (safety: sequence-ahead, commit-above-catalog).
   if (late) {
+    entries_[number].late = true;
+    if (random->chance(0.3)) texts.emplace_back(kUseUpKeys);
     texts.insert(texts.begin(),
                  fmt::format("SELECT FROM marks WHERE name = ''; SELECT pg_sleep({} / 1000.0)",
                              random->below(1'000)));
@@ -154,9 +170,9 @@ Task<void> LedgerBank::book_late(Random* random) {
   const std::string address = addresses().front();
   (void)co_await client.connect(address, std::chrono::seconds(1));
   entries_.emplace_back().began = true_time();
-  std::vector<std::string> texts{
-      "SELECT FROM marks WHERE name = ''", "SELECT pg_sleep(1.5)",
-      "SELECT max(nextval('ledger_id_seq')) FROM generate_series(1, 300)"};
+  std::vector<std::string> texts{"SELECT FROM marks WHERE name = ''", "SELECT pg_sleep(1.5)",
+                                 kUseUpKeys};
+  entries_.back().late = true;
   co_await book(&client, random, entries_.size() - 1, std::move(texts));
 }
 
@@ -169,6 +185,40 @@ Task<void> LedgerBank::book(SqlClient* client, Random* random, size_t number,
   const Status done = co_await transact(client, random, &script, std::move(begin));
   if (done.ok()) entries_[number].acknowledged = true_time();
   entries_[number].failed = !done.ok() && done.code() != StatusCode::kAmbiguous;
+}
+
+Task<void> LedgerBank::note_ledger(SqlClient* client, Random* random) {
+  const int64_t moment = true_time() - random->between(0, 3'000'000);
+  const std::string text =
+      fmt::format("SELECT entry FROM ledger AS OF SYSTEM TIME '{}'", shown_time(moment));
+  const Result<SqlAnswer> read = co_await once(client, text);
+  if (read.ok()) noted_[moment] = entries_in(*read);
+}
+
+int64_t LedgerBank::draw_telling_moment(Random* random, int64_t from, int64_t to) const {
+  std::vector<int64_t> moments;
+  if (random->chance(0.5)) {
+    for (const auto& [moment, ledger] : noted_) moments.push_back(moment - random->between(0, 1));
+  } else if (random->chance(0.7)) {
+    for (const Entry& entry : entries_)
+      if (entry.late && entry.acknowledged)
+        moments.push_back(random->between(entry.began, *entry.acknowledged));
+  }
+  std::erase_if(moments, [&](int64_t moment) { return moment < from || moment > to; });
+  return moments.empty() ? random->between(from, to) : moments[random->below(moments.size())];
+}
+
+// The ledger only grows. This holds whatever the clocks do.
+std::string LedgerBank::judge_by_noted(const std::set<size_t>& booked, int64_t moment) const {
+  for (const auto& [then, ledger] : noted_) {
+    const bool earlier = then <= moment;
+    for (const size_t n : earlier ? ledger : booked) {
+      if (!(earlier ? booked : ledger).contains(n))
+        return fmt::format("entry {} is {}, unlike in the cluster as of {}", n,
+                           earlier ? "missing" : "there", shown_time(then));
+    }
+  }
+  return {};
 }
 
 std::string LedgerBank::judge_ledger(const std::set<size_t>& booked, Window taken) const {
@@ -184,7 +234,7 @@ std::string LedgerBank::judge_ledger(const std::set<size_t>& booked, Window take
       return fmt::format("entry {} was acknowledged {} us earlier and is missing", n,
                          taken.from - *entry.acknowledged);
   }
-  return {};
+  return judge_by_noted(booked, taken.moment);
 }
 
 std::string LedgerBank::judge_transfers(const std::set<size_t>& booked, const SqlAnswer& accounts,
@@ -211,7 +261,8 @@ std::string LedgerBank::judge_transfers(const std::set<size_t>& booked, const Sq
   return kept.empty() ? "" : fmt::format("slip {} is missing", *kept.begin());
 }
 
-Task<Result<std::string>> LedgerBank::judge_state(SqlClient* client, Window taken) {
+Task<Result<std::string>> LedgerBank::judge_state(SqlClient* client, Window taken,
+                                                  bool has_sequence) {
   std::vector<std::string> texts{"SELECT entry FROM ledger",
                                  "SELECT balance FROM accounts ORDER BY id",
                                  "SELECT entry FROM slips"};
@@ -220,7 +271,7 @@ Task<Result<std::string>> LedgerBank::judge_state(SqlClient* client, Window take
   std::string wrong = judge_ledger(booked, taken);
   if (wrong.empty()) wrong = judge_transfers(booked, read[1], read[2]);
   if (!wrong.empty()) co_return wrong;
-  texts = ledger_searches();
+  texts = ledger_searches(has_sequence);
   CO_ASSIGN_OR_RETURN(const auto searched, co_await insist_all(client, std::move(texts)));
   for (const SqlAnswer& found : searched)
     if (!found.rows.empty()) co_return found.rows[0].at(0).value_or("NULL");

@@ -1,6 +1,5 @@
 #include "sim/workloads/sql_backup.h"
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include "runtime/sync.h"
@@ -18,19 +17,28 @@ SqlBackup::SqlBackup(Random random)
       passphrase_(random.chance(0.3) ? "open sesame" : ""),
       retention_millis_(random.chance(0.5) ? random.between(1, 8'000) : 0),
       operate_chance_(random.chance(0.3) ? 0.5 : 0.1),
-      long_fault_(random.chance(0.4)) {}
+      long_fault_(random.chance(0.4)),
+      continuous_(random.chance(0.6)),
+      copy_chance_(0.03 * static_cast<double>(random.below(3))) {}
 
 void SqlBackup::keep_remains() {
   bucket_->copy(kLive, kRemains);
-  acknowledged_in_remains_ = acknowledged_.size();
+  promised_in_remains_ = promised_.size();
 }
 
-SqlBackup::Backup SqlBackup::shown_backup(const std::string& kind, const std::string& as_of) {
+SqlBackup::Window SqlBackup::window_of(int64_t moment) const {
   constexpr int64_t kMarginMicros = 1'000'000;  // twice the greatest bound on clocks
-  absl::Time time;
-  CHECK(absl::ParseTime("%Y-%m-%d %H:%M:%E*S%Ez", as_of, &time, nullptr));
-  const int64_t micros = absl::ToUnixMicros(time);
-  return {as_of, micros, kind == "full", {micros - kMarginMicros, micros + kMarginMicros}};
+  const auto found = std::ranges::find(acknowledged_, moment, &Window::moment);
+  if (found != acknowledged_.end()) return *found;
+  return {moment - kMarginMicros, moment + kMarginMicros, moment};
+}
+
+int64_t SqlBackup::draw_moment(Random* random, const ShownBackups& listed) const {
+  ShownBackups choice = listed;
+  std::erase_if(choice, [](const ShownBackup& backup) { return backup.from == backup.to; });
+  if (choice.empty() || random->chance(0.15)) choice = listed;
+  const ShownBackup& backup = choice[random->below(choice.size())];
+  return random->chance(0.15) ? backup.to : draw_telling_moment(random, backup.from, backup.to);
 }
 
 std::string SqlBackup::with(std::vector<std::string> options) const {
@@ -42,9 +50,7 @@ std::string SqlBackup::check_statement(std::string_view folder) const {
   return fmt::format("CHECK BACKUP '{}'{}", Bucket::url(folder), with());
 }
 
-std::string SqlBackup::draw_backup(Random* random, bool detached) const {
-  std::vector<std::string> options;
-  if (detached) options.emplace_back("detached");
+std::string SqlBackup::draw_backup(Random* random, std::vector<std::string> options) const {
   if (random->chance(0.2)) options.emplace_back("full");
   if (random->chance(0.4)) options.push_back(fmt::format("rate = {}", 8'192 << random->below(3)));
   if (retention_millis_ > 0)
@@ -54,9 +60,20 @@ std::string SqlBackup::draw_backup(Random* random, bool detached) const {
 
 void SqlBackup::acknowledge(const SqlAnswer& answer, int64_t began) {
   const auto& row = answer.rows.at(0);
-  Backup& backup = acknowledged_.emplace_back(shown_backup(row.at(1).value(), row.at(2).value()));
-  backup.taken = {began, true_time()};
-  env().log.info("a backup is acknowledged: {}, as of {}", *row[1], backup.as_of);
+  const int64_t moment = shown_micros(row.at(2).value());
+  promised_.push_back({row.at(1).value(), moment, moment});
+  acknowledged_.push_back({began, true_time(), moment});
+  env().log.info("a backup is acknowledged: {}, as of {}", *row[1], *row[2]);
+}
+
+Task<ShownBackups> SqlBackup::note_promises(SqlClient* client) {
+  const std::string show = "SHOW BACKUPS";
+  const Result<SqlAnswer> answer = co_await client->query(show, std::chrono::seconds(20));
+  ShownBackups shown;
+  if (answer.ok()) shown = shown_backups(*answer);
+  for (const ShownBackup& backup : shown)
+    if (std::ranges::count(promised_, backup) == 0) promised_.push_back(backup);
+  co_return std::move(shown);
 }
 
 bool SqlBackup::blames_object(const Status& failure) {
@@ -70,6 +87,12 @@ void SqlBackup::judge_failure(const Status& failure) {
 }
 
 Task<void> SqlBackup::step(SqlClient* client, Random* random) {
+  if (!copying_ && random->chance(copy_chance_)) {
+    copying_ = true;
+    co_await copy_beside_traffic(client, random);
+    copying_ = false;
+    co_return;
+  }
   if (operators_ >= 2 || !random->chance(operators_ == 0 ? operate_chance_ : 0.02)) {
     co_await LedgerBank::step(client, random);
     co_return;
@@ -80,8 +103,15 @@ Task<void> SqlBackup::step(SqlClient* client, Random* random) {
 }
 
 Task<void> SqlBackup::operate(SqlClient* client, Random* random) {
+  if (continuous_ && random->chance(0.75)) {
+    co_await tend_continuous(client, random);
+    (void)co_await note_promises(client);
+    co_return;
+  }
   const bool checks = random->chance(0.05), detached = random->chance(0.25);
-  std::string text = checks ? check_statement(kLive) : draw_backup(random, detached);
+  std::vector<std::string> options;
+  if (detached) options.emplace_back("detached");
+  std::string text = checks ? check_statement(kLive) : draw_backup(random, std::move(options));
   const int64_t began = true_time();
   const Result<SqlAnswer> answer = co_await once(client, std::move(text));
   judge_failure(answer.status());

@@ -12,9 +12,12 @@ using runtime::Task;
 Task<Result<std::string>> SqlBackup::judge(SqlClient* client) {
   CO_ASSIGN_OR_RETURN(std::string wrong, co_await finish_jobs(client));
   if (!wrong.empty()) co_return wrong;
-  auto last = long_fault_ ? back_up_through_long_fault(client) : back_up_in_peace(client);
+  auto last = continuous_   ? end_continuous(client)
+              : long_fault_ ? back_up_through_long_fault(client)
+                            : back_up_in_peace(client);
   CO_ASSIGN_OR_RETURN(wrong, co_await last);
   if (!wrong.empty()) co_return wrong;
+  if (continuous_ && random_.chance(0.2)) CO_RETURN_IF_ERROR(co_await back_up_in_peace(client));
   const Window now{true_time(), true_time()};
   CO_ASSIGN_OR_RETURN(wrong, co_await judge_state(client, now));
   if (!wrong.empty()) co_return wrong;
@@ -22,18 +25,21 @@ Task<Result<std::string>> SqlBackup::judge(SqlClient* client) {
   // A copy, since the cluster may still be deleting what has expired.
   std::string folder = "last";
   bucket_->copy(kLive, folder);
-  CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, acknowledged_.size()));
-  if (wrong.empty() && !long_fault_ && acknowledged_in_remains_ > 0 && random_.chance(0.7)) {
+  CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, promised_.size()));
+  if (wrong.empty() && (continuous_ || !long_fault_) && promised_in_remains_ > 0 &&
+      random_.chance(0.7)) {
     folder = kRemains;
-    CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, acknowledged_in_remains_));
+    CO_ASSIGN_OR_RETURN(wrong, co_await judge_folder(client, folder, promised_in_remains_));
   }
   if (!wrong.empty()) co_return fmt::format("in the folder \"{}\": {}", folder, wrong);
+  CO_ASSIGN_OR_RETURN(wrong, co_await judge_copies(client));
+  if (!wrong.empty()) co_return wrong;
   co_return co_await judge_damage(client);
 }
 
 Task<Result<std::string>> SqlBackup::back_up_in_peace(SqlClient* client) {
   const int64_t began = true_time();
-  const std::string text = draw_backup(&random_, false);
+  const std::string text = draw_backup(&random_);
   CO_ASSIGN_OR_RETURN(const SqlAnswer answer, co_await insist(client, text));
   acknowledge(answer, began);
   co_return std::string();
@@ -73,9 +79,11 @@ Task<Result<std::string>> SqlBackup::back_up_through_long_fault(SqlClient* clien
 }
 
 Task<Result<std::string>> SqlBackup::finish_jobs(SqlClient* client) {
-  const std::string ask =
-      "SELECT job_id, state, error FROM quorate.jobs WHERE command LIKE '%BACKUP' AND "
-      "(ended_at IS NULL OR error LIKE '%backup object%')";
+  const std::string ask = fmt::format(
+      "SELECT job_id, state, error FROM quorate.jobs WHERE command ~ 'BACKUP|RESTORE' AND "
+      "(ended_at IS NULL AND command <> 'CONTINUOUS BACKUP' OR "
+      "error LIKE '%backup object%' AND (command <> 'RESTORE' OR {}))",
+      retention_millis_ == 0);
   for (int looks = 0;; ++looks) {
     CO_ASSIGN_OR_RETURN(const SqlAnswer jobs, co_await insist(client, ask));
     if (jobs.rows.empty()) co_return std::string();
@@ -89,38 +97,28 @@ Task<Result<std::string>> SqlBackup::finish_jobs(SqlClient* client) {
 }
 
 Task<Result<std::string>> SqlBackup::judge_folder(SqlClient* client, std::string folder,
-                                                  size_t acknowledged) {
+                                                  size_t promises) {
   const std::string show = fmt::format("SHOW BACKUPS IN '{}'{}", Bucket::url(folder), with());
   CO_ASSIGN_OR_RETURN(const SqlAnswer shown, co_await insist(client, show));
-  std::vector<Backup> listed;
-  listed.reserve(shown.rows.size());
-  for (const auto& row : shown.rows) listed.push_back(shown_backup(*row.at(2), *row.at(4)));
-  std::string wrong = judge_list(&listed, acknowledged);
+  const ShownBackups listed = shown_backups(shown);
+  std::string wrong =
+      broken_promise(listed, std::span(promised_).first(promises), retention_millis_ * 1'000);
   if (!wrong.empty()) co_return wrong;
-  const size_t drawn = long_fault_ ? listed.size() - 1 : random_.below(listed.size());
-  drawn_folder_ = std::move(folder);
-  drawn_ = listed[drawn];
-  names_time_ = drawn + 1 < listed.size() || random_.chance(0.5);
+  const int64_t newest = listed.back().to;
+  drawn_folder_ = folder;
+  drawn_moment_ = long_fault_ && !continuous_ ? newest : draw_moment(&random_, listed);
+  names_time_ = drawn_moment_ < newest || random_.chance(0.5);
   const Status checked = co_await check_drawn(client);
-  co_return checked.ok() ? std::string() : "CHECK BACKUP fails: " + std::string(checked.message());
-}
+  if (!checked.ok()) co_return "CHECK BACKUP fails: " + std::string(checked.message());
+  if (random_.chance(0.5)) co_return std::string();
 
-// Sorts them, and gives the acknowledged ones their windows.
-std::string SqlBackup::judge_list(std::vector<Backup>* listed, size_t acknowledged) const {
-  std::ranges::sort(*listed, {}, &Backup::micros);
-  if (listed->empty() || !listed->front().full) return "the list does not begin with a full backup";
-  const int64_t oldest = listed->front().micros;
-  const bool covers_retention =
-      retention_millis_ > 0 && listed->back().micros - oldest >= retention_millis_ * 1'000;
-  for (size_t n = 0; n < acknowledged_.size(); ++n) {
-    const Backup& backup = acknowledged_[n];
-    const auto found = std::ranges::find(*listed, backup.micros, &Backup::micros);
-    if (found != listed->end())
-      found->taken = backup.taken;
-    else if (n < acknowledged && !(covers_retention && backup.micros < oldest))
-      return fmt::format("the backup of {} was acknowledged and is not listed", backup.as_of);
-  }
-  return {};
+  // Beside faults any such statement may fail. This one must not.
+  Copy* const copy = draw_copy(&random_, listed, folder);
+  const std::string make = copy->make + with();
+  const Result<SqlAnswer> made = co_await client->query(make, std::chrono::minutes(1));
+  copy->promised = made.ok();
+  if (made.ok() || !client->connected()) co_return std::string();
+  co_return fmt::format("{}: {}", make, made.status().to_string());
 }
 
 Task<Status> SqlBackup::check_drawn(SqlClient* client) {

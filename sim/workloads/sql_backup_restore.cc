@@ -15,12 +15,14 @@ constexpr char kCountTables[] = "SELECT count(*) FROM pg_tables WHERE schemaname
 
 sql::RestoreRequest SqlBackup::drawn_restore() const {
   sql::RestoreRequest request{.location = {Bucket::url(drawn_folder_), passphrase_}};
-  if (names_time_) request.as_of = Timestamp::from_micros(static_cast<uint64_t>(drawn_.micros) + 1);
+  if (names_time_)
+    request.as_of = Timestamp::from_micros(static_cast<uint64_t>(drawn_moment_) + 1).prev();
   return request;
 }
 
 Task<std::string> SqlBackup::restore(bool by_flag) {
-  env().log.info("the backup of {} is restored from \"{}\"", drawn_.as_of, drawn_folder_);
+  env().log.info("the backup of {} is restored from \"{}\"", shown_time(drawn_moment_),
+                 drawn_folder_);
   const std::string look = fmt::format(
       "SELECT ({}), min(job_id::int8) FILTER (WHERE ended_at IS NULL), "
       "count(*) FILTER (WHERE state = 'paused'), count(*) FILTER (WHERE state = 'succeeded') "
@@ -59,9 +61,10 @@ Task<void> SqlBackup::ask_for_restore(SqlClient* client) {
   std::vector<std::string> options;
   const bool detached = random_.chance(0.4);
   if (detached) options.emplace_back("detached");
-  std::string text = fmt::format("RESTORE CLUSTER FROM '{}'{}{}", Bucket::url(drawn_folder_),
-                                 names_time_ ? " AS OF SYSTEM TIME '" + drawn_.as_of + "'" : "",
-                                 with(std::move(options)));
+  std::string text =
+      fmt::format("RESTORE CLUSTER FROM '{}'{}{}", Bucket::url(drawn_folder_),
+                  names_time_ ? " AS OF SYSTEM TIME '" + shown_time(drawn_moment_) + "'" : "",
+                  with(std::move(options)));
   const Result<SqlAnswer> answer = co_await once(client, text);
   last_failure_ = answer.status();
   const bool named = names_damage(last_failure_);
@@ -90,12 +93,16 @@ Task<Result<std::string>> SqlBackup::judge_restored() {
   }
   std::string text = "CREATE TABLE IF NOT EXISTS fresh AS SELECT generate_series(1, 20) AS id";
   CO_RETURN_IF_ERROR(co_await insist(&client, text));
-  CO_ASSIGN_OR_RETURN(std::string wrong, co_await judge_state(&client, drawn_.taken));
+  const Window taken = window_of(drawn_moment_);
+  CO_ASSIGN_OR_RETURN(std::string wrong, co_await judge_state(&client, taken));
+  if (!wrong.empty()) co_return wrong;
+  CO_ASSIGN_OR_RETURN(wrong, co_await judge_copies(&client));
   if (!wrong.empty()) co_return wrong;
   text =
       "SELECT 'quorate.verify(): ' || v::text FROM quorate.verify() v UNION ALL "
       "SELECT 'a new table has ' || count(*) || ' rows' FROM fresh HAVING count(*) <> 20 UNION ALL "
       "SELECT 'an unfinished index is there' FROM pg_index WHERE NOT indisvalid UNION ALL "
+      "SELECT nspname || ' is there' FROM pg_namespace WHERE nspname LIKE 'attached%' UNION ALL "
       "SELECT 'a temporary table is there' FROM pg_class WHERE relname = 'passing'";
   CO_ASSIGN_OR_RETURN(const SqlAnswer found, co_await insist(&client, text));
   co_return found.rows.empty() ? std::string() : found.rows[0].at(0).value_or("NULL");
