@@ -136,7 +136,7 @@ Task<std::string> S3Client::hash_of(BytesView body) {
   while (body.size() > kHashedInPlaceBytesMax) {
     const BytesView step = body.substr(0, kHashStepBytes);
     body.remove_prefix(step.size());
-    Task<void> hashing = env_.disk->run_blocking([&hash, step] { hash.add(step); });
+    Task<void> hashing = env_.disk->run_computing([&hash, step] { hash.add(step); });
     co_await hashing;
   }
   co_return hash.add(body).hex();

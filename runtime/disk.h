@@ -76,6 +76,8 @@ class Disk {
   // Runs `work` where it may block: a helper thread; in the simulator at once, answered after a
   // delay. `work` touches nothing that the executor touches meanwhile.
   virtual Task<void> run_blocking(Callback work) = 0;
+  // The same for work that only computes. It runs beside other such work, and beside the above.
+  virtual Task<void> run_computing(Callback work) { return run_blocking(std::move(work)); }
   // The directory in the host's file system, for what does its own file calls (LMDB). Empty in the
   // simulator, which uses a model instead.
   virtual std::string host_path(const std::string& path) const = 0;

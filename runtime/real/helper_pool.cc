@@ -43,13 +43,26 @@ void stand_behind(int nice) {
 }
 
 HelperPool::HelperPool(size_t threads, Metrics& metrics, int nice)
-    : jobs_(metrics.counter("quorate_helper_jobs_total", "Jobs done on helper threads")) {
-  for (size_t i = 0; i < threads; ++i) {
-    threads_.push_back(start_thread([this, nice] {
-      if (nice > 0) stand_behind(nice);
-      serve();
-    }));
+    : jobs_(metrics.counter("quorate_helper_jobs_total", "Jobs done on helper threads")),
+      nice_(nice) {
+  while (threads_.size() < threads) add_thread();
+}
+
+void HelperPool::add_thread() {
+  threads_.reserve(threads_.size() + 1);
+  threads_.push_back(start_thread([this] {
+    if (nice_ > 0) stand_behind(nice_);
+    serve();
+  }));
+}
+
+bool HelperPool::grow_to(size_t threads) {
+  try {
+    while (threads_.size() < threads) add_thread();
+  } catch (const std::exception&) {
+    // The next call tries again.
   }
+  return !threads_.empty();
 }
 
 HelperPool::~HelperPool() {

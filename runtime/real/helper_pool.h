@@ -30,15 +30,20 @@ class HelperPool {
   HelperPool(const HelperPool&) = delete;
 
   Task<void> run(Reactor* reactor, Callback work);
+  // Starts threads until it has so many, or the system refuses. False if it has none.
+  // From one thread.
+  bool grow_to(size_t threads);
 
  private:
   struct Job;
   struct Await;
   void submit(std::shared_ptr<Job> job);
   void abandon(Job& job);
+  void add_thread();
   void serve();
 
   Counter& jobs_;
+  const int nice_;
   std::mutex mutex_;
   std::condition_variable has_work_, job_done_;
   std::deque<std::shared_ptr<Job>> queue_;  // bounded by the tasks that await

@@ -14,10 +14,15 @@
 #include <cstring>
 
 #include "runtime/real/fd.h"
+#include "runtime/real/machine_cores.h"
 #include "runtime/real/posix_calls.h"
 
 namespace quorate::runtime {
 namespace {
+
+// They stand behind commits, as a checkpoint does.
+constexpr uint32_t kComputingThreadsMax = 4;
+constexpr int kComputingNice = 5;
 
 // Writes and syncs in one system call where that exists; what is left after a short count, or where
 // it does not, in two.
@@ -240,6 +245,7 @@ PosixDisk::PosixDisk(Reactor& reactor, HelperPool& helpers, HelperPool& backgrou
     : reactor_(reactor),
       helpers_(helpers),
       background_(background),
+      computing_(0, metrics, kComputingNice),
       root_(std::move(data_directory)),
       syncs_(metrics.counter("quorate_disk_syncs_total", "Writes made durable")),
       syncs_in_place_(metrics.counter("quorate_disk_syncs_in_place_total",
@@ -335,6 +341,11 @@ uint64_t PosixDisk::free_bytes() {
 
 Task<void> PosixDisk::run_blocking(Callback work) {
   return background_.run(&reactor_, std::move(work));
+}
+
+Task<void> PosixDisk::run_computing(Callback work) {
+  static const size_t threads = std::min(machine_cores(), kComputingThreadsMax);
+  return (computing_.grow_to(threads) ? computing_ : background_).run(&reactor_, std::move(work));
 }
 
 }  // namespace quorate::runtime

@@ -511,6 +511,28 @@ TEST(HelperPool, what_may_take_long_stands_behind) {
   EXPECT_EQ(nice, std::min(own + 5, 19));
 }
 
+TEST(HelperPool, computing_has_threads_of_its_own_from_its_first_use) {
+  Node node;
+  struct Driver {
+    static Task<int> thread_of(Disk* disk, Task<void> (Disk::*run)(Callback)) {
+      int thread = 0;
+      Callback work = [&thread] { thread = ::gettid(); };
+      Task<void> running = (disk->*run)(std::move(work));
+      co_await running;
+      co_return thread;
+    }
+  };
+  std::vector<int> before;
+  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task"))
+    before.push_back(std::stoi(task.path().filename()));
+  const auto was_there = [&](auto run) {
+    const int thread = node.run<int>([&] { return Driver::thread_of(node.env().disk, run); });
+    return std::ranges::count(before, thread) != 0;
+  };
+  EXPECT_TRUE(was_there(&Disk::run_blocking));
+  EXPECT_FALSE(was_there(&Disk::run_computing));
+}
+
 Task<Status> use_disk(Disk* disk, bool direct, SyncPlace place) {
   CO_RETURN_IF_ERROR(co_await disk->make_directory("log/old"));
   OpenOptions options{.create = true, .direct = direct};

@@ -211,6 +211,9 @@ class FaultyDisk final : public runtime::Disk, public runtime::TemporarySpace {
   Task<void> run_blocking(runtime::Callback work) override {
     return real_.run_blocking(std::move(work));
   }
+  Task<void> run_computing(runtime::Callback work) override {
+    return real_.run_computing(std::move(work));
+  }
   std::string host_path(const std::string& path) const override { return real_.host_path(path); }
   Task<Result<std::unique_ptr<runtime::TemporaryFile>>> open_temporary() override {
     return dynamic_cast<runtime::TemporarySpace&>(real_).open_temporary();
