@@ -8,9 +8,10 @@
 namespace quorate::backup::format {
 namespace {
 
-// A row's kind. 1 is kept for a deletion in a log. A value's size is added to kValueRow.
-constexpr size_t kAsBeforeRow = 0, kValueRow = 2;
+// A row's kind. 1 is reserved. A value's size is added to kValueRow.
+constexpr size_t kNoValueRow = 0, kValueRow = 2;
 constexpr int kZstdLevel = 1;
+constexpr size_t kBytesBetweenMarks = 1024;
 
 inline void put_length(Bytes& out, size_t length) {
   for (; length >= 0x80; length >>= 7) out.push_back(static_cast<char>(length | 0x80));
@@ -44,7 +45,7 @@ bool Block::add(BytesView key, std::optional<BytesView> value) {
   put_length(content, shared);
   put_length(content, rest.size());
   content.append(rest);
-  put_length(content, value ? kValueRow + value->size() : kAsBeforeRow);
+  put_length(content, value ? kValueRow + value->size() : kNoValueRow);
   if (value) content.append(*value);
   last_key.erase(shared).append(rest);
   return true;
@@ -60,7 +61,7 @@ bool BlockParser::next() {
   in.remove_prefix(more);
   if ((started_ && !ascends(key_, shared, rest)) || !take_length(in, kind)) return false;
   value_.reset();
-  if (kind != kAsBeforeRow) {
+  if (kind != kNoValueRow) {
     if (kind < kValueRow || kind - kValueRow > in.size()) return false;
     value_ = in.substr(0, kind - kValueRow);
     in.remove_prefix(value_->size());
@@ -71,11 +72,48 @@ bool BlockParser::next() {
   return true;
 }
 
-Status check_block(BytesView content, BytesView first_key, BytesView limit) {
-  BlockParser parser(content);
+Result<BlockPtr> LoadedBlock::load(Bytes content, BytesView first_key, BytesView limit) {
+  const auto block = std::make_shared<LoadedBlock>();
+  block->content_ = std::move(content);
+  BlockParser parser(block->content_);
   bool good = parser.next() && parser.key() == first_key;
-  while (good && !parser.at_end()) good = parser.next();
-  return good && parser.key() < limit ? Status() : corruption("a block has malformed rows");
+  if (block->content_.size() > kSharedBlockBytesMax)
+    good = good && parser.value() && parser.bytes_left() == 0;
+  std::vector<BlockParser>& marks = block->marks_;
+  if (good) marks.push_back(parser);
+  while (good && parser.bytes_left() > 0) {
+    good = parser.next();
+    if (marks.back().bytes_left() - parser.bytes_left() >= kBytesBetweenMarks + parser.key().size())
+      marks.push_back(parser);
+  }
+  if (!good || parser.key() >= limit) return corruption("a block has malformed rows");
+  block->last_key_ = parser.key();
+  return BlockPtr(block);
+}
+
+// Or the first.
+const BlockParser& LoadedBlock::mark_below(BytesView key) const {
+  return std::ranges::lower_bound(marks_.begin() + 1, marks_.end(), key, {}, &BlockParser::key)[-1];
+}
+
+BlockParser LoadedBlock::seek(BytesView key) const {
+  BlockParser parser = mark_below(key);
+  while (parser.key() < key) CHECK(parser.next());
+  return parser;
+}
+
+std::vector<BlockParser> LoadedBlock::rows_below(BytesView end) const {
+  std::vector<BlockParser> rows;
+  BlockParser parser = end.empty() ? marks_.back() : mark_below(end);
+  do rows.push_back(parser);
+  while (parser.next() && (end.empty() || parser.key() < end));
+  return rows;
+}
+
+size_t LoadedBlock::memory_bytes() const {
+  size_t bytes = content_.size() + last_key_.size() + marks_.capacity() * sizeof(BlockParser);
+  for (const BlockParser& mark : marks_) bytes += mark.key().size();
+  return bytes;
 }
 
 BlockCompressor::~BlockCompressor() {

@@ -1,4 +1,4 @@
-// Reads and decodes every byte of a manifest's layers, one object at a time. `key` and the
+// Reads and decodes every byte of a manifest's layers and logs, one object at a time. `key` and the
 // manifest were checked when they were read.
 #pragma once
 
@@ -13,26 +13,29 @@ namespace quorate::backup {
 
 // Where a check goes on. It holds for later manifests of the folder too.
 struct CheckPosition {
-  Timestamp layer;
+  bool in_logs = false;
+  Timestamp layer;  // Layer::as_of or Log::after
+  std::string id;
   Bytes key;
   uint32_t lists = 0;  // how many of the lists above `key` are done, from the root
   template <class Archive>
   void serialize(Archive& a) {
-    a(layer, key, lists);
+    a(in_logs, layer, id, key, lists);
   }
 };
 
 struct CheckedObject {
   std::string name;    // below the URL
-  uint64_t bytes = 0;  // in all, they come to Layer::stored_bytes()
+  uint64_t bytes = 0;  // in all, they come to stored_bytes() of the manifest
   Status problem;      // ok, or XX001. What a bad list names is not reached
 };
 
 class ObjectCursor;
 
+// What expires during the check is left out, and a log that is merged is read in its new place.
 class Checker {
  public:
-  Checker(Folder folder, std::vector<Layer> layers, CheckPosition from = {});
+  Checker(Folder folder, Manifest manifest, CheckPosition from = {});
   Checker(const Checker&) = delete;
   ~Checker();
 
@@ -42,10 +45,19 @@ class Checker {
   const CheckPosition& position() const { return position_; }
 
  private:
+  using Step = runtime::Task<Result<std::optional<CheckedObject>>>;
+  // Each gives an object, or only moves on.
+  Step step(runtime::CancelToken cancel);
+  Step step_in_tree(const ObjectRef* root, CheckPosition start, CheckPosition behind,
+                    runtime::CancelToken cancel);
+  Step open_bundle(std::vector<Log>::iterator place, runtime::CancelToken cancel);
+  runtime::Task<Result<bool>> leave_if_dropped(runtime::CancelToken cancel);
+
   Folder folder_;
-  std::vector<Layer> layers_;
+  Manifest manifest_;  // an open bundle is replaced by its logs
   CheckPosition position_;
   std::unique_ptr<ObjectCursor> objects_;
+  bool ended_ = false;
 };
 
 }  // namespace quorate::backup

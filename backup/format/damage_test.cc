@@ -27,10 +27,19 @@ class BackupDamage : public testing::TestWithParam<bool> {
     b.write(rows);
     b.write({{"a", "apple"}, {"c", "citron"}}, &rows);
   }
-  // All but the older manifest, which must not stand in for the newer.
+  // A bundle of two logs, and one more.
+  static void add_logs(TestBackup& b) {
+    b.options.object_bytes = 100;
+    b.write_log({{"a", {{3, std::nullopt}, {4, "apricot"}}}}, 2, 4);
+    b.write_log({{"b", {{5, "banana"}}}}, 4, 5);
+    b.merge({b.manifest.logs, kBundleLevel});
+    b.write_log({{"c", {{6, std::nullopt}}}}, 5, 6);
+  }
+  // All but the older manifests, which must not stand in for the newest.
   std::map<std::string, Bytes> needed() {
     auto all = backup.store.objects;
-    all.erase(backup.folder.path_of(format::manifest_name(1)));
+    for (uint64_t n = 1; n < backup.manifest.number; ++n)
+      all.erase(backup.folder.path_of(format::manifest_name(n)));
     return all;
   }
   void expect_named(const std::string& name) {
@@ -42,6 +51,9 @@ class BackupDamage : public testing::TestWithParam<bool> {
       EXPECT_EQ(bad[0].name, name);
       EXPECT_TRUE(names(bad[0].problem, name));
       for (size_t i = 0; i < 2 && status.ok(); ++i) status = backup.read(i).status();
+      BlockCache cache(backup.fetched);
+      CachedImage image(backup.folder, backup.image(6), cache);
+      if (status.ok()) status = backup.scan(image, {}, true, 10).status();
     }
     ASSERT_TRUE(names(status, name));
   }
@@ -56,6 +68,7 @@ class BackupDamage : public testing::TestWithParam<bool> {
 INSTANTIATE_TEST_SUITE_P(Encrypted, BackupDamage, testing::Bool());
 
 TEST_P(BackupDamage, each_flipped_byte) {
+  add_logs(backup);
   for (const auto& [name, content] : needed()) {
     for (size_t i = 0; i < content.size(); ++i) {
       Bytes flipped = content;
@@ -66,6 +79,7 @@ TEST_P(BackupDamage, each_flipped_byte) {
 }
 
 TEST_P(BackupDamage, each_wrong_size) {
+  add_logs(backup);
   for (const auto& [name, content] : needed()) {
     for (size_t size = 0; size <= content.size() + 1; ++size)
       expect_named_with(name, (content + 'x').substr(0, size));
@@ -73,6 +87,7 @@ TEST_P(BackupDamage, each_wrong_size) {
 }
 
 TEST_P(BackupDamage, each_swap_within_and_between_folders) {
+  add_logs(backup);
   auto all = backup.store.objects;
   all.merge(other.store.objects);
   for (const auto& object : needed()) {
@@ -81,6 +96,7 @@ TEST_P(BackupDamage, each_swap_within_and_between_folders) {
 }
 
 TEST_P(BackupDamage, each_missing_object) {
+  add_logs(backup);
   for (const auto& [name, content] : needed()) {
     if (name.find("/manifest/") != std::string::npos) continue;
     backup.store.objects.erase(name);

@@ -55,6 +55,11 @@ bool consistent(const Manifest& manifest) {
       return false;
     previous = layer.as_of;
   }
+  previous = Timestamp();
+  for (const Log& log : manifest.logs) {
+    if (!well_formed(log) || log.after < previous) return false;
+    previous = log.upto;
+  }
   return is_id(manifest.folder) && std::ranges::all_of(manifest.dropped, is_id, &DroppedLayer::id);
 }
 

@@ -2,7 +2,7 @@
 //
 // In all of backup/format/, a damaged, missing or swapped object is kCorruption (XX001) with its
 // name, and a newer format is 0A000. Other errors are the store's or the token's. Tasks may be
-// destroyed at any wait. Hashing, compression and encryption run by Disk::run_blocking.
+// destroyed at any wait. Hashing, compression and encryption run by Disk::run_computing.
 #pragma once
 
 #include <optional>

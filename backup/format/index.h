@@ -1,4 +1,4 @@
-// The index that ends an object: of its blocks, or in a list of other objects.
+// The index that ends an object: of its blocks, in a list of other objects, or in a bundle of logs.
 // What passes these checks has bounded sizes, ascending keys and no cycle.
 #pragma once
 
@@ -25,13 +25,15 @@ struct BlockEntry {
 struct ObjectIndex {
   std::vector<BlockEntry> blocks;
   std::vector<ObjectRef> objects;
+  std::vector<Log> logs;
   template <class Archive>
   void serialize(Archive& a) {
-    a(blocks, objects);
+    a(blocks, objects, logs);
   }
 };
 
 bool well_formed(const ObjectRef& object);
+bool well_formed(const Log& log);
 // kCorruption unless it is what `object` describes.
 Result<ObjectIndex> decode_index(BytesView bytes, const ObjectRef& object);
 

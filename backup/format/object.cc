@@ -24,32 +24,26 @@ Result<ObjectIndex> open_index(const Folder& folder, const ObjectRef& object, By
   return decode_index(*plain, object);
 }
 
-Result<std::vector<Bytes>> open_batch(const Folder& folder, const BlockBatch& batch,
-                                      std::span<char> rest) {
-  if (rest.size() != batch.stored_bytes) return corruption("its size is wrong");
+Result<std::vector<BlockPtr>> open_batch(const Folder& folder, const BlockBatch& batch,
+                                         std::span<char> rest) {
   const PlantedBugs& planted = folder.planted();
-  const Cipher cipher(folder.key().secret, batch.object);
+  const Cipher cipher(folder.key().secret, batch.object->ref.name);
   BlockCompressor compressor;
-  std::vector<Bytes> contents;
-  for (size_t i = 0; i < batch.blocks.size(); ++i) {
-    const BlockEntry& block = batch.blocks[i];
+  std::vector<BlockPtr> blocks;
+  for (size_t i = batch.begin; i < batch.end; ++i) {
+    const BlockEntry& block = batch.block(i);
+    if (rest.size() < block.stored_size) return corruption("its size is wrong");
     const std::span<char> stored = rest.first(block.stored_size);
     rest = rest.subspan(stored.size());
     if (crc32c({stored.data(), stored.size()}) != block.checksum && !planted.block_unchecked)
       return corruption("the checksum of a block is wrong");
-    const std::optional<BytesView> compressed = cipher.open(batch.first_number + i, stored);
+    const std::optional<BytesView> compressed = cipher.open(i, stored);
     if (!compressed) return corruption("a block does not decrypt");
     ASSIGN_OR_RETURN(Bytes content, compressor.decompress(*compressed, block.content_size));
-    const Bytes& limit = i + 1 < batch.blocks.size() ? batch.blocks[i + 1].first_key : batch.limit;
-    RETURN_IF_ERROR(check_block(content, block.first_key, limit));
-    contents.push_back(std::move(content));
+    ASSIGN_OR_RETURN(blocks.emplace_back(),
+                     LoadedBlock::load(std::move(content), block.first_key, batch.limit_of(i)));
   }
-  return contents;
-}
-
-bool has_room(const BlockBatch& batch, const BlockEntry& block) {
-  return batch.stored_bytes + block.stored_size <= kBatchBytes &&
-         batch.content_bytes + block.content_size <= kBatchBytes;
+  return blocks;
 }
 
 }  // namespace
@@ -80,6 +74,12 @@ void ObjectBuilder::set_objects(std::vector<ObjectRef> objects) {
   ref_.last_key = objects.back().last_key;
   for (const ObjectRef& object : objects) ref_.totals.add(object.totals);
   index_.objects = std::move(objects);
+}
+
+void ObjectBuilder::set_logs(std::vector<Log> logs) {
+  ref_.height = 1;
+  for (const Log& log : logs) ref_.totals.add(log.root.totals);
+  index_.logs = std::move(logs);
 }
 
 Status ObjectBuilder::append_index() {
@@ -113,43 +113,66 @@ Task<Result<Bytes>> fetch(objects::Store& store, std::string path, uint64_t offs
   co_return std::move(bytes);
 }
 
-Task<Result<ObjectIndex>> read_index(const Folder& folder, ObjectRef object, CancelToken cancel) {
-  const std::string path = folder.path_of(object.name);
-  CO_ASSIGN_OR_RETURN(Bytes stored, co_await fetch(folder.store(), path, object.index_offset,
-                                                   object.index_size + 1, cancel));
-  const auto work = [&] { return in_object(path, open_index(folder, object, stored)); };
-  co_return co_await blocking(folder.env(), work);
+Task<Result<IndexPtr>> read_index(Source source, const ObjectRef* object, CancelToken cancel) {
+  IndexPtr index = source.cache ? source.cache->index(*object) : nullptr;
+  if (index) co_return std::move(index);
+  const Folder& folder = *source.folder;
+  const std::string path = folder.path_of(object->name);
+  CO_ASSIGN_OR_RETURN(Bytes stored, co_await fetch(folder.store(), path, object->index_offset,
+                                                   object->index_size + 1, cancel));
+  if (source.cache) source.cache->count_fetched(stored.size());
+  const auto work = [&] { return in_object(path, open_index(folder, *object, stored)); };
+  CO_ASSIGN_OR_RETURN(ObjectIndex opened, co_await blocking(folder.env(), work));
+  index = std::make_shared<const ObjectIndex>(std::move(opened));
+  if (source.cache) source.cache->put(*object, index);
+  co_return std::move(index);
 }
 
-Task<Result<std::vector<BlockBatch>>> plan_batches(const Folder& folder, ObjectRef object,
-                                                   KeySpan span, CancelToken cancel) {
-  CO_ASSIGN_OR_RETURN(const ObjectIndex index, co_await read_index(folder, object, cancel));
-  const Bytes end = key_successor(object.last_key);
-  std::vector<BlockBatch> batches;
-  uint64_t offset = 0;
-  for (size_t i = 0; i < index.blocks.size(); offset += index.blocks[i++].stored_size) {
-    const BlockEntry& block = index.blocks[i];
-    const Bytes& limit = i + 1 < index.blocks.size() ? index.blocks[i + 1].first_key : end;
-    if (limit <= span.start) continue;
-    if (!span.end.empty() && block.first_key >= span.end) break;
-    if (batches.empty() || !has_room(batches.back(), block))
-      batches.push_back({object.name, i, offset});
-    BlockBatch& batch = batches.back();
-    batch.stored_bytes += block.stored_size;
-    batch.content_bytes += block.content_size;
-    batch.blocks.push_back(block);
-    batch.limit = limit;
+Task<Result<IndexPtr>> read_bundle(Source source, const Log* bundle, CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(IndexPtr index, co_await read_index(source, &bundle->root, cancel));
+  const std::vector<Log>& logs = index->logs;
+  if (std::ranges::equal(logs, bundle->parts, {}, &Log::id) &&
+      logs.front().after == bundle->after && logs.back().upto <= bundle->upto)
+    co_return std::move(index);
+  co_return in_object(source.folder->path_of(bundle->root.name), corruption("it lists other logs"));
+}
+
+Bytes BlockBatch::limit_of(size_t number) const {
+  return number + 1 < object->index->blocks.size() ? block(number + 1).first_key
+                                                   : key_successor(object->ref.last_key);
+}
+
+bool BlockBatch::narrow(const KeySpan& span) {
+  if (begin >= end || object->ref.last_key < span.start) return false;
+  const std::vector<BlockEntry>& all = object->index->blocks;
+  const auto above = std::ranges::upper_bound(all, span.start, {}, &BlockEntry::first_key);
+  if (above != all.begin()) begin = std::max<size_t>(begin, above - all.begin() - 1);
+  if (!span.end.empty()) {
+    const auto outside = std::ranges::lower_bound(all, span.end, {}, &BlockEntry::first_key);
+    end = std::min<size_t>(end, outside - all.begin());
   }
-  co_return std::move(batches);
+  return begin < end;
 }
 
-Task<Result<std::vector<Bytes>>> read_batch(const Folder& folder, BlockBatch batch,
-                                            CancelToken cancel) {
-  const std::string path = folder.path_of(batch.object);
-  CO_ASSIGN_OR_RETURN(
-      Bytes stored, co_await fetch(folder.store(), path, batch.offset, batch.stored_bytes, cancel));
+Task<Result<std::vector<BlockPtr>>> read_batch(Source source, BlockBatch batch,
+                                               CancelToken cancel) {
+  const ObjectRef& object = batch.object->ref;
+  if (source.cache && batch.end == batch.begin + 1) {
+    if (const BlockPtr cached = source.cache->block(object, batch.begin))
+      co_return std::vector<BlockPtr>(1, cached);
+  }
+  const Folder& folder = *source.folder;
+  const std::string path = folder.path_of(object.name);
+  uint64_t offset = 0, length = 0;
+  for (size_t i = 0; i < batch.end; ++i)
+    (i < batch.begin ? offset : length) += batch.block(i).stored_size;
+  CO_ASSIGN_OR_RETURN(Bytes stored, co_await fetch(folder.store(), path, offset, length, cancel));
+  if (source.cache) source.cache->count_fetched(stored.size());
   const auto work = [&] { return in_object(path, open_batch(folder, batch, stored)); };
-  co_return co_await blocking(folder.env(), work);
+  CO_ASSIGN_OR_RETURN(std::vector<BlockPtr> blocks, co_await blocking(folder.env(), work));
+  for (size_t i = 0; source.cache && i < blocks.size(); ++i)
+    source.cache->put(object, batch.begin + i, blocks[i]);
+  co_return std::move(blocks);
 }
 
 }  // namespace quorate::backup::format

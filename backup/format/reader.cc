@@ -1,7 +1,9 @@
 #include "backup/format/reader.h"
 
-#include "backup/format/layer_cursor.h"
-#include "backup/format/names.h"
+#include <map>
+
+#include "backup/format/image_cursor.h"
+#include "backup/format/version_key.h"
 
 namespace quorate::backup {
 namespace {
@@ -10,6 +12,64 @@ using runtime::CancelToken;
 using runtime::Task;
 
 constexpr size_t kChunkRows = 4096, kChunkBytes = 256u << 10;
+// A list, an index and two blocks.
+constexpr size_t kLogCursorBytes = 384u << 10;
+
+// Walks the blocks of the newest layer and of all logs, in the order of their first keys.
+class Cutter {
+ public:
+  Cutter(const Folder& folder, const Image& image, const KeySpan& span, const CancelToken& cancel)
+      : source_{&folder},
+        image_(image),
+        span_(span),
+        versions_(format::versions_span(span, image.as_of)),
+        cancel_(cancel) {}
+
+  Task<Result<std::vector<Bytes>>> cut(uint64_t piece_bytes) {
+    CO_ASSIGN_OR_RETURN(const ImageLogs all, co_await logs_of(source_, &image_, cancel_));
+    cursors_.emplace_back(source_, image_.layers.front(), false);
+    for (const Log* log : all.logs) cursors_.emplace_back(source_, log->root, false);
+    for (size_t i = 0; i < cursors_.size(); ++i) CO_RETURN_IF_ERROR(co_await advance(i));
+    std::vector<Bytes> cuts;
+    for (uint64_t bytes = 0; !next_.empty();) {
+      const auto block = next_.extract(next_.begin());
+      const Bytes& last_cut = cuts.empty() ? span_.start : cuts.back();
+      if (bytes > 0 && bytes >= piece_bytes && block.key() > last_cut) {
+        cuts.push_back(block.key());
+        bytes = 0;
+      }
+      bytes += block.mapped().row_bytes;
+      CO_RETURN_IF_ERROR(co_await advance(block.mapped().cursor));
+    }
+    co_return std::move(cuts);
+  }
+
+ private:
+  struct Next {
+    size_t cursor;
+    uint64_t row_bytes;
+  };
+
+  Task<Status> advance(size_t cursor) {
+    const KeySpan* const span = cursor == 0 ? &span_ : &versions_;
+    CO_ASSIGN_OR_RETURN(const bool more, co_await cursors_[cursor].seek(span, cancel_));
+    if (!more) co_return Status();
+    const format::BlockBatch batch = cursors_[cursor].take(0);
+    const format::BlockEntry& block = batch.block(batch.begin);
+    Bytes key = block.first_key;
+    // A malformed key makes no cut. The reader names it.
+    if (cursor > 0 && !format::key_of_version(block.first_key, key)) key.clear();
+    next_.emplace(std::move(key), Next{cursor, block.row_bytes});
+    co_return Status();
+  }
+
+  const format::Source source_;
+  const Image& image_;
+  const KeySpan span_, versions_;
+  const CancelToken cancel_;
+  std::deque<BlockCursor> cursors_;
+  std::multimap<Bytes, Next> next_;
+};
 
 }  // namespace
 
@@ -20,79 +80,48 @@ void RowChunk::add(BytesView key, BytesView value) {
 }
 
 Reader::Reader(Folder folder, Image image, KeySpan span, CancelToken cancel)
-    : folder_(std::move(folder)), span_(std::move(span)), cancel_(std::move(cancel)) {
-  CHECK(!image.empty());
-  for (ObjectRef& root : image)
-    layers_.push_back(std::make_unique<LayerCursor>(folder_, std::move(root)));
-}
+    : folder_(std::move(folder)),
+      image_(std::move(image)),
+      rest_(std::move(span)),
+      cancel_(std::move(cancel)) {}
 
 Reader::~Reader() = default;
 
-Task<Result<RowChunk>> Reader::next() {
-  CO_RETURN_IF_ERROR(cancel_.status());
-  RowChunk chunk;
-  while (true) {
-    CO_ASSIGN_OR_RETURN(LayerCursor* const drained, merge_into(chunk));
-    if (drained == nullptr) co_return std::move(chunk);
-    if (layers_.front()->at_row()) span_.start = layers_.front()->key();
-    CO_RETURN_IF_ERROR(co_await drained->load(span_, cancel_));
+// A batch is there twice while it is decompressed.
+size_t Reader::memory_bytes(const Image& image) {
+  uint64_t logs = 0, log_bytes = 0;
+  for (const Log& log : image.logs) {
+    logs += std::max<size_t>(log.parts.size(), 1);
+    log_bytes += log.root.totals.row_bytes;
   }
+  return 2 * kAheadBytesMax * image.layers.size() +
+         std::min(2 * log_bytes, 2 * kLogsAheadBytes + logs * kLogCursorBytes);
 }
 
-// The newest layer has all keys. An older one is looked at only for a row that is as before.
-// Gives the layer that must load first, or null if the chunk is done.
-Result<LayerCursor*> Reader::merge_into(RowChunk& chunk) {
-  LayerCursor* const newest = layers_.front().get();
-  while (chunk.size() < kChunkRows && chunk.bytes() < kChunkBytes && !newest->ended()) {
-    if (!newest->at_row()) return newest;
-    const BytesView key = newest->key();
-    if (!span_.end.empty() && key >= span_.end) break;
-    size_t depth = 0;
-    for (; !layers_[depth]->value(); ++depth) {
-      if (depth + 1 < layers_.size()) {
-        LayerCursor* const older = layers_[depth + 1].get();
-        older->skip_to(key);
-        if (older->at_row() && older->key() == key) continue;
-        if (!older->at_row() && !older->ended()) return older;
-      }
-      return format::in_object(folder_.path_of(layers_[depth]->object()),
-                               corruption("it refers to a row that the backup before it lacks"));
+Task<Result<RowChunk>> Reader::next() {
+  while (true) {
+    if (!cursor_)
+      cursor_ = std::make_unique<ImageCursor>(format::Source{&folder_}, image_, rest_, false);
+    Result<RowChunk> chunk = co_await cursor_->read(kChunkRows, kChunkBytes, cancel_);
+    if (chunk.ok()) {
+      if (!chunk->empty()) rest_.start = key_successor(chunk->key(chunk->size() - 1));
+      co_return std::move(chunk);
     }
-    chunk.add(key, *layers_[depth]->value());
-    for (size_t i = 0; i <= depth; ++i) layers_[i]->next();
+    cursor_.reset();
+    const Status failure = chunk.status();
+    CO_ASSIGN_OR_RETURN(image_, co_await find_again(&folder_, &image_, failure, cancel_));
   }
-  return nullptr;
 }
 
 Task<Result<std::vector<Bytes>>> cut_points(Folder folder, Image image, KeySpan span,
                                             uint64_t piece_bytes, CancelToken cancel) {
-  CHECK(!image.empty());
-  std::vector<Bytes> cuts;
-  uint64_t bytes = 0;  // since the last cut
-  const auto cut_if_full = [&](const Bytes& key) {
-    if (bytes == 0 || bytes < piece_bytes) return;
-    cuts.push_back(key);
-    bytes = 0;
-  };
-  ObjectCursor objects(folder, image.front());
+  CHECK(!image.layers.empty());
   while (true) {
-    const std::optional<ObjectRef> object = objects.next(span);
-    if (!object) co_return std::move(cuts);
-    cut_if_full(object->first_key);
-    if (object->first_key >= span.start && bytes + object->totals.row_bytes <= piece_bytes) {
-      bytes += object->totals.row_bytes;
-    } else if (object->height > 0) {
-      CO_RETURN_IF_ERROR(co_await objects.enter(*object, cancel));
-    } else {
-      CO_ASSIGN_OR_RETURN(auto batches,
-                          co_await format::plan_batches(folder, *object, span, cancel));
-      for (const format::BlockBatch& batch : batches) {
-        for (const format::BlockEntry& block : batch.blocks) {
-          cut_if_full(block.first_key);
-          bytes += block.row_bytes;
-        }
-      }
-    }
+    Cutter cutter(folder, image, span, cancel);
+    Result<std::vector<Bytes>> cuts = co_await cutter.cut(piece_bytes);
+    if (cuts.ok()) co_return std::move(cuts);
+    const Status failure = cuts.status();
+    CO_ASSIGN_OR_RETURN(image, co_await find_again(&folder, &image, failure, cancel));
   }
 }
 

@@ -10,7 +10,7 @@
 
 namespace quorate::backup {
 
-// Rows in key order, in one buffer.
+// Rows in one buffer.
 class RowChunk {
  public:
   bool empty() const { return rows_.empty(); }
@@ -30,31 +30,34 @@ class RowChunk {
   std::vector<Place> rows_;
 };
 
-class LayerCursor;
+class ImageCursor;
 
-// Fetches only blocks that overlap the span, and a few megabytes ahead in each layer. A larger row
-// is fetched when it is needed.
+// Fetches only blocks that overlap the span, and a few megabytes ahead. A larger row is fetched
+// when it is needed. If a log was merged away, it goes on by the newest manifest.
 class Reader {
  public:
   Reader(Folder folder, Image image, KeySpan span, runtime::CancelToken cancel);
   Reader(const Reader&) = delete;
   ~Reader();
 
+  // About the most that a Reader holds, apart from one large row.
+  static size_t memory_bytes(const Image& image);
+
   // Up to 4,096 rows, and no further one after 256 KiB. Empty at the end. One call at a time.
   // After an error or a destroyed task, go on with a new Reader.
   runtime::Task<Result<RowChunk>> next();
 
  private:
-  Result<LayerCursor*> merge_into(RowChunk& chunk);
-
   Folder folder_;
-  KeySpan span_;
+  Image image_;
+  KeySpan rest_;
   runtime::CancelToken cancel_;
-  std::vector<std::unique_ptr<LayerCursor>> layers_;
+  std::unique_ptr<ImageCursor> cursor_;
 };
 
-// Keys of rows, ascending and strictly inside `span`, that cut it into pieces of about
-// `piece_bytes` of keys and values, but of at least a block. Reads only lists and indexes.
+// Keys, ascending and strictly inside `span`, that cut it into pieces of about `piece_bytes` of
+// keys and values, but of at least a block. Each version in a log counts, and the keys may differ
+// once logs have been merged. Reads only lists and indexes.
 runtime::Task<Result<std::vector<Bytes>>> cut_points(Folder folder, Image image, KeySpan span,
                                                      uint64_t piece_bytes,
                                                      runtime::CancelToken cancel);

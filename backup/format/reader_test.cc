@@ -10,20 +10,6 @@ namespace {
 
 using Rows = TestBackup::Rows;
 
-// Many are prefixes of others.
-Bytes drawn_key(runtime::Random& random) {
-  Bytes key(random.below(6), '\0');
-  for (char& c : key) c = "\x00\x7f\x80\xff"[random.below(4)];
-  return key;
-}
-
-Rows numbered_rows(TestBackup& backup, int count, size_t value_size) {
-  Rows rows;
-  for (int i = 0; i < count; ++i)
-    rows[std::to_string(100'000 + i)] = format::random_bytes(backup.node.env(), value_size);
-  return rows;
-}
-
 TEST(BackupReader, random_layers_equal_a_map) {
   for (uint64_t seed = 1; seed <= 60; ++seed) {
     SCOPED_TRACE(seed);
@@ -50,7 +36,7 @@ TEST(BackupReader, random_layers_equal_a_map) {
         std::erase_if(inside, [&](auto& row) { return !span.contains(row.first); });
         ASSERT_EQ(*backup.read(i, span), inside);
         const auto cuts = backup.node.run(
-            cut_points(backup.folder, image_of(backup.manifest, i), span, random.below(500), {}));
+            cut_points(backup.folder, backup.image(i + 1), span, random.below(500), {}));
         Bytes previous = span.start;
         for (const Bytes& cut : *cuts)
           EXPECT_TRUE(inside.contains(cut) && std::exchange(previous, cut) < cut);
@@ -77,7 +63,7 @@ TEST(BackupReader, fetches_little_more_than_it_gives) {
   EXPECT_EQ(backup.check().size(), 3u + 2u);
   EXPECT_LT(backup.manifest.layers[1].stored_bytes(), 20'000u);
   EXPECT_TRUE(*backup.read(1) == rows);
-  const Image image = image_of(backup.manifest, 1);
+  const Image image = backup.image(2);
 
   backup.store.bytes_read = 0;
   EXPECT_EQ(backup.read(1, KeySpan::point("112345"))->size(), 1u);
@@ -129,7 +115,7 @@ TEST(BackupReader, may_be_destroyed_at_any_wait) {
   backup.write(rows, &rows);
   size_t got = 0;
   for (int steps = 0; got == 0; ++steps) {
-    Reader reader(backup.folder, image_of(backup.manifest, 1), {}, {});
+    Reader reader(backup.folder, backup.image(2), {}, {});
     runtime::TaskScope scope(backup.node.executor());
     scope.spawn([](Reader* from, size_t* count) -> runtime::Task<void> {
       const Result<RowChunk> chunk = co_await from->next();

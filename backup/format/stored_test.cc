@@ -10,26 +10,40 @@ namespace {
 
 using HexObjects = std::map<std::string, std::string>;
 
-void expect_stored(const Passphrase& passphrase, const HexObjects& frozen) {
-  const TestBackup::Rows full{{"a", "1"}, {"ab", ""}, {"c", "33"}}, later{{"a", "1"}, {"c", "4"}};
-  const std::string folder = "0101010101010101/";
+const std::string kFrozenFolder = "0101010101010101/";
 
-  TestBackup old(passphrase);
-  for (const auto& [name, hex] : frozen) old.store.objects[folder + name] = bytes_of_hex(hex);
+void load_frozen(TestBackup& old, const HexObjects& frozen) {
+  for (const auto& [name, hex] : frozen)
+    old.store.objects[kFrozenFolder + name] = bytes_of_hex(hex);
   ASSERT_EQ(old.open().message(), "");
-  EXPECT_EQ(*old.read(0), full);
-  EXPECT_EQ(*old.read(1), later);
+}
 
-  TestBackup fresh;
+void start_frozen_folder(TestBackup& fresh, const Passphrase& passphrase) {
   runtime::Env& env = fresh.node.env();
   env.entropy = [calls = 0](char* out, size_t size) mutable { std::fill_n(out, size, ++calls); };
   fresh.folder = Folder(env, fresh.store, *fresh.node.run(make_folder_key(env, passphrase, 2)));
   ASSERT_TRUE(fresh.node.run(fresh.folder.write_key({})).ok());
   fresh.options.block_bytes = 9;
+}
+
+void expect_frozen(TestBackup& fresh, const HexObjects& frozen) {
+  for (const auto& [name, hex] : frozen)
+    EXPECT_EQ(to_hex(fresh.store.objects[kFrozenFolder + name]), hex);
+}
+
+void expect_stored(const Passphrase& passphrase, const HexObjects& frozen) {
+  const TestBackup::Rows full{{"a", "1"}, {"ab", ""}, {"c", "33"}}, later{{"a", "1"}, {"c", "4"}};
+  TestBackup old(passphrase);
+  load_frozen(old, frozen);
+  EXPECT_EQ(*old.read(0), full);
+  EXPECT_EQ(*old.read(1), later);
+
+  TestBackup fresh;
+  start_frozen_folder(fresh, passphrase);
   fresh.manifest.dropped = {{"eeeeeeeeeeeeeeee", Timestamp(9)}};
   fresh.write(full);
   fresh.write(later, &full);
-  for (const auto& [name, hex] : frozen) EXPECT_EQ(to_hex(fresh.store.objects[folder + name]), hex);
+  expect_frozen(fresh, frozen);
 }
 
 TEST(BackupStored, plain) {
@@ -96,6 +110,56 @@ TEST(BackupStored, encrypted) {
        "da706ee927ea7b87743df6f9a88541488b762b78e16fd0e0aceb6702530479237c58c400956b1ccf03acfa47"
        "b33b45d6a78d05369df5398a20f760c2bb371a42eb8929a853"}};
   expect_stored("p", frozen);
+}
+
+TEST(BackupStored, logs_in_a_bundle) {
+  const HexObjects frozen = {
+      {"data/0202020202020202/03030303030303030303030303030303", ""},
+      {"data/0505050505050505/06060606060606060606060606060606",
+       "28b52ffd2010810000000d6100ff0001fefdfcfbfaf9f8fd0028b52ffd2011890000000d6100ff0001fefdfc"
+       "fbfaf9f8fe03310a1b0a0d6100ff0001fefdfcfbfaf9f8fd1019181020a1bbe0e505280d0a1b0a0d6100ff00"
+       "01fefdfcfbfaf9f8fe101a181120c592e7e50a280e"},
+      {"data/0808080808080808/09090909090909090909090909090909",
+       "28b52ffd200e710000000b620001fefdfcfbfaf9f8fc020a190a0b620001fefdfcfbfaf9f8fc1017180e20d8"
+       "e9a8f105280b"},
+      {"data/0b0b0b0b0b0b0b0b/0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c0c",
+       "1aad010a10303530353035303530353035303530351101000000000000001902070605040302012004328401"
+       "0a36646174612f303530353035303530353035303530352f3036303630363036303630363036303630363036"
+       "3036303630363036303630361a0d6100ff0001fefdfcfbfaf9f8fd220d6100ff0001fefdfcfbfaf9f8fe2833"
+       "303a3a20ede4cddd424ddadc4e90935fd82119f1278a6a936b9776d61f5906bf266d201a42060802101b186d"
+       "1aa9010a10303830383038303830383038303830381102070605040302011903070605040302012004328001"
+       "0a36646174612f303830383038303830383038303830382f3039303930393039303930393039303930393039"
+       "3039303930393039303930391a0b620001fefdfcfbfaf9f8fc220b620001fefdfcfbfaf9f8fc2817301b3a20"
+       "c927033d9e35879068f705ef361bd452ab7d07270bc72f31858e1b05b4ee235a42060801100b1832"},
+      {"key",
+       "51424b5901040a1030313031303130313031303130313031ed80c9e5ee7e3f734da5dfebfff6845efec47ab5"
+       "7b5456d6dab214233a74a3d9"},
+      {"manifest/fffffffffffffffb",
+       "51424d4601040a1030313031303130313031303130313031120163180420042a7b0a10303230323032303230"
+       "323032303230321901000000000000002804325c0a36646174612f303230323032303230323032303230322f"
+       "303330333033303330333033303330333033303330333033303330333033303310013a20e3b0c44298fc1c14"
+       "9afbf4c8996fb92427ae41e4649b934ca495991b7852b855321d0a1065656565656565656565656565656565"
+       "11090000000000000018013ab6010a1030623062306230623062306230623062110100000000000000190307"
+       "0605040302012004280332680a36646174612f306230623062306230623062306230622f3063306330633063"
+       "306330633063306330633063306330633063306330633063100130dc023a20da94a928bfb2b825db29ad4644"
+       "795ecae237abcebd244870a86b24f4cb2cfeb342070803102618fb033a103035303530353035303530353035"
+       "30353a103038303830383038303830383038303860b015787430b014ec509c7078b9c9d4be753e2221c4d41e"
+       "1906390d91d5eaef"}};
+  const uint64_t time = 0x0102030405060700;
+  const Bytes key("a\0", 2);
+  TestBackup old;
+  load_frozen(old, frozen);
+  EXPECT_EQ(*old.read(old.image(time + 1)), (TestBackup::Rows{{key, "1"}}));
+  EXPECT_EQ(*old.read(old.image(time + 3)), (TestBackup::Rows{{"b", ""}}));
+
+  TestBackup fresh;
+  start_frozen_folder(fresh, {});
+  fresh.manifest.dropped = {{"eeeeeeeeeeeeeeee", Timestamp(9), true}};
+  fresh.write({});
+  fresh.write_log({{key, {{time + 1, "1"}, {time + 2, std::nullopt}}}}, 1, time + 2);
+  fresh.write_log({{"b", {{time + 3, ""}}}}, time + 2, time + 3);
+  fresh.merge({fresh.manifest.logs, kBundleLevel});
+  expect_frozen(fresh, frozen);
 }
 
 }  // namespace

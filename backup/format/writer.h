@@ -30,6 +30,8 @@ class DataWriter {
   void add(BytesView key, BytesView value);
   // The value is that of the layer before. Its size counts for Totals and cut_points() only.
   void add_as_before(BytesView key, size_t value_size);
+  // In a log.
+  void add_deleted(BytesView key) { add_as_before(key, 0); }
   // Compresses the full blocks, and stores the full objects. Call it after about each megabyte.
   runtime::Task<Status> flush(runtime::CancelToken cancel);
   // Stores the rest. Gives all objects in key order: none if there was no row.

@@ -4,6 +4,7 @@
 #include "backup/format/names.h"
 #include "backup/format/object.h"
 #include "backup/format/testing/test_backup.h"
+#include "backup/format/version_key.h"
 #include "base/crc32c.h"
 #include "base/proto.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -11,38 +12,55 @@
 namespace quorate::backup {
 namespace {
 
-// A full layer and an incremental.
+// A full layer, an incremental, a bundle of two logs, and one more log.
 void write_sample(TestBackup& backup) {
   const TestBackup::Rows rows{{"a", "1"}, {"ab", Bytes(200, 'x')}, {"b", ""}, {"z", "4"}};
   backup.options.block_bytes = 8;
   backup.write(rows);
   backup.write({{"a", "1"}, {"b", ""}, {"c", "new row"}, {"z", "4"}}, &rows);
+  backup.write_log({{"b", {{3, std::nullopt}, {4, "5"}}}}, 2, 4);
+  backup.write_log({{"c", {{5, std::nullopt}}}}, 4, 5);
+  backup.merge({backup.manifest.logs, kBundleLevel});
+  backup.write_log({{"d", {{6, "6"}}}}, 5, 9);
 }
 
-void read_newest_layer(TestBackup& backup) {
-  if (backup.manifest.layers.empty()) return;
-  const size_t layer = backup.manifest.layers.size() - 1;
+void read_newest_moment(TestBackup& backup) {
+  const std::optional<Image> image = image_at(backup.manifest, Timestamp::max());
+  if (!image) return;
+  // Without them, a failed read can't go on by another manifest.
+  std::erase_if(backup.store.objects,
+                [](const auto& object) { return object.first.find("/manifest/") != Bytes::npos; });
+  BlockCache cache(backup.fetched);
+  CachedImage cached(backup.folder, *image, cache);
   for (const KeySpan& span : {KeySpan::all(), KeySpan{"b", "d"}}) {
-    const Status status = backup.read(layer, span).status();
-    CHECK(status.ok() || status.code() == StatusCode::kCorruption);
-    (void)backup.node.run(cut_points(backup.folder, image_of(backup.manifest, layer), span, 2, {}));
+    for (const auto& rows : {backup.read(*image, span), backup.scan(cached, span, true, 3)})
+      CHECK(rows.ok() || rows.status().code() == StatusCode::kCorruption);
+    (void)backup.node.run(cut_points(backup.folder, *image, span, 2, {}));
   }
+  const std::string id = new_layer_id(backup.node.env());
+  if (!image->logs.empty() && image->logs.back().level != kBundleLevel)
+    (void)backup.node.run(merge_logs(backup.folder, id, {{image->logs.back()}, 1}, {}, {}));
   CHECK(backup.check().size() == backup.check(true).size());
 }
 
-// Makes this object the root of the newest layer, with keys from "a" to "z".
+// Makes this object, with keys from "a" to "z", the root of a layer, a bundle and a log in turn.
 void read_with_root(TestBackup& backup, uint32_t height, BytesView blocks, BytesView index) {
-  Layer& layer = backup.manifest.layers.back();
-  layer.root = {format::random_object_name(backup.node.env(), layer.id),
-                height,
-                "a",
-                "z",
-                blocks.size(),
-                index.size(),
-                format::sha256(index),
-                {4, 100, 100}};
-  backup.store.objects[backup.folder.path_of(layer.root.name)] = Bytes(blocks).append(index);
-  read_newest_layer(backup);
+  Manifest& manifest = backup.manifest;
+  ObjectRef object{format::random_object_name(backup.node.env(), manifest.layers.back().id),
+                   height,
+                   "a",
+                   "z",
+                   blocks.size(),
+                   index.size(),
+                   format::sha256(index),
+                   {4, 100, 100}};
+  backup.store.objects[backup.folder.path_of(object.name)] = Bytes(blocks).append(index);
+  for (ObjectRef* root :
+       {&manifest.layers.back().root, &manifest.logs[0].root, &manifest.logs[1].root}) {
+    std::swap(*root, object);
+    read_newest_moment(backup);
+    std::swap(*root, object);
+  }
 }
 
 struct SampleObjects {
@@ -70,7 +88,10 @@ FUZZ_TARGET(backup_manifest) {
   TestBackup backup;
   write_sample(backup);
   backup.manifest = *manifest;
-  read_newest_layer(backup);
+  read_newest_moment(backup);
+  (void)choose_merge(backup.manifest, {2, 2, 2});
+  expire_layers(backup.manifest, 0, Timestamp(9));
+  CHECK(format::encode_manifest(backup.manifest, "", "").ok());
 }
 
 FUZZ_SEEDS(backup_manifest) {
@@ -83,7 +104,7 @@ FUZZ_SEEDS(backup_manifest) {
   return seeds;
 }
 
-// The index of a data object, or a list.
+// The index of a data object, a list or a bundle.
 FUZZ_TARGET(backup_index) {
   TestBackup backup;
   write_sample(backup);
@@ -95,18 +116,20 @@ FUZZ_SEEDS(backup_index) {
   TestBackup backup;
   write_sample(backup);
   const SampleObjects sample = sample_objects(backup);
-  return {sample.list, sample.index};
+  return {sample.list, sample.index,
+          backup.store.objects.at(backup.folder.path_of(backup.manifest.logs[0].root.name))};
 }
 
 // The rows of a block, or what it is compressed to.
 FUZZ_TARGET(backup_block) {
   format::BlockCompressor compressor;
   (void)compressor.decompress(input, 300);
-  if (!format::check_block(input, "a", "zz").ok()) return;
+  format::BlockParser first(input);
+  if (!first.next() || !format::LoadedBlock::load(Bytes(input), first.key(), "zz").ok()) return;
   Bytes stored;
   compressor.compress(input, stored);
   format::ObjectIndex index;
-  index.blocks.push_back({"a", static_cast<uint32_t>(stored.size()),
+  index.blocks.push_back({Bytes(first.key()), static_cast<uint32_t>(stored.size()),
                           static_cast<uint32_t>(input.size()), crc32c(stored), 100});
   TestBackup backup;
   write_sample(backup);
@@ -118,7 +141,13 @@ FUZZ_SEEDS(backup_block) {
   CHECK(block.add("a", "2") && block.add("ab", std::nullopt) && block.add("z", Bytes(130, 'v')));
   Bytes compressed;
   format::BlockCompressor().compress(Bytes(300, 'x'), compressed);
-  return {block.content, compressed};
+  format::Block versions;
+  for (uint64_t time : {10, 7, 6, 1}) {
+    Bytes key;
+    format::put_version_key("b", Timestamp(time), key);
+    CHECK(versions.add(key, "v"));
+  }
+  return {block.content, versions.content, compressed};
 }
 
 }  // namespace quorate::backup

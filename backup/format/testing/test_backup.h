@@ -3,8 +3,13 @@
 
 #include <map>
 
+#include "backup/format/cached_image.h"
 #include "backup/format/checker.h"
+#include "backup/format/log_merge.h"
+#include "backup/format/log_writer.h"
+#include "backup/format/names.h"
 #include "backup/format/reader.h"
+#include "backup/format/retention.h"
 #include "backup/format/writer.h"
 #include "objects/testing/memory_store.h"
 #include "runtime/sim/sim_env.h"
@@ -13,6 +18,8 @@ namespace quorate::backup {
 
 struct TestBackup {
   using Rows = std::map<Bytes, Bytes>;
+  // By key and time. No value: a deletion.
+  using Versions = std::map<Bytes, std::map<uint64_t, std::optional<Bytes>, std::greater<>>>;
 
   explicit TestBackup(Passphrase phrase = {}, uint64_t seed = 1)
       : world(seed),
@@ -22,9 +29,10 @@ struct TestBackup {
   }
 
   // Adds a layer and a manifest. With `before`, the layer is an incremental.
-  void write(const Rows& rows, const Rows* before = nullptr) {
+  // Without `time`, it has the manifest's number.
+  void write(const Rows& rows, const Rows* before = nullptr, uint64_t time = 0) {
     Layer layer{.id = new_layer_id(node.env()),
-                .as_of = Timestamp(++manifest.number),
+                .as_of = Timestamp(time != 0 ? time : manifest.number + 1),
                 .cluster_version = 4};
     if (before != nullptr) {
       layer.kind = LayerKind::kIncremental;
@@ -43,6 +51,34 @@ struct TestBackup {
     for (const ObjectRef& object : written) CHECK(node.run(list.add(object, {})).ok());
     layer.root = *node.run(list.finish({}));
     manifest.layers.push_back(layer);
+    publish();
+  }
+
+  void write_log(const Versions& versions, uint64_t after, uint64_t upto) {
+    LogWriter writer(folder, new_layer_id(node.env()), options);
+    for (const auto& [key, of_key] : versions) {
+      for (const auto& [time, value] : of_key) writer.add(key, Timestamp(time), value);
+    }
+    append_log(manifest, *node.run(writer.finish(Timestamp(after), Timestamp(upto), 4, {})));
+    publish();
+  }
+
+  void merge(const LogMerge& chosen) {
+    const Log log = *node.run(merge_logs(folder, new_layer_id(node.env()), chosen, options, {}));
+    CHECK(apply_merge(manifest, chosen, log, Timestamp(1)));
+    publish();
+  }
+
+  // Removes the objects of all that was dropped.
+  void sweep() {
+    manifest.dropped.clear();
+    publish();
+    for (const std::string& id : unnamed_layers(manifest, *node.run(folder.list_layers({}))))
+      CHECK(node.run(folder.remove_layer(id, {})).ok());
+  }
+
+  void publish() {
+    ++manifest.number;
     CHECK(node.run(folder.write_manifest(manifest.number, *node.run(folder.encode(manifest)), {}))
               .ok());
   }
@@ -58,8 +94,16 @@ struct TestBackup {
     return Status();
   }
 
+  Image image(uint64_t time) const { return image_at(manifest, Timestamp(time)).value(); }
+
   Result<Rows> read(size_t layer, const KeySpan& span = {}) {
-    Reader reader(folder, image_of(manifest, layer), span, {});
+    return read(image(manifest.layers.at(layer).as_of.packed), span);
+  }
+  Result<Rows> read(const Image& from, const KeySpan& span = {}) {
+    Reader reader(folder, from, span, {});
+    return read(reader);
+  }
+  Result<Rows> read(Reader& reader) {
     for (Rows rows;;) {
       ASSIGN_OR_RETURN(const RowChunk chunk, node.run(reader.next()));
       if (chunk.empty()) return rows;
@@ -70,14 +114,29 @@ struct TestBackup {
     }
   }
 
+  Result<Rows> scan(CachedImage& from, KeySpan span, bool reverse, size_t page_rows) {
+    for (Rows rows;;) {
+      ASSIGN_OR_RETURN(const RowChunk page,
+                       node.run(from.scan(span, reverse, page_rows, 1 << 30, {})));
+      for (size_t i = 0; i < page.size(); ++i) {
+        CHECK(span.contains(page.key(i)));
+        rows.emplace(page.key(i), page.value(i));
+        if (!reverse)
+          span.start = key_successor(page.key(i));
+        else if ((span.end = page.key(i)).empty())
+          span = KeySpan::nothing();
+      }
+      if (page.size() != page_rows) return rows;
+    }
+  }
+
   // `resuming`: with a new Checker for each object.
   std::vector<CheckedObject> check(bool resuming = false) {
     std::vector<CheckedObject> all;
-    auto checker = std::make_unique<Checker>(folder, manifest.layers);
+    auto checker = std::make_unique<Checker>(folder, manifest);
     while (std::optional<CheckedObject> object = *node.run(checker->next({}))) {
       all.push_back(*object);
-      if (resuming)
-        checker = std::make_unique<Checker>(folder, manifest.layers, checker->position());
+      if (resuming) checker = std::make_unique<Checker>(folder, manifest, checker->position());
     }
     return all;
   }
@@ -88,7 +147,22 @@ struct TestBackup {
   Passphrase passphrase;
   Folder folder;
   WriterOptions options;
+  Counter fetched;
   Manifest manifest{.cluster = "c", .cluster_version = 4};
 };
+
+// Many are prefixes of others.
+inline Bytes drawn_key(runtime::Random& random) {
+  Bytes key(random.below(6), '\0');
+  for (char& c : key) c = "\x00\x01\x80\xff"[random.below(4)];
+  return key;
+}
+
+inline TestBackup::Rows numbered_rows(TestBackup& backup, int count, size_t value_size) {
+  TestBackup::Rows rows;
+  for (int i = 0; i < count; ++i)
+    rows[std::to_string(100'000 + i)] = format::random_bytes(backup.node.env(), value_size);
+  return rows;
+}
 
 }  // namespace quorate::backup
