@@ -7,10 +7,7 @@
 // then, the job fails, and the next backup to that URL writes the manifest.
 #pragma once
 
-#include "backup/context.h"
-#include "backup/metrics.h"
-#include "sql/context/backups.h"
-#include "sql/jobs/job_runner.h"
+#include "backup/worker.h"
 
 namespace quorate::backup {
 
@@ -23,10 +20,12 @@ struct BackupPlan {
   Timestamp recovered;            // range::last_recovery() at the start
   uint64_t retention_micros = 0;  // 0: nothing expires
   uint64_t bytes_per_second = 0;
+  uint64_t period_micros = 0;  // 0: it is not continuous
   std::vector<std::string> notices;
   template <class A>
   void serialize(A& a) {
-    a(format, url, key, layer, recovered, retention_micros, bytes_per_second, notices);
+    a(format, url, key, layer, recovered, retention_micros, bytes_per_second, period_micros,
+      notices);
   }
 };
 
@@ -37,16 +36,9 @@ runtime::Task<Result<uint64_t>> create_backup_job(const Context* context,
                                                   sql::BackupRequest request,
                                                   runtime::CancelToken cancel);
 
-class BackupWorker final : public sql::JobWorker {
- public:
-  BackupWorker(const Context& context, BackupMetrics& metrics)
-      : context_(context), metrics_(metrics) {}
-  runtime::Task<Status> run(const sql::JobRun* run) override;
-  runtime::Task<Status> undo(const sql::JobRun* run) override;
+JobCall run_backup, undo_backup;
 
- private:
-  const Context& context_;
-  BackupMetrics& metrics_;
-};
+// The sql::BackupOutcome for the statement.
+Bytes encode_outcome(const BackupPlan& plan, const Layer& made);
 
 }  // namespace quorate::backup

@@ -1,5 +1,6 @@
 // The statement's part of a backup: all that can be refused at once, or needs the passphrase.
 #include "backup/backup_job.h"
+#include "backup/next_image.h"
 #include "backup/own_folder.h"
 #include "backup/probe.h"
 #include "base/archive.h"
@@ -19,7 +20,11 @@ runtime::Task<Status> read_idle_destination(txn::Transaction* txn, std::string u
                                             Destination* out) {
   CO_ASSIGN_OR_RETURN(const auto jobs, co_await sql::unfinished_jobs(txn));
   for (const sql::JobRecord& job : jobs) {
-    if (job.type == sql::JobType::kBackup && job.description == url)
+    if (job.description != url) continue;
+    if (job.type == sql::JobType::kContinuousBackup)
+      co_return destination_is_busy(url).with_hint(
+          fmt::format("Job {} is continuous. Use another URL, or cancel it.", job.id));
+    if (job.type == sql::JobType::kBackup)
       co_return destination_is_busy(url).with_hint(
           fmt::format("Wait for job {}, or cancel it.", job.id));
   }
@@ -37,8 +42,7 @@ class BackupStart {
         passphrase_(passphrase_of(request.location)),
         cancel_(std::move(cancel)) {
     plan_.url = store.url();
-    plan_.layer.id = new_layer_id(context.env);
-    plan_.layer.cluster_version = version_number(context.cluster.version().gate().version());
+    plan_.period_micros = request.continuous ? request.period_micros : 0;
     plan_.retention_micros = request.retention_micros.value_or(0);
     plan_.bytes_per_second = request.bytes_per_second;
   }
@@ -72,7 +76,7 @@ class BackupStart {
     if (found_.key.name.empty()) co_return false;
     const Folder locked = context_.folder(store_, found_.key);
     const Status ours = co_await confirm_folder(locked, &found_, cancel_);
-    if (ours.code() == StatusCode::kAlreadyExists || ours.code() == StatusCode::kCorruption) {
+    if (is_lost_folder(ours)) {
       warn("starting a new folder", ours);
       co_return false;
     }
@@ -112,20 +116,10 @@ class BackupStart {
     const Folder folder = context_.folder(store_, plan_.key);
     CO_ASSIGN_OR_RETURN(const Manifest last,
                         co_await folder.decode(found_.number, found_.manifest));
-    const size_t chain = image_of(last, last.layers.size() - 1).size();
-    if (chain > context_.options.incrementals_max ||
-        last.layers.back().cluster_version != plan_.layer.cluster_version)
-      co_return Status();
-    for (size_t i = last.layers.size() - chain; i < last.layers.size(); ++i) {
-      const auto stock = co_await take_stock(folder, last.layers[i], cancel_);
-      if (stock.status().code() == StatusCode::kCorruption) {
-        warn("taking a full backup", stock.status());
-        co_return Status();
-      }
-      CO_RETURN_IF_ERROR(stock.status());
-    }
-    plan_.layer.kind = LayerKind::kIncremental;
-    plan_.layer.after = last.layers.back().as_of;
+    const auto base = co_await base_of_next_image(&context_, folder, last.layers, cancel_);
+    if (base.ok()) base_ = *base;
+    if (base.status().code() != StatusCode::kCorruption) co_return base.status();
+    warn("taking a full backup", base.status());
     co_return Status();
   }
 
@@ -135,16 +129,14 @@ class BackupStart {
     if (now.key.name != found_.key.name || now.number != found_.number)
       co_return destination_is_busy(plan_.url);
     if (plan_.key.name != now.key.name) {
-      Destination fresh{.url = plan_.url, .key = plan_.key, .encrypted = passphrase_.has_value()};
-      fresh.key.secret.clear();
-      CO_RETURN_IF_ERROR(put_destination(txn, fresh));
+      now = {.url = plan_.url, .key = plan_.key, .encrypted = passphrase_.has_value()};
+      now.key.secret.clear();
     }
-    // Above every acknowledged commit. A whole microsecond, as AS OF SYSTEM TIME names them.
-    const bool alone = context_.cluster.nodes().size() == 1 && context_.cluster.others().empty();
-    const int64_t offset = alone ? 0 : context_.clock.max_offset_micros();
-    plan_.layer.as_of = Timestamp::from_micros(context_.client.now().micros() + offset + 1);
-    const sql::NewJob job{sql::JobType::kBackup, request_.role, plan_.url, encode(plan_),
-                          context_.cluster.self()};
+    plan_.layer = plan_image(context_, base_);
+    if (request_.continuous) now.next_image = {plan_.layer, plan_.recovered, true};
+    CO_RETURN_IF_ERROR(put_destination(txn, now));
+    const auto type = request_.continuous ? sql::JobType::kContinuousBackup : sql::JobType::kBackup;
+    const sql::NewJob job{type, request_.role, plan_.url, encode(plan_), context_.cluster.self()};
     CO_ASSIGN_OR_RETURN(job_, co_await sql::create_job(txn, job));
     const std::string protection = protection_of(job_);
     co_return co_await txn::protect(&context_.client, txn, protection, plan_.layer.as_of);
@@ -156,6 +148,7 @@ class BackupStart {
   const Passphrase passphrase_;
   const runtime::CancelToken cancel_;
   Destination found_;
+  Timestamp base_;
   BackupPlan plan_;
   uint64_t job_ = 0;
 };

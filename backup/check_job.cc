@@ -13,21 +13,6 @@ runtime::Task<Status> create_check_row(txn::Transaction* txn, sql::NewJob job, u
   co_return Status();
 }
 
-runtime::Task<Result<std::vector<Layer>>> layers_to_check(Folder folder,
-                                                          runtime::CancelToken cancel) {
-  CO_ASSIGN_OR_RETURN(std::optional<Manifest> manifest, co_await folder.newest_manifest(cancel));
-  if (!manifest)
-    co_return corruption("backup folder \"" + folder.key().name + "\" has no manifest");
-  co_return std::move(manifest->layers);
-}
-
-// Retention may have removed a layer under a slow check.
-runtime::Task<Result<bool>> is_still_listed(Folder folder, Timestamp layer,
-                                            runtime::CancelToken cancel) {
-  CO_ASSIGN_OR_RETURN(const std::vector<Layer> layers, co_await layers_to_check(folder, cancel));
-  co_return std::ranges::count(layers, layer, &Layer::as_of) != 0;
-}
-
 runtime::Task<Status> save_findings(const Context* context, const sql::JobRun* run,
                                     const CheckFindings* findings, uint64_t total) {
   const sql::JobProgress progress{.position = encode(*findings),
@@ -42,21 +27,21 @@ runtime::Task<Status> save_findings(const Context* context, const sql::JobRun* r
 
 runtime::Task<Status> check_objects(const Context* context, const sql::JobRun* run, Folder folder,
                                     CheckFindings* findings) {
-  CO_ASSIGN_OR_RETURN(std::vector<Layer> layers, co_await layers_to_check(folder, run->cancel));
-  uint64_t total = 0;
-  for (const Layer& layer : layers) total += layer.root.totals.stored_bytes;
-  Checker checker(folder, std::move(layers), findings->position);
+  CO_ASSIGN_OR_RETURN(auto manifest, co_await folder.newest_manifest(run->cancel));
+  if (!manifest)
+    co_return corruption("backup folder \"" + folder.key().name + "\" has no manifest");
+  const uint64_t total = stored_bytes(*manifest);
+  Checker checker(folder, std::move(*manifest), findings->position);
   runtime::Executor& executor = *context->env.executor;
   for (runtime::Instant report = executor.now();;) {
     CO_ASSIGN_OR_RETURN(const auto object, co_await checker.next(run->cancel));
     if (!object) co_return Status();
     findings->position = checker.position();
     if (!object->problem.ok()) {
-      CO_ASSIGN_OR_RETURN(const bool listed,
-                          co_await is_still_listed(folder, findings->position.layer, run->cancel));
-      if (!listed) continue;
-      const std::string problem = fmt::format("{} (backup of {})", object->problem.message(),
-                                              image_time_text(findings->position.layer));
+      const std::string problem =
+          fmt::format("{} ({} {})", object->problem.message(),
+                      findings->position.in_logs ? "changes after" : "backup of",
+                      image_time_text(findings->position.layer));
       context->env.log.error("job {}: {}", run->claim.id, problem);
       if (++findings->bad_objects <= CheckFindings::kProblemsMax)
         findings->problems.push_back(problem);
@@ -103,15 +88,15 @@ runtime::Task<Result<uint64_t>> create_check_job(const Context* context,
   co_return id;
 }
 
-runtime::Task<Status> CheckWorker::run(const sql::JobRun* run) {
+runtime::Task<Status> run_check(const Context* context, BackupMetrics*, const sql::JobRun* run) {
   CheckPlan plan;
   CO_RETURN_IF_ERROR(decode(run->job.record.specification, plan));
   CheckFindings findings;
   if (!run->job.progress.position.empty())
     CO_RETURN_IF_ERROR(decode(run->job.progress.position, findings));
-  CO_ASSIGN_OR_RETURN(const auto store, context_.open(plan.url));
-  const Folder folder = context_.folder(*store, plan.key);
-  CO_RETURN_IF_ERROR(co_await check_objects(&context_, run, folder, &findings));
+  CO_ASSIGN_OR_RETURN(const auto store, context->open(plan.url));
+  const Folder folder = context->folder(*store, plan.key);
+  CO_RETURN_IF_ERROR(co_await check_objects(context, run, folder, &findings));
   if (findings.bad_objects != 0)
     co_return damage_found(findings).with_hint(
         "Unless a later full backup is sound, take one WITH (full).");
@@ -119,11 +104,11 @@ runtime::Task<Status> CheckWorker::run(const sql::JobRun* run) {
   const sql::TransactionBody body = [run, &outcome](txn::Transaction* txn) {
     return sql::end_job(txn, run->claim, encode(outcome));
   };
-  co_return co_await sql::in_transaction(&context_.client, &body, run->cancel);
+  co_return co_await sql::in_transaction(&context->client, &body, run->cancel);
 }
 
-runtime::Task<Status> CheckWorker::undo(const sql::JobRun* run) {
-  if (run->job.record.error.code() != StatusCode::kCancelled) metrics_.check_failures.add();
+runtime::Task<Status> undo_check(const Context*, BackupMetrics* metrics, const sql::JobRun* run) {
+  if (run->job.record.error.code() != StatusCode::kCancelled) metrics->check_failures.add();
   co_return Status();
 }
 

@@ -1,11 +1,8 @@
 // CHECK BACKUP: reads all that a folder's newest manifest names. Damage fails the job with XX001.
 #pragma once
 
-#include "backup/context.h"
 #include "backup/format/checker.h"
-#include "backup/metrics.h"
-#include "sql/context/backups.h"
-#include "sql/jobs/job_runner.h"
+#include "backup/worker.h"
 
 namespace quorate::backup {
 
@@ -37,16 +34,6 @@ runtime::Task<Result<uint64_t>> create_check_job(const Context* context,
                                                  sql::CheckBackupRequest request,
                                                  runtime::CancelToken cancel);
 
-class CheckWorker final : public sql::JobWorker {
- public:
-  CheckWorker(const Context& context, BackupMetrics& metrics)
-      : context_(context), metrics_(metrics) {}
-  runtime::Task<Status> run(const sql::JobRun* run) override;
-  runtime::Task<Status> undo(const sql::JobRun* run) override;
-
- private:
-  const Context& context_;
-  BackupMetrics& metrics_;
-};
+JobCall run_check, undo_check;
 
 }  // namespace quorate::backup

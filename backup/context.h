@@ -34,6 +34,7 @@ struct Context {
   Folder folder(objects::Store& store, FolderKey key) const {
     return Folder(env, store, std::move(key), client.planted);
   }
+  uint32_t cluster_version() const { return version_number(cluster.version().gate().version()); }
   // Read-only, with a statement begun.
   std::unique_ptr<txn::Transaction> begin_reading(runtime::CancelToken cancel,
                                                   std::optional<Timestamp> as_of = {}) const {

@@ -17,16 +17,33 @@ runtime::Task<Result<T>> read_backup_row(txn::Transaction* txn, Bytes key, T val
   co_return std::move(value);
 }
 
+runtime::Task<Status> raise_stored_time(txn::Transaction* txn, Bytes key, Timestamp to) {
+  CO_ASSIGN_OR_RETURN(const Timestamp before, co_await read_backup_row(txn, key, to));
+  to.forward(before);
+  co_return txn->put(key, encode(to), range::kAllColumns, std::nullopt);
+}
+
 }  // namespace
 
 std::vector<LayerSummary> summarize(const Manifest& manifest) {
   std::vector<LayerSummary> out;
   for (const Layer& l : manifest.layers)
-    out.push_back({l.kind, l.as_of, l.root.totals.rows, l.root.totals.stored_bytes});
+    out.push_back({l.kind, l.as_of, l.as_of, l.root.totals.rows, l.stored_bytes()});
+  for (const Interval& i : restorable_intervals(manifest))
+    if (i.from < i.to) out.push_back({{}, i.from, i.to, i.logs.rows, i.logs.stored_bytes});
+  std::ranges::stable_sort(out, {}, &LayerSummary::to);
   return out;
 }
 
-std::string kind_name(LayerKind kind) { return kind == LayerKind::kFull ? "full" : "incremental"; }
+std::string kind_name(LayerKind kind, bool continuous) {
+  if (continuous) return "continuous";
+  return kind == LayerKind::kFull ? "full" : "incremental";
+}
+
+Timestamp newest_moment(const Manifest& manifest) {
+  const std::vector<Interval> intervals = restorable_intervals(manifest);
+  return intervals.empty() ? Timestamp() : intervals.back().to;
+}
 
 Bytes destination_key(std::string_view url) {
   return range::keys::index_prefix(sql::reserved_table::kBackups, IndexId(1)).append(url);
@@ -34,6 +51,10 @@ Bytes destination_key(std::string_view url) {
 
 Bytes recovery_point_key() {
   return range::keys::index_prefix(sql::reserved_table::kBackups, IndexId(2));
+}
+
+Bytes wanted_moment_key() {
+  return range::keys::index_prefix(sql::reserved_table::kBackups, IndexId(3));
 }
 
 runtime::Task<Result<Destination>> read_destination(txn::Transaction* txn, std::string url) {
@@ -63,9 +84,15 @@ runtime::Task<Result<Timestamp>> read_recovery_point(txn::Transaction* txn) {
 }
 
 runtime::Task<Status> raise_recovery_point(txn::Transaction* txn, Timestamp to) {
-  CO_ASSIGN_OR_RETURN(const Timestamp before, co_await read_recovery_point(txn));
-  to.forward(before);
-  co_return txn->put(recovery_point_key(), encode(to), range::kAllColumns, std::nullopt);
+  return raise_stored_time(txn, recovery_point_key(), to);
+}
+
+runtime::Task<Result<Timestamp>> read_wanted_moment(txn::Transaction* txn) {
+  return read_backup_row(txn, wanted_moment_key(), Timestamp());
+}
+
+runtime::Task<Status> raise_wanted_moment(txn::Transaction* txn, Timestamp to) {
+  return raise_stored_time(txn, wanted_moment_key(), to);
 }
 
 }  // namespace quorate::backup

@@ -53,14 +53,16 @@ std::deque<KeySpan> spans_to_scan(const KeySpan& all, const std::vector<ImagePie
 }
 
 ImageWriter::ImageWriter(const Context& context, const sql::JobRun& run, Folder folder, Layer layer,
-                         uint64_t bytes_per_second)
+                         uint64_t bytes_per_second, sql::JobProgress& progress)
     : context_(context),
       run_(run),
       executor_(*context.env.executor),
       folder_(std::move(folder)),
       layer_(std::move(layer)),
       bytes_per_second_(bytes_per_second),
-      progress_{.phase = "copying rows"} {}
+      progress_(progress) {
+  progress = {.phase = "copying rows", .recovery_point = progress.recovery_point};
+}
 
 runtime::Task<Result<ObjectRef>> ImageWriter::write() {
   CO_RETURN_IF_ERROR(co_await find_work());
@@ -92,6 +94,7 @@ runtime::Task<Status> ImageWriter::find_work() {
   auto reading = sql::read_job_pieces(txn.get(), run_.claim.id);
   CO_ASSIGN_OR_RETURN(const std::vector<sql::JobPiece> recorded, co_await reading);
   for (const sql::JobPiece& piece : recorded) {
+    if (!piece.name.starts_with(layer_.id)) continue;  // a late one of an image that was given up
     CO_RETURN_IF_ERROR(decode(piece.value, pieces_.emplace_back()));
     for (const ObjectRef& object : pieces_.back().objects) progress_.rows += object.totals.rows;
   }
@@ -187,7 +190,8 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
 }
 
 runtime::Task<Status> ImageWriter::record(ImagePiece piece) {
-  const sql::JobPiece row{fmt::format("{}.{}", run_.claim.number, ++pieces_named_), encode(piece)};
+  const sql::JobPiece row{fmt::format("{}.{}.{}", layer_.id, run_.claim.number, ++pieces_named_),
+                          encode(piece)};
   const sql::TransactionBody body = [this, &row](txn::Transaction* txn) {
     return sql::put_job_piece(txn, run_.claim, row);
   };

@@ -30,9 +30,9 @@ std::deque<KeySpan> spans_to_scan(const KeySpan& all, const std::vector<ImagePie
 
 class ImageWriter {
  public:
-  // `layer` lacks only its root.
+  // `layer` lacks only its root. It counts in `progress`, and saves that.
   ImageWriter(const Context& context, const sql::JobRun& run, Folder folder, Layer layer,
-              uint64_t bytes_per_second);
+              uint64_t bytes_per_second, sql::JobProgress& progress);
 
   // Once. Gives the layer's root.
   runtime::Task<Result<ObjectRef>> write();
@@ -59,7 +59,7 @@ class ImageWriter {
   const Layer layer_;
   const uint64_t bytes_per_second_;
   runtime::Instant next_read_;
-  sql::JobProgress progress_;
+  sql::JobProgress& progress_;
   std::deque<KeySpan> to_scan_;
   std::vector<ImagePiece> pieces_;
   uint64_t pieces_named_ = 0;

@@ -7,8 +7,8 @@ namespace {
 
 void add_listed(const Destination& place, ListedBackups* out) {
   for (const LayerSummary& layer : place.listed) {
-    out->push_back({place.url, place.key.name, kind_name(layer.kind), layer.as_of, layer.as_of,
-                    layer.rows, layer.bytes, place.encrypted});
+    out->push_back({place.url, place.key.name, kind_name(layer.kind, layer.from < layer.to),
+                    layer.from, layer.to, layer.rows, layer.bytes, place.encrypted});
   }
 }
 

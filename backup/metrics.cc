@@ -1,6 +1,7 @@
 #include "backup/metrics.h"
 
 #include "backup/destination.h"
+#include "runtime/contain.h"
 
 namespace quorate::backup {
 namespace {
@@ -38,7 +39,9 @@ runtime::Task<void> BackupMetrics::follow_recovery_point() {
     if (context_.client.active(Version::kThirdRelease) &&
         (recovery_point_ || executor.now() >= next_look)) {
       const auto txn = context_.begin_reading(never);
-      const Result<Timestamp> stored = co_await read_recovery_point(txn.get());
+      auto reading = runtime::contained(&context_.env, "reading the recovery point",
+                                        read_recovery_point(txn.get()));
+      const Result<Timestamp> stored = co_await reading;
       if (stored.ok()) next_look = executor.now() + kFirstBackupPoll;
       note_recovery_point(stored.ok() ? *stored : Timestamp());
     }

@@ -74,7 +74,6 @@ runtime::Task<Result<Leftovers>> list_leftovers(Folder folder, const Manifest* n
   out.layers = unnamed_layers(*next, std::move(layers));
   CO_ASSIGN_OR_RETURN(out.manifests, co_await folder.list_manifests(cancel));
   std::erase_if(out.manifests, [next](uint64_t n) { return n + kManifestsKept > next->number; });
-  CO_ASSIGN_OR_RETURN(out.objects, co_await take_stock(folder, next->layers.back(), cancel));
   co_return std::move(out);
 }
 

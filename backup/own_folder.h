@@ -12,6 +12,10 @@ namespace quorate::backup {
 // kAlreadyExists: another cluster has the folder. kCorruption: its key is gone.
 runtime::Task<Status> confirm_folder(Folder folder, const Destination* destination,
                                      runtime::CancelToken cancel);
+inline bool is_lost_folder(const Status& confirmed) {
+  return confirmed.code() == StatusCode::kAlreadyExists ||
+         confirmed.code() == StatusCode::kCorruption;
+}
 
 // The store's names for what interrupted runs have left among the layer's objects.
 // kCorruption if the layer lacks an object. Reads only lists.
@@ -24,7 +28,7 @@ struct Leftovers {
   std::vector<std::string> layers, objects;
   std::vector<uint64_t> manifests;
 };
-// Also takes stock of the newest layer.
+// All but `objects`, which are those of take_stock().
 runtime::Task<Result<Leftovers>> list_leftovers(Folder folder, const Manifest* next,
                                                 runtime::CancelToken cancel);
 runtime::Task<Status> remove_leftovers(Folder folder, Leftovers leftovers,

@@ -3,6 +3,7 @@
 #include "backup/attach/attach.h"
 #include "backup/backup_job.h"
 #include "backup/check_job.h"
+#include "backup/continuous/continuous_job.h"
 #include "backup/listing.h"
 #include "backup/probe.h"
 #include "backup/restore/restore.h"
@@ -13,19 +14,20 @@ namespace quorate::backup {
 struct Service::Workers {
   explicit Workers(const Context& context)
       : metrics(context),
-        backup(context, metrics),
-        check(context, metrics),
+        backup(context, metrics, run_backup, undo_backup),
+        continuous(context, metrics, run_continuous_backup, undo_continuous_backup),
+        check(context, metrics, run_check, undo_check),
         restore(make_restore_worker(context)) {}
 
   BackupMetrics metrics;
-  BackupWorker backup;
-  CheckWorker check;
+  Worker backup, continuous, check;
   const std::unique_ptr<sql::JobWorker> restore;
 };
 
 Service::Service(Context context, sql::JobRunner& jobs)
     : context_(std::move(context)), jobs_(jobs), workers_(std::make_unique<Workers>(context_)) {
   jobs.add(sql::JobType::kBackup, &workers_->backup);
+  jobs.add(sql::JobType::kContinuousBackup, &workers_->continuous);
   jobs.add(sql::JobType::kCheckBackup, &workers_->check);
   jobs.add(sql::JobType::kRestore, workers_->restore.get());
   serve_probes(&context_);

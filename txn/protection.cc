@@ -39,6 +39,20 @@ Task<Status> protect(const Client* client, Transaction* txn, std::string id, Tim
   co_return txn->put(protection_key(id), encode(row), range::kAllColumns, std::nullopt);
 }
 
+// Who misses this commit sees the earlier time, so it needs no deadline.
+Task<Result<bool>> advance_protection(Transaction* txn, std::string id, Timestamp to) {
+  std::vector<Bytes> keys(1, protection_key(id));
+  const ReadOptions options;
+  CO_ASSIGN_OR_RETURN(const range::RowSet found, co_await txn->get(keys, options));
+  if (!found.present(0)) co_return false;
+  ProtectionRow row;
+  CO_RETURN_IF_ERROR(decode(found.value(0), row));
+  if (to <= row.at) co_return true;
+  row.at = to;
+  CO_RETURN_IF_ERROR(txn->put(keys[0], encode(row), range::kAllColumns, std::nullopt));
+  co_return true;
+}
+
 Task<Status> release_protection(Transaction* txn, std::string id) {
   co_return txn->remove(protection_key(id), std::nullopt);
 }

@@ -16,6 +16,8 @@ namespace quorate::txn {
 // `at` is the present or a little ahead of it: this sets the transaction's deadline, and a commit
 // that comes `client->least_history` after `at` fails with kAborted. Try again with a new time.
 runtime::Task<Status> protect(const Client* client, Transaction* txn, std::string id, Timestamp at);
+// Moves it to a later time, which may be long past. False, and nothing is done, unless it stands.
+runtime::Task<Result<bool>> advance_protection(Transaction* txn, std::string id, Timestamp to);
 // Does nothing where there is none.
 runtime::Task<Status> release_protection(Transaction* txn, std::string id);
 // False once it is released, or the cluster has ended it.

@@ -1,5 +1,8 @@
 #include "backup/restore/restore_source.h"
 
+#include "backup/attach/saved_attachments.h"
+#include "backup/continuous/catch_up.h"
+#include "backup/destination.h"
 #include "backup/format/reader.h"
 #include "backup/saved_keys.h"
 #include "base/ordered_encoding.h"
@@ -12,19 +15,40 @@ using runtime::Task;
 
 namespace {
 
-Result<size_t> layer_at_or_before(const Manifest& manifest, Timestamp time) {
-  const auto later = std::ranges::upper_bound(manifest.layers, time, {}, &Layer::as_of);
-  if (later != manifest.layers.begin())
-    return static_cast<size_t>(later - manifest.layers.begin() - 1);
-  return invalid_argument(fmt::format("there is no backup at or before {}; the oldest is of {}",
-                                      image_time_text(time), image_time_text(later->as_of)));
+Task<Result<Manifest>> manifest_with_image(Folder folder, runtime::CancelToken cancel) {
+  CO_ASSIGN_OR_RETURN(auto manifest, co_await folder.newest_manifest(cancel));
+  if (!manifest || manifest->layers.empty())
+    co_return not_found("there is no backup in " + folder.store().url(), sqlstate::kUndefinedFile);
+  co_return std::move(*manifest);
+}
+
+// Who has a continuous backup expects the very moment, so an earlier one is not taken instead.
+// `job` is this cluster's continuous backup that should reach `time`, or 0.
+Status check_restorable(const Manifest& manifest, Timestamp time, uint64_t job) {
+  const auto intervals = restorable_intervals(manifest);
+  const auto later = std::ranges::upper_bound(intervals, time, {}, &Interval::from);
+  const std::string wanted = image_time_text(time);
+  if (later == intervals.begin())
+    return invalid_argument(fmt::format("there is no backup at or before {}; the oldest is of {}",
+                                        wanted, image_time_text(later->from)));
+  const Interval& before = later[-1];
+  if (time.micros() <= before.to.micros() || (before.from == before.to && job == 0)) return {};
+  const std::string end = image_time_text(before.to);
+  if (later != intervals.end())
+    return invalid_argument(fmt::format("{} lies in a gap of the backup, from {} to {}", wanted,
+                                        end, image_time_text(later->from)))
+        .with_hint("Both ends of the gap can be read.");
+  return invalid_argument(fmt::format("the backup reaches only to {}, not to {}", end, wanted))
+      .with_hint(job == 0 ? "Without a time, the newest moment is read."
+                          : fmt::format("Job {} has not got further. See quorate.jobs.", job));
 }
 
 // An index of a partitioned table may be incomplete for good, and has no entries.
 void leave_out_unfinished(sql::TableDescriptor table, ImageCatalog* into) {
   const size_t erased = std::erase_if(table.indexes, [&](const sql::IndexDescriptor& index) {
     if (table.partition_key || index.state == sql::SchemaState::kPublic) return false;
-    into->unfinished_indexes.push_back(index.name);
+    into->unfinished_indexes.emplace(
+        table.oid, "index \"" + index.name + "\" was still being built, and is not restored");
     return true;
   });
   if (erased == 0 && !table.offline_until) return;
@@ -81,19 +105,22 @@ Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocatio
   CO_ASSIGN_OR_RETURN(out.key,
                       co_await read_folder_key(context->env, *store, path, passphrase, cancel));
   const Folder folder = context->folder(*store, out.key);
-  CO_ASSIGN_OR_RETURN(const auto manifest, co_await folder.newest_manifest(cancel));
-  if (!manifest || manifest->layers.empty())
-    co_return not_found("there is no backup in " + out.url, sqlstate::kUndefinedFile);
-  CO_ASSIGN_OR_RETURN(const size_t chosen,
-                      layer_at_or_before(*manifest, as_of.value_or(Timestamp::max())));
-  const Layer& layer = manifest->layers[chosen];
-  if (!context->client.active(Version(layer.cluster_version)))
+  CO_ASSIGN_OR_RETURN(Manifest manifest, co_await manifest_with_image(folder, cancel));
+  uint64_t job = 0;
+  if (as_of && as_of->micros() > newest_moment(manifest).micros()) {
+    CO_ASSIGN_OR_RETURN(job, co_await let_backup_catch_up(context, out.key.name, *as_of, cancel));
+  }
+  if (job != 0) {
+    CO_ASSIGN_OR_RETURN(manifest, co_await manifest_with_image(folder, cancel));
+  }
+  if (as_of) CO_RETURN_IF_ERROR(check_restorable(manifest, *as_of, job));
+  out.image = *image_at(manifest, as_of.value_or(Timestamp::max()));
+  if (!context->client.active(Version(out.image.cluster_version)))
     co_return failed_precondition(
         fmt::format("the backup is of cluster version {}, which is newer than this cluster's",
-                    layer.cluster_version),
+                    out.image.cluster_version),
         sqlstate::kFeatureNotSupported);
-  out.image = image_of(*manifest, chosen);
-  out.as_of = layer.as_of;
+  out.as_of = out.image.as_of;
   co_return std::move(out);
 }
 
@@ -124,6 +151,7 @@ Task<Result<ImageCatalog>> read_image_catalog(const OpenImage* source,
   }
   if (out.next_oid == 0 || out.data.databases().empty())
     co_return corruption("the backup has no catalog");
+  leave_out_attachments(&out.data, &out.oids);
   co_return std::move(out);
 }
 

@@ -21,8 +21,9 @@ struct ImageAddress {
   }
 };
 
-// The newest one at or before `as_of`. 22023 if all are later; 0A000 if it is of a cluster version
-// that is not active here.
+// At `as_of` if a continuous backup covers that, which this cluster's own is asked to do. Else the
+// newest one at or before it. 22023 if all are later, or if a continuous backup has ended before;
+// 0A000 if it is of a cluster version that is not active here.
 runtime::Task<Result<ImageAddress>> find_image(const Context* context, sql::BackupLocation location,
                                                std::optional<Timestamp> as_of,
                                                runtime::CancelToken cancel);
@@ -41,7 +42,7 @@ struct ImageCatalog {
   std::vector<sql::Oid> oids;           // of all descriptors, ascending
   std::map<sql::Oid, Bytes> sequences;  // their states
   sql::Oid next_oid = 0;
-  std::vector<std::string> unfinished_indexes;  // that were left out
+  std::multimap<sql::Oid, std::string> unfinished_indexes;  // by table: a notice for each
 
   std::vector<sql::TablePtr> tables() const;  // of all databases
 };

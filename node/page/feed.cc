@@ -77,6 +77,7 @@ Json jobs_json(const sql::JobRunner* runner) {
     row.set("state", sql::job_state_name(job.record, sql::JobRequest::kRun));
     row.set("done", job.progress.done).set("total", job.progress.total);
     row.set("left", job.micros_left().value_or(0));
+    row.set("recovery_point", job.progress.recovery_point.micros());
     out.add(row.set("error", job.progress.setback.message()));
   }
   return out;

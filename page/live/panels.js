@@ -80,14 +80,15 @@ function slowPanel() {
   ]))];
 }
 
-const runningJobs = () => answering().flatMap((n) => (n.feed.jobs ?? []).map((job) => ({ ...job, node: n.id })));
+const runningJobs = () => answering().flatMap((n) => (n.feed.jobs ?? []).map((job) => ({ ...job, node: n.id, age: Math.max(0, n.feed.wall - job.recovery_point) })));
 
 function jobsPanel() {
   const jobs = runningJobs().sort((a, b) => a.id - b.id);
-  return [jobs.length > 0 && grid(["#Job", "Command", "Location", "Node", "Phase", "#Done", "#Time left", "Last error"], jobs.map((j) => {
+  return [jobs.length > 0 && grid(["#Job", "Command", "Location", "Node", "Phase", "#Done", "#Time left", "#Recovery point", "Last error"], jobs.map((j) => {
     const share = Math.min(1, j.done / j.total);
     return [String(j.id), j.command, code(j.description), "n" + j.node, j.state === "running" ? j.phase : pill(j.state, "warn"),
-      j.total ? meter(percent(share), share) : "–", j.left ? `${number(j.left / SECOND)} s` : "–", j.error];
+      j.total ? meter(percent(share), share) : "–", j.left ? `${number(j.left / SECOND)} s` : "–",
+      j.recovery_point ? `${number(j.age / SECOND)} s ago` : "–", j.error];
   })), note(jobs.length ? "" : "No backup or restore is running. ", "Index builds, and paused or ended jobs, are in ", code("quorate.jobs"), ".")];
 }
 

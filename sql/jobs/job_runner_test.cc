@@ -287,7 +287,7 @@ TEST_F(JobRunnerTest, ids_pass_over_those_of_indexes) {
 TEST(JobTable, golden_bytes) {
   const StoredJob job{{1, 2, JobType::kRestore, JobState::kCancelled, 10, "d", "s", NodeId(5), 6, 7,
                        Timestamp(8), Timestamp(9), Timestamp(10), 11, "r", cancelled("e")},
-                      {"p", "h", 12, 13, 14, Timestamp(15)}};
+                      {"p", "h", 12, 13, 14, Timestamp(16), Timestamp(15)}};
   std::string hex;
   for (const char c : encode(job)) hex += fmt::format("{:02x}", static_cast<uint8_t>(c));
   EXPECT_EQ(hex,
@@ -295,7 +295,7 @@ TEST(JobTable, golden_bytes) {
             "080000000000000009000000000000000a00000000000000"
             "0b0172"
             "090535373031340165000000000000000000"
-            "01017001680c0d0e0f00000000000000"
+            "01017001680c0d0e10000000000000000f00000000000000"
             "0005303030303000");
 }
 

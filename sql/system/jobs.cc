@@ -56,10 +56,16 @@ void add_build_job(const ShownBuild& s, JobRequest request, Rows* out) {
   out->add({num(s.build.index), s.command, s.database_name, s.table, s.index, s.phase,
             num(static_cast<int64_t>(s.build.node.value)), s.done, s.total, num(s.build.resumed),
             job_time(s.build.started), text(job_state_name(request)), null(),
-            total > 0 ? real(done / total) : null(), null(), null(), null()});
+            total > 0 ? real(done / total) : null(), null(), null(), null(), null(), null()});
 }
 
-void add_stored_job(const StoredJob& job, JobRequest request, Rows* out) {
+Datum recovery_point_age(const StoredJob& job, int64_t now) {
+  if (!job.progress.recovery_point || job.record.has_ended()) return null();
+  const int64_t age = now - job_time(job.progress.recovery_point).as_int();
+  return Interval{.micros = std::max<int64_t>(age, 0) / 1000 * 1000}.to_datum();
+}
+
+void add_stored_job(const StoredJob& job, JobRequest request, int64_t now, Rows* out) {
   const JobRecord& r = job.record;
   const JobProgress& p = job.progress;
   const std::optional<double> fraction = job.fraction();
@@ -74,7 +80,8 @@ void add_stored_job(const StoredJob& job, JobRequest request, Rows* out) {
             num(r.takeovers), job_time(r.started), text(job_state_name(r, request)),
             text(r.description), fraction ? real(*fraction) : null(),
             left && request == JobRequest::kRun ? Interval{.micros = *left}.to_datum() : null(),
-            job_time(r.ended), error.ok() ? null() : text(message)});
+            job_time(r.ended), error.ok() ? null() : text(message), job_time(p.recovery_point),
+            recovery_point_age(job, now)});
 }
 
 runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
@@ -86,7 +93,7 @@ runtime::Task<Status> fill_jobs(SystemTableContext context, Rows* out) {
     if (!job.record.has_ended()) {
       CO_ASSIGN_OR_RETURN(request, co_await context.session->job_request(job.record.id));
     }
-    add_stored_job(job, request, out);
+    add_stored_job(job, request, context.eval->statement_micros, out);
   }
   CO_ASSIGN_OR_RETURN(const auto builds, co_await shown_builds(&context));
   for (const ShownBuild& s : builds) {
@@ -111,7 +118,8 @@ constexpr SystemRelation kJobTables[] = {
      "job_id oid, command text, database_name text, table_name text, index_name text, "
      "phase text, node_id int8, rows_done int8, rows_estimated int8, resumed int8, "
      "started_at timestamptz, state text, description text, fraction float8, "
-     "time_left interval, ended_at timestamptz, error text",
+     "time_left interval, ended_at timestamptz, error text, recovery_point timestamptz, "
+     "recovery_point_age interval",
      nullptr, fill_jobs},
     {kPgCatalog, 12047, "pg_stat_progress_create_index", 'v',
      "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, "

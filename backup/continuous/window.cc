@@ -1,0 +1,75 @@
+#include "backup/continuous/window.h"
+
+#include "backup/continuous/logged_sequences.h"
+#include "backup/saved_keys.h"
+#include "base/memory_claim.h"
+#include "runtime/until_cancelled.h"
+#include "txn/change_reader.h"
+
+namespace quorate::backup {
+namespace {
+
+// A version is copied into its block, compressed, and copied into its object.
+constexpr size_t kCopiesOfAVersion = 3;
+
+runtime::Task<Status> close_saved_keys(const Context* context, Timestamp upto,
+                                       runtime::CancelToken cancel) {
+  // One span costs fewer messages than several.
+  std::vector<KeySpan> all(1, KeySpan{saved_catalog().front().start, saved_tables().end});
+  txn::ChangeReader closer(context->router, std::move(all), upto, upto);
+  const Result<range::RowSet> closed = co_await closer.next(cancel);
+  co_return closed.status();
+}
+
+runtime::Task<Status> log_span(const Context* context, KeySpan span, Window window,
+                               LogWriter* writer, runtime::CancelToken cancel) {
+  MemoryClaim memory;
+  std::vector<KeySpan> spans(1, std::move(span));
+  txn::ChangeReader reader(context->router, std::move(spans), window.after, window.upto);
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await reader.next(cancel));
+    if (rows.size() == 0) co_return Status();
+    CO_RETURN_IF_ERROR(
+        memory.raise_to(context->options.writer.object_bytes + kCopiesOfAVersion * rows.bytes()));
+    for (size_t i = 0; i < rows.size(); ++i) {
+      writer->add(rows.key(i), rows.ts(i),
+                  rows.present(i) ? std::optional(rows.value(i)) : std::nullopt);
+    }
+    CO_RETURN_IF_ERROR(co_await writer->flush(cancel));
+    co_await runtime::yield(*context->env.executor);
+  }
+}
+
+}  // namespace
+
+runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
+                                                   runtime::CancelToken cancel) {
+  return runtime::until_cancelled(
+      *context->env.executor, txn::ChangeReader::choose_upto(&context->router), std::move(cancel));
+}
+
+runtime::Task<Status> keep_closing(const Context* context, runtime::CancelToken cancel) {
+  for (;;) {
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*context->env.executor,
+                                                   context->options.close_interval, cancel));
+    const Result<Timestamp> upto = co_await choose_window_end(context, cancel);
+    if (upto.ok()) (void)co_await close_saved_keys(context, *upto, cancel);
+  }
+}
+
+runtime::Task<Result<Log>> write_window(const Context* context, Folder folder, Window window,
+                                        runtime::CancelToken cancel) {
+  CO_RETURN_IF_ERROR(co_await close_saved_keys(context, window.upto, cancel));
+  LogWriter writer(folder, new_layer_id(context->env), context->options.writer);
+  std::vector<KeySpan> spans = saved_catalog();
+  spans.push_back(saved_tables());
+  for (const KeySpan& span : spans) {
+    const bool ahead = span == saved_sequences() && !context->client.planted.log_sequences_behind;
+    auto logging = ahead ? log_sequences(context, window, &writer, cancel)
+                         : log_span(context, span, window, &writer, cancel);
+    CO_RETURN_IF_ERROR(co_await logging);
+  }
+  co_return co_await writer.finish(window.after, window.upto, context->cluster_version(), cancel);
+}
+
+}  // namespace quorate::backup

@@ -1,0 +1,25 @@
+// Reads the changes of the saved keys.
+#pragma once
+
+#include "backup/context.h"
+
+namespace quorate::backup {
+
+// The versions with a time in (after, upto].
+struct Window {
+  Timestamp after, upto;
+};
+
+// Where a window may end now: with a whole microsecond, as AS OF SYSTEM TIME names them.
+runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
+                                                   runtime::CancelToken cancel);
+
+// Until it is cancelled. A commit takes the time at which its transaction began, unless that is
+// closed. So this bounds how far before its COMMIT a transaction appears in the backup.
+runtime::Task<Status> keep_closing(const Context* context, runtime::CancelToken cancel);
+
+// Writes the window as a log. 72000: some of its versions have been collected.
+runtime::Task<Result<Log>> write_window(const Context* context, Folder folder, Window window,
+                                        runtime::CancelToken cancel);
+
+}  // namespace quorate::backup
