@@ -1,5 +1,6 @@
 #include "node/node.h"
 
+#include "backup/attach/attached_reader.h"
 #include "backup/restore/restore_at_start.h"
 #include "base/proto.h"
 #include "node/background_work.h"
@@ -79,6 +80,7 @@ Node::~Node() {
   recovery_.reset();
   services_.reset();
   server_.reset();
+  attached_.reset();
   backups_.reset();
   jobs_.reset();
   view_.reset();
@@ -128,6 +130,8 @@ runtime::Task<Status> Node::start(runtime::CancelToken token) {
   if (options_.kv.witness) options_.jobs.takes_over = false;
   jobs_ = std::make_unique<sql::JobRunner>(*catalog_, options_.jobs);
   backups_ = std::make_unique<backup::Service>(backup_context(), *jobs_);
+  attached_ = std::make_unique<backup::AttachedReader>(backups_->context());
+  kv_.txn().set_attached_rows(attached_.get());
   activity_ = std::make_unique<ActivityService>(kv_, *services_);
   server_ =
       std::make_unique<SqlInterface>(kv_, SqlInterface::Parts{*view_, *activity_, *jobs_, *backups_,

@@ -29,6 +29,10 @@
 #include "sql/session/session.h"
 #include "sql/system/demo_control.h"
 
+namespace quorate::backup {
+class AttachedReader;
+}
+
 namespace quorate::node {
 
 struct NodeOptions {
@@ -96,6 +100,7 @@ class Node {
   bool restoring_ = options_.restore_from.has_value();
   std::unique_ptr<sql::JobRunner> jobs_;
   std::unique_ptr<backup::Service> backups_;
+  std::unique_ptr<backup::AttachedReader> attached_;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<SqlInterface> server_;

@@ -30,6 +30,24 @@ sql::StatementSpace space_with(sql::StatementSpace space, runtime::TemporarySpac
   return space;
 }
 
+// Attached backups are read on the store reactor.
+class AttachedPort final : public txn::AttachedRows {
+ public:
+  AttachedPort(runtime::Executor& executor, txn::AttachedRows* rows, runtime::Inbox& store)
+      : executor_(executor), rows_(rows), store_(store) {}
+
+  runtime::Task<Result<txn::AttachedAnswer>> read(txn::AttachedRead request,
+                                                  runtime::CancelToken cancel) override {
+    return store_.call(executor_, std::move(cancel),
+                       std::bind_front(&AttachedRows::read, rows_, std::move(request)));
+  }
+
+ private:
+  runtime::Executor& executor_;
+  txn::AttachedRows* const rows_;
+  runtime::Inbox& store_;
+};
+
 }  // namespace
 
 bool stop_among(const sql::NodeServices& services, int32_t pid, bool terminates) {
@@ -55,11 +73,13 @@ struct SessionReactors::Parts {
   Parts(SessionReactors& node, runtime::Env& env, runtime::TemporarySpace* files)
       : port(env, node.kv_.router(), node.store_, node.cores_.store_lock(),
              node.kv_.options().planted),
+        attached(*env.executor, node.kv_.txn().attached_rows(), node.store_),
         client(port, env, node.kv_.txn()),
         catalog(client, node.services_.catalog, node.store_),
         server(node.server_, *env.executor, node.store_, node.cores_.store_lock()),
         services(client, catalog, space_with(node.services_.space, files), &node.services_),
         host(env) {
+    client.set_attached_rows(&attached);
     services.server = &server;
     services.started_micros = node.services_.started_micros;
     services.auth = node.services_.auth;
@@ -68,6 +88,7 @@ struct SessionReactors::Parts {
     host.start();
   }
   range::StorePort port;
+  AttachedPort attached;
   txn::NodeClient client;
   sql::CatalogManager catalog;
   SqlInterface server;

@@ -87,6 +87,7 @@ range::TxnHeader NodeClient::read_header() {
 }
 
 bool NodeClient::try_get(std::span<const Bytes> keys, ColumnSet columns, range::RowSet* out) {
+  if (any_attached(keys)) return false;
   if (any_in_index_form(keys)) {
     if (!try_get(stored_keys(keys), columns, out)) return false;
     to_index_form(out);
@@ -104,7 +105,7 @@ bool NodeClient::try_get(std::span<const Bytes> keys, ColumnSet columns, range::
 }
 
 bool NodeClient::try_scan(const ScanOptions& options, KeySpan* rest, range::RowSet* out) {
-  if (options.span.empty()) return false;
+  if (options.span.empty() || is_attached_key(options.span.start)) return false;
   if (range::keys::in_index_form(options.span.start))
     return try_scan_interleaved(*this, options, rest, out);
   const range::Router::Local local = parts_.sender.local(options.span.start);

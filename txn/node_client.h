@@ -26,6 +26,9 @@ class NodeClient : public Client {
     history_settings = first.history_settings;
   }
   void share() { parts_.admission.share(); }
+  // Who reads attached backups for this reactor; null: nobody.
+  void set_attached_rows(AttachedRows* rows) { parts_.attached = rows; }
+  AttachedRows* attached_rows() const { return parts_.attached; }
 
   std::unique_ptr<Transaction> begin(TxnOptions options) override;
   runtime::Task<Status> commit_until_cancelled(std::unique_ptr<Transaction> txn,

@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "base/version.h"
 #include "txn/admission.h"
+#include "txn/attached_rows.h"
 #include "txn/range_sender.h"
 #include "txn/resolve_queue.h"
 
@@ -68,6 +69,7 @@ struct NodeParts {
   // Attempts whose locks still mean something: what a delayed request locks for any other goes.
   // Their headers live in their transactions.
   std::map<TxnId, const range::TxnHeader*> open;
+  AttachedRows* attached = nullptr;
   ResolveQueue resolutions;
   // Ends of transactions that run behind the answer. Last: its tasks use the rest.
   runtime::TaskScope background;

@@ -19,7 +19,7 @@ std::pair<Bytes, Bytes> TransactionImpl::taken() const {
 Status TransactionImpl::load(BytesView key, BytesView value, bool must_be_absent) {
   if (range::keys::in_index_form(key))
     return load(range::keys::stored_key(key), value, must_be_absent);
-  RETURN_IF_ERROR(usable(true));
+  RETURN_IF_ERROR(may_write(key));
   RETURN_IF_ERROR(buffer_.check_sizes(key, value));
   // Rows that wait have offsets of 32 bits.
   if (runs_.bytes() > size_t{1} << 30)

@@ -329,14 +329,14 @@ Task<Status> TransactionImpl::raise(Timestamp need) {
 
 Status TransactionImpl::put(BytesView key, BytesView value, ColumnSet changed,
                             std::optional<Timestamp> base) {
-  RETURN_IF_ERROR(usable(true));
+  RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key))
     return buffer_.put(range::keys::stored_key(key), value, changed, base);
   return buffer_.put(key, value, changed, base);
 }
 
 Status TransactionImpl::remove(BytesView key, std::optional<Timestamp> base) {
-  RETURN_IF_ERROR(usable(true));
+  RETURN_IF_ERROR(may_write(key));
   if (range::keys::in_index_form(key)) return buffer_.remove(range::keys::stored_key(key), base);
   return buffer_.remove(key, base);
 }

@@ -124,6 +124,11 @@ class TransactionImpl : public Transaction {
   runtime::Task<void> end_behind(runtime::Task<void> task);
   runtime::Task<void> wait_at_most(runtime::Duration timeout, runtime::Task<void> task);
 
+  // transaction_attached.cc
+  Status may_write(BytesView key);
+  runtime::Task<Result<range::RowSet>> read_attached(AttachedRead request, LockMode lock,
+                                                     KeySpan* rest);
+
   // transaction_bulk.cc
   runtime::Task<Status> spill();
   runtime::Task<bool> commits_as_runs();

@@ -291,6 +291,8 @@ Task<Status> TransactionImpl::handle(BatchResponse response, int n) {
 }
 
 Task<Result<RowSet>> TransactionImpl::get(std::vector<Bytes> keys, ReadOptions options) {
+  if (any_attached(keys))
+    return read_attached({std::move(keys), options.caller_splits}, options.lock, nullptr);
   if (any_in_index_form(keys)) return get_interleaved(this, std::move(keys), options);
   return get_stored(std::move(keys), options);
 }
@@ -314,6 +316,7 @@ Task<Result<RowSet>> TransactionImpl::get_stored(std::vector<Bytes> keys, ReadOp
 // Without a wait: see txn/transaction.h.
 bool TransactionImpl::try_get(std::span<const Bytes> keys, const ReadOptions& options,
                               RowSet* out) {
+  if (any_attached(keys)) return false;
   if (any_in_index_form(keys)) {
     if (!try_get(stored_keys(keys), options, out)) return false;
     to_index_form(out);
@@ -555,6 +558,10 @@ Task<BatchResponse> TransactionImpl::send_get(Target target, std::vector<Bytes> 
 
 // One range after the other until there are rows to give.
 Task<Result<RowSet>> TransactionImpl::scan(ScanOptions options, KeySpan* rest) {
+  if (is_attached_key(options.span.start))
+    return read_attached(
+        {.span = std::move(options.span), .reverse = options.reverse, .rows_max = options.rows_max},
+        options.lock, rest);
   if (range::keys::in_index_form(options.span.start))
     return scan_interleaved(this, std::move(options), rest, &channel_.node().sender.executor(),
                             &sections_read_, channel_.node().options.bugs);
@@ -699,6 +706,7 @@ bool TransactionImpl::try_scan(const ScanOptions& options, KeySpan* rest, RowSet
     return false;
   if (range::keys::in_index_form(options.span.start))
     return try_scan_interleaved(*this, options, rest, out);
+  if (is_attached_key(options.span.start)) return false;
   if (runs_.active() || options.span.empty() || !usable(options.lock != LockMode::kNone).ok())
     return false;
   const range::Router::Local local = channel_.local(options.span.start);

@@ -5,6 +5,7 @@ extern "C" {
 
 #include "sql/analyze/analyzer.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/partition.h"
 
 namespace quorate::sql {
@@ -121,6 +122,7 @@ Result<uint32_t> Analyzer::open_target(const PgQuery__RangeVar& v, bool visible)
   std::vector<ScopeItem> items;
   ASSIGN_OR_RETURN(TablePtr table, table_of(v));
   use_table(table->oid, TableMode::kRowExclusive);
+  RETURN_IF_ERROR(check_not_attached(*table));
   if (table->materialized && table->oid != context_.new_table)
     return fail(sqlstate::kWrongObjectType,
                 "cannot change materialized view \"" + table->name + "\"");

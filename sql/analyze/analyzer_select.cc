@@ -5,6 +5,7 @@ extern "C" {
 
 #include "base/stack.h"
 #include "sql/analyze/analyzer.h"
+#include "sql/catalog/attachment.h"
 
 namespace quorate::sql {
 namespace {
@@ -29,8 +30,9 @@ bool casts_in_place(const Query& q, uint32_t target) {
   return !q.distinct && !used_by_order(q, target);
 }
 
-Status check_not_materialized(const Relation& r) {
-  if (!r.table || !r.table->materialized) return {};
+Status check_takes_row_locks(const Relation& r) {
+  if (!r.table) return {};
+  if (!r.table->materialized) return check_not_attached(*r.table, "lock rows in");
   return invalid_argument("cannot lock rows in materialized view \"" + r.table->name + "\"",
                           sqlstate::kWrongObjectType);
 }
@@ -50,7 +52,7 @@ Status check_lockable(const Query& q, const std::string& clause, bool whole) {
                             sqlstate::kFeatureNotSupported);
   if (!whole) return {};
   for (const Relation& r : q.relations) {
-    RETURN_IF_ERROR(check_not_materialized(r));
+    RETURN_IF_ERROR(check_takes_row_locks(r));
     if (r.kind == Relation::Kind::kSubquery)
       RETURN_IF_ERROR(check_lockable(*r.subquery, clause, true));
   }
@@ -233,7 +235,7 @@ Status Analyzer::locking_clause(const PgQuery__SelectStmt& s) {
     for (uint32_t r : lock.relations)
       if (const auto& inner = q.relations[r].subquery)
         RETURN_IF_ERROR(check_lockable(*inner, name, true));
-    for (uint32_t r : lock.relations) RETURN_IF_ERROR(check_not_materialized(q.relations[r]));
+    for (uint32_t r : lock.relations) RETURN_IF_ERROR(check_takes_row_locks(q.relations[r]));
     for (uint32_t r : lock.relations) {
       access.need_lock(q.relations[r]);
       use_for_row_locks(q.relations[r]);

@@ -51,6 +51,7 @@ class Reach {
       use(changes.table->oid, TableMode::kRowExclusive);
       for (const TablePtr& t : with_partitions(catalog_, changes.table)) {
         RETURN_IF_ERROR(check_own_storage(catalog_, *t));
+        RETURN_IF_ERROR(check_not_attached(*t));
         for (const ForeignKeyDescriptor& key : t->foreign_keys)
           if (changes.inserts || changes.updates(*t, key.columns))
             use(key.referenced_table, TableMode::kRowShare);

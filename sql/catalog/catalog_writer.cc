@@ -226,6 +226,15 @@ Status CatalogWriter::write_sequences() {
   return {};
 }
 
+Status CatalogWriter::remove_attached_sources() {
+  for (const Change& c : changes_) {
+    const TablePtr old = base_->table(c.oid);
+    if (old != nullptr && is_attached(*old) && c.descriptor.empty())
+      RETURN_IF_ERROR(txn_->remove(attached_source_key(old->storage), std::nullopt));
+  }
+  return {};
+}
+
 Status CatalogWriter::seal() {
   if (!publishes()) return {};
   for (const Change& c : changes_)
@@ -233,6 +242,7 @@ Status CatalogWriter::seal() {
   sealed_ = true;
   RETURN_IF_ERROR(write_garbage());
   RETURN_IF_ERROR(write_sequences());
+  RETURN_IF_ERROR(remove_attached_sources());
   RETURN_IF_ERROR(write_descriptors());
   CatalogHead next = head_;
   next.version = new_version();
@@ -289,6 +299,9 @@ Status CatalogWriter::write(D d) {
   if constexpr (std::is_same_v<D, TableDescriptor> || std::is_same_v<D, DatabaseDescriptor>) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
+  if constexpr (std::is_same_v<D, SchemaDescriptor>) {
+    if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;
+  }
   if (keeps_way_back(client_, *base_)) {
     // Release 0.1 accepts a btree operator class and forgets it. All have the same order.
     if constexpr (std::is_same_v<D, TableDescriptor>)
@@ -308,6 +321,9 @@ Status CatalogWriter::write(D d) {
 }
 
 Status CatalogWriter::put(TableDescriptor d) {
+  const TablePtr old = data_->table(d.oid);
+  if (old != nullptr) RETURN_IF_ERROR(check_attached_change(*old, d));
+  if (!old || old->schema != d.schema) RETURN_IF_ERROR(check_takes_objects(*base_, d.schema));
   RETURN_IF_ERROR(check_interleave(d));
   RETURN_IF_ERROR(settle_index_tablespaces(*data_, &d));
   // Keys have two bytes for the id, and that of a dropped index is never used again.
@@ -318,16 +334,17 @@ Status CatalogWriter::put(TableDescriptor d) {
   if (!interleave_name(d).empty() && keeps_way_back(client_, *base_))
     return needs_full_catalog(d.name);
   d.version = new_version();
-  if (!data_->table(d.oid))
+  if (creator_ && old == nullptr)
     d.ownership =
-        new_ownership(*data_, d.schema, d.composite ? AclKind::kType : AclKind::kTable, creator_);
+        new_ownership(*data_, d.schema, d.composite ? AclKind::kType : AclKind::kTable, *creator_);
   return write(std::move(d));
 }
 Status CatalogWriter::put(SequenceDescriptor d) {
-  if (!data_->sequence(d.oid)) {
+  RETURN_IF_ERROR(check_takes_objects(*base_, d.schema));
+  if (creator_ && !data_->sequence(d.oid)) {
     const TablePtr table = data_->table(d.owner_table);
     d.ownership = new_ownership(*data_, d.schema, AclKind::kSequence,
-                                table ? table->ownership.owner : creator_);
+                                table ? table->ownership.owner : *creator_);
   }
   return write(std::move(d));
 }
@@ -339,9 +356,11 @@ Status CatalogWriter::put(const ObjectDescriptor& d) {
   if (d.kind() == ObjectKind::kTablespace && !client_.active(Version::kThirdRelease))
     return needs_version(Version::kThirdRelease, d.name);
   if (keeps_way_back(client_, *base_)) return needs_full_catalog(d.name);
+  if (const ObjectPtr old = data_->object(d.oid); !old || old->parent != d.parent)
+    RETURN_IF_ERROR(check_takes_objects(*base_, d.parent));
   const std::unique_ptr<ObjectDescriptor> owned = d.clone();
-  if (d.parent != 0 && !data_->object(d.oid))
-    owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), creator_);
+  if (creator_ && d.parent != 0 && !data_->object(d.oid))
+    owned->ownership = new_ownership(*data_, d.parent, acl_kind_of(d.kind()), *creator_);
   return record(d.oid, catalog_store::encode_descriptor(*owned), [this] {
     return catalog_store::decode_descriptor(changes_.back().descriptor, data_.get());
   });
@@ -366,6 +385,15 @@ Status CatalogWriter::remove(Oid oid) {
     data_->remove(oid);
     return Status();
   });
+}
+
+Status CatalogWriter::check_removals(size_t mark) const {
+  for (const Change& c : std::span(changes_).subspan(mark)) {
+    const TablePtr old = c.descriptor.empty() ? base_->table(c.oid) : nullptr;
+    if (old != nullptr && is_attached(*old) && data_->schema(old->schema) != nullptr)
+      return check_not_attached(*old, "drop").with_hint("Use DETACH BACKUP.");
+  }
+  return {};
 }
 
 }  // namespace quorate::sql

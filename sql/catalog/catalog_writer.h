@@ -88,13 +88,16 @@ class CatalogWriter {
   // The table's present storage becomes garbage.
   void discard_storage(const TableDescriptor& table);
   // New relations, types and routines get this owner and its default privileges.
-  void set_creator(Oid role) { creator_ = role; }
+  // None: they keep their own.
+  void set_creator(std::optional<Oid> role) { creator_ = role; }
   Status put(TableDescriptor d);  // raises its version
   Status put(SequenceDescriptor d);
   Status put(SchemaDescriptor d);
   Status put(DatabaseDescriptor d);
   Status put(const ObjectDescriptor& d);
   Status remove(Oid oid);
+  // 25006 if a change since the mark has removed an attached table, but not its schema.
+  Status check_removals(size_t mark) const;
   // Puts a new or changed sequence, and makes `next` its next value. The commit voids the blocks of
   // all nodes.
   Status restart(SequenceDescriptor d, int64_t next);
@@ -134,6 +137,7 @@ class CatalogWriter {
   Status write_descriptors();
   Status write_garbage();
   Status write_sequences();
+  Status remove_attached_sources();
   Status replay();
   // Zero: no row can be there, the oid was just allocated.
   Timestamp base(Oid oid) const { return base_->stored_at(oid); }
@@ -144,7 +148,7 @@ class CatalogWriter {
   CatalogManager& manager_;
   txn::Client& client_;
   const Lock lock_;
-  Oid creator_ = kPostgresRole;
+  std::optional<Oid> creator_ = kPostgresRole;
   bool locked_ = false, begun_ = false, sealed_ = false;
   bool side_by_side_ = false, void_ = false;
   std::vector<Oid> own_oids_, spare_oids_;  // the next spare one is the last

@@ -380,17 +380,20 @@ using SequencePtr = std::shared_ptr<const SequenceDescriptor>;
 
 struct SchemaDescriptor {
   static constexpr uint8_t kFormat = 3;
+  static constexpr uint8_t kFormatWithAttachment = 4;  // written only where there is one
   uint8_t format = kFormat;
   Oid oid = 0, database = 0;
   std::string name;
   std::string comment;
   NodeId temporary_on;  // of a temporary schema: the node of its session
   Ownership ownership;
+  std::string attachment;  // the attached backup that it belongs to (attachment.h)
   template <class A>
   void serialize(A& a) {
     a(format, oid, database, name);
     if (format >= 2) a(comment, temporary_on);
     if (format >= 3) a(ownership);
+    if (format >= 4) a(attachment);
     if constexpr (A::kDecoding) {
       if (format < 3 && name == "public") ownership = public_schema_ownership();
     }

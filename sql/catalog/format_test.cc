@@ -236,6 +236,8 @@ TEST(CatalogFormats, schema) {
   const SchemaDescriptor s{3, 16384, 5, "n", "nc", NodeId(2), owned()};
   expect_descriptor(in_format(1, s), 'n', "0180800105016e");
   expect_descriptor(s, 'n', "0380800105016e026e630214010115160301");
+  const SchemaDescriptor attached{4, 16384, 5, "n", "nc", NodeId(2), owned(), "a"};
+  expect_descriptor(attached, 'n', "0480800105016e026e6302140101151603010161");
 }
 
 TEST(CatalogFormats, database) {

@@ -3,6 +3,7 @@
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/locks/reactor_locks.h"
+#include "sql/catalog/storage_use.h"
 
 namespace quorate::sql {
 
@@ -30,7 +31,7 @@ runtime::Task<Status> SnapshotCatalog::count_locked_tables(txn::Transaction* txn
   const range::ScanProgram count{.aggregates = {range::PartialAggregate()}};
   for (const Oid oid : wanted) {
     const TablePtr table = catalog_->table(oid);
-    const bool has_rows = table != nullptr && !table->view && !table->partition_key;
+    const bool has_rows = table != nullptr && has_storage(*table);
     KeySpan rest = has_rows ? KeySpan::prefix(primary_prefix(*table)) : KeySpan::nothing();
     while (!rest.empty()) {
       range::ScanSummary summary;

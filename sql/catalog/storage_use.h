@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/catalog.h"
 #include "txn/transaction.h"
 
@@ -22,7 +23,7 @@ runtime::Task<Result<std::vector<Garbage>>> list_garbage(txn::Transaction* txn);
 Status put_garbage(txn::Transaction* txn, const Garbage& garbage);
 
 inline bool has_storage(const TableDescriptor& t) {
-  return !t.view && !t.composite && !t.partition_key;
+  return !t.view && !t.composite && !t.partition_key && !is_attached(t);
 }
 
 // The tables of all databases that have storage, by its id.

@@ -1,5 +1,6 @@
 // ALTER TABLE and ALTER INDEX ... SPLIT AT and UNSPLIT.
 #include "range/interleaving.h"
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/row_codec.h"
 #include "sql/commands/handlers.h"
@@ -11,6 +12,7 @@ using runtime::Task;
 Task<Status> split_at(CommandContext call, const SplitAtStatement* s) {
   SessionContext& session = call.session;
   CO_RETURN_IF_ERROR(session.rights().require_owner(*session.present(), s->table->oid));
+  CO_RETURN_IF_ERROR(check_not_attached(*s->table, s->unsplit ? "unsplit" : "split"));
   const auto codec = RowCodec::create(s->table);
   std::vector<Bytes> keys;
   for (const std::vector<Datum>& row : s->rows) {

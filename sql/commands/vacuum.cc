@@ -1,4 +1,5 @@
 // VACUUM and ANALYZE.
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/temporary_schema.h"
@@ -57,7 +58,7 @@ Task<Status> analyze_tables(CommandContext call, const VacuumStatement* s) {
   std::erase_if(tables, [&](const TablePtr& t) {
     if (is_other_temporary_schema(session.search_path(),
                                   session.transaction.catalog->schema(t->schema)->name) ||
-        (!named && !can_be_analyzed(*t)))
+        (!named && (!can_be_analyzed(*t) || is_attached(*t))))
       return true;
     const std::string verb = s->vacuum ? "vacuum" : "analyze";
     const bool allowed = owns_all || rights.acts_as(t->ownership.owner);

@@ -4,6 +4,7 @@
 #include "base/work_meter.h"
 #include "runtime/fault_points.h"
 #include "sql/analyze/reached_tables.h"
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/context/changed_result.h"
 #include "sql/context/context.h"
@@ -100,6 +101,8 @@ AnalyzeContext Preparer::analyze_context() {
   return c;
 }
 
+constexpr double kAttachedRowsGuess = 100'000;
+
 PlanContext Preparer::plan_context(TableUses used) {
   PlanContext c;
   if (s_.transaction.by_locks && !used.empty()) {
@@ -110,6 +113,8 @@ PlanContext Preparer::plan_context(TableUses used) {
   NodeContext* node = &s_.node;
   c.codec = [node](const TablePtr& t) { return node->codecs.codec(t); };
   c.rows = [this](const TableDescriptor& t) {
+    // Without statistics it counts as large: a needless scan costs more than needless lookups.
+    if (is_attached(t)) return s_.table_statistics(t) != nullptr ? 0 : kAttachedRowsGuess;
     const double here = s_.node.server->table_rows(t);
     // The planner adds up the statistics of partitions itself.
     if (t.partition_key || s_.node.server->counted_whole(t)) return here;

@@ -1,6 +1,7 @@
 #include "sql/exec/row_locks.h"
 
 #include "base/mark.h"
+#include "sql/catalog/attachment.h"
 #include "sql/exec/operator.h"
 
 namespace quorate::sql {
@@ -20,7 +21,7 @@ txn::ReadOptions row_lock_options(const ExecContext& context, range::LockMode mo
 // A row that may be written is locked so at once, or two such scans would deadlock.
 range::LockMode scan_lock_mode(const ExecContext& context, const PlanNode& node) {
   const ScanLocks* locks = context.scan_locks;
-  if (locks == nullptr || !locks->wanted ||
+  if (locks == nullptr || !locks->wanted || is_attached(*node.table) ||
       locks->rows_scanned > context.rows_written + ScanLocks::kUnwrittenRowsMax)
     return range::LockMode::kNone;
   MARK("sql: a long statement locks rows as it scans them");

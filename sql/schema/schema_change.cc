@@ -70,6 +70,15 @@ Result<Change> begin_plain_index(CatalogWriter& w, DdlContext& c, const CreateIn
   return out;
 }
 
+Result<Change> begin_by_kind(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
+  if (changes_partitions(w.data(), c, ddl)) return change_partitions(w, c, ddl);
+  if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s);
+  if (const auto* s = std::get_if<AlterTable>(&ddl)) return alter_table(w, c, *s);
+  if (const auto* s = std::get_if<CreateIndex>(&ddl)) return begin_plain_index(w, c, *s);
+  RETURN_IF_ERROR(apply_simple(w, c, ddl));
+  return Change();
+}
+
 // The name of a command that PostgreSQL refuses in a transaction block; else empty.
 std::string name_if_refused_in_block(const Ddl& ddl) {
   if (const auto* s = std::get_if<CreateIndex>(&ddl); s != nullptr && s->concurrently)
@@ -109,12 +118,13 @@ Result<Change> begin_change(CatalogWriter& w, DdlContext& c, const Ddl& ddl) {
     const CatalogTypeScope types(&w.data(), c.database, c.search_path);
     RETURN_IF_ERROR(authorize_ddl(w, c, ddl));
   }
-  if (changes_partitions(w.data(), c, ddl)) return change_partitions(w, c, ddl);
-  if (const auto* s = std::get_if<AlterType>(&ddl)) return alter_type(w, c, *s);
-  if (const auto* s = std::get_if<AlterTable>(&ddl)) return alter_table(w, c, *s);
-  if (const auto* s = std::get_if<CreateIndex>(&ddl)) return begin_plain_index(w, c, *s);
-  RETURN_IF_ERROR(apply_simple(w, c, ddl));
-  return Change();
+  const size_t mark = w.mark();
+  ASSIGN_OR_RETURN(Change change, begin_by_kind(w, c, ddl));
+  RETURN_IF_ERROR(w.check_removals(mark));
+  // These are put only after their rows have been read.
+  for (const TableDescriptor& t : change.tables)
+    if (const TablePtr old = w.data().table(t.oid)) RETURN_IF_ERROR(check_attached_change(*old, t));
+  return change;
 }
 
 Task<Status> finish_change(const Change* change, CatalogWriter* w, DdlContext* c) {

@@ -129,6 +129,9 @@ class Verifier final : public verify::Host {
       return invalid_argument("\"" + name + "\" is not a table or materialized view",
                               sqlstate::kWrongObjectType);
     }
+    if (is_attached(*table))
+      return unimplemented("verifying a table of an attached backup")
+          .with_hint("Use CHECK BACKUP.");
     if (of_other_session(*table))
       return invalid_argument("cannot access temporary tables of other sessions",
                               sqlstate::kFeatureNotSupported);

@@ -1,6 +1,7 @@
 #include "sql/system/key_text.h"
 
 #include "range/interleaving.h"
+#include "sql/catalog/attachment.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/index_keys.h"
 #include "values/types/key_encoding.h"
@@ -50,7 +51,7 @@ bool may_hold(const KeySpan& span, const TableDescriptor& table) {
 KeyText::KeyText(const CatalogSnapshot& catalog, Oid database) {
   for (const DatabaseDescriptor* d : catalog.databases()) {
     for (const TablePtr& table : catalog.tables(d->oid)) {
-      if (table->view || table->composite) continue;
+      if (table->view || table->composite || is_attached(*table)) continue;
       std::string name;
       if (d->oid != database) name = d->name + ".";
       const SchemaDescriptor* schema = catalog.schema(table->schema);
