@@ -55,6 +55,8 @@ constexpr std::pair<const char*, Result<Bytes> (*)(BytesView)> kMessages[] = {
     {"VoterQuery", through<range::VoterQuery>},
     {"VoterAnswer", through<range::VoterAnswer>},
     {"FreezeQuery", through<range::FreezeQuery>},
+    {"ChangesQuery", through<range::ChangesQuery>},
+    {"LedChanges", through<range::LedChanges>},
     {"ReplicaChecksum", through<range::ReplicaChecksum>},
     {"TxnId", through<TxnId>},
     {"ReplicationReport", through<range::ReplicationReport>},
@@ -345,6 +347,7 @@ TEST_F(Contract, rpc_methods_keep_their_numbers) {
                         "kSize = 74",
                         "kPositions = 75",
                         "kClosable = 76",
+                        "kLedChanges = 77",
                         "kRecoveryStep = 80",
                         "kBackupProbe = 90"};
   const std::string header = read_file(kTop / "range/wire/rpc_methods.h");

@@ -9,6 +9,9 @@ namespace quorate::range {
 // By gossip: the live node that runs it in the latest term. Null: none is known.
 const NodeInfo* find_allocator(const Cluster& cluster);
 
+// This node, and the live ones that it reaches.
+std::vector<NodeId> nodes_in_reach(const Cluster& cluster);
+
 // To this node itself without a message.
 runtime::Task<Result<Bytes>> call_node(Store* store, NodeId node, runtime::RpcMethod method,
                                        Bytes request, runtime::Duration patience);

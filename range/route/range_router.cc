@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/keys.h"
+#include "range/route/led_changes.h"
 #include "range/store/follower_reads.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/rpc_methods.h"
@@ -80,7 +81,12 @@ RangeRouter::RangeRouter(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& r
 
 RangeRouter::~RangeRouter() { scope_.cancel_all(); }
 
-void RangeRouter::start() { scope_.spawn(watch_loop()); }
+void RangeRouter::start() {
+  rpc_.handle(Method::kLedChanges, [this](runtime::PeerId, Bytes request) {
+    return serve_led_changes(&store_, std::move(request));
+  });
+  scope_.spawn(watch_loop());
+}
 
 void RangeRouter::learn(const RangeDescriptor& descriptor) {
   if (!descriptor.id || descriptor.span.empty()) return;

@@ -32,6 +32,7 @@ class RangeRouter : public Router {
   std::optional<Timestamp> closed_time(Timestamp oldest) override;
   runtime::Task<BatchResponse> send(BatchRequest batch, runtime::CancelToken token) override;
 
+  Store& store() { return store_; }
   SystemKv& system() { return system_; }
   CommitSampler& commits() { return commits_; }
   FollowerReads& follower_reads() { return *follower_reads_; }

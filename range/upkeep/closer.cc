@@ -43,21 +43,14 @@ runtime::Task<void> Closer::run() {
 }
 
 runtime::Task<void> Closer::close_all() {
-  if (!store_.clock().trusted()) co_return;
+  const Result<Timestamp> upto = co_await closable(&store_);
+  if (!upto.ok()) co_return;
   const Cluster& cluster = store_.cluster();
-  std::vector<runtime::Task<Timestamp>> asked;
-  asked.push_back(closable_at(cluster.self()));
-  for (const auto& [id, node] : cluster.nodes()) {
-    if (id != cluster.self() && cluster.alive(id) && cluster.reachable(id))
-      asked.push_back(closable_at(id));
-  }
-  const std::vector<Timestamp> answers = co_await runtime::when_all(executor_, std::move(asked));
-  const Timestamp upto = std::ranges::min(answers);
-  for (const RangeId range : reads_.open_at(upto)) {
+  for (const RangeId range : reads_.open_at(*upto)) {
     const Replica* replica = store_.find_readable(range);
     if (replica != nullptr && cluster.has_quorum(replica->descriptor()) &&
         closing_.insert(range).second)
-      scope_.spawn(close(replica->descriptor(), upto));
+      scope_.spawn(close(replica->descriptor(), *upto));
   }
 }
 
@@ -78,22 +71,27 @@ runtime::Task<void> Closer::close(RangeDescriptor range, Timestamp upto) {
     reads_.note_closed(range.id, upto, std::move(*answer));
 }
 
-runtime::Task<Timestamp> Closer::closable_at(NodeId node) {
-  const Timestamp spared_from = store_.clock().now().add_micros(-kSparedMicros);
-  if (node == store_.cluster().self()) {
-    const Timestamp oldest = co_await oldest_snapshot_(spared_from);
-    co_return oldest.prev();
+runtime::Task<Result<Timestamp>> Closer::closable(Store* store) {
+  if (!store->clock().trusted()) co_return unavailable("this node's clock is in doubt");
+  const Timestamp spared_from = store->clock().now().add_micros(-kSparedMicros);
+  std::vector<runtime::Task<Result<Bytes>>> calls;
+  for (const NodeId node : nodes_in_reach(store->cluster()))
+    calls.push_back(call_node(store, node, Method::kClosable, Bytes(), kClosablePatience));
+  const std::vector<Result<Bytes>> answers =
+      co_await runtime::when_all(*store->env().executor, std::move(calls));
+  Timestamp upto = Timestamp::max();
+  for (const Result<Bytes>& answer : answers) {
+    Timestamp told;
+    if (!answer.ok() || !proto::decode(*answer, told.packed).ok()) co_return spared_from;
+    upto = std::min(upto, std::max(told, spared_from));
   }
-  auto asking = call_node(&store_, node, Method::kClosable, Bytes(), kClosablePatience);
-  const Result<Bytes> answer = co_await asking;
-  Timestamp told;
-  if (!answer.ok() || !proto::decode(*answer, told.packed).ok()) co_return spared_from;
-  co_return std::max(told, spared_from);
+  co_return upto;
 }
 
 runtime::Task<Result<Bytes>> Closer::on_closable() {
-  const Timestamp upto = co_await closable_at(store_.cluster().self());
-  co_return proto::encode(upto.packed);
+  const Timestamp spared_from = store_.clock().now().add_micros(-kSparedMicros);
+  const Timestamp oldest = co_await oldest_snapshot_(spared_from);
+  co_return proto::encode(oldest.prev().packed);
 }
 
 }  // namespace quorate::range

@@ -22,11 +22,13 @@ class Closer {
   ~Closer();
   Closer(const Closer&) = delete;
 
+  // The time that a round would close. kUnavailable while this node's clock is in doubt.
+  static runtime::Task<Result<Timestamp>> closable(Store* store);
+
  private:
   runtime::Task<void> run();
   runtime::Task<void> close_all();
   runtime::Task<void> close(RangeDescriptor range, Timestamp upto);
-  runtime::Task<Timestamp> closable_at(NodeId node);
   runtime::Task<Result<Bytes>> on_closable();
 
   Store& store_;

@@ -58,6 +58,8 @@ QUORATE_MESSAGE(range::SnapshotChunk);
 QUORATE_MESSAGE(range::VoterQuery);
 QUORATE_MESSAGE(range::VoterAnswer);
 QUORATE_MESSAGE(range::FreezeQuery);
+QUORATE_MESSAGE(range::ChangesQuery);
+QUORATE_MESSAGE(range::LedChanges);
 QUORATE_MESSAGE(range::ReplicaChecksum);
 QUORATE_MESSAGE(range::NodeReport);
 QUORATE_MESSAGE(range::ReportAnswer);

@@ -106,6 +106,52 @@ struct FreezeQuery {
   }
 };
 
+// A place in the order of a change read.
+struct ChangePosition {
+  Bytes key;
+  Timestamp below = {};  // not zero: behind the key's versions at and above it
+  bool operator==(const ChangePosition&) const = default;
+  bool operator<(const ChangePosition& o) const {
+    return key != o.key ? key < o.key : o.below && (!below || below > o.below);
+  }
+  template <class A>
+  void serialize(A& a) {
+    a(key, below);
+  }
+};
+
+// From version 4 (range/route/led_changes.h).
+struct ChangesQuery {
+  ChangePosition from;
+  Bytes end;  // as of a KeySpan
+  Timestamp after, upto;
+  uint64_t bytes_max = 0;
+  template <class A>
+  void serialize(A& a) {
+    a(from, end, after, upto, bytes_max);
+  }
+};
+
+// All versions of the window in [from, to).
+struct ChangePage {
+  ChangePosition from;
+  std::optional<ChangePosition> to;  // nothing: the query's end
+  RowSet versions;
+  template <class A>
+  void serialize(A& a) {
+    a(from, to, versions);
+  }
+};
+
+struct LedChanges {
+  std::vector<ChangePage> pages;
+  std::optional<ChangePosition> untold;  // where the store has more
+  template <class A>
+  void serialize(A& a) {
+    a(pages, untold);
+  }
+};
+
 // Higher values are refused by proto::decode.
 constexpr SupportKind last_value(SupportKind) { return SupportKind::kOutdated; }
 constexpr ReplicaRole last_value(ReplicaRole) { return ReplicaRole::kNonVoter; }

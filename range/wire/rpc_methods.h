@@ -46,6 +46,7 @@ struct Method {
     kSize = 74,             // the bytes of an index in a store's replicas
     kPositions = 75,        // a witness asks how far the logs of replicas reach
     kClosable = 76,         // up to which time closing pushes no transaction of a node
+    kLedChanges = 77,       // the changes in the ranges that a node leads
     kRecoveryStep = 80,     // a step of `quorate cluster recover`
     kBackupProbe = 90,      // whether a node sees an object in a folder for backups
   };
