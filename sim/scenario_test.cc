@@ -46,6 +46,11 @@ TEST(FollowerBankSeeds, hold_every_promise_under_faults) {
     EXPECT_EQ(run(seed, "follower-bank").violation, "") << "seed " << seed;
 }
 
+TEST(ChangesSeeds, hold_every_promise_under_faults) {
+  for (uint64_t seed = 1; seed <= 4; ++seed)
+    EXPECT_EQ(run(seed, "changes").violation, "") << "seed " << seed;
+}
+
 // An answer arrives after a comparison of clocks has ended, and puts the node out of service. The
 // node must go on comparing, or it never returns.
 TEST(FarClock, a_node_returns_after_a_late_answer) {

@@ -7,6 +7,7 @@
 #include "runtime/sync.h"
 #include "sim/workloads/append.h"
 #include "sim/workloads/bank.h"
+#include "sim/workloads/changes.h"
 #include "sim/workloads/follower_bank.h"
 #include "sim/workloads/inserts.h"
 #include "sim/workloads/load.h"
@@ -164,7 +165,8 @@ constexpr WorkloadKind kKinds[] = {{"bank", check::make_workload<Bank>},
                                    {"upgrade", check::make_workload<Append>},
                                    {"recover", check::make_workload<Inserts>},
                                    {"protect", check::make_workload<ProtectedBank>},
-                                   {"follower-bank", check::make_workload<FollowerBank>}};
+                                   {"follower-bank", check::make_workload<FollowerBank>},
+                                   {"changes", check::make_workload<Changes>}};
 }  // namespace
 
 std::span<const WorkloadKind> kv_workload_kinds() { return kKinds; }
