@@ -53,6 +53,12 @@ bool has_commit(const BatchRequest& request) {
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
 }
 
+// Release 0.2 refuses writes with this error while it hands a lease over. Nothing was proposed.
+bool is_lease_moving(const BatchResponse& response) {
+  return response.outcome == Outcome::kError && response.error.code() == StatusCode::kUnavailable &&
+         response.error.message().ends_with("proposal refused: leadership is moving");
+}
+
 void note_leaves_node(BatchRequest& request) {
   for (Request& r : request.requests) {
     if (auto* commit = std::get_if<CommitRequest>(&r)) commit->only_copy = false;
@@ -296,6 +302,7 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
     trace.answered(to, response);
     if (response.now) (void)clock_.update(response.now);
     for (const RangeDescriptor& d : response.descriptors) learn(d);
+    if (is_lease_moving(response)) response.outcome = Outcome::kNotLeaseholder;
     switch (response.outcome) {
       case Outcome::kOk:
         commits_.note(*request, cache_);

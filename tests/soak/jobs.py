@@ -69,6 +69,8 @@ def upgrades() -> Iterator[Job]:
     yield released
     yield Job("upgrade", "BENCHMARKS=1 tests/e2e/upgrade/upgrade.sh 2 build/released/quorate",
               STORE + SERVER + ("sql/catalog/", "sql/schema/", "tests/e2e/upgrade/upgrade"), released, alone=True)
+    yield Job("upgrade_slow_transfer", "tests/soak/slow_transfer.sh build/released/quorate",
+              ("range/", "txn/", "tests/soak/slow_transfer"), released, alone=True)
 
 
 def ctests(*options: str) -> dict[str, bool]:

@@ -5,6 +5,7 @@
 # later one: with it, all nodes are restarted together, without load.
 # STATEMENT_LIMIT=2 fails on a statement slower than that.
 # BENCHMARKS=1 adds sysbench and TPC-C to the load.
+# With release 0.2 the machine must be quiet: its own clients get 57P03 or 08007 when a lease moves slowly.
 set -u
 rounds=${1:-1} old=${2:+$(realpath "$2")}
 source "$(dirname "$0")/../fixture/cluster.bash"
