@@ -266,7 +266,7 @@ class Alteration {
     if (!v.is_null())
       column.missing_sql =
           quote(is_user_type(column.type.oid) ? stored_constant(column.type.oid, v)
-                                              : to_text(column.type, v, IoContext{}));
+                                              : stored_literal(column.type, v));
     return {};
   }
 
