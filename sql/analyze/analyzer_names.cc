@@ -202,7 +202,8 @@ Result<ExprPtr> Analyzer::column_ref(const PgQuery__ColumnRef& ref) {
     case 3:
       return find_qualified(names[0], names[1], names[2], ref.location);
     case 4:
-      if (names[0] != context_.database_name)
+      // A view outlives the name of its database.
+      if (names[0] != context_.database_name && bound_names() == nullptr)
         return fail(sqlstate::kFeatureNotSupported,
                     "cross-database references are not implemented: " + names[0] + "." + names[1] +
                         "." + names[2] + "." + names[3],
