@@ -1,4 +1,4 @@
-// RESTORE CLUSTER and --restore-from, into clusters that have a past of their own.
+// RESTORE and --restore-from, into clusters that have a past of their own.
 #include "backup/restore/restore.h"
 
 #include <gmock/gmock.h>
@@ -153,15 +153,17 @@ class Restore : public ClusterFixture {
 };
 
 TEST(RestoreFormat, is_frozen) {
-  const backup::RestoreSpecification job{.source = {"u",
-                                                    {"n", "p", "o", "s"},
-                                                    {{"d", 1, "a", "z", 2, 3, "h", {4, 5, 6}}},
-                                                    Timestamp(7)},
-                                         .storage = {8, {0, 9}},
-                                         .recovered = Timestamp(10)};
+  const backup::RestoreSpecification job{
+      .source = {"u",
+                 {"n", "p", "o", "s"},
+                 {.layers = {{"d", 1, "a", "z", 2, 3, "h", {4, 5, 6}}}},
+                 Timestamp(7)},
+      .storage = {8, {0, 9}},
+      .recovered = Timestamp(10)};
   EXPECT_EQ(to_hex(encode(job)),
-            "010175016e0170016f0173010164010161017a020301680405060700000000000000080200090a00000000"
-            "000000");
+            "010175016e0170016f0173010164010161017a020301680405060000000000000000000000000000000000"
+            "000700000000000000080200090a00000000"
+            "00000000");
   EXPECT_EQ(to_hex(encode(backup::CopiedPiece{.span = {"a", "b"}, .rows = 2})), "010161016202");
 }
 
@@ -454,6 +456,196 @@ TEST_F(Restore, at_start_runs_once_across_restarts_and_admits_no_client_before) 
   EXPECT_EQ(tables(), "");
   EXPECT_EQ(run("SELECT count(*) FROM quorate.jobs"), "1");
   EXPECT_EQ(bucket->requests, requests);
+}
+
+class PartialRestore : public Restore {
+ protected:
+  void SetUp() override {
+    Restore::SetUp();
+    move_to(1);
+  }
+  static std::string restore_table(const std::string& names, const std::string& rest = "") {
+    return "RESTORE TABLE " + names + " FROM 's3://bucket/b' " + rest;
+  }
+  static std::string restore_database(const std::string& rest) {
+    return "RESTORE DATABASE postgres FROM 's3://bucket/b' " + rest;
+  }
+  // Into a cluster without rows.
+  std::string stalled(const std::string& statement) {
+    const std::string job = run(statement + " WITH (detached)");
+    stall_at(300);
+    return job;
+  }
+  void expect_failure(const std::string& job, const std::string& reason) {
+    bucket->faults.outage = false;
+    expect_state(job, "failed");
+    EXPECT_THAT(run("SELECT error FROM quorate.jobs WHERE job_id = " + job),
+                testing::HasSubstr(reason));
+    EXPECT_TRUE(soon([this] { return entries() == 0; }));
+  }
+  void expect_rows(const Client& client) {
+    EXPECT_THAT(digest(client), testing::StartsWith(filled.substr(0, filled.rfind(' '))));
+    EXPECT_EQ(run(client, "SELECT * FROM quorate.verify()"), "");
+  }
+};
+
+TEST_F(PartialRestore, a_copy_has_its_own_sequence_and_statistics) {
+  run("CREATE TYPE e AS ENUM ('x', 'y'); CREATE TABLE t (id serial, e e DEFAULT 'x')");
+  run("INSERT INTO t (id) VALUES (1), (2), (3); SELECT setval('t_id_seq', 3); ANALYZE t");
+  run("UPDATE t SET e = 'y'");
+  run(back_up);
+  const auto next_id = [this](PlantedBugs planted) {
+    move_to(1, planted);
+    run("CREATE TABLE other (id serial)");
+    run(restore_table("t"));
+    error(main, "INSERT INTO t DEFAULT VALUES");
+    return run("SELECT max(id) FROM t");
+  };
+  EXPECT_EQ(next_id({}), "4");
+  EXPECT_TRUE(soon([this] {
+    return run("SELECT most_common_vals FROM pg_stats WHERE attname = 'e'") == "{x}";
+  }));
+#ifdef QUORATE_PLANTED_BUGS
+  EXPECT_NE(next_id({.default_keeps_oids = true}), "4");
+#endif
+}
+
+TEST_F(PartialRestore, uses_live_types_and_functions_only_while_they_fit) {
+  run("CREATE TYPE e AS ENUM ('a', 'c'); CREATE DOMAIN d AS int CHECK (VALUE > 0);"
+      "CREATE TYPE r AS (e e); CREATE FUNCTION f(int) RETURNS int IMMUTABLE RETURN $1;"
+      "CREATE TABLE t (e e[], d d, r r PRIMARY KEY); CREATE INDEX ON t (f(d));"
+      "INSERT INTO t VALUES ('{c}', 5, '(a)')");
+  run(back_up);
+  run("DROP TABLE t");
+  const auto copies_after = [this](const std::string& change) {
+    run(change);
+    run(restore_table("t", "INTO SCHEMA s"));
+    EXPECT_EQ(run("SELECT e, d, (r).e FROM s.t"), "{c} 5 a");
+    EXPECT_EQ(run("SELECT * FROM quorate.verify()"), "");
+    const std::string copies = run(
+        "SELECT typname FROM pg_type WHERE typnamespace = 's'::regnamespace AND typname ~ '^[der]' "
+        "UNION SELECT proname FROM pg_proc WHERE pronamespace = 's'::regnamespace ORDER BY 1");
+    run("DROP TABLE s.t");
+    return copies;
+  };
+  EXPECT_EQ(copies_after("ALTER TYPE e ADD VALUE 'b' BEFORE 'c'"), "");
+  EXPECT_EQ(copies_after("ALTER TYPE r ADD ATTRIBUTE more text"), "");
+  EXPECT_EQ(copies_after("ALTER DOMAIN d ADD CHECK (VALUE < 3)"), "d");
+  expect_error(restore_table("t"), "42710.*type \"d\"");
+  EXPECT_EQ(copies_after("CREATE OR REPLACE FUNCTION f(int) RETURNS int IMMUTABLE RETURN 0"),
+            "d f");
+  EXPECT_EQ(copies_after("DROP TYPE r, e; CREATE TYPE e AS ENUM ('a', 'b', 'c');"
+                         "CREATE TYPE r AS (e e)"),
+            "d e f r");
+}
+
+TEST_F(PartialRestore, finds_roles_by_name) {
+  run("CREATE ROLE ann; CREATE ROLE bob; CREATE ROLE cy; CREATE TABLE t (r regrole);"
+      "INSERT INTO t VALUES ('ann'), ('bob'); GRANT SELECT ON t TO bob, cy;"
+      "ALTER TABLE t OWNER TO ann; CREATE FUNCTION f() RETURNS int SECURITY DEFINER RETURN 1;"
+      "ALTER FUNCTION f OWNER TO ann");
+  run(back_up);
+  move_to(1);
+  run("CREATE ROLE x; CREATE ROLE y; CREATE ROLE z; CREATE ROLE bob");
+  run(restore_table("t"));
+  EXPECT_EQ(run("SELECT relowner, relacl FROM pg_class WHERE relname = 't'"),
+            "10 {postgres=arwdDxt/postgres,bob=r/postgres}");
+  EXPECT_EQ(run("SELECT rolname FROM t JOIN pg_roles ON oid = r"), "bob");
+  expect_error(restore_database("INTO d"), "42704.*SECURITY DEFINER");
+}
+
+TEST_F(PartialRestore, refuses_at_once_what_cannot_succeed) {
+  run("CREATE TABLE t (id int PRIMARY KEY); CREATE VIEW v AS SELECT postgres.public.t.id FROM t;"
+      "CREATE SCHEMA s; CREATE TABLE s.t (); CREATE TABLE p (r regclass) PARTITION BY RANGE (r)");
+  run(back_up);
+  expect_error(restore_database(""), "42P04");
+  expect_error(restore_table("nowhere.public.t"), "3D000");
+  expect_error(restore_table("none"), "42P01");
+  expect_error(restore_table("t_pkey"), "42809");
+  expect_error(restore_table("t", "INTO SCHEMA pg_catalog"), "42939");
+  expect_error(restore_table("t, s.t", "INTO SCHEMA two"), "42P07");
+  expect_error(restore_table("p", "INTO SCHEMA s"), "0A000");
+  run("DROP VIEW v; ALTER TABLE t RENAME TO u");
+  expect_error(restore_table("t"), "42P07.*t_pkey");
+  expect_error(restore_table("v"), "42P01.*needs table \"t\"");
+  EXPECT_EQ(run("SELECT count(*) FROM quorate.jobs WHERE command = 'RESTORE'"), "0");
+  run("CREATE DATABASE d");
+  main = connect(0, {.database = "d"});
+  run(restore_table("postgres.public.v, postgres.public.t"));
+  run("TABLE v");
+}
+
+TEST_F(PartialRestore, leaves_out_temporary_objects_and_indexes_over_oids) {
+  run("CREATE TEMP TABLE scratch (); CREATE DOMAIN pg_temp.brief AS int");
+  run("CREATE TABLE t (r regclass, b pg_temp.brief, rr int); INSERT INTO t VALUES ('t', 1, 2);"
+      "CREATE INDEX gone ON t ((r::int)); CREATE INDEX kept ON t (r, (rr + 1))");
+  run(back_up);
+  run(restore_database("INTO d"));
+  const Client copy = connect(0, {.database = "d"});
+  EXPECT_EQ(run(copy, "TABLE t"), "t 2");
+  EXPECT_EQ(run(copy, "SELECT relname FROM pg_class WHERE oid >= 16384 ORDER BY 1"), "kept t");
+  EXPECT_EQ(run(copy, "SELECT * FROM quorate.verify()"), "");
+}
+
+TEST_F(PartialRestore, leaves_nothing_after_a_cancel_or_a_change_in_its_way) {
+  fill();
+  run("CREATE DOMAIN d AS int; ALTER TABLE woven ADD d d");
+  run(back_up);
+  move_to(1);
+  run("CREATE DOMAIN d AS int");
+  std::string job = stalled(restore_database("INTO copy"));
+  run("CANCEL JOB " + job);
+  expect_state(job, "canceled");
+  bucket->faults.outage = false;
+  EXPECT_TRUE(soon([this] { return entries() == 0; }));
+  job = stalled(restore_database("INTO copy"));
+  run("CREATE DATABASE copy");
+  expect_failure(job, "database \"copy\" already exists");
+  job = stalled(restore_table("t, woven"));
+  run("ALTER DOMAIN d SET NOT NULL");
+  expect_failure(job, "type \"d\" was changed");
+  EXPECT_EQ(tables(), "");
+}
+
+TEST_F(PartialRestore, waits_only_for_open_changes_that_are_in_its_way) {
+  fill();
+  run(back_up);
+  move_to(1);
+  const Client rival = connect(0), bystander = connect(0);
+  run(bystander, "BEGIN; CREATE TABLE mine ()");
+  run(rival, "BEGIN; CREATE TABLE t_id_seq ()");
+  std::string job = run(restore_table("t", "WITH (detached)"));
+  world->run_for(Seconds(20));
+  expect_state(job, "running");
+  run(rival, "COMMIT");
+  expect_failure(job, "\"t_id_seq\" already exists");
+  run("DROP TABLE t_id_seq");
+  run(rival, "BEGIN; CREATE TABLE t ()");
+  job = run(restore_table("t", "WITH (detached)"));
+  run(restore_table("woven"));
+  expect_error(restore, "55006");
+  run(rival, "ROLLBACK");
+  expect_state(job, "succeeded");
+  run(bystander, "COMMIT");
+  EXPECT_EQ(tables(), "mine t woven");
+  expect_rows(main);
+}
+
+TEST_F(PartialRestore, another_node_goes_on_with_the_same_numbers) {
+  fill();
+  run("CREATE TYPE e AS ENUM ('x'); ALTER TABLE t ADD e e[]; UPDATE t SET e = '{x}'");
+  filled = digest(main);
+  run(back_up);
+  move_to(3);
+  const std::string job = run(connect(1), restore_database("INTO d WITH (detached)"));
+  stall_at(300);
+  run("CREATE TABLE meanwhile ()");
+  cluster->kill(1, runtime::SimCrash::kProcess);
+  bucket->faults.outage = false;
+  world->run_for(Seconds(10));
+  expect_state(job, "succeeded");
+  cluster->start_all();
+  expect_rows(connect(1, {.database = "d"}));
 }
 
 }  // namespace

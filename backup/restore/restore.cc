@@ -1,6 +1,8 @@
 #include "backup/restore/restore.h"
 
 #include "backup/format/reader.h"
+#include "backup/restore/partial_restore.h"
+#include "backup/restore/renumbered_descriptors.h"
 #include "backup/restore/restore_copy.h"
 #include "backup/saved_keys.h"
 #include "range/route/receipts.h"
@@ -34,27 +36,54 @@ struct NewRestore {
   const Context& context;
   const ImageAddress& source;
   const ImageCatalog& saved;
-  sql::Oid role = 0;
+  const sql::RestoreRequest& request;
   bool only_first = false;
   runtime::CancelToken cancel;  // ends all waits but that of the commit
   uint64_t id = 0;
 
-  Task<Status> create(txn::Transaction* txn) {
-    txn->set_cancel(cancel);
+  bool is_partial() const { return request.scope != sql::RestoreRequest::Scope::kCluster; }
+
+  Task<Status> check_other_restores(txn::Transaction* txn) const {
+    CO_ASSIGN_OR_RETURN(const std::vector<sql::JobRecord> jobs, co_await sql::unfinished_jobs(txn));
+    const auto job = std::ranges::find(jobs, sql::JobType::kRestore, &sql::JobRecord::type);
+    if (job == jobs.end()) co_return Status();
+    RestoreSpecification other;
+    CO_RETURN_IF_ERROR(decode(job->specification, other));
+    if (other.plan && is_partial()) co_return Status();
+    co_return failed_precondition(fmt::format("another restore has not ended yet: job {}", job->id),
+                                  sqlstate::kObjectInUse);
+  }
+
+  Task<Status> reserve_for_part(txn::Transaction* txn, RestoreSpecification* out) const {
+    CO_RETURN_IF_ERROR(co_await check_other_restores(txn));
+    CO_RETURN_IF_ERROR(co_await context.catalog.catch_up(cancel));
+    CO_ASSIGN_OR_RETURN(out->plan, co_await plan_partial_restore(&context, txn, &saved, &request));
+    out->storage.first = out->plan->first_storage;
+    out->storage.groups =
+        RestoredKeys(out->plan->tables(saved.data), TableId(out->storage.first)).groups();
+    co_return Status();
+  }
+
+  Task<Status> reserve_for_cluster(txn::Transaction* txn, RestoreSpecification* out) const {
     RestoreTarget target(context.catalog, txn);
     CO_RETURN_IF_ERROR(co_await target.begin());
-    CO_ASSIGN_OR_RETURN(const uint64_t other, co_await unfinished_restore(txn));
-    if (other != 0)
-      co_return failed_precondition(fmt::format("another restore has not ended yet: job {}", other),
-                                    sqlstate::kObjectInUse);
+    CO_RETURN_IF_ERROR(co_await check_other_restores(txn));
     if (only_first && target.was_restored())
       co_return failed_precondition("the cluster has been restored already");
+    CO_ASSIGN_OR_RETURN(out->storage, co_await target.reserve(&saved));
+    co_return Status();
+  }
+
+  Task<Status> create(txn::Transaction* txn) {
+    txn->set_cancel(cancel);
     RestoreSpecification specification;
     specification.source = source;
     CO_ASSIGN_OR_RETURN(specification.recovered,
                         co_await range::last_recovery(&context.router.system()));
-    CO_ASSIGN_OR_RETURN(specification.storage, co_await target.reserve(&saved));
-    sql::NewJob job{sql::JobType::kRestore, role, source.url, encode(specification),
+    Task<Status> reserving = is_partial() ? reserve_for_part(txn, &specification)
+                                          : reserve_for_cluster(txn, &specification);
+    CO_RETURN_IF_ERROR(co_await reserving);
+    sql::NewJob job{sql::JobType::kRestore, request.role, source.url, encode(specification),
                     context.catalog.node()};
     CO_ASSIGN_OR_RETURN(id, co_await sql::create_job(txn, std::move(job)));
     txn->set_cancel({});
@@ -63,7 +92,8 @@ struct NewRestore {
 };
 
 Task<Status> restore_statistics(txn::Transaction* txn, const OpenImage* source,
-                                const RestoredKeys* keys, runtime::CancelToken cancel) {
+                                const RestoredKeys* keys, const RestorePlan* plan,
+                                runtime::CancelToken cancel) {
   Reader reader(source->folder, source->image, saved_statistics(), cancel);
   for (;;) {
     CO_ASSIGN_OR_RETURN(const RowChunk rows, co_await reader.next());
@@ -72,9 +102,11 @@ Task<Status> restore_statistics(txn::Transaction* txn, const OpenImage* source,
       sql::TableStatistics statistics;
       CO_RETURN_IF_ERROR(decode(rows.value(i), statistics));
       statistics.storage = keys->new_storage(statistics.storage);
+      if (!statistics.storage) continue;
+      if (plan != nullptr) renumber(plan->numbers, &statistics);
       // The latest ones count, and the other cluster's clock may have been ahead.
       statistics.taken = std::min(statistics.taken, txn->read_timestamp());
-      if (statistics.storage) CO_RETURN_IF_ERROR(sql::statistics_store::add(txn, statistics));
+      CO_RETURN_IF_ERROR(sql::statistics_store::add(txn, statistics));
     }
     CO_RETURN_IF_ERROR(co_await txn->relieve());
     co_await runtime::yield(*source->folder.env().executor);
@@ -99,6 +131,8 @@ class RestoreRun {
   }
 
  private:
+  const RestorePlan* plan() const { return specification_.plan ? &*specification_.plan : nullptr; }
+
   Task<Status> commit(Task<Status> (RestoreRun::*step)(txn::Transaction*)) {
     const sql::TransactionBody body = std::bind_front(step, this);
     co_return co_await sql::in_transaction(&context_.client, &body, run_.cancel);
@@ -118,12 +152,19 @@ class RestoreRun {
     CO_ASSIGN_OR_RETURN(OpenImage opened, OpenImage::open(context_, specification_.source));
     source_.emplace(std::move(opened));
     CO_ASSIGN_OR_RETURN(saved_, co_await read_image_catalog(&*source_, run_.cancel));
-    const std::vector<sql::TablePtr> tables = saved_.tables();
+    const std::vector<sql::TablePtr> tables =
+        plan() ? plan()->tables(saved_.data) : saved_.tables();
     keys_.emplace(tables, TableId(specification_.storage.first));
-    for (const sql::TablePtr& table : tables)
-      if (sql::has_storage(*table) && !sql::is_temporary_schema(saved_.data, table->schema))
-        keys_->include(*table);
-    CO_ASSIGN_OR_RETURN(copied_, co_await copy_image_rows(&context_, &run_, &*source_, &*keys_));
+    RenumberedTables renumbered;
+    for (const sql::TablePtr& table : tables) {
+      if (!sql::has_storage(*table) || sql::is_temporary_schema(saved_.data, table->schema))
+        continue;
+      keys_->include(*table);
+      if (plan() && RenumberedRows::needed(saved_.data, *table, plan()->numbers))
+        renumbered.try_emplace(table->storage, saved_.data, table, plan()->numbers);
+    }
+    CO_ASSIGN_OR_RETURN(
+        copied_, co_await copy_image_rows(&context_, &run_, &*source_, &*keys_, &renumbered));
     co_return Status();
   }
 
@@ -134,17 +175,26 @@ class RestoreRun {
       co_return failed_precondition("the cluster was recovered during the restore");
     // Whoever sees a table sees all its rows.
     CO_RETURN_IF_ERROR(co_await txn->advance(copied_.until));
-    CO_RETURN_IF_ERROR(co_await restore_statistics(txn, &*source_, &*keys_, run_.cancel));
-    RestoreTarget target(context_.catalog, txn);
-    CO_RETURN_IF_ERROR(co_await target.begin());
+    CO_RETURN_IF_ERROR(co_await restore_statistics(txn, &*source_, &*keys_, plan(), run_.cancel));
     sql::BackupOutcome outcome;
     outcome.as_of = specification_.source.as_of;
     outcome.rows = copied_.rows;
-    for (const ObjectRef& layer : source_->image) outcome.bytes += layer.totals.stored_bytes;
-    CO_ASSIGN_OR_RETURN(outcome.notices, co_await target.publish(&saved_, &*keys_));
+    for (const ObjectRef& layer : source_->image.layers) outcome.bytes += layer.totals.stored_bytes;
+    for (const Log& log : source_->image.logs) outcome.bytes += log.root.totals.stored_bytes;
+    CO_ASSIGN_OR_RETURN(outcome.notices, co_await publish_catalog(txn));
     result_ = encode(outcome);
     sql::JobPiece piece{Bytes(kPublishedPiece), result_};
     co_return co_await sql::put_job_piece(txn, run_.claim, std::move(piece));
+  }
+
+  Task<Result<std::vector<std::string>>> publish_catalog(txn::Transaction* txn) {
+    if (plan()) {
+      CO_RETURN_IF_ERROR(co_await context_.catalog.catch_up(run_.cancel));
+      co_return co_await publish_partial_restore(&context_, txn, &saved_, plan(), &*keys_);
+    }
+    RestoreTarget target(context_.catalog, txn);
+    CO_RETURN_IF_ERROR(co_await target.begin());
+    co_return co_await target.publish(&saved_, &*keys_);
   }
 
   // safety: known-before-answer
@@ -211,7 +261,7 @@ Task<Result<uint64_t>> start_restore_job(const Context* context, sql::RestoreReq
   CO_ASSIGN_OR_RETURN(const OpenImage source, OpenImage::open(*context, address));
   CO_ASSIGN_OR_RETURN(const ImageCatalog saved, co_await read_image_catalog(&source, cancel));
   CO_RETURN_IF_ERROR(co_await wait_for_table_locks(context, cancel));
-  NewRestore restore{*context, address, saved, request.role, only_first, cancel};
+  NewRestore restore{*context, address, saved, request, only_first, cancel};
   const sql::TransactionBody create = std::bind_front(&NewRestore::create, &restore);
   const runtime::CancelToken never;
   CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context->client, &create, never));

@@ -1,13 +1,14 @@
-// RESTORE CLUSTER as a job.
+// RESTORE as a job.
 //
 //   start()   checks the backup and the cluster, and reserves ids
 //   run()     copies the rows in pieces, which no descriptor names yet (restore_copy.h)
-//             then one transaction publishes the catalog (restore_target.h)
+//             then one transaction publishes the catalog (restore_target.h, partial_restore.h)
 //             the job ends when all nodes know it
 //   undo()    makes garbage of what was copied, unless it is published
 #pragma once
 
 #include "backup/context.h"
+#include "backup/restore/restore_plan.h"
 #include "backup/restore/restore_target.h"
 #include "sql/context/backups.h"
 #include "sql/jobs/job_runner.h"
@@ -20,13 +21,14 @@ struct RestoreSpecification {
   ImageAddress source;
   ReservedStorage storage;
   Timestamp recovered;  // range::last_recovery(). A later one may have lost rows of recorded pieces
+  std::optional<RestorePlan> plan;  // none: of the cluster
   template <class A>
   void serialize(A& a) {
-    a(format, source, storage, recovered);
+    a(format, source, storage, recovered, plan);
   }
 };
 
-// The id of the one that has not ended, or 0.
+// The id of one that has not ended, or 0. That of a cluster runs alone.
 runtime::Task<Result<uint64_t>> unfinished_restore(txn::Transaction* txn);
 
 // Gives the job's id, as sql::Backups::start_restore(). Wake the runner afterwards.

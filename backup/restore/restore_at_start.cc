@@ -1,6 +1,7 @@
 #include "backup/restore/restore_at_start.h"
 
 #include "backup/restore/restore.h"
+#include "base/version_refusal.h"
 
 namespace quorate::backup {
 
@@ -21,8 +22,7 @@ class FirstRestore {
 
   Task<Status> run(const sql::RestoreRequest* request, bool may_start) {
     if (!context_.client.active(Version::kThirdRelease))
-      co_return failed_precondition("a restore needs cluster version 4",
-                                    sqlstate::kFeatureNotSupported);
+      co_return refused_before(Version::kThirdRelease, "a restore");
     for (int tries = 1;; ++tries) {
       CO_RETURN_IF_ERROR(co_await look());
       if (is_due() && may_start) {

@@ -1,9 +1,11 @@
 #include "backup/restore/restore_copy.h"
 
+#include "backup/format/blocking.h"
 #include "backup/format/reader.h"
-#include "backup/saved_keys.h"
 #include "base/memory_claim.h"
 #include "base/ordered_encoding.h"
+#include "range/interleaving.h"
+#include "runtime/contain.h"
 
 namespace quorate::backup {
 
@@ -12,7 +14,8 @@ using runtime::Task;
 namespace {
 
 constexpr size_t kCopiesAtOnce = 3;
-constexpr size_t kReaderBytesALayer = 8u << 20;
+// A larger row is renumbered on a helper thread.
+constexpr size_t kRenumberedInStepMax = 1u << 20;
 // Each index takes a run, and a range holds only so many (limits::kRangeRunsMax).
 constexpr size_t kIndexesInPieceMax = 256;
 // So a range has half the size at which it splits, and two are too large to merge.
@@ -52,15 +55,17 @@ Bytes copied_piece_name(size_t number) {
 class ImageCopy {
  public:
   ImageCopy(const Context& context, const sql::JobRun& run, const OpenImage& source,
-            const RestoredKeys& keys)
-      : context_(context), run_(run), source_(source), keys_(keys) {}
+            const RestoredKeys& keys, const RenumberedTables& renumbered)
+      : context_(context), run_(run), source_(source), keys_(keys), renumbered_(renumbered) {}
 
   Task<Result<CopiedRows>> run() {
-    const KeySpan tables = saved_tables();
+    const std::vector<KeySpan> wanted = keys_.spans();
+    if (wanted.empty()) co_return copied_;
+    const KeySpan tables{wanted.front().start, wanted.back().end};
     CO_ASSIGN_OR_RETURN(const std::vector<Bytes> cuts,
                         co_await cut_points(source_.folder, source_.image, tables,
                                             context_.options.restore_piece_bytes, run_.cancel));
-    pieces_ = pieces_to_copy(keys_.spans(), cuts);
+    pieces_ = pieces_to_copy(wanted, cuts);
     const sql::TransactionBody resume = [this](txn::Transaction* txn) { return find_missing(txn); };
     CO_RETURN_IF_ERROR(co_await sql::in_transaction(&context_.client, &resume, run_.cancel));
     std::vector<Task<bool>> workers;
@@ -97,7 +102,8 @@ class ImageCopy {
     while (failure_.ok() && !missing_.empty()) {
       const size_t number = missing_.front();
       missing_.pop_front();
-      Status copied = co_await copy(number);
+      Task<Status> copying = runtime::contained(&context_.env, "restoring rows", copy(number));
+      Status copied = co_await copying;
       if (failure_.ok()) failure_ = std::move(copied);
     }
     co_return failure_.ok();
@@ -137,7 +143,7 @@ class ImageCopy {
 
   Task<Result<uint64_t>> load(txn::Transaction* txn, KeySpan span) {
     MemoryClaim memory;  // the transaction claims its own
-    CO_RETURN_IF_ERROR(memory.raise_to(kReaderBytesALayer * source_.image.size()));
+    CO_RETURN_IF_ERROR(memory.raise_to(Reader::memory_bytes(source_.image)));
     Reader reader(source_.folder, source_.image, std::move(span), run_.cancel);
     uint64_t loaded = 0;
     for (Bytes key;;) {
@@ -146,7 +152,11 @@ class ImageCopy {
       if (rows.empty()) break;
       for (size_t i = 0; i < rows.size(); ++i) {
         if (!keys_.translate(rows.key(i), &key)) continue;
-        CO_RETURN_IF_ERROR(txn->load(key, rows.value(i), /*must_be_absent=*/false));
+        if (const RenumberedRows* table = renumbered_table(rows.key(i))) {
+          CO_RETURN_IF_ERROR(co_await load_renumbered(txn, table, &rows, i));
+        } else {
+          CO_RETURN_IF_ERROR(txn->load(key, rows.value(i), /*must_be_absent=*/false));
+        }
         ++loaded;
       }
       CO_RETURN_IF_ERROR(co_await txn->relieve());
@@ -154,6 +164,33 @@ class ImageCopy {
     }
     CO_RETURN_IF_ERROR(co_await txn->settle());
     co_return loaded;
+  }
+
+  const RenumberedRows* renumbered_table(BytesView key) const {
+    if (renumbered_.empty()) return nullptr;
+    TableId storage;
+    IndexId index;
+    BytesView rest;
+    range::keys::parse_table_key(range::keys::index_form(key), storage, index, rest);
+    const auto found = renumbered_.find(storage);
+    return found != renumbered_.end() ? &found->second : nullptr;
+  }
+
+  Task<Status> load_renumbered(txn::Transaction* txn, const RenumberedRows* table,
+                               const RowChunk* rows, size_t at) {
+    Bytes key = range::keys::index_form(rows->key(at));
+    const BytesView value = rows->value(at);
+    std::vector<RenumberedRows::Entry> entries;
+    if (value.size() <= kRenumberedInStepMax) {
+      CO_ASSIGN_OR_RETURN(entries, table->translate(key, value));
+    } else {
+      const auto work = [&] { return table->for_another_thread().translate(key, value); };
+      CO_ASSIGN_OR_RETURN(entries, co_await format::blocking(context_.env, work));
+    }
+    for (const RenumberedRows::Entry& entry : entries)
+      if (keys_.translate(range::keys::stored_key(entry.key), &key))
+        CO_RETURN_IF_ERROR(txn->load(key, entry.value, /*must_be_absent=*/false));
+    co_return co_await txn->relieve();  // a row grows by the defaults of added columns
   }
 
   Task<Status> save_progress(txn::Transaction* txn) const {
@@ -166,6 +203,7 @@ class ImageCopy {
   const sql::JobRun& run_;
   const OpenImage& source_;
   const RestoredKeys& keys_;
+  const RenumberedTables& renumbered_;
   std::vector<PieceToCopy> pieces_;
   std::deque<size_t> missing_;
   size_t done_ = 0, split_before_ = 0;
@@ -176,8 +214,9 @@ class ImageCopy {
 }  // namespace
 
 Task<Result<CopiedRows>> copy_image_rows(const Context* context, const sql::JobRun* run,
-                                         const OpenImage* source, const RestoredKeys* keys) {
-  ImageCopy copy(*context, *run, *source, *keys);
+                                         const OpenImage* source, const RestoredKeys* keys,
+                                         const RenumberedTables* renumbered) {
+  ImageCopy copy(*context, *run, *source, *keys, *renumbered);
   co_return co_await copy.run();
 }
 

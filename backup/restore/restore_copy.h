@@ -5,6 +5,7 @@
 // the runs on their way, whatever its size.
 #pragma once
 
+#include "backup/restore/renumbered_rows.h"
 #include "backup/restore/restore_keys.h"
 #include "backup/restore/restore_source.h"
 #include "sql/jobs/job_runner.h"
@@ -27,8 +28,11 @@ struct CopiedRows {
   Timestamp until;    // none was committed later
 };
 
+// By the storage ids in the image. The rows of other tables are copied as they are.
+using RenumberedTables = std::map<TableId, RenumberedRows>;
+
 runtime::Task<Result<CopiedRows>> copy_image_rows(const Context* context, const sql::JobRun* run,
-                                                  const OpenImage* source,
-                                                  const RestoredKeys* keys);
+                                                  const OpenImage* source, const RestoredKeys* keys,
+                                                  const RenumberedTables* renumbered);
 
 }  // namespace quorate::backup

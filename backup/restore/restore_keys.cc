@@ -3,6 +3,7 @@
 #include "base/ordered_encoding.h"
 #include "range/interleaving.h"
 #include "sql/catalog/index_keys.h"
+#include "txn/attached_rows.h"
 
 namespace quorate::backup {
 
@@ -33,7 +34,8 @@ std::vector<uint32_t> RestoredKeys::groups() const {
 
 TableId RestoredKeys::new_storage(TableId old) const {
   const auto found = storages_.find(old);
-  return found != storages_.end() ? found->second.id : TableId();
+  if (found == storages_.end()) return TableId();
+  return txn::is_attached(old) ? txn::attached_storage(found->second.id) : found->second.id;
 }
 
 bool RestoredKeys::translate(BytesView key, Bytes* out) const {

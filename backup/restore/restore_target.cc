@@ -175,8 +175,7 @@ Task<Result<std::vector<std::string>>> RestoreTarget::publish(const ImageCatalog
   }
   std::vector<std::string> notices;
   CO_RETURN_IF_ERROR(settle_password(*saved, &notices));
-  for (const std::string& index : saved->unfinished_indexes)
-    notices.push_back("index \"" + index + "\" was still being built, and is not restored");
+  for (const auto& [table, notice] : saved->unfinished_indexes) notices.push_back(notice);
   if (sql::has_stored_tablespace(saved->data))
     notices.emplace_back("replicas now move to their tablespaces; see quorate.placement");
   // Open schema changes rest on what is replaced, so they must fail.
@@ -189,6 +188,9 @@ Task<Result<std::vector<std::string>>> RestoreTarget::publish(const ImageCatalog
 Status RestoreTarget::discard(const ReservedStorage& storage) {
   for (size_t i = 0; i < storage.groups.size(); ++i)
     RETURN_IF_ERROR(sql::put_garbage(txn_, {TableId(storage.first + i), {}, storage.groups[i]}));
+  const sql::ChangeList nothing{.version = row_.head.version};
+  RETURN_IF_ERROR(txn_->put(sql::catalog_store::change_list_key(nothing.version), encode(nothing),
+                            range::kAllColumns, std::nullopt));
   return put_head();
 }
 

@@ -38,6 +38,7 @@ class RestoreTarget {
   // them, so sql::drop_orphaned_schemas() has to drop them.
   runtime::Task<Result<std::vector<std::string>>> publish(const ImageCatalog* saved,
                                                           const RestoredKeys* keys);
+  // Also of a restore of a database or tables. It has a change list, so sessions keep their plans.
   Status discard(const ReservedStorage& storage);
 
  private:

@@ -9,7 +9,6 @@
 #include "values/functions/registry.h"
 
 namespace quorate::sql {
-namespace {
 
 std::vector<std::string_view> stored_routine_names(std::string_view sql) {
   std::vector<std::string_view> out;
@@ -23,8 +22,6 @@ std::vector<std::string_view> stored_routine_names(std::string_view sql) {
   }
   return out;
 }
-
-}  // namespace
 
 std::vector<Oid> RoutineDescriptor::input_types() const {
   std::vector<Oid> out;

@@ -165,6 +165,8 @@ inline constexpr std::string_view kStoredRoutinePrefix = "pg_routine_";
 inline constexpr Oid kNewRoutine = UINT32_MAX;
 // 0 for other names.
 Oid stored_routine(std::string_view name);
+// Views into the text.
+std::vector<std::string_view> stored_routine_names(std::string_view stored_sql);
 std::vector<Oid> routines_called(std::string_view stored_sql);
 
 }  // namespace quorate::sql

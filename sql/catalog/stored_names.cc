@@ -17,15 +17,7 @@ namespace {
 
 constexpr std::string_view kStoredCast = "::pg_type.t";
 
-// A cast to a user type, or a constant of a reg* type.
-struct StoredName {
-  Oid type = 0;
-  size_t begin = 0, end = 0;                // of the cast
-  size_t literal = std::string_view::npos;  // where the constant before the cast begins
-  std::string_view constant(std::string_view sql) const {
-    return sql.substr(literal + 1, begin - literal - 2);
-  }
-};
+}  // namespace
 
 bool holds_object_ids(Oid type) {
   return type_info(element_type(type) != 0 ? element_type(type) : type).name.starts_with("reg");
@@ -60,8 +52,6 @@ std::vector<StoredName> scan_stored_names(std::string_view sql) {
   }
   return out;
 }
-
-}  // namespace
 
 std::string stored_type_name(Oid type) { return fmt::format("{}.t{}", kStoredTypeSchema, type); }
 

@@ -32,6 +32,18 @@ Oid object_named_by(Oid type, Oid value);
 // Whether it is a relation, schema, type or routine of this catalog.
 bool has_object(const CatalogSnapshot& catalog, Oid object);
 
+// Whether it is one of the reg* types, or an array of one.
+bool holds_object_ids(Oid type);
+// A cast to a user type, or a constant of a reg* type.
+struct StoredName {
+  Oid type = 0;
+  size_t begin = 0, end = 0;                // of the cast
+  size_t literal = std::string_view::npos;  // where the constant before the cast begins
+  std::string_view constant(std::string_view sql) const {
+    return sql.substr(literal + 1, begin - literal - 2);
+  }
+};
+std::vector<StoredName> scan_stored_names(std::string_view sql);
 // The OIDs of all objects that the expression names.
 std::vector<Oid> stored_references(std::string_view sql);
 // With routines, user types and their constants as SQL writes them. Needs a TypeScope.

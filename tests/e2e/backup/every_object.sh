@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster with every kind of object is restored into three nodes by --restore-from, and from there into one by
 # RESTORE CLUSTER. pg_dumpall must give the same each time, and the objects must work.
+# Last, its database is restored under new OIDs: beside the original, and into a cluster that has used the old ones.
 set -u -o pipefail
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
 needs pg_dumpall
@@ -80,6 +81,7 @@ ALTER ROLE guest IN DATABASE original SET work_mem = '5MB';
 \c postgres
 SELECT format('CREATE TABLE many%s AS SELECT %s AS n', n, n) FROM generate_series(1, 300) n \gexec
 SQL
+run original <renumbered.sql || fail "renumbered.sql"
 back_up file://first "WITH (passphrase = 'two words')"
 lose_all
 
@@ -101,5 +103,32 @@ nodes=1 node_flags=$shared
 cluster_start
 run postgres -c "RESTORE CLUSTER FROM 'file://second'" >/dev/null || fail "RESTORE CLUSTER"
 same "RESTORE CLUSTER"
+
+contents() {
+  pg_dump --create "$1" | grep -vE '^\\(un)?restrict' | sed "s/\b$1\b/original/g" &&
+    run "$1" -c 'TABLE a_sold' -c 'TABLE n.look'
+}
+# same_database NAME
+same_database() {
+  run postgres -c "RESTORE DATABASE original FROM 'file://second' INTO $1" >/dev/null || fail "RESTORE DATABASE"
+  contents "$1" | diff -u "$cluster_dir/expected" - | cut -c1-300 || fail "the dump of $1"
+  cluster_verify
+}
+contents original >"$cluster_dir/expected" && pg_dumpall --globals-only >"$cluster_dir/globals" || fail "pg_dump"
 use 2
+same_database duplicate
+expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
+  'NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
+NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out, because table "keyed" is not restored
+NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
+NOTICE:  partition "parted_high" is restored as a table of its own' "the notices of RESTORE TABLE"
+expect "$(run original -c 'SELECT count(*) FROM back.woven NATURAL JOIN n.woven')" 30 "rows of live types"
+cluster_verify
+lose_all
+
+cluster_start
+run postgres -c "CREATE TYPE e AS ENUM ('a', 'b', 'c'); CREATE TABLE t (id serial PRIMARY KEY, e e)" &&
+  grep -v '^CREATE ROLE postgres' "$cluster_dir/globals" | run postgres >/dev/null 2>&1 || fail "roles and tablespaces"
+same_database original
+use 3
 echo "every_object: passed"

@@ -1,0 +1,163 @@
+#include "backup/restore/counterparts.h"
+
+#include "sql/catalog/extension.h"
+#include "sql/catalog/routine.h"
+#include "sql/catalog/temporary_schema.h"
+#include "sql/catalog/types.h"
+
+namespace quorate::backup {
+
+using sql::Oid;
+
+namespace {
+
+// Without it an object would keep its OID, and so seem to be itself in the backup's own cluster.
+constexpr Oid kNoCounterpart = 2;
+
+bool same_type(sql::Type saved, sql::Type here, const Renumbering& numbers) {
+  return numbers(saved.oid) == here.oid && saved.typmod == here.typmod;
+}
+
+bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor& here,
+                   const Renumbering& numbers) {
+  const auto same = [&](const sql::ColumnDescriptor& a, const sql::ColumnDescriptor& b) {
+    return a.id == b.id && a.dropped == b.dropped &&
+           (a.dropped ||
+            (a.name == b.name && a.collation == b.collation && same_type(a.type, b.type, numbers)));
+  };
+  return saved.composite == here.composite &&
+         std::ranges::mismatch(saved.columns, here.columns, same).in1 == saved.columns.end();
+}
+
+bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here,
+               const Renumbering& numbers) {
+  const auto key_and_name = [](const sql::EnumLabel& l) { return std::tie(l.key, l.name); };
+  if (sql::is_enum(saved.oid))
+    return std::ranges::includes(here.labels, saved.labels, {}, key_and_name, key_and_name);
+  std::set<std::string> proved;
+  for (const sql::CheckDescriptor& check : saved.checks)
+    if (check.validated) proved.insert(numbers.expression(check.expression_sql));
+  return same_type(saved.base, here.base, numbers) && (saved.not_null || !here.not_null) &&
+         std::ranges::all_of(here.checks, [&](const sql::CheckDescriptor& check) {
+           return !check.validated || proved.contains(check.expression_sql);
+         });
+}
+
+bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescriptor& here,
+                  const Renumbering& numbers) {
+  const bool immutable = saved.volatility == 'i';
+  const auto same = [&](const sql::RoutineParameter& a, const sql::RoutineParameter& b) {
+    const bool has_default =
+        immutable ? numbers.expression(a.default_sql) == b.default_sql : !b.default_sql.empty();
+    return numbers(a.type) == b.type && a.mode == b.mode && (a.name.empty() || a.name == b.name) &&
+           (a.default_sql.empty() || has_default);
+  };
+  if (immutable && (here.volatility != 'i' || saved.body != here.body ||
+                    saved.strict != here.strict || saved.settings != here.settings))
+    return false;
+  // Nor may the routines have changed that a bound body calls.
+  const auto is_used_here = [&](Oid on) {
+    return std::ranges::count(here.depends_on, numbers(on));
+  };
+  return (!immutable || std::ranges::all_of(saved.depends_on, is_used_here)) &&
+         saved.routine_kind == here.routine_kind && numbers(saved.result) == here.result &&
+         saved.returns_set == here.returns_set &&
+         std::ranges::equal(saved.parameters, here.parameters, same);
+}
+
+}  // namespace
+
+ObjectHeading heading_of(const sql::CatalogData& catalog, Oid object) {
+  if (const sql::TablePtr t = catalog.table(object))
+    return {t->schema, t->composite ? "type" : t->noun(), t->name};
+  if (const sql::SequencePtr s = catalog.sequence(object)) return {s->schema, "sequence", s->name};
+  const sql::ObjectPtr o = catalog.object(object);
+  if (o == nullptr) return {};
+  const sql::RoutinePtr routine = sql::object_as<sql::RoutineDescriptor>(o);
+  return {o->parent,
+          routine                                    ? routine->noun()
+          : o->kind() == sql::ObjectKind::kType      ? "type"
+          : o->kind() == sql::ObjectKind::kExtension ? "extension"
+                                                     : "object",
+          o->name};
+}
+
+std::vector<Oid> objects_of(const sql::CatalogData& catalog, Oid database) {
+  std::vector<Oid> out;
+  for (const sql::TablePtr& table : catalog.tables(database)) out.push_back(table->oid);
+  for (const sql::SequencePtr& sequence : catalog.sequences(database)) out.push_back(sequence->oid);
+  for (const auto& [oid, object] : catalog.objects()) {
+    const sql::SchemaDescriptor* schema = catalog.schema(object->parent);
+    if ((schema != nullptr ? schema->database : object->parent) == database) out.push_back(oid);
+  }
+  return out;
+}
+
+Oid namesake(const sql::CatalogData& saved, const sql::CatalogData& present, Oid object,
+             const sql::SchemaDescriptor* schema, const Renumbering& numbers) {
+  if (schema == nullptr || sql::is_temporary_schema(schema->name)) return 0;
+  const auto oid_of = [](const auto& found) { return found != nullptr ? found->oid : Oid{0}; };
+  if (const auto t = saved.table(object)) return oid_of(present.table(schema->oid, t->name));
+  if (const auto s = saved.sequence(object)) return oid_of(present.sequence(schema->oid, s->name));
+  const sql::ObjectPtr old = saved.object(object);
+  const sql::RoutinePtr routine = sql::object_as<sql::RoutineDescriptor>(old);
+  for (const sql::ObjectPtr& here : present.objects(old->kind(), schema->oid, old->name)) {
+    if (routine == nullptr) {
+      const bool alike = sql::is_domain(object)
+                             ? sql::stored_as(object) == sql::stored_as(here->oid)
+                             : !sql::is_domain(here->oid);
+      return alike ? here->oid : 0;
+    }
+    if (std::ranges::equal(routine->input_types(),
+                           sql::object_as<sql::RoutineDescriptor>(here)->input_types(), {},
+                           std::cref(numbers)))
+      return here->oid;
+  }
+  return 0;
+}
+
+bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid object,
+          const Renumbering& numbers) {
+  const Oid here = numbers(object);
+  if (heading_of(present, here).parent == 0) return false;
+  if (const sql::TablePtr table = saved.table(object))
+    return relation_fits(*table, *present.table(here), numbers);
+  if (const sql::TypePtr type = sql::type_descriptor(saved, object))
+    return type_fits(*type, *sql::type_descriptor(present, here), numbers);
+  const sql::RoutinePtr routine = sql::find_routine(saved, object);
+  return routine == nullptr || routine_fits(*routine, *sql::find_routine(present, here), numbers);
+}
+
+std::map<Oid, Oid> find_counterparts(const sql::CatalogData& saved, const sql::CatalogData& present,
+                                     const RestorePlan& plan) {
+  const Oid database = plan.selection.target;
+  std::vector<Oid> open = objects_of(saved, plan.selection.source);
+  Renumbering trial = plan.numbers;
+  for (const Oid object : open) trial.set(object, kNoCounterpart);
+  std::map<Oid, Oid> out;
+  const auto take = [&](Oid object, Oid here) {
+    if (here == 0 || trial.gives(here)) return false;
+    trial.set(object, here);
+    if (fits(saved, present, object, trial)) return out.emplace(object, here).second;
+    trial.set(object, kNoCounterpart);
+    return false;
+  };
+  const auto is_settled = [&](Oid object) {
+    const ObjectHeading heading = heading_of(saved, object);
+    const sql::SchemaDescriptor* old = saved.schema(heading.parent);
+    if (old == nullptr || plan.copied.contains(object)) return true;
+    if (sql::object_as<sql::ExtensionDescriptor>(saved.object(object))) {
+      const sql::ObjectPtr here = sql::installed_extension(present, database, heading.name);
+      return here != nullptr && take(object, here->oid);
+    }
+    for (const std::string& name : {old->name, plan.schema_name(*old)})
+      if (take(object, namesake(saved, present, object, present.schema(database, name), trial)))
+        return true;
+    return false;
+  };
+  // An object fits only after those within it.
+  while (std::erase_if(open, is_settled) > 0) continue;
+  return out;
+}
+
+}  // namespace quorate::backup

@@ -1,0 +1,188 @@
+#include "backup/restore/renumbered_rows.h"
+
+#include <numeric>
+
+#include "range/keys.h"
+#include "sql/catalog/gin.h"
+#include "sql/catalog/index_keys.h"
+#include "sql/catalog/stored_names.h"
+#include "values/functions/quote.h"
+#include "values/types/key_encoding.h"
+
+namespace quorate::backup {
+
+using sql::Datum;
+
+namespace {
+
+sql::Type key_type(const sql::TableDescriptor& table, const sql::IndexColumn& key) {
+  if (key.column == sql::kRowidColumn) return sql::Type{sql::oid::kInt8};
+  return key.column == 0 ? key.type : table.column(key.column)->type;
+}
+
+// A term is a hash of an element's key.
+bool terms_change(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
+                  const sql::IndexDescriptor& index) {
+  return sql::is_gin(index) && std::ranges::any_of(index.columns, [&](const auto& key) {
+           const NumbersHeld held = numbers_held(saved, key_type(table, key).oid);
+           return held.in_keys || held.objects;
+         });
+}
+
+bool has_word(std::string_view text, std::string_view word) {
+  const auto in_word = [&](size_t at) {
+    return at < text.size() && (text[at] == '_' || std::isalnum(static_cast<uint8_t>(text[at])));
+  };
+  for (size_t at = text.find(word); at != text.npos; at = text.find(word, at + 1))
+    if (!in_word(at - 1) && !in_word(at + word.size())) return true;
+  return false;
+}
+
+}  // namespace
+
+bool may_read_object_numbers(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
+                             std::string_view expression) {
+  if (expression.empty()) return false;
+  for (const sql::StoredName& name : sql::scan_stored_names(expression))
+    if (numbers_held(saved, name.type).objects) return true;
+  const bool whole_row = expression.find(".*") != expression.npos;
+  return std::ranges::any_of(table.columns, [&](const sql::ColumnDescriptor& column) {
+    return !column.dropped && numbers_held(saved, column.type.oid).objects &&
+           (whole_row || has_word(expression, sql::quoted_identifier(column.name)));
+  });
+}
+
+bool needs_new_build(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
+                     const sql::IndexDescriptor& index) {
+  if (!index.has_expressions()) return false;
+  return terms_change(saved, table, index) ||
+         may_read_object_numbers(saved, table, index.predicate_sql) ||
+         std::ranges::any_of(index.columns, [&](const sql::IndexColumn& key) {
+           return key.column == 0 && (numbers_held(saved, key.type.oid).objects ||
+                                      may_read_object_numbers(saved, table, key.expression_sql));
+         });
+}
+
+bool RenumberedRows::needed(const sql::CatalogSnapshot& saved, const sql::TableDescriptor& table,
+                            const Renumbering& numbers) {
+  const auto changes = [&](sql::Type type) {
+    return numbers.changes(numbers_held(saved, type.oid));
+  };
+  for (const sql::IndexDescriptor& index : table.indexes)
+    for (const sql::IndexColumn& key : index.columns)
+      if (key.column == 0 && changes(key.type)) return true;
+  return std::ranges::any_of(table.columns,
+                             [&](const auto& c) { return !c.dropped && changes(c.type); });
+}
+
+RenumberedRows::RenumberedRows(const sql::CatalogSnapshot& saved, sql::TablePtr table,
+                               const Renumbering& numbers)
+    : table_(std::move(table)), codec_(sql::RowCodec::create(table_)), numbers_(numbers) {
+  for (uint32_t at = 0; at < table_->columns.size(); ++at) {
+    if (table_->columns[at].dropped) continue;
+    live_.push_back(at);
+    if (numbers.changes(numbers_held(saved, table_->columns[at].type.oid))) changing_.push_back(at);
+  }
+  if (table_->hidden_rowid) live_.push_back(position_of(sql::kRowidColumn));
+  for (size_t index = 1; index < table_->indexes.size(); ++index)
+    if (terms_change(saved, *table_, table_->indexes[index])) derived_.push_back(index);
+}
+
+RenumberedRows RenumberedRows::for_another_thread() const {
+  RenumberedRows out = *this;
+  out.codec_ = sql::RowCodec::create(table_);
+  return out;
+}
+
+uint32_t RenumberedRows::position_of(sql::ColumnId column) const {
+  const auto found = std::ranges::find(table_->columns, column, &sql::ColumnDescriptor::id);
+  return static_cast<uint32_t>(found - table_->columns.begin());
+}
+
+void RenumberedRows::renumber_columns(std::vector<Datum>* row) const {
+  for (const uint32_t at : changing_)
+    (*row)[at] = numbers_.datum(table_->columns[at].type.oid, (*row)[at]);
+}
+
+// The values may be inexact, but they give the same key.
+Status RenumberedRows::decode_row_key(BytesView columns, std::vector<Datum>* row) const {
+  for (const sql::IndexColumn& key : table_->indexes[0].columns)
+    RETURN_IF_ERROR(sql::decode_key(key_type(*table_, key), columns, key.descending,
+                                    key.nulls_first, &(*row)[position_of(key.column)]));
+  return {};
+}
+
+Status RenumberedRows::translate_row(BytesView key, BytesView value,
+                                     std::vector<Entry>* out) const {
+  std::vector<Datum> row(codec_->row_width());
+  RETURN_IF_ERROR(codec_->decode_primary(key, value, live_, row));
+  renumber_columns(&row);
+  out->emplace_back();
+  RETURN_IF_ERROR(codec_->encode_primary(row, &out->front().key, &out->front().value));
+  for (const size_t index : derived_) {
+    std::vector<Datum> values;
+    for (const sql::IndexColumn& c : table_->indexes[index].columns)
+      values.push_back(row[position_of(c.column)]);
+    ASSIGN_OR_RETURN(const sql::GinTerms terms, sql::gin_terms(*table_, index, values));
+    for (const uint64_t term : terms) {
+      ASSIGN_OR_RETURN(Bytes entry, sql::gin_key(*table_, index, term, out->front().key));
+      out->push_back({std::move(entry), Bytes(sql::kGinValue)});
+    }
+  }
+  return {};
+}
+
+Status RenumberedRows::translate_entry(size_t index, BytesView key, BytesView value,
+                                       Entry* out) const {
+  const std::vector<sql::IndexColumn>& keys = table_->indexes[index].columns;
+  size_t expression = codec_->row_width();
+  std::vector<Datum> row(expression + std::ranges::count(keys, 0u, &sql::IndexColumn::column));
+  Bytes row_key;
+  RETURN_IF_ERROR(codec_->primary_key_of(index, key, value, &row_key));
+  RETURN_IF_ERROR(
+      decode_row_key(BytesView(row_key).substr(sql::primary_prefix(*table_).size()), &row));
+  std::vector<uint32_t> all(row.size());
+  std::iota(all.begin(), all.end(), 0u);
+  RETURN_IF_ERROR(codec_->decode_index(index, key, value, all, row));
+  renumber_columns(&row);
+  for (const sql::IndexColumn& c : keys) {
+    if (c.column != 0) continue;
+    Datum& computed = row[expression++];
+    computed = numbers_.datum(c.type.oid, computed);
+  }
+  return codec_->encode_index(index, row, &out->key, &out->value);
+}
+
+Status RenumberedRows::translate_term(size_t index, BytesView key, Entry* out) const {
+  *out = {Bytes(key.substr(0, sql::gin_prefix(*table_, index, 0).size())), Bytes(sql::kGinValue)};
+  std::vector<Datum> row(codec_->row_width());
+  RETURN_IF_ERROR(decode_row_key(key.substr(out->key.size()), &row));
+  renumber_columns(&row);
+  for (const sql::IndexColumn& c : table_->indexes[0].columns)
+    sql::encode_key(key_type(*table_, c), row[position_of(c.column)], c.descending, c.nulls_first,
+                    out->key);
+  return {};
+}
+
+Result<std::vector<RenumberedRows::Entry>> RenumberedRows::translate(BytesView key,
+                                                                     BytesView value) const {
+  TableId storage;
+  IndexId id;
+  BytesView rest;
+  const bool parsed = range::keys::parse_table_key(key, storage, id, rest);
+  const auto found = std::ranges::find(table_->indexes, id, &sql::IndexDescriptor::id);
+  if (!parsed || found == table_->indexes.end())
+    return corruption("a key of no index of table " + table_->name);
+  const auto index = static_cast<size_t>(found - table_->indexes.begin());
+  std::vector<Entry> out;
+  if (index == 0) {
+    RETURN_IF_ERROR(translate_row(key, value, &out));
+  } else if (!sql::is_gin(*found)) {
+    RETURN_IF_ERROR(translate_entry(index, key, value, &out.emplace_back()));
+  } else if (std::ranges::count(derived_, index) == 0) {
+    RETURN_IF_ERROR(translate_term(index, key, &out.emplace_back()));
+  }
+  return out;
+}
+
+}  // namespace quorate::backup

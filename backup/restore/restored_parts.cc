@@ -1,0 +1,94 @@
+#include "backup/restore/restored_parts.h"
+
+#include "backup/restore/counterparts.h"
+#include "backup/restore/renumbered_rows.h"
+#include "sql/catalog/gin.h"
+#include "sql/catalog/types.h"
+
+namespace quorate::backup {
+
+using sql::Oid;
+
+namespace {
+
+void make_bare(sql::TableDescriptor* table) {
+  for (sql::ColumnDescriptor& column : table->columns) {
+    column.default_sql = column.generated_sql = "";
+    column.identity = sql::Identity::kNone;
+  }
+  std::erase_if(table->indexes,
+                [](const auto& i) { return i.has_expressions() || sql::is_gin(i); });
+  table->checks.clear();
+  table->foreign_keys.clear();
+  table->referenced_by.clear();
+  table->triggers.clear();
+  table->materialized.reset();
+  table->populated = true;
+}
+
+void make_independent(sql::TableDescriptor* partition) {
+  partition->partition_of = 0;
+  partition->bound = {};
+  for (sql::IndexDescriptor& index : partition->indexes) index.parent = 0;
+  for (sql::ForeignKeyDescriptor& key : partition->foreign_keys) key.parent = 0;
+  for (sql::TriggerDescriptor& trigger : partition->triggers) trigger.parent = 0;
+}
+
+}  // namespace
+
+sql::TableDescriptor restored_part(const sql::CatalogData& saved, const RestorePlan& plan,
+                                   sql::TableDescriptor table, std::vector<std::string>* notices) {
+  const auto is_left_out = [&](Oid object) { return object != 0 && !plan.copied.contains(object); };
+  const auto tell = [&](std::string text) {
+    if (notices != nullptr) notices->push_back(std::move(text));
+  };
+  const auto untie = [&](auto* parts, std::string_view noun) {
+    std::erase_if(*parts, [&](const auto& part) {
+      if (!is_left_out(part.referenced_table)) return false;
+      if (part.parent == 0)
+        tell(fmt::format("{} \"{}\" of table \"{}\" is left out, because {} is not restored", noun,
+                         part.name, table.name, heading_of(saved, part.referenced_table).text()));
+      return true;
+    });
+  };
+  if (plan.selection.bare) make_bare(&table);
+  if (is_left_out(table.partition_of)) {
+    make_independent(&table);
+    tell("partition \"" + table.name + "\" is restored as a table of its own");
+  }
+  untie(&table.foreign_keys, "foreign key");
+  untie(&table.triggers, "trigger");
+  for (const Oid other : table.referenced_by)
+    if (const sql::TablePtr t = saved.table(other); t && is_left_out(other) && t->partition_of == 0)
+      tell(fmt::format("table \"{}\" gets no foreign key to the restored table \"{}\"", t->name,
+                       table.name));
+  std::erase_if(table.referenced_by, is_left_out);
+  std::erase_if(table.partitions, is_left_out);
+  for (sql::ColumnDescriptor& column : table.columns)
+    if (is_left_out(column.owned_sequence)) column.owned_sequence = 0;
+  std::erase_if(table.indexes, [&](const sql::IndexDescriptor& index) {
+    if (!needs_new_build(saved, table, index)) return false;
+    if (index.parent == 0)
+      tell("index \"" + index.name + "\" is left out, because it depends on OIDs; create it again");
+    return true;
+  });
+  return table;
+}
+
+sql::SequenceDescriptor restored_part(const RestorePlan& plan, sql::SequenceDescriptor sequence) {
+  if (!plan.copied.contains(sequence.owner_table)) sequence.owner_table = sequence.owner_column = 0;
+  return sequence;
+}
+
+std::unique_ptr<sql::ObjectDescriptor> restored_part(const RestorePlan& plan,
+                                                     const sql::ObjectDescriptor& object) {
+  std::unique_ptr<sql::ObjectDescriptor> out = object.clone();
+  if (plan.selection.bare && out->kind() == sql::ObjectKind::kType) {
+    auto& type = static_cast<sql::TypeDescriptor&>(*out);
+    type.default_sql.clear();
+    type.checks.clear();
+  }
+  return out;
+}
+
+}  // namespace quorate::backup
