@@ -3,9 +3,15 @@
 #include "backup/format/image_cursor.h"
 
 namespace quorate::backup {
+namespace {
 
 using runtime::CancelToken;
 using runtime::Task;
+
+// A lookup in the cache never waits, and costs more with each log.
+constexpr size_t kCursorsBetweenYields = 256;
+
+}  // namespace
 
 Task<Result<std::optional<Bytes>>> CachedImage::get(Bytes key, CancelToken cancel) {
   KeySpan span = KeySpan::point(key);
@@ -17,6 +23,11 @@ Task<Result<std::optional<Bytes>>> CachedImage::get(Bytes key, CancelToken cance
 
 Task<Result<RowChunk>> CachedImage::scan(KeySpan span, bool reverse, size_t max_rows,
                                          size_t max_bytes, CancelToken cancel) {
+  cursors_ += image_->layers.size() + count_logs(*image_);
+  if (cursors_ >= kCursorsBetweenYields) {
+    cursors_ = 0;
+    co_await runtime::yield(*folder_.env().executor);
+  }
   while (true) {
     const std::shared_ptr<const Image> image = image_;
     ImageCursor cursor({&folder_, &cache_}, *image, span, reverse);

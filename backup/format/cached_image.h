@@ -29,6 +29,7 @@ class CachedImage {
   Folder folder_;
   std::shared_ptr<const Image> image_;
   BlockCache& cache_;
+  size_t cursors_ = 0;  // opened since the last yield
 };
 
 }  // namespace quorate::backup

@@ -98,13 +98,17 @@ Checker::Step Checker::step_in_tree(const ObjectRef* root, CheckPosition start,
 
 Checker::Step Checker::open_bundle(std::vector<Log>::iterator place, CancelToken cancel) {
   const Log bundle = *place;
+  if (position_.id == bundle.id && position_.lists > 0) {  // it was given as bad
+    position_ = {true, bundle.upto};
+    co_return Checked();
+  }
   const format::Source source{&folder_};
   const Result<format::IndexPtr> index = co_await format::read_bundle(source, &bundle, cancel);
   if (!index.ok() && index.status().code() != StatusCode::kCorruption) co_return index.status();
   CheckedObject checked{folder_.path_of(bundle.root.name), bundle.root.index_size, index.status()};
   if (!index.ok()) {
     checked.bytes = bundle.root.totals.stored_bytes;
-    position_ = {true, bundle.upto, bundle.id};
+    position_ = {true, bundle.after, bundle.id, {}, 1};
     co_return Checked(std::move(checked));
   }
   manifest_.logs.insert(manifest_.logs.erase(place), (*index)->logs.begin(), (*index)->logs.end());

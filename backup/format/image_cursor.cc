@@ -35,6 +35,12 @@ Task<Result<ImageLogs>> logs_of(format::Source source, const Image* image, Cance
   co_return std::move(out);
 }
 
+size_t count_logs(const Image& image) {
+  size_t count = 0;
+  for (const Log& log : image.logs) count += std::max<size_t>(log.parts.size(), 1);
+  return count;
+}
+
 Task<Result<Image>> find_again(const Folder* folder, const Image* image, Status failure,
                                CancelToken cancel) {
   if (failure.code() != StatusCode::kCorruption) co_return failure;

@@ -19,6 +19,8 @@ struct ImageLogs {
 };
 runtime::Task<Result<ImageLogs>> logs_of(format::Source source, const Image* image,
                                          runtime::CancelToken cancel);
+// At most so many.
+size_t count_logs(const Image& image);
 
 // After a read has failed: the same moment by the newest manifest, if that keeps it in other
 // objects. Otherwise the error to report.

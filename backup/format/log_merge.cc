@@ -8,6 +8,7 @@
 #include "backup/format/log_cursor.h"
 #include "backup/format/log_writer.h"
 #include "backup/format/version_key.h"
+#include "base/memory_claim.h"
 
 namespace quorate::backup {
 namespace {
@@ -16,6 +17,8 @@ using runtime::CancelToken;
 using runtime::Task;
 
 constexpr size_t kMergeStepBytes = 256u << 10;
+// What is fetched ahead, before and after it is decompressed, and one new object.
+constexpr uint64_t kMergeMemoryBytes = 2 * kLogsAheadBytes + WriterOptions().object_bytes;
 
 // A log that reaches over a layer's time goes with the later ones, so the earlier can expire.
 bool border_before(const Manifest& manifest, size_t index) {
@@ -49,6 +52,8 @@ class LogMerger {
   Task<Status> merge(const std::vector<Log>* logs) {
     uint64_t row_bytes = 0;
     for (const Log& log : *logs) row_bytes += log.root.totals.row_bytes;
+    MemoryClaim memory;
+    CO_RETURN_IF_ERROR(memory.raise_to(std::min(3 * row_bytes, kMergeMemoryBytes)));
     for (const Log& log : *logs) {
       if (log.empty()) continue;
       cursors_.emplace_back(source_, log.root, KeySpan::all(), false,

@@ -89,13 +89,10 @@ Reader::~Reader() = default;
 
 // A batch is there twice while it is decompressed.
 size_t Reader::memory_bytes(const Image& image) {
-  uint64_t logs = 0, log_bytes = 0;
-  for (const Log& log : image.logs) {
-    logs += std::max<size_t>(log.parts.size(), 1);
-    log_bytes += log.root.totals.row_bytes;
-  }
+  uint64_t log_bytes = 0;
+  for (const Log& log : image.logs) log_bytes += log.root.totals.row_bytes;
   return 2 * kAheadBytesMax * image.layers.size() +
-         std::min(2 * log_bytes, 2 * kLogsAheadBytes + logs * kLogCursorBytes);
+         std::min(2 * log_bytes, 2 * kLogsAheadBytes + count_logs(image) * kLogCursorBytes);
 }
 
 Task<Result<RowChunk>> Reader::next() {
