@@ -138,7 +138,7 @@ async function runLessonStep(i) {
   follow(true);
   render();
   try {
-    // No lesson stops node 1, which anyRoute() prefers.
+    // anyRoute() prefers node 1, which only a rebuild stops. The page reloads after that.
     step.result = JSON.parse(await post(anyRoute(), "demo", `lesson ${lesson.number} ${i + 1}`, 300000));
   } catch (error) {
     step.result = { ok: false, output: error.status ? error.message : "The node that carried this step did not answer. The step may have run." };

@@ -23,7 +23,7 @@ struct Order {
   const DemoNode::Caller& caller;
   DemoNode *a = nullptr, *b = nullptr;
   int ms = 0;
-  std::string locality{};
+  std::string locality{}, url{};
 
   // {0} and {1} are the nodes, {2} the milliseconds.
   std::string say(std::string_view text) const {
@@ -151,6 +151,11 @@ Answer drain_node(const Order& o) {
   return o.say("node {0} is drained; it holds no leases");
 }
 
+Answer rebuild_cluster(const Order& o) {
+  RETURN_IF_ERROR(o.cluster.rebuild(o.url, o.caller));
+  return "all disks are lost; a new cluster has restored " + o.url;
+}
+
 Answer show_status(const Order& o) { return demo_status(o.cluster); }
 Answer show_state(const Order& o) { return demo_state(o.cluster); }
 
@@ -179,6 +184,7 @@ constexpr DemoCommand kDemoCommands[] = {
     {"add LOCALITY", add_node<false>, "add it there, as in: add region=us,zone=us-b"},
     {"witness LOCALITY", add_node<true>, "add a witness there, which votes but keeps no rows"},
     {"drain N", drain_node, "move all leases away from node N"},
+    {"rebuild URL", rebuild_cluster, "lose all disks, and make a new cluster from that backup"},
     {"status", show_status, "show nodes and links"},
     {"state", show_state, "the same as JSON, with the latest faults"},
 };
@@ -216,6 +222,10 @@ Result<std::string> run_demo_command(DemoCluster& cluster, const Words& words,
       if (words[i].empty()) return invalid_argument("the locality is empty");
       RETURN_IF_ERROR(range::check_locality(words[i]));
       usage[i] = order.locality = words[i];
+    } else if (usage[i] == "URL") {
+      if (!words[i].starts_with("file://"))
+        return invalid_argument("a demo's backups are at file://FOLDER");
+      usage[i] = order.url = words[i];
     } else if (is_argument(usage[i])) {
       const Result<int> id = parse_number(words[i], "", 0, INT_MAX);
       if (!id.ok()) return invalid_argument("\"" + words[i] + "\" is not a node's number");

@@ -11,6 +11,7 @@
 #include "server/cli.h"
 #include "server/demo/regions.h"
 #include "server/make_certificates.h"
+#include "server/restore_flags.h"
 
 namespace quorate::server {
 namespace {
@@ -88,10 +89,21 @@ void DemoCluster::stop() {
 Status DemoCluster::start_all(sql::DemoControl* control) {
   control_ = control;
   for (const std::string& name : flags_.regions) RETURN_IF_ERROR(check_region(name));
-  size_t count = std::max(static_cast<size_t>(flags_.nodes), flags_.regions.size());
-  if (count > kDemoNodesMax)
+  if (first_count() > kDemoNodesMax)
     return invalid_argument(fmt::format("a demo has at most {} nodes", kDemoNodesMax));
   if (flags_.secure) RETURN_IF_ERROR(make_secure_files(certs()));
+  Progress progress;
+  RETURN_IF_ERROR(start_nodes(first_count(), std::bind_front(&Progress::show, &progress)));
+  progress.end();
+  running_ = true;
+  return {};
+}
+
+size_t DemoCluster::first_count() const {
+  return std::max(static_cast<size_t>(flags_.nodes), flags_.regions.size());
+}
+
+Status DemoCluster::start_nodes(size_t count, const Show& show) {
   // The nodes of an earlier run start together, since none serves without a quorum.
   for (DemoNode& node : slots_) {
     std::error_code ignored;
@@ -100,20 +112,74 @@ Status DemoCluster::start_all(sql::DemoControl* control) {
     count = std::max(count, node.slot() + 1);
   }
   // New ones start in turn, since ids go by the order of joining.
-  Progress progress;
   for (size_t slot = 0; slot < count; ++slot) {
-    progress.show(fmt::format("node {} of {} is starting", slot + 1, count));
+    show(fmt::format("node {} of {} is starting", slot + 1, count));
     if (Status joined = join(slots_[slot]); !joined.ok() && !slots_[slot].view().removed())
       return joined;
   }
-  RETURN_IF_ERROR(wait_replicated([&](const std::string& text) { progress.show(text); }));
-  progress.end();
-  RETURN_IF_ERROR(heal());  // sets the delays between regions
-  running_ = true;
+  RETURN_IF_ERROR(wait_replicated(show));
+  return heal();  // sets the delays between regions
+}
+
+Status DemoCluster::rebuild(const std::string& url, const DemoNode::Caller& caller) {
+  std::lock_guard lock(adding_);
+  const fs::path lost = directory_ / "lost";
+  std::error_code ignored;
+  if (!fs::create_directory(lost, ignored))
+    return failed_precondition("could not create " + lost.string() + ", or it is there already");
+  const size_t count = std::max(first_count(), std::min<size_t>(3, nodes().size()));
+  const Show silent = [](const std::string&) {};
+  rebuilding_ = true;
+  forget_nodes(caller);
+  Status done = move_directories(directory_, lost);
+  if (done.ok()) {
+    // The printed address of the page stays valid.
+    const fs::path token = directory(0).filename() / node::LivePage::kTokenFile;
+    fs::create_directory(directory(0), lost / token.parent_path(), ignored);
+    fs::copy_file(lost / token, directory_ / token, ignored);
+    done = join(slots_[0], url);
+    if (done.ok()) done = start_nodes(count, silent);
+    if (!done.ok()) {
+      forget_nodes({});
+      for (const DemoNode& node : slots_) fs::remove_all(directory(node.slot()), ignored);
+    }
+  }
+  if (done.ok()) {
+    fs::remove_all(lost, ignored);
+  } else if (move_directories(lost, directory_).ok()) {
+    fs::remove(lost, ignored);
+    if (start_nodes(count, silent).ok()) done = done.with_context("the old cluster is back");
+  }
+  rebuilding_ = false;
+  return done;
+}
+
+// Their faults go with them.
+void DemoCluster::forget_nodes(const DemoNode::Caller& caller) {
+  for (DemoNode& node : slots_) node.kill(caller, "the cluster is being rebuilt");
+  for (DemoNode& node : slots_) {
+    node.forget();
+    host(node).clock_ms = 0;
+    host(node).disk_full = false;
+    for (const DemoNode& other : slots_) {
+      link(node, other).cut = false;
+      link(node, other).delay_ms = 0;
+    }
+  }
+}
+
+Status DemoCluster::move_directories(const fs::path& from, const fs::path& to) {
+  for (const DemoNode& node : slots_) {
+    const fs::path name = directory(node.slot()).filename();
+    std::error_code error;
+    if (fs::exists(from / name, error)) fs::rename(from / name, to / name, error);
+    if (error)
+      return unavailable("could not move " + (from / name).string() + ": " + error.message());
+  }
   return {};
 }
 
-Status DemoCluster::wait_replicated(const std::function<void(const std::string&)>& show) {
+Status DemoCluster::wait_replicated(const Show& show) {
   const std::vector<DemoNode*> all = nodes();
   const size_t witnesses = std::ranges::count_if(
       all, [this](const DemoNode* n) { return fs::exists(witness_mark(n->slot())); });
@@ -153,9 +219,8 @@ Result<DemoNode*> DemoCluster::find(uint64_t id) {
       fmt::format("there is no node {}; the nodes are {}", id, fmt::join(ids, ", ")));
 }
 
-Status DemoCluster::start(DemoNode& node) {
-  const size_t count = std::max(
-      {static_cast<size_t>(flags_.nodes), flags_.regions.size(), nodes().size(), node.slot() + 1});
+Status DemoCluster::start(DemoNode& node, const std::string& restore_from) {
+  const size_t count = std::max({first_count(), nodes().size(), node.slot() + 1});
   NodeThread::Options options;
   options.env.data_directory = directory(node.slot()).string();
   options.env.cpu_limit = flags_.cpu_limit;
@@ -169,6 +234,10 @@ Status DemoCluster::start(DemoNode& node) {
   if (flags_.secure) {
     ASSIGN_OR_RETURN(options.node.auth, load_auth_files(certs() + "/hba.conf", ""));
     RETURN_IF_ERROR(load_certificates(certs(), options.env, &options.node.auth));
+  }
+  if (!restore_from.empty()) {
+    const RestoreFlags restore{.from = restore_from};
+    ASSIGN_OR_RETURN(options.node.restore_from, restore.request());
   }
   options.node.demo = control_;
   options.node.auth.without_lease = true;
@@ -195,7 +264,7 @@ bool DemoCluster::hindered(const DemoNode& node) {
     return other->view().state == DemoNode::State::kRunning && !link(node, *other).cut &&
            !link(*other, node).cut;
   });
-  return running_ && (host(node).clock_ms != 0 || 2 * reached <= std::ssize(all));
+  return running() && (host(node).clock_ms != 0 || 2 * reached <= std::ssize(all));
 }
 
 Result<bool> DemoCluster::wait_serving(DemoNode& node) {
@@ -211,8 +280,8 @@ Result<bool> DemoCluster::wait_serving(DemoNode& node) {
   }
 }
 
-Status DemoCluster::join(DemoNode& node) {
-  RETURN_IF_ERROR(start(node));
+Status DemoCluster::join(DemoNode& node, const std::string& restore_from) {
+  RETURN_IF_ERROR(start(node, restore_from));
   ASSIGN_OR_RETURN(const bool serving, wait_serving(node));
   if (serving) return {};
   node.kill({}, "");

@@ -20,11 +20,14 @@ class DemoCluster {
   // Returns when all ranges are replicated. `control` must live until stop() has returned.
   Status start_all(sql::DemoControl* control);
   void stop();
-  bool running() const { return running_; }  // between these two
+  bool running() const { return running_ && !rebuilding_; }  // between these two
+  // Gives up all nodes with their directories, and makes a new cluster from the backup. If that fails,
+  // the old one comes back.
+  Status rebuild(const std::string& url, const DemoNode::Caller& caller);
 
   std::vector<DemoNode*> nodes();  // those that have joined
   Result<DemoNode*> find(uint64_t id);
-  Status start(DemoNode& node);
+  Status start(DemoNode& node, const std::string& restore_from = "");
   // False: it runs, but does not serve yet. Waits only briefly where faults are in its way.
   Result<bool> wait_serving(DemoNode& node);
   Result<DemoNode*> add(const std::string& locality, bool witness);  // empty: the next in turn
@@ -62,15 +65,20 @@ class DemoCluster {
   std::filesystem::path directory(size_t slot) const;
   std::filesystem::path witness_mark(size_t slot) const;  // a file that is there for a witness
   bool hindered(const DemoNode& node);
-  Status join(DemoNode& node);
-  Status wait_replicated(const std::function<void(const std::string&)>& show);
+  Status join(DemoNode& node, const std::string& restore_from = "");
+  using Show = std::function<void(const std::string&)>;
+  size_t first_count() const;
+  Status start_nodes(size_t count, const Show& show);
+  Status wait_replicated(const Show& show);
+  void forget_nodes(const DemoNode::Caller& caller);
+  Status move_directories(const std::filesystem::path& from, const std::filesystem::path& to);
 
   const DemoFlags flags_;
   const std::filesystem::path directory_;
   const std::unique_ptr<LogSink> sink_;
   DemoLocalities localities_{directory_, flags_.regions};
   sql::DemoControl* control_ = nullptr;
-  std::atomic<bool> running_{false};
+  std::atomic<bool> running_{false}, rebuilding_{false};
   FaultBoard board_;
   std::deque<DemoNode> slots_;  // all kDemoNodesMax
   std::mutex adding_;

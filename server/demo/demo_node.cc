@@ -95,6 +95,11 @@ void DemoNode::kill(const Caller& caller, const std::string& answer) {
   if (supervisor_.joinable()) supervisor_.join();
 }
 
+void DemoNode::forget() {
+  std::lock_guard lock(mutex_);
+  if (thread_ == nullptr) view_ = {};
+}
+
 void DemoNode::retire() {
   retired_ = true;
   kill({}, "");

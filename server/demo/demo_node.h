@@ -36,6 +36,8 @@ class DemoNode {
   // Does nothing unless the node is killed. Returns before it serves.
   Status start(NodeThread::Options options);
   void kill(const Caller& caller, const std::string& answer);
+  // Of a killed node: its next start is that of another.
+  void forget();
   // Kills it, and refuses to start it again.
   void retire();
   // Blocks the node's reactor, as SIGSTOP would. Its sockets stay open.

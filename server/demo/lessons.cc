@@ -29,6 +29,7 @@ LessonAction program(Text arguments, Text expected, Text keep = "") {
 std::string value(Text pattern) { return "\n " + pattern + "$"; }
 
 constexpr char kRange[] = "quorate.range_of('lesson_accounts', 1)";
+constexpr char kAll[] = "SELECT * FROM lesson_accounts ORDER BY id";
 constexpr char kRead[] = "SELECT balance FROM lesson_accounts WHERE id = 1";
 
 std::string update(int balance) {
@@ -54,7 +55,7 @@ Lesson quorum() {
       "A write and its quorum",
       {{"The lessons use a table with two accounts. Its rows live in a range, which has a replica "
         "on each of three nodes. One of them, the leaseholder, serves reads and orders writes.",
-        {soon(1, "SELECT * FROM lesson_accounts ORDER BY id", "Ada"), lease_is_at("2")}},
+        {soon(1, kAll, "Ada"), lease_is_at("2")}},
        {"The leaseholder sends a write to all replicas. It is committed as soon as two of the "
         "three have it on disk. That is a quorum: any two quorums share a node.",
         {explains(70, "quorum of")}},
@@ -435,6 +436,63 @@ Lesson follower_read() {
          demo("isolate 3"), soon(3, kRead, "ERROR 57"), demo("heal"), reads(3, 70)}}}};
 }
 
+constexpr char kBothAfterPayment[] = "Ada +[|] 70\n.*Grace [|] 100$";
+
+// A URL that no earlier run has used.
+LessonAction names_url() {
+  return soon(1, "SELECT 'file://lesson-' || left(gen_random_uuid()::text, 8) AS url",
+              value("(.*)"), "{url}");
+}
+
+Lesson wrong_delete() {
+  return {
+      "Undo a wrong DELETE",
+      {{"We back up the cluster. The demo keeps its backups in a directory; yours would go to a "
+        "bucket.",
+        {soon(1, "DETACH BACKUP IF EXISTS lesson_past"), names_url(),
+         once(1, "BACKUP INTO '{url}'", "full")}},
+       {"Ada spends 30. Then somebody wants to close the empty accounts, and mistypes. Replicas "
+        "are no help: all three have deleted Grace.",
+        {writes(1, 70), once(1, "DELETE FROM lesson_accounts WHERE balance = 100", "DELETE 1"),
+         soon(3, kAll, "Ada +[|] 70$")}},
+       {"A restore would undo Ada's payment too. So we attach the backup as a read-only schema. "
+        "Nothing is copied, and one query can join the past with the present.",
+        {once(1, "ATTACH BACKUP '{url}' AS lesson_past"),
+         soon(1,
+              "SELECT p.owner, p.balance AS past, a.balance AS present\n"
+              "FROM lesson_past.lesson_accounts p LEFT JOIN lesson_accounts a USING (id)\nORDER BY "
+              "id",
+              "Ada +[|] 100 +[|] 70\n Grace [|] 100 +[|] $")}},
+       {"We copy back what is missing, and nothing else.",
+        {once(1,
+              "INSERT INTO lesson_accounts SELECT * FROM lesson_past.lesson_accounts\nON CONFLICT "
+              "DO NOTHING",
+              "INSERT 0 1"),
+         once(1, "DETACH BACKUP lesson_past"), soon(3, kAll, kBothAfterPayment)}}}};
+}
+
+Lesson lost_disks() {
+  return {
+      "Lose every disk",
+      {{"No quorum survives the loss of all disks. A continuous backup does. It copies the cluster "
+        "once, and then writes what has changed, here every second.",
+        {names_url(), once(1, "BACKUP INTO '{url}' WITH (continuous, period = '1s')",
+                           "\n ([0-9]+) +[|] continuous", "{job}")}},
+       {"A commit does not wait for the backup. It is safe once the recovery point has passed it.",
+        {soon(1, update(70) + " RETURNING clock_timestamp()", value("(.*)"), "{time}"),
+         soon(1, "SELECT recovery_point > '{time}' AS safe\nFROM quorate.jobs WHERE job_id = {job}",
+              value("t")),
+         once(1, "SHOW BACKUPS IN '{url}'", "continuous")}},
+       {"Now all nodes of your demo die, and lose their directories. New ones start with "
+        "--restore-from, and have nothing but the backup. psql will connect again. The page will "
+        "reload: go on with step 4 there.",
+        {demo("rebuild {url}")}},
+       {"All tables are back, with Ada's payment. This is a new cluster, and no backup runs in it "
+        "until you start one.",
+        {soon(3, kAll, kBothAfterPayment),
+         soon(1, "SELECT command, state FROM quorate.jobs", "RESTORE.*succeeded")}}}};
+}
+
 // Each run moves one replica of a larger demo to nodes 1 to 3.
 LessonAction on_first_nodes(Text which_range) {
   return soon(1,
@@ -467,7 +525,8 @@ LessonStep setup() {
 std::vector<Lesson> all() {
   return {quorum(),       failover(),        no_quorum(), partition(),     stale_read(),
           write_skew(),   unknown_outcome(), hot_range(), slow_follower(), replay(),
-          adding_nodes(), lost_zone(),       recovery(),  witness(),       follower_read()};
+          adding_nodes(), lost_zone(),       recovery(),  witness(),       follower_read(),
+          wrong_delete(), lost_disks()};
 }
 
 }  // namespace
