@@ -105,8 +105,8 @@ run postgres -c "RESTORE CLUSTER FROM 'file://second'" >/dev/null || fail "RESTO
 same "RESTORE CLUSTER"
 
 contents() {
-  pg_dump --create "$1" | grep -vE '^\\(un)?restrict' | sed "s/\b$1\b/original/g" &&
-    run "$1" -c 'TABLE a_sold' -c 'TABLE n.look'
+  pg_dump --create --exclude-table-data=large "$1" | grep -vE '^\\(un)?restrict' | sed "s/\b$1\b/original/g" &&
+    run "$1" -c 'TABLE a_sold' -c 'TABLE n.look' -c 'SELECT n.put(1), md5(k || v) FROM public.large'
 }
 # same_database NAME
 same_database() {

@@ -63,6 +63,6 @@ CREATE VIEW look AS SELECT
   (SELECT array_cat(d, d) FROM keyed LIMIT 1) AS joined,
   (SELECT max(note) FROM grouped) AS grouped,
   '{plain,plain_key}'::regclass[] AS relations, 'moods'::regtype AS type, 'n'::regnamespace AS schema, 'small'::regproc AS routine,
-  'sad'::mood::bytea AS cast_to, put(1), paired(3);
+  'sad'::mood::bytea AS cast_to, paired(3);
 ALTER DEFAULT PRIVILEGES IN SCHEMA n GRANT SELECT ON TABLES TO guest;
 ANALYZE keyed, named;

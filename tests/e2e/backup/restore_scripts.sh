@@ -1,6 +1,6 @@
 #!/bin/bash
 # What each script of sql/psql/ has made is restored as another database, before each run of DROPs and at its end.
-# pg_dump must give the same, and quorate.verify() nothing. Its tables are also restored by name.
+# pg_dump must give the same, and so must quorate.verify(). Its tables are also restored by name.
 #   restore_scripts.sh [NAME...]
 set -u -o pipefail
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
@@ -13,11 +13,16 @@ node_flags="--backup-dir $work"
 run() { psql -XqAt -v ON_ERROR_STOP=1 -d "$1" -c 'SET client_min_messages = error' "${@:2}"; }
 # A restored sequence goes on behind the blocks that nodes had taken.
 dump() { pg_dump --lock-wait-timeout=1s "$1" | grep -vE '^\\(un)?restrict|^SELECT pg_catalog.setval'; }
+# In the middle of a script there may be some, such as a foreign key that holds only in its time zone.
+findings() { run "$1" -c 'SELECT * FROM quorate.verify()' 2>&1 | grep -v '^INFO' | sort; }
 # These two print what is wrong. Their argument is a file with the original's dump.
 check_database() {
   run template1 -c "BACKUP INTO 'file://b'" -c "RESTORE DATABASE postgres FROM 'file://b' INTO copy" >/dev/null || return
-  dump copy | diff -U1 "$1" -
-  run copy -c 'SELECT * FROM quorate.verify()'
+  # Temporary views change the order in which pg_dump writes their tables.
+  local order=cat
+  [ -z "$(run postgres -c "SELECT 1 FROM pg_class WHERE relpersistence = 't' AND relkind = 'v'")" ] || order=sort
+  diff -U1 <($order "$1") <(dump copy | $order)
+  findings copy | diff "$work/findings" -
   run template1 -c 'DROP DATABASE copy'
 }
 check_tables() {
@@ -28,18 +33,20 @@ check_tables() {
   run template1 -c 'CREATE DATABASE picked'
   run picked -c "RESTORE TABLE $names FROM 'file://b'" >/dev/null
   dump picked | diff "$1" - | grep '^>' | cut -c3- | grep -vxFf "$1"
-  run picked -c 'SELECT * FROM quorate.verify()'
+  # A function that only a quoted body names does not come along.
+  findings picked | grep -v 'Error 42883: function public\.' | diff "$work/findings" -
   run template1 -c 'DROP DATABASE picked'
 }
 # In the middle of a script its locks may keep pg_dump out.
 check() {
   dump postgres >"$work/original" 2>"$work/refused" || return
+  findings postgres >"$work/findings"
   echo "$1" >>"$work/checked"
   { check_database "$work/original"; check_tables "$work/original"; } 2>&1 | sed "s/^/$1: /" >>"$work/wrong"
   return 0
 }
 # For psql to run.
-declare -f run dump check_database check_tables check >"$work/check"
+declare -f run dump findings check_database check_tables check >"$work/check"
 echo 'set -o pipefail; check "$1"' >>"$work/check"
 
 [ $# -gt 0 ] || set -- $(basename -s .sql ../sql/psql/*.sql)
