@@ -37,7 +37,7 @@ refused 1 "RESTORE CLUSTER FROM $plain" 55000 "has user objects"
 refused 2 "RESTORE CLUSTER FROM 'file://absent'" 58P01 "there is no backup"
 refused 2 "RESTORE CLUSTER FROM $plain AS OF SYSTEM TIME '2001-01-01'" 22023 "backup"
 for statement in "BACKUP INTO $url WITH (continuous)" "RESTORE TABLE t FROM $url" "RESTORE DATABASE d FROM $url" "ATTACH BACKUP $url AS old"; do
-  refused 1 "$statement" 0A000 ""
+  refused 1 "$statement" 28P01 passphrase
 done
 
 # A slow backup, and all that tells of it.
