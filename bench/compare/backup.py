@@ -1,30 +1,44 @@
 #!/usr/bin/env python3
-"""Backs up and restores TPC-C's tables on one node, beside PostgreSQL's own tools. Systems alternate; medians count.
+"""Measures backups into a directory, in three parts. Rounds alternate; medians count.
 
-All compress at level 1 into a directory, and sync. Each step begins with a server that has just started. Memory is the
-peak of anonymous and shared memory, of server and tool together. pg_dump and pg_restore run two jobs.
+  tools       BACKUP and RESTORE of TPC-C's tables on one node, beside PostgreSQL's tools. All compress at level 1, and
+              sync. pg_dump and pg_restore run two jobs
+  continuous  TPC-C with and without a continuous backup at the default period
+  size        BACKUP, ATTACH with a point query, and RESTORE of a table of random bytes, once for each --gigabytes. The
+              backup is read from the disk, not the page cache
+
+In `tools` and `size` each step begins with a server that has just started. Memory is the peak of anonymous and shared
+memory, of server and tool together.
 """
 
 import argparse
 import contextlib
 import os
+import random
 import re
 import shutil
 import statistics
+import struct
 import subprocess
 import tempfile
 import threading
 import time
 from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 from pathlib import Path
-from typing import Iterator, NamedTuple
+from typing import Callable, Iterator, NamedTuple
 
 import systems
+import workloads
 
 TABLES = "warehouse district customer history new_order orders order_line item stock".split()
 COUNT_ROWS = "SELECT " + ", ".join(f"(SELECT count(*) FROM {table})" for table in TABLES)
 SAMPLE_SECONDS = 0.1
 MB = 1 << 20
+PAYLOAD_BYTES = 1_000
+ROWS_PER_COPY = 100_000
+FIRST_LOG_SECONDS = 600
 
 
 class Figures(NamedTuple):
@@ -33,15 +47,39 @@ class Figures(NamedTuple):
     peak_mb: float
 
 
-def run(command: list[str]) -> str:
-    done = subprocess.run(command, capture_output=True, text=True)
+class Traffic(NamedTuple):
+    per_second: float
+    cpu_micros: float  # of the servers, for a transaction
+    retries: float  # for a transaction
+    worst_age: float
+
+
+def run(command: list[str], given: bytes = b"") -> str:
+    done = subprocess.run(command, input=given, capture_output=True)
     if done.returncode != 0:
-        raise SystemExit(f"failed: {' '.join(command)}\n{done.stderr}")
-    return done.stdout
+        raise SystemExit(f"failed: {' '.join(command)}\n{done.stderr.decode()}")
+    return done.stdout.decode()
 
 
-def psql(system: systems.System, sql: str) -> list[str]:
-    return ["psql", "-XqAt", system.urls(), "-c", sql]
+def psql(system: systems.System, *statements: str) -> list[str]:
+    return ["psql", "-XqAt", "-vON_ERROR_STOP=1", system.urls().split(",")[0], *(f"-c{sql}" for sql in statements)]
+
+
+@contextlib.contextmanager
+def sampling(look: Callable[[], float]) -> Iterator[list[float]]:
+    samples, done = [look()], threading.Event()
+
+    def sample() -> None:
+        while not done.wait(SAMPLE_SECONDS):
+            samples.append(look())
+
+    with ThreadPoolExecutor() as pool:
+        sampler = pool.submit(sample)
+        try:
+            yield samples
+        finally:
+            done.set()
+        sampler.result()
 
 
 def bytes_in(folder: Path) -> int:
@@ -60,26 +98,21 @@ def memory_of_children() -> int:
 
 
 def restart(system: systems.System, flags: list[str]) -> None:
-    command, log, user = system.launched[system.pids()[0]]
+    launched = [system.launched[pid] for pid in system.pids()]
     system.stop()
-    system.launch(command + flags, log, user)
+    for command, log, user in launched:
+        system.launch(command + flags, log, user)
     system.wait_for_sql()
 
 
 def measure(system: systems.System, command: list[str], folder: Path) -> Figures:
     restart(system, [])
     os.sync()
-    before, samples, done = bytes_in(folder), [memory_of_children()], threading.Event()
-
-    def sample() -> None:
-        while not done.wait(SAMPLE_SECONDS):
-            samples.append(memory_of_children())
-
-    threading.Thread(target=sample, daemon=True).start()
-    began = time.monotonic()
-    run(command)
-    seconds = time.monotonic() - began
-    done.set()
+    before = bytes_in(folder)
+    with sampling(memory_of_children) as samples:
+        began = time.monotonic()
+        run(command)
+        seconds = time.monotonic() - began
     return Figures(seconds, (bytes_in(folder) - before) / MB, max(samples) / MB)
 
 
@@ -117,26 +150,154 @@ def one_round(name: str, warehouses: int) -> Iterator[tuple[str, Figures]]:
                 raise SystemExit(f"{name} has restored other rows than it had")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(prog="./dev bench backup", description=__doc__)
-    parser.add_argument("--warehouses", type=int, default=5, help="the size: about 100 MB each")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--alone", action="store_true", help="without PostgreSQL")
-    args = parser.parse_args()
+def print_steps(steps: dict[str, Figures]) -> None:
+    print("| step | seconds | backup, MB | peak memory, MB |\n|---|---|---|---|")
+    for step, (seconds, written, peak) in steps.items():
+        print(f"| {step} | {seconds:,.2f} | {f'{written:,.1f}' if written else ''} | {peak:,.0f} |")
+    print()
+
+
+def beside_tools(args: argparse.Namespace) -> None:
     runs: dict[str, list[Figures]] = defaultdict(list)
     for name in (["q1"] if args.alone else ["pg", "q1"]) * args.rounds:
         for step, figures in one_round(name, args.warehouses):
             runs[step].append(figures)
     medians = {step: Figures._make(statistics.median(x) for x in zip(*rounds)) for step, rounds in runs.items()}
-    print("| step | seconds | backup, MB | peak memory, MB |\n|---|---|---|---|")
-    for step, (seconds, written, peak) in medians.items():
-        print(f"| {step} | {seconds:,.2f} | {f'{written:,.1f}' if written else ''} | {peak:,.0f} |")
-    print()
+    print_steps(medians)
     for ours, theirs in ("BACKUP", "pg_basebackup"), ("BACKUP", "pg_dump"), ("RESTORE", "pg_restore"):
         if theirs in medians:
             a, b = medians[ours], medians[theirs]
             size = f" and {a.written_mb / b.written_mb:.2f}× the space" if b.written_mb else ""
             print(f"{ours} takes {a.seconds / b.seconds:.2f}× the time{size} of {theirs}.")
+
+
+@contextlib.contextmanager
+def recovery_points(system: systems.System, url: str) -> Iterator[Callable[[], float]]:
+    """Gives a function for the age of the continuous backup in seconds, which is infinite while there is none."""
+    with subprocess.Popen(psql(system), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as session:
+        def age() -> float:
+            assert session.stdin and session.stdout
+            print("SHOW BACKUPS;\n\\echo", file=session.stdin, flush=True)
+            newest = -float("inf")
+            while line := session.stdout.readline().strip():
+                place, _, kind, _, until = line.split("|")[:5]
+                if (place, kind) == (url, "continuous"):
+                    newest = max(newest, datetime.fromisoformat(until).timestamp())
+            return time.time() - newest
+
+        yield age
+
+
+def traffic(system: systems.System, args: argparse.Namespace, url: str) -> Traffic:
+    """Without a URL there is no backup, but the same questions about it. The first image is not measured."""
+    with recovery_points(system, url) as age:
+        if url:
+            job = run(psql(system, f"BACKUP INTO '{url}' WITH (continuous, detached)")).strip()
+            deadline = time.monotonic() + FIRST_LOG_SECONDS
+            while age() > 2:
+                if time.monotonic() > deadline:
+                    raise SystemExit("the continuous backup does not catch up")
+                run(psql(system, "UPDATE warehouse SET w_tax = w_tax", "SELECT pg_sleep(0.5)"))
+        os.sync()
+        with sampling(age) as ages:
+            before = system.cpu()
+            done = workloads.Tpcc(args.warehouses).run(system, args.clients, args.seconds)
+            cpu = system.cpu() - before
+        if url:
+            run(psql(system, f"CANCEL JOB {job}"))
+            while run(psql(system, "SELECT job_id FROM quorate.jobs WHERE ended_at IS NULL")):
+                time.sleep(SAMPLE_SECONDS)
+    return Traffic(done.tps, cpu / done.count * 1e6, done.extra["retries"] / done.count, max(ages))
+
+
+def beside_traffic(args: argparse.Namespace) -> None:
+    runs: dict[bool, list[Traffic]] = {False: [], True: []}
+    with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder, systems.running(f"q{args.nodes}") as system:
+        restart(system, ["--backup-dir", folder])
+        workloads.Tpcc(args.warehouses).prepare(system, args)
+        traffic(system, args, "")  # warms up
+        print("| round | backup | tx/s | CPU, µs/tx | retries/tx | oldest recovery point, s |\n" + "|---" * 6 + "|")
+        for n in range(1, args.rounds + 1):
+            # The tables grow, so each goes first in turn.
+            for backed_up in n % 2 == 0, n % 2 == 1:
+                got = traffic(system, args, f"file://round{n}" if backed_up else "")
+                runs[backed_up].append(got)
+                age = f"{got.worst_age:.1f}" if backed_up else ""
+                print(f"| {n} | {'continuous' if backed_up else 'none'} | {got.per_second:,.0f} "
+                      f"| {got.cpu_micros:,.0f} | {got.retries:.3f} | {age} |", flush=True)
+    pairs = list(zip(runs[True], runs[False]))
+    rate = statistics.median(a.per_second / b.per_second for a, b in pairs)
+    cpu = statistics.median(a.cpu_micros / b.cpu_micros for a, b in pairs)
+    print(f"\nWith a continuous backup TPC-C has {rate:.2f}× the rate and {cpu:.2f}× the CPU time for a transaction. "
+          f"The recovery point is at most {max(a.worst_age for a in runs[True]):.1f} s old.")
+
+
+def load_random(system: systems.System, rows: int) -> None:
+    run(psql(system, "CREATE TABLE large (id bigint PRIMARY KEY, payload bytea)"))
+    for first in range(0, rows, ROWS_PER_COPY):
+        body = b"".join(struct.pack("!hiqi", 2, 8, key, PAYLOAD_BYTES) + random.randbytes(PAYLOAD_BYTES)
+                        for key in range(first, min(rows, first + ROWS_PER_COPY)))
+        run(psql(system, "COPY large FROM STDIN (FORMAT binary)"), b"PGCOPY\n\xff\r\n" + bytes(9) + body + b"\xff\xff")
+
+
+def uncache(folder: Path) -> None:
+    for path in filter(Path.is_file, folder.rglob("*")):
+        with path.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def bytes_read(system: systems.System) -> int:
+    """By all read calls of the server, whose own rows are mapped."""
+    return int(Path(f"/proc/{system.pids()[0]}/io").read_text().split()[1])
+
+
+def one_size(gigabytes: float, folder: Path) -> None:
+    rows = round(gigabytes * 1024 * MB / PAYLOAD_BYTES)
+    point = f"SELECT md5(payload) FROM large WHERE id = {rows * 2 // 3}"
+    steps = {}
+    with systems.running("q1") as system:
+        restart(system, ["--backup-dir", str(folder)])
+        load_random(system, rows)
+        wanted = run(psql(system, point))
+        steps[f"BACKUP of {gigabytes:g} GB"] = measure(system, psql(system, "BACKUP INTO 'file://full'"), folder)
+    with systems.running("q1") as system:
+        restart(system, ["--backup-dir", str(folder)])
+        uncache(folder)
+        before, began = bytes_read(system), time.monotonic()
+        attached = run(psql(system, "ATTACH BACKUP 'file://full' AS old", "SET search_path = old", point))
+        seconds, fetched = time.monotonic() - began, bytes_read(system) - before
+    with systems.running("q1") as system:
+        uncache(folder)
+        steps[f"RESTORE of {gigabytes:g} GB"] = restore(system, folder)[1]
+        restored = run(psql(system, point, "SELECT count(*) FROM large"))
+        if not attached.endswith(wanted) or restored != f"{wanted}{rows}\n":
+            raise SystemExit("the backup has other rows than the table had")
+    print_steps(steps)
+    print(f"ATTACH of {gigabytes:g} GB and a point query take {seconds:.2f} s and read {fetched / MB:.2f} MB.\n")
+
+
+def by_size(args: argparse.Namespace) -> None:
+    for gigabytes in args.gigabytes:
+        with tempfile.TemporaryDirectory(prefix="quorate-bench-") as folder:
+            one_size(gigabytes, Path(folder))
+
+
+def main() -> None:
+    parts = {"tools": beside_tools, "continuous": beside_traffic, "size": by_size}
+    parser = argparse.ArgumentParser(prog="./dev bench backup", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--only", nargs="+", choices=parts, default=list(parts), help="these parts")
+    parser.add_argument("--warehouses", type=int, default=5, help="tools, continuous: about 100 MB each")
+    parser.add_argument("--rounds", type=int, default=3, help="tools, continuous")
+    parser.add_argument("--alone", action="store_true", help="tools: without PostgreSQL")
+    parser.add_argument("--nodes", type=int, choices=(1, 3), default=1, help="continuous")
+    parser.add_argument("--clients", type=int, default=8, help="continuous")
+    parser.add_argument("--seconds", type=int, default=30, help="continuous: of each run")
+    parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.5, 5], help="size")
+    args = parser.parse_args()
+    for part in args.only:
+        parts[part](args)
+        print(flush=True)
 
 
 if __name__ == "__main__":
