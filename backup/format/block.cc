@@ -3,6 +3,7 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <new>
 
 namespace quorate::backup::format {
@@ -29,6 +30,20 @@ inline bool take_length(BytesView& in, size_t& length) {
   return false;
 }
 
+inline size_t shared_bytes(BytesView a, BytesView b) {
+  const size_t most = std::min(a.size(), b.size());
+  size_t shared = 0;
+  while (shared + 8 <= most && std::memcmp(&a[shared], &b[shared], 8) == 0) shared += 8;
+  while (shared < most && a[shared] == b[shared]) ++shared;
+  return shared;
+}
+
+// Neighbours mostly have one size, and differ in a byte or two.
+inline void replace_rest(Bytes& key, size_t shared, BytesView rest) {
+  if (key.size() != shared + rest.size()) key.resize(shared + rest.size());
+  std::ranges::copy(rest, key.data() + shared);
+}
+
 // Whether a key that first differs from `previous` after `shared` bytes, with `rest`, is above it.
 inline bool ascends(BytesView previous, size_t shared, BytesView rest) {
   return !rest.empty() && (shared == previous.size() ||
@@ -38,7 +53,7 @@ inline bool ascends(BytesView previous, size_t shared, BytesView rest) {
 }  // namespace
 
 bool Block::add(BytesView key, std::optional<BytesView> value) {
-  const size_t shared = std::ranges::mismatch(key, last_key).in1 - key.begin();
+  const size_t shared = shared_bytes(key, last_key);
   const BytesView rest = key.substr(shared);
   if (rows > 0 && !ascends(last_key, shared, rest)) return false;
   if (rows++ == 0) first_key = key;
@@ -47,7 +62,7 @@ bool Block::add(BytesView key, std::optional<BytesView> value) {
   content.append(rest);
   put_length(content, value ? kValueRow + value->size() : kNoValueRow);
   if (value) content.append(*value);
-  last_key.erase(shared).append(rest);
+  replace_rest(last_key, shared, rest);
   return true;
 }
 
@@ -66,7 +81,7 @@ bool BlockParser::next() {
     value_ = in.substr(0, kind - kValueRow);
     in.remove_prefix(value_->size());
   }
-  key_.erase(shared).append(rest);
+  replace_rest(key_, shared, rest);
   started_ = true;
   rest_ = in;
   return true;
