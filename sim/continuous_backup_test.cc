@@ -82,6 +82,7 @@ class ContinuousBackup : public BackupFixture {
     return !ask(*connect(kStays), "CHECK BACKUP 's3://bucket/b'").starts_with("error ");
   }
   bool reported_point_is_in_a_full_bucket() {
+    run("ANALYZE");  // so that no log comes before the manifest
     follow();
     pass(3);
     s3->faults.full = true;
@@ -171,6 +172,28 @@ TEST_F(ContinuousBackup, an_open_transaction_holds_it_up_little_and_appears_near
   EXPECT_TRUE(has_all_moments());
   pass(30);
   EXPECT_TRUE(saved() == tables());
+}
+
+TEST_F(ContinuousBackup, slow_commits_end_beside_it) {
+  begin();
+  follow();
+  const auto block = connect(1);
+  ask(*block, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO woven SELECT max(id) FROM t");
+  run("DELETE FROM t WHERE id = 300");
+  runtime::SimLinkFaults slow;
+  slow.delay_min = slow.delay_max = std::chrono::milliseconds(150);
+  for (const size_t host : {0, 1}) {
+    world->network().set_link(cluster->host(host), cluster->host(kStays), slow);
+    world->network().set_link(cluster->host(kStays), cluster->host(host), slow);
+  }
+  pass(5);
+  EXPECT_EQ(ask(*block, "COMMIT"), "");
+  for (const char* change :
+       {"INSERT INTO t SELECT g, repeat('x', 300) FROM generate_series(301, 4000) g",
+        "UPDATE t SET v = v || '+'", "CREATE INDEX ON t (v)", "ALTER TABLE t ALTER id TYPE bigint"})
+    run(std::string("BEGIN; ") + change + "; SELECT pg_sleep(3); COMMIT");
+  run(restoring(now(), "s"));
+  EXPECT_EQ(run("SELECT count(*) FROM s.t"), "3999");
 }
 
 TEST_F(ContinuousBackup, another_node_goes_on_with_the_logs_and_the_image) {

@@ -11,13 +11,25 @@ namespace {
 
 // A version is copied into its block, compressed, and copied into its object.
 constexpr size_t kCopiesOfAVersion = 3;
+constexpr int kChangeReadAttempts = 4;
+
+// An error ends the job's run, which gives up the log so far and a running merge. A wait for a
+// large commit should not cost that.
+runtime::Task<Result<range::RowSet>> next_changes(txn::ChangeReader* reader,
+                                                  runtime::CancelToken cancel) {
+  for (int attempt = 1;; ++attempt) {
+    Result<range::RowSet> rows = co_await reader->next(cancel);
+    if (rows.status().code() != StatusCode::kUnavailable || attempt == kChangeReadAttempts)
+      co_return std::move(rows);
+  }
+}
 
 runtime::Task<Status> close_saved_keys(const Context* context, Timestamp upto,
                                        runtime::CancelToken cancel) {
   // One span costs fewer messages than several.
   std::vector<KeySpan> all(1, KeySpan{saved_catalog().front().start, saved_tables().end});
   txn::ChangeReader closer(context->router, std::move(all), upto, upto);
-  const Result<range::RowSet> closed = co_await closer.next(cancel);
+  const Result<range::RowSet> closed = co_await next_changes(&closer, cancel);
   co_return closed.status();
 }
 
@@ -27,7 +39,7 @@ runtime::Task<Status> log_span(const Context* context, KeySpan span, Window wind
   std::vector<KeySpan> spans(1, std::move(span));
   txn::ChangeReader reader(context->router, std::move(spans), window.after, window.upto);
   for (;;) {
-    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await reader.next(cancel));
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await next_changes(&reader, cancel));
     if (rows.size() == 0) co_return Status();
     CO_RETURN_IF_ERROR(
         memory.raise_to(context->options.writer.object_bytes + kCopiesOfAVersion * rows.bytes()));
