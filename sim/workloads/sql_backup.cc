@@ -136,6 +136,14 @@ Task<void> SqlBackup::disturb(SqlClient* client, Random* random, std::string job
   (void)co_await once(client, text);
 }
 
+Task<void> SqlBackup::await_new_object() {
+  size_t objects = bucket_->size();
+  for (int looks = 0; bucket_->size() <= objects && looks < 30'000; ++looks) {
+    objects = bucket_->size();
+    (void)co_await runtime::sleep_for(*env().executor, std::chrono::microseconds(100));
+  }
+}
+
 Task<void> SqlBackup::stall_owner(std::string job) {
   const std::string ask =
       "SELECT node_id FROM quorate.jobs WHERE ended_at IS NULL AND job_id = " + job;
@@ -147,10 +155,7 @@ Task<void> SqlBackup::stall_owner(std::string job) {
   while (cluster_->node(host) == nullptr || cluster_->node(host)->id() != owner)
     if (++host == cluster_->size()) co_return;
   // It has stored an object, and not yet recorded that.
-  const size_t objects = bucket_->size();
-  for (int looks = 0; drawn_folder_.empty() && bucket_->size() == objects && looks < 30'000;
-       ++looks)
-    (void)co_await runtime::sleep_for(*env().executor, std::chrono::microseconds(100));
+  if (drawn_folder_.empty()) co_await await_new_object();
   env().log.info("{} stalls with job {}", cluster_->host(host), job);
   const std::string other = addresses()[host == 0 ? 1 : 0];
   client.close();

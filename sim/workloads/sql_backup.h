@@ -67,6 +67,8 @@ class SqlBackup : public LedgerBank {
   void judge_failure(const Status& failure);
   runtime::Task<void> operate(check::SqlClient* client, runtime::Random* random);
   runtime::Task<void> disturb(check::SqlClient* client, runtime::Random* random, std::string job);
+  // For at most 3 s.
+  runtime::Task<void> await_new_object();
   // The job's node stands still until another has taken the job over, and then goes on with it.
   runtime::Task<void> stall_owner(std::string job);
 

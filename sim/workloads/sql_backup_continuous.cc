@@ -74,7 +74,8 @@ Task<void> SqlBackup::hold_up_continuous(SqlClient* client, std::string job) {
     co_await stall_owner(job);
   } else {
     const std::string pause = "PAUSE JOB " + job;
-    co_await rest(random_.below(2'000));
+    co_await LedgerBank::step(client, &random_);
+    co_await await_new_object();  // mostly a log, whose manifest is still to come
     if (random_.chance(0.3))
       (void)co_await client->query(pause, std::chrono::seconds(20));
     else
