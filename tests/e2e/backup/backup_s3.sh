@@ -1,5 +1,6 @@
 #!/bin/bash
 # Backups in MinIO: a wrong key, an absent bucket, a server that is away for a moment, and a new node from the bucket alone.
+# Then the same with a continuous backup, which is read at a moment of the outage.
 set -u
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
 source "$fixture/minio.bash"
@@ -37,5 +38,37 @@ node_flags="$node_flags --restore-from s3://bucket/prod" cluster_start
 expect "$(sql 1 "$sum")" "$wanted" "the restored rows"
 expect "$(sql 1 "SHOW BACKUPS IN 's3://bucket/prod'" | cut -d'|' -f3 | xargs)" "full incremental" "the list"
 out=$(sql 1 "CHECK BACKUP 's3://bucket/prod'") || fail "$out"
+
+# Waits until the recovery point has passed this moment. An idle cluster would move it only once a minute.
+await_saved() {
+  local end=$((SECONDS + $(within 60))) now point
+  now=$(sql 1 "SELECT now()")
+  while point=$(sql 1 "SHOW BACKUPS" | awk -F'|' '$3 == "continuous" { print $5 }'); do
+    [ "$(sql 1 "INSERT INTO beats DEFAULT VALUES RETURNING '${point:-epoch}'::timestamptz >= '$now'")" != t ] || return 0
+    [ $SECONDS -lt $end ] || fail "the recovery point stays at \"$point\""
+    sleep 0.1
+  done
+}
+expect "$(sql 1 "CREATE TABLE beats ()")" ""
+out=$(sql 1 "BACKUP INTO 's3://bucket/live' WITH (continuous, period = '200ms')") || fail "$out"
+await_saved
+minio_stop
+expect "$(sql 1 "DELETE FROM t WHERE id % 5 = 0; INSERT INTO t (v) VALUES ('kept')")" "" "a write without the server"
+before=$(sql 1 "$sum") moment=$(sql 1 "SELECT now()")
+expect "$(sql 1 "TRUNCATE t; INSERT INTO t (v) VALUES ('last')")" ""
+wanted=$(sql 1 "$sum")
+start_s3
+await_saved
+
+node_kill 1
+rm -r "$cluster_dir/n1"
+node_flags="$node_flags --restore-from s3://bucket/live" cluster_start
+expect "$(sql 1 "$sum")" "$wanted" "the rows of the recovery point"
+expect "$(sql 1 "SELECT nextval('t_id_seq') > id FROM t")" t "the sequence"
+then="'s3://bucket/live' AS OF SYSTEM TIME '$moment'"
+for text in "ATTACH BACKUP $then AS old" "CREATE SCHEMA back" "RESTORE TABLE t FROM $then INTO SCHEMA back" "CHECK BACKUP 's3://bucket/live'"; do
+  out=$(sql 1 "$text") || fail "$text: $out"
+done
+for schema in old back; do expect "$(sql 1 "SET search_path = $schema; $sum")" "$before" "the rows in $schema"; done
 ! grep -e dummy-secret -e wrong-secret "$cluster_dir/n1.log" "$cluster_dir/errors" || fail "a key is shown"
 echo "backups in S3: passed"
