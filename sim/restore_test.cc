@@ -618,7 +618,8 @@ TEST_F(PartialRestore, waits_only_for_open_changes_that_are_in_its_way) {
   world->run_for(Seconds(20));
   expect_state(job, "running");
   run(rival, "COMMIT");
-  expect_failure(job, "\"t_id_seq\" already exists");
+  expect_state(job, "failed");
+  EXPECT_THAT(run("SELECT error FROM quorate.jobs"), testing::HasSubstr("\"t_id_seq\" already"));
   run("DROP TABLE t_id_seq");
   run(rival, "BEGIN; CREATE TABLE t ()");
   job = run(restore_table("t", "WITH (detached)"));
@@ -628,6 +629,7 @@ TEST_F(PartialRestore, waits_only_for_open_changes_that_are_in_its_way) {
   expect_state(job, "succeeded");
   run(bystander, "COMMIT");
   EXPECT_EQ(tables(), "mine t woven");
+  EXPECT_TRUE(soon([this] { return entries() == kEntries; }));  // the open block held it back
   expect_rows(main);
 }
 
