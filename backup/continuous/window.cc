@@ -12,6 +12,8 @@ namespace {
 // A version is copied into its block, compressed, and copied into its object.
 constexpr size_t kCopiesOfAVersion = 3;
 constexpr int kChangeReadAttempts = 4;
+// Closing visits each range, so it comes less often where there are many.
+constexpr runtime::Duration kClosePauseOfReplica = std::chrono::microseconds(500);
 
 // An error ends the job's run, which gives up the log so far and a running merge. A wait for a
 // large commit should not cost that.
@@ -62,8 +64,10 @@ runtime::Task<Result<Timestamp>> choose_window_end(const Context* context,
 
 runtime::Task<Status> keep_closing(const Context* context, runtime::CancelToken cancel) {
   for (;;) {
-    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*context->env.executor,
-                                                   context->options.close_interval, cancel));
+    const runtime::Duration pause = std::max<runtime::Duration>(
+        context->options.close_interval,
+        kClosePauseOfReplica * std::ssize(context->router.store().replicas()));
+    CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*context->env.executor, pause, cancel));
     const Result<Timestamp> upto = co_await choose_window_end(context, cancel);
     if (upto.ok()) (void)co_await close_saved_keys(context, *upto, cancel);
   }
