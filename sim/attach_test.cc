@@ -108,9 +108,7 @@ class Attach : public ClusterFixture {
   // All values, with blanks between them; or the error.
   std::string ask(const std::string& sql) {
     const auto answer = cluster->run(kClients, client->query(sql, kPatience));
-    if (!answer.ok())
-      return fmt::format("error {} {}", answer.status().sqlstate().view(),
-                         answer.status().message());
+    if (!answer.ok()) return "error " + std::string(answer.status().message());
     std::string text = answer->copied;
     for (const auto& values : answer->rows)
       for (const auto& value : values) text += (text.empty() ? "" : " ") + value.value_or("null");
@@ -236,6 +234,8 @@ TEST_F(Attach, nothing_changes_it_and_nothing_is_left_of_it) {
                           "CREATE SEQUENCE old.q",
                           "CREATE TYPE old.e AS ENUM ()",
                           "ALTER TABLE s.nothing SET SCHEMA old",
+                          "DROP SCHEMA old_s CASCADE",
+                          "ALTER SCHEMA old RENAME TO older",
                           "DROP DOMAIN amount CASCADE"})
     expect_error(sql, "25006");
   expect_error("SELECT * FROM quorate.verify('old.heap')", "0A000");

@@ -151,7 +151,7 @@ class Attaching {
     for (size_t i = 0; i < originals.size(); ++i) {
       sql::TableDescriptor& table = objects.tables[i];
       table.storage = TableId(plan.first_storage + i);
-      if (table.composite || table.view) continue;
+      if (table.composite) continue;
       table.storage = txn::attached_storage(table.storage);
       table.hints.parameters.clear();  // so its keys have the plain form
       CO_RETURN_IF_ERROR(put_source(txn, *originals[i], table.storage, plan.numbers));

@@ -103,7 +103,8 @@ class RestorePlanner {
       if (plan_.reused.insert(needed).second) open_.push_back(needed);
       return {};
     }
-    if (const sql::TablePtr table = saved_.table(needed); table && !table->composite && !whole())
+    if (const sql::TablePtr table = saved_.table(needed);
+        table && !table->composite && !whole() && !wanted_.bare)
       return not_found(fmt::format("{} needs {}, which is missing here or has other columns",
                                    heading_of(saved_, user).text(), heading.text()),
                        sqlstate::kUndefinedTable)

@@ -4,6 +4,7 @@
 #include "backup/restore/renumbered_rows.h"
 #include "sql/catalog/gin.h"
 #include "sql/catalog/types.h"
+#include "sql/schema/changes.h"
 
 namespace quorate::backup {
 
@@ -12,6 +13,18 @@ using sql::Oid;
 namespace {
 
 void make_bare(sql::TableDescriptor* table) {
+  // The backup has no rows of it, but a column has its type.
+  if (table->view || !table->populated || sql::is_attached(*table)) {
+    *table = {.oid = table->oid,
+              .schema = table->schema,
+              .name = table->name,
+              .columns = table->columns,
+              .indexes = {sql::rowid_index()},
+              .next_column = table->next_column,
+              .next_index = IndexId(2),
+              .hidden_rowid = true,
+              .composite = true};
+  }
   for (sql::ColumnDescriptor& column : table->columns) {
     column.default_sql = column.generated_sql = "";
     column.identity = sql::Identity::kNone;

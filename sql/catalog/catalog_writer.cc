@@ -39,6 +39,12 @@ runtime::Task<Result<Newest>> read_newest(CatalogManager* manager) {
   co_return std::move(out);
 }
 
+Status refused_for_attached(const std::string& verb, const SchemaDescriptor& schema) {
+  return failed_precondition(
+      "cannot " + verb + " schema \"" + schema.name + "\" because it belongs to an attached backup",
+      sqlstate::kReadOnlySqlTransaction);
+}
+
 bool keeps_way_back(const txn::Client& client, const CatalogData& published) {
   return !client.active(Version::kFullCatalog) && !has_later_formats(published);
 }
@@ -348,7 +354,12 @@ Status CatalogWriter::put(SequenceDescriptor d) {
   }
   return write(std::move(d));
 }
-Status CatalogWriter::put(SchemaDescriptor d) { return write(std::move(d)); }
+Status CatalogWriter::put(SchemaDescriptor d) {
+  const SchemaDescriptor* old = data_->schema(d.oid);
+  if (old != nullptr && !old->attachment.empty() && old->name != d.name)
+    return refused_for_attached("rename", *old);
+  return write(std::move(d));
+}
 Status CatalogWriter::put(DatabaseDescriptor d) { return write(std::move(d)); }
 
 Status CatalogWriter::put(const ObjectDescriptor& d) {
@@ -389,7 +400,14 @@ Status CatalogWriter::remove(Oid oid) {
 
 Status CatalogWriter::check_removals(size_t mark) const {
   for (const Change& c : std::span(changes_).subspan(mark)) {
-    const TablePtr old = c.descriptor.empty() ? base_->table(c.oid) : nullptr;
+    if (!c.descriptor.empty()) continue;
+    // The schemas of an attachment go together: one may hold partitions of a table in another.
+    if (const SchemaDescriptor* s = base_->schema(c.oid);
+        s != nullptr && !s->attachment.empty() &&
+        std::ranges::count(data_->schemas(s->database), s->attachment,
+                           &SchemaDescriptor::attachment) > 0)
+      return refused_for_attached("drop", *s).with_hint("Use DETACH BACKUP.");
+    const TablePtr old = base_->table(c.oid);
     if (old != nullptr && is_attached(*old) && data_->schema(old->schema) != nullptr)
       return check_not_attached(*old, "drop").with_hint("Use DETACH BACKUP.");
   }

@@ -22,7 +22,9 @@ SQL
 cluster_start
 for name in original empty loaded; do run postgres -c "CREATE DATABASE $name" || fail "CREATE DATABASE"; done
 run original <../clients/dump.sql >/dev/null || fail "dump.sql"
-run original <<'SQL' || fail "large rows"
+run original <<'SQL' || fail "what dump.sql lacks"
+CREATE VIEW shape AS SELECT 'dry'::cellar.taste;
+CREATE TABLE shaped AS SELECT shape, ARRAY[shape] AS shapes FROM shape;
 CREATE TABLE large (k text PRIMARY KEY, n int, v text);
 CREATE INDEX ON large (n);
 INSERT INTO large SELECT repeat('k', 7000) || g, 1, repeat('v', 3000000) FROM generate_series(1, 4) g;
@@ -33,11 +35,11 @@ run postgres -c "BACKUP INTO 'file://b' WITH (passphrase = 'two words')" >/dev/n
 
 for name in original empty; do
   run $name -c "ATTACH BACKUP 'file://b' AS old WITH (database = 'original', passphrase = 'two words')" >/dev/null || fail "ATTACH"
-  rows $name ^old | diff -u "$cluster_dir/rows" - || fail "the rows attached to $name"
+  rows $name old | diff -u "$cluster_dir/rows" - || fail "the rows attached to $name"
 done
 expect "$(run empty -c 'SET enable_seqscan = off' -c 'SELECT sum(length(v)) FROM old.large WHERE n = 1')" 12000000 "large rows by an index"
 dump empty | run loaded >/dev/null || fail "loading a dump of attached tables"
-rows loaded ^old | diff -u "$cluster_dir/rows" - || fail "the rows of the dump"
+rows loaded old | diff -u "$cluster_dir/rows" - || fail "the rows of the dump"
 cluster_verify
 run original -c 'DETACH BACKUP old' || fail "DETACH"
 dump original | cmp "$cluster_dir/dump" - || fail "the dump after DETACH"
