@@ -1,6 +1,7 @@
 #include "backup/restore/counterparts.h"
 
 #include "sql/catalog/extension.h"
+#include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -25,6 +26,11 @@ bool relation_fits(const sql::TableDescriptor& saved, const sql::TableDescriptor
            (a.dropped ||
             (a.name == b.name && a.collation == b.collation && same_type(a.type, b.type, numbers)));
   };
+  // A view's GROUP BY may rely on it.
+  const sql::IndexDescriptor *old_key = saved.primary_key(), *key = here.primary_key();
+  if (old_key != nullptr && (key == nullptr || key->deferrable != old_key->deferrable ||
+                             encode(key->columns) != encode(old_key->columns)))
+    return false;
   return saved.composite == here.composite &&
          std::ranges::mismatch(saved.columns, here.columns, same).in1 == saved.columns.end();
 }
@@ -63,6 +69,37 @@ bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescrip
          saved.routine_kind == here.routine_kind && numbers(saved.result) == here.result &&
          saved.returns_set == here.returns_set &&
          std::ranges::equal(saved.parameters, here.parameters, same);
+}
+
+// Else whoever may create the name could have code run by the users of a restored table.
+bool owner_fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid object,
+                Oid here) {
+  const sql::TablePtr table = saved.table(object);
+  const bool runs_code =
+      table ? !table->composite : sql::is_domain(object) || sql::find_routine(saved, object);
+  if (!runs_code) return true;
+  const Oid before = sql::find_securable(saved, object)->ownership.owner;
+  const sql::RolePtr now =
+      sql::find_role(present, sql::find_securable(present, here)->ownership.owner);
+  return now != nullptr && (now->superuser || now->name == sql::role_name(saved, before));
+}
+
+// Each as it is written, and in lower case.
+std::set<std::string> words_before_parentheses(std::string_view body) {
+  std::set<std::string> out;
+  std::string word, lower;
+  bool ended = false;
+  for (const char c : body) {
+    const auto byte = static_cast<uint8_t>(c);
+    if (c == '(') out.insert({word, lower});
+    const bool letter = std::isalnum(byte) || c == '_' || byte >= 0x80;
+    if (letter ? ended : c != '"' && !std::isspace(byte)) word = lower = "";
+    ended = !letter;
+    if (!letter) continue;
+    word += c;
+    lower += static_cast<char>(std::tolower(byte));
+  }
+  return out;
 }
 
 }  // namespace
@@ -119,7 +156,8 @@ Oid namesake(const sql::CatalogData& saved, const sql::CatalogData& present, Oid
 bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, Oid object,
           const Renumbering& numbers) {
   const Oid here = numbers(object);
-  if (heading_of(present, here).parent == 0) return false;
+  if (heading_of(present, here).parent == 0 || !owner_fits(saved, present, object, here))
+    return false;
   if (const sql::TablePtr table = saved.table(object))
     return relation_fits(*table, *present.table(here), numbers);
   if (const sql::TypePtr type = sql::type_descriptor(saved, object))
@@ -157,6 +195,33 @@ std::map<Oid, Oid> find_counterparts(const sql::CatalogData& saved, const sql::C
   };
   // An object fits only after those within it.
   while (std::erase_if(open, is_settled) > 0) continue;
+  return out;
+}
+
+std::set<Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
+                            const RestorePlan& plan) {
+  std::multimap<std::string, sql::RoutinePtr> unseen;
+  std::vector<sql::RoutinePtr> open;
+  for (const Oid object : objects_of(saved, plan.selection.source)) {
+    const sql::RoutinePtr routine = sql::find_routine(saved, object);
+    if (routine == nullptr || routine->is_cast()) continue;
+    unseen.emplace(routine->name, routine);
+    if (plan.copied.contains(object) || plan.reused.contains(object)) open.push_back(routine);
+  }
+  std::set<Oid> out;
+  for (size_t i = 0; i < open.size(); ++i) {
+    if (open[i]->bound) continue;
+    for (const std::string& word : words_before_parentheses(open[i]->body)) {
+      while (const auto named = unseen.extract(word)) {
+        const sql::RoutineDescriptor& callee = *open.emplace_back(named.mapped());
+        const sql::SchemaDescriptor& old = *saved.schema(callee.parent);
+        const bool stands = plan.copied.contains(callee.oid)
+                                ? plan.schema_name(old) == old.name
+                                : fits(saved, present, callee.oid, plan.numbers);
+        if (!stands) out.insert(callee.oid);
+      }
+    }
+  }
   return out;
 }
 

@@ -2,10 +2,12 @@
 //
 //   an enum      has all saved labels, with the same sort keys
 //   a domain     has the same base, and no constraint that saved values might break
-//   a row type   or another relation begins with the saved columns
+//   a row type   or another relation begins with the saved columns, and has the saved primary key
 //   a routine    has the same parameters and result. If it is immutable also the same body, since
 //                index entries and generated values are not computed again
 //   a sequence or an extension: any
+//
+// What can run code must also belong to the role of the same name, or to a superuser.
 #pragma once
 
 #include "backup/restore/restore_plan.h"
@@ -32,5 +34,9 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, sql::O
 std::map<sql::Oid, sql::Oid> find_counterparts(const sql::CatalogData& saved,
                                                const sql::CatalogData& present,
                                                const RestorePlan& plan);
+// Routines that the plan's quoted bodies seem to call, also through others, and that will be missing
+// or unfit under their names. It goes by the words of the bodies, so it only serves to warn.
+std::set<sql::Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
+                                 const RestorePlan& plan);
 
 }  // namespace quorate::backup

@@ -105,7 +105,7 @@ class RestorePlanner {
     }
     if (const sql::TablePtr table = saved_.table(needed);
         table && !table->composite && !whole() && !wanted_.bare)
-      return not_found(fmt::format("{} needs {}, which is missing here or has other columns",
+      return not_found(fmt::format("{} needs {}, which is missing here or has changed",
                                    heading_of(saved_, user).text(), heading.text()),
                        sqlstate::kUndefinedTable)
           .with_hint("Restore both in one statement.");

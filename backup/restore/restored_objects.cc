@@ -50,6 +50,11 @@ class ObjectMaker {
       if (!fits(saved_, present_, object, plan_.numbers))
         return failed_precondition(heading_of(saved_, object).text() +
                                    " was changed or dropped during the restore");
+    if (!out_.database && !plan_.selection.bare)
+      for (const Oid callee : unfit_callees(saved_, present_, plan_))
+        out_.notices.push_back(heading_of(saved_, callee).text() +
+                               " is called by name, but is missing here or has changed; "
+                               "check the restored tables with quorate.verify()");
     for (const auto& [name, oid] : plan_.schemas) RETURN_IF_ERROR(add_schema(name, oid));
     for (const Oid object : plan_.copied) RETURN_IF_ERROR(add_copy(object));
     if (const size_t count = out_.notices.size(); count > kRestoreNoticesMax) {
@@ -121,7 +126,8 @@ class ObjectMaker {
     return invalid_argument(
                fmt::format("{} \"{}\" already exists in schema \"{}\"", noun, name, schema_name_),
                error)
-        .with_hint(taken ? "It cannot stand for the backup's. Rename it, or use INTO SCHEMA."
+        .with_hint(taken ? "Rename it, or restore into another schema. A type or function that was "
+                           "made during the restore may fit if you try again."
                          : "Two objects of the backup have this name. Restore them apart.");
   }
   Status claim_relation(const std::string& name) {

@@ -117,12 +117,18 @@ same_database() {
 contents original >"$cluster_dir/expected" && pg_dumpall --globals-only >"$cluster_dir/globals" || fail "pg_dump"
 use 2
 same_database duplicate
+run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN 1 + $1' || fail "a new body"
 expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
-  'NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
+  'NOTICE:  function "step" is called by name, but is missing here or has changed; check the restored tables with quorate.verify()
+NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
 NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out, because table "keyed" is not restored
 NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
 NOTICE:  partition "parted_high" is restored as a table of its own' "the notices of RESTORE TABLE"
 expect "$(run original -c 'SELECT count(*) FROM back.woven NATURAL JOIN n.woven')" 30 "rows of live types"
+[[ $(run duplicate -c 'ALTER TABLE n.plain DROP CONSTRAINT plain_key CASCADE' \
+  -c "RESTORE TABLE original.n.grouped FROM 'file://second'" 2>&1) == *'needs table "plain"'* ]] || fail "a view without its key"
+[[ $(run duplicate -c 'ALTER FUNCTION n.pass OWNER TO guest' -c 'DROP TABLE n.parted' \
+  -c "RESTORE TABLE original.n.parted FROM 'file://second'" 2>&1) == *'"pass" already exists'* ]] || fail "a stranger's function"
 cluster_verify
 lose_all
 

@@ -34,6 +34,9 @@ END;
 
 CREATE TABLE woven (a int, p pair REFERENCES keyed, whole plain, PRIMARY KEY (a, p)) WITH (interleave = n);
 CREATE INDEX ON woven (a, p DESC);
+CREATE FUNCTION step(int) RETURNS int IMMUTABLE RETURN $1 + 1;
+CREATE FUNCTION quoted(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT n.Step ($1) WHERE n.small($1)';
+CREATE INDEX ON woven (quoted(a));
 INSERT INTO woven SELECT i, p, plain FROM keyed, plain;
 CREATE TABLE bulky AS SELECT array_agg(paired(1)) AS ps, repeat('x', 1100000) AS filling FROM generate_series(1, 100);
 
