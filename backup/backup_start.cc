@@ -11,23 +11,33 @@
 namespace quorate::backup {
 namespace {
 
+constexpr runtime::Duration kCanceledJobPatience = std::chrono::seconds(15);
+
 Status destination_is_busy(const std::string& url) {
   return failed_precondition("another backup into \"" + url + "\" is in progress",
                              sqlstate::kObjectInUse);
 }
 
+const sql::JobRecord* backup_job_of(const std::vector<sql::JobRecord>& jobs,
+                                    const std::string& url) {
+  for (const sql::JobRecord& job : jobs) {
+    const bool writes =
+        job.type == sql::JobType::kBackup || job.type == sql::JobType::kContinuousBackup;
+    if (writes && job.description == url) return &job;
+  }
+  return nullptr;
+}
+
 runtime::Task<Status> read_idle_destination(txn::Transaction* txn, std::string url,
                                             Destination* out) {
   CO_ASSIGN_OR_RETURN(const auto jobs, co_await sql::unfinished_jobs(txn));
-  for (const sql::JobRecord& job : jobs) {
-    if (job.description != url) continue;
-    if (job.type == sql::JobType::kContinuousBackup)
-      co_return destination_is_busy(url).with_hint(
-          fmt::format("Job {} is continuous. Use another URL, or cancel it.", job.id));
-    if (job.type == sql::JobType::kBackup)
-      co_return destination_is_busy(url).with_hint(
-          fmt::format("Wait for job {}, or cancel it.", job.id));
-  }
+  const sql::JobRecord* const job = backup_job_of(jobs, url);
+  if (job != nullptr && job->type == sql::JobType::kContinuousBackup)
+    co_return destination_is_busy(url).with_hint(
+        fmt::format("Job {} is continuous. Use another URL, or cancel it.", job->id));
+  if (job != nullptr)
+    co_return destination_is_busy(url).with_hint(
+        fmt::format("Wait for job {}, or cancel it.", job->id));
   CO_ASSIGN_OR_RETURN(*out, co_await read_destination(txn, url));
   co_return Status();
 }
@@ -48,6 +58,7 @@ class BackupStart {
   }
 
   runtime::Task<Result<uint64_t>> create() {
+    CO_RETURN_IF_ERROR(co_await wait_for_canceled_job());
     const sql::TransactionBody look = [this](txn::Transaction* txn) {
       return read_idle_destination(txn, plan_.url, &found_);
     };
@@ -70,6 +81,25 @@ class BackupStart {
   void warn(std::string_view outcome, const Status& cause) {
     plan_.notices.push_back(fmt::format("{}: {}", outcome, cause.message()));
     context_.env.log.error("backup into {}: {}", plan_.url, plan_.notices.back());
+  }
+
+  // CANCEL JOB returns before its job has ended.
+  runtime::Task<Status> wait_for_canceled_job() {
+    runtime::Executor& executor = *context_.env.executor;
+    const runtime::Instant end = executor.now() + kCanceledJobPatience;
+    for (;;) {
+      const auto txn = context_.begin_reading(cancel_);
+      CO_ASSIGN_OR_RETURN(const auto jobs, co_await sql::unfinished_jobs(txn.get()));
+      const sql::JobRecord* const job = backup_job_of(jobs, plan_.url);
+      if (job == nullptr) co_return Status();
+      CO_ASSIGN_OR_RETURN(const sql::JobRequest request,
+                          co_await sql::read_job_request(&context_.client, job->id, cancel_));
+      if (request != sql::JobRequest::kCancel) co_return Status();
+      if (executor.now() >= end)
+        co_return destination_is_busy(plan_.url).with_hint(
+            fmt::format("Job {} is still being canceled.", job->id));
+      CO_RETURN_IF_ERROR(co_await runtime::sleep_for(executor, sql::kJobPollInterval, cancel_));
+    }
   }
 
   runtime::Task<Result<bool>> keep_folder() {

@@ -125,6 +125,19 @@ TEST_F(ContinuousBackup, keeps_up_rests_when_idle_and_keeps_all_after_a_cancel) 
   expect_nothing_left_over();
 }
 
+TEST_F(ContinuousBackup, a_cancel_saves_the_last_changes_if_it_can_and_the_next_backup_waits) {
+  begin();
+  follow(", period = '1h'");
+  work(2);
+  run("CANCEL JOB " + job);
+  follow();
+  EXPECT_TRUE(has_all_moments());
+  s3->faults.outage = true;
+  run("CANCEL JOB " + job);
+  expect_error("BACKUP INTO 's3://bucket/b'", "55006");
+  EXPECT_EQ(end_of(job), "canceled");
+}
+
 TEST_F(ContinuousBackup, has_each_moment_amid_schema_changes_and_loads) {
   begin();
   run("ALTER SYSTEM SET quorate.history = '1h'");

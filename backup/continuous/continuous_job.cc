@@ -9,6 +9,8 @@
 namespace quorate::backup {
 namespace {
 
+constexpr runtime::Duration kLastLogPatience = std::chrono::seconds(10);
+
 // One call of run() or undo(). Only its own task changes the manifest and the destination's row.
 class ContinuousRun {
  public:
@@ -35,6 +37,20 @@ class ContinuousRun {
   runtime::Task<Status> start_over() {
     CO_RETURN_IF_ERROR(co_await open());
     co_return co_await images_.start_over();
+  }
+
+  // With every commit that has been acknowledged.
+  runtime::Task<Status> save_last_log() {
+    const Timestamp last = context_.client.now().add_micros(context_.clock.max_offset_micros());
+    CO_RETURN_IF_ERROR(co_await open());
+    if (next_image().begins_interval) co_return Status();
+    for (Timestamp closable; closable < last;) {
+      CO_RETURN_IF_ERROR(
+          co_await runtime::sleep_for(executor_, sql::kJobPollInterval, run_.cancel));
+      CO_ASSIGN_OR_RETURN(closable, co_await choose_window_end(&context_, run_.cancel));
+    }
+    logged_ = newest_moment(job_.manifest);
+    co_return co_await save_changes(true);
   }
 
   // Only once for what lies outside the cluster: the next backup removes what is left.
@@ -206,6 +222,23 @@ class ContinuousRun {
   Chore<Status> closing_{context_.env}, removing_{context_.env};
 };
 
+// A cancel must end the job also if the store is away, or the job is far behind.
+runtime::Task<void> try_last_log(const Context* context, BackupMetrics* metrics,
+                                 const sql::JobRun* run) {
+  runtime::Executor& executor = *context->env.executor;
+  const runtime::Instant end = executor.now() + kLastLogPatience;
+  const runtime::CancelToken never;
+  ContinuousRun backup(*context, *metrics, *run);
+  Chore<Status> saving(context->env);
+  saving.start(backup.save_last_log());
+  while (!saving.done() && executor.now() < end)
+    (void)co_await runtime::sleep_for(executor, sql::kJobPollInterval, never);
+  const Status saved = saving.done() ? saving.take() : unavailable("it took too long");
+  if (!saved.ok())
+    context->env.log.warning("job {}: its last changes are not saved: {}", run->claim.id,
+                             saved.message());
+}
+
 }  // namespace
 
 runtime::Task<Status> run_continuous_backup(const Context* context, BackupMetrics* metrics,
@@ -230,6 +263,9 @@ runtime::Task<Status> run_continuous_backup(const Context* context, BackupMetric
 
 runtime::Task<Status> undo_continuous_backup(const Context* context, BackupMetrics* metrics,
                                              const sql::JobRun* run) {
+  const sql::JobRecord& record = run->job.record;
+  if (record.error.code() == StatusCode::kCancelled && !record.result.empty())
+    co_await try_last_log(context, metrics, run);
   ContinuousRun backup(*context, *metrics, *run);
   co_return co_await backup.undo();
 }
