@@ -18,9 +18,6 @@ findings() { run "$1" -c 'SELECT * FROM quorate.verify()' 2>&1 | grep -v '^INFO'
 # These two print what is wrong. Their argument is a file with the original's dump.
 check_database() {
   run template1 -c "BACKUP INTO 'file://b'" -c "RESTORE DATABASE postgres FROM 'file://b' INTO copy" >/dev/null || return
-  # Temporary views change the order in which pg_dump writes their tables.
-  local order=cat
-  [ -z "$(run postgres -c "SELECT 1 FROM pg_class WHERE relpersistence = 't' AND relkind = 'v'")" ] || order=sort
   diff -U1 <($order "$1") <(dump copy | $order)
   findings copy | diff "$work/findings" -
   run template1 -c 'DROP DATABASE copy'
@@ -39,6 +36,9 @@ check_tables() {
 }
 # In the middle of a script its locks may keep pg_dump out.
 check() {
+  # Temporary views change the order in which pg_dump writes their tables. Discarded ones go at any moment.
+  local order=cat
+  [ -z "$(run postgres -c "SELECT 1 FROM pg_class WHERE relpersistence = 't' AND relkind = 'v'")" ] || order=sort
   dump postgres >"$work/original" 2>"$work/refused" || return
   findings postgres >"$work/findings"
   echo "$1" >>"$work/checked"
