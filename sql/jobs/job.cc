@@ -21,7 +21,8 @@ bool is_passing(const Status& error) {
   const StatusCode code = error.code();
   return code == StatusCode::kUnavailable || code == StatusCode::kAborted ||
          code == StatusCode::kAmbiguous || code == StatusCode::kCancelled ||
-         code == StatusCode::kDeadlineExceeded;
+         code == StatusCode::kDeadlineExceeded ||
+         error.sqlstate() == sqlstate::kInsufficientResources;
 }
 
 Task<Status> take_over_job(CatalogManager* manager, const JobKind* kind, Job* job) {

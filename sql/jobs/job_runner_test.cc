@@ -239,6 +239,13 @@ TEST_F(JobRunnerTest, passing_errors_end_only_a_job_without_progress) {
   EXPECT_EQ(job.error.message(), "the job made no progress for too long: away");
 }
 
+// A restore failed because too many waited for a lock that its last transaction needed.
+TEST_F(JobRunnerTest, a_full_queue_of_a_lock_is_waited_out) {
+  a->worker.after_step = resource_exhausted("too many wait", sqlstate::kInsufficientResources);
+  ASSERT_TRUE(create().ok());
+  EXPECT_EQ(after(60s).record.result, "10");
+}
+
 TEST_F(JobRunnerTest, commits_of_unknown_outcome_count_once) {
   runtime::Random random(7);
   for (uint64_t id = 1; id <= 10; ++id) {

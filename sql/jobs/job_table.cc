@@ -182,7 +182,10 @@ Task<Status> in_transaction(txn::Client* client, const TransactionBody* body,
     txn->begin_statement();
     Status s = co_await (*body)(txn.get());
     if (s.ok()) s = co_await txn->commit();
-    if (s.code() != StatusCode::kAborted || attempt == kJobConflictsMax) co_return s;
+    // A lock whose queue is full is a conflict too.
+    const bool conflict =
+        s.code() == StatusCode::kAborted || s.sqlstate() == sqlstate::kInsufficientResources;
+    if (!conflict || attempt == kJobConflictsMax) co_return s;
     txn.reset();
     const runtime::Duration pause = txn::backoff(attempt, *env.random);
     CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*env.executor, pause, cancel));
