@@ -199,17 +199,21 @@ std::map<Oid, Oid> find_counterparts(const sql::CatalogData& saved, const sql::C
 }
 
 std::set<Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
-                            const RestorePlan& plan) {
+                            const RestorePlan& plan, std::set<Oid> callers) {
   std::multimap<std::string, sql::RoutinePtr> unseen;
   std::vector<sql::RoutinePtr> open;
   for (const Oid object : objects_of(saved, plan.selection.source)) {
     const sql::RoutinePtr routine = sql::find_routine(saved, object);
     if (routine == nullptr || routine->is_cast()) continue;
     unseen.emplace(routine->name, routine);
-    if (plan.copied.contains(object) || plan.reused.contains(object)) open.push_back(routine);
+    if (callers.contains(object)) open.push_back(routine);
   }
   std::set<Oid> out;
   for (size_t i = 0; i < open.size(); ++i) {
+    for (const Oid used : open[i]->depends_on)
+      if (const sql::RoutinePtr r = sql::find_routine(saved, used);
+          r && callers.insert(used).second)
+        open.push_back(r);
     if (open[i]->bound) continue;
     for (const std::string& word : words_before_parentheses(open[i]->body)) {
       while (const auto named = unseen.extract(word)) {

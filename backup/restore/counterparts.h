@@ -34,9 +34,9 @@ bool fits(const sql::CatalogData& saved, const sql::CatalogData& present, sql::O
 std::map<sql::Oid, sql::Oid> find_counterparts(const sql::CatalogData& saved,
                                                const sql::CatalogData& present,
                                                const RestorePlan& plan);
-// Routines that the plan's quoted bodies seem to call, also through others, and that will be missing
-// or unfit under their names. It goes by the words of the bodies, so it only serves to warn.
+// Routines that quoted bodies of `callers` seem to call, also through others, and that will be missing
+// or unfit under their names. It goes by the words of the bodies, so it takes all overloads.
 std::set<sql::Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
-                                 const RestorePlan& plan);
+                                 const RestorePlan& plan, std::set<sql::Oid> callers);
 
 }  // namespace quorate::backup

@@ -33,6 +33,24 @@ Status check_partition_key(const sql::CatalogData& saved, const sql::TableDescri
   return {};
 }
 
+// Those that have computed index entries, or chosen the partitions of rows.
+std::set<Oid> routines_of_keys(const std::vector<sql::TablePtr>& tables) {
+  std::set<Oid> out;
+  const auto add = [&out](std::string_view expression) {
+    for (const std::string_view name : sql::stored_routine_names(expression))
+      out.insert(sql::stored_routine(name));
+  };
+  for (const sql::TablePtr& table : tables) {
+    for (const sql::IndexDescriptor& index : table->indexes) {
+      add(index.predicate_sql);
+      for (const sql::IndexColumn& key : index.columns) add(key.expression_sql);
+    }
+    if (table->partition_key)
+      for (const sql::PartitionColumn& key : table->partition_key->columns) add(key.expression_sql);
+  }
+  return out;
+}
+
 class ObjectMaker {
  public:
   ObjectMaker(const sql::CatalogData& saved, const sql::CatalogData& present,
@@ -50,11 +68,7 @@ class ObjectMaker {
       if (!fits(saved_, present_, object, plan_.numbers))
         return failed_precondition(heading_of(saved_, object).text() +
                                    " was changed or dropped during the restore");
-    if (!out_.database && !plan_.selection.bare)
-      for (const Oid callee : unfit_callees(saved_, present_, plan_))
-        out_.notices.push_back(heading_of(saved_, callee).text() +
-                               " is called by name, but is missing here or has changed; "
-                               "check the restored tables with quorate.verify()");
+    if (!out_.database && !plan_.selection.bare) RETURN_IF_ERROR(check_callees());
     for (const auto& [name, oid] : plan_.schemas) RETURN_IF_ERROR(add_schema(name, oid));
     for (const Oid object : plan_.copied) RETURN_IF_ERROR(add_copy(object));
     if (const size_t count = out_.notices.size(); count > kRestoreNoticesMax) {
@@ -65,6 +79,24 @@ class ObjectMaker {
   }
 
  private:
+  Status check_callees() {
+    const auto unfit = [this](Oid callee) {
+      return heading_of(saved_, callee).text() +
+             " is called by name, but is missing here or has changed";
+    };
+    const std::set<Oid> of_keys =
+        unfit_callees(saved_, present_, plan_, routines_of_keys(plan_.tables(saved_)));
+    if (!of_keys.empty())
+      return failed_precondition(unfit(*of_keys.begin()))
+          .with_detail("An index or a partition key depends on it, so queries would miss rows.")
+          .with_hint("Define it as it was, or use RESTORE DATABASE.");
+    std::set<Oid> all(plan_.copied.begin(), plan_.copied.end());
+    all.insert(plan_.reused.begin(), plan_.reused.end());
+    for (const Oid callee : unfit_callees(saved_, present_, plan_, std::move(all)))
+      out_.notices.push_back(unfit(callee) + "; check the restored tables with quorate.verify()");
+    return {};
+  }
+
   Status add_database() {
     const std::string& name = plan_.selection.new_database;
     if (name.empty()) {

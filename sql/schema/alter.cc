@@ -264,9 +264,8 @@ class Alteration {
       return {};
     }
     if (!v.is_null())
-      column.missing_sql =
-          quote(is_user_type(column.type.oid) ? stored_constant(column.type.oid, v)
-                                              : stored_literal(column.type, v));
+      column.missing_sql = quote(is_user_type(column.type.oid) ? stored_constant(column.type.oid, v)
+                                                               : stored_literal(column.type, v));
     return {};
   }
 

@@ -118,9 +118,11 @@ contents original >"$cluster_dir/expected" && pg_dumpall --globals-only >"$clust
 use 2
 same_database duplicate
 run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN 1 + $1' || fail "a new body"
+[[ $(run original -c "RESTORE TABLE n.woven FROM 'file://second' INTO SCHEMA back" 2>&1) == 'ERROR:  function "step" is called by name'* ]] ||
+  fail "an index that another function would have computed"
+run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN $1 + 1' || fail "the old body"
 expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
-  'NOTICE:  function "step" is called by name, but is missing here or has changed; check the restored tables with quorate.verify()
-NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
+  'NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
 NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out, because table "keyed" is not restored
 NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
 NOTICE:  partition "parted_high" is restored as a table of its own' "the notices of RESTORE TABLE"
