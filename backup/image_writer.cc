@@ -5,6 +5,7 @@
 #include "base/archive.h"
 #include "base/limits.h"
 #include "base/memory_claim.h"
+#include "runtime/contain.h"
 #include "runtime/until_cancelled.h"
 
 namespace quorate::backup {
@@ -52,14 +53,16 @@ std::deque<KeySpan> spans_to_scan(const KeySpan& all, const std::vector<ImagePie
 }
 
 ImageWriter::ImageWriter(const Context& context, const sql::JobRun& run, Folder folder, Layer layer,
-                         uint64_t bytes_per_second)
+                         uint64_t bytes_per_second, sql::JobProgress& progress)
     : context_(context),
       run_(run),
       executor_(*context.env.executor),
       folder_(std::move(folder)),
       layer_(std::move(layer)),
       bytes_per_second_(bytes_per_second),
-      progress_{.phase = "copying rows"} {}
+      progress_(progress) {
+  progress = {.phase = "copying rows", .recovery_point = progress.recovery_point};
+}
 
 runtime::Task<Result<ObjectRef>> ImageWriter::write() {
   CO_RETURN_IF_ERROR(co_await find_work());
@@ -91,6 +94,7 @@ runtime::Task<Status> ImageWriter::find_work() {
   auto reading = sql::read_job_pieces(txn.get(), run_.claim.id);
   CO_ASSIGN_OR_RETURN(const std::vector<sql::JobPiece> recorded, co_await reading);
   for (const sql::JobPiece& piece : recorded) {
+    if (!piece.name.starts_with(layer_.id)) continue;  // a late one of an image that was given up
     CO_RETURN_IF_ERROR(decode(piece.value, pieces_.emplace_back()));
     for (const ObjectRef& object : pieces_.back().objects) progress_.rows += object.totals.rows;
   }
@@ -114,11 +118,17 @@ runtime::Task<Status> ImageWriter::save_progress() {
   co_return co_await sql::in_transaction(&context_.client, &body, run_.cancel);
 }
 
+runtime::Task<Status> ImageWriter::contained(runtime::Task<Status> step) {
+  return runtime::contained(&context_.env, "a backup's scan", std::move(step));
+}
+
 runtime::Task<void> ImageWriter::report_progress() {
   for (progress_.done = progress_.rows;;) {
     const Status slept = co_await runtime::sleep_for(executor_, kImageReportInterval, run_.cancel);
     if (!slept.ok()) co_return;
-    if (progress_.rows != progress_.done) (void)co_await save_progress();
+    if (progress_.rows == progress_.done) continue;
+    auto saving = contained(save_progress());
+    (void)co_await saving;
   }
 }
 
@@ -140,7 +150,10 @@ runtime::Task<void> ImageWriter::copy_spans(size_t* running, runtime::OneShot<St
   while (copied.ok() && !to_scan_.empty()) {
     KeySpan rest = std::move(to_scan_.front());
     to_scan_.pop_front();
-    while (copied.ok() && !rest.empty()) copied = co_await copy_piece(&rest);
+    while (copied.ok() && !rest.empty()) {
+      auto copying = contained(copy_piece(&rest));
+      copied = co_await copying;
+    }
   }
   if (--*running == 0 || !copied.ok()) outcome->set(copied);
 }
@@ -157,8 +170,8 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
   do {
     range::RowSet rows;
     std::vector<runtime::Task<Status>> steps;
-    steps.push_back(writer.flush(run_.cancel));
-    steps.push_back(read_chunk(rest, &rows));
+    steps.push_back(contained(writer.flush(run_.cancel)));
+    steps.push_back(contained(read_chunk(rest, &rows)));
     const std::vector<Status> outcomes = co_await runtime::when_all(executor_, std::move(steps));
     for (const Status& outcome : outcomes) CO_RETURN_IF_ERROR(outcome);
     bytes += rows.bytes();
@@ -177,7 +190,8 @@ runtime::Task<Status> ImageWriter::copy_piece(KeySpan* rest) {
 }
 
 runtime::Task<Status> ImageWriter::record(ImagePiece piece) {
-  const sql::JobPiece row{fmt::format("{}.{}", run_.claim.number, ++pieces_named_), encode(piece)};
+  const sql::JobPiece row{fmt::format("{}.{}.{}", layer_.id, run_.claim.number, ++pieces_named_),
+                          encode(piece)};
   const sql::TransactionBody body = [this, &row](txn::Transaction* txn) {
     return sql::put_job_piece(txn, run_.claim, row);
   };

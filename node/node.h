@@ -29,6 +29,10 @@
 #include "sql/session/session.h"
 #include "sql/system/demo_control.h"
 
+namespace quorate::backup {
+class AttachedReader;
+}
+
 namespace quorate::node {
 
 struct NodeOptions {
@@ -44,7 +48,7 @@ struct NodeOptions {
   runtime::Duration drain_wait{0};              // for load balancers to notice that /health fails
   bool keep_quorum = false;                     // a drain waits while a range needs this node
   objects::Stores* stores = nullptr;            // for backups; outlives the node
-  std::optional<sql::RestoreRequest> restore_from;  // backup/restore_at_start.h
+  std::optional<sql::RestoreRequest> restore_from;  // backup/restore/restore_at_start.h
   sql::AuthConfig auth;
   runtime::Cores* cores = nullptr;   // null: one reactor
   sql::DemoControl* demo = nullptr;  // null outside `quorate demo`
@@ -96,6 +100,7 @@ class Node {
   bool restoring_ = options_.restore_from.has_value();
   std::unique_ptr<sql::JobRunner> jobs_;
   std::unique_ptr<backup::Service> backups_;
+  std::unique_ptr<backup::AttachedReader> attached_;
   std::unique_ptr<sql::NodeServices> services_;
   std::unique_ptr<ActivityService> activity_;
   std::unique_ptr<SqlInterface> server_;

@@ -5,6 +5,7 @@
 #include "base/mark.h"
 #include "base/proto.h"
 #include "range/keys.h"
+#include "range/route/led_changes.h"
 #include "range/store/follower_reads.h"
 #include "range/tracing/batch_trace.h"
 #include "range/wire/rpc_methods.h"
@@ -52,6 +53,12 @@ bool has_commit(const BatchRequest& request) {
                      [](const Request& r) { return std::holds_alternative<CommitRequest>(r); });
 }
 
+// Release 0.2 refuses writes with this error while it hands a lease over. Nothing was proposed.
+bool is_lease_moving(const BatchResponse& response) {
+  return response.outcome == Outcome::kError && response.error.code() == StatusCode::kUnavailable &&
+         response.error.message().ends_with("proposal refused: leadership is moving");
+}
+
 void note_leaves_node(BatchRequest& request) {
   for (Request& r : request.requests) {
     if (auto* commit = std::get_if<CommitRequest>(&r)) commit->only_copy = false;
@@ -80,7 +87,12 @@ RangeRouter::RangeRouter(runtime::Env& env, runtime::Hlc& clock, runtime::Rpc& r
 
 RangeRouter::~RangeRouter() { scope_.cancel_all(); }
 
-void RangeRouter::start() { scope_.spawn(watch_loop()); }
+void RangeRouter::start() {
+  rpc_.handle(Method::kLedChanges, [this](runtime::PeerId, Bytes request) {
+    return serve_led_changes(&store_, std::move(request));
+  });
+  scope_.spawn(watch_loop());
+}
 
 void RangeRouter::learn(const RangeDescriptor& descriptor) {
   if (!descriptor.id || descriptor.span.empty()) return;
@@ -290,6 +302,7 @@ runtime::Task<BatchResponse> RangeRouter::send_to_leaseholder(BatchRequest batch
     trace.answered(to, response);
     if (response.now) (void)clock_.update(response.now);
     for (const RangeDescriptor& d : response.descriptors) learn(d);
+    if (is_lease_moving(response)) response.outcome = Outcome::kNotLeaseholder;
     switch (response.outcome) {
       case Outcome::kOk:
         commits_.note(*request, cache_);

@@ -239,6 +239,13 @@ TEST_F(JobRunnerTest, passing_errors_end_only_a_job_without_progress) {
   EXPECT_EQ(job.error.message(), "the job made no progress for too long: away");
 }
 
+// A restore failed because too many waited for a lock that its last transaction needed.
+TEST_F(JobRunnerTest, a_full_queue_of_a_lock_is_waited_out) {
+  a->worker.after_step = resource_exhausted("too many wait", sqlstate::kInsufficientResources);
+  ASSERT_TRUE(create().ok());
+  EXPECT_EQ(after(60s).record.result, "10");
+}
+
 TEST_F(JobRunnerTest, commits_of_unknown_outcome_count_once) {
   runtime::Random random(7);
   for (uint64_t id = 1; id <= 10; ++id) {
@@ -287,7 +294,7 @@ TEST_F(JobRunnerTest, ids_pass_over_those_of_indexes) {
 TEST(JobTable, golden_bytes) {
   const StoredJob job{{1, 2, JobType::kRestore, JobState::kCancelled, 10, "d", "s", NodeId(5), 6, 7,
                        Timestamp(8), Timestamp(9), Timestamp(10), 11, "r", cancelled("e")},
-                      {"p", "h", 12, 13, 14, Timestamp(15)}};
+                      {"p", "h", 12, 13, 14, Timestamp(16), Timestamp(15)}};
   std::string hex;
   for (const char c : encode(job)) hex += fmt::format("{:02x}", static_cast<uint8_t>(c));
   EXPECT_EQ(hex,
@@ -295,7 +302,7 @@ TEST(JobTable, golden_bytes) {
             "080000000000000009000000000000000a00000000000000"
             "0b0172"
             "090535373031340165000000000000000000"
-            "01017001680c0d0e0f00000000000000"
+            "01017001680c0d0e10000000000000000f00000000000000"
             "0005303030303000");
 }
 

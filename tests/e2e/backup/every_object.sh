@@ -1,6 +1,7 @@
 #!/bin/bash
 # A cluster with every kind of object is restored into three nodes by --restore-from, and from there into one by
 # RESTORE CLUSTER. pg_dumpall must give the same each time, and the objects must work.
+# Last, its database is restored under new OIDs: beside the original, and into a cluster that has used the old ones.
 set -u -o pipefail
 NODES=1 source "$(dirname "$0")/../fixture/cluster.bash"
 needs pg_dumpall
@@ -80,6 +81,7 @@ ALTER ROLE guest IN DATABASE original SET work_mem = '5MB';
 \c postgres
 SELECT format('CREATE TABLE many%s AS SELECT %s AS n', n, n) FROM generate_series(1, 300) n \gexec
 SQL
+run original <renumbered.sql || fail "renumbered.sql"
 back_up file://first "WITH (passphrase = 'two words')"
 lose_all
 
@@ -101,5 +103,40 @@ nodes=1 node_flags=$shared
 cluster_start
 run postgres -c "RESTORE CLUSTER FROM 'file://second'" >/dev/null || fail "RESTORE CLUSTER"
 same "RESTORE CLUSTER"
+
+contents() {
+  pg_dump --create --exclude-table-data=large "$1" | grep -vE '^\\(un)?restrict' | sed "s/\b$1\b/original/g" &&
+    run "$1" -c 'TABLE a_sold' -c 'TABLE n.look' -c 'SELECT n.put(1), md5(k || v) FROM public.large'
+}
+# same_database NAME
+same_database() {
+  run postgres -c "RESTORE DATABASE original FROM 'file://second' INTO $1" >/dev/null || fail "RESTORE DATABASE"
+  contents "$1" | diff -u "$cluster_dir/expected" - | cut -c1-300 || fail "the dump of $1"
+  cluster_verify
+}
+contents original >"$cluster_dir/expected" && pg_dumpall --globals-only >"$cluster_dir/globals" || fail "pg_dump"
 use 2
+same_database duplicate
+run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN 1 + $1' || fail "a new body"
+[[ $(run original -c "RESTORE TABLE n.woven FROM 'file://second' INTO SCHEMA back" 2>&1) == 'ERROR:  function "step" is called by name'* ]] ||
+  fail "an index that another function would have computed"
+run original -c 'CREATE OR REPLACE FUNCTION n.step(int) RETURNS int IMMUTABLE RETURN $1 + 1' || fail "the old body"
+expect "$(run original -c "RESTORE TABLE n.woven, stock, n.parted_high FROM 'file://second' INTO SCHEMA back" 2>&1 >/dev/null)" \
+  'NOTICE:  foreign key "stock_shop_fkey" of table "stock" is left out, because table "shop" is not restored
+NOTICE:  foreign key "woven_p_fkey" of table "woven" is left out, because table "keyed" is not restored
+NOTICE:  trigger "tied" of table "woven" is left out, because table "keyed" is not restored
+NOTICE:  partition "parted_high" is restored as a table of its own' "the notices of RESTORE TABLE"
+expect "$(run original -c 'SELECT count(*) FROM back.woven NATURAL JOIN n.woven')" 30 "rows of live types"
+[[ $(run duplicate -c 'ALTER TABLE n.plain DROP CONSTRAINT plain_key CASCADE' \
+  -c "RESTORE TABLE original.n.grouped FROM 'file://second'" 2>&1) == *'needs table "plain"'* ]] || fail "a view without its key"
+[[ $(run duplicate -c 'ALTER FUNCTION n.pass OWNER TO guest' -c 'DROP TABLE n.parted' \
+  -c "RESTORE TABLE original.n.parted FROM 'file://second'" 2>&1) == *'"pass" already exists'* ]] || fail "a stranger's function"
+cluster_verify
+lose_all
+
+cluster_start
+run postgres -c "CREATE TYPE e AS ENUM ('a', 'b', 'c'); CREATE TABLE t (id serial PRIMARY KEY, e e)" &&
+  grep -v '^CREATE ROLE postgres' "$cluster_dir/globals" | run postgres >/dev/null 2>&1 || fail "roles and tablespaces"
+same_database original
+use 3
 echo "every_object: passed"
