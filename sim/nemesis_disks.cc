@@ -319,6 +319,12 @@ void Nemesis::rot_checkpoint_when_spared(size_t i, int tries) {
     return;
   }
   if (cluster_.options().lmdb) return;  // its pages are not known here
+  // Beside a witness, so short a log soon leaves the only other copy behind. Nothing could repair
+  // the rows then.
+  const storage::EngineOptions& engine = cluster_.options().node.engine;
+  if (!cluster_.options().witnesses.empty() &&
+      engine.log_retained_bytes <= 2 * engine.segment_bytes)
+    return;
   wiped_ = true;
   note("rot-checkpoint " + cluster_.host(i));
   cluster_.kill(i, SimCrash::kProcess);

@@ -32,6 +32,27 @@ class WitnessTest : public ClusterFixture {
     ASSERT_TRUE(write_rows(0, 0, 100, value).ok());
     world->run_for(seconds(5));
   }
+  // Host 0 finds an old version of row 200 damaged. Then host 1 misses these rows, and returns.
+  void write_on_damaged_replica(const Bytes& value) {
+    write_without_follower("first");
+    cluster->start(1);
+    ASSERT_EQ(cluster->wait_healthy(seconds(60)), "");
+    for (const char* version : {"old", "new"}) ASSERT_TRUE(write_rows(0, 200, 201, version).ok());
+    world->run_for(seconds(3));
+    cluster->kill(1, runtime::SimCrash::kProcess);
+    cluster->kill(0, runtime::SimCrash::kProcess);
+    runtime::Random random(7);
+    for (int i = 0; i < 21; ++i) ASSERT_TRUE(cluster->checkpoint(0).flip_random_bit(random, "h"));
+    cluster->start(0);
+    ASSERT_TRUE(world->run_until([this] { return is_damaged(); }, seconds(30)));
+    ASSERT_TRUE(write_rows(0, 0, 50, value).ok());
+    world->run_for(seconds(4));
+    cluster->start(1);
+    world->run_for(seconds(40));
+  }
+  bool is_damaged() {
+    return cluster->node(0) != nullptr && cluster->node(0)->store().kept_damaged().contains(kRange);
+  }
   void expect_rows(size_t host, const Bytes& value) {
     const Result<Rows> rows = read_rows(host, 0, 100);
     ASSERT_TRUE(rows.ok()) << rows.status().to_string();
@@ -58,6 +79,21 @@ TEST_F(WitnessTest, passes_on_what_only_it_and_a_lost_node_had) {
   cluster->kill(1, runtime::SimCrash::kPower);
   expect_rows(0, "value");
   EXPECT_EQ(left_behind(*cluster), "");
+}
+
+// It can send no snapshot. Seen by `protect` 269092750.
+TEST_F(WitnessTest, a_damaged_replica_keeps_its_log_for_the_other) {
+  ASSERT_NO_FATAL_FAILURE(write_on_damaged_replica("value"));
+  EXPECT_EQ(cluster->wait_healthy(seconds(60)), "");
+  EXPECT_FALSE(is_damaged());
+}
+
+TEST_F(WitnessTest, a_damaged_replica_serves_on_if_the_other_is_behind_its_log) {
+  const Bytes value(60'000, 'x');
+  ASSERT_NO_FATAL_FAILURE(write_on_damaged_replica(value));
+  EXPECT_TRUE(is_damaged());
+  const Result<Rows> rows = read_rows(1, 0, 50);
+  EXPECT_TRUE(rows.ok() && *rows == Rows(50, value));
 }
 
 TEST_F(WitnessTest, a_replica_behind_its_log_serves_nothing_until_the_other_returns) {

@@ -30,6 +30,8 @@ void LogKeeper::truncate(const Replica& replica) {
     MARK_IF(lacked && *lacked < upto, "range: entries are held for a peer");
     upto = std::min(upto, lacked.value_or(upto));
   }
+  // Like a witness it can send no snapshot, and only a peer that has caught up can repair it.
+  if (store_.kept_damaged().contains(range) && replica.descriptor().replicas.size() > 1) return;
   upto = std::min(upto, LogIndex(log.first_index(range).value + kTruncatedAtOnce));
   if (upto < log.first_index(range)) return;
   if (const Term term = log.term(range, upto)) log.truncate_prefix(range, upto, term);
