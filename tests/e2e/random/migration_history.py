@@ -475,6 +475,11 @@ class History:
             yield f"{attach} {name} {bound}"
         else:
             name = self.pick([r.name for r in self.relations() if r.parent == parent.name])
+            # PostgreSQL would drop these keys of the referring table's partitions (docs/sql/differences.md).
+            if self.reference.would_fail(f"""DO $$ BEGIN ASSERT NOT EXISTS (
+                    SELECT FROM pg_constraint c JOIN pg_constraint p ON p.oid = c.conparentid
+                    WHERE c.confrelid = '{name}'::regclass AND p.confrelid = c.confrelid); END $$""") == "P0004":
+                raise NothingFits
             yield f"ALTER TABLE {parent.name} DETACH PARTITION {name}"
             yield from self.pick([self.write, self.alter_table, self.reindex])()
             for bound in [f"FOR VALUES {b}" for b in BOUNDS[parent.strategy or ""]] + ["DEFAULT"]:

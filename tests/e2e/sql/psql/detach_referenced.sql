@@ -58,3 +58,12 @@ INSERT INTO low VALUES (1, 1);
 COMMIT;
 SELECT count(*) AS broken FROM sale WHERE (shop, part) NOT IN (SELECT * FROM shop);
 DROP TABLE sale, low, shop, high2, rest;
+
+-- PostgreSQL drops the key from sale_rest, and then takes any reference.
+CREATE TABLE shop (id int PRIMARY KEY) PARTITION BY LIST (id);
+CREATE TABLE low PARTITION OF shop DEFAULT;
+CREATE TABLE sale (shop int REFERENCES low) PARTITION BY LIST (shop);
+CREATE TABLE sale_rest PARTITION OF sale DEFAULT;
+ALTER TABLE shop DETACH PARTITION low;
+INSERT INTO sale VALUES (87);
+DROP TABLE sale, low, shop;
