@@ -607,6 +607,59 @@ TEST_F(PartialRestore, leaves_nothing_after_a_cancel_or_a_change_in_its_way) {
   EXPECT_EQ(tables(), "");
 }
 
+TEST_F(PartialRestore, of_two_that_bring_one_type_the_later_fails_and_can_be_repeated) {
+  fill();
+  run("CREATE TYPE e AS ENUM ('x'); CREATE TABLE u (e e); ALTER TABLE woven ADD e e");
+  run(back_up);
+  move_to(1);
+  const std::string job = stalled(restore_table("t, woven"));
+  run("PAUSE JOB " + job);
+  expect_state(job, "paused");
+  bucket->faults.outage = false;
+  run(restore_table("u"));
+  run("RESUME JOB " + job);
+  expect_failure(job, "type \"e\" already exists");
+  run(restore_table("t, woven"));
+  expect_rows(main);
+}
+
+TEST_F(PartialRestore, reads_the_type_names_that_release_0_2_stored_for_added_columns) {
+  run("CREATE SCHEMA s; CREATE TYPE s.e AS ENUM (); CREATE DOMAIN \"it's\" AS int;"
+      "CREATE TABLE t AS SELECT 1 AS id");
+  run("ALTER TABLE t ADD one regtype, ADD many regtype[], ADD gone regtype");
+  const auto txn = cluster->node(0)->txn().begin({});
+  txn->begin_statement();
+  const auto row = cluster->run(0, sql::catalog_store::read_head(txn.get(), txn::LockMode::kNone));
+  sql::TableDescriptor t =
+      *cluster->run(0, sql::catalog_store::load(txn.get(), *row))->table(sql::kPublicSchema, "t");
+  t.columns[1].missing_sql = "'e'";
+  t.columns[2].missing_sql = R"('{s.e[],integer,NULL,"\"it''s\""}')";
+  t.columns[3].missing_sql = "'renamed'";
+  sql::CatalogHead next = row->head;
+  t.version = ++next.version;
+  ASSERT_TRUE(txn->put(sql::catalog_store::descriptor_key(t.oid),
+                       sql::catalog_store::encode_descriptor(t), range::kAllColumns, std::nullopt)
+                  .ok());
+  ASSERT_TRUE(
+      txn->put(sql::catalog_store::head_key(), encode(next), range::kAllColumns, row->base).ok());
+  ASSERT_TRUE(cluster->run(0, txn->commit()).ok());
+  run("CREATE TABLE later ()");
+  run(back_up);
+
+  const std::string values = R"(1 s.e {s.e[],integer,NULL,"\"it's\""})";
+  EXPECT_EQ(run("SELECT id, one, many FROM t"), values);
+  expect_error("TABLE t", "42704.*\"gone\".*'renamed'");
+  run("ATTACH BACKUP 's3://bucket/b' AS old");
+  EXPECT_EQ(run("SELECT id, one, many FROM old.t"), values);
+  run("ALTER TABLE t DROP gone; CREATE INDEX ON t (one); ANALYZE t");
+  EXPECT_EQ(run("SELECT * FROM quorate.verify()"), "");
+  // That change has stored the numbers.
+  run("ALTER TYPE s.e RENAME TO f");
+  run(back_up);
+  run(restore_database("INTO d"));
+  EXPECT_EQ(run(connect(0, {.database = "d"}), "SELECT one FROM t"), "s.f");
+}
+
 TEST_F(PartialRestore, waits_only_for_open_changes_that_are_in_its_way) {
   fill();
   run(back_up);

@@ -6,6 +6,7 @@
 #include "backup/format/reader.h"
 #include "backup/saved_keys.h"
 #include "base/ordered_encoding.h"
+#include "sql/catalog/missing_value.h"
 #include "sql/catalog/next_oid.h"
 #include "values/types/date_time.h"
 
@@ -151,6 +152,7 @@ Task<Result<ImageCatalog>> read_image_catalog(const OpenImage* source,
   }
   if (out.next_oid == 0 || out.data.databases().empty())
     co_return corruption("the backup has no catalog");
+  for (const sql::Oid oid : out.oids) sql::number_missing_types(oid, &out.data);
   leave_out_attachments(&out.data, &out.oids);
   co_return std::move(out);
 }

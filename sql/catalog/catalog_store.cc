@@ -5,6 +5,7 @@
 #include "range/keys.h"
 #include "sql/catalog/extension.h"
 #include "sql/catalog/language.h"
+#include "sql/catalog/missing_value.h"
 #include "sql/catalog/reserved_tables.h"
 #include "sql/catalog/role.h"
 #include "sql/catalog/routine.h"
@@ -135,6 +136,19 @@ Status add_descriptors(const range::RowSet& rows, CatalogData* data) {
   return {};
 }
 
+runtime::Task<Status> add_all_descriptors(txn::Transaction* txn, CatalogData* data) {
+  txn::ScanOptions options;
+  options.span = descriptors_span();
+  while (!options.span.empty()) {
+    KeySpan rest;
+    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->scan(options, &rest));
+    CO_RETURN_IF_ERROR(add_descriptors(rows, data));
+    options.span = rest;
+  }
+  for (const Oid oid : data->changed_since(CatalogData())) number_missing_types(oid, data);
+  co_return Status();
+}
+
 // Objects that some versions have changed, each with the time of its first change.
 using Changed = std::map<Oid, Timestamp>;
 
@@ -147,6 +161,7 @@ Status replace_descriptors(const Changed& changed, const range::RowSet& rows, Ca
   }
   RETURN_IF_ERROR(add_descriptors(rows, data));
   for (const auto& [oid, first] : changed) {
+    number_missing_types(oid, data);
     const auto& [old, stored_at] = before[oid];
     if (old != nullptr) data->keep_dates(*old, stored_at);
     const TablePtr now = data->table(oid);
@@ -195,15 +210,7 @@ runtime::Task<Result<CatalogData>> load(txn::Transaction* txn, HeadRow head, Cat
   if (complete) data = std::move(*earlier);
   // Before the switch to table locks, a plan is bound to the version that was leased for it.
   if (!complete || !data.uses_table_locks()) data.last_changes().note_for_all(head.head.version);
-  txn::ScanOptions options;
-  options.span = descriptors_span();
-  while (!complete) {
-    KeySpan rest;
-    CO_ASSIGN_OR_RETURN(const range::RowSet rows, co_await txn->scan(options, &rest));
-    CO_RETURN_IF_ERROR(add_descriptors(rows, &data));
-    options.span = rest;
-    complete = rest.empty();
-  }
+  if (!complete) CO_RETURN_IF_ERROR(co_await add_all_descriptors(txn, &data));
   data.set_published(head.head.version, head.base.value_or(Timestamp()), head.head.table_locks);
   data.set_oid_floor(head.head.oid_floor);
   co_return std::move(data);

@@ -33,6 +33,7 @@
 #include "sql/catalog/expression_text.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/catalog/key_limit.h"
+#include "sql/catalog/missing_value.h"
 #include "sql/catalog/stored_names.h"
 #include "values/types/key_encoding.h"
 #include "values/types/text_io.h"
@@ -76,6 +77,7 @@ struct Slot {
   uint32_t slot = kNowhere;  // kNowhere: the key gives it
   Oid type = 0;
   Rep rep = Rep::kInt;
+  bool missing_unknown = false;  // it names a type that is gone (missing_value.h)
   Datum missing;
 };
 
@@ -83,21 +85,6 @@ uint8_t width_code(size_t bytes) { return bytes <= 0xff ? 0 : bytes <= 0xffff ? 
 
 void store_offset(char* at, size_t width, uint32_t v) {
   for (size_t i = 0; i < width; ++i) at[i] = static_cast<char>(v >> (8 * i));
-}
-
-// missing_sql is a quoted literal of the column's type.
-Datum read_missing(const ColumnDescriptor& c) {
-  if (c.missing_sql.empty()) return Datum::null();
-  CHECK(c.missing_sql.size() >= 2 && c.missing_sql.front() == '\'' && c.missing_sql.back() == '\'');
-  std::string text;
-  for (size_t i = 1; i + 1 < c.missing_sql.size(); ++i) {
-    text += c.missing_sql[i];
-    if (c.missing_sql[i] == '\'') ++i;
-  }
-  auto v = is_user_type(c.type.oid) ? read_stored_constant(c.type.oid, text)
-                                    : input_text(c.type, text, IoContext{});
-  CHECK_MSG(v.ok(), "missing value of column " + c.name);
-  return std::move(v).value();
 }
 
 class RowCodecImpl final : public RowCodec {
@@ -172,6 +159,7 @@ class RowCodecImpl final : public RowCodec {
       if (s.slot == kNowhere) {
         key_columns |= 1u << indexes_[0].ordinal[position];
       } else if (s.slot >= view.count) {
+        if (s.missing_unknown) return unknown_missing_value(table_->columns[position]);
         row[position] = s.missing;
       } else if (view.is_null(s.slot)) {
         row[position] = Datum::null();
@@ -290,6 +278,14 @@ class RowCodecImpl final : public RowCodec {
     return out;
   }
 
+  [[gnu::cold]] Status unknown_missing_value(const ColumnDescriptor& c) const {
+    return not_found(fmt::format("column \"{}\" of table \"{}\" was added with the default {}, "
+                                 "which names a type that does not exist",
+                                 c.name, table_->name, c.missing_sql),
+                     sqlstate::kUndefinedObject)
+        .with_hint("Give a type that name and restart the node, or drop the column.");
+  }
+
   void lay_out_slots() {
     slots_.resize(row_width());
     for (size_t i = 0; i < table_->columns.size(); ++i) {
@@ -299,7 +295,10 @@ class RowCodecImpl final : public RowCodec {
       slots_[i].slot = static_cast<uint32_t>(stored_.size());
       slots_[i].type = c.type.oid;
       slots_[i].rep = type_info(c.type.oid).rep;
-      slots_[i].missing = read_missing(c);
+      Result<Datum> missing = read_missing_value(c);
+      CHECK_MSG(missing.ok() || holds_object_ids(c.type.oid), "missing value of column " + c.name);
+      slots_[i].missing_unknown = !missing.ok() && !c.dropped;
+      slots_[i].missing = missing.ok() ? std::move(missing).value() : Datum::null();
       stored_.push_back(static_cast<uint32_t>(i));
       stored_set_ |= range::column_bit(i);
     }
