@@ -49,6 +49,10 @@ bool type_fits(const sql::TypeDescriptor& saved, const sql::TypeDescriptor& here
          });
 }
 
+bool same_body(const sql::RoutineDescriptor& saved, const sql::RoutineDescriptor& here) {
+  return saved.body == here.body && saved.strict == here.strict && saved.settings == here.settings;
+}
+
 bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescriptor& here,
                   const Renumbering& numbers) {
   const bool immutable = saved.volatility == 'i';
@@ -58,9 +62,7 @@ bool routine_fits(const sql::RoutineDescriptor& saved, const sql::RoutineDescrip
     return numbers(a.type) == b.type && a.mode == b.mode && (a.name.empty() || a.name == b.name) &&
            (a.default_sql.empty() || has_default);
   };
-  if (immutable && (here.volatility != 'i' || saved.body != here.body ||
-                    saved.strict != here.strict || saved.settings != here.settings))
-    return false;
+  if (immutable && (here.volatility != 'i' || !same_body(saved, here))) return false;
   // Nor may the routines have changed that a bound body calls.
   const auto is_used_here = [&](Oid on) {
     return std::ranges::count(here.depends_on, numbers(on));
@@ -82,6 +84,16 @@ bool owner_fits(const sql::CatalogData& saved, const sql::CatalogData& present, 
   const sql::RolePtr now =
       sql::find_role(present, sql::find_securable(present, here)->ownership.owner);
   return now != nullptr && (now->superuser || now->name == sql::role_name(saved, before));
+}
+
+// A quoted body finds neither a copy nor a counterpart in another schema.
+bool fits_under_its_name(const sql::CatalogData& saved, const sql::CatalogData& present,
+                         const RestorePlan& plan, const sql::RoutineDescriptor& callee) {
+  const sql::SchemaDescriptor& old = *saved.schema(callee.parent);
+  if (plan.copied.contains(callee.oid)) return plan.schema_name(old) == old.name;
+  const sql::SchemaDescriptor* schema = present.schema(plan.selection.target, old.name);
+  return namesake(saved, present, callee.oid, schema, plan.numbers) == plan.numbers(callee.oid) &&
+         fits(saved, present, callee.oid, plan.numbers);
 }
 
 // Each as it is written, and in lower case.
@@ -200,29 +212,33 @@ std::map<Oid, Oid> find_counterparts(const sql::CatalogData& saved, const sql::C
 
 std::set<Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
                             const RestorePlan& plan, std::set<Oid> callers) {
-  std::multimap<std::string, sql::RoutinePtr> unseen;
-  std::vector<sql::RoutinePtr> open;
+  std::multimap<std::string, sql::RoutinePtr> by_name;
+  std::vector<std::pair<sql::RoutinePtr, bool>> open;  // true: an immutable result rests on it
+  std::set<std::pair<Oid, bool>> seen;
+  const auto reach = [&](const sql::RoutinePtr& routine, bool immutable) {
+    immutable |= routine->volatility == 'i';
+    if (seen.emplace(routine->oid, immutable).second) open.emplace_back(routine, immutable);
+  };
   for (const Oid object : objects_of(saved, plan.selection.source)) {
     const sql::RoutinePtr routine = sql::find_routine(saved, object);
     if (routine == nullptr || routine->is_cast()) continue;
-    unseen.emplace(routine->name, routine);
-    if (callers.contains(object)) open.push_back(routine);
+    by_name.emplace(routine->name, routine);
+    if (callers.contains(object)) reach(routine, false);
   }
   std::set<Oid> out;
   for (size_t i = 0; i < open.size(); ++i) {
-    for (const Oid used : open[i]->depends_on)
-      if (const sql::RoutinePtr r = sql::find_routine(saved, used);
-          r && callers.insert(used).second)
-        open.push_back(r);
-    if (open[i]->bound) continue;
-    for (const std::string& word : words_before_parentheses(open[i]->body)) {
-      while (const auto named = unseen.extract(word)) {
-        const sql::RoutineDescriptor& callee = *open.emplace_back(named.mapped());
-        const sql::SchemaDescriptor& old = *saved.schema(callee.parent);
-        const bool stands = plan.copied.contains(callee.oid)
-                                ? plan.schema_name(old) == old.name
-                                : fits(saved, present, callee.oid, plan.numbers);
-        if (!stands) out.insert(callee.oid);
+    const auto [routine, immutable] = open[i];
+    if (immutable && !plan.copied.contains(routine->oid)) {
+      const sql::RoutinePtr here = sql::find_routine(present, plan.numbers(routine->oid));
+      if (here == nullptr || !same_body(*routine, *here)) out.insert(routine->oid);
+    }
+    for (const Oid used : routine->depends_on)
+      if (const sql::RoutinePtr r = sql::find_routine(saved, used)) reach(r, immutable);
+    if (routine->bound) continue;
+    for (const std::string& word : words_before_parentheses(routine->body)) {
+      for (auto [at, end] = by_name.equal_range(word); at != end; ++at) {
+        reach(at->second, immutable);
+        if (!fits_under_its_name(saved, present, plan, *at->second)) out.insert(at->second->oid);
       }
     }
   }

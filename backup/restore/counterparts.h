@@ -36,6 +36,7 @@ std::map<sql::Oid, sql::Oid> find_counterparts(const sql::CatalogData& saved,
                                                const RestorePlan& plan);
 // Routines that quoted bodies of `callers` seem to call, also through others, and that will be missing
 // or unfit under their names. It goes by the words of the bodies, so it takes all overloads.
+// What an immutable routine calls must have its saved body, whatever its own volatility.
 std::set<sql::Oid> unfit_callees(const sql::CatalogData& saved, const sql::CatalogData& present,
                                  const RestorePlan& plan, std::set<sql::Oid> callers);
 
