@@ -182,9 +182,9 @@ Task<Status> in_transaction(txn::Client* client, const TransactionBody* body,
     txn->begin_statement();
     Status s = co_await (*body)(txn.get());
     if (s.ok()) s = co_await txn->commit();
-    // A lock whose queue is full is a conflict too.
-    const bool conflict =
-        s.code() == StatusCode::kAborted || s.sqlstate() == sqlstate::kInsufficientResources;
+    // A shortage that passes, such as a lock's full queue, is a conflict too.
+    const bool conflict = s.code() == StatusCode::kAborted ||
+                          (s.code() == StatusCode::kResourceExhausted && is_passing(s));
     if (!conflict || attempt == kJobConflictsMax) co_return s;
     txn.reset();
     const runtime::Duration pause = txn::backoff(attempt, *env.random);
