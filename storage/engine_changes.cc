@@ -23,7 +23,8 @@ void find_in_bucket(CheckpointCursor& cursor, BytesView start, BytesView end, Ti
     if (!cursor.key().starts_with(static_cast<char>(Keyspace::kRow))) return;
     const BytesView key = cursor.key().substr(1);
     if ((!end.empty() && key >= end) || !out.look_at(key)) return;
-    if (time_of_row(key, cursor.value()) > after) out.add(key);
+    // The time of a large row is checked when its versions are read, which counts its weight.
+    if (is_large_row(cursor.value()) || time_of_row(key, cursor.value()) > after) out.add(key);
   }
 }
 

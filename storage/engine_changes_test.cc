@@ -190,20 +190,39 @@ TEST(StoredChanges, the_bytes_of_a_bucket_are_frozen) {
     s.write(1, 2);
     ASSERT_TRUE(s.store->checkpoint().ok());
     EXPECT_EQ(to_hex(*s.store->checkpoint_disk->synced->rows.at("ms")),
-              with_time ? "14010100000000000000" : "1401");
+              with_time ? "140101000000000000009ff19f800f" : "1401");
   }
 }
 
+void set_stored_byte(ModelledStore& s, const Bytes& key, size_t offset, char to) {
+  auto& stored = s.store->checkpoint_disk->synced->rows.at(key);
+  Bytes damaged = *stored;
+  damaged[offset] = to;
+  stored = testing::shared_bytes(damaged);
+}
+
 TEST(StoredChanges, a_damaged_timestamp_does_not_hide_a_change) {
+  for (const size_t bytes : {2, 20'000, 1'100'000}) {
+    ModelledStore s(1);
+    s.now = 9;
+    s.write(1, bytes);
+    ASSERT_TRUE(s.store->checkpoint().ok());
+    set_stored_byte(s, "d" + ModelledStore::key(1), 5, 1);
+    // With the largest row, this has the bucket counted anew.
+    s.write(2, 100'000);
+    ASSERT_TRUE(s.store->checkpoint().ok());
+    EXPECT_EQ(s.read(KeySpan::all(), 5, 9, 10).status().code(), StatusCode::kCorruption) << bytes;
+  }
+}
+
+TEST(StoredChanges, a_damaged_time_of_a_bucket_does_not_hide_a_change) {
   ModelledStore s(1);
   s.now = 9;
   s.write(1, 2);
   ASSERT_TRUE(s.store->checkpoint().ok());
-  auto& stored = s.store->checkpoint_disk->synced->rows.at("d" + ModelledStore::key(1));
-  Bytes damaged = *stored;
-  damaged[5] = 1;
-  stored = testing::shared_bytes(damaged);
-  EXPECT_EQ(s.read(KeySpan::all(), 5, 9, 10).status().code(), StatusCode::kCorruption);
+  set_stored_byte(s, "ms", 2, 1);
+  s.restart();
+  EXPECT_EQ(s.read(KeySpan::all(), 5, 9, 10)->size(), 1u);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "storage/span_statistics.h"
 
 #include "base/archive.h"
+#include "base/crc32c.h"
 #include "storage/engine_format.h"
 #include "storage/row_weight.h"
 
@@ -21,15 +22,21 @@ uint64_t counted_bytes(BytesView stored_key, BytesView value) {
 }
 
 Bytes encode_bucket(const Bucket& bucket, bool with_time) {
-  return encode(bucket.bytes) + encode(bucket.rows) + (with_time ? encode(bucket.newest) : Bytes());
+  const Bytes counts = encode(bucket.bytes) + encode(bucket.rows);
+  if (!with_time) return counts;
+  const Bytes checked = counts + encode(bucket.newest);
+  return checked + encode(crc32c(checked));
 }
 
 Result<Bucket> decode_bucket(BytesView stored) {
   Bucket bucket{.newest = Timestamp::max()};
   Decoder in(stored);
   in(bucket.bytes, bucket.rows);
-  if (!in.at_end()) in(bucket.newest);
-  if (!in.ok() || !in.at_end()) return corruption("bad statistics in the checkpoint");
+  if (!in.ok()) return corruption("bad statistics in the checkpoint");
+  if (in.at_end()) return bucket;
+  in(bucket.newest);
+  // A damaged time could hide changes. Without one the bucket is searched, and counted anew.
+  if (stored != encode_bucket(bucket, true)) bucket.newest = Timestamp::max();
   return bucket;
 }
 
@@ -136,6 +143,11 @@ void BucketEditor::count(CheckpointWriter& writer, const Bytes& start, const Byt
     const uint64_t bytes = counted_bytes(stored, cursor->value());
     if (bytes > 0 && bucket->bytes >= size_) bucket = &changes_[Bytes(stored.substr(1))].emplace();
     bucket->newest.forward(time_of_row(stored.substr(1), cursor->value()));
+    if (is_large_row(cursor->value())) {
+      // Its time is unchecked, so it must not lower a known one.
+      const Timestamp known = std::prev(before_.upper_bound(stored.substr(1)))->second.newest;
+      if (known != Timestamp::max()) bucket->newest.forward(known);
+    }
     if (bytes == 0) continue;
     bucket->bytes += bytes;
     ++bucket->rows;
