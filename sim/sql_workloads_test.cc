@@ -89,6 +89,11 @@ TEST(SqlAdvisory, an_allocator_replaces_the_node_whose_address_it_took) {
   EXPECT_EQ(violation_of("sql-advisory", 820403863), "");
 }
 
+// A damaged last batch brings back an entry that the leader had replaced.
+TEST(Changes, a_heartbeat_does_not_commit_a_replaced_entry) {
+  EXPECT_EQ(violation_of("changes", 1557), "");
+}
+
 TEST(Overwrite, a_new_leader_does_not_count_older_entries_as_its_proposals) {
   EXPECT_EQ(violation_of("overwrite", 103665, "merge"), "");
 }

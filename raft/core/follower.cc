@@ -23,6 +23,13 @@ bool contiguous(const Message& m) {
   return true;
 }
 
+// What a message without entries commits (safety: commit-own-log). The leader goes by what we have
+// acknowledged. If the disk has lost that, the entries that it replaced are back. A log that ends
+// in the leader's term is a prefix of the leader's.
+LogIndex proven_commit(const LogView& log, const Message& m) {
+  return log.last_term() == m.term ? std::min(m.commit, log.last_index()) : log.committed();
+}
+
 }  // namespace
 
 // Follows the leader of this term, and binds this replica to it where the leader asks for that and
@@ -97,8 +104,10 @@ void Raft::on_append(Message& m) {
 
 void Raft::on_heartbeat(const Message& m) {
   accept_leader(m);
-  commit_to(std::min(m.commit, log_.last_index()));
+  commit_to(proven_commit(log_, m));
   heal_if_proved();
+  // An idle range sends no append that would show the difference.
+  if (log_.committed() < m.commit && !config_.planted.insist_on_match) tell_damage(m.from);
   Message answer = answer_to(m, MessageType::kHeartbeatResp);
   answer.index = m.index;
   answer.epoch = epoch_bound_to(m.from);
@@ -131,7 +140,7 @@ void Raft::on_snapshot(const Message& m) {
 // us a voter, is applied first: that is no different from a message that comes later.
 void Raft::on_timeout_now(const Message& m) {
   if (role_ != Role::kFollower) return;
-  if (!damaged_) commit_to(std::min(m.commit, log_.last_index()));
+  if (!damaged_) commit_to(proven_commit(log_, m));
   received_hand_over_ = HandOver{m.from, m.term, m.context};
   MARK_IF(!may_campaign(), "raft: leadership is handed to who may not campaign");
   take_hand_over();
