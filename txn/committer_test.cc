@@ -100,6 +100,26 @@ TEST_F(CommitterTest, a_late_copy_of_a_refused_commit_writes_nothing) {
   EXPECT_EQ(ranges_.settled_value("a"), std::nullopt);
 }
 
+// As while a range changes hands: the commit and then the question for its record are turned away.
+TEST_F(CommitterTest, refusals_do_not_count_as_lost_answers) {
+  start();
+  for (const int refusals : {10, 60}) {
+    int left = refusals;
+    ranges_.faults.lose_request = 1;
+    router_.hook = [&](const BatchRequest& batch, BatchResponse* answer) -> Task<void> {
+      if (left == 0) co_return;
+      if (--left == 0) ranges_.faults.lose_request = 0;
+      answer->now = batch.now;
+      answer->error = unavailable("lease was lost");
+    };
+    const Status done = run(write_rows({"a"}, std::to_string(refusals), LockMode::kNone));
+    EXPECT_EQ(done.code(), refusals == 10 ? StatusCode::kOk : StatusCode::kUnavailable);
+    router_.hook = nullptr;
+    settle();
+    EXPECT_EQ(ranges_.settled_value("a"), "10");
+  }
+}
+
 TEST_F(CommitterTest, without_an_answer_of_the_record_nothing_is_staged_again) {
   start();
   router_.hook = [this](const BatchRequest& b, BatchResponse* r) { return hide_the_record(&b, r); };

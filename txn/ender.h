@@ -18,6 +18,15 @@ struct TxnEnd {
   std::vector<KeySpan> runs;  // spans in which sorted runs lie
 };
 
+// So many refusals do not count among kCommitSendsMax. With their pauses they take about 1.7 s.
+inline constexpr int kCommitRefusalsMax = 40;
+// A range has answered that it does not take the request just now. No answer was lost.
+inline bool is_passing_refusal(const range::BatchResponse& r) {
+  return r.outcome == range::Outcome::kRangeMismatch ||
+         (r.outcome == range::Outcome::kError && r.now &&
+          r.error.code() == StatusCode::kUnavailable);
+}
+
 // Asks the anchor to commit or abort, and gives what its record says then. An error: not known, at
 // `until` at the latest or, without that, when several sends were in vain. `first_attempt`: as in
 // EndTxnRequest.
