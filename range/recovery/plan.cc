@@ -22,6 +22,7 @@ class KeyClaims {
   // The parts of the span, in order. No two neighbors are both won or both not.
   std::vector<Share> claim(const KeySpan& span) {
     std::vector<Share> shares;
+    if (span.empty()) return shares;
     const auto end = span.end.empty() ? taken_.end() : cut(span.end);
     for (auto it = cut(span.start); it != end; ++it) {
       const bool won = !std::exchange(it->second, true);

@@ -42,10 +42,11 @@ std::optional<Rows> rows_of(World& w) {
   return out;
 }
 
-Status receive(World& w, const std::vector<Bytes>& chunks) {
+Status receive(World& w, const std::vector<Bytes>& chunks, bool in_place = false) {
   auto starting = w.engine->receive_snapshot();
   auto writer = w.env->run(std::move(starting));
   CHECK(writer.ok());
+  if (in_place) *writer = w.engine->receive_in_place(kRange, kSpan);
   for (const Bytes& chunk : chunks) {
     auto adding = (*writer)->add_chunk(chunk);
     RETURN_IF_ERROR(w.env->run(std::move(adding)));
@@ -94,7 +95,9 @@ void run_forged(fuzz::InputReader in) {
   const auto before = rows_of(w);
   std::vector<Bytes> chunks;
   uint64_t total = 0;
-  for (uint64_t count = 1 + in.byte() % 3, n = 0; n < count; ++n) {
+  const uint8_t head = in.byte();
+  const bool in_place = head >= 128;
+  for (uint64_t count = 1 + head % 3, n = 0; n < count; ++n) {
     const uint8_t how = in.byte();
     if (how % 8 == 0) {  // bytes as they come, or with the right checksum
       Bytes raw(in.text());
@@ -107,7 +110,9 @@ void run_forged(fuzz::InputReader in) {
       chunks.push_back(encode_chunk(draw_chunk(in, n, n + 1 == count, &total)));
     }
   }
-  Status s = receive(w, chunks);
+  Status s = receive(w, chunks, in_place);
+  CHECK(w.engine->health().ok());
+  if (!s.ok() && in_place) return;  // the span's rows may be gone
   if (!s.ok()) return check_untouched(w, before);
   const auto after = rows_of(w);
   // A row whose checksum is wrong stops reads, and nothing else.
@@ -184,13 +189,14 @@ FUZZ_SEEDS(snapshot_reader) {
   SnapshotChunk chunk;
   chunk.last = true;
   const Bytes raw = encode_chunk(chunk);
-  // One chunk with two rows of the span; two chunks; one as it comes.
+  // One chunk with two rows of the span; two chunks, also in place; one as it comes.
   const Bytes row = Bytes("\x03\x01k\x0c\x05value", 9);
   return {Bytes("\0\0\0\0\0", 5) + rows,
           Bytes("\0\1\x08\0\0", 5) + rows,
           Bytes("\0\x41\x01\0\0", 5) + rows,
           Bytes("\1\0\1\2", 4) + row + row,
           Bytes("\1\1\1\1", 4) + row + "\1\2" + row + row,
+          Bytes("\1\x82\1\1", 4) + row + "\1\2" + row + row,
           Bytes("\1\0\x10", 3) + Bytes(1, static_cast<char>(raw.size())) + raw,
           Bytes("\1\0\1\1\2\1k\0", 8)};
 }

@@ -2,22 +2,43 @@
 // catalog records, batches of requests, frames of Raft and of calls. What could go wrong: decoding
 // reads past the end, allocates what is merely announced, or gives something that, written again,
 // is read as something else.
+#include "backup/attach/source.h"
+#include "backup/backup_job.h"
+#include "backup/check_job.h"
+#include "backup/destination.h"
+#include "backup/image_writer.h"
+#include "backup/probe.h"
+#include "backup/restore/restore.h"
+#include "backup/restore/restore_copy.h"
 #include "base/archive.h"
+#include "node/admin.h"
+#include "node/cancel_request.h"
+#include "node/catalog_notice.h"
+#include "node/index_size.h"
 #include "raft/driver/raft_frame.h"
+#include "range/allocator/intent.h"
 #include "range/api.h"
 #include "range/cluster/cluster.h"
 #include "range/command.h"
 #include "range/eval/records.h"
+#include "range/recovery/messages.h"
 #include "range/store/store.h"
 #include "range/wire/messages.h"
+#include "range/wire/placement_messages.h"
 #include "runtime/rpc_frames.h"
 #include "sql/catalog/catalog_store.h"
 #include "sql/catalog/descriptor.h"
 #include "sql/catalog/locks/claims.h"
+#include "sql/catalog/next_oid.h"
+#include "sql/catalog/tablespace.h"
+#include "sql/context/backups.h"
+#include "sql/jobs/job_table.h"
+#include "sql/system/cluster_info.h"
 #include "storage/log_format.h"
 #include "storage/log_group.h"
 #include "storage/run_body.h"
 #include "storage/write_batch.h"
+#include "tests/fuzz/filled.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/fuzz/input_reader.h"
 
@@ -111,7 +132,7 @@ void run_reply(BytesView bytes) {
   if (proto::decode(bytes, frame).ok()) run_message<range::BatchResponse>(frame.body);
 }
 
-// Appended to only: kept inputs begin with a number of this list.
+// Kept inputs begin with a number of this list, or of the next one, which continues it.
 constexpr void (*kReaders[])(BytesView) = {run_struct<sql::TableDescriptor>,
                                            run_struct<sql::SequenceDescriptor>,
                                            run_struct<sql::SchemaDescriptor>,
@@ -143,13 +164,69 @@ constexpr void (*kReaders[])(BytesView) = {run_struct<sql::TableDescriptor>,
                                            run_struct<sql::locks::Claims>,
                                            run_struct<sql::locks::LeaseRow>};
 
+struct SeededReader {
+  void (*run)(BytesView);
+  Bytes (*seed)();
+};
+template <class T>
+constexpr SeededReader kMessage{run_message<T>, fuzz::filled_message<T>};
+template <class T>
+constexpr SeededReader kRecord{run_struct<T>, fuzz::filled_record<T>};
+
+// Appended to only.
+constexpr SeededReader kSeededReaders[] = {
+    kMessage<range::NodeReport>,
+    kMessage<range::ReportAnswer>,
+    kMessage<range::placement::Order>,
+    kMessage<range::AllocatorRequest>,
+    kMessage<range::AllocatorAnswer>,
+    kMessage<range::FreezeQuery>,
+    kMessage<range::ChangesQuery>,
+    kMessage<range::LedChanges>,
+    kMessage<range::HandOver>,
+    kMessage<std::vector<range::ReplicaPosition>>,
+    kMessage<range::recovery::NodeSurvey>,
+    kMessage<range::recovery::RecoveryStep>,
+    kMessage<std::vector<raft::Entry>>,
+    kMessage<backup::Probe>,
+    kMessage<backup::ProbeAnswer>,
+    kMessage<node::AdminRequest>,
+    kMessage<node::SizeRequest>,
+    kMessage<node::SizeAnswer>,
+    kMessage<node::CancelRequest>,
+    kMessage<node::CatalogNotice>,
+    kMessage<node::ClaimsQuestion>,
+    kMessage<sql::locks::Answer>,
+    kMessage<std::vector<sql::MoveRow>>,
+    kRecord<range::MergeState>,
+    kRecord<range::MergeReceipt>,
+    kRecord<range::PlacementIntent>,
+    kRecord<sql::TablespaceDescriptor>,
+    kRecord<sql::NextOid>,
+    kRecord<sql::ChangeList>,
+    kRecord<sql::SequenceHolders>,
+    kRecord<sql::JobRecord>,
+    kRecord<sql::JobProgress>,
+    kRecord<sql::BackupOutcome>,
+    kRecord<backup::BackupPlan>,
+    kRecord<backup::Destination>,
+    kRecord<backup::ImagePiece>,
+    kRecord<backup::CheckPlan>,
+    kRecord<backup::CheckFindings>,
+    kRecord<backup::RestoreSpecification>,
+    kRecord<backup::CopiedPiece>,
+    kRecord<backup::AttachedSource>,
+};
+
 }  // namespace
 
 // First byte: which struct.
 FUZZ_TARGET(stored_structs) {
   fuzz::InputReader in(input);
-  const uint8_t which = in.byte();
-  kReaders[which % std::size(kReaders)](in.rest());
+  size_t which = in.byte();
+  if (which < std::size(kReaders)) return kReaders[which](in.rest());
+  which -= std::size(kReaders);
+  if (which < std::size(kSeededReaders)) kSeededReaders[which].run(in.rest());
 }
 
 namespace {
@@ -286,6 +363,16 @@ FUZZ_SEEDS(stored_structs) {
   }
   add(24, run.finish());
   add(27, encode(aborted("message").with_hint("hint").with_position(3)));
+  add(28, fuzz::filled_record<sql::locks::Claims>());
+  add(29, fuzz::filled_record<sql::locks::LeaseRow>());
+  request.requests = {fuzz::filled<range::MergeRequest>(), fuzz::filled<range::CloseRequest>(),
+                      fuzz::filled<range::ChangesRequest>(), fuzz::filled<range::UnlockRequest>()};
+  add(13, proto::encode(request));
+  response.responses = {fuzz::filled<range::CloseResponse>(),
+                        fuzz::filled<range::ChangesResponse>()};
+  add(14, proto::encode(response));
+  char number = std::size(kReaders);
+  for (const SeededReader& reader : kSeededReaders) add(number++, reader.seed());
   return out;
 }
 
