@@ -156,8 +156,8 @@ std::string verdict_of(const Status& outcome, const std::vector<std::string>& fi
 RecoveryCommand::RecoveryCommand(KvNode& node, sql::CatalogManager& catalog)
     : node_(node),
       catalog_(catalog),
-      coordinator_(std::make_unique<range::recovery::Coordinator>(node.store(), node.system(),
-                                                                  node.cluster_version())) {}
+      coordinator_(
+          std::make_unique<range::recovery::Coordinator>(node.router(), node.cluster_version())) {}
 
 RecoveryCommand::~RecoveryCommand() = default;
 

@@ -222,8 +222,7 @@ TEST_F(BackupJob, a_full_one_follows_a_lost_object_a_recovery_and_an_emptied_buc
   EXPECT_EQ(metric("backup_check_failures_total"), 1u);
   EXPECT_EQ(back_up(), "full");
   const std::string job = run(kSlowly);
-  ASSERT_TRUE(
-      cluster->run(kStays, range::note_lost_receipts(&kv().system(), kv().clock().now())).ok());
+  ASSERT_TRUE(cluster->run(kStays, range::mark_recovery(&kv().system(), kv().clock().now())).ok());
   EXPECT_EQ(end_of(job), "failed");
   EXPECT_EQ(back_up(), "full");
   EXPECT_EQ(back_up(), "incremental");

@@ -256,7 +256,7 @@ TEST_F(ContinuousBackup, lost_history_and_a_recovery_each_leave_a_listed_gap) {
   EXPECT_EQ(kinds(), "full continuous incremental continuous");
   expect_error(restoring(lost, "s"), "lies in a gap");
   pass(2);
-  ASSERT_TRUE(cluster->run(kStays, range::note_lost_receipts(&kv().system(), now())).ok());
+  ASSERT_TRUE(cluster->run(kStays, range::mark_recovery(&kv().system(), now())).ok());
   run("DELETE FROM woven");
   pass(5);
   work(3);

@@ -15,7 +15,7 @@ constexpr auto kDisasterLook = std::chrono::milliseconds(5);
 
 runtime::Task<void> run_recovery(node::KvNode* node, std::vector<NodeId> lost,
                                  std::shared_ptr<Status> outcome) {
-  range::recovery::Coordinator coordinator(node->store(), node->system(), node->cluster_version());
+  range::recovery::Coordinator coordinator(node->router(), node->cluster_version());
   while (outcome->code() == StatusCode::kUnavailable) {
     (void)co_await runtime::sleep_for(*node->env().executor, std::chrono::milliseconds(100));
     const auto ranges = co_await coordinator.apply(lost, true);

@@ -64,7 +64,7 @@ class RecoveryTest : public ClusterFixture {
   }
   std::string recover(bool accept_empty = false) {
     node::KvNode& node = *cluster->node(1);
-    range::recovery::Coordinator coordinator(node.store(), node.system(), node.cluster_version());
+    range::recovery::Coordinator coordinator(node.router(), node.cluster_version());
     return insist([&] { return cluster->run(1, coordinator.apply(lost, accept_empty)).status(); })
         .message();
   }
@@ -216,6 +216,34 @@ TEST_F(RecoveryTest, a_part_from_before_stays_if_its_range_has_no_receipt) {
   ASSERT_TRUE(cluster->run(1, range::note_lost_receipts(&system, Timestamp(7))).ok());
   EXPECT_EQ(to_hex(cluster->run(1, system.get(range::keys::system_key("recovered")))->value),
             "0700000000000000");
+}
+
+TEST_F(RecoveryTest, the_mark_is_set_as_soon_as_a_revived_range_serves) {
+  for (const bool system_survives : {false, true}) {
+    form_with_rows({.nodes = 5});
+    lose({0, 3});
+    // The directory and the rows lose their quorum in both cases.
+    for (const RangeId range : {RangeId(1), RangeId(2), kLeft}) {
+      if (range == RangeId(2) && system_survives) continue;
+      ASSERT_TRUE(cluster->run(2, store(2).remove_replica(range, ReplicaId(9))).ok());
+    }
+    node::KvNode& node = *cluster->node(1);
+    range::recovery::Coordinator coordinator(node.router(), node.cluster_version());
+    const auto is_revived = [&](size_t host) {
+      const range::Replica* replica = store(host).find(kLeft);
+      return replica != nullptr &&
+             replica->descriptor().generation >= range::recovery::kGenerationSkip;
+    };
+    const Status interrupted = insist([&] {
+      if (is_revived(1) || is_revived(4)) return cancelled();
+      return cluster->run(1, coordinator.apply(lost, false)).status();
+    });
+    ASSERT_EQ(interrupted.code(), StatusCode::kCancelled) << interrupted.to_string();
+    world->run_for(seconds(5));
+    const Result<Timestamp> mark = cluster->run(1, range::last_recovery(&node.system()));
+    ASSERT_TRUE(mark.ok()) << mark.status().to_string();
+    EXPECT_NE(*mark, Timestamp()) << system_survives;
+  }
 }
 
 TEST_F(RecoveryTest, is_refused_below_cluster_version_4) {

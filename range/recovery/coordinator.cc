@@ -160,6 +160,7 @@ Task<Result<std::vector<RangeDescriptor>>> Coordinator::apply(std::vector<NodeId
     CO_RETURN_IF_ERROR(co_await fence(&situation));
     co_return unavailable("the lost nodes are shut out");
   }
+  CO_RETURN_IF_ERROR(co_await set_mark(&found));
   for (const auto& stage : found.stages) CO_RETURN_IF_ERROR(co_await run_stage(stage));
   if (!found.stages.empty()) co_return unavailable("the survivors take over");
   const Status finished = co_await finish(lost, found.serving);
@@ -176,6 +177,18 @@ Task<Status> Coordinator::fence(const Situation* situation) {
   const std::chrono::microseconds offset(store_.clock().max_offset_micros());
   CO_RETURN_IF_ERROR(co_await runtime::sleep_for(*store_.env().executor, offset));
   fenced_ = situation->lost;
+  co_return Status();
+}
+
+// A system range that does not serve gets it with its own revival (safety: recover-marked).
+Task<Status> Coordinator::set_mark(const Plan* found) {
+  const Bytes key = recovery_mark_key();
+  for (const RangeDescriptor& range : found->serving) {
+    if (!range.span.contains(key)) continue;
+    router_.learn(range);  // the directory may have no quorum
+    const Status marked = co_await mark_recovery(&system_, store_.clock().now());
+    if (!marked.ok()) co_return unavailable(marked.message());
+  }
   co_return Status();
 }
 

@@ -8,6 +8,7 @@
 
 #include "range/cluster/cluster_version.h"
 #include "range/recovery/plan.h"
+#include "range/route/range_router.h"
 
 namespace quorate::range::recovery {
 
@@ -17,8 +18,8 @@ Status check_losses(const std::vector<Loss>& losses, bool accept_empty);
 // Its calls fail with kUnavailable while something is missing or under way: call again.
 class Coordinator {
  public:
-  Coordinator(Store& store, SystemKv& system, ClusterVersion& version)
-      : store_(store), system_(system), version_(version) {}
+  Coordinator(RangeRouter& router, ClusterVersion& version)
+      : router_(router), store_(router.store()), system_(router.system()), version_(version) {}
 
   // Changes nothing.
   runtime::Task<Result<Plan>> look(std::vector<NodeId> lost);
@@ -32,9 +33,11 @@ class Coordinator {
   runtime::Task<Result<Plan>> settled_plan(Situation* situation);
   Status check_settled(const Plan& found);
   runtime::Task<Status> fence(const Situation* situation);
+  runtime::Task<Status> set_mark(const Plan* found);
   runtime::Task<Status> run_stage(std::vector<RecoveryStep> steps);
   runtime::Task<Status> finish(std::vector<NodeId> lost, std::vector<RangeDescriptor> ranges);
 
+  RangeRouter& router_;
   Store& store_;
   SystemKv& system_;
   ClusterVersion& version_;

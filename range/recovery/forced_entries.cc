@@ -4,6 +4,7 @@
 #include "range/eval/records.h"
 #include "range/keys.h"
 #include "range/recovery/plan.h"
+#include "range/route/receipts.h"
 #include "range/store/store_internal.h"
 
 namespace quorate::range::recovery {
@@ -83,6 +84,17 @@ Status raise_counters(Store& store, const RecoveryStep& step, const KeySpan& spa
   return Status();
 }
 
+// safety: recover-marked
+Status put_recovery_mark(Store& store, const KeySpan& span, storage::WriteBatch& writes) {
+  const Bytes key = recovery_mark_key();
+  if (!span.contains(key)) return Status();
+  ASSIGN_OR_RETURN(const auto row, store.engine().view_now().newest(key));
+  if (row) store.clock().forward(row->ts);
+  const Timestamp now = store.clock().now();
+  writes.put_version(key, now, encode(now));
+  return Status();
+}
+
 // Undoing such a part, or publishing such a run, would write outside of the range.
 Status drop_what_crosses(storage::ReadView& view, const RecoveryStep& step,
                          storage::WriteBatch& writes) {
@@ -112,6 +124,7 @@ Result<std::vector<LogEntry>> revival_entries(Store& store, const Replica& repli
   RangeDescriptor left = replica.descriptor();
   RETURN_IF_ERROR(raise_counters(store, step, left.span, out.writes));
   RETURN_IF_ERROR(skip(store, left.span, out.writes));
+  RETURN_IF_ERROR(put_recovery_mark(store, left.span, out.writes));
   if (step.pieces.size() > 1)
     RETURN_IF_ERROR(drop_what_crosses(store.engine().view_now(), step, out.writes));
   for (size_t i = step.pieces.size() - 1; i > 0; --i) {
@@ -143,6 +156,7 @@ Result<std::vector<LogEntry>> creation_entries(Store& store, const RecoveryStep&
   const GcTrigger no_past{now, now};
   RETURN_IF_ERROR(raise_counters(store, step, range.span, out.writes));
   RETURN_IF_ERROR(skip(store, range.span, out.writes));
+  RETURN_IF_ERROR(put_recovery_mark(store, range.span, out.writes));
   out.put(range.id, RangeRecord::kConf, conf_of(range));
   out.add_state(range, {.pinned = false, .born = now});
   out.put(range.id, RangeRecord::kGc, no_past);

@@ -44,8 +44,14 @@ runtime::Task<Result<uint64_t>> absorbed_at(SystemKv* system, RangeId range) {
   return read_receipt_row<uint64_t>(system, receipt_key(range));
 }
 
+Bytes recovery_mark_key() { return keys::system_key("recovery-mark"); }
+
+runtime::Task<Status> mark_recovery(SystemKv* system, Timestamp now) {
+  return put_if_other(system, recovery_mark_key(), encode(now));
+}
+
 runtime::Task<Result<Timestamp>> last_recovery(SystemKv* system) {
-  return read_receipt_row<Timestamp>(system, recovered_key());
+  return read_receipt_row<Timestamp>(system, recovery_mark_key());
 }
 
 runtime::Task<Status> note_lost_receipts(SystemKv* system, Timestamp until) {
@@ -64,7 +70,8 @@ runtime::Task<Result<bool>> part_in_receipt(SystemKv* system, QueryPartRequest q
       owner = std::move(receipt);
   }
   if (owner.range) co_return owner.has_part(query.term, query.stamp);
-  CO_ASSIGN_OR_RETURN(const Timestamp recovered, co_await last_recovery(system));
+  auto reading = read_receipt_row<Timestamp>(system, recovered_key());
+  CO_ASSIGN_OR_RETURN(const Timestamp recovered, co_await reading);
   if (query.stamp > recovered) co_return unavailable("the range of a part has no receipt");
   co_return true;  // its commit may have been acknowledged (safety: recover-whole-log)
 }
