@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "node/cluster_view.h"
+#include "range/allocator/calls.h"
+#include "range/wire/rpc_methods.h"
 #include "sim/checkers/watch.h"
 #include "sim/testing/cluster_fixture.h"
 
@@ -101,6 +103,38 @@ void CatchUpTest::miss_splits(uint64_t seed) {
 
 TEST_F(CatchUpTest, nor_do_the_ranges_that_were_split_off_meanwhile) {
   for (uint64_t seed = 1; seed <= 5; ++seed) miss_splits(seed);
+}
+
+TEST_F(CatchUpTest, a_voter_that_lacks_few_entries_is_offered_no_lease_during_its_snapshot) {
+  SimCluster::Options options = small_log();
+  options.node.engine.log_held_bytes = 0;
+  options.node.limits.snapshot_rate = kAllBytes / 50;
+  form(1, std::move(options));
+  size_t host = 0;
+  ASSERT_NE(leader(kTable, &host), nullptr);
+  const size_t away = (host + 1) % 3;
+  const NodeId to = cluster->node(away)->id();
+  cluster->kill(away, runtime::SimCrash::kProcess);
+  ASSERT_TRUE(write_rows(host, 0, 40, Bytes(kRowBytes, 'v')).ok());
+  ASSERT_TRUE(cluster->run(host, store(host).engine().checkpoint_now()).ok());
+  world->run_for(seconds(5));
+  cluster->start(away);
+  ASSERT_TRUE(world->run_until(
+      [&] { return cluster->node(away) != nullptr && received(away) > 10 * kRowBytes; },
+      seconds(60)));
+  const auto order_transfer = [&] {
+    using range::placement::Order;
+    const uint64_t generation = store(host).find(kTable)->descriptor().generation;
+    const Order order{Order::Kind::kTransferLease, kTable, generation, {}, to};
+    return cluster->run(
+        host, range::call_node(&store(host), cluster->node(host)->id(), range::Method::kOrder,
+                               proto::encode(order), seconds(10)));
+  };
+  EXPECT_EQ(order_transfer().status().message(),
+            "the order does not fit the replicas as they are now");
+  // No entries are held, so each one that upkeep writes meanwhile costs another snapshot.
+  world->run_for(seconds(120));
+  EXPECT_EQ(order_transfer().status().message(), "");
 }
 
 TEST_F(CatchUpTest, snapshots_keep_to_the_rate_and_two_large_ones_at_a_time) {

@@ -42,11 +42,15 @@ std::string_view MemberChanges::learner_trouble(const ReplicaDescriptor& learner
 bool MemberChanges::takes_lease(const Replica& leader, const ReplicaDescriptor& voter) const {
   const raft::Raft& core = leader.group().core();
   const auto progress = core.progress().find(voter.replica);
+  if (progress == core.progress().end()) return false;
+  const raft::Progress& pr = progress->second;
+  // However few entries it lacks: writes would wait for its snapshot.
+  if (pr.state == raft::Progress::State::kSnapshot || pr.next < core.log().first_index())
+    return false;
   return voter.may_hold_lease() && voter.node != cluster_.self() && cluster_.alive(voter.node) &&
          cluster_.reachable(voter.node) &&
          space_at(cluster_, voter.node) == storage::Space::kPlenty &&
-         progress != core.progress().end() &&
-         progress->second.match.value + kCaughtUpEntries >= core.log().committed().value;
+         pr.match.value + kCaughtUpEntries >= core.log().committed().value;
 }
 
 bool MemberChanges::quorum_without(const RangeDescriptor& descriptor, NodeId left_out) const {
