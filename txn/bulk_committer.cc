@@ -113,7 +113,10 @@ Task<Result<BulkCommitter::Step>> BulkCommitter::stage() {
         const bool unknown = code == StatusCode::kAmbiguous || code == StatusCode::kUnavailable ||
                              code == StatusCode::kDeadlineExceeded;
         if (early && unknown) break;
-        if (!unknown || ++lost_ >= kCommitSendsMax) {
+        const runtime::Instant now = channel_.node().sender.executor().now();
+        patient_until_ = std::min(patient_until_, now + kRefusalPatience);
+        if (!is_passing_refusal(a) || now >= patient_until_) ++lost_;
+        if (!unknown || lost_ >= kCommitSendsMax) {
           if (code == StatusCode::kAmbiguous) co_return unavailable(a.error.message());
           co_return std::move(a.error);
         }

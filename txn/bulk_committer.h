@@ -44,6 +44,7 @@ class BulkCommitter {
   Refresher refresher_;
   Timestamp target_, attempt_;
   int lost_ = 0;
+  runtime::Instant patient_until_ = runtime::Instant::never();  // with refusals
 };
 
 }  // namespace quorate::txn

@@ -111,6 +111,31 @@ TEST_F(BulkTest, is_seen_as_a_whole_when_it_has_committed_and_leaves_nothing) {
   EXPECT_TRUE(ranges_.engine().plains(storage::Keyspace::kRunBody).empty());
 }
 
+TEST_F(BulkTest, outlasts_a_busy_range_at_each_of_its_steps) {
+  client_ = make_client(2, &hooked_);
+  const range::Request steps[] = {range::KeepPendingRequest(), range::LayRunRequest(),
+                                  range::CommitRequest()};
+  int from = 0;
+  for (const range::Request& step : steps) {
+    int refusals = 20;
+    hooked_.hook = [&](const range::BatchRequest& batch, range::BatchResponse* r) -> Task<void> {
+      if (refusals == 0 || batch.requests[0].index() != step.index()) co_return;
+      --refusals;
+      r->outcome = range::Outcome::kError;
+      r->error = unavailable("too much uncommitted");
+      r->now = batch.now;
+    };
+    auto t = client_->begin({});
+    EXPECT_TRUE(load(*t, from, from + 100, "a").ok() && run(t->commit()).ok()) << from;
+    EXPECT_EQ(refusals, 0);
+    t.reset();
+    settle();
+    hooked_.hook = nullptr;
+    from += 100;
+  }
+  EXPECT_EQ(others_see(), "ax300 ");
+}
+
 TEST_F(BulkTest, many_buffered_rows_commit_as_runs_unless_a_read_has_changed) {
   for (const bool changed : {false, true}) {
     const int from = changed ? 10 : 0;

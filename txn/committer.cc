@@ -375,7 +375,8 @@ Committer::Step Committer::judge(BatchResponse& response) {
     if (give_up_ == runtime::Instant::never()) give_up_ = sent_ + kCommitPatience;
     const runtime::Instant now = channel_.node().sender.executor().now();
     MARK("txn: the answer to a commit is lost");
-    if (!is_passing_refusal(response) || ++refusals_ > kCommitRefusalsMax) ++lost_;
+    const runtime::Duration tried_for = kCommitPatience - (give_up_ - now);
+    if (!is_passing_refusal(response) || tried_for >= kRefusalPatience) ++lost_;
     if (lost_ < kCommitSendsMax && now + kRecordPatience < give_up_) return step;
   }
   step.kind = Step::kFailed;

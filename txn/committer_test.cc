@@ -103,7 +103,7 @@ TEST_F(CommitterTest, a_late_copy_of_a_refused_commit_writes_nothing) {
 // As while a range changes hands: the commit and then the question for its record are turned away.
 TEST_F(CommitterTest, refusals_do_not_count_as_lost_answers) {
   start();
-  for (const int refusals : {10, 60}) {
+  for (const int refusals : {10, 70}) {
     int left = refusals;
     ranges_.faults.lose_request = 1;
     router_.hook = [&](const BatchRequest& batch, BatchResponse* answer) -> Task<void> {

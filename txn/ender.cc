@@ -49,8 +49,7 @@ Task<BatchResponse> send_to_key(NodeParts& node, TxnHeader header, Bytes key, Re
                                 int tries, runtime::Instant until = runtime::Instant::never(),
                                 Trace* trace = nullptr) {
   BatchResponse response;
-  // A refusal may take as long as a lost answer, so only a deadline allows for more of them.
-  const int refusals_max = until == runtime::Instant::never() ? 0 : kCommitRefusalsMax;
+  const runtime::Instant patient_until = node.sender.executor().now() + kRefusalPatience;
   for (int n = 0, refusals = 0; n < tries + refusals; ++n) {
     if (n > 0) co_await pause(node, n);
     const runtime::Instant now = node.sender.executor().now();
@@ -70,7 +69,7 @@ Task<BatchResponse> send_to_key(NodeParts& node, TxnHeader header, Bytes key, Re
     response = co_await node.sender.send(std::move(batch), {});
     if (traced) trace->answered(*traced, response);
     if (!worth_repeating(response)) break;
-    if (is_passing_refusal(response) && refusals < refusals_max) ++refusals;
+    if (is_passing_refusal(response) && node.sender.executor().now() < patient_until) ++refusals;
   }
   co_return response;
 }

@@ -18,8 +18,9 @@ struct TxnEnd {
   std::vector<KeySpan> runs;  // spans in which sorted runs lie
 };
 
-// So many refusals do not count among kCommitSendsMax. With their pauses they take about 1.7 s.
-inline constexpr int kCommitRefusalsMax = 40;
+// For so long refusals do not count among kCommitSendsMax. They come at once, so these few sends
+// would be spent before a busy range has finished one round of consensus.
+inline constexpr runtime::Duration kRefusalPatience = std::chrono::seconds(2);
 // A range has answered that it does not take the request just now. No answer was lost.
 inline bool is_passing_refusal(const range::BatchResponse& r) {
   return r.outcome == range::Outcome::kRangeMismatch ||

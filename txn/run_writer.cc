@@ -30,6 +30,8 @@ constexpr size_t kBeside = 4, kBesideBytes = 8u << 20;
 constexpr size_t kRunRowsMax = 2048, kShortRunsMax = 2000;
 constexpr size_t kPrefixBytes = 7;  // table and index, with the keyspace's own byte
 constexpr auto kHeartbeat = std::chrono::seconds(1);
+// Longer than kRefusalPatience: the runs of many loads may compete for one range.
+constexpr auto kRunRefusalPatience = std::chrono::seconds(10);
 constexpr int kResolveTriesMax = 40;
 
 BytesView prefix_of(BytesView key) {
@@ -260,6 +262,7 @@ Task<Status> RunWriter::lay(Cut cut) {
   RangeSender& sender = node.sender;
   int lost = 0, moved = 0;
   uint64_t accepted = accepted_;
+  const runtime::Instant patient_until = sender.executor().now() + kRunRefusalPatience;
   // Known before it is sent: it may lie there and its answer be lost.
   laid_.push_back({cut.sequence, cut.first, cut.last});
   for (int n = 0;; ++n) {
@@ -308,8 +311,9 @@ Task<Status> RunWriter::lay(Cut cut) {
       MARK_IF(unknown, "txn: the answer to a run is lost");
       // A busy range may have refused it for the others that are sent beside it.
       if (std::exchange(accepted, accepted_) != accepted_) lost = 0;
+      const bool busy = is_passing_refusal(response) && sender.executor().now() < patient_until;
       // Laid twice it is there once.
-      if (!waited && (!unknown || ++lost >= kCommitSendsMax)) {
+      if (!waited && !busy && (!unknown || ++lost >= kCommitSendsMax)) {
         if (code == StatusCode::kAmbiguous) co_return unavailable(response.error.message());
         co_return std::move(response.error);
       }
