@@ -94,6 +94,15 @@ TEST(Changes, a_heartbeat_does_not_commit_a_replaced_entry) {
   EXPECT_EQ(violation_of("changes", 1557), "");
 }
 
+// A range takes one run at a time, and refuses the others meanwhile.
+TEST(SqlBackup, a_restore_waits_for_a_busy_range) {
+  EXPECT_EQ(violation_of("sql-backup", 11334), "");
+}
+
+TEST(SqlBackup, the_judge_allows_a_gap_between_two_jobs) {
+  EXPECT_EQ(violation_of("sql-backup", 10815), "");
+}
+
 TEST(Overwrite, a_new_leader_does_not_count_older_entries_as_its_proposals) {
   EXPECT_EQ(violation_of("overwrite", 103665, "merge"), "");
 }

@@ -12,8 +12,8 @@ using runtime::Task;
 
 namespace {
 constexpr char kFindContinuous[] =
-    "SELECT job_id, state, error FROM quorate.jobs WHERE command = 'CONTINUOUS BACKUP' AND "
-    "ended_at IS NULL";
+    "SELECT job_id, state, error, recovery_point FROM quorate.jobs "
+    "WHERE command = 'CONTINUOUS BACKUP' AND ended_at IS NULL";
 constexpr auto kRecoveryPointLimit = std::chrono::seconds(90);
 }  // namespace
 
@@ -55,7 +55,8 @@ Task<Result<std::string>> SqlBackup::await_recovery_point(SqlClient* client, int
       const ShownBackups shown = co_await note_promises(client);
       const bool saved = std::ranges::any_of(
           shown, [&](const ShownBackup& b) { return b.kind == "continuous" && b.to >= moment; });
-      if (saved && job[1] == "running") co_return *job[0];
+      // A canceled job may have saved it, and this one begins after a gap.
+      if (saved && job[1] == "running" && job[3]) co_return *job[0];
       if (job[1] != "paused") continue;
       text = "RESUME JOB " + *job[0];
     }
