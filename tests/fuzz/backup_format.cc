@@ -43,17 +43,36 @@ void read_newest_moment(TestBackup& backup) {
   CHECK(backup.check().size() == backup.check(true).size());
 }
 
+struct SampleObjects {
+  Bytes list, blocks, index;  // of the incremental
+  Bytes bundle;
+  std::string name;  // a free one
+};
+const SampleObjects& sample_objects() {
+  static const SampleObjects sample = [] {
+    TestBackup backup;
+    write_sample(backup);
+    const auto stored = [&](const ObjectRef& ref) {
+      return backup.store.objects.at(backup.folder.path_of(ref.name));
+    };
+    const Layer& layer = backup.manifest.layers.back();
+    const ObjectRef ref = format::decode_index(stored(layer.root), layer.root)->objects.at(0);
+    return SampleObjects{stored(layer.root), stored(ref).substr(0, ref.index_offset),
+                         stored(ref).substr(ref.index_offset), stored(backup.manifest.logs[0].root),
+                         format::random_object_name(backup.node.env(), layer.id)};
+  }();
+  return sample;
+}
+
 // Makes this object, with keys from "a" to "z", the root of a layer, a bundle and a log in turn.
-void read_with_root(TestBackup& backup, uint32_t height, BytesView blocks, BytesView index) {
+// That is slow, and pointless if its index is refused.
+void read_with_root(uint32_t height, BytesView blocks, BytesView index) {
+  ObjectRef object{sample_objects().name, height,       "a", "z", blocks.size(), index.size(),
+                   format::sha256(index), {4, 100, 100}};
+  if (!format::decode_index(index, object).ok()) return;
+  TestBackup backup;
+  write_sample(backup);
   Manifest& manifest = backup.manifest;
-  ObjectRef object{format::random_object_name(backup.node.env(), manifest.layers.back().id),
-                   height,
-                   "a",
-                   "z",
-                   blocks.size(),
-                   index.size(),
-                   format::sha256(index),
-                   {4, 100, 100}};
   backup.store.objects[backup.folder.path_of(object.name)] = Bytes(blocks).append(index);
   for (ObjectRef* root :
        {&manifest.layers.back().root, &manifest.logs[0].root, &manifest.logs[1].root}) {
@@ -61,18 +80,6 @@ void read_with_root(TestBackup& backup, uint32_t height, BytesView blocks, Bytes
     read_newest_moment(backup);
     std::swap(*root, object);
   }
-}
-
-struct SampleObjects {
-  Bytes list, blocks, index;
-};
-// Of the incremental.
-SampleObjects sample_objects(TestBackup& backup) {
-  const ObjectRef& root = backup.manifest.layers.back().root;
-  const Bytes& list = backup.store.objects.at(backup.folder.path_of(root.name));
-  const ObjectRef ref = format::decode_index(list, root)->objects.at(0);
-  const Bytes& data = backup.store.objects.at(backup.folder.path_of(ref.name));
-  return {list, data.substr(0, ref.index_offset), data.substr(ref.index_offset)};
 }
 
 }  // namespace
@@ -106,18 +113,13 @@ FUZZ_SEEDS(backup_manifest) {
 
 // The index of a data object, a list or a bundle.
 FUZZ_TARGET(backup_index) {
-  TestBackup backup;
-  write_sample(backup);
-  read_with_root(backup, 0, sample_objects(backup).blocks, input);
-  read_with_root(backup, 1, "", input);
+  read_with_root(0, sample_objects().blocks, input);
+  read_with_root(1, "", input);
 }
 
 FUZZ_SEEDS(backup_index) {
-  TestBackup backup;
-  write_sample(backup);
-  const SampleObjects sample = sample_objects(backup);
-  return {sample.list, sample.index,
-          backup.store.objects.at(backup.folder.path_of(backup.manifest.logs[0].root.name))};
+  const SampleObjects& sample = sample_objects();
+  return {sample.list, sample.index, sample.bundle};
 }
 
 // The rows of a block, or what it is compressed to.
@@ -131,9 +133,7 @@ FUZZ_TARGET(backup_block) {
   format::ObjectIndex index;
   index.blocks.push_back({Bytes(first.key()), static_cast<uint32_t>(stored.size()),
                           static_cast<uint32_t>(input.size()), crc32c(stored), 100});
-  TestBackup backup;
-  write_sample(backup);
-  read_with_root(backup, 0, stored, proto::encode(index));
+  read_with_root(0, stored, proto::encode(index));
 }
 
 FUZZ_SEEDS(backup_block) {
