@@ -111,6 +111,16 @@ class Postgres:
             LOOP EXECUTE command; END LOOP; END $$"""
         return not self.would_fail(check) and self.would_fail(f"{check}; {add_again}") == "23503"
 
+    def unchanged_invalid_keys(self, statement: str) -> list[str]:
+        """The NOT VALID foreign keys of which an UPDATE in a block names no column."""
+        if not statement.startswith("UPDATE") or not self.session.in_block() or self.in_failed_block():
+            return []
+        words = "', '".join(re.findall(r"\w+", statement))
+        return [row[0] for row in must(self.session, f"""
+            SELECT conname FROM pg_constraint WHERE contype = 'f' AND NOT convalidated AND NOT EXISTS (
+              SELECT FROM pg_attribute WHERE attrelid = conrelid AND attnum = ANY (conkey) AND attname IN ('{words}'))
+            """)]
+
     def close(self) -> None:
         # A session that ends drops its temporary tables later, beside the next history.
         answer(self.session, "ROLLBACK")
@@ -186,7 +196,12 @@ class Run:
         # A new type may break both a CHECK and a foreign key, so it is asked about the CHECK alone.
         breaks_check = brief(got) == "42883" and " TYPE " in statement and postgres.would_fail(
             f"{DROP_FOREIGN_KEYS}; {statement}") == "42883"
+        unchanged = [] if isinstance(got, Error) else postgres.unchanged_invalid_keys(statement)
         expected = postgres.run(statement)
+        if brief(expected) == "23503" and any(expected.message.endswith(f'constraint "{k}"') for k in unchanged):
+            self.outcome.counts["old broken references that only PostgreSQL checks again"] += 1
+            answer(self.quorate, "SELECT 1 / 0")
+            return
         if isinstance(expected, Error) and isinstance(got, Error):
             self.outcome.counts["statements that fail on both"] += 1
             # Of several bad rows, or several faults of one ALTER TABLE, either may be met first.
