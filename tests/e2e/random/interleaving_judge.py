@@ -122,13 +122,22 @@ def stand_in(event: Event, trace: Trace) -> Step:
         if step.is_ddl else step
 
 
-def orders(trace: Trace) -> Iterator[list[Event]]:
+def second_attempts(event: Event, reference: Trace, trace: Trace) -> set[int]:
+    """When a transaction's first statement may have lost a deadlock, which PostgreSQL met too, and run again."""
+    firsts = [e for t in trace.transactions() for e in [e for e in t if e.step.sql != "BEGIN"][:1]]
+    if event.failed or not any(e is event for e in firsts):
+        return set()
+    return {p.end for p in reference.events.values() if p.answer == "40P01" and event.start < p.end <= event.end}
+
+
+def orders(reference: Trace, trace: Trace) -> Iterator[list[Event]]:
     """The statements in each order that Quorate may have taken: one that waited may have started later."""
     events = list(trace.events.values())
     waiting = [e for e in events if e.waited]
     ends = {e.end for e in events if not e.in_block or e.failed or e.answer == "ROLLBACK"}
     times = [[e.end] if is_forced(e, trace) else
-             [e.start, *sorted({t for t in ends if e.start < t < e.end} | {e.end})] for e in waiting]
+             [e.start, *sorted({t for t in ends if e.start < t < e.end} | {e.end}
+                               | second_attempts(e, reference, trace))] for e in waiting]
     for starts in sorted(itertools.islice(itertools.product(*times), 5000),
                          key=lambda starts: sum(e.start < t < e.end for e, t in zip(waiting, starts))):
         late = {e.step: t for e, t in zip(waiting, starts) if t != e.start}
@@ -185,11 +194,9 @@ def skipped_victim(event: Event, reference: Trace, trace: Trace) -> bool:
     """SKIP LOCKED passed over the rows of a transaction's first statement, which then lost a deadlock and ran again.
 
     No order has both attempts. But PostgreSQL's own run, which met the same deadlock, must have answered the same."""
-    deadlocks = [p.end for p in reference.events.values() if p.answer == "40P01"]
-    firsts = [e for t in trace.transactions() for e in [e for e in t if e.step.sql != "BEGIN"][:1]]
     return "SKIP LOCKED" in event.step.sql and not event.failed and \
         event.answer == reference.events[event.step].answer and any(
-            not e.failed and e.start < event.start <= now <= e.end for e in firsts for now in deadlocks)
+            e.start < event.start <= now for e in trace.events.values() for now in second_attempts(e, reference, trace))
 
 
 def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Trace) -> bool:
@@ -209,7 +216,7 @@ def has_order(postgres: Server, schedule: Schedule, reference: Trace, trace: Tra
     by_key = stand_ins | {e.step: in_key_order(e.step) for e in compared if e.step.sql.startswith("UPDATE account")
                           and e.step.many_rows and any(e.start < skip <= e.end for skip in skips)}
     moved = later_snapshots(trace) if schedule.level == LEVELS[1] else ()
-    for order in itertools.chain(itertools.islice(orders(trace), ATTEMPTS), moved):
+    for order in itertools.chain(itertools.islice(orders(reference, trace), ATTEMPTS), moved):
         for steps in [stand_ins, *(other for other in (variant, late, by_key) if other != stand_ins)]:
             other = postgres.play(Schedule(schedule.variant, schedule.level, [steps[e.step] for e in order]))
             if other.tables == trace.tables and all(
