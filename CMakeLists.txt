@@ -29,7 +29,7 @@ quorate_room(raft ROOMS storage)
 quorate_room(range ROOMS raft DEPS absl::btree PRIVATE_DEPS cluster_proto)
 quorate_room(txn ROOMS range)
 quorate_room(values ROOMS base DEPS absl::btree absl::inlined_vector
-             PRIVATE_DEPS ICU::uc ICU::i18n re2::re2 gmp crypt OpenSSL::Crypto)
+             PRIVATE_DEPS ICU::uc ICU::i18n re2::re2 gmp crypt stemmer OpenSSL::Crypto)
 quorate_room(sql ROOMS values txn PRIVATE_DEPS pg_query protobuf-c)
 quorate_room(pgwire ROOMS sql PRIVATE_DEPS OpenSSL::Crypto)
 quorate_room(backup ROOMS sql objects PRIVATE_DEPS OpenSSL::Crypto zstd)
