@@ -13,7 +13,8 @@ namespace {
 constexpr IndexId kAttachedSourcesIndex{9};
 
 Bytes fixed_part_of_attached(TableDescriptor table) {
-  table.format = TableDescriptor::kFormatWithTablespace;
+  table.format = TableDescriptor::kNewestFormat;
+  table.row_security = {};
   table.version = 0;
   table.ownership = {};
   table.comment.clear();

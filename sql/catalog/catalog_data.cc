@@ -217,6 +217,7 @@ void CatalogData::put(TableDescriptor d) {
   add_parts(d.checks);
   add_parts(d.foreign_keys);
   add_parts(d.triggers);
+  add_parts(d.row_security.policies);
   if (const StorageUser user(d.storage, d.oid); has_storage(d))
     storage_users_.insert(std::ranges::lower_bound(storage_users_, user), user);
   tables_[d.oid] = std::make_shared<const TableDescriptor>(std::move(d));

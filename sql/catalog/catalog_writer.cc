@@ -305,6 +305,13 @@ Status CatalogWriter::write(D d) {
   if constexpr (std::is_same_v<D, TableDescriptor> || std::is_same_v<D, DatabaseDescriptor>) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
+  if constexpr (std::is_same_v<D, TableDescriptor>) {
+    if (d.needs_newest_format()) {
+      if (!client_.active(Version::kThirdRelease))
+        return needs_version(Version::kThirdRelease, d.name);
+      d.format = D::kNewestFormat;
+    }
+  }
   if constexpr (std::is_same_v<D, SchemaDescriptor>) {
     if (!d.attachment.empty()) d.format = D::kFormatWithAttachment;
   }

@@ -191,6 +191,50 @@ struct ViewDefinition {
   }
 };
 
+// The letters of pg_policy.polcmd.
+enum class PolicyCommand : char {
+  kAll = '*',
+  kSelect = 'r',
+  kInsert = 'a',
+  kUpdate = 'w',
+  kDelete = 'd'
+};
+
+struct PolicyDescriptor {
+  Oid oid = 0;
+  std::string name;
+  PolicyCommand command = PolicyCommand::kAll;
+  bool permissive = true;
+  std::vector<Oid> roles;  // 0: PUBLIC
+  // USING and WITH CHECK, each as the query `SELECT FROM table WHERE (condition)`.
+  std::optional<ViewDefinition> filter, check;
+  std::string comment;
+
+  std::vector<const ViewDefinition*> conditions() const {
+    std::vector<const ViewDefinition*> out;
+    if (filter) out.push_back(&*filter);
+    if (check) out.push_back(&*check);
+    return out;
+  }
+  template <class A>
+  void serialize(A& a) {
+    a(oid, name, command, permissive, roles, filter, check, comment);
+    if (filter) a(filter->grouped_keys);
+    if (check) a(check->grouped_keys);
+  }
+};
+
+struct RowSecurity {
+  bool enabled = false, forced = false;
+  std::vector<PolicyDescriptor> policies;  // by name
+
+  bool is_set() const { return enabled || forced || !policies.empty(); }
+  template <class A>
+  void serialize(A& a) {
+    a(enabled, forced, policies);
+  }
+};
+
 enum class PartitionStrategy : char { kRange = 'r', kList = 'l', kHash = 'h' };
 
 struct PartitionColumn {
@@ -239,6 +283,7 @@ enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd'
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 5;
   static constexpr uint8_t kFormatWithTablespace = 6;  // written only where there is one
+  static constexpr uint8_t kNewestFormat = 7;          // written only if needs_newest_format()
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
@@ -275,6 +320,7 @@ struct TableDescriptor {
   std::vector<TriggerDescriptor> triggers;       // by name
   bool foreign_keys_disabled = false;            // DISABLE TRIGGER ALL
   Oid tablespace = 0;                            // 0: its database's
+  RowSecurity row_security;
   std::string comment;
   Ownership ownership;
   template <class A>
@@ -325,7 +371,10 @@ struct TableDescriptor {
       a(tablespace);
       for (auto& i : indexes) a(i.tablespace);
     }
+    if (format >= 7) a(row_security);
   }
+
+  bool needs_newest_format() const { return row_security.is_set(); }
   bool has_tablespace() const {
     for (const auto& i : indexes)
       if (i.tablespace != 0) return true;

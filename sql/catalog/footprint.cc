@@ -67,8 +67,9 @@ void take_remarks(TableDescriptor& t, const TableDescriptor& after) {
   };
   for_same_parts(t.checks, after.checks, take_constraint);
   for_same_parts(t.foreign_keys, after.foreign_keys, take_constraint);
-  for_same_parts(t.triggers, after.triggers,
-                 [](auto& to, auto& from) { to.comment = from.comment; });
+  const auto take_comment = [](auto& to, const auto& from) { to.comment = from.comment; };
+  for_same_parts(t.triggers, after.triggers, take_comment);
+  for_same_parts(t.row_security.policies, after.row_security.policies, take_comment);
   for_same_parts(t.indexes, after.indexes, [](IndexDescriptor& to, const IndexDescriptor& from) {
     to.name = from.name;
     to.comment = from.comment;
@@ -97,9 +98,12 @@ TableMode mode_of_change(const TableDescriptor& before, const TableDescriptor& a
   if (before.columns.size() != after.columns.size() ||
       before.hints.unlogged != after.hints.unlogged)
     return TableMode::kAccessExclusive;
-  const Bytes wanted = encode(after);
-  TableDescriptor t = before;
-  t.format = after.format;
+  // An older format would hide what the change has removed.
+  TableDescriptor t = after;
+  t.format = TableDescriptor::kNewestFormat;
+  const Bytes wanted = encode(t);
+  t = before;
+  t.format = TableDescriptor::kNewestFormat;
   t.version = after.version;
   t.ownership.acl = after.ownership.acl;
   for (size_t i = 0; i < t.columns.size(); ++i) t.columns[i].acl = after.columns[i].acl;
@@ -179,6 +183,8 @@ void Outline::add_table(const CatalogData& data) {
     if (!index.name.empty()) names.insert(name_lock_key(table->schema, index.name));
   for (const ColumnDescriptor& column : table->columns)
     for (const Grant& grant : column.acl) add_reference(data, grant.grantee, 0);
+  for (const PolicyDescriptor& policy : table->row_security.policies)
+    for (Oid role : policy.roles) add_reference(data, role, 0);
   for (const Dependency& d : dependencies_of(data, *table)) add_reference(data, d.on, d.column);
   references.merge(selected_fields(data, *table));
 }

@@ -159,11 +159,17 @@ Rights::Rights(const CatalogSnapshot& catalog, Oid database, Oid role) : role_(r
   if (role == kPostgresRole) return;  // it cannot lose the attribute
   const RolePtr r = find_role(catalog, role);
   superuser_ = r && r->superuser;
+  bypasses_policies_ = r && r->bypass_rls;
   if (r && !superuser_) roles_ = roles_of(catalog, database, role, true);
 }
 
 bool Rights::acts_as(Oid role) const {
   return superuser_ || std::find(roles_.begin(), roles_.end(), role) != roles_.end();
+}
+
+bool Rights::is_under_policies(const TableDescriptor& table) const {
+  if (!table.row_security.enabled || superuser_ || bypasses_policies_) return false;
+  return table.row_security.forced || !acts_as(table.ownership.owner);
 }
 
 uint32_t Rights::held(const Acl& acl, bool options) const {

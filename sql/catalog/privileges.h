@@ -50,6 +50,8 @@ class Rights {
   const std::vector<Oid>& roles() const { return roles_; }  // empty for a superuser
   // Whether it has the privileges of that role.
   bool acts_as(Oid role) const;
+  // Whether the table's policies decide which rows it sees.
+  bool is_under_policies(const TableDescriptor& table) const;
 
   // The privileges that it holds; with `options`, those that it may pass on.
   uint32_t held(const Securable& object, bool options = false) const;
@@ -64,7 +66,7 @@ class Rights {
 
  private:
   Oid role_ = kPostgresRole;
-  bool superuser_ = true;
+  bool superuser_ = true, bypasses_policies_ = false;
   std::vector<Oid> roles_;
 };
 

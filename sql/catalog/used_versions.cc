@@ -9,7 +9,7 @@ namespace {
 
 // Without what changes when a table is only taken offline.
 Bytes definition_of(TableDescriptor t) {
-  t.format = TableDescriptor::kFormat;
+  t.format = TableDescriptor::kNewestFormat;
   t.version = 0;
   t.offline_by = NodeId();
   return encode(t);
