@@ -39,6 +39,7 @@
 #include "sql/analyze/access/access_list.h"
 #include "sql/analyze/analyze.h"
 #include "sql/analyze/query_walk.h"
+#include "sql/analyze/registry_lookup.h"
 #include "sql/analyze/routines.h"
 #include "sql/catalog/types.h"
 
@@ -312,14 +313,16 @@ class Analyzer {
   Result<ExprPtr> constant(const PgQuery__AConst& c);
   Result<ExprPtr> param(int32_t number, int32_t location);
   Result<ExprPtr> a_expr(const PgQuery__AExpr& e);
-  Result<ExprPtr> operation(const std::string& name, ExprPtr left, ExprPtr right, int32_t location);
+  Result<ExprPtr> operation(const std::string& name, ExprPtr left, ExprPtr right, int32_t location,
+                            const std::string& schema = "");
   Result<ExprPtr> between(const PgQuery__AExpr& e);
   Result<ExprPtr> in_list(const PgQuery__AExpr& e);
   Result<ExprPtr> any_all(const std::string& name, ExprPtr left, ExprPtr array, bool all,
-                          int32_t location);
+                          int32_t location, const std::string& schema = "");
   Result<ExprPtr> distinct(const PgQuery__AExpr& e, bool negated);
   Result<ExprPtr> row_compare(const std::string& name, std::vector<ExprPtr> left,
-                              std::vector<ExprPtr> right, int32_t location);
+                              std::vector<ExprPtr> right, int32_t location,
+                              const std::string& schema = "");
   Result<ExprPtr> case_expr(const PgQuery__CaseExpr& c);
   Result<ExprPtr> array_expr(const Node* n, Oid element, int32_t typmod = -1);
   Result<ExprPtr> subscripts(ExprPtr array, Node* const* steps, size_t n);
@@ -330,8 +333,9 @@ class Analyzer {
                                                  std::vector<ExprPtr>* args);
   // Null unless it is a plain call with named arguments that fit the built-in function.
   Result<ExprPtr> named_builtin_call(const PgQuery__FuncCall& f, const std::string& name);
-  bool calls_extension(const std::string& schema, const std::string& name,
-                       const std::vector<ExprPtr>& args, int32_t location);
+  RegistryLookup registry(std::string schema, int32_t location) const;
+  // The key of value[key], where the value has an extension's type.
+  Result<ExprPtr> extension_subscript(Oid type, std::span<Node* const> steps);
 
   Result<ExprPtr> indirection(const Node* n);
   Result<ExprPtr> list_expr(ExprKind kind, std::string_view what, Node* const* nodes, size_t n,
@@ -343,7 +347,7 @@ class Analyzer {
   Result<ExprPtr> aggregate_call(const PgQuery__FuncCall& f, const std::string& name,
                                  std::vector<ExprPtr> args);
   Result<ExprPtr> call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
-                       bool variadic = false);
+                       bool variadic = false, const std::string& schema = "pg_catalog");
   Result<ExprPtr> sql_value(const PgQuery__SQLValueFunction& f);
   Status place_aggregate(Expr* call);
   Status check_aggregate_place(int32_t location, const char* what = "aggregate functions") const;
@@ -403,8 +407,8 @@ class Analyzer {
 
   // sub-queries
   Result<ExprPtr> sublink(const PgQuery__SubLink& s);
-  Result<ExprPtr> in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q,
-                              int32_t location);
+  Result<ExprPtr> in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q, int32_t location,
+                              const std::string& schema = "");
   Result<std::unique_ptr<Query>> subquery(const Node* n, bool resolve_unknowns = true);
 
   // FROM
@@ -606,6 +610,11 @@ bool is_set_to_default(const Node* n);
 bool is_star(const Node& n);
 const Node* argument_value(const Node* n);  // without its name
 std::string string_of(const Node* n);       // a String node's text
+
+// The schema in a dotted name; empty where it has none.
+inline std::string written_schema(Node* const* names, size_t n) {
+  return n > 1 ? string_of(names[n - 2]) : "";
+}
 
 // A string of the parse tree, which may be null.
 inline std::string text_of(const char* s) { return s != nullptr ? s : ""; }

@@ -109,14 +109,14 @@ Status Analyzer::check_window_place(Place place, int32_t location) const {
 }
 
 Result<ExprPtr> Analyzer::call(std::string_view name, std::vector<ExprPtr> args, int32_t location,
-                               bool variadic) {
+                               bool variadic, const std::string& schema) {
   if (variadic && !args.empty() && is_domain(args.back()->type.oid)) {
     const Type base = base_type(args.back()->type);
     ASSIGN_OR_RETURN(args.back(), coerce(std::move(args.back()), base, CastContext::kImplicit));
   }
   std::vector<Oid> types;
   for (const auto& a : args) types.push_back(a->type.oid);
-  auto f = resolve_function(name, types, variadic);
+  auto f = registry(schema, location).function(name, types, variadic);
   if (!f.ok()) return has_position(f.status()) ? at(f.status(), location) : f.status();
   if (f->is_cast) return explicit_cast(std::move(args[0]), Type{f->result, -1}, location);
   if (variadic && f->function->variadic == oid::kAny) {
@@ -183,7 +183,8 @@ Result<ExprPtr> Analyzer::aggregate_call(const PgQuery__FuncCall& f, const std::
   for (const auto& a : args) types.push_back(a->type.oid);
   const bool hypothetical = hypothetical_aggregate(name) != nullptr;
   auto r = hypothetical ? resolve_hypothetical(f, name, &args)
-                        : resolve_aggregate(name, types, f.agg_star != 0);
+                        : registry(written_schema(f.funcname, f.n_funcname), f.location)
+                              .aggregate(name, types, f.agg_star != 0);
   if (!r.ok()) return has_position(r.status()) ? at(r.status(), f.location) : r.status();
   if (!hypothetical && r->aggregate->ordered_set != (f.agg_within_group != 0))
     return fail(sqlstate::kWrongObjectType,
@@ -287,9 +288,11 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   std::string name = string_of(f.funcname[f.n_funcname - 1]);
   std::string schema = f.n_funcname > 1 ? string_of(f.funcname[f.n_funcname - 2]) : "";
   const bool builtin = schema.empty() || schema == "pg_catalog";
+  const Visibility visible = registry(schema, f.location).visible(name);
   const bool aggregate =
-      builtin && f.over == nullptr &&
-      (is_aggregate_name(name) || (f.agg_within_group && hypothetical_aggregate(name) != nullptr));
+      f.over == nullptr &&
+      (is_aggregate_name(name, visible) ||
+       (builtin && f.agg_within_group && hypothetical_aggregate(name) != nullptr));
   if (builtin) {
     ASSIGN_OR_RETURN(ExprPtr named, named_builtin_call(f, name));
     if (named) return named;
@@ -315,7 +318,8 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
   scope_->place = before;
   ASSIGN_OR_RETURN(ExprPtr routine, routine_call(f, &args, false));
   if (routine) return routine;
-  if (builtin && !aggregate && (f.over != nullptr || is_window_function_name(name)))
+  const bool registered = builtin || visible.extensions != 0;
+  if (registered && !aggregate && (f.over != nullptr || is_window_function_name(name)))
     return window_call(f, name, std::move(args));
   if (f.over != nullptr && is_function_name(schema + "." + name))
     return window_call(f, schema + "." + name, std::move(args));
@@ -325,16 +329,14 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
                        : f.n_agg_order > 0 ? "ORDER BY"
                        : f.agg_star        ? "(*)"
                                            : "FILTER";
-    if (is_function_name(name))
+    if (is_function_name(name, visible))
       return fail(sqlstate::kWrongObjectType,
                   std::string(what) + " specified, but " + name + " is not an aggregate function",
                   f.location);
   }
-  if (calls_extension(schema, name, args, f.location))
-    return call("public." + name, std::move(args), f.location, f.func_variadic != 0);
   if (is_system_schema(schema) && is_function_name(schema + "." + name))
     return call(schema + "." + name, std::move(args), f.location, f.func_variadic != 0);
-  if (!schema.empty() && schema != "pg_catalog") {
+  if (!registered) {
     if (context_.catalog->schema(context_.database, schema) == nullptr && !is_system_schema(schema))
       return fail(sqlstate::kInvalidSchemaName, "schema \"" + schema + "\" does not exist",
                   f.location);
@@ -346,7 +348,7 @@ Result<ExprPtr> Analyzer::func_call(const PgQuery__FuncCall& f) {
             "No function matches the given name and argument types. You might need to add explicit "
             "type casts.");
   }
-  return call(name, std::move(args), f.location, f.func_variadic != 0);
+  return call(name, std::move(args), f.location, f.func_variadic != 0, schema);
 }
 
 Result<ExprPtr> Analyzer::sql_value(const PgQuery__SQLValueFunction& f) {

@@ -131,8 +131,9 @@ Result<ExprPtr> Analyzer::coerce_argument(ExprPtr e, Type to) {
 }
 
 Result<ExprPtr> Analyzer::operation(const std::string& name, ExprPtr left, ExprPtr right,
-                                    int32_t location) {
-  auto op = resolve_operator(name, left ? left->type.oid : oid::kInvalid, right->type.oid);
+                                    int32_t location, const std::string& schema) {
+  auto op = registry(schema, location)
+                .operation(name, left ? left->type.oid : oid::kInvalid, right->type.oid);
   if (!op.ok()) return at(op.status(), location);
   ExprPtr e = node(ExprKind::kCall, Type{op->result, -1}, location);
   e->op = op->op;
@@ -159,17 +160,14 @@ const PgQuery__RowExpr* as_row(const Node* n) {
 
 Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
   std::string name = e.n_name > 0 ? operator_name(e) : "";
-  if (e.n_name > 1 && string_of(e.name[0]) != "pg_catalog" &&
-      (e.kind != PG_QUERY__A__EXPR__KIND__AEXPR_OP || as_row(e.rexpr) != nullptr))
-    return fail(sqlstate::kUndefinedFunction,
-                "operator does not exist: " + string_of(e.name[0]) + "." + name, e.location);
+  const std::string schema = written_schema(e.name, e.n_name);
   switch (e.kind) {
     case PG_QUERY__A__EXPR__KIND__AEXPR_OP: {
       const auto *left_row = as_row(e.lexpr), *right_row = as_row(e.rexpr);
       if (left_row != nullptr && right_row != nullptr) {
         ASSIGN_OR_RETURN(auto left, row_items(left_row->args, left_row->n_args));
         ASSIGN_OR_RETURN(auto right, row_items(right_row->args, right_row->n_args));
-        return row_compare(name, std::move(left), std::move(right), e.location);
+        return row_compare(name, std::move(left), std::move(right), e.location, schema);
       }
       if (left_row != nullptr && e.rexpr->node_case == PG_QUERY__NODE__NODE_SUB_LINK &&
           e.rexpr->sub_link->sub_link_type == PG_QUERY__SUB_LINK_TYPE__EXPR_SUBLINK) {
@@ -201,7 +199,7 @@ Result<ExprPtr> Analyzer::a_expr(const PgQuery__AExpr& e) {
       ASSIGN_OR_RETURN(ExprPtr left, expr(e.lexpr));
       ASSIGN_OR_RETURN(ExprPtr right, expr(e.rexpr));
       return any_all(name, std::move(left), std::move(right),
-                     e.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ALL, e.location);
+                     e.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ALL, e.location, schema);
     }
     case PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT:
       return distinct(e, false);
@@ -304,7 +302,7 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
     }
     return conjunction(negated ? ExprKind::kAnd : ExprKind::kOr, std::move(parts), e.location);
   }
-  auto op = resolve_operator("=", left->type.oid, *common);
+  auto op = registry("", e.location).operation("=", left->type.oid, *common);
   if (!op.ok()) return at(op.status(), e.location);
   ExprPtr out = node(ExprKind::kInList, kBoolType, leftmost(e.location, left->location));
   out->op = op->op;
@@ -324,13 +322,13 @@ Result<ExprPtr> Analyzer::in_list(const PgQuery__AExpr& e) {
 }
 
 Result<ExprPtr> Analyzer::any_all(const std::string& name, ExprPtr left, ExprPtr array, bool all,
-                                  int32_t location) {
+                                  int32_t location, const std::string& schema) {
   array = as_base_type(std::move(array));
   Oid element = array->type.oid == oid::kUnknown ? oid::kUnknown : element_type(array->type.oid);
   if (element == 0)
     return fail(sqlstate::kWrongObjectType, "op ANY/ALL (array) requires array on right side",
                 location);
-  auto op = resolve_operator(name, left->type.oid, element);
+  auto op = registry(schema, location).operation(name, left->type.oid, element);
   if (!op.ok()) return at(op.status(), location);
   if (op->result != oid::kBool)
     return fail(sqlstate::kWrongObjectType, "op ANY/ALL (array) requires operator to yield boolean",
@@ -388,7 +386,8 @@ Result<ExprPtr> Analyzer::distinct(const PgQuery__AExpr& e, bool negated) {
 
 // (a, b) < (c, d) is a < c OR (a = c AND b < d): PostgreSQL's meaning, which knows nulls too.
 Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprPtr> left,
-                                      std::vector<ExprPtr> right, int32_t location) {
+                                      std::vector<ExprPtr> right, int32_t location,
+                                      const std::string& schema) {
   if (left.size() != right.size())
     return fail(sqlstate::kSyntaxError, "unequal number of entries in row expressions", location);
   if (left.empty())
@@ -397,7 +396,7 @@ Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprP
     std::vector<ExprPtr> parts;
     for (size_t i = 0; i < left.size(); ++i) {
       ASSIGN_OR_RETURN(ExprPtr part,
-                       operation(name, std::move(left[i]), std::move(right[i]), location));
+                       operation(name, std::move(left[i]), std::move(right[i]), location, schema));
       parts.push_back(std::move(part));
     }
     return conjunction(name == "=" ? ExprKind::kAnd : ExprKind::kOr, std::move(parts), location);
@@ -415,13 +414,13 @@ Result<ExprPtr> Analyzer::row_compare(const std::string& name, std::vector<ExprP
     ASSIGN_OR_RETURN(ExprPtr x, repeat(*left[i]));
     ASSIGN_OR_RETURN(ExprPtr y, repeat(*right[i]));
     ASSIGN_OR_RETURN(ExprPtr here,
-                     operation(last ? name : strict, std::move(x), std::move(y), location));
+                     operation(last ? name : strict, std::move(x), std::move(y), location, schema));
     if (last) {
       out = std::move(here);
       continue;
     }
     ASSIGN_OR_RETURN(ExprPtr equal,
-                     operation("=", std::move(left[i]), std::move(right[i]), location));
+                     operation("=", std::move(left[i]), std::move(right[i]), location, schema));
     std::vector<ExprPtr> rest, either;
     rest.push_back(std::move(equal));
     rest.push_back(std::move(out));

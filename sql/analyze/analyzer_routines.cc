@@ -123,11 +123,11 @@ bool hides_builtins(const AnalyzeContext& context, const RoutineDescriptor& r, b
 }
 
 void add_builtin_matches(const std::string& name, std::span<const Oid> given, bool variadic_call,
-                         std::vector<RoutineMatch>* list) {
-  for (const FunctionInfo* f : functions_named(name))
+                         Visibility visible, std::vector<RoutineMatch>* list) {
+  for (const FunctionInfo* f : functions_named(name, visible))
     if (auto types = parameter_types(*f, given.size(), variadic_call))
       add_match({nullptr, std::move(*types), {}}, list);
-  if (const auto a = resolve_aggregate(name, given, given.empty());
+  if (const auto a = resolve_aggregate(name, given, given.empty(), visible);
       a.ok() && a->aggregate->args.size() == given.size())
     add_match({nullptr, {a->aggregate->args.begin(), a->aggregate->args.end()}, {}}, list);
 }
@@ -238,12 +238,15 @@ Result<ExprPtr> Analyzer::routine_call(const PgQuery__FuncCall& f, std::vector<E
   std::vector<RoutineMatch> matches;
   for (const bool early : {true, false}) {
     if (!early && builtin && !named && bound_names() == nullptr)
-      add_builtin_matches(name, given, f.func_variadic, &matches);
+      add_builtin_matches(name, given, f.func_variadic, {}, &matches);
     for (const RoutinePtr& r : routines)
       if (hides_builtins(context_, *r, unbound_body_ != nullptr) == early)
         if (auto m = match_routine(r, names, f.func_variadic, procedure))
           add_match(std::move(*m), &matches);
   }
+  if (!named && bound_names() == nullptr)
+    add_builtin_matches(name, given, f.func_variadic,
+                        {false, registry(schema, f.location).visible(name).extensions}, &matches);
   std::vector<std::vector<Oid>> signatures;
   for (const RoutineMatch& m : matches) signatures.push_back(m.types);
   const std::vector<size_t> best = choose_signature(signatures, given);
@@ -379,6 +382,7 @@ Result<ExprPtr> Analyzer::user_aggregate(const PgQuery__FuncCall& f, ExprPtr cal
     row[0]->args.push_back(std::exchange(call->args[i], make_const(type, Datum::null())));
   }
   PgQuery__FuncCall gather = f;
+  gather.n_funcname = 1;  // array_agg() is not in the routine's schema
   gather.agg_star = gather.func_variadic = false;
   if (f.over == nullptr) {
     RETURN_IF_ERROR(check_aggregate_place(f.location));
@@ -408,10 +412,9 @@ Result<ExprPtr> Analyzer::call_implementation(Oid function, ExprPtr left, ExprPt
 Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, ExprPtr right) {
   const std::string name = string_of(e.name[e.n_name - 1]),
                     schema = e.n_name > 1 ? string_of(e.name[e.n_name - 2]) : "";
-  const bool builtin = schema.empty() || schema == "pg_catalog";
   ASSIGN_OR_RETURN(const auto operators, routines_named(schema, name, e.location, true));
-  if (operators.empty() && builtin)
-    return operation(name, std::move(left), std::move(right), e.location);
+  if (operators.empty())
+    return operation(name, std::move(left), std::move(right), e.location, schema);
   const auto operands = [&](Oid l, Oid r) {
     return left ? std::vector<Oid>{l, r} : std::vector<Oid>{r};
   };
@@ -424,9 +427,9 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
         add_match({r, r->input_types(), {}}, &matches);
   };
   add_own(true);
-  for (const OperatorInfo& o : all_operators())
-    if (builtin && bound_names() == nullptr && o.name == name && (o.left != 0) == (left != nullptr))
-      add_match({nullptr, operands(o.left, o.right), {}}, &matches);
+  for (const OperatorInfo* o : operators_named(name, registry(schema, e.location).visible(name)))
+    if (bound_names() == nullptr && (o->left != 0) == (left != nullptr))
+      add_match({nullptr, operands(o->left, o->right), {}}, &matches);
   add_own(false);
   // A literal beside a typed operand is first tried as that operand's type.
   std::vector<Oid> assumed = given;
@@ -436,8 +439,8 @@ Result<ExprPtr> Analyzer::any_operation(const PgQuery__AExpr& e, ExprPtr left, E
   for (const RoutineMatch& m : matches) signatures.push_back(m.types);
   const auto best =
       choose_signature(signatures, std::ranges::count(signatures, assumed) > 0 ? assumed : given);
-  if (builtin && std::ranges::all_of(best, [&](size_t i) { return matches[i].routine == nullptr; }))
-    return operation(name, std::move(left), std::move(right), e.location);
+  if (std::ranges::all_of(best, [&](size_t i) { return matches[i].routine == nullptr; }))
+    return operation(name, std::move(left), std::move(right), e.location, schema);
   if (best.size() != 1)
     return fail(
         best.empty() ? sqlstate::kUndefinedFunction : sqlstate::kAmbiguousFunction,

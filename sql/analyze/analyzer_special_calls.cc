@@ -5,9 +5,7 @@ extern "C" {
 
 #include "fmt/format.h"
 #include "sql/analyze/analyzer.h"
-#include "sql/catalog/extension.h"
 #include "values/functions/library/special_calls.h"
-#include "values/functions/quote.h"
 
 namespace quorate::sql {
 
@@ -90,32 +88,19 @@ Result<ExprPtr> Analyzer::named_builtin_call(const PgQuery__FuncCall& f, const s
   return call(name, std::move(args), f.location);
 }
 
-bool Analyzer::calls_extension(const std::string& schema, const std::string& name,
-                               const std::vector<ExprPtr>& args, int32_t location) {
-  if (schema.empty() ? is_function_name(name) : schema == "pg_catalog") return false;
-  const std::string qualified = std::string(kExtensionPrefix) + name;
-  if (!is_function_name(qualified)) return false;
-  std::vector<Oid> types;
-  for (const ExprPtr& a : args) types.push_back(a->type.oid);
-  const Result<ResolvedFunction> f = resolve_function(qualified, types);
-  if (!f.ok()) return false;
-  // Stored expressions and views were checked when they were made.
-  if (context_.database == 0) return true;
-  if (bound_names() != nullptr) {
-    const auto& bound = bound_names()->constants;
-    return bound.contains(location) && bound.at(location).type == kExtensionCall;
-  }
-  const ObjectPtr extension =
-      installed_extension(*context_.catalog, context_.database, extension_of(f->function)->name);
-  if (extension == nullptr) return false;
-  const std::string& home = context_.catalog->schema(extension->parent)->name;
-  // Stored defaults are read with a session's context too, so their prefix always counts.
-  if (schema.empty() ? std::ranges::count(context_.search_path, home) == 0
-                     : schema != home && schema + "." != kExtensionPrefix)
-    return false;
-  if (new_view_ != nullptr)
-    new_view_->constants[location] = {kExtensionCall, quoted_identifier(home) + "." + name};
-  return true;
+RegistryLookup Analyzer::registry(std::string schema, int32_t location) const {
+  return {context_, stored_, bound_names(), new_view_, std::move(schema), location};
+}
+
+Result<ExprPtr> Analyzer::extension_subscript(Oid type, std::span<Node* const> steps) {
+  const std::string name(type_info(type).name);
+  if (steps.size() != 1 || steps[0]->a_indices->is_slice)
+    return fail(sqlstate::kFeatureNotSupported, name + " allows only one subscript");
+  ASSIGN_OR_RETURN(ExprPtr key, expr(steps[0]->a_indices->uidx));
+  const int32_t location = key->location;
+  ASSIGN_OR_RETURN(key, coerce(std::move(key), Type{oid::kText}, CastContext::kAssignment));
+  if (key) return key;
+  return fail(sqlstate::kDatatypeMismatch, name + " subscript must have type text", location);
 }
 
 }  // namespace quorate::sql

@@ -173,7 +173,8 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     // The rows for IN are read again at each start of the query around it.
     q = once(has_effects && scope_->parent != nullptr &&
              scope_->query->command == Command::kSelect);
-    ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location));
+    ASSIGN_OR_RETURN(ExprPtr in, in_subquery(std::move(left), std::move(q), s.location,
+                                             written_schema(s.oper_name, s.n_oper_name)));
     in->negated = all;
     return in;
   }
@@ -185,7 +186,8 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
     for (ExprPtr& e : left) RETURN_IF_ERROR(at(move_into_subquery(*e), s.location));
     q->targets.resize(1);
     ASSIGN_OR_RETURN(q->targets[0].expr,
-                     row_compare(name, std::move(left), std::move(right), s.location));
+                     row_compare(name, std::move(left), std::move(right), s.location,
+                                 written_schema(s.oper_name, s.n_oper_name)));
     const Type truth{oid::kBool, -1};
     if (one_row) return with_query(ExprKind::kScalarSubquery, truth, std::move(q), s.location);
     ExprPtr results = with_query(ExprKind::kArraySubquery, Type{array_type(truth.oid), -1},
@@ -197,18 +199,19 @@ Result<ExprPtr> Analyzer::sublink(const PgQuery__SubLink& s) {
   Oid array = array_type(columns[0]->expr->type.oid);
   if (array == 0) return unsupported("ANY or ALL over values of this type", s.location);
   ExprPtr list = with_query(ExprKind::kArraySubquery, Type{array, -1}, once(), s.location);
-  return any_all(name, std::move(left[0]), std::move(list), all, s.location);
+  return any_all(name, std::move(left[0]), std::move(list), all, s.location,
+                 written_schema(s.oper_name, s.n_oper_name));
 }
 
 // Both sides get the type in which they are compared, so that one hash table can answer.
 Result<ExprPtr> Analyzer::in_subquery(std::vector<ExprPtr> left, std::unique_ptr<Query> q,
-                                      int32_t location) {
+                                      int32_t location, const std::string& schema) {
   auto columns = shown_targets(*q);
   std::vector<Type> types;
   const OperatorInfo* op = nullptr;
   for (size_t i = 0; i < left.size(); ++i) {
     Oid right = columns[i]->expr->type.oid;
-    auto resolved = resolve_operator("=", left[i]->type.oid, right);
+    auto resolved = registry(schema, location).operation("=", left[i]->type.oid, right);
     if (!resolved.ok()) return at(resolved.status(), location);
     op = resolved->op;
     Oid common = resolved->left;

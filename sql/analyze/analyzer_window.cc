@@ -208,7 +208,8 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
   std::vector<Oid> types;
   for (const ExprPtr& a : e->args) types.push_back(a->type.oid);
   if (is_aggregate_name(name)) {
-    auto r = resolve_aggregate(name, types, f.agg_star != 0);
+    auto r = registry(written_schema(f.funcname, f.n_funcname), f.location)
+                 .aggregate(name, types, f.agg_star != 0);
     if (!r.ok()) return at(r.status(), f.location);
     if (r->aggregate->ordered_set)
       return fail(sqlstate::kWrongObjectType,
@@ -219,7 +220,11 @@ Status Analyzer::resolve_window_function(const PgQuery__FuncCall& f, const std::
     types = r->args;
   } else {
     const auto no_match = [&] {
-      auto plain = resolve_function(name, types);
+      auto plain =
+          resolve_function(name, types, false,
+                           {true, registry(written_schema(f.funcname, f.n_funcname), f.location)
+                                      .visible(name)
+                                      .extensions});
       if (!plain.ok()) return at(plain.status(), f.location);
       return fail(
           sqlstate::kWrongObjectType,

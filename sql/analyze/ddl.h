@@ -344,7 +344,7 @@ struct AccessChange {
 };
 
 struct ChangeExtension {
-  enum class Kind : uint8_t { kCreate, kDrop, kComment } kind = Kind::kCreate;
+  enum class Kind : uint8_t { kCreate, kDrop, kComment, kUpdate, kSetSchema } kind = Kind::kCreate;
   std::vector<std::string> names;
   std::string schema, version, comment;
   bool may_skip = false;  // IF [NOT] EXISTS

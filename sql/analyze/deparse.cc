@@ -16,7 +16,7 @@ namespace quorate::sql {
 
 // "character" alone is character(1): what has no length is called bpchar.
 std::string type_text(Type type) {
-  if (is_user_type(type.oid)) return stored_type_name(type.oid);
+  if (is_user_type(type.oid) || is_extension_type(type.oid)) return stored_type_name(type.oid);
   if (type.oid == oid::kBpchar && type.typmod < 0) return "bpchar";
   if (element_type(type.oid) == oid::kBpchar && type.typmod < 0) return "bpchar[]";
   if (type == Type{oid::kBit}) return "\"bit\"";
@@ -30,6 +30,10 @@ namespace {
 bool is_clock_keyword(const Expr& e) {
   const Expr& call = e.kind == ExprKind::kCast ? *e.args[0] : e;
   return !e.value.is_null() && call.function != nullptr && call.function->name == "now";
+}
+
+std::string stored_operator(const OperatorInfo& op) {
+  return qualified_operator(stored_qualifier(op.oid), op.name);
 }
 
 using ColumnName = std::function<std::string(uint32_t, uint32_t)>;
@@ -115,7 +119,7 @@ std::string Deparser::constant(const Expr& e) const {
 }
 
 std::string Deparser::operation(const Expr& e) const {
-  std::string name(e.op->name);
+  const std::string name = stored_operator(*e.op);
   const std::string right = argument(*e.args.back(), e.op->right);
   if (e.args.size() == 1) return "(" + name + " " + right + ")";
   return "(" + argument(*e.args[0], e.op->left) + " " + name + " " + right + ")";
@@ -145,8 +149,7 @@ std::string Deparser::call(const Expr& e) const {
     const bool declared = e.function->variadic == 0 && i < e.function->args.size();
     args += declared ? argument(*e.args[i], e.function->args[i]) : text(*e.args[i]);
   }
-  if (extension_of(e.function) != nullptr) return std::string(name) + "(" + args + ")";
-  return quoted_identifier(name) + "(" + args + ")";
+  return stored_qualifier(e.function->oid) + quoted_identifier(name) + "(" + args + ")";
 }
 
 std::string Deparser::cast(const Expr& e) const {
@@ -280,12 +283,14 @@ std::string Deparser::bare(const Expr& e) const {
       return "ROW(" + list(e) + (is_composite(e.type.oid) ? ")::" + type_text(e.type) : ")");
     case ExprKind::kAnyOf:
     case ExprKind::kAllOf:
-      return "(" + text(*e.args[0]) + " " + std::string(e.op->name) +
+      return "(" + text(*e.args[0]) + " " + stored_operator(*e.op) +
              (e.kind == ExprKind::kAnyOf ? " ANY (" : " ALL (") + text(*e.args[1]) + "))";
     case ExprKind::kInList:
       // PostgreSQL prints IN as = ANY of an array.
-      return "(" + text(*e.args[0]) + (e.negated ? " <> ALL (ARRAY[" : " = ANY (ARRAY[") +
-             list(e, 1) + "]))";
+      return "(" + text(*e.args[0]) + " " +
+             qualified_operator(e.op != nullptr ? stored_qualifier(e.op->oid) : "",
+                                e.negated ? "<>" : "=") +
+             (e.negated ? " ALL (ARRAY[" : " ANY (ARRAY[") + list(e, 1) + "]))";
     case ExprKind::kSubscript:
       return subscripts(e);
     case ExprKind::kField:

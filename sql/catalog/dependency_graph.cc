@@ -22,17 +22,28 @@ struct DependencyList {
         extensions.emplace_back(&e, d->oid);
   }
 
+  // Does nothing for what is no member of an extension.
+  void add_member(ObjectPart part, Oid member) {
+    for (const auto& [info, on] : extensions)
+      if (info == extension_of(member))
+        list.push_back({.dependent = part, .on = on, .member = member});
+  }
+
+  void add_type(ObjectPart part, Oid type) {
+    if (is_user_type(type)) list.push_back({part, type});
+    add_member(part, type);
+  }
+
   void add_text(ObjectPart part, std::string_view sql) {
     for (Oid on : stored_references(sql)) list.push_back({part, on});
-    for (const auto& [info, on] : extensions)
-      if (called_function(*info, sql) != nullptr) list.push_back({part, on});
+    if (extensions.empty()) return;
+    for (Oid member : members_called(sql)) add_member(part, member);
+    for (const StoredName& name : scan_stored_names(sql)) add_member(part, name.type);
   }
 
   void add_extension_calls(Oid object, const ViewDefinition& names) {
     for (const auto& [location, constant] : names.constants)
-      if (constant.type == kExtensionCall)
-        add_text({object}, std::string(kExtensionPrefix) +
-                               constant.text.substr(constant.text.rfind('.') + 1) + "()");
+      add_member({object}, member_named_by(constant));
   }
 
   void add_table(const TableDescriptor& t) {
@@ -46,7 +57,7 @@ struct DependencyList {
       if (c->dropped) continue;
       const ObjectPart column =
           t.query() ? ObjectPart{t.oid} : ObjectPart{t.oid, Kind::kColumn, c->id};
-      if (is_user_type(c->type.oid)) list.push_back({column, c->type.oid});
+      add_type(column, c->type.oid);
       add_text(column, c->generated_sql);
     }
     for (const ColumnDescriptor& c : t.columns)
@@ -65,8 +76,10 @@ struct DependencyList {
     }
     for (const IndexDescriptor& i : t.indexes) {
       add_text({t.oid, Kind::kIndex, i.oid}, i.predicate_sql);
-      for (const IndexColumn& c : i.columns)
+      for (const IndexColumn& c : i.columns) {
         add_text({t.oid, Kind::kIndex, i.oid}, c.expression_sql);
+        add_member({t.oid, Kind::kIndex, i.oid}, c.operator_class);
+      }
     }
   }
 
@@ -75,9 +88,7 @@ struct DependencyList {
     for (size_t i = 0; t.partition_key && i < t.partition_key->columns.size(); ++i) {
       const PartitionColumn& key = t.partition_key->columns[i];
       add_text({t.oid}, key.expression_sql);
-      for (ColumnId id : key.columns_read)
-        if (const Oid type = t.column(id)->type.oid; is_user_type(type))
-          list.push_back({{t.oid}, type});
+      for (ColumnId id : key.columns_read) add_type({t.oid}, t.column(id)->type.oid);
     }
   }
 
@@ -98,7 +109,15 @@ struct DependencyList {
         if (column != 0) list.push_back({{o->oid}, on, column});
       add_extension_calls(o->oid, r->bound->names);
     }
+    if (const RoutinePtr r = object_as<RoutineDescriptor>(o)) {
+      add_member({o->oid}, r->result);
+      for (const RoutineParameter& p : r->parameters) {
+        add_member({o->oid}, p.type);
+        for (Oid member : members_called(p.default_sql)) add_member({o->oid}, member);
+      }
+    }
     if (const TypePtr t = object_as<TypeDescriptor>(o)) {
+      add_member({t->oid}, t->base.oid);
       add_text({t->oid}, t->default_sql);
       for (const CheckDescriptor& c : t->checks)
         add_text({t->oid, Kind::kCheck, c.oid}, c.expression_sql);

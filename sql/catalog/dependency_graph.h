@@ -21,6 +21,7 @@ struct Dependency {
   Oid on = 0;              // an object or a user type; see defining_object()
   ColumnId column = 0;     // of `on`; 0: all of it
   bool automatic = false;  // it goes without CASCADE
+  Oid member = 0;          // where `on` is an extension: which of its members
 };
 
 // Older dependents first.

@@ -1,24 +1,77 @@
 #include "sql/catalog/extension.h"
 
+#include "fmt/format.h"
+#include "sql/catalog/catalog_store.h"
 #include "values/functions/quote.h"
 
 namespace quorate::sql {
 namespace {
 
-// Where the function is called, outside of quotes.
-size_t find_call(std::string_view sql, std::string_view name, size_t from = 0) {
-  for (size_t i = from; i < sql.size(); ++i) {
-    if (sql[i] == '\'' || sql[i] == '"')
+constexpr std::string_view kReleasedSchema = "public", kStoredSchemaStem = "pg_extension_",
+                           kOperatorWord = "OPERATOR(";
+
+// In a stored expression: the qualifier of a function, or all of OPERATOR(...).
+struct MemberName {
+  size_t begin = 0, end = 0;
+  Oid member = 0;
+};
+
+template <class Rows>
+Oid member_with(std::string_view qualifier, const Rows& rows) {
+  for (const auto* row : rows)
+    if (stored_qualifier(row->oid) == qualifier) return row->oid;
+  return 0;
+}
+
+// Its `member` is 0 if no stored qualifier begins here.
+MemberName member_name_at(std::string_view sql, size_t at) {
+  const std::string_view rest = sql.substr(at);
+  if (!rest.starts_with(kReleasedSchema) && !rest.starts_with(kStoredSchemaStem)) return {};
+  const size_t dot = rest.find_first_of(".( )");
+  if (dot == rest.npos || rest[dot] != '.') return {};
+  const size_t end = rest.find_first_of("( )", dot);
+  if (end == rest.npos) return {};
+  const std::string_view qualifier = rest.substr(0, dot + 1);
+  std::string_view name = rest.substr(dot + 1, end - dot - 1);
+  constexpr Visibility kAll = Visibility::of_all_extensions();
+  if (sql.substr(0, at).ends_with(kOperatorWord))
+    return {at - kOperatorWord.size(), at + end + 1,
+            member_with(qualifier, operators_named(name, kAll))};
+  if (rest[end] != '(') return {};
+  if (name.starts_with('"')) name = name.substr(1, name.size() - 2);
+  return {at, at + qualifier.size(), member_with(qualifier, functions_named(name, kAll))};
+}
+
+std::vector<MemberName> scan_member_names(std::string_view sql) {
+  std::vector<MemberName> out;
+  for (size_t i = 0; i < sql.size(); ++i) {
+    if (sql[i] == '\'' || sql[i] == '"') {
       i = std::min(sql.find(sql[i], i + 1), sql.size());
-    else if (sql.substr(i).starts_with(name) && sql.substr(i + name.size()).starts_with('(') &&
-             (i == 0 ||
-              !(std::isalnum(static_cast<unsigned char>(sql[i - 1])) || sql[i - 1] == '_')))
-      return i;
+    } else if (i == 0 ||
+               !(std::isalnum(static_cast<unsigned char>(sql[i - 1])) || sql[i - 1] == '_')) {
+      if (const MemberName name = member_name_at(sql, i); name.member != 0) out.push_back(name);
+    }
   }
-  return sql.npos;
+  return out;
+}
+
+bool is_hidden_by_builtin(Oid member) {
+  const FunctionInfo* own = find_function(member);
+  return own != nullptr &&
+         std::ranges::count(functions_named(own->name), own->args, &FunctionInfo::args) > 0;
 }
 
 }  // namespace
+
+Oid member_named_by(const ViewConstant& constant) {
+  if (constant.type != kExtensionCall) return is_extension_type(constant.type) ? constant.type : 0;
+  const size_t dot = constant.text.rfind('.');
+  if (dot == std::string::npos)
+    return static_cast<Oid>(std::strtoul(constant.text.c_str(), nullptr, 10));
+  return member_with(
+      fmt::format("{}.", kReleasedSchema),
+      functions_named(constant.text.substr(dot + 1), Visibility::of_all_extensions()));
+}
 
 ObjectPtr installed_extension(const CatalogSnapshot& catalog, Oid database, std::string_view name) {
   for (const SchemaDescriptor* schema : catalog.schemas(database)) {
@@ -28,29 +81,72 @@ ObjectPtr installed_extension(const CatalogSnapshot& catalog, Oid database, std:
   return nullptr;
 }
 
-const FunctionInfo* called_function(const ExtensionInfo& extension, std::string_view sql) {
-  for (const FunctionInfo& f : extension.functions)
-    if (find_call(sql, f.name) != sql.npos) return &f;
-  return nullptr;
+Oid member_schema(const CatalogSnapshot& catalog, Oid database, Oid member) {
+  const ExtensionInfo* extension = extension_of(member);
+  if (extension == nullptr) return kPgCatalogSchema;
+  const ObjectPtr installed = installed_extension(catalog, database, extension->name);
+  return installed != nullptr ? installed->parent : 0;
 }
 
-std::string with_extension_schemas(std::string_view sql, const CatalogSnapshot& catalog,
-                                   Oid database, const std::vector<std::string>& path) {
-  std::string out(sql);
-  if (sql.find(kExtensionPrefix) == sql.npos) return out;
-  for (const ExtensionInfo& extension : available_extensions()) {
-    const ObjectPtr installed = installed_extension(catalog, database, extension.name);
-    if (installed == nullptr) continue;
-    const std::string& schema = catalog.schema(installed->parent)->name;
-    for (const FunctionInfo& f : extension.functions) {
-      const bool visible = std::ranges::count(path, schema) > 0 &&
-                           !is_function_name(f.name.substr(kExtensionPrefix.size()));
-      const std::string prefix = visible ? "" : quoted_identifier(schema) + ".";
-      for (size_t at = 0; (at = find_call(out, f.name, at)) != sql.npos; at += prefix.size())
-        out.replace(at, kExtensionPrefix.size(), prefix);
-    }
+Oid extension_type_in(const CatalogSnapshot& catalog, Oid schema, std::string_view name) {
+  for (const ExtensionType* own : extension_types())
+    for (const TypeInfo* t : {&own->info, &own->array})
+      if (t->name == name &&
+          !catalog.objects(ObjectKind::kExtension, schema, extension_of(t->oid)->name).empty())
+        return t->oid;
+  return 0;
+}
+
+bool ExtensionPath::finds(std::string_view schema, Oid member) const {
+  const ExtensionInfo* extension = extension_of(member);
+  if (extension == nullptr) return schema.empty() || schema == "pg_catalog";
+  const auto holds = [&](std::string_view name) {
+    const SchemaDescriptor* s = catalog.schema(database, name);
+    return s != nullptr &&
+           !catalog.objects(ObjectKind::kExtension, s->oid, extension->name).empty();
+  };
+  return schema.empty() ? std::ranges::any_of(path, holds) : holds(schema);
+}
+
+std::string ExtensionPath::qualifier(Oid member) const {
+  if (extension_of(member) == nullptr || (finds("", member) && !is_hidden_by_builtin(member)))
+    return "";
+  const SchemaDescriptor* home = catalog.schema(member_schema(catalog, database, member));
+  return home != nullptr ? quoted_identifier(home->name) + "." : "";
+}
+
+std::string ExtensionPath::shown(std::string_view sql) const {
+  std::string out;
+  size_t done = 0;
+  for (const MemberName& name : scan_member_names(sql)) {
+    const OperatorInfo* op = find_operator(name.member);
+    out += sql.substr(done, name.begin - done);
+    out += op != nullptr ? qualified_operator(qualifier(name.member), op->name)
+                         : qualifier(name.member);
+    done = name.end;
   }
+  return out.append(sql.substr(done));
+}
+
+std::string stored_schema(const ExtensionInfo& extension) {
+  return extension.released() ? std::string(kReleasedSchema)
+                              : fmt::format("{}{}", kStoredSchemaStem, extension.first_oid);
+}
+
+std::string stored_qualifier(Oid member) {
+  const ExtensionInfo* extension = extension_of(member);
+  return extension != nullptr ? stored_schema(*extension) + "." : "";
+}
+
+std::vector<Oid> members_called(std::string_view sql) {
+  std::vector<Oid> out;
+  for (const MemberName& name : scan_member_names(sql)) out.push_back(name.member);
   return out;
+}
+
+std::string qualified_operator(std::string_view qualifier, std::string_view name) {
+  return qualifier.empty() ? std::string(name)
+                           : fmt::format("{}{}{})", kOperatorWord, qualifier, name);
 }
 
 }  // namespace quorate::sql

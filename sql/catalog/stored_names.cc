@@ -46,7 +46,7 @@ std::vector<StoredName> scan_stored_names(std::string_view sql) {
               .ptr;
       name.begin = i;
       name.end = static_cast<size_t>(end - sql.data());
-      if (sql[i - 1] == '\'') name.literal = quote;
+      if (sql[i - 1] == '\'' && is_user_type(name.type)) name.literal = quote;
     }
     if (name.type != 0) out.push_back(name);
   }
@@ -77,7 +77,8 @@ Result<Datum> read_stored_constant(Oid type, std::string_view hex) {
 std::string stored_literal(Type type, const Datum& v, const IoContext& io) {
   // The text of a regtype is a name even without a catalog.
   const auto is_user = [](const Datum& d) {
-    return !d.is_null() && is_user_type(static_cast<Oid>(d.as_int()));
+    return !d.is_null() && (is_user_type(static_cast<Oid>(d.as_int())) ||
+                            is_extension_type(static_cast<Oid>(d.as_int())));
   };
   if (type.oid == oid::kRegtype && is_user(v)) return std::to_string(v.as_int());
   if (type.oid != oid::kRegtypeArray) return to_text(type, v, io);
@@ -110,6 +111,7 @@ bool has_object(const CatalogSnapshot& catalog, Oid object) {
 std::vector<Oid> stored_references(std::string_view sql) {
   std::vector<Oid> out = routines_called(sql);
   for (const StoredName& name : scan_stored_names(sql)) {
+    if (is_extension_type(name.type)) continue;
     if (is_user_type(name.type)) {
       out.push_back(name.type);
       continue;
@@ -133,9 +135,7 @@ std::string with_type_names(std::string_view sql, const CatalogNames* names) {
   }
   out.append(sql.substr(done));
   const auto* types = dynamic_cast<const CatalogTypes*>(TypeScope::current());
-  return types != nullptr && out.find(kStoredRoutinePrefix) != out.npos
-             ? types->with_routine_names(out)
-             : out;
+  return types != nullptr ? types->with_routine_names(out) : out;
 }
 
 }  // namespace quorate::sql

@@ -1,5 +1,6 @@
 #include "sql/catalog/types.h"
 
+#include "sql/catalog/extension.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "values/functions/quote.h"
@@ -20,7 +21,7 @@ std::vector<TypePtr> enums_and_domains(const CatalogSnapshot& catalog, Oid datab
 Oid type_in_schema(const CatalogSnapshot& catalog, Oid schema, std::string_view name) {
   if (const TablePtr t = catalog.table(schema, name)) return row_type_of(t->oid);
   const std::vector<ObjectPtr> found = catalog.objects(ObjectKind::kType, schema, name);
-  return found.empty() ? 0 : found[0]->oid;
+  return found.empty() ? extension_type_in(catalog, schema, name) : found[0]->oid;
 }
 
 TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
@@ -42,6 +43,13 @@ TypeName name_of_type(const CatalogSnapshot& catalog, Oid type) {
   const Result<Datum> clipped = name_input(out.name);
   out.name = clipped->as_bytes();
   return out;
+}
+
+TypeName name_of_type(const CatalogSnapshot& catalog, Oid database, Oid type) {
+  if (is_user_type(type)) return name_of_type(catalog, type);
+  const TypeInfo* t = find_type(type);
+  return t != nullptr ? TypeName{member_schema(catalog, database, type), std::string(t->name)}
+                      : TypeName();
 }
 
 Type base_type(const CatalogSnapshot& catalog, Type type) {
@@ -95,7 +103,7 @@ Oid CatalogTypes::find_before_builtin(std::string_view name) const {
 
 std::string CatalogTypes::name(Oid type) const {
   const CatalogPtr c = catalog();
-  const TypeName n = name_of_type(*c, type);
+  const TypeName n = name_of_type(*c, database(), type);
   const SchemaDescriptor* schema = c->schema(n.schema);
   if (schema == nullptr || (database() != 0 && schema->database != database())) return {};
   if ((find_type_by_name(n.name) == nullptr ? find("", n.name) : find_before_builtin(n.name)) ==
@@ -124,7 +132,8 @@ std::optional<Type> CatalogTypes::base(Oid domain) const {
 }
 
 std::string CatalogTypes::with_routine_names(std::string_view stored_sql) const {
-  return RoutinePath{*catalog(), database(), path()}.shown(stored_sql);
+  const std::string sql = ExtensionPath{*catalog(), database(), path()}.shown(stored_sql);
+  return RoutinePath{*catalog(), database(), path()}.shown(sql);
 }
 
 std::optional<CastInfo> CatalogTypes::cast(Oid source, Oid target) const {

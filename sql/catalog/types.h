@@ -38,6 +38,8 @@ struct TypeName {
   std::string name;
 };
 TypeName name_of_type(const CatalogSnapshot& catalog, Oid type);
+// Also of a built-in type or an extension's.
+TypeName name_of_type(const CatalogSnapshot& catalog, Oid database, Oid type);
 
 // The type below all domains.
 Type base_type(const CatalogSnapshot& catalog, Type type);

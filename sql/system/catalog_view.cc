@@ -176,7 +176,7 @@ std::string CatalogView::display_name(const Relation& r) const {
 
 std::string CatalogView::shown_expression(std::string_view sql) const {
   const CatalogReader names(*this);
-  return with_extension_schemas(with_type_names(sql, &names), catalog_, database_, path_);
+  return with_type_names(sql, &names);
 }
 
 std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,

@@ -165,9 +165,8 @@ char volatility_letter(Volatility v) {
 void fill_proc(const Source& s, Rows* out) {
   for (const InstalledExtension& e : installed_extensions(s.catalog, s.database))
     for (const FunctionInfo& f : e.info->functions)
-      add_procedure({f.oid, f.name.substr(kExtensionPrefix.size()), f.result, &f.args, 'f',
-                     volatility_letter(f.volatility)},
-                    out, e.schema);
+      add_procedure({f.oid, f.name, f.result, &f.args, 'f', volatility_letter(f.volatility)}, out,
+                    e.schema);
   add_user_procedures(s, out);
   for (const IoFunction& f : io_functions())
     if (find_function(f.oid) == nullptr)

@@ -48,6 +48,7 @@ const std::vector<Room>& rooms() {
         {"txn/", {"base/", "runtime/", "range/", "storage/run_body"}},
         {"values/types/", {"base/"}},
         {"values/functions/", {"base/", "values/types/"}},
+        {"values/extensions/", {"base/", "values/"}},
         {"pgwire/",
          {"base/", "runtime/", "sql/session/", "sql/context/result_sink",
           "sql/context/changed_result", "values/types/"}},

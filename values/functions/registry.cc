@@ -5,8 +5,8 @@
 #include "absl/container/flat_hash_map.h"
 #include "values/functions/date_fields.h"
 #include "values/functions/extended/families.h"
+#include "values/functions/extension.h"
 #include "values/functions/families.h"
-#include "values/functions/library/extensions.h"
 #include "values/functions/registry_index.h"
 #include "values/functions/verify_function.h"
 #include "values/types/extended/type_ops.h"
@@ -22,6 +22,19 @@ struct Registered {
 Registered& registered() {
   static Registered all;
   return all;
+}
+
+void add_members(const ExtensionInfo& extension, RegistryIndex* x) {
+  const auto add = [&](auto rows, auto& by_oid, auto& by_name) {
+    for (const auto& row : rows) {
+      CHECK_MSG(extension_of(row.oid) == &extension && by_oid.emplace(row.oid, &row).second,
+                row.name);
+      by_name[row.name].push_back(&row);
+    }
+  };
+  add(extension.functions, x->function_by_oid, x->functions_by_name);
+  add(extension.operators, x->operator_by_oid, x->operators_by_name);
+  add(extension.aggregates, x->aggregate_by_oid, x->aggregates_by_name);
 }
 
 }  // namespace
@@ -59,12 +72,6 @@ const RegistryIndex& registry_index() {
         x.functions_by_name[f.name].push_back(&f);
       }
     }
-    for (const ExtensionInfo& extension : available_extensions()) {
-      for (const FunctionInfo& f : extension.functions) {
-        CHECK_MSG(x.function_by_oid.emplace(f.oid, &f).second, f.name);
-        x.functions_by_name[f.name].push_back(&f);
-      }
-    }
     std::sort(x.functions.begin(), x.functions.end(),
               [](auto* a, auto* b) { return a->oid < b->oid; });
     for (const OperatorInfo& o : operator_table()) {
@@ -81,12 +88,22 @@ const RegistryIndex& registry_index() {
       CHECK(x.aggregate_by_oid.emplace(a.oid, &a).second);
       x.aggregates_by_name[a.name].push_back(&a);
     }
+    for (const ExtensionInfo& extension : available_extensions()) add_members(extension, &x);
     return x;
   }();
   return index;
 }
 
 namespace {
+
+template <class Map>
+typename Map::mapped_type visible_in(const Map& map, std::string_view name, Visibility visible) {
+  const auto it = map.find(name);
+  if (it == map.end()) return {};
+  typename Map::mapped_type rows = it->second;
+  std::erase_if(rows, [&](const auto* row) { return !visible.sees(row->oid); });
+  return rows;
+}
 
 template <class Map>
 typename Map::mapped_type find_in(const Map& map, Oid oid) {
@@ -109,11 +126,20 @@ const OperatorInfo* find_operator(Oid oid) {
 const AggregateInfo* find_aggregate(Oid oid) {
   return find_in(registry_index().aggregate_by_oid, oid);
 }
-bool is_aggregate_name(std::string_view name) {
-  return registry_index().aggregates_by_name.contains(name);
+std::vector<const FunctionInfo*> functions_named(std::string_view name, Visibility visible) {
+  return visible_in(registry_index().functions_by_name, name, visible);
 }
-bool is_function_name(std::string_view name) {
-  return registry_index().functions_by_name.contains(name);
+std::vector<const OperatorInfo*> operators_named(std::string_view name, Visibility visible) {
+  return visible_in(registry_index().operators_by_name, name, visible);
+}
+std::vector<const AggregateInfo*> aggregates_named(std::string_view name, Visibility visible) {
+  return visible_in(registry_index().aggregates_by_name, name, visible);
+}
+bool is_aggregate_name(std::string_view name, Visibility visible) {
+  return !aggregates_named(name, visible).empty();
+}
+bool is_function_name(std::string_view name, Visibility visible) {
+  return !functions_named(name, visible).empty();
 }
 
 const OperatorInfo* find_operator(std::string_view name, Oid left, Oid right) {

@@ -146,14 +146,26 @@ struct FunctionRegistration {
   FunctionRegistration(std::initializer_list<std::span<const FunctionInfo>> families);
 };
 
+struct ExtensionInfo;
+// Among which rows a name is looked up: the built-in ones, and those of some extensions.
+struct Visibility {
+  bool builtin = true;
+  uint64_t extensions = 0;
+
+  static constexpr Visibility of_all_extensions() { return {false, ~uint64_t{0}}; }
+  void add(const ExtensionInfo& extension);
+  bool sees(Oid member) const;
+};
+
+// These three lists lack the members of extensions.
 std::span<const FunctionInfo* const> all_functions();
 std::span<const OperatorInfo> all_operators();
 std::span<const AggregateInfo> all_aggregates();
 const FunctionInfo* find_function(Oid oid);
 const OperatorInfo* find_operator(Oid oid);
 const AggregateInfo* find_aggregate(Oid oid);
-bool is_aggregate_name(std::string_view name);
-bool is_function_name(std::string_view name);
+bool is_aggregate_name(std::string_view name, Visibility visible = {});
+bool is_function_name(std::string_view name, Visibility visible = {});
 // The operator with exactly these operand types, or nullptr: `find_operator("=", kInt4, kInt8)`.
 const OperatorInfo* find_operator(std::string_view name, Oid left, Oid right);
 // "=", "<" ... of two values of one type, after binary coercion (varchar uses text's); nullptr
@@ -179,7 +191,7 @@ struct ResolvedFunction {
 // exist` with PostgreSQL's hint, 42725 when several fit equally well. `name` is unqualified (schema
 // pg_catalog).
 Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const Oid> args,
-                                          bool variadic_call = false);
+                                          bool variadic_call = false, Visibility visible = {});
 
 struct ResolvedOperator {
   const OperatorInfo* op = nullptr;
@@ -189,7 +201,8 @@ struct ResolvedOperator {
 };
 // left is 0 (oid::kInvalid) for a prefix operator. 42883 `operator does not exist: integer + text`,
 // 42725.
-Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid right);
+Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid right,
+                                          Visibility visible = {});
 
 struct ResolvedAggregate {
   const AggregateInfo* aggregate = nullptr;
@@ -197,7 +210,7 @@ struct ResolvedAggregate {
   Oid result = 0;
 };
 Result<ResolvedAggregate> resolve_aggregate(std::string_view name, std::span<const Oid> args,
-                                            bool star);
+                                            bool star, Visibility visible = {});
 
 // The common type of several expressions (UNION, CASE, VALUES, COALESCE, GREATEST, ARRAY[]),
 // PostgreSQL's select_common_type. All unknown gives text. 42804 `<what> types integer and text
@@ -206,7 +219,9 @@ Result<Oid> common_type(std::string_view what, std::span<const Oid> types);
 
 // --- the same rules for functions that are not in these tables ---
 
-std::span<const FunctionInfo* const> functions_named(std::string_view name);
+std::vector<const FunctionInfo*> functions_named(std::string_view name, Visibility visible = {});
+std::vector<const OperatorInfo*> operators_named(std::string_view name, Visibility visible = {});
+std::vector<const AggregateInfo*> aggregates_named(std::string_view name, Visibility visible = {});
 // One for each of so many arguments; none if the function does not take them.
 std::optional<std::vector<Oid>> parameter_types(const FunctionInfo& f, size_t count,
                                                 bool variadic_call);

@@ -1,4 +1,4 @@
-// The registry's rows by OID and by name; for registry.cc and resolve.cc.
+// The registry's rows by OID and by name; for registry.cc.
 #pragma once
 
 #include <vector>

@@ -5,8 +5,8 @@
 #include "fmt/format.h"
 #include "values/functions/library/special_calls.h"
 #include "values/functions/registry.h"
-#include "values/functions/registry_index.h"
 #include "values/types/extended/ranges.h"
+#include "values/types/extension_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -371,8 +371,10 @@ Status ambiguous_function(std::string_view name, std::span<const Oid> args) {
 }
 
 // f(x) with f a type: only for a literal, or where no function would do.
-std::optional<Oid> cast_by_name(std::string_view name, Oid given) {
-  const TypeInfo* t = find_type_by_name(name);
+std::optional<Oid> cast_by_name(std::string_view name, Oid given, Visibility visible) {
+  const TypeInfo* t = visible.builtin ? find_type_by_name(name) : nullptr;
+  for (const ExtensionType* own : extension_types())
+    if (own->info.name == name && visible.sees(own->info.oid)) t = &own->info;
   if (t == nullptr || t->is_pseudo() || t->name != name) return std::nullopt;
   if (given == oid::kUnknown) return t->oid;
   std::optional<CastPath> path = find_cast(given, t->oid, CastContext::kExplicit);
@@ -405,14 +407,11 @@ Status ambiguous_operator(std::string_view name, Oid left, Oid right) {
 }  // namespace
 
 Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const Oid> args,
-                                          bool variadic_call) {
+                                          bool variadic_call, Visibility visible) {
   std::vector<Candidate> list;
-  auto it = registry_index().functions_by_name.find(name);
-  if (it != registry_index().functions_by_name.end()) {
-    for (const FunctionInfo* f : it->second) {
-      if (std::optional<Candidate> c = lay_out(*f, args.size(), variadic_call))
-        list.push_back(std::move(*c));
-    }
+  for (const FunctionInfo* f : functions_named(name, visible)) {
+    if (std::optional<Candidate> c = lay_out(*f, args.size(), variadic_call))
+      list.push_back(std::move(*c));
   }
   std::vector<Candidate> chosen;
   if (const Candidate* c = exact(list, args)) {
@@ -420,7 +419,7 @@ Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const
   } else {
     chosen = applicable(list, args);
     if (args.size() == 1 && !variadic_call && (chosen.empty() || args[0] == oid::kUnknown)) {
-      if (std::optional<Oid> target = cast_by_name(name, args[0])) {
+      if (std::optional<Oid> target = cast_by_name(name, args[0], visible)) {
         ResolvedFunction r;
         r.args = {args[0]};
         r.result = *target;
@@ -442,19 +441,17 @@ Result<ResolvedFunction> resolve_function(std::string_view name, std::span<const
   return r;
 }
 
-Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid right) {
+Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid right,
+                                          Visibility visible) {
   bool prefix = left == oid::kInvalid;
   const Types given = prefix ? Types{right} : Types{left, right};
   std::vector<Candidate> list;
-  auto it = registry_index().operators_by_name.find(name);
-  if (it != registry_index().operators_by_name.end()) {
-    for (const OperatorInfo* o : it->second) {
-      if ((o->left == oid::kInvalid) != prefix) continue;
-      Candidate c;
-      c.row = o;
-      c.params = prefix ? Types{o->right} : Types{o->left, o->right};
-      list.push_back(std::move(c));
-    }
+  for (const OperatorInfo* o : operators_named(name, visible)) {
+    if ((o->left == oid::kInvalid) != prefix) continue;
+    Candidate c;
+    c.row = o;
+    c.params = prefix ? Types{o->right} : Types{o->left, o->right};
+    list.push_back(std::move(c));
   }
   // A literal beside a typed operand is first tried as that operand's type.
   Types assumed = given;
@@ -482,24 +479,21 @@ Result<ResolvedOperator> resolve_operator(std::string_view name, Oid left, Oid r
 }
 
 Result<ResolvedAggregate> resolve_aggregate(std::string_view name, std::span<const Oid> args,
-                                            bool star) {
+                                            bool star, Visibility visible) {
   ResolvedAggregate r;
   std::vector<Candidate> list;
-  auto it = registry_index().aggregates_by_name.find(name);
-  if (it != registry_index().aggregates_by_name.end()) {
-    for (const AggregateInfo* a : it->second) {
-      if (star != a->star) continue;
-      if (star) {
-        r.aggregate = a;
-        r.result = a->result;
-        return r;
-      }
-      if (a->args.size() != args.size()) continue;
-      Candidate c;
-      c.row = a;
-      c.params.assign(a->args.begin(), a->args.end());
-      list.push_back(std::move(c));
+  for (const AggregateInfo* a : aggregates_named(name, visible)) {
+    if (star != a->star) continue;
+    if (star) {
+      r.aggregate = a;
+      r.result = a->result;
+      return r;
     }
+    if (a->args.size() != args.size()) continue;
+    Candidate c;
+    c.row = a;
+    c.params.assign(a->args.begin(), a->args.end());
+    list.push_back(std::move(c));
   }
   if (star) return no_function(name, args);
   std::vector<Candidate> chosen;
@@ -541,12 +535,6 @@ Result<Oid> common_type(std::string_view what, std::span<const Oid> types) {
       chosen = t;
   }
   return chosen == oid::kUnknown ? oid::kText : chosen;
-}
-
-std::span<const FunctionInfo* const> functions_named(std::string_view name) {
-  const auto it = registry_index().functions_by_name.find(name);
-  if (it == registry_index().functions_by_name.end()) return {};
-  return it->second;
 }
 
 std::optional<std::vector<Oid>> parameter_types(const FunctionInfo& f, size_t count,

@@ -1,6 +1,7 @@
 #include "values/types/btree_classes.h"
 
 #include "values/types/extended/type_ops.h"
+#include "values/types/extension_type.h"
 
 namespace quorate::sql {
 namespace {
@@ -52,10 +53,18 @@ constexpr BtreeClass kClasses[] = {
 
 }  // namespace
 
-std::span<const BtreeClass> btree_classes() { return kClasses; }
+std::span<const BtreeClass> btree_classes() {
+  static const std::vector<BtreeClass> all = [] {
+    std::vector<BtreeClass> classes(std::begin(kClasses), std::end(kClasses));
+    for (const ExtensionType* t : extension_types())
+      classes.insert(classes.end(), t->classes.begin(), t->classes.end());
+    return classes;
+  }();
+  return all;
+}
 
 const BtreeClass* find_btree_class(Oid oid) {
-  for (const BtreeClass& c : kClasses)
+  for (const BtreeClass& c : btree_classes())
     if (c.oid == oid) return &c;
   return nullptr;
 }
@@ -69,7 +78,7 @@ const BtreeClass* btree_class_of(Oid type) {
   if (type == oid::kVarchar) type = oid::kText;
   type = compared_as(type);
   if (info->is_array()) type = oid::kAnyArray;
-  for (const BtreeClass& c : kClasses)
+  for (const BtreeClass& c : btree_classes())
     if (c.type == type && c.is_default) return &c;
   return nullptr;
 }

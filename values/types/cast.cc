@@ -10,6 +10,7 @@
 #include "values/types/date_time.h"
 #include "values/types/extended/bits.h"
 #include "values/types/extended/casts.h"
+#include "values/types/extension_type.h"
 #include "values/types/json.h"
 #include "values/types/numeric.h"
 #include "values/types/scalar_io.h"
@@ -430,6 +431,10 @@ constexpr CastInfo kCasts[] = {
 };
 
 const CastInfo* listed_cast(Oid source, Oid target) {
+  for (const Oid type : {source, target})
+    if (const ExtensionType* own = find_extension_type(type))
+      for (const CastInfo& c : own->casts)
+        if (c.source == source && c.target == target) return &c;
   auto key = [](const CastInfo& c) { return std::pair(c.source, c.target); };
   auto it =
       std::lower_bound(std::begin(kCasts), std::end(kCasts), std::pair(source, target),

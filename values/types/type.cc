@@ -250,6 +250,8 @@ std::string format_type(Type type) {
   const TypeInfo* t = find_type(type.oid);
   if (t == nullptr) return "???";
   if (t->is_array()) return format_type(Type{t->element, type.typmod}) + "[]";
+  if (is_extension_type(type.oid) && TypeScope::current() != nullptr)
+    if (std::string name = TypeScope::current()->name(type.oid); !name.empty()) return name;
   return type.typmod < 0 ? std::string(t->sql_name) : format_modified(*t, type.typmod);
 }
 

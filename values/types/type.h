@@ -128,6 +128,7 @@ bool is_polymorphic(Oid oid);
 constexpr Oid stored_as(Oid type) {
   if (!is_domain(type)) return type;
   const Oid storage = type >> 1 & 0x1fff;
+  if (is_extension_type(storage | 0x2000)) return storage | 0x2000;
   if (storage == oid::kRecord) return row_type_of(0);
   if (storage == oid::kAnyEnum) return enum_type_of(0);
   return storage == oid::kAnyArray ? enum_type_of(0) + 1 : storage;

@@ -1,6 +1,7 @@
 // The table behind type.h. Rows are facts of PostgreSQL 15's pg_type for the types that we know.
 #include <array>
 
+#include "values/types/extension_type.h"
 #include "values/types/type.h"
 #include "values/types/user_type.h"
 
@@ -184,8 +185,11 @@ static_assert(std::size(kTypes) < 255);
 }  // namespace
 
 const TypeInfo* find_type(Oid oid) {
+  if (oid < kOidMax) return kRowOf[oid] != 0 ? &kTypes[kRowOf[oid] - 1] : nullptr;
   if (is_user_type(oid)) return user_type_info(oid);
-  return oid < kOidMax && kRowOf[oid] != 0 ? &kTypes[kRowOf[oid] - 1] : nullptr;
+  const ExtensionType* t = find_extension_type(oid & ~Oid{1});
+  if (t == nullptr) return nullptr;
+  return t->info.oid == oid ? &t->info : &t->array;
 }
 
 std::span<const TypeInfo> all_types() { return kTypes; }

@@ -6,7 +6,7 @@
 //   011 <15 bits: a number> <13 bits: storage>   a    a domain
 //
 // Bit a is set for the array type. A domain's storage is the built-in type below it, or anyenum,
-// record or anyarray for a user-defined one.
+// record or anyarray for a user-defined one. Of an extension's type it is the low 13 bits.
 #pragma once
 
 #include "values/types/io_context.h"
@@ -16,6 +16,13 @@ namespace quorate::sql {
 inline constexpr Oid kUserTypeBits = 0x4000'0000, kDomainBits = 0x6000'0000;
 inline constexpr Oid kObjectOidMax = (1 << 27) - 1, kDomainNumbers = 1 << 15;
 
+// The types of extensions are even, and each is followed by its array. They are above 9999, since drivers
+// take lower OIDs for PostgreSQL's own, and their low 13 bits are no built-in type.
+inline constexpr Oid kFirstExtensionType = 16200, kLastExtensionType = 16299;
+
+constexpr bool is_extension_type(Oid type) {
+  return type >= kFirstExtensionType && type <= kLastExtensionType;
+}
 constexpr bool is_user_type(Oid type) { return (type & 0xc000'0000) == kUserTypeBits; }
 constexpr bool is_user_array(Oid type) { return is_user_type(type) && (type & 1) != 0; }
 constexpr bool is_composite(Oid type) { return (type & 0xe000'0003) == kUserTypeBits; }

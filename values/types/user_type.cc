@@ -72,6 +72,7 @@ Oid domain_type_of(Oid number, Oid base) {
   Oid storage = stored_as(base);
   if (is_user_type(storage))
     storage = is_user_array(storage) ? oid::kAnyArray : model_type(storage);
+  if (is_extension_type(storage)) storage &= 0x1fff;
   CHECK(storage < 1 << 13);
   return kDomainBits | (number % kDomainNumbers) << 14 | storage << 1;
 }

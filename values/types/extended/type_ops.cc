@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "fmt/format.h"
+#include "values/types/extension_type.h"
 #include "values/types/scan.h"
 
 namespace quorate::sql {
@@ -27,6 +28,7 @@ const TypeOps* find_type_ops(Oid type) {
     default:
       break;
   }
+  if (const ExtensionType* own = find_extension_type(type)) return &own->ops;
   const TypeInfo* t = find_type(type);
   if (t == nullptr) return nullptr;
   if (t->kind == 'r') return &kRangeOps;

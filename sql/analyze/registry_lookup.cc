@@ -1,0 +1,96 @@
+#include "sql/analyze/registry_lookup.h"
+
+#include "sql/analyze/analyzer.h"
+#include "sql/catalog/extension.h"
+#include "values/functions/quote.h"
+
+namespace quorate::sql {
+namespace {
+
+// Where ViewDefinition::constants says that the view names members of this extension with a schema,
+// or without one. Not every operator has a place in the text.
+int32_t reach_key(const ExtensionInfo& extension, bool qualified) {
+  return INT32_MIN + static_cast<int32_t>(2 * extension.first_oid) + (qualified ? 1 : 0);
+}
+
+}  // namespace
+
+bool RegistryLookup::reaches(Oid member) const {
+  const ExtensionInfo& extension = *extension_of(member);
+  // NULLIF and IS DISTINCT FROM have no place for the schema of their operator.
+  if (stored)
+    return schema.empty() ? find_operator(member) != nullptr : schema == stored_schema(extension);
+  if (bound != nullptr) {
+    const auto found = bound->constants.find(
+        extension.released() ? location : reach_key(extension, !schema.empty()));
+    return found != bound->constants.end() && found->second.type == kExtensionCall;
+  }
+  return context.catalog != nullptr &&
+         ExtensionPath{*context.catalog, context.database, context.search_path}.finds(schema,
+                                                                                      member);
+}
+
+Visibility RegistryLookup::visible(std::string_view name) const {
+  Visibility out{.builtin = schema.empty() || schema == "pg_catalog"};
+  const auto add = [&](const auto& rows) {
+    for (const auto* row : rows)
+      if (!out.sees(row->oid) && reaches(row->oid)) out.add(*extension_of(row->oid));
+  };
+  add(functions_named(name, Visibility::of_all_extensions()));
+  add(aggregates_named(name, Visibility::of_all_extensions()));
+  add(operators_named(name, Visibility::of_all_extensions()));
+  return out;
+}
+
+Status RegistryLookup::use(Oid member, std::string_view name) const {
+  const ExtensionInfo* extension = extension_of(member);
+  if (extension == nullptr || stored || bound != nullptr) return {};
+  RETURN_IF_ERROR(require_schema_usage(context, schema));
+  if (recorded == nullptr) return {};
+  const std::vector<std::string> no_path;
+  if (extension->released())
+    recorded->constants[location] = {
+        kExtensionCall,
+        ExtensionPath{*context.catalog, context.database, no_path}.qualifier(member).append(name)};
+  else
+    recorded->constants[reach_key(*extension, !schema.empty())] = {kExtensionCall,
+                                                                   std::to_string(member)};
+  return {};
+}
+
+// The registry's messages lack it.
+Status RegistryLookup::with_schema(const Status& error, std::string_view name) const {
+  std::string message(error.message());
+  const size_t at = message.find(" " + std::string(name));
+  if (schema.empty() || schema == "pg_catalog" || at == message.npos ||
+      error.sqlstate() != sqlstate::kUndefinedFunction)
+    return error;
+  return not_found(message.insert(at + 1, schema + "."), error.sqlstate())
+      .with_hint(error.fields().hint);
+}
+
+Result<ResolvedFunction> RegistryLookup::function(std::string_view name, std::span<const Oid> args,
+                                                  bool variadic_call) const {
+  Result<ResolvedFunction> r = resolve_function(name, args, variadic_call, visible(name));
+  if (!r.ok()) return with_schema(r.status(), name);
+  RETURN_IF_ERROR(use(r->is_cast ? r->result : r->function->oid, name));
+  return r;
+}
+
+Result<ResolvedAggregate> RegistryLookup::aggregate(std::string_view name,
+                                                    std::span<const Oid> args, bool star) const {
+  Result<ResolvedAggregate> r = resolve_aggregate(name, args, star, visible(name));
+  if (!r.ok()) return with_schema(r.status(), name);
+  RETURN_IF_ERROR(use(r->aggregate->oid, name));
+  return r;
+}
+
+Result<ResolvedOperator> RegistryLookup::operation(std::string_view name, Oid left,
+                                                   Oid right) const {
+  Result<ResolvedOperator> r = resolve_operator(name, left, right, visible(name));
+  if (!r.ok()) return with_schema(r.status(), name);
+  RETURN_IF_ERROR(use(r->op->oid, name));
+  return r;
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,18 @@
+// The extensions, one folder each, and the OIDs that are theirs.
+#pragma once
+
+#include "values/functions/extension.h"
+
+namespace quorate::sql {
+
+ExtensionInfo pgcrypto_extension();            // 13700 to 13749
+ExtensionInfo uuid_ossp_extension();           // 13750 to 13769
+ExtensionInfo pg_stat_statements_extension();  // 13791
+ExtensionInfo citext_extension();              // 14000 to 14199, types 16200 and 16201
+ExtensionInfo hstore_extension();              // 14200 to 14399, types 16202 and 16203
+ExtensionInfo unaccent_extension();            // 14400 to 14449
+ExtensionInfo pg_trgm_extension();             // 14450 to 14599
+ExtensionInfo btree_gin_extension();           // 14600 to 14799
+ExtensionInfo btree_gist_extension();          // 14800 to 14999
+
+}  // namespace quorate::sql

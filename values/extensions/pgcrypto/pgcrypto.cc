@@ -1,0 +1,93 @@
+// pgcrypto: digests, password hashes and random bytes.
+#include <crypt.h>
+
+#include "base/work_meter.h"
+#include "values/extensions/available.h"
+#include "values/functions/library/crypto.h"
+#include "values/types/scan.h"
+
+namespace quorate::sql {
+namespace {
+
+using Args = std::span<const Datum>;
+
+Result<Datum> named_digest(EvalContext&, Args a) {
+  return digest_by(a.back().as_bytes(), a[0].as_bytes(), a.size() == 3 ? &a[1] : nullptr);
+}
+
+Result<Datum> gen_random_bytes(EvalContext& ctx, Args a) {
+  if (a[0].as_int() < 1 || a[0].as_int() > 1024)
+    return invalid_argument("Length not in range", sqlstate::kExternalRoutineInvocationException);
+  return Datum::of_bytes(random_bytes(ctx, static_cast<size_t>(a[0].as_int())));
+}
+
+Result<Datum> gen_salt(EvalContext& ctx, Args a) {
+  struct Method {
+    const char *name, *prefix;
+    int64_t usual, least, most;
+  };
+  static constexpr Method kMethods[] = {{"des", "", 25, 25, 25},
+                                        {"md5", "$1$", 1000, 1000, 1000},
+                                        {"xdes", "_", 725, 1, 0xffffff},
+                                        {"bf", "$2a$", 6, 4, 31}};
+  for (const Method& m : kMethods) {
+    if (!equals_ignoring_case(a[0].as_bytes(), m.name)) continue;
+    const int64_t rounds = a.size() > 1 && a[1].as_int() != 0 ? a[1].as_int() : m.usual;
+    const Bytes random = random_bytes(ctx, 16);
+    char out[CRYPT_GENSALT_OUTPUT_SIZE];
+    if (rounds < m.least || rounds > m.most ||
+        crypt_gensalt_rn(m.prefix, static_cast<uint64_t>(m.least == m.most ? 0 : rounds),
+                         random.data(), 16, out, sizeof out) == nullptr)
+      return invalid_argument("gen_salt: Incorrect number of rounds");
+    return Datum::of_bytes(out);
+  }
+  return invalid_argument("gen_salt: Unknown salt algorithm");
+}
+
+Result<Datum> hash_password(EvalContext&, Args a) {
+  const std::string salt(a[1].as_bytes());
+  const bool blowfish = salt.starts_with("$2a$") || salt.starts_with("$2x$");
+  const std::string password(a[0].as_bytes().substr(0, blowfish ? 72 : BytesView::npos));
+  // A call goes on to its end when its statement is cancelled, so it may take about a second.
+  if ((blowfish && salt.substr(4, 2) > "14" && salt.substr(4, 2) <= "31") ||
+      (salt.size() > 8 && salt[0] == '_' && salt[4] > 'D'))
+    return resource_exhausted("crypt() with this many rounds takes too long",
+                              sqlstate::kProgramLimitExceeded);
+  if (password.size() >= CRYPT_MAX_PASSPHRASE_SIZE)
+    return resource_exhausted("password is too long for crypt()", sqlstate::kProgramLimitExceeded);
+  if (!blowfish && !salt.starts_with("$1$") && salt.starts_with('$'))
+    return invalid_argument("invalid salt");
+  return apart([password, salt]() -> Result<Datum> {
+    const auto state = std::make_unique<crypt_data>();
+    const char* hash = crypt_rn(password.c_str(), salt.c_str(), state.get(), sizeof *state);
+    if (hash == nullptr) return invalid_argument("invalid salt");
+    return Datum::of_bytes(hash);
+  });
+}
+
+// clang-format off
+constexpr FunctionInfo kPgcrypto[] = {
+    {13700, "digest", 17, {25, 25}, Volatility::kImmutable, true, named_digest},
+    {13701, "digest", 17, {17, 25}, Volatility::kImmutable, true, named_digest},
+    {13702, "hmac", 17, {25, 25, 25}, Volatility::kImmutable, true, named_digest},
+    {13703, "hmac", 17, {17, 17, 25}, Volatility::kImmutable, true, named_digest},
+    {13704, "crypt", 25, {25, 25}, Volatility::kImmutable, true, hash_password},
+    {13705, "gen_salt", 25, {25}, Volatility::kVolatile, true, gen_salt},
+    {13706, "gen_salt", 25, {25, 23}, Volatility::kVolatile, true, gen_salt},
+    {13707, "gen_random_bytes", 17, {23}, Volatility::kVolatile, true, gen_random_bytes},
+    {13708, "gen_random_uuid", 2950, {}, Volatility::kVolatile, true, uuid_by_chance},
+};
+// clang-format on
+
+}  // namespace
+
+ExtensionInfo pgcrypto_extension() {
+  return {.name = "pgcrypto",
+          .version = "1.3",
+          .comment = "cryptographic functions",
+          .first_oid = 13700,
+          .last_oid = 13749,
+          .functions = kPgcrypto};
+}
+
+}  // namespace quorate::sql

@@ -1,0 +1,32 @@
+// What CREATE EXTENSION can install. Each extension is a folder of values/extensions/ and is compiled
+// in. Its members have fixed OIDs, by which the registry always finds them. By name it finds them only
+// for a caller that asks for the extension.
+#pragma once
+
+#include "values/functions/registry.h"
+#include "values/types/extension_type.h"
+
+namespace quorate::sql {
+
+struct ExtensionInfo {
+  std::string_view name, version, comment;
+  // Whatever has an OID from `first_oid` to `last_oid` is a member, also an operator class or a
+  // dictionary in another table. Frozen: they are on disk.
+  Oid first_oid = 0, last_oid = 0;
+  std::span<const ExtensionType> types = {};
+  std::span<const FunctionInfo> functions = {};
+  std::span<const OperatorInfo> operators = {};
+  std::span<const AggregateInfo> aggregates = {};
+
+  bool always_installed() const { return first_oid == 0; }
+  // Release 0.2 has it.
+  bool released() const { return first_oid < 14000; }
+};
+
+// Ordered by name. values/extensions/available.cc has the list.
+std::span<const ExtensionInfo> available_extensions();
+const ExtensionInfo* find_extension(std::string_view name);
+// The extension of a type, function, operator or other member. Null for any other OID.
+const ExtensionInfo* extension_of(Oid member);
+
+}  // namespace quorate::sql
