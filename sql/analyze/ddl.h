@@ -124,6 +124,7 @@ struct CreateIndex {
     bool descending = false, nulls_first = false;
     Oid operator_class = 0;
     std::string expression_sql;  // empty: `name` is a column's
+    Parameters class_options = {};
   };
   std::vector<Column> columns;
   std::vector<std::string> included;

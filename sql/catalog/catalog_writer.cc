@@ -306,7 +306,7 @@ Status CatalogWriter::write(D d) {
     if (d.has_tablespace()) d.format = D::kFormatWithTablespace;
   }
   if constexpr (std::is_same_v<D, TableDescriptor>) {
-    if (d.needs_newest_format()) {
+    if (d.needs_newest_format() || has_unreleased_class(d)) {
       if (!client_.active(Version::kThirdRelease))
         return needs_version(Version::kThirdRelease, d.name);
       d.format = D::kNewestFormat;

@@ -57,10 +57,11 @@ struct IndexColumn {
   bool descending = false;
   bool nulls_first = false;
   // Stored by the table, since format 3:
-  Oid operator_class = 0;  // 0: the type's default. All classes of a type have the same order
+  Oid operator_class = 0;  // also tells the method: see index_method.h
   std::string expression_sql;
-  Type type;         // of the expression
-  std::string name;  // of the expression, in pg_attribute
+  Type type;                      // of the expression
+  std::string name;               // of the expression, in pg_attribute
+  Parameters class_options = {};  // since format 7
   template <class A>
   void serialize(A& a) {
     a(column, descending, nulls_first);
@@ -283,7 +284,7 @@ enum class OnCommit : char { kPreserveRows = 'p', kDeleteRows = 'r', kDrop = 'd'
 struct TableDescriptor {
   static constexpr uint8_t kFormat = 5;
   static constexpr uint8_t kFormatWithTablespace = 6;  // written only where there is one
-  static constexpr uint8_t kNewestFormat = 7;          // written only if needs_newest_format()
+  static constexpr uint8_t kNewestFormat = 7;          // written only where it is needed
   uint8_t format = kFormat;
   Oid oid = 0;      // and TableId of its keys, unless TRUNCATE gave it a new one:
   TableId storage;  // the id in keys; never reused
@@ -372,6 +373,9 @@ struct TableDescriptor {
       for (auto& i : indexes) a(i.tablespace);
     }
     if (format >= 7) a(row_security);
+    if (format >= 7)
+      for (auto& i : indexes)
+        for (auto& c : i.columns) a(c.class_options);
   }
 
   bool needs_newest_format() const { return row_security.is_set(); }

@@ -401,8 +401,8 @@ TEST(CatalogFormats, gin_index_on_an_array) {
   const Datum values[] = {input_text(Type{oid::kInt4Array}, "{7,NULL}", IoContext()).value()};
   EXPECT_EQ(*gin_terms(t, 1, values), GinTerms{0x53cc31f40401017b});
   std::string classes;
-  for (const GinClass& c : gin_classes())
-    classes += std::string(c.name) + "=" + std::to_string(c.oid) + " ";
+  for (const IndexClass& c : index_classes())
+    if (is_released_class(c)) classes += std::string(c.name) + "=" + std::to_string(c.oid) + " ";
   EXPECT_EQ(classes, "array_ops=10064 jsonb_ops=10090 jsonb_path_ops=10091 ");
 }
 

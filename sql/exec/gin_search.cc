@@ -2,119 +2,199 @@
 
 #include <algorithm>
 
+#include "base/work_meter.h"
 #include "sql/catalog/index_keys.h"
 #include "sql/exec/operator.h"
+#include "values/types/array.h"
 
 namespace quorate::sql {
 namespace {
 
-// Of one condition. What goes beyond is left to the check of the row.
-constexpr size_t kAllTermsMax = 32, kAnyTermsMax = 16384;
 // Entries in memory: of all lists together, and of one.
 constexpr size_t kSearchEntries = 16384, kListEntriesMin = 4, kListEntriesMax = 256;
-constexpr size_t kListEntryOverhead = 32;
-constexpr size_t kListReadsPerRest = 16;
+// Ranges of terms with more than this are left to the check of the row.
+constexpr size_t kTermRangeBytesMax = 4u << 20;
+constexpr size_t kListReadSteps = 1024, kSearchStepsPerRest = 16 * kListReadSteps;
 
 }  // namespace
 
-Result<bool> GinSearch::open(const Frame& frame) {
-  const IndexDescriptor& index = node_.table->indexes[node_.range.index];
-  for (const IndexRange::Search& search : node_.range.searches) {
+Result<TermQuery> GinSearch::query_of(const IndexRange::Search& search, const Frame& frame) const {
+  const TableDescriptor& table = *node_.table;
+  const IndexColumn& key = table.indexes[node_.range.index].columns[search.column];
+  const TermColumn column{search.column, indexed_type(table, key)};
+  const TermOps& ops = *class_of(table, key)->terms;
+  std::vector<TermQuery> alternatives;
+  size_t leaves = 0;
+  for (const CompiledExpr& expression : search.values) {
     Datum value;
-    if (!search.value.eval(frame, &value)) return frame.error;
-    const GinQuery query = gin_query(index, search.column, search.op, value);
-    const std::span<const uint64_t> terms = query.terms;
-    const size_t lists = lists_.size();
-    if (query.all) {
-      for (size_t i = 0; i < std::min(terms.size(), kAllTermsMax); ++i)
-        add_group(terms.subspan(i, 1));
-    } else if (terms.size() <= kAnyTermsMax) {
-      add_group(terms);
+    if (!expression.eval(frame, &value)) return frame.error;
+    if (value.is_null()) continue;
+    const std::vector<Datum> operands =
+        search.of_array ? Array::open(value).values : std::vector{value};
+    for (const Datum& operand : operands) {
+      if (operand.is_null()) continue;
+      ASSIGN_OR_RETURN(alternatives.emplace_back(),
+                       ops.search({column, search.op, operand, *context_.eval}));
+      leaves += std::max<size_t>(1, alternatives.back().leaves);
+      if (leaves > kQueryLeavesMax) return TermQuery::everything();
     }
-    held_.add((lists_.size() - lists) * 2 * sizeof(List));
-    if (held_.bytes() >= limits::kShareLeast) RETURN_IF_ERROR(context_.memory.check());
   }
-  return !groups_.empty();
+  return TermQuery::any(std::move(alternatives));
 }
 
-void GinSearch::add_group(std::span<const uint64_t> terms) {
-  Group& group = groups_.emplace_back();
-  for (uint64_t term : terms) {
-    group.behind.push_back(lists_.size());
-    List& list = lists_.emplace_back();
-    list.prefix = gin_prefix(*node_.table, node_.range.index, term);
-    list.rest = KeySpan::prefix(list.prefix);
+Status GinSearch::open(const Frame& frame) {
+  std::vector<TermQuery> conditions;
+  size_t leaves = 0;
+  for (const IndexRange::Search& search : node_.range.searches) {
+    if (leaves >= kQueryLeavesMax) break;
+    ASSIGN_OR_RETURN(conditions.emplace_back(), query_of(search, frame));
+    leaves += conditions.back().leaves;
   }
+  const TermQuery query = TermQuery::all(std::move(conditions));
+  if (query.kind != TermQuery::Kind::kEverything) add_part(query);
+  held_.add(parts_.size() * 2 * sizeof(Part));
+  return held_.bytes() < limits::kShareLeast ? Status() : context_.memory.check();
+}
+
+GinSearch::Part* GinSearch::add_part(const TermQuery& query) {
+  Part& part = parts_.emplace_back();
+  if (query.kind == TermQuery::Kind::kTerms) {
+    part.prefix = gin_prefix(*node_.table, node_.range.index, query.low);
+    part.rest = {part.prefix,
+                 prefix_successor(gin_prefix(*node_.table, node_.range.index, query.high))};
+    part.is_range = query.low != query.high;
+    return &part;
+  }
+  part.needed = std::max<size_t>(1, query.needed);
+  for (const TermQuery& inner : query.parts) part.behind.push_back(add_part(inner));
+  return &part;
+}
+
+runtime::Task<Status> GinSearch::start() {
+  for (size_t i = parts_.size(); i-- > 0;) {
+    Part& part = parts_[i];
+    if (part.is_range) CO_RETURN_IF_ERROR(co_await read_range(&part));
+    if (part.needed == 0) continue;
+    const size_t given_up = std::erase_if(part.behind, std::mem_fn(&Part::always));
+    part.needed -= std::min(part.needed, given_up);
+    part.always = part.needed == 0;
+  }
+  co_return Status();
 }
 
 bool GinSearch::passed(BytesView row) const {
   return !position_.empty() && (given_ ? !before(position_, row) : before(row, position_));
 }
 
-GinSearch::List* GinSearch::advance(Group* group) {
-  const auto later = [this](size_t a, size_t b) {
-    return before(lists_[b].row(), lists_[a].row());
-  };
-  std::vector<size_t>& heap = group->heap;
-  while (!heap.empty() && passed(lists_[heap.front()].row())) {
-    std::pop_heap(heap.begin(), heap.end(), later);
-    group->behind.push_back(heap.back());
-    heap.pop_back();
-  }
-  for (; !group->behind.empty(); group->behind.pop_back()) {
-    List& list = lists_[group->behind.back()];
-    while (list.at < list.chunk.size() && passed(list.row())) ++list.at;
-    if (list.at < list.chunk.size()) {
-      heap.push_back(group->behind.back());
-      std::push_heap(heap.begin(), heap.end(), later);
-    } else if (!list.rest.empty()) {
-      return &list;
-    }
-  }
+GinSearch::Part* GinSearch::advance_list(Part* list) {
+  while (list->at < list->rows.size() && passed(list->rows[list->at])) ++list->at;
+  if (list->at == list->rows.size()) return list->rest.empty() ? nullptr : list;
+  list->earliest = list->rows[list->at];
   return nullptr;
 }
 
-runtime::Task<Status> GinSearch::read(List* list) {
-  if (++reads_ % kListReadsPerRest == 0) CO_RETURN_IF_ERROR(co_await breathe(context_));
+GinSearch::Part* GinSearch::advance(Part* part) {
+  ++steps_;
+  part->earliest.reset();
+  if (part->needed == 0) return advance_list(part);
+  const auto later = [this](const Part* a, const Part* b) {
+    return before(*b->earliest, *a->earliest);
+  };
+  std::vector<Part*>&heap = part->heap, &behind = part->behind;
+  // A combination that names the position itself may not have looked at it yet.
+  const bool resumed = !behind.empty();
+  while (!resumed && !heap.empty() && !before(position_, *heap.front()->earliest)) {
+    std::ranges::pop_heap(heap, later);
+    behind.push_back(heap.back());
+    heap.pop_back();
+  }
+  for (; !behind.empty() && heap.size() + behind.size() >= part->needed; behind.pop_back()) {
+    if (Part* list = advance(behind.back())) return list;
+    if (!behind.back()->earliest) continue;
+    heap.push_back(behind.back());
+    std::ranges::push_heap(heap, later);
+  }
+  if (heap.size() < part->needed) return nullptr;
+  auto end = heap.end();
+  for (size_t i = 1; i < part->needed; ++i) std::pop_heap(heap.begin(), end--, later);
+  part->earliest = heap.front()->earliest;
+  while (end != heap.end()) std::push_heap(heap.begin(), ++end, later);
+  return nullptr;
+}
+
+void GinSearch::forget_rows(Part* list) {
+  list->rows = std::vector<Bytes>();
+  list->at = 0;
+  held_.remove(std::exchange(list->bytes, 0));
+}
+
+runtime::Task<Status> GinSearch::read_rows(Part* list, size_t count) {
+  steps_ += kListReadSteps;
   txn::ScanOptions scan;
   scan.span = list->rest;
   scan.reverse = node_.reverse;
   scan.wait = node_.wait;
-  scan.rows_max = std::clamp(kSearchEntries / lists_.size(), kListEntriesMin, kListEntriesMax);
+  scan.rows_max = count;
+  range::RowSet chunk;
+  if (!context_.txn->try_scan(scan, &list->rest, &chunk)) {
+    auto read = co_await context_.txn->scan(scan, &list->rest);
+    if (!read.ok()) co_return Operator::of_relation(read.status(), *node_.table);
+    chunk = std::move(*read);
+  }
+  size_t bytes = 0;
+  for (size_t i = 0; i < chunk.size(); ++i)
+    bytes +=
+        sizeof(Bytes) + list->rows.emplace_back(chunk.key(i).substr(list->prefix.size())).size();
+  list->bytes += bytes;
+  held_.add(bytes);
+  co_return held_.bytes() < limits::kShareLeast ? Status() : context_.memory.check();
+}
+
+runtime::Task<Status> GinSearch::read_range(Part* list) {
+  while (!list->rest.empty() && range_bytes_ + list->bytes < kTermRangeBytesMax) {
+    CO_RETURN_IF_ERROR(co_await read_rows(list, kListReadSteps));
+    if (steps_ >= kSearchStepsPerRest) CO_RETURN_IF_ERROR(co_await rest());
+  }
+  range_bytes_ += list->bytes;
+  list->always = !list->rest.empty();
+  if (list->always) forget_rows(list);
+  std::sort(list->rows.begin(), list->rows.end(), CountedLess());
+  if (node_.reverse) std::ranges::reverse(list->rows);
+  co_return Status();
+}
+
+runtime::Task<Status> GinSearch::read_from_position(Part* list) {
   const Bytes from = list->prefix + position_;
   if (node_.reverse)
-    scan.span.end = std::min(scan.span.end, prefix_successor(from));
+    list->rest.end = std::min(list->rest.end, prefix_successor(from));
   else
-    scan.span.start = std::max(scan.span.start, from);
-  list->at = 0;
-  list->chunk = range::RowSet();
-  if (!context_.txn->try_scan(scan, &list->rest, &list->chunk)) {
-    auto chunk = co_await context_.txn->scan(scan, &list->rest);
-    if (!chunk.ok()) co_return Operator::of_relation(chunk.status(), *node_.table);
-    list->chunk = std::move(*chunk);
-  }
-  held_.remove(std::exchange(list->bytes, 0));
-  for (size_t i = 0; i < list->chunk.size(); ++i)
-    list->bytes += list->chunk.key(i).size() + kListEntryOverhead;
-  held_.add(list->bytes);
-  co_return held_.bytes() < limits::kShareLeast ? Status() : context_.memory.check();
+    list->rest.start = std::max(list->rest.start, from);
+  forget_rows(list);
+  return read_rows(list,
+                   std::clamp(kSearchEntries / parts_.size(), kListEntriesMin, kListEntriesMax));
+}
+
+runtime::Task<Status> GinSearch::rest() {
+  steps_ = 0;
+  co_return co_await breathe(context_);
 }
 
 runtime::Task<Status> GinSearch::next(size_t count, std::vector<Bytes>* keys) {
   const Bytes primary = primary_prefix(*node_.table);
-  size_t agreeing = 0;  // groups that stand at the position
-  for (size_t i = 0; keys->size() < count; i = (i + 1) % groups_.size()) {
-    Group& group = groups_[i];
-    for (List* list = advance(&group); list != nullptr; list = advance(&group))
-      CO_RETURN_IF_ERROR(co_await read(list));
-    if (group.heap.empty()) break;
-    const BytesView row = lists_[group.heap.front()].row();
-    if (row != position_) {
-      position_ = row;
-      agreeing = 0;
+  Part& whole = parts_.front();
+  while (keys->size() < count) {
+    if (steps_ >= kSearchStepsPerRest) CO_RETURN_IF_ERROR(co_await rest());
+    Part* list = advance(&whole);
+    if (list != nullptr) {
+      CO_RETURN_IF_ERROR(co_await read_from_position(list));
+      continue;
     }
-    given_ = ++agreeing == groups_.size();
-    if (given_) keys->push_back(primary + position_);
+    if (!whole.earliest) break;
+    given_ = *whole.earliest == position_;
+    if (given_)
+      keys->push_back(primary + position_);
+    else
+      position_ = *whole.earliest;
   }
   co_return Status();
 }

@@ -27,6 +27,10 @@ class TableScan : public Operator {
     Frame f = frame({});
     CO_RETURN_IF_ERROR(find_spans(f));
     if (done_) co_return Status();
+    if (search_) {
+      CO_RETURN_IF_ERROR(co_await search_->start());
+      if (!search_->narrows()) read_table_instead();
+    }
     scan_.reverse = node_.reverse;
     scan_.columns = node_.used;
     scan_.wait = node_.wait;
@@ -85,9 +89,7 @@ class TableScan : public Operator {
   Status open_search(const Frame& f) {
     done_ = false;
     search_ = std::make_unique<GinSearch>(node_, context_);
-    ASSIGN_OR_RETURN(const bool narrows, search_->open(f));
-    if (!narrows) read_table_instead();
-    return Status();
+    return search_->open(f);
   }
 
   void read_table_instead() {

@@ -44,10 +44,13 @@ int key_class(Oid type) {
   }
 }
 
+bool is_relabelling(const Expr& e) {
+  return e.kind == ExprKind::kCast && e.cast.fn == nullptr && !e.coerce_length;
+}
+
 // A column under relabelling casts (varchar as text).
 const Expr* strip(const Expr* e) {
-  while (e->kind == ExprKind::kCast && e->cast.fn == nullptr && !e->coerce_length &&
-         key_class(e->type.oid) == key_class(e->args[0]->type.oid)) {
+  while (is_relabelling(*e) && key_class(e->type.oid) == key_class(e->args[0]->type.oid)) {
     e = e->args[0].get();
   }
   return e;
@@ -126,7 +129,7 @@ double passing(const AccessPath& path, const std::vector<ColumnCondition>& condi
   double share = 1;
   const std::vector<const ColumnCondition*> decided = path.conditions();
   for (const ColumnCondition& c : conditions)
-    if (std::ranges::count(decided, &c) == 0) share *= c.share;
+    if (std::ranges::count(decided, c.conjunct, &ColumnCondition::conjunct) == 0) share *= c.share;
   return std::max(share, 1e-9);
 }
 
@@ -215,30 +218,54 @@ AccessPath search_over(const TableDescriptor& table, size_t number, double table
   for (const ColumnCondition& c : conditions) {
     if (c.column < expression_column(number, 0) || c.column >= expression_column(number + 1, 0))
       continue;
-    path.searches.push_back(&c);
-    share *= c.share;
+    if (!c.is_lower() && !c.is_upper()) path.searches.push_back(&c);
+  }
+  for (const ColumnCondition* c : path.searches) share *= c->share;
+  // The entries between two bounds are all read and sorted before the first row.
+  double sorted = 0;
+  for (size_t k = 0; k < table.indexes[number].columns.size(); ++k) {
+    AccessPath bounds;
+    const double between = narrow_next(conditions, expression_column(number, k), false, &bounds);
+    const std::vector<const ColumnCondition*> found = bounds.conditions();
+    if (found.empty() || (!path.searches.empty() && between > share * cost::kFetch)) continue;
+    path.searches.insert(path.searches.end(), found.begin(), found.end());
+    sorted += table_rows * between;
+    share *= between;
   }
   path.rows = std::max(1.0, table_rows * share);
   path.ordered = gives_order(table, table.indexes[0], 0, wish, conditions, &path.reverse);
-  path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek;
+  path.cost = path_cost(path, table_rows, conditions, wish) + cost::kSeek + sorted;
   return path;
 }
 
-// Reads `conjunct` as a search in one column of a GIN index.
+// Reads `conjunct` as a search in one column of an inverted index.
 std::optional<ColumnCondition> search_condition(
-    const Expr& conjunct, const IndexColumn& column,
+    const Expr& conjunct, const IndexClass& index_class,
     const std::function<std::optional<uint32_t>(const Expr&)>& key_of,
     const std::function<bool(const Expr&)>& usable) {
-  if (conjunct.kind != ExprKind::kCall || conjunct.op == nullptr) return std::nullopt;
-  for (int side = 0; side < 2; ++side) {
+  if (index_class.terms == nullptr) return std::nullopt;
+  if (std::optional<ColumnCondition> c = key_condition(conjunct, key_of, usable)) {
+    c->search = SearchOperator{"", c->kind};
+    return index_class.terms->answers(*c->search) ? c : std::nullopt;
+  }
+  const bool any = conjunct.kind == ExprKind::kAnyOf;
+  if ((!any && conjunct.kind != ExprKind::kCall) || conjunct.op == nullptr ||
+      conjunct.args.size() != 2)
+    return std::nullopt;
+  for (int side = 0; side < (any ? 1 : 2); ++side) {
+    const OperatorInfo* op = find_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
+    if (op == nullptr) continue;
+    const Expr &indexed = *conjunct.args[side], &operand = *conjunct.args[1 - side];
+    std::optional<uint32_t> key = key_of(indexed);
+    // As citext is read as text.
+    if (!key && is_relabelling(indexed) && indexed.type.oid == index_class.type)
+      key = key_of(*indexed.args[0]);
     ColumnCondition c;
-    c.search = gin_operator(side == 0 ? conjunct.op->oid : conjunct.op->commutator);
-    if (!c.search || !gin_supports(column, *c.search)) continue;
+    c.search = SearchOperator{op->name, ComparisonKind::kNone, op->right, conjunct.input_collation};
+    if (!key || !usable(operand) || !index_class.terms->answers(*c.search)) continue;
     c.conjunct = &conjunct;
-    c.value = conjunct.args[1 - side].get();
-    const std::optional<uint32_t> key = key_of(*conjunct.args[side]);
-    if (!key || !usable(*c.value)) continue;
     c.column = *key;
+    (any ? c.array : c.value) = &operand;
     return c;
   }
   return std::nullopt;
@@ -274,6 +301,12 @@ const Expr* plain_column(const Expr& e) {
 bool is_equality(const Expr& e) {
   return e.kind == ExprKind::kCall && e.op != nullptr && e.args.size() == 2 &&
          e.op->comparison == ComparisonKind::kEqual;
+}
+
+bool is_search(const OperatorInfo& op) {
+  constexpr std::string_view kNames[] = {"@>", "&&", "?",  "?|",  "?&", "@@",
+                                         "%",  "<%", "%>", "<<%", "%>>"};
+  return std::ranges::count(kNames, op.name) > 0;
 }
 
 std::optional<Datum> constant_value(const Expr& e) {
@@ -404,13 +437,14 @@ Result<IndexMatches> match_indexes(const TablePtr& table, uint32_t relation,
         continue;
       }
       const auto key_of = [&](const Expr& given) -> std::optional<uint32_t> {
-        const Expr& e = column.column == 0 ? given : *strip(&given);
-        if (is_stable(e) || !hopeful.same(e, *key) || !exact.same(e, *key)) return std::nullopt;
+        const Expr &e = *strip(&given), &own = *strip(key.get());
+        if (is_stable(e) || !hopeful.same(e, own) || !exact.same(e, own)) return std::nullopt;
         return expression_column(i, k);
       };
       for (const Expr* e : conjuncts) {
-        const auto c = is_gin(index) ? search_condition(*e, column, key_of, usable)
-                                     : key_condition(*e, key_of, usable, true);
+        const auto c = is_gin(index)
+                           ? search_condition(*e, *class_of(*table, column), key_of, usable)
+                           : key_condition(*e, key_of, usable, true);
         if (c) out.conditions.push_back(*c);
       }
     }

@@ -18,8 +18,8 @@ struct ColumnCondition {
   std::vector<const Expr*> list;  // IN (...): each alternative
   const Expr* array = nullptr;    // = ANY (array)
   bool is_list() const { return !list.empty() || array != nullptr; }
-  bool is_null = false;               // IS NULL
-  std::optional<GinOperator> search;  // of a GIN index; `column` is an expression_column()
+  bool is_null = false;                  // IS NULL
+  std::optional<SearchOperator> search;  // of a GIN index; `column` is an expression_column()
   bool is_lower() const {
     return kind == ComparisonKind::kGreater || kind == ComparisonKind::kGreaterEqual;
   }
@@ -39,6 +39,8 @@ double share_between(const ColumnCondition& a, const ColumnCondition& b);
 // The column of the query itself that `e` is, apart from relabelling; or null.
 const Expr* plain_column(const Expr& e);
 bool is_equality(const Expr& e);
+// Containment, a match of full text, or similarity: few rows pass these.
+bool is_search(const OperatorInfo& op);
 std::optional<Datum> constant_value(const Expr& e);
 // What every match of a LIKE pattern begins with.
 Bytes like_prefix(BytesView pattern);

@@ -253,7 +253,7 @@ double Estimator::other_share(const Expr& e, const std::vector<uint32_t>& given)
     default:
       break;
   }
-  if (e.kind == ExprKind::kCall && e.op != nullptr && gin_operator(e.op->oid)) return kEqualShare;
+  if (e.kind == ExprKind::kCall && e.op != nullptr && is_search(*e.op)) return kEqualShare;
   if (is_equality(e)) return equality_share(*e.args[0], *e.args[1]);
   if (e.kind != ExprKind::kCall || e.op == nullptr || e.op->comparison != ComparisonKind::kNotEqual)
     return kOtherShare;

@@ -85,8 +85,9 @@ struct IndexRange {
   // Of a GIN index, in place of all the above: `column op value`.
   struct Search {
     size_t column = 0;  // of the index
-    GinOperator op = GinOperator::kArrayContains;
-    CompiledExpr value;
+    SearchOperator op;
+    std::vector<CompiledExpr> values;  // alternatives
+    bool of_array = false;             // their elements are the alternatives
   };
   std::vector<Search> searches;
   bool is_plain() const {

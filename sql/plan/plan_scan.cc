@@ -40,9 +40,15 @@ Status add_next_column(const AccessPath& path, const ExprScope& scope, PlanNode*
 Status add_keys(const AccessPath& path, const ExprScope& scope, PlanNode* node) {
   node->range.index = path.index;
   for (const ColumnCondition* c : path.searches) {
-    ASSIGN_OR_RETURN(CompiledExpr value, scope.compile(*c->value));
-    node->range.searches.push_back(
-        {c->column - expression_column(path.index, 0), *c->search, std::move(value)});
+    IndexRange::Search& search = node->range.searches.emplace_back();
+    search.column = c->column - expression_column(path.index, 0);
+    search.op = *c->search;
+    search.of_array = c->array != nullptr;
+    std::vector<const Expr*> values = c->list;
+    if (values.empty()) values.push_back(search.of_array ? c->array : c->value);
+    for (const Expr* e : values) {
+      ASSIGN_OR_RETURN(search.values.emplace_back(), scope.compile(*e));
+    }
   }
   for (const ColumnCondition* c : path.equal) {
     ASSIGN_OR_RETURN(node->range.equal.emplace_back(), scope.compile(*c->value));
@@ -69,6 +75,16 @@ std::vector<const Expr*> with_branch(std::vector<const Expr*> conjuncts, const E
   conjuncts.insert(conjuncts.erase(std::ranges::find(conjuncts, either)), parts.begin(),
                    parts.end());
   return conjuncts;
+}
+
+// A search for a comparison finds what the statistics of its column say.
+void share_estimate(const std::vector<ColumnCondition>& on_columns, ColumnCondition* search) {
+  const auto same = std::ranges::find(on_columns, search->conjunct, &ColumnCondition::conjunct);
+  if (!search->search || same == on_columns.end() || same->kind != search->kind) return;
+  ColumnCondition weighed = *same;
+  weighed.column = search->column;
+  weighed.search = search->search;
+  *search = std::move(weighed);
 }
 
 void add_params(const Expr& e, std::set<uint32_t>* out) {
@@ -119,6 +135,7 @@ Result<QueryPlanner::TablePath> QueryPlanner::best_path(uint32_t relation,
   if (!out.path.unique && std::ranges::any_of(table->indexes, needs_match)) {
     ASSIGN_OR_RETURN(IndexMatches found,
                      match_indexes(table, relation, conjuncts, usable, state_.context.catalog));
+    for (ColumnCondition& c : found.conditions) share_estimate(out.conditions, &c);
     out.conditions.insert(out.conditions.end(), found.conditions.begin(), found.conditions.end());
     wish.implied = std::move(found.implied);
     state_.decisive_params.merge(found.decisive_params);

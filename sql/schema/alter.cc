@@ -1,6 +1,7 @@
 // ALTER TABLE on a table that nobody else uses.
 #include "sql/analyze/stored_expr.h"
 #include "sql/catalog/index_keys.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
@@ -71,7 +72,10 @@ class Alteration {
     Change out;
     if (!retyped_.empty()) {
       RETURN_IF_ERROR(restate_expressions(w_, std::make_shared<const TableDescriptor>(t_), &t_));
-      for (IndexDescriptor& index : t_.indexes) RETURN_IF_ERROR(bind_index(w_, t_, &index));
+      for (IndexDescriptor& index : t_.indexes) {
+        forget_default_classes(&index);
+        RETURN_IF_ERROR(bind_index(w_, t_, &index));
+      }
     }
     RETURN_IF_ERROR(check_generated_columns(w_, t_));
     auto to = std::make_shared<const TableDescriptor>(t_);

@@ -243,6 +243,7 @@ Status add_plain_index(CatalogWriter& w, DdlContext& c, TableDescriptor* t, cons
   for (const auto& column : s.columns) {
     IndexColumn key{0, column.descending, column.nulls_first, column.operator_class,
                     column.expression_sql};
+    key.class_options = column.class_options;
     add_distinct_name(column.name, &names);
     if (column.expression_sql.empty()) {
       ASSIGN_OR_RETURN(key.column, id_of(column.name));

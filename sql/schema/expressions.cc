@@ -48,14 +48,19 @@ Status settle_operator_class(Oid type, IndexColumn* key) {
   return wrong_class(named->name, type);
 }
 
-Status settle_gin_class(Oid type, IndexColumn* key) {
-  const GinClass* named = find_gin_class(key->operator_class);
-  const GinClass* usual = default_gin_class(type);
-  if (named != nullptr && (usual == nullptr || usual->type != named->type))
-    return wrong_class(named->name, type);
-  if (usual == nullptr) return no_default_class(type, "gin");
-  if (!can_be_key(type)) return unimplemented("a GIN index on type " + format_type(type));
-  if (named == usual) key->operator_class = kDefaultGinClass;
+Status settle_index_class(const CatalogSnapshot& catalog, const TableDescriptor& t,
+                          IndexMethod method, IndexColumn* key) {
+  const Oid type = indexed_type(t, *key), database = catalog.schema(t.schema)->database;
+  const std::string method_name(method_info(method).name);
+  const IndexClass* c = find_index_class(key->operator_class);
+  if (c == nullptr) c = default_class(catalog, database, method, type);
+  if (c == nullptr) return no_default_class(type, method_name);
+  if (schema_of_class(catalog, database, *c) == 0) return no_such_class(c->name, method);
+  if (class_fit(*c, type) == ClassFit::kNone) return wrong_class(c->name, type);
+  const bool served = c->terms != nullptr ? !c->terms->needs_key || can_be_key(type) : c->keyed;
+  if (!served)
+    return unimplemented("an index of method " + method_name + " on type " + format_type(type));
+  key->operator_class = c->is_default && is_released_class(*c) ? kDefaultGinClass : c->oid;
   return {};
 }
 
@@ -96,9 +101,10 @@ Status bind_index(CatalogWriter& w, const TableDescriptor& t, IndexDescriptor* i
         return invalid_definition("functions in index expression must be marked IMMUTABLE");
       key.type = e->type;
     }
-    const Oid type = key.column == 0 ? key.type.oid : t.column(key.column)->type.oid;
-    RETURN_IF_ERROR(is_gin(*index) ? settle_gin_class(type, &key)
-                                   : settle_operator_class(type, &key));
+    const IndexMethod method = index_method(*index);
+    RETURN_IF_ERROR(method == IndexMethod::kBtree
+                        ? settle_operator_class(indexed_type(t, key), &key)
+                        : settle_index_class(w.data(), t, method, &key));
   }
   return {};
 }

@@ -1,6 +1,6 @@
 // ALTER of storage hints and view options.
 #include "sql/analyze/ddl/parameters.h"
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/schema/changes.h"
 #include "sql/schema/key_partners.h"
@@ -77,7 +77,7 @@ Status set_index_hint(const SetHint& s, TableDescriptor* t) {
   for (IndexDescriptor& index : t->indexes) {
     const bool named = !s.part.empty() && index.name == s.part;
     if (s.kind == SetHint::Kind::kClustered) {
-      if (named && is_gin(index))
+      if (named && !method_info(index_method(index)).clusters)
         return ddl_error(sqlstate::kFeatureNotSupported,
                          "cannot cluster on index \"" + s.part +
                              "\" because access method does not support clustering");

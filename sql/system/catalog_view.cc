@@ -1,6 +1,6 @@
 #include "sql/system/catalog_view.h"
 
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/catalog_reader.h"
@@ -187,19 +187,33 @@ std::string index_column_definition(const CatalogView& view, const TableDescript
   return quoted_identifier(table.column(index.included[column - 1 - index.columns.size()])->name);
 }
 
+std::string class_clause(const CatalogView& view, const TableDescriptor& table,
+                         const IndexColumn& key) {
+  if (const BtreeClass* named = find_btree_class(key.operator_class))
+    return " " + std::string(named->name);
+  const IndexClass* c = class_of(table, key);
+  if (c == nullptr) return "";
+  if (key.class_options.empty() &&
+      c == default_class(view.catalog(), view.database(), c->method, indexed_type(table, key)))
+    return "";
+  const std::string_view schema =
+      view.schema_name(schema_of_class(view.catalog(), view.database(), *c));
+  const bool visible = c->extension.empty() || std::ranges::count(view.path(), schema) > 0;
+  std::string out = " " + (visible ? "" : quoted_identifier(schema) + ".") + std::string(c->name);
+  const std::string options = parameter_clause(key.class_options);
+  return options.empty() ? out : out + options.substr(options.find(" ("));
+}
+
 std::string index_definition(const CatalogView& view, const TableDescriptor& table,
                              const IndexDescriptor& index, std::string_view relation, Style style) {
   std::string out = index.declared_unique() ? "CREATE UNIQUE INDEX " : "CREATE INDEX ";
   out += quoted_identifier(index.name) + (table.partition_key ? " ON ONLY " : " ON ");
-  out.append(relation).append(is_gin(index) ? " USING gin (" : " USING btree (");
+  out.append(relation).append(" USING ").append(method_info(index_method(index)).name).append(" (");
   for (size_t i = 0; i < index.columns.size(); ++i) {
     const IndexColumn& c = index.columns[i];
     if (i > 0) out += ", ";
     out += index_column_definition(view, table, index, i + 1, style);
-    if (const BtreeClass* named = find_btree_class(c.operator_class))
-      out.append(" ").append(named->name);
-    if (const GinClass* named = find_gin_class(c.operator_class))
-      out.append(" ").append(named->name);
+    out += class_clause(view, table, c);
     if (c.descending) out += " DESC";
     if (c.nulls_first != c.descending) out += c.nulls_first ? " NULLS FIRST" : " NULLS LAST";
   }

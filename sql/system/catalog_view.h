@@ -72,6 +72,9 @@ std::string index_definition(const CatalogView& view, const TableDescriptor& tab
 // One column of it without its options, 1-based.
 std::string index_column_definition(const CatalogView& view, const TableDescriptor& table,
                                     const IndexDescriptor& index, size_t column, Style style);
+// Its operator class behind a blank, with options. Empty for the default one.
+std::string class_clause(const CatalogView& view, const TableDescriptor& table,
+                         const IndexColumn& key);
 std::string key_definition(const TableDescriptor& table, const IndexDescriptor& index);
 std::string check_definition(const CatalogView& view, const CheckDescriptor& check, Style style);
 std::string foreign_key_definition(const CatalogView& view, const TableDescriptor& table,

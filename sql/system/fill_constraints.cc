@@ -1,6 +1,6 @@
 // pg_index, pg_constraint, pg_attrdef and pg_depend.
 
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/partition.h"
 #include "sql/catalog/stored_names.h"
 #include "sql/system/catalog_reader.h"
@@ -35,8 +35,8 @@ void add_index(const TableDescriptor& t, const IndexDescriptor& index, Rows* out
         c.operator_class != 0 ? find_btree_class(c.operator_class) : btree_class_of(type);
     const ColumnDescriptor* column = t.column(c.column);
     collations.push_back(collation_of(type, column != nullptr ? column->collation : ""));
-    if (c.operator_class == kDefaultGinClass)
-      classes.push_back(default_gin_class(type)->oid);
+    if (const IndexClass* other = class_of(t, c))
+      classes.push_back(other->oid);
     else
       classes.push_back(cls != nullptr ? cls->oid : c.operator_class);
     options.push_back((c.descending ? 1 : 0) | (c.nulls_first ? 2 : 0));

@@ -1,5 +1,5 @@
 // pg_class, pg_attribute and the other tables and views that list relations.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/tablespace.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/system/access/access.h"
@@ -49,7 +49,7 @@ struct ClassFacts {
 ClassFacts class_facts(const Relation& r) {
   ClassFacts f;
   if (r.index != nullptr) {
-    f.am = is_gin(*r.index) ? kGinAm : kBtreeAm;
+    f.am = method_oid(index_method(*r.index));
     f.columns = r.index->columns.size() + r.index->included.size();
   } else if (r.table && (r.table->view || r.table->composite)) {
     f.tuples = -1;
@@ -194,13 +194,17 @@ void table_attributes(const Source& s, const Relation& r, Rows* out) {
 }
 
 // Has the type that PostgreSQL stores for the operator class.
-Attribute gin_attribute(const Relation& r, const IndexColumn& key, int64_t number) {
+Attribute class_attribute(const Relation& r, const IndexColumn& key, int64_t number) {
   const ColumnDescriptor* c = r.table->column(key.column);
   const Oid type = stored_as(c != nullptr ? c->type.oid : key.type.oid);
-  const GinClass* named = find_gin_class(key.operator_class);
-  Oid stored = (named != nullptr ? named : default_gin_class(type))->key_type;
+  const IndexClass& own = *class_of(*r.table, key);
+  Oid stored = own.method == IndexMethod::kHash ? oid::kInt4 : own.key_type;
   if (stored == oid::kAnyElement) stored = element_type(type);
-  return {r.oid, c != nullptr && key.name.empty() ? c->name : key.name, Type{stored, -1}, number};
+  Attribute out{r.oid, c != nullptr && key.name.empty() ? c->name : key.name, Type{stored, -1},
+                number};
+  if (stored == 0) out.type = c != nullptr ? c->type : key.type;
+  out.hints.parameters = key.class_options;
+  return out;
 }
 
 void index_attributes(const Relation& r, Rows* out) {
@@ -210,8 +214,8 @@ void index_attributes(const Relation& r, Rows* out) {
       add_attribute({r.oid, former_name.empty() ? c->name : former_name, c->type, ++number}, out);
   };
   for (const IndexColumn& key : r.index->columns) {
-    if (is_gin(*r.index))
-      add_attribute(gin_attribute(r, key, ++number), out);
+    if (index_method(*r.index) != IndexMethod::kBtree)
+      add_attribute(class_attribute(r, key, ++number), out);
     else if (key.column == 0)
       add_attribute({r.oid, key.name, key.type, ++number}, out);
     else

@@ -1,6 +1,6 @@
 // pg_type, pg_proc, pg_operator and the other tables about types and functions: rows of the
 // registry that the analyzer itself goes by.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/system/access/access.h"
 #include "sql/system/catalog_view.h"
 #include "sql/system/extensions.h"
@@ -233,27 +233,33 @@ void fill_cast(const Source& s, Rows* out) {
 
 void fill_am(const Source&, Rows* out) {
   out->add({num(kHeapAm), text("heap"), num(3), letter('t')});
-  out->add({num(kBtreeAm), text("btree"), num(330), letter('i')});
-  out->add({num(kGinAm), text("gin"), num(333), letter('i')});
+  for (const IndexMethodInfo& m : index_methods())
+    out->add({num(method_oid(m.method)), text(m.name), num(m.handler), letter('i')});
 }
 
-void fill_opclass(const Source&, Rows* out) {
+void fill_opclass(const Source& s, Rows* out) {
   for (const BtreeClass& c : btree_classes())
     out->add({num(c.oid), num(kBtreeAm), text(c.name), num(kPgCatalog), num(kSuperuser),
               num(c.family), num(c.type), flag(c.is_default), num(0)});
-  for (const GinClass& c : gin_classes())
-    out->add({num(c.oid), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser),
-              num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
+  for (const IndexClass& c : index_classes())
+    if (const Oid schema = schema_of_class(s.catalog, s.database, c))
+      out->add({num(c.oid), num(method_oid(c.method)), text(c.name), num(schema), num(kSuperuser),
+                num(c.family), num(c.type), flag(c.is_default), num(c.key_type)});
 }
 
-void fill_opfamily(const Source&, Rows* out) {
+void fill_opfamily(const Source& s, Rows* out) {
   std::set<Oid> done;
   for (const BtreeClass& c : btree_classes())
     if (done.insert(c.family).second)
       out->add(
           {num(c.family), num(kBtreeAm), text(c.family_name), num(kPgCatalog), num(kSuperuser)});
-  for (const GinClass& c : gin_classes())
-    out->add({num(c.family), num(kGinAm), text(c.name), num(kPgCatalog), num(kSuperuser)});
+  for (const IndexClass& c : index_classes()) {
+    const Oid schema = schema_of_class(s.catalog, s.database, c);
+    if (schema != 0 && done.insert(c.family).second)
+      out->add({num(c.family), num(method_oid(c.method)),
+                text(c.family_name.empty() ? c.name : c.family_name), num(schema),
+                num(kSuperuser)});
+  }
 }
 
 void fill_collation(const Source&, Rows* out) {

@@ -1,5 +1,5 @@
 // pg_table_is_visible() and its like: what the search path finds.
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/temporary_schema.h"
 #include "sql/catalog/types.h"
@@ -41,15 +41,20 @@ Result<Datum> operator_is_visible(const CatalogReader& r, Args a) {
     return flag(r.view().routines().is_visible(*routine));
   return find_operator(oid_of(a[0])) != nullptr ? flag(true) : null();
 }
-Result<Datum> opclass_is_visible(const CatalogReader&, Args a) {
-  if (find_gin_class(oid_of(a[0])) != nullptr) return flag(true);
+Datum class_is_visible(const CatalogView& view, const IndexClass& c) {
+  const Oid schema = schema_of_class(view.catalog(), view.database(), c);
+  if (schema == 0) return null();
+  return flag(c.extension.empty() || std::ranges::count(view.path(), view.schema_name(schema)) > 0);
+}
+Result<Datum> opclass_is_visible(const CatalogReader& r, Args a) {
+  if (const IndexClass* c = find_index_class(oid_of(a[0]))) return class_is_visible(r.view(), *c);
   for (const BtreeClass& c : btree_classes())
     if (c.oid == oid_of(a[0])) return flag(true);
   return null();
 }
-Result<Datum> opfamily_is_visible(const CatalogReader&, Args a) {
-  for (const GinClass& c : gin_classes())
-    if (c.family == oid_of(a[0])) return flag(true);
+Result<Datum> opfamily_is_visible(const CatalogReader& r, Args a) {
+  for (const IndexClass& c : index_classes())
+    if (c.family == oid_of(a[0])) return class_is_visible(r.view(), c);
   for (const BtreeClass& c : btree_classes())
     if (c.family == oid_of(a[0])) return flag(true);
   return null();

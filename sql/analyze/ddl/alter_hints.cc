@@ -7,7 +7,7 @@ extern "C" {
 
 #include "sql/analyze/access/access_analyzer.h"
 #include "sql/analyze/ddl/ddl_analyzer.h"
-#include "sql/catalog/gin.h"
+#include "sql/catalog/index_method.h"
 
 namespace quorate::sql {
 namespace {
@@ -160,9 +160,9 @@ Result<AlterAction> DdlAnalyzer::alter_hint(const PgQuery__AlterTableCmd& c,
 Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
                                      const TableDescriptor& table) {
   AlterTable out = alteration_of(*a_.context().catalog, table);
-  const bool gin = std::ranges::any_of(table.indexes, [&](const IndexDescriptor& i) {
-    return i.name == s.relation->relname && is_gin(i);
-  });
+  IndexMethod method = IndexMethod::kBtree;
+  for (const IndexDescriptor& index : table.indexes)
+    if (index.name == s.relation->relname) method = index_method(index);
   for (const Node* n : std::span(s.cmds, s.n_cmds)) {
     const PgQuery__AlterTableCmd& c = *n->alter_table_cmd;
     if (c.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_SetTableSpace) {
@@ -182,8 +182,7 @@ Result<Ddl> DdlAnalyzer::alter_index(const PgQuery__AlterTableStmt& s,
         c.subtype != PG_QUERY__ALTER_TABLE_TYPE__AT_ResetRelOptions)
       return wrong_action(c, s.relation->relname, "indexes");
     ASSIGN_OR_RETURN(out.actions.emplace_back(),
-                     parameter_change(c, SetHint::Kind::kIndexParameters,
-                                      gin ? ParametersOf::kGinIndex : ParametersOf::kIndex,
+                     parameter_change(c, SetHint::Kind::kIndexParameters, parameters_of(method),
                                       s.relation->relname));
   }
   return Ddl(std::move(out));

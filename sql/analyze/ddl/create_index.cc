@@ -4,7 +4,8 @@ extern "C" {
 }
 
 #include "sql/analyze/ddl/ddl_analyzer.h"
-#include "sql/catalog/gin.h"
+#include "sql/catalog/extension.h"
+#include "sql/catalog/index_method.h"
 #include "values/types/btree_classes.h"
 #include "values/types/collation.h"
 
@@ -12,31 +13,51 @@ namespace quorate::sql {
 
 namespace {
 
-Result<Oid> operator_class_of(const PgQuery__IndexElem& e, bool gin) {
-  if (e.n_opclass == 0) return gin ? kDefaultGinClass : Oid{0};
-  std::string name = string_of(e.opclass[e.n_opclass - 1]);
-  if (e.n_opclass > 1 && string_of(e.opclass[0]) != "pg_catalog")
-    name = string_of(e.opclass[0]) + "." + name;
-  Oid found = 0;
+// 0 if there is none. An empty schema means the search path.
+Oid find_class(const AnalyzeContext& context, IndexMethod method, const std::string& schema,
+               const std::string& name) {
+  const auto reaches = [&](std::string_view extension) {
+    if (extension.empty()) return schema.empty() || schema == "pg_catalog";
+    const ObjectPtr installed = installed_extension(*context.catalog, context.database, extension);
+    if (installed == nullptr) return false;
+    const std::string& home = context.catalog->schema(installed->parent)->name;
+    return schema.empty() ? std::ranges::count(context.search_path, home) > 0 : schema == home;
+  };
   for (const BtreeClass& c : btree_classes())
-    if (!gin && c.name == name) found = c.oid;
-  for (const GinClass& c : gin_classes())
-    if (gin && c.name == name) found = c.oid;
-  if (found == 0)
-    return Status(StatusCode::kNotFound, sqlstate::kUndefinedObject,
-                  "operator class \"" + name + "\" does not exist for access method \"" +
-                      (gin ? "gin" : "btree") + "\"");
-  if (e.n_opclassopts > 0) return invalid_argument("operator class " + name + " has no options");
-  return found;
+    if (method == IndexMethod::kBtree && c.name == name && reaches("")) return c.oid;
+  for (const IndexClass& c : index_classes())
+    if (c.method == method && c.name == name && reaches(c.extension)) return c.oid;
+  return 0;
 }
 
-Status check_gin_options(const PgQuery__IndexStmt& s) {
-  const auto refuse = [](const std::string& what) {
-    return invalid_argument("access method \"gin\" does not support " + what,
-                            sqlstate::kFeatureNotSupported);
+Status read_class(const AnalyzeContext& context, const PgQuery__IndexElem& e, IndexMethod method,
+                  CreateIndex::Column* out) {
+  out->operator_class = method == IndexMethod::kBtree ? 0 : method_oid(method);
+  if (e.n_opclass == 0) return {};
+  const std::string name = string_of(e.opclass[e.n_opclass - 1]);
+  const std::string schema = e.n_opclass > 1 ? string_of(e.opclass[e.n_opclass - 2]) : "";
+  out->operator_class = find_class(context, method, schema, name);
+  if (out->operator_class == 0)
+    return no_such_class(schema.empty() ? name : schema + "." + name, method);
+  if (e.n_opclassopts == 0) return {};
+  const IndexClass* c = find_index_class(out->operator_class);
+  if (c == nullptr || c->options == ClassOptions::kNone)
+    return invalid_argument("operator class " + name + " has no options");
+  ASSIGN_OR_RETURN(out->class_options, read_parameters(std::span(e.opclassopts, e.n_opclassopts),
+                                                       parameters_of(c->options)));
+  return {};
+}
+
+Status check_method_options(const PgQuery__IndexStmt& s, const IndexMethodInfo& method) {
+  if (method.method == IndexMethod::kBtree) return {};
+  const auto refuse = [&](const std::string& what) {
+    return invalid_argument(
+        "access method \"" + std::string(method.name) + "\" does not support " + what,
+        sqlstate::kFeatureNotSupported);
   };
   if (s.unique) return refuse("unique indexes");
-  if (s.n_index_including_params > 0) return refuse("included columns");
+  if (s.n_index_including_params > 0 && !method.includes) return refuse("included columns");
+  if (s.n_index_params > 1 && !method.many_columns) return refuse("multicolumn indexes");
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     if (e.ordering != PG_QUERY__SORT_BY_DIR__SORTBY_DEFAULT) return refuse("ASC/DESC options");
@@ -71,11 +92,12 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   out.unique = s.unique != 0;
   out.concurrently = s.concurrent != 0;
   out.if_not_exists = s.if_not_exists != 0;
-  std::string method = text_of(s.access_method);
-  const bool gin = method == "gin";
-  if (gin) RETURN_IF_ERROR(check_gin_options(s));
-  if (!method.empty() && !gin && method != "btree")
-    return a_.unsupported("an index of method " + method);
+  const std::string method_name = text_of(s.access_method);
+  const IndexMethodInfo* method = find_index_method(method_name.empty() ? "btree" : method_name);
+  if (method == nullptr)
+    return a_.fail(sqlstate::kUndefinedObject,
+                   "access method \"" + method_name + "\" does not exist");
+  RETURN_IF_ERROR(check_method_options(s, *method));
   const TablePtr table = find_table(a_.context(), out.table.schema, out.table.name);
   const auto bind = [&](const Node* n, Place place, Oid literal) -> Result<ExprPtr> {
     if (table) return row_expression(n, table, place, literal);
@@ -98,9 +120,8 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
   }
   out.nulls_not_distinct = s.nulls_not_distinct != 0;
   out.tablespace = text_of(s.table_space);
-  ASSIGN_OR_RETURN(out.parameters,
-                   read_parameters(std::span(s.options, s.n_options),
-                                   gin ? ParametersOf::kGinIndex : ParametersOf::kIndex));
+  ASSIGN_OR_RETURN(out.parameters, read_parameters(std::span(s.options, s.n_options),
+                                                   parameters_of(method->method)));
   for (size_t i = 0; i < s.n_index_params; ++i) {
     const PgQuery__IndexElem& e = *s.index_params[i]->index_elem;
     // Entries stand in the order of bytes, whatever collation the column has.
@@ -123,7 +144,7 @@ Result<CreateIndex> DdlAnalyzer::create_index(const PgQuery__IndexStmt& s) {
     c.nulls_first =
         e.nulls_ordering == PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_FIRST ||
         (c.descending && e.nulls_ordering != PG_QUERY__SORT_BY_NULLS__SORTBY_NULLS_LAST);
-    ASSIGN_OR_RETURN(c.operator_class, operator_class_of(e, gin));
+    RETURN_IF_ERROR(read_class(a_.context(), e, method->method, &c));
     out.columns.push_back(std::move(c));
   }
   return out;

@@ -54,6 +54,15 @@ const ParameterRule* find_parameter(std::string_view name, ParametersOf of) {
       {"vacuum_cleanup_index_scale_factor", kIndex, kReal, 0, 1e10},
       {"fastupdate", kGinIndex, kBool},
       {"gin_pending_list_limit", kGinIndex, kInteger, 64},
+      {"fillfactor", kGistIndex, kInteger, 10, 100},
+      {"buffering", kGistIndex, kCleanup},
+      {"fillfactor", kHashIndex, kInteger, 10, 100},
+      {"pages_per_range", kBrinIndex, kInteger, 1, 131072},
+      {"autosummarize", kBrinIndex, kBool},
+      {"siglen", kSignatureClass, kInteger, 1, 2024},
+      {"n_distinct_per_range", kBloomClass, kReal, -1},
+      {"false_positive_rate", kBloomClass, kReal, 0.0001, 0.25},
+      {"values_per_range", kManyRangesClass, kInteger, 8, 256},
       {"check_option", kView, kCheckOption},
       {"security_barrier", kView, kBool},
       {"security_invoker", kView, kBool},
@@ -125,6 +134,19 @@ Status check_tablespace_option(const std::string& name, const std::string& value
 std::string parameter_name(const std::string& entry) { return entry.substr(0, entry.find('=')); }
 
 }  // namespace
+
+ParametersOf parameters_of(IndexMethod method) {
+  if (method == IndexMethod::kBtree) return ParametersOf::kIndex;
+  if (method == IndexMethod::kGin) return ParametersOf::kGinIndex;
+  if (method == IndexMethod::kGist) return ParametersOf::kGistIndex;
+  return method == IndexMethod::kBrin ? ParametersOf::kBrinIndex : ParametersOf::kHashIndex;
+}
+
+ParametersOf parameters_of(ClassOptions options) {
+  if (options == ClassOptions::kSignature) return ParametersOf::kSignatureClass;
+  return options == ClassOptions::kBloom ? ParametersOf::kBloomClass
+                                         : ParametersOf::kManyRangesClass;
+}
 
 Result<Parameters> read_parameters(std::span<Node* const> options, ParametersOf of) {
   const bool table = of == ParametersOf::kTable || of == ParametersOf::kNewTable;

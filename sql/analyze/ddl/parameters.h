@@ -5,6 +5,7 @@
 
 #include "sql/catalog/descriptor.h"
 #include "sql/parse/parse.h"
+#include "values/functions/index/index_class.h"
 
 namespace quorate::sql {
 
@@ -13,10 +14,19 @@ enum class ParametersOf : uint8_t {
   kTable,
   kIndex,
   kGinIndex,
+  kGistIndex,
+  kHashIndex,  // and SP-GiST
+  kBrinIndex,
+  kSignatureClass,
+  kBloomClass,
+  kManyRangesClass,
   kView,
   kColumn,
   kTablespace
 };
+
+ParametersOf parameters_of(IndexMethod method);
+ParametersOf parameters_of(ClassOptions options);
 
 // Checks names and values. Those of TOAST tables and oids=false are left out.
 Result<Parameters> read_parameters(std::span<PgQuery__Node* const> options, ParametersOf of);
